@@ -1,4 +1,5 @@
-//! Generates Rust code from the `.proto` files. Uses protox, so that the build does not require `protoc`.
+//! Generates Rust code from the `.proto` files. Uses protox, so that the build does not require
+//! `protoc`.
 
 use std::error::Error;
 
@@ -23,7 +24,8 @@ fn main() -> Result<(), Box<dyn Error>> {
     println!("cargo:rerun-if-changed=proto");
     let descriptors = protox::compile(FILES, ["proto"])?;
     tonic_prost_build::configure()
-        // Callers create the transports (Unix sockets, pinned TLS), so `connect` methods are not needed.
+        // Callers create the transports (Unix sockets, pinned TLS), so `connect` methods are not
+        // needed.
         .build_transport(false)
         .compile_fds(descriptors)?;
     Ok(())

@@ -1,9 +1,15 @@
-//! Compares the time of a Talos upgrade with its critical path: the reboots that must not happen at the same time. Fails if the
-//! provider needs much longer.
+//! Compares the time of a Talos upgrade with its critical path: the reboots that must not happen at
+//! the same time. Fails if the provider needs much longer.
 //!
-//! The nodes are simulated, and reboot as slowly as this program says. Run it with `make bench`, which builds the provider.
+//! The nodes are simulated, and reboot as slowly as this program says. Run it with `make bench`,
+//! which builds the provider.
 
-#![allow(clippy::unwrap_used, clippy::panic, clippy::print_stdout, reason = "benchmark")]
+#![allow(
+    clippy::unwrap_used,
+    clippy::panic,
+    clippy::print_stdout,
+    reason = "benchmark"
+)]
 
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -23,15 +29,30 @@ const MAX_RATIO: f64 = 1.15;
 #[tokio::main]
 async fn main() -> ExitCode {
     let sandbox = Sandbox::start(SandboxConfig::default()).await.unwrap();
-    let mut workspace = Workspace::new(Tool::any().unwrap(), Install::Override, sandbox.env()).unwrap();
+    let mut workspace =
+        Workspace::new(Tool::any().unwrap(), Install::Override, sandbox.env()).unwrap();
     workspace.allow(Duration::from_mins(15));
-    let configure = |version| workspace.write("main.tf", &configuration(&sandbox.vpc_cidr().to_string(), version)).unwrap();
+    let configure = |version| {
+        workspace
+            .write(
+                "main.tf",
+                &configuration(&sandbox.vpc_cidr().to_string(), version),
+            )
+            .unwrap()
+    };
     configure("v1.13.9");
     workspace.apply().await.unwrap().succeeds();
 
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
-    let slow_down = |pool: &str, count| (0..count).map(|index| slow_down(&sandbox, &cluster, pool, index)).collect::<Vec<_>>();
-    let critical_path = critical_path(&slow_down("control-plane", CONTROL_PLANE_NODES), &slow_down("general", WORKERS));
+    let slow_down = |pool: &str, count| {
+        (0..count)
+            .map(|index| slow_down(&sandbox, &cluster, pool, index))
+            .collect::<Vec<_>>()
+    };
+    let critical_path = critical_path(
+        &slow_down("control-plane", CONTROL_PLANE_NODES),
+        &slow_down("general", WORKERS),
+    );
     configure("v1.14.1");
     workspace.plan().await.unwrap().has_changes();
     let started = Instant::now();
@@ -39,21 +60,36 @@ async fn main() -> ExitCode {
     let time = started.elapsed();
 
     println!(
-        "\nUpgrade Talos on {CONTROL_PLANE_NODES} control-plane nodes and {WORKERS} workers, {MAX_UNAVAILABLE} workers at a time"
+        "\nUpgrade Talos on {CONTROL_PLANE_NODES} control-plane nodes and {WORKERS} workers, \
+         {MAX_UNAVAILABLE} workers at a time"
     );
-    println!("  {:<46} {:>8.1} s", "reboots on the critical path", critical_path.as_secs_f64());
+    println!(
+        "  {:<46} {:>8.1} s",
+        "reboots on the critical path",
+        critical_path.as_secs_f64()
+    );
     println!("  {:<46} {:>8.1} s", "terraform apply", time.as_secs_f64());
     let ratio = time.as_secs_f64() / critical_path.as_secs_f64();
     let is_met = ratio <= MAX_RATIO;
-    println!("    {ratio:.2} × the critical path (limit: {MAX_RATIO}): {}", if is_met { "ok" } else { "FAILED" });
+    println!(
+        "    {ratio:.2} × the critical path (limit: {MAX_RATIO}): {}",
+        if is_met { "ok" } else { "FAILED" }
+    );
     ExitCode::from(u8::from(!is_met))
 }
 
 /// Delays the boots of a node. Returns for how long, which differs between the nodes.
 fn slow_down(sandbox: &Sandbox, cluster: &Json, pool: &str, index: usize) -> Duration {
-    let time = Duration::from_secs(10) + Duration::from_secs(2) * u32::try_from(index * 7 % 5).unwrap();
-    let instance = cluster["nodes"][format!("{pool}-{index}")]["instance_id"].as_str().unwrap();
-    sandbox.ledger().inject(Matcher::node("boot").on(instance), Injection::Delay(time), None);
+    let time =
+        Duration::from_secs(10) + Duration::from_secs(2) * u32::try_from(index * 7 % 5).unwrap();
+    let instance = cluster["nodes"][format!("{pool}-{index}")]["instance_id"]
+        .as_str()
+        .unwrap();
+    sandbox.ledger().inject(
+        Matcher::node("boot").on(instance),
+        Injection::Delay(time),
+        None,
+    );
     time
 }
 

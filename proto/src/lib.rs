@@ -1,7 +1,7 @@
 //! Protobuf messages and gRPC services, generated from `proto/`.
 //!
-//! The `.proto` files contain only the messages, fields and methods that this repository uses. They are compatible with the
-//! originals: prost ignores unknown fields.
+//! The `.proto` files contain only the messages, fields and methods that this repository uses. They
+//! are compatible with the originals: prost ignores unknown fields.
 
 /// Terraform's plugin protocol, version 5.10.
 #[allow(missing_docs, unreachable_pub, clippy::all, clippy::pedantic)]
@@ -21,7 +21,8 @@ pub mod health {
     tonic::include_proto!("grpc.health.v1");
 }
 
-/// The Talos API, v1.8 to v1.14. Nodes serve it on port 50000 (apid), and `security` on port 50001 (trustd).
+/// The Talos API, v1.8 to v1.14. Nodes serve it on port 50000 (apid), and `security` on port 50001
+/// (trustd).
 #[allow(missing_docs, unreachable_pub, clippy::all, clippy::pedantic)]
 pub mod talos {
     /// Health checks of clusters.

@@ -1,5 +1,6 @@
-//! Links the provider at a fixed address on Linux, as Go does with all providers by default. Otherwise, each start first adjusts
-//! 100,000 pointers, which takes a tenth of the time until Terraform gets an answer, and 3 MB of memory.
+//! Links the provider at a fixed address on Linux, as Go does with all providers by default.
+//! Otherwise, each start first adjusts 100,000 pointers, which takes a tenth of the time until
+//! Terraform gets an answer, and 3 MB of memory.
 
 fn main() {
     println!("cargo:rerun-if-changed=build.rs");

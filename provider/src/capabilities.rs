@@ -10,7 +10,9 @@ pub(crate) fn check(
     attributes: impl IntoIterator<Item = (bool, Path)>,
     diagnostics: &mut Diagnostics,
 ) {
-    let Support::Unsupported(reason) = support else { return };
+    let Support::Unsupported(reason) = support else {
+        return;
+    };
     for (_, attribute) in attributes.into_iter().filter(|(is_set, _)| *is_set) {
         diagnostics.push(
             Diagnostic::error(format!("`{attribute}` is not supported on `{cloud}`"))

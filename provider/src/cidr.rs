@@ -9,10 +9,14 @@ pub(crate) const DEFAULT_SERVICE_CIDR: &str = "10.96.0.0/12";
 
 /// Parses an IPv4 CIDR block without host bits.
 pub(crate) fn parse(text: &str) -> Result<Ipv4Net, String> {
-    let block: Ipv4Net =
-        text.parse().map_err(|_| format!("`{text}` is not an IPv4 CIDR block. Use a form such as `10.10.0.0/16`."))?;
+    let block: Ipv4Net = text.parse().map_err(|_| {
+        format!("`{text}` is not an IPv4 CIDR block. Use a form such as `10.10.0.0/16`.")
+    })?;
     if block.network() != block.addr() {
-        return Err(format!("`{text}` has host bits set. Use `{}`.", block.trunc()));
+        return Err(format!(
+            "`{text}` has host bits set. Use `{}`.",
+            block.trunc()
+        ));
     }
     Ok(block)
 }
@@ -26,9 +30,14 @@ pub(crate) fn overlap(one: Ipv4Net, other: Ipv4Net) -> bool {
 pub(crate) fn check_disjoint(blocks: &[(&str, &str)]) -> Result<(), String> {
     for (index, (name, block)) in blocks.iter().enumerate() {
         for (other_name, other) in blocks.iter().skip(index + 1) {
-            let (Ok(parsed), Ok(other_parsed)) = (parse(block), parse(other)) else { continue };
+            let (Ok(parsed), Ok(other_parsed)) = (parse(block), parse(other)) else {
+                continue;
+            };
             if overlap(parsed, other_parsed) {
-                return Err(format!("{name} (`{block}`) overlaps {other_name} (`{other}`). Choose another CIDR block."));
+                return Err(format!(
+                    "{name} (`{block}`) overlaps {other_name} (`{other}`). Choose another CIDR \
+                     block."
+                ));
             }
         }
     }
@@ -45,7 +54,10 @@ mod tests {
 
     #[test]
     fn refuses_host_bits() {
-        assert_eq!(parse("10.10.0.1/16").unwrap_err(), "`10.10.0.1/16` has host bits set. Use `10.10.0.0/16`.");
+        assert_eq!(
+            parse("10.10.0.1/16").unwrap_err(),
+            "`10.10.0.1/16` has host bits set. Use `10.10.0.0/16`."
+        );
         for wrong in ["10.10.0.0", "10.10.0.0/33", "ten/8", "fd00::/8"] {
             assert!(parse(wrong).is_err(), "{wrong}");
         }
@@ -67,8 +79,12 @@ mod tests {
         ]);
         assert_eq!(
             overlapping.unwrap_err(),
-            "`service_cidr` (`10.96.0.0/12`) overlaps the network (`10.100.0.0/16`). Choose another CIDR block."
+            "`service_cidr` (`10.96.0.0/12`) overlaps the network (`10.100.0.0/16`). Choose \
+             another CIDR block."
         );
-        assert_eq!(check_disjoint(&[("a", "10.0.0.0/16"), ("b", "10.1.0.0/16")]), Ok(()));
+        assert_eq!(
+            check_disjoint(&[("a", "10.0.0.0/16"), ("b", "10.1.0.0/16")]),
+            Ok(())
+        );
     }
 }

@@ -1,5 +1,5 @@
-//! IDs of resources. They contain all that is needed to find a resource in its cloud. The plan for a new region already has its
-//! ID.
+//! IDs of resources. They contain all that is needed to find a resource in its cloud. The plan for
+//! a new region already has its ID.
 //!
 //! | resource | `id` |
 //! | --- | --- |
@@ -13,8 +13,8 @@ use clouds::{CloudRegion, ProviderType, Scope};
 
 use crate::names::check_dns_label;
 
-/// Maximum length of the names of environments and regions. Both are part of the names of cloud resources, whose length is
-/// limited.
+/// Maximum length of the names of environments and regions. Both are part of the names of cloud
+/// resources, whose length is limited.
 pub(crate) const MAX_SCOPE_NAME: usize = 24;
 
 /// An invalid ID.
@@ -39,13 +39,20 @@ pub(crate) struct RegionId {
 impl RegionId {
     /// Returns the scope that the region's cloud resources are tagged with.
     pub(crate) fn scope(&self) -> Scope {
-        Scope { environment: self.environment.clone(), region: self.name.clone() }
+        Scope {
+            environment: self.environment.clone(),
+            region: self.name.clone(),
+        }
     }
 }
 
 impl fmt::Display for RegionId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}/{}/{}", self.environment, self.cloud_region, self.name)
+        write!(
+            f,
+            "{}/{}/{}",
+            self.environment, self.cloud_region, self.name
+        )
     }
 }
 
@@ -56,7 +63,8 @@ impl FromStr for RegionId {
         let [environment, cloud, region, name] = *parts(id).as_slice() else {
             return Err(invalid(
                 id,
-                "Use `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/NAME`, such as `production/aws/us-east-1/nyc1`.",
+                "Use `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/NAME`, such as \
+                 `production/aws/us-east-1/nyc1`.",
             ));
         };
         region_id(id, environment, cloud, region, name)
@@ -78,14 +86,18 @@ impl MemberId {
             return Err(invalid(
                 id,
                 "Use `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION_NAME/NAME`, such as \
-                 `production/aws/us-east-1/nyc1/prod-nyc1`. `REGION_NAME` is the `name` of the `inferadb_region`.",
+                 `production/aws/us-east-1/nyc1/prod-nyc1`. `REGION_NAME` is the `name` of the \
+                 `inferadb_region`.",
             ));
         };
         let region = region_id(id, environment, cloud, provider_region, region)?;
         if name.is_empty() {
             return Err(invalid(id, "The name is empty."));
         }
-        Ok(Self { region, name: name.to_owned() })
+        Ok(Self {
+            region,
+            name: name.to_owned(),
+        })
     }
 }
 
@@ -97,7 +109,9 @@ impl fmt::Display for MemberId {
 
 /// Validates the `id` of a cluster or backup store, for attributes.
 pub(crate) fn check_member(id: &str) -> Result<(), String> {
-    MemberId::parse(id).map(|_| ()).map_err(|error| error.to_string())
+    MemberId::parse(id)
+        .map(|_| ())
+        .map_err(|error| error.to_string())
 }
 
 fn parts(id: &str) -> Vec<&str> {
@@ -105,29 +119,51 @@ fn parts(id: &str) -> Vec<&str> {
 }
 
 fn invalid(id: &str, problem: impl Into<String>) -> IdError {
-    IdError { id: id.to_owned(), problem: problem.into() }
+    IdError {
+        id: id.to_owned(),
+        problem: problem.into(),
+    }
 }
 
-fn region_id(id: &str, environment: &str, cloud: &str, region: &str, name: &str) -> Result<RegionId, IdError> {
+fn region_id(
+    id: &str,
+    environment: &str,
+    cloud: &str,
+    region: &str,
+    name: &str,
+) -> Result<RegionId, IdError> {
     for part in [environment, name] {
         check_dns_label(part, MAX_SCOPE_NAME).map_err(|problem| invalid(id, problem))?;
     }
-    let provider_type: ProviderType = cloud.parse().map_err(|problem: String| invalid(id, problem))?;
-    let provider_region = provider_type.descriptor().region(region).map_err(|problem| invalid(id, problem))?.to_owned();
+    let provider_type: ProviderType = cloud
+        .parse()
+        .map_err(|problem: String| invalid(id, problem))?;
+    let provider_region = provider_type
+        .descriptor()
+        .region(region)
+        .map_err(|problem| invalid(id, problem))?
+        .to_owned();
     Ok(RegionId {
         environment: environment.to_owned(),
-        cloud_region: CloudRegion { provider_type, provider_region },
+        cloud_region: CloudRegion {
+            provider_type,
+            provider_region,
+        },
         name: name.to_owned(),
     })
 }
 
 /// Parses the attribute `cloud_region`, which places a bucket outside of its region.
 pub(crate) fn bucket_location(text: &str) -> Result<CloudRegion, String> {
-    let invalid = || format!("`{text}` is not a cloud and its region. Use a value such as `aws/us-east-1`.");
+    let invalid =
+        || format!("`{text}` is not a cloud and its region. Use a value such as `aws/us-east-1`.");
     let (cloud, name) = text.split_once('/').ok_or_else(invalid)?;
     let provider_type = serving_cloud(cloud)?;
     match provider_type.descriptor().region(name)? {
-        region if region == name => Ok(CloudRegion { provider_type, provider_region: name.to_owned() }),
+        region if region == name => Ok(CloudRegion {
+            provider_type,
+            provider_region: name.to_owned(),
+        }),
         region => Err(format!("`{name}` is an alias. Use `{cloud}/{region}`.")),
     }
 }
@@ -143,9 +179,14 @@ pub(crate) fn serving_cloud(name: &str) -> Result<ProviderType, String> {
     if cloud.descriptor().serves_other_clouds() {
         return Ok(cloud);
     }
-    let others = ProviderType::ALL.iter().filter(|cloud| cloud.descriptor().serves_other_clouds());
+    let others = ProviderType::ALL
+        .iter()
+        .filter(|cloud| cloud.descriptor().serves_other_clouds());
     let others: Vec<&str> = others.map(|cloud| cloud.as_str()).collect();
-    Err(format!("`{cloud}` serves only its own regions. Use `{}`, or remove the attribute.", others.join("` or `")))
+    Err(format!(
+        "`{cloud}` serves only its own regions. Use `{}`, or remove the attribute.",
+        others.join("` or `")
+    ))
 }
 
 #[cfg(test)]
@@ -157,7 +198,13 @@ mod tests {
         let id: RegionId = "production/aws/us-east-1/nyc1".parse().unwrap();
         assert_eq!(id.to_string(), "production/aws/us-east-1/nyc1");
         assert_eq!(id.cloud_region.provider_region, "us-east-1");
-        assert_eq!(id.scope(), Scope { environment: "production".into(), region: "nyc1".into() });
+        assert_eq!(
+            id.scope(),
+            Scope {
+                environment: "production".into(),
+                region: "nyc1".into()
+            }
+        );
     }
 
     #[test]
@@ -170,9 +217,19 @@ mod tests {
 
     #[test]
     fn a_bucket_location_has_one_spelling() {
-        assert_eq!(bucket_location("aws/us-west-1").unwrap().to_string(), "aws/us-west-1");
-        assert_eq!(bucket_location("aws/sfo1").unwrap_err(), "`sfo1` is an alias. Use `aws/us-west-1`.");
-        assert!(bucket_location("docker/local").unwrap_err().contains("Use `aws`"));
+        assert_eq!(
+            bucket_location("aws/us-west-1").unwrap().to_string(),
+            "aws/us-west-1"
+        );
+        assert_eq!(
+            bucket_location("aws/sfo1").unwrap_err(),
+            "`sfo1` is an alias. Use `aws/us-west-1`."
+        );
+        assert!(
+            bucket_location("docker/local")
+                .unwrap_err()
+                .contains("Use `aws`")
+        );
         assert!(bucket_location("us-west-1").is_err());
     }
 

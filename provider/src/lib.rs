@@ -13,8 +13,9 @@
 //! | `firewall` | CIDR blocks that a firewall allows, and warnings about its limits |
 //! | `ids`, `names`, `cidr`, `tags`, `values` | formats and conversions |
 //!
-//! The `clouds` crate is the interface to the clouds, and the program in `provider/bin` passes their implementations to [`run`].
-//! The `talos` crate generates machine configs and controls nodes.
+//! The `clouds` crate is the interface to the clouds, and the program in `provider/bin` passes
+//! their implementations to [`run`]. The `talos` crate generates machine configs and controls
+//! nodes.
 
 mod backup;
 mod capabilities;
@@ -41,17 +42,23 @@ use std::process::ExitCode;
 
 pub use cloud_settings::{Connector, Connectors};
 
-/// In debug builds, the deeply nested futures of the cloud SDKs overflow the default stack of 2 MiB.
+/// In debug builds, the deeply nested futures of the cloud SDKs overflow the default stack of 2
+/// MiB.
 const THREAD_STACK: usize = 16 << 20;
 
 /// Serves Terraform, or runs the command in the program's arguments.
 pub fn run(connectors: Connectors) -> ExitCode {
-    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().thread_stack_size(THREAD_STACK).build();
+    let runtime = tokio::runtime::Builder::new_multi_thread()
+        .enable_all()
+        .thread_stack_size(THREAD_STACK)
+        .build();
     match runtime {
         // On a thread of the runtime, because the main thread has a smaller stack.
-        Ok(runtime) if cli::is_requested() => {
-            runtime.block_on(async { tokio::spawn(cli::run(connectors)).await.unwrap_or(ExitCode::FAILURE) })
-        }
+        Ok(runtime) if cli::is_requested() => runtime.block_on(async {
+            tokio::spawn(cli::run(connectors))
+                .await
+                .unwrap_or(ExitCode::FAILURE)
+        }),
         Ok(runtime) => runtime.block_on(tf_provider::serve(provider::Inferadb { connectors })),
         // Terraform reports that the plugin did not start.
         Err(_) => ExitCode::FAILURE,

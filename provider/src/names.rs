@@ -1,17 +1,22 @@
 //! Names that users choose.
 
-/// Checks a name that becomes part of cloud resource names: a lower-case DNS label of at most `max` characters.
+/// Checks a name that becomes part of cloud resource names: a lower-case DNS label of at most `max`
+/// characters.
 pub(crate) fn check_dns_label(name: &str, max: usize) -> Result<(), String> {
     let is_valid = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
     if name.is_empty() {
         return Err(format!("The name is empty. Use 1 to {max} characters."));
     }
     if name.len() > max {
-        return Err(format!("`{name}` has {} characters. Use at most {max}.", name.chars().count()));
+        return Err(format!(
+            "`{name}` has {} characters. Use at most {max}.",
+            name.chars().count()
+        ));
     }
     if !name.chars().all(is_valid) || name.starts_with('-') || name.ends_with('-') {
         return Err(format!(
-            "`{name}` is not a valid name. Use lower-case letters, digits and hyphens, and a letter or digit at both ends."
+            "`{name}` is not a valid name. Use lower-case letters, digits and hyphens, and a \
+             letter or digit at both ends."
         ));
     }
     Ok(())

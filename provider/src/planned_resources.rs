@@ -1,7 +1,7 @@
 //! What the plans of one Terraform run know about each other.
 //!
-//! Terraform plans resources concurrently, before any of them exists. Conflicts between them, such as overlapping networks, do
-//! not show in the cloud yet.
+//! Terraform plans resources concurrently, before any of them exists. Conflicts between them, such
+//! as overlapping networks, do not show in the cloud yet.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -58,36 +58,63 @@ impl PlannedResources {
             return Ok(());
         }
         let resource = ownership::resource_type(kind);
-        Err(Diagnostic::error(format!("Two `{resource}` resources have the ID `{id}`"))
-            .detail("Change the `name` of one of them.")
-            .at(path!("name")))
+        Err(
+            Diagnostic::error(format!("Two `{resource}` resources have the ID `{id}`"))
+                .detail("Change the `name` of one of them.")
+                .at(path!("name")),
+        )
     }
 
-    /// Adds the `cloud_cluster_id` that a cluster gets. Returns the ID of the other cluster that gets it, if there is one.
-    pub(crate) fn add_cloud_id(&self, cloud_region: &CloudRegion, cloud_id: &str, cluster_id: &str) -> Option<String> {
-        let other = self.lock().cloud_ids.insert((cloud_region.clone(), cloud_id.to_owned()), cluster_id.to_owned());
+    /// Adds the `cloud_cluster_id` that a cluster gets. Returns the ID of the other cluster that
+    /// gets it, if there is one.
+    pub(crate) fn add_cloud_id(
+        &self,
+        cloud_region: &CloudRegion,
+        cloud_id: &str,
+        cluster_id: &str,
+    ) -> Option<String> {
+        let other = self.lock().cloud_ids.insert(
+            (cloud_region.clone(), cloud_id.to_owned()),
+            cluster_id.to_owned(),
+        );
         other.filter(|other| other != cluster_id)
     }
 
-    /// Adds the network of a region. Returns the planned region in the same cloud region that it overlaps, if there is one.
-    pub(crate) fn add_network(&self, region: &RegionId, cidr_block: Ipv4Net) -> Option<(RegionId, Ipv4Net)> {
+    /// Adds the network of a region. Returns the planned region in the same cloud region that it
+    /// overlaps, if there is one.
+    pub(crate) fn add_network(
+        &self,
+        region: &RegionId,
+        cidr_block: Ipv4Net,
+    ) -> Option<(RegionId, Ipv4Net)> {
         let networks = &mut self.lock().networks;
         networks.insert(region.clone(), cidr_block);
         let overlaps = |(other, other_block): &(&RegionId, &Ipv4Net)| {
-            *other != region && other.cloud_region == region.cloud_region && cidr::overlap(cidr_block, **other_block)
+            *other != region
+                && other.cloud_region == region.cloud_region
+                && cidr::overlap(cidr_block, **other_block)
         };
-        networks.iter().find(overlaps).map(|(other, other_block)| (other.clone(), *other_block))
+        networks
+            .iter()
+            .find(overlaps)
+            .map(|(other, other_block)| (other.clone(), *other_block))
     }
 
     /// Adds an existing network that a region uses. Several regions can use the same one.
     pub(crate) fn add_existing_network(&self, region: &RegionId, cidr_block: Ipv4Net) {
-        self.lock().existing_networks.insert(region.clone(), cidr_block);
+        self.lock()
+            .existing_networks
+            .insert(region.clone(), cidr_block);
     }
 
     /// Returns the planned CIDR block of a region's network.
     pub(crate) fn network(&self, region: &RegionId) -> Option<Ipv4Net> {
         let resources = self.lock();
-        resources.networks.get(region).or_else(|| resources.existing_networks.get(region)).copied()
+        resources
+            .networks
+            .get(region)
+            .or_else(|| resources.existing_networks.get(region))
+            .copied()
     }
 
     /// Adds the free addresses by zone of a region to create in an existing network.
@@ -95,9 +122,14 @@ impl PlannedResources {
         self.lock().free_addresses.insert(region.clone(), free);
     }
 
-    /// Returns the free addresses by zone of a region to create. Empty unless it is in an existing network.
+    /// Returns the free addresses by zone of a region to create. Empty unless it is in an existing
+    /// network.
     pub(crate) fn free_addresses(&self, region: &RegionId) -> BTreeMap<String, usize> {
-        self.lock().free_addresses.get(region).cloned().unwrap_or_default()
+        self.lock()
+            .free_addresses
+            .get(region)
+            .cloned()
+            .unwrap_or_default()
     }
 
     /// Adds the zones of a region to create.
@@ -110,12 +142,21 @@ impl PlannedResources {
         self.lock().zones.get(region).cloned()
     }
 
-    /// Adds the topology of a region to create, and whether it has subnets for public load balancers.
-    pub(crate) fn add_topology(&self, region: &RegionId, topology: Topology, has_public_subnets: bool) {
-        self.lock().topologies.insert(region.clone(), (topology, has_public_subnets));
+    /// Adds the topology of a region to create, and whether it has subnets for public load
+    /// balancers.
+    pub(crate) fn add_topology(
+        &self,
+        region: &RegionId,
+        topology: Topology,
+        has_public_subnets: bool,
+    ) {
+        self.lock()
+            .topologies
+            .insert(region.clone(), (topology, has_public_subnets));
     }
 
-    /// Returns the planned topology of a region to create, and whether it has subnets for public load balancers.
+    /// Returns the planned topology of a region to create, and whether it has subnets for public
+    /// load balancers.
     pub(crate) fn topology(&self, region: &RegionId) -> Option<(Topology, bool)> {
         self.lock().topologies.get(region).copied()
     }
@@ -142,18 +183,37 @@ mod tests {
         let block = |text: &str| cidr::parse(text).unwrap();
         let first = region("production/aws/us-east-1/nyc1");
         assert_eq!(planned.add_network(&first, block("10.10.0.0/16")), None);
-        assert_eq!(planned.add_network(&first, block("10.10.0.0/16")), None, "planned again");
-        assert_eq!(planned.add_network(&region("production/aws/us-west-1/sfo1"), block("10.10.0.0/16")), None);
+        assert_eq!(
+            planned.add_network(&first, block("10.10.0.0/16")),
+            None,
+            "planned again"
+        );
+        assert_eq!(
+            planned.add_network(
+                &region("production/aws/us-west-1/sfo1"),
+                block("10.10.0.0/16")
+            ),
+            None
+        );
         let second = region("production/aws/us-east-1/nyc2");
-        assert_eq!(planned.add_network(&second, block("10.10.128.0/20")), Some((first.clone(), block("10.10.0.0/16"))));
+        assert_eq!(
+            planned.add_network(&second, block("10.10.128.0/20")),
+            Some((first.clone(), block("10.10.0.0/16")))
+        );
         assert_eq!(planned.network(&first), Some(block("10.10.0.0/16")));
     }
 
     #[test]
     fn refuses_duplicate_names() {
         let planned = PlannedResources::default();
-        assert_eq!(planned.add_create(ResourceKind::Cluster, "production/nyc1/blue"), Ok(()));
-        assert_eq!(planned.add_create(ResourceKind::Backup, "production/nyc1/blue"), Ok(()));
+        assert_eq!(
+            planned.add_create(ResourceKind::Cluster, "production/nyc1/blue"),
+            Ok(())
+        );
+        assert_eq!(
+            planned.add_create(ResourceKind::Backup, "production/nyc1/blue"),
+            Ok(())
+        );
         insta::assert_snapshot!(planned.add_create(ResourceKind::Cluster, "production/nyc1/blue").unwrap_err(), @"name: Two `inferadb_cluster` resources have the ID `production/nyc1/blue`: Change the `name` of one of them.");
     }
 }

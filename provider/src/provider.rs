@@ -15,43 +15,44 @@ use crate::names::check_dns_label;
 use crate::provider_data::ProviderData;
 use crate::region::{RegionDataSource, RegionResource};
 
-/// Creates Kubernetes clusters on Talos Linux for InferaDB, with their networks, load balancers, DNS
-/// records and FoundationDB backup stores, on AWS, Google Cloud, DigitalOcean or Docker.
+/// Creates Kubernetes clusters on Talos Linux for InferaDB, with their networks, load balancers,
+/// DNS records and FoundationDB backup stores, on AWS, Google Cloud, DigitalOcean or Docker.
 #[derive(Model, Clone, PartialEq)]
 pub(crate) struct ProviderModel {
-    /// Name of the environment, such as `production`: lower-case letters, digits and hyphens, at most 24 characters. It becomes
-    /// part of the tags of all cloud resources and of most names, but not of bucket names. You cannot change it for existing
-    /// resources.
+    /// Name of the environment, such as `production`: lower-case letters, digits and hyphens, at
+    /// most 24 characters. It becomes part of the tags of all cloud resources and of most names,
+    /// but not of bucket names. You cannot change it for existing resources.
     #[attr(required, validate = environment)]
     pub(crate) environment: Value<String>,
-    /// IDs of the cloud accounts that the provider may use. For Google Cloud, use the project's ID. For DigitalOcean, use the
-    /// team's UUID. For Docker, use the engine's ID in `docker info`. Set this to avoid changes in the wrong account. Defaults to
-    /// all accounts.
+    /// IDs of the cloud accounts that the provider may use. For Google Cloud, use the project's ID.
+    /// For DigitalOcean, use the team's UUID. For Docker, use the engine's ID in `docker info`. Set
+    /// this to avoid changes in the wrong account. Defaults to all accounts.
     #[attr(optional, validate = account_ids)]
     pub(crate) allowed_account_ids: Value<Vec<Value<String>>>,
     /// Tags for all cloud resources. A resource's own `tags` override them.
     #[attr(optional, validate = crate::tags::check)]
     pub(crate) default_tags: Value<BTreeMap<String, Value<String>>>,
 
-    /// Host name of the Talos Image Factory, such as `factory.example.com`. The provider uses it for Talos upgrades and for
-    /// `extensions`. Defaults to the environment variable `INFERADB_IMAGE_FACTORY`, or `factory.talos.dev`.
+    /// Host name of the Talos Image Factory, such as `factory.example.com`. The provider uses it
+    /// for Talos upgrades and for `extensions`. Defaults to the environment variable
+    /// `INFERADB_IMAGE_FACTORY`, or `factory.talos.dev`.
     #[attr(optional, validate = registry_host)]
     pub(crate) image_factory: Value<String>,
 
-    /// Settings for AWS, with the same names as in the `hashicorp/aws` provider. You can omit the block if environment variables
-    /// or shared config files contain all settings.
+    /// Settings for AWS, with the same names as in the `hashicorp/aws` provider. You can omit the
+    /// block if environment variables or shared config files contain all settings.
     #[block]
     pub(crate) aws: Value<Aws>,
-    /// Settings for DigitalOcean, with the same names as in the `digitalocean/digitalocean` provider. You can omit the block if
-    /// environment variables contain all settings.
+    /// Settings for DigitalOcean, with the same names as in the `digitalocean/digitalocean`
+    /// provider. You can omit the block if environment variables contain all settings.
     #[block]
     pub(crate) digitalocean: Value<DigitalOcean>,
-    /// Settings for Docker. `host`, `cert_path` and `context` are the same as in the `kreuzwerker/docker` provider. You can omit
-    /// the block if the Docker CLI is set up.
+    /// Settings for Docker. `host`, `cert_path` and `context` are the same as in the
+    /// `kreuzwerker/docker` provider. You can omit the block if the Docker CLI is set up.
     #[block]
     pub(crate) docker: Value<Docker>,
-    /// Settings for Google Cloud, with the same names as in the `hashicorp/google` provider. You can omit the block if the
-    /// environment has a project and credentials.
+    /// Settings for Google Cloud, with the same names as in the `hashicorp/google` provider. You
+    /// can omit the block if the environment has a project and credentials.
     #[block]
     pub(crate) gcp: Value<Gcp>,
 }
@@ -62,31 +63,56 @@ fn environment(name: &str) -> Result<(), String> {
 
 fn registry_host(host: &str) -> Result<(), String> {
     let (name, port) = host.split_once(':').unwrap_or((host, "443"));
-    let is_name = !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-".contains(&byte));
+    let is_name = !name.is_empty()
+        && name
+            .bytes()
+            .all(|byte| byte.is_ascii_alphanumeric() || b".-".contains(&byte));
     if is_name && port.parse::<u16>().is_ok() {
         Ok(())
     } else {
-        Err(format!("`{host}` is not a host. Use a name such as `factory.example.com`, without `https://`."))
+        Err(format!(
+            "`{host}` is not a host. Use a name such as `factory.example.com`, without `https://`."
+        ))
     }
 }
 
 /// Falls back to the environment.
 fn image_factory(configured: Value<String>) -> Result<Value<String>, Diagnostics> {
-    let variable = std::env::var("INFERADB_IMAGE_FACTORY").ok().filter(|host| configured.is_null() && !host.is_empty());
-    let Some(host) = variable else { return Ok(configured) };
-    registry_host(&host).map_err(|detail| tf_provider::Diagnostic::error("Invalid `INFERADB_IMAGE_FACTORY`").detail(detail))?;
+    let variable = std::env::var("INFERADB_IMAGE_FACTORY")
+        .ok()
+        .filter(|host| configured.is_null() && !host.is_empty());
+    let Some(host) = variable else {
+        return Ok(configured);
+    };
+    registry_host(&host).map_err(|detail| {
+        tf_provider::Diagnostic::error("Invalid `INFERADB_IMAGE_FACTORY`").detail(detail)
+    })?;
     Ok(Value::Known(host))
 }
 
 fn account_ids(ids: &[Value<String>]) -> Result<(), String> {
     if ids.is_empty() {
-        return Err("The list is empty, so no account is allowed. Add an account, or remove the attribute.".to_owned());
+        return Err(
+            "The list is empty, so no account is allowed. Add an account, or remove the attribute."
+                .to_owned(),
+        );
     }
-    let formats = || ProviderType::ALL.iter().map(|cloud| &cloud.descriptor().account_id_format);
-    match ids.iter().filter_map(Value::as_str).find(|id| !formats().any(|format| (format.is_valid)(id))) {
+    let formats = || {
+        ProviderType::ALL
+            .iter()
+            .map(|cloud| &cloud.descriptor().account_id_format)
+    };
+    match ids
+        .iter()
+        .filter_map(Value::as_str)
+        .find(|id| !formats().any(|format| (format.is_valid)(id)))
+    {
         Some(id) => {
             let expected: Vec<&str> = formats().map(|format| format.description).collect();
-            Err(format!("`{id}` is not an account ID. Use {}.", expected.join(", or ")))
+            Err(format!(
+                "`{id}` is not an account ID. Use {}.",
+                expected.join(", or ")
+            ))
         }
         None => Ok(()),
     }
@@ -101,9 +127,11 @@ impl tf_provider::Provider for Inferadb {
     const NAME: &'static str = "inferadb";
     const DESTROYS_DESPITE_ERRORS: bool = true;
     const ISSUES_URL: Option<&'static str> = Some("https://github.com/inferadb/deploy/issues");
-    const USAGE: Option<&'static str> = Some("To get credentials for a cluster, run the program with `--help`.");
+    const USAGE: Option<&'static str> =
+        Some("To get credentials for a cluster, run the program with `--help`.");
     // These are prefixes: `clouds` includes the crate of each cloud.
-    const LOG_TARGETS: &'static [&'static str] = &["terraform_provider_inferadb", "clouds", "talos"];
+    const LOG_TARGETS: &'static [&'static str] =
+        &["terraform_provider_inferadb", "clouds", "talos"];
     // It logs an error for each request to an API server that is still starting.
     const MUTED_LOG_TARGETS: &'static [&'static str] = &["kube_client"];
     type Config = ProviderModel;
@@ -114,7 +142,13 @@ impl tf_provider::Provider for Inferadb {
         _cx: &tf_provider::ConfigureContext,
         config: ProviderModel,
     ) -> Result<Arc<ProviderData>, Diagnostics> {
-        let clouds = CloudSettings::new(self.connectors, &config.aws, &config.digitalocean, &config.docker, &config.gcp)?;
+        let clouds = CloudSettings::new(
+            self.connectors,
+            &config.aws,
+            &config.digitalocean,
+            &config.docker,
+            &config.gcp,
+        )?;
         Ok(Arc::new(ProviderData::new(
             config.environment,
             config.allowed_account_ids,
@@ -125,7 +159,11 @@ impl tf_provider::Provider for Inferadb {
     }
 
     fn resources() -> Vec<Box<dyn tf_provider::ErasedResource<ProviderData>>> {
-        vec![tf_provider::resource(RegionResource), tf_provider::resource(ClusterResource), tf_provider::resource(BackupResource)]
+        vec![
+            tf_provider::resource(RegionResource),
+            tf_provider::resource(ClusterResource),
+            tf_provider::resource(BackupResource),
+        ]
     }
 
     fn data_sources() -> Vec<Box<dyn tf_provider::ErasedDataSource<ProviderData>>> {
@@ -137,7 +175,10 @@ impl tf_provider::Provider for Inferadb {
     }
 
     fn ephemeral_resources() -> Vec<Box<dyn tf_provider::ErasedEphemeralResource<ProviderData>>> {
-        vec![tf_provider::ephemeral_resource(KubeconfigResource), tf_provider::ephemeral_resource(TalosconfigResource)]
+        vec![
+            tf_provider::ephemeral_resource(KubeconfigResource),
+            tf_provider::ephemeral_resource(TalosconfigResource),
+        ]
     }
 }
 
@@ -150,11 +191,17 @@ mod tests {
 
     #[test]
     fn accepts_only_account_ids() {
-        let check = |ids: &[&str]| account_ids(&ids.iter().map(|id| Value::from(*id)).collect::<Vec<_>>());
-        assert_eq!(check(&["123456789012", "0f5e0a4f-7d0e-4a6c-9b0e-0d7c4b5a6f10"]), Ok(()));
+        let check =
+            |ids: &[&str]| account_ids(&ids.iter().map(|id| Value::from(*id)).collect::<Vec<_>>());
+        assert_eq!(
+            check(&["123456789012", "0f5e0a4f-7d0e-4a6c-9b0e-0d7c4b5a6f10"]),
+            Ok(())
+        );
         assert_eq!(
             check(&["123456789012", "abc"]).unwrap_err(),
-            "`abc` is not an account ID. Use the 12 digits of an AWS account, or the UUID of a DigitalOcean team, or the ID of a Docker engine, or the ID of a Google Cloud project."
+            "`abc` is not an account ID. Use the 12 digits of an AWS account, or the UUID of a \
+             DigitalOcean team, or the ID of a Docker engine, or the ID of a Google Cloud \
+             project."
         );
         for wrong in [&[][..], &[""], &["1234-5678-9012"]] {
             assert!(check(wrong).is_err(), "{wrong:?}");
@@ -166,16 +213,31 @@ mod tests {
         for host in ["factory.example.com", "10.0.0.5:8443"] {
             assert_eq!(registry_host(host), Ok(()), "{host}");
         }
-        for wrong in ["", "https://factory.example.com", "factory.example.com/path", "me@factory.example.com"] {
+        for wrong in [
+            "",
+            "https://factory.example.com",
+            "factory.example.com/path",
+            "me@factory.example.com",
+        ] {
             assert!(registry_host(wrong).is_err(), "{wrong}");
         }
     }
 
     #[test]
     fn the_cluster_page_documents_changes_of_all_attributes() {
-        let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/resources/cluster.md")).unwrap();
-        let section = page.split("## ").find(|section| section.starts_with("Change a cluster")).unwrap();
-        let cluster = Inferadb::resources().into_iter().find(|resource| resource.name() == "cluster").unwrap();
+        let page = std::fs::read_to_string(concat!(
+            env!("CARGO_MANIFEST_DIR"),
+            "/../docs/resources/cluster.md"
+        ))
+        .unwrap();
+        let section = page
+            .split("## ")
+            .find(|section| section.starts_with("Change a cluster"))
+            .unwrap();
+        let cluster = Inferadb::resources()
+            .into_iter()
+            .find(|resource| resource.name() == "cluster")
+            .unwrap();
         let cluster = cluster.block();
         let pools = ["control_plane", "worker_pool"].map(|name| &cluster.blocks[name].block);
         let settable: BTreeSet<&str> = std::iter::once(cluster)
@@ -185,7 +247,13 @@ mod tests {
             .map(|(name, _)| name.as_str())
             .chain(cluster.blocks.keys().map(String::as_str))
             .collect();
-        let missing: Vec<&&str> = settable.iter().filter(|name| !section.contains(&format!("`{name}`"))).collect();
-        assert!(missing.is_empty(), "provider/templates/resources/cluster.md.tmpl does not mention {missing:?}");
+        let missing: Vec<&&str> = settable
+            .iter()
+            .filter(|name| !section.contains(&format!("`{name}`")))
+            .collect();
+        assert!(
+            missing.is_empty(),
+            "provider/templates/resources/cluster.md.tmpl does not mention {missing:?}"
+        );
     }
 }

@@ -8,15 +8,34 @@ use tf_provider::{Diagnostic, Value, path};
 /// The value of a `tags` attribute.
 pub(crate) type Tags = BTreeMap<String, Value<String>>;
 
-/// Checks all tags of a resource, including `default_tags`, against the rules of the clouds that get them.
-pub(crate) fn check_all(all: &Value<Tags>, clouds: impl IntoIterator<Item = ProviderType>) -> Result<(), Diagnostic> {
-    let Some(all) = all.known() else { return Ok(()) };
-    check_combination(all).map_err(|problem| Diagnostic::error("Invalid tags").detail(problem).at(path!("tags")))?;
+/// Checks all tags of a resource, including `default_tags`, against the rules of the clouds that
+/// get them.
+pub(crate) fn check_all(
+    all: &Value<Tags>,
+    clouds: impl IntoIterator<Item = ProviderType>,
+) -> Result<(), Diagnostic> {
+    let Some(all) = all.known() else {
+        return Ok(());
+    };
+    check_combination(all).map_err(|problem| {
+        Diagnostic::error("Invalid tags")
+            .detail(problem)
+            .at(path!("tags"))
+    })?;
     for cloud in clouds {
-        let Some(rules) = &cloud.descriptor().tag_rules else { continue };
-        let each = || all.iter().try_for_each(|(key, value)| rules.check(key, value.as_str().unwrap_or_default()));
+        let Some(rules) = &cloud.descriptor().tag_rules else {
+            continue;
+        };
+        let each = || {
+            all.iter()
+                .try_for_each(|(key, value)| rules.check(key, value.as_str().unwrap_or_default()))
+        };
         let checked = rules.check_count(all.len()).and_then(|()| each());
-        checked.map_err(|problem| Diagnostic::error(format!("Invalid tags for `{cloud}`")).detail(problem).at(path!("tags")))?;
+        checked.map_err(|problem| {
+            Diagnostic::error(format!("Invalid tags for `{cloud}`"))
+                .detail(problem)
+                .at(path!("tags"))
+        })?;
     }
     Ok(())
 }
@@ -26,7 +45,8 @@ fn check_combination(tags: &Tags) -> Result<(), String> {
     for key in tags.keys() {
         if let Some(other) = keys.insert(key.to_lowercase(), key) {
             return Err(format!(
-                "Tags `{other}` and `{key}` differ only in case, which not every cloud allows. Rename or remove one."
+                "Tags `{other}` and `{key}` differ only in case, which not every cloud allows. \
+                 Rename or remove one."
             ));
         }
     }
@@ -40,14 +60,21 @@ pub(crate) fn check(tags: &Tags) -> Result<(), String> {
         return Err("The key of a tag is empty. Remove the tag.".to_owned());
     }
     let reserved = tags.keys().find(|key| key.starts_with(TAG_PREFIX));
-    reserved.map_or(Ok(()), |key| Err(format!("Tag `{key}` is reserved for the provider. Choose another key.")))
+    reserved.map_or(Ok(()), |key| {
+        Err(format!(
+            "Tag `{key}` is reserved for the provider. Choose another key."
+        ))
+    })
 }
 
-/// Updates the tags in the state with those of the cloud resource. Ignores tags that the state does not have, because others may
-/// add their own. An import has no state yet and includes all tags.
+/// Updates the tags in the state with those of the cloud resource. Ignores tags that the state does
+/// not have, because others may add their own. An import has no state yet and includes all tags.
 pub(crate) fn refresh(state: &Value<Tags>, existing: &BTreeMap<String, String>) -> Value<Tags> {
     let is_managed = |key: &String| state.known().is_none_or(|state| state.contains_key(key));
-    let managed = existing.iter().filter(|(key, _)| is_managed(key)).map(|(key, value)| (key.clone(), value.as_str().into()));
+    let managed = existing
+        .iter()
+        .filter(|(key, _)| is_managed(key))
+        .map(|(key, value)| (key.clone(), value.as_str().into()));
     Value::Known(managed.collect())
 }
 
@@ -56,7 +83,10 @@ mod tests {
     use super::*;
 
     fn tags(entries: &[(&str, &str)]) -> Tags {
-        entries.iter().map(|(key, value)| ((*key).to_owned(), Value::from(*value))).collect()
+        entries
+            .iter()
+            .map(|(key, value)| ((*key).to_owned(), Value::from(*value)))
+            .collect()
     }
 
     #[test]
@@ -65,8 +95,11 @@ mod tests {
         for key in ["inferadb.com/claim", ""] {
             assert!(check(&tags(&[(key, "x")])).is_err(), "{key}");
         }
-        let many: Tags = (0..36).map(|n| (format!("key-{n}"), Value::from("x"))).collect();
-        for wrong in [many, tags(&[("Name", "x")]), tags(&[("aws:created", "x")])].map(Value::Known) {
+        let many: Tags = (0..36)
+            .map(|n| (format!("key-{n}"), Value::from("x")))
+            .collect();
+        for wrong in [many, tags(&[("Name", "x")]), tags(&[("aws:created", "x")])].map(Value::Known)
+        {
             assert!(check_all(&wrong, [ProviderType::Docker, ProviderType::Aws]).is_err());
             assert_eq!(check_all(&wrong, [ProviderType::Docker]), Ok(()));
         }
@@ -81,8 +114,16 @@ mod tests {
     #[test]
     fn refreshes_only_managed_tags() {
         let state = Value::Known(tags(&[("team", "platform"), ("cost", "7")]));
-        let existing = [("team", "data"), ("somebody", "else")].map(|(key, value)| (key.to_owned(), value.to_owned())).into();
-        assert_eq!(refresh(&state, &existing), Value::Known(tags(&[("team", "data")])));
-        assert_eq!(refresh(&Value::Null, &existing), Value::Known(tags(&[("team", "data"), ("somebody", "else")])));
+        let existing = [("team", "data"), ("somebody", "else")]
+            .map(|(key, value)| (key.to_owned(), value.to_owned()))
+            .into();
+        assert_eq!(
+            refresh(&state, &existing),
+            Value::Known(tags(&[("team", "data")]))
+        );
+        assert_eq!(
+            refresh(&Value::Null, &existing),
+            Value::Known(tags(&[("team", "data"), ("somebody", "else")]))
+        );
     }
 }

@@ -4,18 +4,27 @@ use std::collections::BTreeMap;
 
 use tf_provider::{Diagnostic, Value, path};
 
-/// Returns the strings in a list attribute. Null is an empty list. Returns `None` if a value is unknown.
+/// Returns the strings in a list attribute. Null is an empty list. Returns `None` if a value is
+/// unknown.
 pub(crate) fn strings(list: &Value<Vec<Value<String>>>) -> Option<Vec<String>> {
     match list {
         Value::Null => Some(Vec::new()),
         Value::Unknown(_) => None,
-        Value::Known(items) => items.iter().map(|item| item.as_str().map(str::to_owned)).collect(),
+        Value::Known(items) => items
+            .iter()
+            .map(|item| item.as_str().map(str::to_owned))
+            .collect(),
     }
 }
 
-/// Returns the strings in a map attribute. Null is an empty map. Returns `None` if a value is unknown.
-pub(crate) fn string_map(map: &Value<BTreeMap<String, Value<String>>>) -> Option<BTreeMap<String, String>> {
-    let Value::Known(map) = map else { return map.is_null().then(BTreeMap::new) };
+/// Returns the strings in a map attribute. Null is an empty map. Returns `None` if a value is
+/// unknown.
+pub(crate) fn string_map(
+    map: &Value<BTreeMap<String, Value<String>>>,
+) -> Option<BTreeMap<String, String>> {
+    let Value::Known(map) = map else {
+        return map.is_null().then(BTreeMap::new);
+    };
     map.iter()
         .filter(|(_, value)| !value.is_null())
         .map(|(key, value)| value.as_str().map(|value| (key.clone(), value.to_owned())))
@@ -24,7 +33,12 @@ pub(crate) fn string_map(map: &Value<BTreeMap<String, Value<String>>>) -> Option
 
 /// Returns a list attribute that contains the elements as strings.
 pub(crate) fn list_value<T: ToString>(elements: &[T]) -> Value<Vec<Value<String>>> {
-    Value::Known(elements.iter().map(|element| element.to_string().into()).collect())
+    Value::Known(
+        elements
+            .iter()
+            .map(|element| element.to_string().into())
+            .collect(),
+    )
 }
 
 /// Returns whether two lists have the same elements in any order.
@@ -40,7 +54,11 @@ pub(crate) fn same_elements(one: &[String], other: &[String]) -> bool {
 
 /// Returns a string attribute, which is null if the text is empty.
 pub(crate) fn non_empty(text: &str) -> Value<String> {
-    if text.is_empty() { Value::Null } else { text.into() }
+    if text.is_empty() {
+        Value::Null
+    } else {
+        text.into()
+    }
 }
 
 /// Returns the error for an attribute that is still unknown when Terraform applies the plan.

@@ -1,5 +1,5 @@
-//! Generates the provider's pages from its schema, `provider/templates` and `examples/`, and runs the tests that generate all other
-//! pages.
+//! Generates the provider's pages from its schema, `provider/templates` and `examples/`, and runs
+//! the tests that generate all other pages.
 
 use std::collections::BTreeMap;
 use std::os::unix::fs::symlink;
@@ -12,14 +12,26 @@ use crate::tools::{self, Toolbox, run_quietly};
 use crate::workspace::{built, files};
 use crate::{flux, format};
 
-/// What tfplugindocs generates in `docs`. It would delete the guides, so it writes into [`SCRATCH`].
-const GENERATED: [&str; 4] = ["index.md", "resources", "data-sources", "ephemeral-resources"];
+/// What tfplugindocs generates in `docs`. It would delete the guides, so it writes into
+/// [`SCRATCH`].
+const GENERATED: [&str; 4] = [
+    "index.md",
+    "resources",
+    "data-sources",
+    "ephemeral-resources",
+];
 const SCRATCH: &str = ".build/docs";
 
 pub(crate) fn run(sh: &Shell) -> Result<()> {
     tools::require(sh, &["cc", "git", "go", "terraform"])?;
     let toolbox = Toolbox::new(sh);
-    toolbox.provide_all(&[flux::TOOLS, &["tfplugindocs", "terraform-docs", "cilium", "flux-oracle"]].concat())?;
+    toolbox.provide_all(
+        &[
+            flux::TOOLS,
+            &["tfplugindocs", "terraform-docs", "cilium", "flux-oracle"],
+        ]
+        .concat(),
+    )?;
     cmd!(sh, "cargo build --locked --workspace --bins").run()?;
     let pages = generate(sh)?;
     for path in GENERATED {
@@ -28,25 +40,48 @@ pub(crate) fn run(sh: &Shell) -> Result<()> {
     for (path, page) in pages {
         sh.write_file(Path::new("docs").join(path), page)?;
     }
-    let others = cmd!(sh, "cargo test --locked --workspace --tests --quiet -- --include-ignored is_up_to_date --skip slow::");
-    Ok(others.env("UPDATE_DOCS", "1").env("PATH", toolbox.path()?).run()?)
+    let others = cmd!(
+        sh,
+        "cargo test --locked --workspace --tests --quiet -- --include-ignored is_up_to_date \
+         --skip slow::"
+    );
+    Ok(others
+        .env("UPDATE_DOCS", "1")
+        .env("PATH", toolbox.path()?)
+        .run()?)
 }
 
 /// Fails if a page of the built provider is out of date, or if an example is invalid.
 pub(crate) fn check(sh: &Shell) -> Result<()> {
     let generated = generate(sh)?;
     let committed = read_pages(sh, Path::new("docs"))?;
-    let mut stale: Vec<_> =
-        generated.keys().chain(committed.keys()).filter(|path| generated.get(*path) != committed.get(*path)).collect();
+    let mut stale: Vec<_> = generated
+        .keys()
+        .chain(committed.keys())
+        .filter(|path| generated.get(*path) != committed.get(*path))
+        .collect();
     stale.sort();
     stale.dedup();
-    ensure!(stale.is_empty(), "these pages in docs/ are out of date: {stale:?}. Run `make docs`.");
+    ensure!(
+        stale.is_empty(),
+        "these pages in docs/ are out of date: {stale:?}. Run `make docs`."
+    );
     tfplugindocs(sh, &["validate"])?;
 
     // The examples refer to each other, so validate them as one configuration.
-    let examples = files(sh, &["examples/provider/provider.tf", "examples/*resources/*.tf", "examples/data-sources/*.tf"])?;
+    let examples = files(
+        sh,
+        &[
+            "examples/provider/provider.tf",
+            "examples/*resources/*.tf",
+            "examples/data-sources/*.tf",
+        ],
+    )?;
     for example in examples {
-        sh.write_file(format!("{SCRATCH}/examples/{}", example.replace('/', "-")), sh.read_file(&example)?)?;
+        sh.write_file(
+            format!("{SCRATCH}/examples/{}", example.replace('/', "-")),
+            sh.read_file(&example)?,
+        )?;
     }
     terraform(sh, "examples", &["validate", "-no-color"]).map(drop)
 }
@@ -55,25 +90,55 @@ pub(crate) fn check(sh: &Shell) -> Result<()> {
 fn generate(sh: &Shell) -> Result<BTreeMap<PathBuf, String>> {
     sh.remove_path(SCRATCH)?;
     let provider = sh.create_dir(format!("{SCRATCH}/provider"))?;
-    symlink(built(sh, "terraform-provider-inferadb"), provider.join("terraform-provider-inferadb"))?;
+    symlink(
+        built(sh, "terraform-provider-inferadb"),
+        provider.join("terraform-provider-inferadb"),
+    )?;
     // tfplugindocs only finds providers in the namespace `hashicorp`, so override that name too.
-    let overrides =
-        ["hashicorp", "inferadb"].map(|namespace| format!("\"{namespace}/inferadb\" = \"{}\"\n", provider.display())).concat();
-    let settings = format!("disable_checkpoint = true\nprovider_installation {{\ndev_overrides {{\n{overrides}}}\n}}\n");
+    let overrides = ["hashicorp", "inferadb"]
+        .map(|namespace| format!("\"{namespace}/inferadb\" = \"{}\"\n", provider.display()))
+        .concat();
+    let settings = format!(
+        "disable_checkpoint = true\nprovider_installation {{\ndev_overrides {{\n{overrides}}}\n\
+         }}\n"
+    );
     sh.write_file(format!("{SCRATCH}/cli.tfrc"), settings)?;
-    sh.write_file(format!("{SCRATCH}/configuration/main.tf"), "provider \"inferadb\" {}\n")?;
-    sh.write_file(format!("{SCRATCH}/schema.json"), terraform(sh, "configuration", &["providers", "schema", "-json"])?)?;
+    sh.write_file(
+        format!("{SCRATCH}/configuration/main.tf"),
+        "provider \"inferadb\" {}\n",
+    )?;
+    sh.write_file(
+        format!("{SCRATCH}/schema.json"),
+        terraform(sh, "configuration", &["providers", "schema", "-json"])?,
+    )?;
 
     let folder = format!("{SCRATCH}/pages");
-    tfplugindocs(sh, &["generate", "--rendered-provider-name", "InferaDB", "--website-source-dir=provider/templates", "--rendered-website-dir", &folder])?;
-    Ok(read_pages(sh, Path::new(&folder))?.into_iter().map(|(path, page)| (path, format::wrap_markdown(&page))).collect())
+    tfplugindocs(
+        sh,
+        &[
+            "generate",
+            "--rendered-provider-name",
+            "InferaDB",
+            "--website-source-dir=provider/templates",
+            "--rendered-website-dir",
+            &folder,
+        ],
+    )?;
+    Ok(read_pages(sh, Path::new(&folder))?
+        .into_iter()
+        .map(|(path, page)| (path, format::wrap_markdown(&page)))
+        .collect())
 }
 
 fn read_pages(sh: &Shell, folder: &Path) -> Result<BTreeMap<PathBuf, String>> {
     let folder = sh.current_dir().join(folder);
     let mut pages = BTreeMap::new();
     for path in GENERATED.map(|path| folder.join(path)) {
-        for page in if path.is_dir() { sh.read_dir(&path)? } else { vec![path] } {
+        for page in if path.is_dir() {
+            sh.read_dir(&path)?
+        } else {
+            vec![path]
+        } {
             pages.insert(page.strip_prefix(&folder)?.to_owned(), sh.read_file(&page)?);
         }
     }
@@ -82,13 +147,17 @@ fn read_pages(sh: &Shell, folder: &Path) -> Result<BTreeMap<PathBuf, String>> {
 
 fn terraform(sh: &Shell, folder: &str, arguments: &[&str]) -> Result<String> {
     let settings = sh.current_dir().join(SCRATCH).join("cli.tfrc");
-    let command = cmd!(sh, "terraform -chdir={SCRATCH}/{folder} {arguments...}").env("TF_CLI_CONFIG_FILE", settings);
+    let command = cmd!(sh, "terraform -chdir={SCRATCH}/{folder} {arguments...}")
+        .env("TF_CLI_CONFIG_FILE", settings);
     run_quietly(command.env_remove("TF_WORKSPACE").env_remove("TF_CLI_ARGS"))
 }
 
 /// With the schema in a file, tfplugindocs neither builds the provider nor downloads Terraform.
 fn tfplugindocs(sh: &Shell, arguments: &[&str]) -> Result<()> {
-    let options = ["--provider-name=terraform-provider-inferadb".to_owned(), format!("--providers-schema={SCRATCH}/schema.json")];
+    let options = [
+        "--provider-name=terraform-provider-inferadb".to_owned(),
+        format!("--providers-schema={SCRATCH}/schema.json"),
+    ];
     let program = Toolbox::new(sh).program("tfplugindocs");
     run_quietly(cmd!(sh, "{program} {arguments...} {options...}")).map(drop)
 }

@@ -1,6 +1,10 @@
 //! Developer tasks: `cargo xtask --help`. The Makefile has short names for the common ones.
 
-#![allow(clippy::print_stdout, clippy::print_stderr, reason = "the output of the program")]
+#![allow(
+    clippy::print_stdout,
+    clippy::print_stderr,
+    reason = "the output of the program"
+)]
 
 mod docs;
 mod flux;
@@ -45,8 +49,12 @@ enum Task {
 fn run(task: Task) -> anyhow::Result<()> {
     let sh = Shell::new()?;
     let current = sh.current_dir();
-    let root = current.ancestors().find(|folder| folder.join("versions.yaml").is_file());
-    sh.change_dir(root.context("no parent folder has versions.yaml. Run the command inside the repository.")?);
+    let root = current
+        .ancestors()
+        .find(|folder| folder.join("versions.yaml").is_file());
+    sh.change_dir(
+        root.context("no parent folder has versions.yaml. Run the command inside the repository.")?,
+    );
     match task {
         Task::Check => test::check(&sh),
         Task::Test(args) => test::run(&sh, &args),

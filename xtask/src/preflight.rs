@@ -1,4 +1,5 @@
-//! Checks the machine before a long build. Without enough memory, the compiler is killed after minutes, and does not say why.
+//! Checks the machine before a long build. Without enough memory, the compiler is killed after
+//! minutes, and does not say why.
 
 use anyhow::{Result, bail};
 use sysinfo::System;
@@ -16,20 +17,33 @@ pub(crate) fn run(sh: &Shell) -> Result<()> {
     memory(sh)
 }
 
-/// Fails if the AWS SDK has to be compiled and cannot fit. Warns if it fits only after other programs are closed.
+/// Fails if the AWS SDK has to be compiled and cannot fit. Warns if it fits only after other
+/// programs are closed.
 pub(crate) fn memory(sh: &Shell) -> Result<()> {
     let compiled = sh.read_dir(built(sh, "deps")).unwrap_or_default();
-    let is_sdk = |name: &str| name.starts_with("libaws_sdk_ec2-") && name.rsplit('.').next() == Some("rlib");
-    if compiled.iter().filter_map(|file| file.file_name()?.to_str()).any(is_sdk) {
+    let is_sdk =
+        |name: &str| name.starts_with("libaws_sdk_ec2-") && name.rsplit('.').next() == Some("rlib");
+    if compiled
+        .iter()
+        .filter_map(|file| file.file_name()?.to_str())
+        .any(is_sdk)
+    {
         return Ok(());
     }
     let mut system = System::new()?;
     system.refresh_memory();
-    let total = system.cgroup_limits().map_or(system.total_memory(), |limits| limits.total_memory);
-    if let Some(warning) = judge(total + system.total_swap(), system.available_memory().min(total) + system.free_swap())? {
+    let total = system
+        .cgroup_limits()
+        .map_or(system.total_memory(), |limits| limits.total_memory);
+    if let Some(warning) = judge(
+        total + system.total_swap(),
+        system.available_memory().min(total) + system.free_swap(),
+    )? {
         eprintln!("warning: {warning}");
     }
-    eprintln!("The first build compiles the AWS SDK. On two cores, it takes about a quarter of an hour.");
+    eprintln!(
+        "The first build compiles the AWS SDK. On two cores, it takes about a quarter of an hour."
+    );
     Ok(())
 }
 
@@ -39,11 +53,17 @@ fn judge(total: u64, available: u64) -> Result<Option<String>> {
     let need = format!("compiling the AWS SDK takes {} GB of memory", NEEDED / GB);
     if total < NEEDED {
         bail!(
-            "{need}, and this machine has {}. Add memory or swap space. In a container or VM, raise its limit.",
+            "{need}, and this machine has {}. Add memory or swap space. In a container or VM, \
+             raise its limit.",
             gigabytes(total)
         );
     }
-    Ok((available < NEEDED).then(|| format!("{need}, and only {} are free. Close other programs.", gigabytes(available))))
+    Ok((available < NEEDED).then(|| {
+        format!(
+            "{need}, and only {} are free. Close other programs.",
+            gigabytes(available)
+        )
+    }))
 }
 
 #[cfg(test)]
@@ -52,8 +72,18 @@ mod tests {
 
     #[test]
     fn refuses_a_small_machine_and_warns_on_a_busy_one() {
-        assert!(judge(4_100_000_000, 4 * GB).unwrap_err().to_string().contains("8 GB of memory, and this machine has 4.1 GB"));
-        assert!(judge(16 * GB, 3 * GB).unwrap().unwrap().contains("only 3.0 GB are free"));
+        assert!(
+            judge(4_100_000_000, 4 * GB)
+                .unwrap_err()
+                .to_string()
+                .contains("8 GB of memory, and this machine has 4.1 GB")
+        );
+        assert!(
+            judge(16 * GB, 3 * GB)
+                .unwrap()
+                .unwrap()
+                .contains("only 3.0 GB are free")
+        );
         assert_eq!(judge(16 * GB, 8 * GB).unwrap(), None);
     }
 }

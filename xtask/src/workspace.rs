@@ -7,12 +7,31 @@ use xshell::{Shell, cmd};
 
 /// Returns the regular files that Git tracks or would add, and that match one of these pathspecs.
 pub(crate) fn files(sh: &Shell, patterns: &[&str]) -> Result<Vec<String>> {
-    let listed = cmd!(sh, "git ls-files -z --cached --others --exclude-standard -- {patterns...}").read()?;
-    let is_file = |path: &&str| sh.current_dir().join(path).symlink_metadata().is_ok_and(|file| file.is_file());
-    Ok(listed.split_terminator('\0').filter(is_file).map(str::to_owned).collect())
+    let listed = cmd!(
+        sh,
+        "git ls-files -z --cached --others --exclude-standard -- {patterns...}"
+    )
+    .read()?;
+    let is_file = |path: &&str| {
+        sh.current_dir()
+            .join(path)
+            .symlink_metadata()
+            .is_ok_and(|file| file.is_file())
+    };
+    Ok(listed
+        .split_terminator('\0')
+        .filter(is_file)
+        .map(str::to_owned)
+        .collect())
 }
 
 /// Returns the path of a build result in Cargo's development profile.
 pub(crate) fn built(sh: &Shell, name: &str) -> PathBuf {
-    sh.current_dir().join(sh.var_os("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into())).join("debug").join(name)
+    sh.current_dir()
+        .join(
+            sh.var_os("CARGO_TARGET_DIR")
+                .unwrap_or_else(|| "target".into()),
+        )
+        .join("debug")
+        .join(name)
 }

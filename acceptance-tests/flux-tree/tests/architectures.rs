@@ -20,12 +20,29 @@ fn check(objects: &str) -> Vec<String> {
     let folder = tempfile::tempdir().unwrap();
     fs::write(folder.path().join("objects"), objects).unwrap();
     fs::write(folder.path().join("skopeo"), SKOPEO).unwrap();
-    fs::set_permissions(folder.path().join("skopeo"), fs::Permissions::from_mode(0o755)).unwrap();
-    let path = format!("{}:{}", folder.path().display(), std::env::var("PATH").unwrap());
+    fs::set_permissions(
+        folder.path().join("skopeo"),
+        fs::Permissions::from_mode(0o755),
+    )
+    .unwrap();
+    let path = format!(
+        "{}:{}",
+        folder.path().display(),
+        std::env::var("PATH").unwrap()
+    );
     let mut script = Command::new(repository().join("xtask/scripts/check-architectures.sh"));
-    let output = script.arg("objects").current_dir(&folder).env("PATH", path).output().unwrap();
+    let output = script
+        .arg("objects")
+        .current_dir(&folder)
+        .env("PATH", path)
+        .output()
+        .unwrap();
     let text = String::from_utf8(output.stderr).unwrap();
-    let errors: Vec<_> = text.lines().filter_map(|line| line.strip_prefix("error: ")).map(str::to_owned).collect();
+    let errors: Vec<_> = text
+        .lines()
+        .filter_map(|line| line.strip_prefix("error: "))
+        .map(str::to_owned)
+        .collect();
     assert_eq!(output.status.success(), errors.is_empty(), "{text}");
     errors
 }
@@ -36,9 +53,17 @@ fn reports_each_image_that_it_did_not_find_for_both_architectures() {
     let good = "- image: example.com/index:1\n  image: \"example.com/index:1@sha256:1\"\nimage: example.com/engine:1\n";
     assert_eq!(check(good), [""; 0]);
     assert_eq!(
-        check(&format!("{good}image: single:1\nimage: 'example.com/unreachable:1'\n")),
-        [("example.com/unreachable:1", "amd64"), ("example.com/unreachable:1", "arm64"), ("single:1", "arm64")]
-            .map(|(image, wanted)| format!("{image} does not exist for {wanted}, or could not be read"))
+        check(&format!(
+            "{good}image: single:1\nimage: 'example.com/unreachable:1'\n"
+        )),
+        [
+            ("example.com/unreachable:1", "amd64"),
+            ("example.com/unreachable:1", "arm64"),
+            ("single:1", "arm64")
+        ]
+        .map(|(image, wanted)| format!(
+            "{image} does not exist for {wanted}, or could not be read"
+        ))
     );
     assert_eq!(check("kind: List\n"), ["objects contains no image"]);
 }

@@ -14,13 +14,27 @@ use crate::tree::{built_objects, objects_on_other_clouds, read};
 #[test]
 fn init_derives_the_settings_that_the_tests_use() {
     let copy = clouds::copy();
-    for Moved { cluster, environment, .. } in MOVED {
+    for Moved {
+        cluster,
+        environment,
+        ..
+    } in MOVED
+    {
         let path = format!("flux/clusters/{cluster}/cluster-settings.yaml");
         let expected = fs::read_to_string(copy.path().join(&path)).unwrap();
         fs::write(copy.path().join(&path), read(&path)).unwrap();
-        let files = Environment::open(copy.path(), environment).unwrap().generated_files(&Values::default()).unwrap();
-        assert_eq!(files.iter().find(|file| file.path == path).unwrap().content, expected);
-        assert_eq!(files.iter().any(|file| file.path.ends_with("/gcp.tf")), environment == "production");
+        let files = Environment::open(copy.path(), environment)
+            .unwrap()
+            .generated_files(&Values::default())
+            .unwrap();
+        assert_eq!(
+            files.iter().find(|file| file.path == path).unwrap().content,
+            expected
+        );
+        assert_eq!(
+            files.iter().any(|file| file.path.ends_with("/gcp.tf")),
+            environment == "production"
+        );
     }
 }
 
@@ -30,20 +44,43 @@ fn each_cloud_has_its_own_volumes_and_the_same_services_of_aws() {
     let objects = objects_on_other_clouds();
     for Moved { cluster, cloud, .. } in MOVED {
         let class = find(&objects, cluster, "StorageClass", "fast-ssd");
-        let driver = if cloud == "gcp" { "pd.csi.storage.gke.io" } else { "dobs.csi.digitalocean.com" };
+        let driver = if cloud == "gcp" {
+            "pd.csi.storage.gke.io"
+        } else {
+            "dobs.csi.digitalocean.com"
+        };
         assert_eq!(
-            json!([class["provisioner"], class["reclaimPolicy"], class["allowVolumeExpansion"]]),
+            json!([
+                class["provisioner"],
+                class["reclaimPolicy"],
+                class["allowVolumeExpansion"]
+            ]),
             json!([driver, "Retain", true])
         );
         // Everything else is read-only on Talos.
-        for volume in list(&find(&objects, cluster, "DaemonSet", "csi-node")["spec"]["template"]["spec"]["volumes"]) {
+        for volume in list(
+            &find(&objects, cluster, "DaemonSet", "csi-node")["spec"]["template"]["spec"]["volumes"],
+        ) {
             let path = volume["hostPath"]["path"].as_str().unwrap();
-            assert!(["/var/lib/kubelet", "/dev", "/run"].iter().any(|start| path.starts_with(start)), "{cluster}: {path}");
+            assert!(
+                ["/var/lib/kubelet", "/dev", "/run"]
+                    .iter()
+                    .any(|start| path.starts_with(start)),
+                "{cluster}: {path}"
+            );
         }
     }
     // No client of AWS gets Google's name of the region.
-    for built in objects.iter().filter(|built| built.name() != "cluster-settings") {
-        assert!(!built.object.to_string().contains("us-west1"), "{} {}", built.kind(), built.name());
+    for built in objects
+        .iter()
+        .filter(|built| built.name() != "cluster-settings")
+    {
+        assert!(
+            !built.object.to_string().contains("us-west1"),
+            "{} {}",
+            built.kind(),
+            built.name()
+        );
     }
 }
 
@@ -64,11 +101,22 @@ fn without_zones_replicas_spread_over_nodes_and_one_is_drained_at_a_time() {
         );
     }
     let database = &find(&objects, cluster, "FoundationDBCluster", "inferadb-fdb")["spec"];
-    assert_eq!(database["databaseConfiguration"]["redundancy_mode"], "triple");
+    assert_eq!(
+        database["databaseConfiguration"]["redundancy_mode"],
+        "triple"
+    );
     assert!(!database.to_string().contains("data_hall"));
     for class in ["log", "stateless"] {
-        let budget = find(&objects, cluster, "PodDisruptionBudget", &format!("fdb-{class}"));
-        assert_eq!(budget["spec"]["minAvailable"], database["processCounts"][class].as_u64().unwrap() - 1);
+        let budget = find(
+            &objects,
+            cluster,
+            "PodDisruptionBudget",
+            &format!("fdb-{class}"),
+        );
+        assert_eq!(
+            budget["spec"]["minAvailable"],
+            database["processCounts"][class].as_u64().unwrap() - 1
+        );
     }
 }
 
@@ -78,7 +126,11 @@ fn only_clouds_with_spot_nodes_alert_on_their_absence() {
     let objects = objects_on_other_clouds();
     for Moved { cluster, cloud, .. } in MOVED {
         let rules = find(&objects, cluster, "PrometheusRule", "cost").to_string();
-        assert_eq!(rules.contains("SpotFallbackOverBudget"), cloud == "gcp", "{cluster}");
+        assert_eq!(
+            rules.contains("SpotFallbackOverBudget"),
+            cloud == "gcp",
+            "{cluster}"
+        );
     }
 }
 
@@ -88,25 +140,45 @@ fn only_clouds_with_spot_nodes_alert_on_their_absence() {
 fn only_the_documented_workloads_use_the_host_network() {
     let mut actual = BTreeSet::new();
     for objects in [built_objects(), &objects_on_other_clouds()] {
-        for settings in objects.iter().filter(|built| built.name() == "cluster-settings") {
+        for settings in objects
+            .iter()
+            .filter(|built| built.name() == "cluster-settings")
+        {
             let cluster = &settings.cluster;
             let cloud = settings.object["data"]["PROVIDER_TYPE"].as_str().unwrap();
-            find(objects, cluster, "CiliumClusterwideNetworkPolicy", "deny-metadata-service");
+            find(
+                objects,
+                cluster,
+                "CiliumClusterwideNetworkPolicy",
+                "deny-metadata-service",
+            );
             if cloud != "docker" {
-                let binding = &find(objects, cluster, "ValidatingAdmissionPolicyBinding", "host-network")["spec"];
+                let binding = &find(
+                    objects,
+                    cluster,
+                    "ValidatingAdmissionPolicyBinding",
+                    "host-network",
+                )["spec"];
                 assert_eq!(
                     binding["matchResources"]["namespaceSelector"]["matchExpressions"][0]["values"],
                     json!(["kube-system"])
                 );
             }
-            let own =
-                objects.iter().filter(|it| it.cluster == *cluster && it.object.to_string().contains(r#""hostNetwork":true"#));
-            actual.extend(own.map(|built| format!("{}/{} on {cloud}", built.namespace(), built.name())));
+            let own = objects.iter().filter(|it| {
+                it.cluster == *cluster && it.object.to_string().contains(r#""hostNetwork":true"#)
+            });
+            actual.extend(
+                own.map(|built| format!("{}/{} on {cloud}", built.namespace(), built.name())),
+            );
         }
     }
     let rows = table("docs/network-access.md", "| workload | clouds |");
     assert_eq!(
         actual,
-        rows.iter().flat_map(|row| row[1].split(", ").map(move |cloud| format!("{} on {cloud}", row[0]))).collect()
+        rows.iter()
+            .flat_map(|row| row[1]
+                .split(", ")
+                .map(move |cloud| format!("{} on {cloud}", row[0])))
+            .collect()
     );
 }

@@ -7,7 +7,10 @@ use serde_json::Value as Json;
 use crate::tree::{REQUIRED, built_objects, clusters, files, read, yaml};
 
 fn settings(cluster: &str) -> serde_json::Map<String, Json> {
-    yaml(&format!("flux/clusters/{cluster}/cluster-settings.yaml"))["data"].as_object().unwrap().clone()
+    yaml(&format!("flux/clusters/{cluster}/cluster-settings.yaml"))["data"]
+        .as_object()
+        .unwrap()
+        .clone()
 }
 
 #[test]
@@ -22,20 +25,34 @@ fn cluster_directories_differ_only_in_settings_and_sync() {
     // Also removes patches for the source that Flux syncs.
     let without_sync = |text: &str| {
         let mut instance: Json = serde_saphyr::from_str(text).unwrap();
-        let sync = instance["spec"].as_object_mut().unwrap().remove("sync").unwrap();
-        let patches = instance["spec"]["kustomize"]["patches"].as_array_mut().unwrap();
+        let sync = instance["spec"]
+            .as_object_mut()
+            .unwrap()
+            .remove("sync")
+            .unwrap();
+        let patches = instance["spec"]["kustomize"]["patches"]
+            .as_array_mut()
+            .unwrap();
         patches.retain(|patch| patch["target"]["kind"] != sync["kind"]);
         instance
     };
     let expected = files("flux/clusters/dev-local");
     for cluster in clusters() {
         let actual = files(&format!("flux/clusters/{cluster}"));
-        assert_eq!(expected.keys().collect::<Vec<_>>(), actual.keys().collect::<Vec<_>>(), "{cluster}");
+        assert_eq!(
+            expected.keys().collect::<Vec<_>>(),
+            actual.keys().collect::<Vec<_>>(),
+            "{cluster}"
+        );
         for (name, text) in actual {
             match name.as_str() {
                 "cluster-settings.yaml" => {}
                 "flux-system/flux-instance.yaml" => {
-                    assert_eq!(without_sync(&expected[&name]), without_sync(&text), "{cluster}/{name}");
+                    assert_eq!(
+                        without_sync(&expected[&name]),
+                        without_sync(&text),
+                        "{cluster}/{name}"
+                    );
                 }
                 _ => assert_eq!(expected[&name], text, "{cluster}/{name}"),
             }
@@ -43,16 +60,28 @@ fn cluster_directories_differ_only_in_settings_and_sync() {
     }
 }
 
-/// The Kustomization `controllers` waits up to 15 minutes for its objects, and each dependency delays a commit by one retry.
+/// The Kustomization `controllers` waits up to 15 minutes for its objects, and each dependency
+/// delays a commit by one retry.
 #[test]
 fn commits_wait_neither_for_old_health_checks_nor_for_slow_retries() {
     for cluster in clusters() {
-        let instance = yaml(&format!("flux/clusters/{cluster}/flux-system/flux-instance.yaml"));
+        let instance = yaml(&format!(
+            "flux/clusters/{cluster}/flux-system/flux-instance.yaml"
+        ));
         let patches = instance["spec"]["kustomize"]["patches"].as_array().unwrap();
-        let patch = patches.iter().find(|patch| patch["target"]["name"] == "kustomize-controller").unwrap();
+        let patch = patches
+            .iter()
+            .find(|patch| patch["target"]["name"] == "kustomize-controller")
+            .unwrap();
         let operations: Json = serde_saphyr::from_str(patch["patch"].as_str().unwrap()).unwrap();
-        assert_eq!(operations[0]["value"], "--feature-gates=CancelHealthCheckOnNewRevision=true", "{cluster}");
-        assert_eq!(operations[1]["value"], "--requeue-dependency=5s", "{cluster}");
+        assert_eq!(
+            operations[0]["value"], "--feature-gates=CancelHealthCheckOnNewRevision=true",
+            "{cluster}"
+        );
+        assert_eq!(
+            operations[1]["value"], "--requeue-dependency=5s",
+            "{cluster}"
+        );
     }
 }
 
@@ -61,8 +90,15 @@ fn clusters_have_the_same_setting_names() {
     let names: Vec<_> = settings("dev-local").keys().cloned().collect();
     for cluster in clusters() {
         let settings = settings(cluster);
-        assert_eq!(names, settings.keys().cloned().collect::<Vec<_>>(), "{cluster}");
-        assert!(settings.values().all(Json::is_string), "{cluster}: values of a ConfigMap must be strings");
+        assert_eq!(
+            names,
+            settings.keys().cloned().collect::<Vec<_>>(),
+            "{cluster}"
+        );
+        assert!(
+            settings.values().all(Json::is_string),
+            "{cluster}: values of a ConfigMap must be strings"
+        );
         assert_eq!(settings["CLUSTER_NAME"], cluster);
     }
 }
@@ -71,16 +107,30 @@ fn clusters_have_the_same_setting_names() {
 fn readme_lists_the_settings_in_use() {
     let page = read("flux/README.md");
     let section = page.split("## Settings in use\n").nth(1).unwrap();
-    let table = section.lines().skip_while(|line| !line.starts_with('|')).take_while(|line| line.starts_with('|'));
-    let documented: BTreeSet<_> =
-        table.filter_map(|line| line.strip_prefix("| `")?.split('`').next()).map(str::to_owned).collect();
+    let table = section
+        .lines()
+        .skip_while(|line| !line.starts_with('|'))
+        .take_while(|line| line.starts_with('|'));
+    let documented: BTreeSet<_> = table
+        .filter_map(|line| line.strip_prefix("| `")?.split('`').next())
+        .map(str::to_owned)
+        .collect();
     let files = files("flux");
-    let manifests: Vec<_> = files.iter().filter(|(name, _)| *name != "README.md" && !name.starts_with("plugins/")).collect();
+    let manifests: Vec<_> = files
+        .iter()
+        .filter(|(name, _)| *name != "README.md" && !name.starts_with("plugins/"))
+        .collect();
     let in_use: BTreeSet<_> = settings("dev-local")
         .keys()
         .filter(|name| {
-            let references = [format!("${{{name}}}"), format!("${{{name}:"), format!("fieldPath: data.{name}\n")];
-            manifests.iter().any(|(_, text)| references.iter().any(|reference| text.contains(reference)))
+            let references = [
+                format!("${{{name}}}"),
+                format!("${{{name}:"),
+                format!("fieldPath: data.{name}\n"),
+            ];
+            manifests
+                .iter()
+                .any(|(_, text)| references.iter().any(|reference| text.contains(reference)))
         })
         .cloned()
         .collect();
@@ -90,8 +140,13 @@ fn readme_lists_the_settings_in_use() {
 #[test]
 fn clusters_sync_their_own_directory() {
     for cluster in clusters() {
-        let instance = yaml(&format!("flux/clusters/{cluster}/flux-system/flux-instance.yaml"));
-        assert_eq!(instance["spec"]["sync"]["path"], format!("flux/clusters/{cluster}"));
+        let instance = yaml(&format!(
+            "flux/clusters/{cluster}/flux-system/flux-instance.yaml"
+        ));
+        assert_eq!(
+            instance["spec"]["sync"]["path"],
+            format!("flux/clusters/{cluster}")
+        );
     }
 }
 
@@ -100,9 +155,20 @@ fn clusters_sync_their_own_directory() {
 fn flux_builds_every_kustomization_of_every_cluster() {
     let objects = built_objects();
     for cluster in clusters() {
-        let kustomizations: BTreeSet<_> =
-            objects.iter().filter(|object| object.cluster == cluster).map(|object| object.kustomization.as_str()).collect();
-        let expected = BTreeSet::from(["apps", "configs", "controllers", "database", "flux-system", "operations", "sources"]);
+        let kustomizations: BTreeSet<_> = objects
+            .iter()
+            .filter(|object| object.cluster == cluster)
+            .map(|object| object.kustomization.as_str())
+            .collect();
+        let expected = BTreeSet::from([
+            "apps",
+            "configs",
+            "controllers",
+            "database",
+            "flux-system",
+            "operations",
+            "sources",
+        ]);
         assert_eq!(kustomizations, expected, "{cluster}");
     }
 }
@@ -111,17 +177,38 @@ fn flux_builds_every_kustomization_of_every_cluster() {
 #[ignore = "needs flux-oracle"]
 fn kustomizations_use_the_paths_and_source_of_their_cluster() {
     let objects = built_objects();
-    for built in objects.iter().filter(|built| built.kind() == "Kustomization" && built.name() != "sources") {
-        let environment = settings(&built.cluster)["ENVIRONMENT"].as_str().unwrap().to_owned();
+    for built in objects
+        .iter()
+        .filter(|built| built.kind() == "Kustomization" && built.name() != "sources")
+    {
+        let environment = settings(&built.cluster)["ENVIRONMENT"]
+            .as_str()
+            .unwrap()
+            .to_owned();
         let path = built.object["spec"]["path"].as_str().unwrap();
-        assert!(path.split('/').any(|part| part == environment), "{}: {} has the path {path}", built.cluster, built.name());
-        let source = if built.cluster == "dev-local" { "OCIRepository" } else { "GitRepository" };
-        assert_eq!(built.object["spec"]["sourceRef"]["kind"], source, "{}: {}", built.cluster, built.name());
+        assert!(
+            path.split('/').any(|part| part == environment),
+            "{}: {} has the path {path}",
+            built.cluster,
+            built.name()
+        );
+        let source = if built.cluster == "dev-local" {
+            "OCIRepository"
+        } else {
+            "GitRepository"
+        };
+        assert_eq!(
+            built.object["spec"]["sourceRef"]["kind"],
+            source,
+            "{}: {}",
+            built.cluster,
+            built.name()
+        );
     }
 }
 
-/// Otherwise Cilium would restart when Flux adopts the release.
-/// A node without WireGuard cannot reach the pods of the others, so it must be on from the first boot.
+/// Otherwise Cilium would restart when Flux adopts the release. A node without WireGuard cannot
+/// reach the pods of the others, so it must be on from the first boot.
 #[test]
 #[ignore = "needs flux-oracle"]
 fn traffic_between_pods_is_encrypted() {
@@ -129,20 +216,47 @@ fn traffic_between_pods_is_encrypted() {
     for setting in [r#"enable-wireguard: "true""#, r#"routing-mode: "tunnel""#] {
         assert!(manifest.contains(setting), "{setting}");
     }
-    for built in built_objects().iter().filter(|built| built.kind() == "HelmRelease" && built.name() == "cilium") {
+    for built in built_objects()
+        .iter()
+        .filter(|built| built.kind() == "HelmRelease" && built.name() == "cilium")
+    {
         let values = &built.object["spec"]["values"];
-        assert_eq!(values["encryption"], serde_json::json!({ "enabled": true, "type": "wireguard" }), "{}", built.cluster);
-        assert!(values["MTU"].is_null(), "Cilium subtracts the overhead from the interface's MTU");
+        assert_eq!(
+            values["encryption"],
+            serde_json::json!({ "enabled": true, "type": "wireguard" }),
+            "{}",
+            built.cluster
+        );
+        assert!(
+            values["MTU"].is_null(),
+            "Cilium subtracts the overhead from the interface's MTU"
+        );
     }
-    let has_firewall = files("terraform/talos/patches").values().any(|patch| patch.contains("NetworkDefaultActionConfig"));
-    assert!(!has_firewall, "allow UDP port 51871 between nodes in Talos' firewall, and check that here");
+    let has_firewall = files("terraform/talos/patches")
+        .values()
+        .any(|patch| patch.contains("NetworkDefaultActionConfig"));
+    assert!(
+        !has_firewall,
+        "allow UDP port 51871 between nodes in Talos' firewall, and check that here"
+    );
 }
 
 #[test]
 fn flux_manages_cilium_with_the_values_from_bootstrap() {
     let release = yaml("flux/infrastructure/base/controllers/cilium/helmrelease.yaml");
-    assert_eq!(release["spec"]["values"], yaml("terraform/talos/cilium-values.yaml"));
-    let namespace_and_name = (&release["metadata"]["namespace"], &release["spec"]["releaseName"]);
-    assert_eq!(namespace_and_name, (&Json::from("kube-system"), &Json::from("cilium")));
-    assert!(read("terraform/talos/patches/common/cilium.yaml").contains("namespace: kube-system\n"));
+    assert_eq!(
+        release["spec"]["values"],
+        yaml("terraform/talos/cilium-values.yaml")
+    );
+    let namespace_and_name = (
+        &release["metadata"]["namespace"],
+        &release["spec"]["releaseName"],
+    );
+    assert_eq!(
+        namespace_and_name,
+        (&Json::from("kube-system"), &Json::from("cilium"))
+    );
+    assert!(
+        read("terraform/talos/patches/common/cilium.yaml").contains("namespace: kube-system\n")
+    );
 }

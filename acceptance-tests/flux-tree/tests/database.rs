@@ -7,7 +7,11 @@ use serde_json::{Value as Json, json};
 use crate::tree::{BuiltObject, built_objects, clusters, files, is_full_size, setting, yaml};
 
 fn of_kind<'a>(objects: &'a [BuiltObject], cluster: &str, kind: &str) -> Vec<&'a Json> {
-    objects.iter().filter(|built| built.cluster == cluster && built.kind() == kind).map(|built| &built.object).collect()
+    objects
+        .iter()
+        .filter(|built| built.cluster == cluster && built.kind() == kind)
+        .map(|built| &built.object)
+        .collect()
 }
 
 fn items(list: &Json) -> impl Iterator<Item = &Json> {
@@ -19,7 +23,11 @@ fn named<'a>(list: &'a Json, name: &str) -> Option<&'a Json> {
 }
 
 fn selects(budget: &Json, labels: &Json) -> bool {
-    budget["spec"]["selector"]["matchLabels"].as_object().unwrap().iter().all(|(key, value)| labels[key] == *value)
+    budget["spec"]["selector"]["matchLabels"]
+        .as_object()
+        .unwrap()
+        .iter()
+        .all(|(key, value)| labels[key] == *value)
 }
 
 #[test]
@@ -33,28 +41,51 @@ fn a_drain_takes_one_process_of_each_class() {
         for (class, count) in database["spec"]["processCounts"].as_object().unwrap() {
             assert_eq!(*count, nodes, "{cluster}: {class}");
             let labels = json!({"foundationdb.org/fdb-cluster-name": database["metadata"]["name"], "foundationdb.org/fdb-process-class": class});
-            let budget = budgets.iter().find(|budget| selects(budget, &labels)).unwrap();
-            let deployments = of_kind(objects, cluster, "Deployment").into_iter().map(|deployment| &deployment["spec"]);
-            let guards = deployments.filter(|spec| selects(budget, &spec["template"]["metadata"]["labels"]));
+            let budget = budgets
+                .iter()
+                .find(|budget| selects(budget, &labels))
+                .unwrap();
+            let deployments = of_kind(objects, cluster, "Deployment")
+                .into_iter()
+                .map(|deployment| &deployment["spec"]);
+            let guards =
+                deployments.filter(|spec| selects(budget, &spec["template"]["metadata"]["labels"]));
             let guards: u64 = guards.map(|spec| spec["replicas"].as_u64().unwrap()).sum();
             assert_eq!(guards, u64::from(class == "storage"), "{cluster}: {class}");
-            assert_eq!(budget["spec"]["minAvailable"], nodes + guards - 1, "{cluster}: {class}");
+            assert_eq!(
+                budget["spec"]["minAvailable"],
+                nodes + guards - 1,
+                "{cluster}: {class}"
+            );
         }
     }
 }
 
-/// Nine coordinators need nine nodes with a stateful process, and a node only has room for one more pod.
+/// Nine coordinators need nine nodes with a stateful process, and a node only has room for one more
+/// pod.
 #[test]
 #[ignore = "needs flux-oracle"]
 fn processes_stay_on_their_nodes() {
     let objects = built_objects();
     for cluster in clusters().filter(|cluster| is_full_size(cluster)) {
         let spec = &of_kind(objects, cluster, "FoundationDBCluster")[0]["spec"];
-        assert_eq!(spec["automationOptions"]["podUpdateStrategy"], "Delete", "{cluster}");
-        assert_eq!(spec["automationOptions"]["maxConcurrentReplacements"], 1, "{cluster}");
-        let spread = &spec["processes"]["general"]["podTemplate"]["spec"]["topologySpreadConstraints"];
-        let hosts = items(spread).find(|one| one["topologyKey"] == "kubernetes.io/hostname").unwrap();
-        assert_eq!(hosts["minDomains"], spec["processCounts"]["storage"], "{cluster}");
+        assert_eq!(
+            spec["automationOptions"]["podUpdateStrategy"], "Delete",
+            "{cluster}"
+        );
+        assert_eq!(
+            spec["automationOptions"]["maxConcurrentReplacements"], 1,
+            "{cluster}"
+        );
+        let spread =
+            &spec["processes"]["general"]["podTemplate"]["spec"]["topologySpreadConstraints"];
+        let hosts = items(spread)
+            .find(|one| one["topologyKey"] == "kubernetes.io/hostname")
+            .unwrap();
+        assert_eq!(
+            hosts["minDomains"], spec["processCounts"]["storage"],
+            "{cluster}"
+        );
     }
 }
 
@@ -74,7 +105,11 @@ fn three_data_halls_come_from_the_zones_of_the_nodes() {
                 .iter()
                 .any(|binding| binding["subjects"][0]["name"] == pod["serviceAccountName"]),
         ];
-        assert_eq!(parts, [spec["databaseConfiguration"]["redundancy_mode"] == "three_data_hall"; 3], "{cluster}");
+        assert_eq!(
+            parts,
+            [spec["databaseConfiguration"]["redundancy_mode"] == "three_data_hall"; 3],
+            "{cluster}"
+        );
     }
 }
 
@@ -82,15 +117,26 @@ fn three_data_halls_come_from_the_zones_of_the_nodes() {
 #[ignore = "needs flux-oracle"]
 fn servers_accept_exactly_the_issued_certificates() {
     let objects = built_objects();
-    let issued = objects
-        .iter()
-        .filter(|built| built.kind() == "Certificate" && built.object["spec"]["issuerRef"]["name"] == "foundationdb");
-    let issued: BTreeSet<_> =
-        issued.map(|built| format!("S.CN={}", built.object["spec"]["commonName"].as_str().unwrap())).collect();
+    let issued = objects.iter().filter(|built| {
+        built.kind() == "Certificate" && built.object["spec"]["issuerRef"]["name"] == "foundationdb"
+    });
+    let issued: BTreeSet<_> = issued
+        .map(|built| {
+            format!(
+                "S.CN={}",
+                built.object["spec"]["commonName"].as_str().unwrap()
+            )
+        })
+        .collect();
     for cluster in clusters() {
         let server = &of_kind(objects, cluster, "FoundationDBCluster")[0]["spec"]["mainContainer"];
         assert_eq!(server["enableTls"], true, "{cluster}");
-        let accepted: BTreeSet<_> = server["peerVerificationRules"].as_str().unwrap().split('|').map(str::to_owned).collect();
+        let accepted: BTreeSet<_> = server["peerVerificationRules"]
+            .as_str()
+            .unwrap()
+            .split('|')
+            .map(str::to_owned)
+            .collect();
         assert_eq!(accepted, issued, "{cluster}");
     }
 }
@@ -102,51 +148,97 @@ fn standbys_copy_from_the_only_active_region() {
     let is_active = |cluster: &str| setting(cluster, "DATABASE_ROLE") == "active";
     for cluster in clusters().filter(|cluster| is_full_size(cluster)) {
         let environment = setting(cluster, "ENVIRONMENT");
-        let active: Vec<_> =
-            clusters().filter(|other| setting(other, "ENVIRONMENT") == environment && is_active(other)).collect();
+        let active: Vec<_> = clusters()
+            .filter(|other| setting(other, "ENVIRONMENT") == environment && is_active(other))
+            .collect();
         assert_eq!(active.len(), 1, "{environment}");
         let dns = setting(cluster, "ACTIVE_REGION_DNS");
         let pods = setting(active[0], "POD_CIDR");
         let services = format!("{}.0/16", dns.strip_suffix(".10").unwrap());
-        let mut values = std::fs::read_dir(test_support::repository().join("terraform/environments").join(&environment)).unwrap();
-        let is_region = |line: &str| line.contains(&format!("\"{pods}\"")) && line.contains(&format!("\"{services}\""));
+        let mut values = std::fs::read_dir(
+            test_support::repository()
+                .join("terraform/environments")
+                .join(&environment),
+        )
+        .unwrap();
+        let is_region = |line: &str| {
+            line.contains(&format!("\"{pods}\"")) && line.contains(&format!("\"{services}\""))
+        };
         let is_configured = values.any(|entry| {
             let path = entry.unwrap().path();
-            path.extension().is_some_and(|end| end == "tfvars") && std::fs::read_to_string(path).unwrap().lines().any(is_region)
+            path.extension().is_some_and(|end| end == "tfvars")
+                && std::fs::read_to_string(path)
+                    .unwrap()
+                    .lines()
+                    .any(is_region)
         });
-        assert!(is_configured, "{cluster}: {dns} is not the DNS Service of {}", active[0]);
-        let routes = &of_kind(objects, active[0], "Connector")[0]["spec"]["subnetRouter"]["advertiseRoutes"];
+        assert!(
+            is_configured,
+            "{cluster}: {dns} is not the DNS Service of {}",
+            active[0]
+        );
+        let routes =
+            &of_kind(objects, active[0], "Connector")[0]["spec"]["subnetRouter"]["advertiseRoutes"];
         assert_eq!(*routes, json!([pods, format!("{dns}/32")]));
 
-        let has_agents = of_kind(objects, cluster, "Deployment").iter().any(|one| one["metadata"]["name"] == "dr-agent");
+        let has_agents = of_kind(objects, cluster, "Deployment")
+            .iter()
+            .any(|one| one["metadata"]["name"] == "dr-agent");
         assert_eq!(has_agents, !is_active(cluster), "{cluster}");
-        assert_eq!(of_kind(objects, cluster, "Connector").is_empty(), has_agents, "{cluster}");
+        assert_eq!(
+            of_kind(objects, cluster, "Connector").is_empty(),
+            has_agents,
+            "{cluster}"
+        );
     }
 }
 
-/// A client without the gate serves old data after a failover. One without the servers' library cannot connect.
+/// A client without the gate serves old data after a failover. One without the servers' library
+/// cannot connect.
 #[test]
 #[ignore = "needs flux-oracle"]
 fn clients_have_the_gate_and_the_library_of_the_servers() {
     let objects = built_objects();
     for cluster in clusters().filter(|cluster| setting(cluster, "DATABASE_ROLE") == "active") {
-        let version = of_kind(objects, cluster, "FoundationDBCluster")[0]["spec"]["version"].as_str().unwrap();
+        let version = of_kind(objects, cluster, "FoundationDBCluster")[0]["spec"]["version"]
+            .as_str()
+            .unwrap();
         let minor = version.rsplit_once('.').unwrap().0;
         let mut clients = of_kind(objects, cluster, "Deployment");
         clients.retain(|one| one["metadata"]["labels"]["inferadb.com/storage"] == "required");
         assert!(!clients.is_empty(), "{cluster}");
         for client in clients {
             let pod = &client["spec"]["template"]["spec"];
-            assert!(items(&pod["initContainers"]).any(|one| items(&one["args"]).any(|argument| argument == minor)), "{cluster}");
-            assert!(named(&pod["initContainers"], "region-gate").unwrap()["readinessProbe"].is_object(), "{cluster}");
-            let component = client["metadata"]["labels"]["app.kubernetes.io/component"].as_str().unwrap().to_uppercase();
-            let storage = named(&pod["containers"][0]["env"], &format!("INFERADB__{component}__STORAGE"));
+            assert!(
+                items(&pod["initContainers"])
+                    .any(|one| items(&one["args"]).any(|argument| argument == minor)),
+                "{cluster}"
+            );
+            assert!(
+                named(&pod["initContainers"], "region-gate").unwrap()["readinessProbe"].is_object(),
+                "{cluster}"
+            );
+            let component = client["metadata"]["labels"]["app.kubernetes.io/component"]
+                .as_str()
+                .unwrap()
+                .to_uppercase();
+            let storage = named(
+                &pod["containers"][0]["env"],
+                &format!("INFERADB__{component}__STORAGE"),
+            );
             assert_eq!(storage.unwrap()["value"], "foundationdb", "{cluster}");
         }
         let header = json!([{"name": "inferadb-region", "value": setting(cluster, "REGION")}]);
         let routes = of_kind(objects, cluster, "HTTPRoute");
-        let health = &routes.iter().find(|route| route["metadata"]["name"] == "health-check").unwrap()["spec"]["rules"][0];
-        assert!(items(&health["filters"]).any(|filter| filter["responseHeaderModifier"]["set"] == header), "{cluster}");
+        let health = &routes
+            .iter()
+            .find(|route| route["metadata"]["name"] == "health-check")
+            .unwrap()["spec"]["rules"][0];
+        assert!(
+            items(&health["filters"])
+                .any(|filter| filter["responseHeaderModifier"]["set"] == header),
+            "{cluster}"
+        );
     }
 }
 
@@ -158,7 +250,9 @@ fn manifests_use_the_listed_versions() {
     let mut count = 0;
     for directory in ["flux/components", "flux/database", "flux/infrastructure"] {
         for (name, text) in files(directory) {
-            let tags = text.lines().filter_map(|line| line.split_once("image: docker.io/foundationdb/fdb-kubernetes-monitor:"));
+            let tags = text.lines().filter_map(|line| {
+                line.split_once("image: docker.io/foundationdb/fdb-kubernetes-monitor:")
+            });
             for (_, tag) in tags {
                 count += 1;
                 assert!(allowed.contains(&Some(tag)), "{directory}/{name}: {tag}");
@@ -171,8 +265,23 @@ fn manifests_use_the_listed_versions() {
     let values = &release["spec"]["values"];
     let operator = versions["fdb_operator"]["preferred"].as_str().unwrap();
     assert_eq!(values["image"]["tag"], operator);
-    let binaries: Vec<_> =
-        values["initContainers"].as_object().unwrap().values().map(|one| one["image"]["tag"].as_str()).collect();
-    assert!(allowed.iter().flatten().all(|version| binaries.contains(&Some(*version))), "{binaries:?}");
-    assert_eq!(files("flux/infrastructure/base/sources")["fdb-operator.yaml"].matches(&format!("tag: {operator}\n")).count(), 2);
+    let binaries: Vec<_> = values["initContainers"]
+        .as_object()
+        .unwrap()
+        .values()
+        .map(|one| one["image"]["tag"].as_str())
+        .collect();
+    assert!(
+        allowed
+            .iter()
+            .flatten()
+            .all(|version| binaries.contains(&Some(*version))),
+        "{binaries:?}"
+    );
+    assert_eq!(
+        files("flux/infrastructure/base/sources")["fdb-operator.yaml"]
+            .matches(&format!("tag: {operator}\n"))
+            .count(),
+        2
+    );
 }

@@ -1,4 +1,5 @@
-//! The scripts of `flux/database` that need no server. `make test-database` runs all of them, and has recorded the statuses.
+//! The scripts of `flux/database` that need no server. `make test-database` runs all of them, and
+//! has recorded the statuses.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -14,10 +15,14 @@ use crate::tree::files;
 
 /// Otherwise, a script would fail with a message that the test hides.
 pub(crate) fn require_jq() {
-    assert!(Command::new("jq").arg("--version").output().is_ok(), "jq is not installed");
+    assert!(
+        Command::new("jq").arg("--version").output().is_ok(),
+        "jq is not installed"
+    );
 }
 
-/// The scripts' working directory, and a server that answers `/NAME` with the response in the file `NAME`.
+/// The scripts' working directory, and a server that answers `/NAME` with the response in the file
+/// `NAME`.
 struct Folder {
     root: TempDir,
     url: String,
@@ -32,9 +37,15 @@ impl Folder {
         let served = root.path().to_owned();
         std::thread::spawn(move || {
             for mut stream in listener.incoming().flatten() {
-                let head: Vec<String> =
-                    BufReader::new(&stream).lines().map(Result::unwrap).take_while(|it| !it.is_empty()).collect();
-                let _ = stream.write_all(&fs::read(served.join(head[0].split([' ', '/']).nth(2).unwrap())).unwrap_or_default());
+                let head: Vec<String> = BufReader::new(&stream)
+                    .lines()
+                    .map(Result::unwrap)
+                    .take_while(|it| !it.is_empty())
+                    .collect();
+                let _ = stream.write_all(
+                    &fs::read(served.join(head[0].split([' ', '/']).nth(2).unwrap()))
+                        .unwrap_or_default(),
+                );
             }
         });
         Self { root, url }
@@ -45,7 +56,10 @@ impl Folder {
     }
 
     fn read(&self, name: &str) -> String {
-        fs::read_to_string(self.path(name)).unwrap_or_default().trim().to_owned()
+        fs::read_to_string(self.path(name))
+            .unwrap_or_default()
+            .trim()
+            .to_owned()
     }
 
     fn write(&self, name: &str, content: &str) {
@@ -59,12 +73,18 @@ impl Folder {
     /// Runs shell code, in which `$flux` is the GitOps tree and `$url` the server.
     fn bash(&self, code: &str) -> Output {
         let mut bash = Command::new("bash");
-        bash.args(["-c", code]).current_dir(&self.root).env("flux", repository().join("flux")).env("url", &self.url);
+        bash.args(["-c", code])
+            .current_dir(&self.root)
+            .env("flux", repository().join("flux"))
+            .env("url", &self.url);
         bash.env("no_proxy", "*").output().unwrap()
     }
 
     fn answer_publicly(&self, code: u16, region: &str) {
-        self.write("api", &format!("HTTP/1.0 {code} \r\nInferadb-Region: {region}\r\n\r\n"));
+        self.write(
+            "api",
+            &format!("HTTP/1.0 {code} \r\nInferadb-Region: {region}\r\n\r\n"),
+        );
     }
 
     /// Runs the gate of nyc1 as if some seconds had passed, and returns its state.
@@ -75,31 +95,55 @@ impl Folder {
             }
         }
         let variables = r#"REGION=nyc1 PUBLIC_URL=$url/api DATABASE_URL=$url/database INTERNET_URLS="$url/down $url/internet""#;
-        let output = self.bash(&format!(r#"{variables} bash "$flux/database/scripts/region-gate.sh" out"#));
+        let output = self.bash(&format!(
+            r#"{variables} bash "$flux/database/scripts/region-gate.sh" out"#
+        ));
         assert!(output.status.success(), "{}", printed(&output));
         self.read("out/state")
     }
 }
 
 fn printed(output: &Output) -> String {
-    format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
+    format!(
+        "{}{}",
+        String::from_utf8_lossy(&output.stdout),
+        String::from_utf8_lossy(&output.stderr)
+    )
 }
 
 #[test]
 #[ignore = "needs bash"]
 fn a_copy_must_have_the_keys_that_have_not_changed() {
     for (live, copy, expected) in [
-        ("a=secret b=2 c=3", "a=secret b=between c=3", "All 2 compared keys are equal"),
-        ("a=secret b=2 c=3", "a=other b=2 c=3", "1 of 2 keys are missing"),
+        (
+            "a=secret b=2 c=3",
+            "a=secret b=between c=3",
+            "All 2 compared keys are equal",
+        ),
+        (
+            "a=secret b=2 c=3",
+            "a=other b=2 c=3",
+            "1 of 2 keys are missing",
+        ),
         ("a=secret b=2 c=3", "", "2 of 2 keys are missing"),
         ("", "", "no unchanged keys"),
     ] {
         let folder = Folder::new();
-        for (name, pairs) in [("before", live), ("after", &live.replace("b=2", "b=changed")), ("copy", copy)] {
+        for (name, pairs) in [
+            ("before", live),
+            ("after", &live.replace("b=2", "b=changed")),
+            ("copy", copy),
+        ] {
             folder.write(name, &pairs.replace(' ', "\n"));
         }
-        let output = folder.bash(r#"source "$flux/database/scripts/compare.sh" && compare_samples before after copy"#);
-        assert!(printed(&output).contains(expected) && !printed(&output).contains("secret"), "{}", printed(&output));
+        let output = folder.bash(
+            r#"source "$flux/database/scripts/compare.sh" && compare_samples before after copy"#,
+        );
+        assert!(
+            printed(&output).contains(expected) && !printed(&output).contains("secret"),
+            "{}",
+            printed(&output)
+        );
         assert_eq!(output.status.success(), expected.starts_with("All"));
     }
 }
@@ -107,34 +151,70 @@ fn a_copy_must_have_the_keys_that_have_not_changed() {
 /// Returns the exporter's page for a recorded status, with a heartbeat from 90 seconds ago.
 fn export(state: &str) -> String {
     require_jq();
-    let status = format!("$flux/plugins/inferadb/tests/operations/database/recordings/status-{state}.json");
-    let output = Folder::new()
-        .bash(&format!(r#"HEARTBEAT=$(($(date +%s) - 90))000 jq -rf "$flux/database/scripts/status.jq" "{status}""#));
+    let status =
+        format!("$flux/plugins/inferadb/tests/operations/database/recordings/status-{state}.json");
+    let output = Folder::new().bash(&format!(
+        r#"HEARTBEAT=$(($(date +%s) - 90))000 jq -rf "$flux/database/scripts/status.jq" "{status}""#
+    ));
     assert!(output.status.success(), "{}", printed(&output));
     printed(&output)
 }
 
 fn metrics(state: &str) -> BTreeMap<String, f64> {
     let page = export(state);
-    let samples = page.lines().filter(|line| !line.starts_with('#')).map(|line| line.split_once(' ').unwrap());
-    samples.map(|(name, value)| (name.to_owned(), value.parse().unwrap())).collect()
+    let samples = page
+        .lines()
+        .filter(|line| !line.starts_with('#'))
+        .map(|line| line.split_once(' ').unwrap());
+    samples
+        .map(|(name, value)| (name.to_owned(), value.parse().unwrap()))
+        .collect()
 }
 
 #[test]
 #[ignore = "needs jq"]
 fn the_exporter_tells_the_recorded_states_apart() {
     for (state, expected) in [
-        ("active", "database_locked=0 backup_running=1 backup_restorable=1 dr_complete_copy=0 commit_probe_success=1"),
-        ("standby", "database_locked=1 dr_complete_copy=1 dr_lag_seconds= commit_probe_success=1"),
-        ("standby-without-link", "dr_complete_copy=1 backup_running=0 backup_lag_seconds="),
+        (
+            "active",
+            "database_locked=0 backup_running=1 backup_restorable=1 dr_complete_copy=0 \
+             commit_probe_success=1",
+        ),
+        (
+            "standby",
+            "database_locked=1 dr_complete_copy=1 dr_lag_seconds= commit_probe_success=1",
+        ),
+        (
+            "standby-without-link",
+            "dr_complete_copy=1 backup_running=0 backup_lag_seconds=",
+        ),
         ("restored", "database_locked=1 dr_complete_copy=0"),
-        ("unavailable", "database_available=0 coordinators_unreachable=1 read_probe_success=0 backup_workers="),
-        ("double-without-a-zone", "database_available=1 coordinators_unreachable=1 fault_tolerance_availability_nodes=0"),
-        ("three_data_hall-without-a-zone", "database_available=1 coordinators_unreachable=3 drain_allowed=0"),
+        (
+            "unavailable",
+            "database_available=0 coordinators_unreachable=1 read_probe_success=0 backup_workers=",
+        ),
+        (
+            "double-without-a-zone",
+            "database_available=1 coordinators_unreachable=1 fault_tolerance_availability_nodes=0",
+        ),
+        (
+            "three_data_hall-without-a-zone",
+            "database_available=1 coordinators_unreachable=3 drain_allowed=0",
+        ),
     ] {
         let metrics = metrics(state);
-        for (name, value) in expected.split(' ').map(|pair| pair.split_once('=').unwrap()) {
-            assert_eq!(metrics.get(&format!("fdb_{name}")).map(f64::to_string).unwrap_or_default(), value, "{state}: {name}");
+        for (name, value) in expected
+            .split(' ')
+            .map(|pair| pair.split_once('=').unwrap())
+        {
+            assert_eq!(
+                metrics
+                    .get(&format!("fdb_{name}"))
+                    .map(f64::to_string)
+                    .unwrap_or_default(),
+                value,
+                "{state}: {name}"
+            );
         }
     }
     assert!((90.0..150.0).contains(&metrics("standby-without-link")["fdb_heartbeat_age_seconds"]));
@@ -143,18 +223,37 @@ fn the_exporter_tells_the_recorded_states_apart() {
 #[test]
 #[ignore = "needs jq"]
 fn every_metric_of_an_alert_exists_and_is_missed_if_it_disappears() {
-    let alerts = files("flux/database").into_iter().filter(|(name, _)| name.ends_with("alerts.yaml"));
-    let groups = alerts.map(|(_, text)| serde_saphyr::from_str::<serde_json::Value>(&text).unwrap()["spec"]["groups"].take());
-    let rules =
-        groups.flat_map(|groups| groups.as_array().unwrap().clone()).flat_map(|it| it["rules"].as_array().unwrap().clone());
-    let expressions = rules.map(|rule| rule["expr"].as_str().unwrap().to_owned()).collect::<Vec<_>>();
+    let alerts = files("flux/database")
+        .into_iter()
+        .filter(|(name, _)| name.ends_with("alerts.yaml"));
+    let groups = alerts.map(|(_, text)| {
+        serde_saphyr::from_str::<serde_json::Value>(&text).unwrap()["spec"]["groups"].take()
+    });
+    let rules = groups
+        .flat_map(|groups| groups.as_array().unwrap().clone())
+        .flat_map(|it| it["rules"].as_array().unwrap().clone());
+    let expressions = rules
+        .map(|rule| rule["expr"].as_str().unwrap().to_owned())
+        .collect::<Vec<_>>();
     let exported = metrics("active");
-    for word in expressions.iter().flat_map(|text| text.split(|c: char| !c.is_alphanumeric() && c != '_')) {
-        if word.starts_with("fdb_") && !word.starts_with("fdb_operator_") && word != "fdb_restore_test_success" {
+    for word in expressions
+        .iter()
+        .flat_map(|text| text.split(|c: char| !c.is_alphanumeric() && c != '_'))
+    {
+        if word.starts_with("fdb_")
+            && !word.starts_with("fdb_operator_")
+            && word != "fdb_restore_test_success"
+        {
             assert!(exported.contains_key(word), "{word}");
-            let requires =
-                |text: &String| text.rsplit_once("unless").or(text.split_once("absent")).is_some_and(|it| it.1.contains(word));
-            assert!(expressions.iter().any(requires), "no alert fires without {word}");
+            let requires = |text: &String| {
+                text.rsplit_once("unless")
+                    .or(text.split_once("absent"))
+                    .is_some_and(|it| it.1.contains(word))
+            };
+            assert!(
+                expressions.iter().any(requires),
+                "no alert fires without {word}"
+            );
         }
     }
 }
@@ -165,11 +264,20 @@ fn drains_wait_unless_a_recent_status_allows_them() {
     let folder = Folder::new();
     let allows = |page: &str| {
         folder.serve("metrics", page);
-        folder.bash(r#"bash "$flux/database/scripts/drain-guard.sh" $url/metrics"#).status.success()
+        folder
+            .bash(r#"bash "$flux/database/scripts/drain-guard.sh" $url/metrics"#)
+            .status
+            .success()
     };
     assert!(allows(&export("active")));
-    assert!(!allows(&export("active").replace("timestamp_seconds 1", "timestamp_seconds ")));
-    for state in ["unavailable", "double-without-a-zone", "three_data_hall-without-a-zone"] {
+    assert!(!allows(
+        &export("active").replace("timestamp_seconds 1", "timestamp_seconds ")
+    ));
+    for state in [
+        "unavailable",
+        "double-without-a-zone",
+        "three_data_hall-without-a-zone",
+    ] {
         assert!(!allows(&export(state)), "{state}");
     }
 }
@@ -179,7 +287,11 @@ fn drains_wait_unless_a_recent_status_allows_them() {
 fn the_gate_is_closed_while_another_region_serves() {
     let folder = Folder::new();
     folder.serve("database", "available");
-    assert_eq!(folder.gate_after(0), "", "a gate that starts without the internet cannot know who serves");
+    assert_eq!(
+        folder.gate_after(0),
+        "",
+        "a gate that starts without the internet cannot know who serves"
+    );
     folder.serve("internet", "");
     assert_eq!(folder.gate_after(0), "open", "nobody serves");
     folder.answer_publicly(200, "nyc1");
@@ -188,14 +300,30 @@ fn the_gate_is_closed_while_another_region_serves() {
     assert_eq!(folder.gate_after(0), "open", "a standby does not serve");
     folder.write("api", "");
     folder.write("internet", "");
-    assert_eq!(folder.gate_after(600), "open", "a failed NAT gateway must not stop the region");
+    assert_eq!(
+        folder.gate_after(600),
+        "open",
+        "a failed NAT gateway must not stop the region"
+    );
 
     folder.answer_publicly(200, "sfo1");
-    assert_eq!(folder.gate_after(0), "closed", "sfo1 was promoted in the meantime");
+    assert_eq!(
+        folder.gate_after(0),
+        "closed",
+        "sfo1 was promoted in the meantime"
+    );
     folder.answer_publicly(503, "sfo1");
-    assert_eq!(folder.gate_after(0), "closed", "only a lasting failure opens it");
+    assert_eq!(
+        folder.gate_after(0),
+        "closed",
+        "only a lasting failure opens it"
+    );
     folder.write("api", "");
-    assert_eq!(folder.gate_after(60), "closed", "without the internet, nothing changes");
+    assert_eq!(
+        folder.gate_after(60),
+        "closed",
+        "without the internet, nothing changes"
+    );
     folder.answer_publicly(503, "sfo1");
     assert_eq!(folder.gate_after(0), "open");
 }
@@ -206,9 +334,19 @@ fn the_gate_waits_for_the_standby_only_after_an_outage() {
     let folder = Folder::new();
     folder.answer_publicly(503, "nyc1");
     for (database, seconds, expected, reason) in [
-        ("unconfirmed", 0, "", "a new gate neither opens nor stops ready pods"),
+        (
+            "unconfirmed",
+            0,
+            "",
+            "a new gate neither opens nor stops ready pods",
+        ),
         ("available", 0, "open", "the standby has confirmed"),
-        ("unconfirmed", 0, "open", "the active region does not depend on the standby"),
+        (
+            "unconfirmed",
+            0,
+            "open",
+            "the active region does not depend on the standby",
+        ),
         ("unknown", 0, "open", "nor on the exporter"),
         ("unconfirmed", 60, "closed", "it was cut off"),
         ("available", 0, "open", "the standby has confirmed"),
@@ -220,7 +358,11 @@ fn the_gate_waits_for_the_standby_only_after_an_outage() {
     }
     folder.serve("database", "unconfirmed");
     let states = [30; 10].map(|seconds| folder.gate_after(seconds));
-    assert_eq!([&states[5], &states[9]], ["closed", "open"], "it waits for five minutes");
+    assert_eq!(
+        [&states[5], &states[9]],
+        ["closed", "open"],
+        "it waits for five minutes"
+    );
 }
 
 #[test]
@@ -250,12 +392,17 @@ fn only_published_files_are_served() {
     folder.write("out/state", "open\n");
     folder.write("private", "key\n");
     let get = |path: &str| {
-        folder.write("request", &format!("GET {path} HTTP/1.1\r\nHost: gate\r\n\r\n"));
+        folder.write(
+            "request",
+            &format!("GET {path} HTTP/1.1\r\nHost: gate\r\n\r\n"),
+        );
         printed(&folder.bash(r#"bash "$flux/database/scripts/serve.sh" out <request"#))
     };
     let answer = get("/state");
     assert!(
-        answer.starts_with("HTTP/1.1 200 ") && answer.contains("Length: 5\r\n") && answer.ends_with("\r\n\r\nopen\n"),
+        answer.starts_with("HTTP/1.1 200 ")
+            && answer.contains("Length: 5\r\n")
+            && answer.ends_with("\r\n\r\nopen\n"),
         "{answer}"
     );
     for path in ["/metrics", "/../private", "/"] {

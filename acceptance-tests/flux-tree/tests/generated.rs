@@ -1,5 +1,5 @@
-//! Generates Grafana's dashboards from `flux/observability/dashboards`, and the error budgets and k6's thresholds from `slos`.
-//! `make docs` writes them.
+//! Generates Grafana's dashboards from `flux/observability/dashboards`, and the error budgets and
+//! k6's thresholds from `slos`. `make docs` writes them.
 
 use std::fmt::Write as _;
 use std::fs;
@@ -16,12 +16,23 @@ fn assert_up_to_date(path: &str, content: &str) {
     if std::env::var_os("UPDATE_DOCS").is_some_and(|value| value == "1") {
         fs::write(repository().join(path), content).unwrap();
     }
-    assert!(read(path) == content, "{path} is out of date. Run `make docs`.");
+    assert!(
+        read(path) == content,
+        "{path} is out of date. Run `make docs`."
+    );
 }
 
 /// Returns the files of a folder, by their names without `.yaml`.
 fn sources(folder: &str) -> Vec<(String, Json)> {
-    files(folder).into_iter().map(|(name, text)| (name.replace(".yaml", ""), serde_saphyr::from_str(&text).unwrap())).collect()
+    files(folder)
+        .into_iter()
+        .map(|(name, text)| {
+            (
+                name.replace(".yaml", ""),
+                serde_saphyr::from_str(&text).unwrap(),
+            )
+        })
+        .collect()
 }
 
 fn metrics() -> Json {
@@ -36,23 +47,32 @@ fn panel((index, source): (usize, &Json)) -> Json {
     });
     if source["type"] == "table" {
         panel["type"] = json!("table");
-        panel["targets"] = json!([{ "refId": "A", "expr": source["query"], "format": "table", "instant": true }]);
+        panel["targets"] =
+            json!([{ "refId": "A", "expr": source["query"], "format": "table", "instant": true }]);
         panel["transformations"] = json!([{ "id": "organize", "options": { "excludeByName": { "Time": true, "Value": true } } }]);
     } else {
-        panel["targets"] = json!([{ "refId": "A", "expr": source["query"], "legendFormat": source["legend"] }]);
+        panel["targets"] =
+            json!([{ "refId": "A", "expr": source["query"], "legendFormat": source["legend"] }]);
         panel["fieldConfig"] = json!({ "defaults": { "unit": source["unit"], "custom": { "axisSoftMin": 0 } }, "overrides": [] });
     }
     panel
 }
 
 fn dashboard(name: &str, source: &Json) -> Json {
-    let question = source["question"].as_str().filter(|text| text.ends_with('?')).expect("a dashboard answers a question");
+    let question = source["question"]
+        .as_str()
+        .filter(|text| text.ends_with('?'))
+        .expect("a dashboard answers a question");
     let heading = json!({
         "id": 1, "type": "text", "transparent": true, "gridPos": { "x": 0, "y": 0, "w": 24, "h": 2 },
         "options": { "mode": "markdown", "content": format!("### {question}") },
     });
     let cluster = json!({ "name": "cluster", "type": "query", "datasource": metrics(), "query": "label_values(up, cluster)", "refresh": 2 });
-    let variables = if source.to_string().contains("$cluster") { vec![cluster] } else { Vec::new() };
+    let variables = if source.to_string().contains("$cluster") {
+        vec![cluster]
+    } else {
+        Vec::new()
+    };
     json!({
         "uid": name, "title": source["title"], "description": format!("Generated from flux/observability/dashboards/{name}.yaml."),
         "schemaVersion": 41, "editable": false, "graphTooltip": 1, "refresh": "1m", "timezone": "utc", "tags": ["inferadb"],
@@ -72,8 +92,14 @@ fn each_dashboard_is_up_to_date() {
         let file = format!("dashboards/{name}.json");
         dashboard.sort_all_objects();
         // A line for each panel keeps diffs short.
-        assert_up_to_date(&format!("{folder}/{file}"), &format!("{dashboard}\n").replace("{\"datasource\"", "\n{\"datasource\""));
-        assert!(read(&format!("{folder}/kustomization.yaml")).contains(&file), "add {file} to {folder}/kustomization.yaml");
+        assert_up_to_date(
+            &format!("{folder}/{file}"),
+            &format!("{dashboard}\n").replace("{\"datasource\"", "\n{\"datasource\""),
+        );
+        assert!(
+            read(&format!("{folder}/kustomization.yaml")).contains(&file),
+            "add {file} to {folder}/kustomization.yaml"
+        );
     }
     assert_eq!(files(&format!("{folder}/dashboards")).len(), sources.len());
 }
@@ -85,15 +111,27 @@ fn budget(slo: &Json) -> f64 {
 
 #[test]
 fn page_of_slos_is_up_to_date() {
-    let mut table = format!("| SLO | good events | objective | budget of 30 days | alert | pages |\n|{}\n", " --- |".repeat(6));
+    let mut table = format!(
+        "| SLO | good events | objective | budget of 30 days | alert | pages |\n|{}\n",
+        " --- |".repeat(6)
+    );
     for (service, source) in sources("flux/observability/slos") {
         for slo in list(&source["spec"]["slos"]) {
             let [name, events, alert] =
-                [&slo["name"], &slo["description"], &slo["alerting"]["name"]].map(|it| it.as_str().unwrap());
+                [&slo["name"], &slo["description"], &slo["alerting"]["name"]]
+                    .map(|it| it.as_str().unwrap());
             let objective = &slo["objective"];
             let minutes = (budget(slo) * 30.0 * 24.0 * 60.0 * 100.0).round() / 100.0;
-            let pages = if slo["alerting"]["pageAlert"]["labels"]["severity"] == "critical" { "yes" } else { "no" };
-            let _ = writeln!(table, "| `{service}-{name}` | {events} | {objective}% | {minutes} minutes | `{alert}` | {pages} |");
+            let pages = if slo["alerting"]["pageAlert"]["labels"]["severity"] == "critical" {
+                "yes"
+            } else {
+                "no"
+            };
+            let _ = writeln!(
+                table,
+                "| `{service}-{name}` | {events} | {objective}% | {minutes} minutes | `{alert}` \
+                 | {pages} |"
+            );
         }
     }
     let page = read("docs/slos.md");
@@ -101,21 +139,37 @@ fn page_of_slos_is_up_to_date() {
     let end = "<!-- END slos -->\n";
     let before = page.split_once(begin).unwrap().0;
     let after = page.split_once(end).unwrap().1;
-    assert_up_to_date("docs/slos.md", &format!("{before}{begin}{table}{end}{after}"));
+    assert_up_to_date(
+        "docs/slos.md",
+        &format!("{before}{begin}{table}{end}{after}"),
+    );
 }
 
 #[test]
 fn file_of_thresholds_is_up_to_date() {
     let bucket = Regex::new(r#"le="(\d+)"#).unwrap();
-    let mut text = "// Generated from flux/observability/slos/ by `make docs`. Do not edit.\nexport const thresholds = {\n".to_owned();
+    let mut text = "// Generated from flux/observability/slos/ by `make docs`. Do not edit.\n\
+                    export const thresholds = {\n"
+        .to_owned();
     // Clients do not reach the database.
-    for (service, source) in sources("flux/observability/slos").into_iter().filter(|(service, _)| service != "foundationdb") {
-        let threshold = |slo: &Json| match bucket.captures(slo["sli"]["events"]["errorQuery"].as_str().unwrap()) {
-            Some(limit) => format!("{service}_duration: [\"p({})<={}\"]", slo["objective"], &limit[1]),
+    for (service, source) in sources("flux/observability/slos")
+        .into_iter()
+        .filter(|(service, _)| service != "foundationdb")
+    {
+        let threshold = |slo: &Json| match bucket
+            .captures(slo["sli"]["events"]["errorQuery"].as_str().unwrap())
+        {
+            Some(limit) => format!(
+                "{service}_duration: [\"p({})<={}\"]",
+                slo["objective"], &limit[1]
+            ),
             None => format!("{service}_errors: [\"rate<={}\"]", budget(slo)),
         };
         let thresholds: Vec<String> = list(&source["spec"]["slos"]).map(threshold).collect();
         let _ = writeln!(text, "  {service}: {{ {} }},", thresholds.join(", "));
     }
-    assert_up_to_date("acceptance-tests/load/k6/lib/thresholds.js", &format!("{text}}};\n"));
+    assert_up_to_date(
+        "acceptance-tests/load/k6/lib/thresholds.js",
+        &format!("{text}}};\n"),
+    );
 }

@@ -10,9 +10,15 @@ use crate::tree::{built_objects, files};
 /// Returns the tag that a provider exports (`Filters.Tags` in Flux Operator's internal/filtering).
 fn newest<'a>(provider: &Json, tags: &[&'a str]) -> Option<&'a str> {
     let filter = &provider["spec"]["filter"];
-    assert!(filter["limit"] == 1 && filter["semver"].is_null(), "{filter}");
+    assert!(
+        filter["limit"] == 1 && filter["semver"].is_null(),
+        "{filter}"
+    );
     let pattern = Regex::new(filter["includeTag"].as_str().unwrap()).unwrap();
-    tags.iter().copied().filter(|tag| pattern.is_match(tag)).max()
+    tags.iter()
+        .copied()
+        .filter(|tag| pattern.is_match(tag))
+        .max()
 }
 
 #[test]
@@ -30,8 +36,17 @@ fn staging_selects_the_newest_build() {
     for service in SERVICES {
         let provider = find(objects, "staging-nyc1", "ResourceSetInputProvider", service);
         assert_eq!(newest(provider, &tags), Some(tags[0]), "{service}");
-        let pod = &find(objects, "staging-nyc1", "Deployment", &format!("inferadb-{service}"))["spec"]["template"]["spec"];
-        let (repository, default) = pod["containers"][0]["image"].as_str().unwrap().rsplit_once(':').unwrap();
+        let pod = &find(
+            objects,
+            "staging-nyc1",
+            "Deployment",
+            &format!("inferadb-{service}"),
+        )["spec"]["template"]["spec"];
+        let (repository, default) = pod["containers"][0]["image"]
+            .as_str()
+            .unwrap()
+            .rsplit_once(':')
+            .unwrap();
         assert_eq!(provider["spec"]["url"], format!("oci://{repository}"));
         assert_eq!(newest(provider, &[default]), Some(default));
     }
@@ -41,15 +56,31 @@ fn staging_selects_the_newest_build() {
 #[ignore = "needs flux-oracle"]
 fn the_selected_tags_become_the_variables_of_staging() {
     let objects = built_objects();
-    let template = &find(objects, "staging-nyc1", "ResourceSet", "image-tags")["spec"]["resourcesTemplate"];
+    let template =
+        &find(objects, "staging-nyc1", "ResourceSet", "image-tags")["spec"]["resourcesTemplate"];
     let sources = &find(objects, "staging-nyc1", "Kustomization", "apps")["spec"]["postBuild"]["substituteFrom"];
     let requests =
         SERVICES.map(|service| json!({ "id": service, "template": template, "inputs": { service: { "tag": "new" } } }));
     for (service, response) in SERVICES.iter().zip(oracle::ask("flux-oracle", &requests)) {
-        let config_map: Json = serde_saphyr::from_str(response["text"].as_str().unwrap_or_else(|| panic!("{response}"))).unwrap();
+        let config_map: Json = serde_saphyr::from_str(
+            response["text"]
+                .as_str()
+                .unwrap_or_else(|| panic!("{response}")),
+        )
+        .unwrap();
         let variable = format!("{}_TAG", service.to_uppercase());
-        assert_eq!(config_map["data"], json!({ &variable: "new" }), "a service without a build must keep its default");
-        assert!(sources.as_array().unwrap().iter().any(|source| source["name"] == config_map["metadata"]["name"]));
+        assert_eq!(
+            config_map["data"],
+            json!({ &variable: "new" }),
+            "a service without a build must keep its default"
+        );
+        assert!(
+            sources
+                .as_array()
+                .unwrap()
+                .iter()
+                .any(|source| source["name"] == config_map["metadata"]["name"])
+        );
         let users: Vec<String> = files("flux/apps")
             .into_iter()
             .filter(|(_, text)| text.contains(&format!("${{{variable}")))
@@ -57,5 +88,8 @@ fn the_selected_tags_become_the_variables_of_staging() {
             .collect();
         assert_eq!(users, ["staging/kustomization.yaml"]);
     }
-    assert_eq!(of_kind(objects, "prod-nyc1", "ResourceSetInputProvider").len(), 0);
+    assert_eq!(
+        of_kind(objects, "prod-nyc1", "ResourceSetInputProvider").len(),
+        0
+    );
 }

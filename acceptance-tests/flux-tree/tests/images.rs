@@ -1,4 +1,5 @@
-//! What the tree expects of InferaDB's images is what docs/images.md says, and the services' settings fit each other.
+//! What the tree expects of InferaDB's images is what docs/images.md says, and the services'
+//! settings fit each other.
 
 use std::collections::BTreeSet;
 
@@ -16,23 +17,40 @@ fn active_clusters() -> impl Iterator<Item = &'static str> {
 }
 
 fn pod(cluster: &str, service: &str) -> &'static Json {
-    &find(built_objects(), cluster, "Deployment", &format!("inferadb-{service}"))["spec"]["template"]["spec"]
+    &find(
+        built_objects(),
+        cluster,
+        "Deployment",
+        &format!("inferadb-{service}"),
+    )["spec"]["template"]["spec"]
 }
 
 fn variable(cluster: &str, service: &str, name: &str) -> &'static str {
-    let found = list(&pod(cluster, service)["containers"][0]["env"]).find(|variable| variable["name"] == name);
-    found.unwrap_or_else(|| panic!("{cluster}: {service} has no {name}"))["value"].as_str().unwrap()
+    let found = list(&pod(cluster, service)["containers"][0]["env"])
+        .find(|variable| variable["name"] == name);
+    found.unwrap_or_else(|| panic!("{cluster}: {service} has no {name}"))["value"]
+        .as_str()
+        .unwrap()
 }
 
-/// Otherwise control refuses the engine's tokens, and every authenticated request answers 503 while all probes pass.
+/// Otherwise control refuses the engine's tokens, and every authenticated request answers 503 while
+/// all probes pass.
 #[test]
 #[ignore = "needs flux-oracle"]
 fn control_expects_the_audience_that_the_engine_sends() {
     for cluster in active_clusters() {
         let url = variable(cluster, "engine", "INFERADB__ENGINE__MESH__URL");
-        assert_eq!(variable(cluster, "control", "CONTROL_API_AUDIENCE"), url, "{cluster}");
+        assert_eq!(
+            variable(cluster, "control", "CONTROL_API_AUDIENCE"),
+            url,
+            "{cluster}"
+        );
         let listener = variable(cluster, "control", "INFERADB__CONTROL__LISTEN__MESH");
-        assert_eq!(url, listener.replace("0.0.0.0", "http://inferadb-control.inferadb"), "{cluster}");
+        assert_eq!(
+            url,
+            listener.replace("0.0.0.0", "http://inferadb-control.inferadb"),
+            "{cluster}"
+        );
     }
 }
 
@@ -44,16 +62,34 @@ fn a_fork_sets_its_images_and_allows_them_with_one_setting() {
         let mut settings = find(built_objects(), cluster, "ConfigMap", "cluster-settings").clone();
         settings["data"]["IMAGE_REPOSITORY"] = "example.com/fork".into();
         let mut kustomization = find(built_objects(), cluster, "Kustomization", name).clone();
-        kustomization["spec"].as_object_mut().unwrap().remove("decryption");
+        kustomization["spec"]
+            .as_object_mut()
+            .unwrap()
+            .remove("decryption");
         json!({"kustomization": kustomization, "objects": settings.to_string()})
     };
-    let jobs: Vec<Json> = active_clusters().map(|cluster| (cluster, "apps")).chain([("prod-nyc1", "configs")]).map(job).collect();
+    let jobs: Vec<Json> = active_clusters()
+        .map(|cluster| (cluster, "apps"))
+        .chain([("prod-nyc1", "configs")])
+        .map(job)
+        .collect();
     let mut answers = answers_for(repository(), &jobs);
     let configs = answers.pop().unwrap();
-    let policy = list(&configs["objects"]).find(|object| object["metadata"]["name"] == "allowed-registries").unwrap().to_string();
-    assert!(policy.contains("'example.com/fork/'") && !policy.contains("ghcr.io/inferadb"), "{policy}");
+    let policy = list(&configs["objects"])
+        .find(|object| object["metadata"]["name"] == "allowed-registries")
+        .unwrap()
+        .to_string();
+    assert!(
+        policy.contains("'example.com/fork/'") && !policy.contains("ghcr.io/inferadb"),
+        "{policy}"
+    );
     for text in answers.iter().map(Json::to_string) {
-        assert!(SERVICES.iter().all(|service| text.contains(&format!("\"example.com/fork/{service}:"))), "{text}");
+        assert!(
+            SERVICES
+                .iter()
+                .all(|service| text.contains(&format!("\"example.com/fork/{service}:"))),
+            "{text}"
+        );
         assert!(!text.contains("ghcr.io/inferadb"), "{text}");
     }
 }
@@ -65,15 +101,32 @@ fn users_ports_and_probes_are_the_documented_ones() {
         let row = |service: &str| {
             let container = &pod(cluster, service)["containers"][0];
             let pod = pod(cluster, service);
-            let ports =
-                list(&container["ports"]).map(|port| format!("{} {}", port["containerPort"], port["name"].as_str().unwrap()));
+            let ports = list(&container["ports"]).map(|port| {
+                format!(
+                    "{} {}",
+                    port["containerPort"],
+                    port["name"].as_str().unwrap()
+                )
+            });
             let probes = ["startupProbe", "readinessProbe", "livenessProbe"];
-            let paths = probes.map(|probe| container[probe]["httpGet"]["path"].as_str().unwrap().to_owned());
-            let first =
-                [service.to_owned(), pod["securityContext"]["runAsUser"].to_string(), ports.collect::<Vec<_>>().join(", ")];
+            let paths = probes.map(|probe| {
+                container[probe]["httpGet"]["path"]
+                    .as_str()
+                    .unwrap()
+                    .to_owned()
+            });
+            let first = [
+                service.to_owned(),
+                pod["securityContext"]["runAsUser"].to_string(),
+                ports.collect::<Vec<_>>().join(", "),
+            ];
             [first, paths].concat()
         };
-        assert_eq!(table(PAGE, "| image | user |"), SERVICES.map(row), "{cluster}");
+        assert_eq!(
+            table(PAGE, "| image | user |"),
+            SERVICES.map(row),
+            "{cluster}"
+        );
     }
 }
 
@@ -82,13 +135,22 @@ fn users_ports_and_probes_are_the_documented_ones() {
 fn variables_are_the_documented_ones() {
     let mut documented = BTreeSet::new();
     for row in table(PAGE, "| images | variables |") {
-        for (service, name) in row[0].split(", ").flat_map(|service| row[1].split(", ").map(move |name| (service, name))) {
-            documented.insert((service.to_owned(), name.replace('…', &format!("INFERADB__{}__", service.to_uppercase()))));
+        for (service, name) in row[0]
+            .split(", ")
+            .flat_map(|service| row[1].split(", ").map(move |name| (service, name)))
+        {
+            documented.insert((
+                service.to_owned(),
+                name.replace('…', &format!("INFERADB__{}__", service.to_uppercase())),
+            ));
         }
     }
     let mut actual = BTreeSet::new();
-    for (cluster, service) in active_clusters().flat_map(|cluster| SERVICES.map(|service| (cluster, service))) {
-        let names = list(&pod(cluster, service)["containers"][0]["env"]).map(|variable| variable["name"].as_str().unwrap());
+    for (cluster, service) in
+        active_clusters().flat_map(|cluster| SERVICES.map(|service| (cluster, service)))
+    {
+        let names = list(&pod(cluster, service)["containers"][0]["env"])
+            .map(|variable| variable["name"].as_str().unwrap());
         actual.extend(names.map(|name| (service.to_owned(), name.to_owned())));
     }
     assert_eq!(documented, actual);

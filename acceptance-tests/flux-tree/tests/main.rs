@@ -1,4 +1,5 @@
-//! Tests of the tree under `flux/`: the files themselves, and the objects that Flux builds from them for each cluster.
+//! Tests of the tree under `flux/`: the files themselves, and the objects that Flux builds from
+//! them for each cluster.
 
 #![allow(
     clippy::expect_used,

@@ -1,4 +1,5 @@
-//! What can be checked of alerts, runbooks and the stack without Prometheus. `make flux-observability` evaluates them.
+//! What can be checked of alerts, runbooks and the stack without Prometheus.
+//! `make flux-observability` evaluates them.
 
 use regex::Regex;
 use serde_json::Value as Json;
@@ -17,33 +18,87 @@ fn each_alert_has_a_severity_a_dashboard_a_runbook_and_a_test() {
     let dashboards = files("flux/observability/dashboards");
     let mut untested = yaml("acceptance-tests/live/observability/testdata/alerts.yaml");
     let link = Regex::new(r"/([a-z.-]+)(?:[#?](.+))?$").unwrap();
-    for built in built_objects().iter().filter(|built| built.kind() == "PrometheusRule") {
+    for built in built_objects()
+        .iter()
+        .filter(|built| built.kind() == "PrometheusRule")
+    {
         for rule in list(&built.object["spec"]["groups"]).flat_map(|group| list(&group["rules"])) {
-            let Some(name) = rule["alert"].as_str() else { continue };
-            untested.get_mut(name).unwrap_or_else(|| panic!("{name} has no test")).take();
-            let text = |key: &str| rule["annotations"][key].as_str().unwrap_or_else(|| panic!("{name} has no {key}"));
-            assert!(text("summary").contains("{{ $") || text("summary").contains(&built.cluster), "{name} has no values");
+            let Some(name) = rule["alert"].as_str() else {
+                continue;
+            };
+            untested
+                .get_mut(name)
+                .unwrap_or_else(|| panic!("{name} has no test"))
+                .take();
+            let text = |key: &str| {
+                rule["annotations"][key]
+                    .as_str()
+                    .unwrap_or_else(|| panic!("{name} has no {key}"))
+            };
+            assert!(
+                text("summary").contains("{{ $") || text("summary").contains(&built.cluster),
+                "{name} has no values"
+            );
             let pages = rule["labels"]["severity"] == "critical";
-            assert!(pages || rule["labels"]["severity"] == "warning" || name == "Watchdog", "{name}");
+            assert!(
+                pages || rule["labels"]["severity"] == "warning" || name == "Watchdog",
+                "{name}"
+            );
             assert_eq!(pages, rule["labels"]["incident"].is_string(), "{name}");
 
-            let [dashboard, runbook] = ["dashboard_url", "runbook_url"].map(|key| link.captures(text(key)).unwrap());
-            assert!(dashboards.contains_key(&format!("{}.yaml", &dashboard[1])), "{name}");
+            let [dashboard, runbook] =
+                ["dashboard_url", "runbook_url"].map(|key| link.captures(text(key)).unwrap());
+            assert!(
+                dashboards.contains_key(&format!("{}.yaml", &dashboard[1])),
+                "{name}"
+            );
             let page = &runbooks[&runbook[1]];
-            assert!(page.contains(&format!("`{name}`")), "{} does not name {name}", &runbook[1]);
-            let heading = runbook.get(2).map(|anchor| format!("# {}\n", anchor.as_str().replace('-', " ")));
-            assert!(heading.is_none_or(|heading| page.to_lowercase().contains(&heading)), "{name}");
-            assert!(!pages || runbooks["README.md"].contains(&format!("`{name}`")), "the index lacks {name}");
+            assert!(
+                page.contains(&format!("`{name}`")),
+                "{} does not name {name}",
+                &runbook[1]
+            );
+            let heading = runbook
+                .get(2)
+                .map(|anchor| format!("# {}\n", anchor.as_str().replace('-', " ")));
+            assert!(
+                heading.is_none_or(|heading| page.to_lowercase().contains(&heading)),
+                "{name}"
+            );
+            assert!(
+                !pages || runbooks["README.md"].contains(&format!("`{name}`")),
+                "the index lacks {name}"
+            );
         }
     }
-    assert!(untested.as_object().unwrap().values().all(Json::is_null), "a tested alert does not exist: {untested}");
+    assert!(
+        untested.as_object().unwrap().values().all(Json::is_null),
+        "a tested alert does not exist: {untested}"
+    );
 }
 
 #[test]
 fn runbooks_follow_the_template() {
-    let template = ["Overview", "Symptoms", "Prerequisites", "Procedure", "Verification", "Rollback", "Post-incident"];
-    for (name, page) in files("docs/runbooks").into_iter().filter(|(name, _)| name != "README.md") {
-        assert_eq!(page.lines().filter_map(|line| line.strip_prefix("## ")).collect::<Vec<_>>(), template, "{name}");
+    let template = [
+        "Overview",
+        "Symptoms",
+        "Prerequisites",
+        "Procedure",
+        "Verification",
+        "Rollback",
+        "Post-incident",
+    ];
+    for (name, page) in files("docs/runbooks")
+        .into_iter()
+        .filter(|(name, _)| name != "README.md")
+    {
+        assert_eq!(
+            page.lines()
+                .filter_map(|line| line.strip_prefix("## "))
+                .collect::<Vec<_>>(),
+            template,
+            "{name}"
+        );
     }
 }
 
@@ -52,31 +107,65 @@ fn runbooks_follow_the_template() {
 fn only_the_alertmanager_of_production_pages() {
     for cluster in clusters() {
         let is_production = setting(cluster, "ENVIRONMENT") == "production";
-        assert_eq!(values(cluster, "kube-prometheus-stack")["alertmanager"]["enabled"], is_production, "{cluster}");
+        assert_eq!(
+            values(cluster, "kube-prometheus-stack")["alertmanager"]["enabled"],
+            is_production,
+            "{cluster}"
+        );
     }
-    assert!(built_objects().iter().all(|built| built.kind() != "Provider" || built.object["spec"]["type"] == "slack"));
+    assert!(
+        built_objects()
+            .iter()
+            .all(|built| built.kind() != "Provider" || built.object["spec"]["type"] == "slack")
+    );
 }
 
-/// The buckets expire objects soon after Terraform's retention, and queries fail if a store still expects them.
+/// The buckets expire objects soon after Terraform's retention, and queries fail if a store still
+/// expects them.
 #[test]
 #[ignore = "needs flux-oracle"]
 fn stores_have_the_buckets_and_retention_of_terraform() {
     let retention = Regex::new(r"logs = (\d+), traces = (\d+), metrics = (\d+)").unwrap();
     for cluster in clusters().filter(|cluster| is_full_size(cluster)) {
         let [environment, region] = ["ENVIRONMENT", "REGION"].map(|name| setting(cluster, name));
-        let variables = read(&format!("terraform/environments/{environment}/terraform.tfvars"));
-        let [logs, traces, metrics] =
-            retention.captures(&variables).unwrap().extract().1.map(|days| days.parse::<u32>().unwrap());
+        let variables = read(&format!(
+            "terraform/environments/{environment}/terraform.tfvars"
+        ));
+        let [logs, traces, metrics] = retention
+            .captures(&variables)
+            .unwrap()
+            .extract()
+            .1
+            .map(|days| days.parse::<u32>().unwrap());
         let loki = &values(cluster, "loki")["loki"];
         let tempo = &values(cluster, "tempo")["tempo"];
-        assert_eq!(loki["structuredConfig"]["limits_config"]["retention_period"], format!("{}h", logs * 24), "{cluster}");
+        assert_eq!(
+            loki["structuredConfig"]["limits_config"]["retention_period"],
+            format!("{}h", logs * 24),
+            "{cluster}"
+        );
         assert_eq!(tempo["retention"], format!("{}h", traces * 24), "{cluster}");
-        let compactor = &find(built_objects(), cluster, "Deployment", "thanos-compactor")["spec"]["template"]["spec"];
-        assert_eq!(compactor["containers"][0]["env"][0]["value"], format!("{metrics}d"), "{cluster}");
-        for (store, settings) in
-            [("loki", loki), ("tempo", tempo), ("thanos", find(built_objects(), cluster, "ConfigMap", "thanos"))]
-        {
-            assert!(settings.to_string().contains(&format!("-{environment}-{region}-{store}")), "{cluster}: {store}");
+        let compactor = &find(built_objects(), cluster, "Deployment", "thanos-compactor")["spec"]["template"]
+            ["spec"];
+        assert_eq!(
+            compactor["containers"][0]["env"][0]["value"],
+            format!("{metrics}d"),
+            "{cluster}"
+        );
+        for (store, settings) in [
+            ("loki", loki),
+            ("tempo", tempo),
+            (
+                "thanos",
+                find(built_objects(), cluster, "ConfigMap", "thanos"),
+            ),
+        ] {
+            assert!(
+                settings
+                    .to_string()
+                    .contains(&format!("-{environment}-{region}-{store}")),
+                "{cluster}: {store}"
+            );
         }
     }
 }
@@ -85,9 +174,18 @@ fn stores_have_the_buckets_and_retention_of_terraform() {
 #[ignore = "needs flux-oracle"]
 fn each_region_of_production_queries_all_regions() {
     let regions = || clusters().filter(|cluster| setting(cluster, "ENVIRONMENT") == "production");
-    for (cluster, name) in regions().flat_map(|cluster| regions().map(move |other| (cluster, format!("thanos-{other}")))) {
+    for (cluster, name) in regions()
+        .flat_map(|cluster| regions().map(move |other| (cluster, format!("thanos-{other}"))))
+    {
         let fleet = find(built_objects(), cluster, "Deployment", "thanos-fleet").to_string();
-        assert!(fleet.contains(&format!("--endpoint={name}.")), "add {name}: docs/observability.md#see-all-regions");
-        assert!(find(built_objects(), cluster, "Service", &name)["metadata"]["annotations"].to_string().contains(&name));
+        assert!(
+            fleet.contains(&format!("--endpoint={name}.")),
+            "add {name}: docs/observability.md#see-all-regions"
+        );
+        assert!(
+            find(built_objects(), cluster, "Service", &name)["metadata"]["annotations"]
+                .to_string()
+                .contains(&name)
+        );
     }
 }

@@ -6,11 +6,12 @@ use std::path::Path;
 use serde_json::{Value as Json, json};
 use tempfile::TempDir;
 
-const CONFIG_MAP: &str =
-    "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: shop}\ndata: {region: '${REGION}', path: '$PATH', kept: '$${KEPT}'}\n";
+const CONFIG_MAP: &str = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: shop}\n\
+                          data: {region: '${REGION}', path: '$PATH', kept: '$${KEPT}'}\n";
 const IGNORED: &str = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: draft}\n";
-const SETTINGS: &str =
-    "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: settings, namespace: flux-system}\ndata: {REGION: nyc1}\n";
+const SETTINGS: &str = "apiVersion: v1\nkind: ConfigMap\n\
+                        metadata: {name: settings, namespace: flux-system}\n\
+                        data: {REGION: nyc1}\n";
 
 fn kustomization() -> Json {
     json!({
@@ -36,7 +37,11 @@ fn answers(jobs: &[Json]) -> Vec<Json> {
     fs::write(source.path().join("shop/config-map.yaml"), CONFIG_MAP).unwrap();
     fs::write(source.path().join("shop/draft.yaml"), IGNORED).unwrap();
     let answers = answers_for(source.path(), jobs);
-    assert_eq!(fs::read_dir(source.path().join("shop")).unwrap().count(), 2, "the source was modified");
+    assert_eq!(
+        fs::read_dir(source.path().join("shop")).unwrap().count(),
+        2,
+        "the source was modified"
+    );
     answers
 }
 
@@ -79,9 +84,21 @@ fn answers_with_the_errors_of_the_controller() {
         json!({"kustomization": kustomization(), "objects": SETTINGS.replace("REGION", "ZONE"), "strict": false}),
     ];
     let answers = answers(&jobs);
-    let errors: Vec<_> = answers.iter().map(|answer| answer["error"].as_str().unwrap_or_default()).collect();
-    assert!(errors[0].contains("variable not set (strict mode): \"REGION\""), "{errors:?}");
-    assert!(errors[1].contains("configmaps \"settings\" not found"), "{errors:?}");
-    assert!(errors[2].contains("kustomization path not found"), "{errors:?}");
+    let errors: Vec<_> = answers
+        .iter()
+        .map(|answer| answer["error"].as_str().unwrap_or_default())
+        .collect();
+    assert!(
+        errors[0].contains("variable not set (strict mode): \"REGION\""),
+        "{errors:?}"
+    );
+    assert!(
+        errors[1].contains("configmaps \"settings\" not found"),
+        "{errors:?}"
+    );
+    assert!(
+        errors[2].contains("kustomization path not found"),
+        "{errors:?}"
+    );
     assert!(errors[3].is_empty(), "{errors:?}");
 }

@@ -1,5 +1,5 @@
-//! In each size, the pods that Flux creates fit the nodes that Terraform creates. `flux-live` asks the real scheduler, but only
-//! for the committed size and without spare room.
+//! In each size, the pods that Flux creates fit the nodes that Terraform creates. `flux-live` asks
+//! the real scheduler, but only for the committed size and without spare room.
 
 use inferadb_offline::environment::{Environment, Values};
 use serde_json::{Value as Json, json};
@@ -14,17 +14,28 @@ const RESOURCES: [&str; 2] = ["cpu", "memory"];
 /// Releases with a pod on every node.
 const DAEMONS: [&str; 2] = ["alloy", "node-exporter"];
 
-/// Sums all requests for a resource in an object, in thousandths. Init containers and jobs count as if they kept running.
+/// Sums all requests for a resource in an object, in thousandths. Init containers and jobs count as
+/// if they kept running.
 pub(crate) fn requests(value: &Json, resource: &str) -> u64 {
     match value {
         Json::Array(items) => items.iter().map(|item| requests(item, resource)).sum(),
         Json::Object(fields) => {
-            let own = value["resources"]["requests"].get(resource).map_or(0, quantity);
+            let own = value["resources"]["requests"]
+                .get(resource)
+                .map_or(0, quantity);
             let processes = fields.get("processCounts").and_then(Json::as_object);
             let processes = processes.map(|counts| counts.values().filter_map(Json::as_u64).sum());
-            let copies =
-                processes.or(["replicas", "replicaCount", "agentCount"].iter().find_map(|key| value[key].as_u64())).unwrap_or(1);
-            copies * (own + fields.values().map(|field| requests(field, resource)).sum::<u64>())
+            let copies = processes
+                .or(["replicas", "replicaCount", "agentCount"]
+                    .iter()
+                    .find_map(|key| value[key].as_u64()))
+                .unwrap_or(1);
+            copies
+                * (own
+                    + fields
+                        .values()
+                        .map(|field| requests(field, resource))
+                        .sum::<u64>())
         }
         _ => 0,
     }
@@ -37,33 +48,73 @@ fn environment(cluster: &str) -> Environment {
 /// Returns what a node of a pool has left beside its daemons, in thousandths.
 fn room(environment: &Environment, cluster: &str, pool: &str, resource: &str) -> u64 {
     let prices = environment.prices().unwrap();
-    let (_, facts) = prices.instance_type(environment.variable("worker_pools")[pool]["machine_type"].as_str().unwrap()).unwrap();
+    let (_, facts) = prices
+        .instance_type(
+            environment.variable("worker_pools")[pool]["machine_type"]
+                .as_str()
+                .unwrap(),
+        )
+        .unwrap();
     // The hypervisor and the kernel keep up to 5% of the memory.
-    let capacity = if resource == "cpu" { quantity(&facts["vcpus"]) } else { (quantity(&facts["memory_gib"]) << 30) / 100 * 95 };
+    let capacity = if resource == "cpu" {
+        quantity(&facts["vcpus"])
+    } else {
+        (quantity(&facts["memory_gib"]) << 30) / 100 * 95
+    };
     let reserved_by_talos = json!({"cpu": "50m", "memory": "484Mi"});
     // The defaults of the charts of Cilium and the EBS CSI driver.
     let defaults = json!({"cpu": "130m", "memory": "130Mi"});
-    let daemons: u64 = DAEMONS.iter().map(|name| requests(find(built_objects(), cluster, "HelmRelease", name), resource)).sum();
+    let daemons: u64 = DAEMONS
+        .iter()
+        .map(|name| {
+            requests(
+                find(built_objects(), cluster, "HelmRelease", name),
+                resource,
+            )
+        })
+        .sum();
     capacity - quantity(&reserved_by_talos[resource]) - quantity(&defaults[resource]) - daemons
 }
 
 /// Builds the Kustomization `database` of a cluster with another ConfigMap `cluster-settings`.
 fn build_database(cluster: &str, settings: &Json) -> Vec<Json> {
     let mut kustomization = find(built_objects(), cluster, "Kustomization", "database").clone();
-    kustomization["spec"].as_object_mut().unwrap().remove("decryption");
+    kustomization["spec"]
+        .as_object_mut()
+        .unwrap()
+        .remove("decryption");
     let mode = &mut kustomization["spec"]["components"][1];
-    assert_eq!(*mode, format!("../modes/{}", setting(cluster, "FDB_REDUNDANCY_MODE")));
-    *mode = format!("../modes/{}", settings["data"]["FDB_REDUNDANCY_MODE"].as_str().unwrap()).into();
-    let answer = answers_for(repository(), &[json!({"kustomization": kustomization, "objects": settings.to_string()})]).remove(0);
-    answer["objects"].as_array().unwrap_or_else(|| panic!("{answer}")).clone()
+    assert_eq!(
+        *mode,
+        format!("../modes/{}", setting(cluster, "FDB_REDUNDANCY_MODE"))
+    );
+    *mode = format!(
+        "../modes/{}",
+        settings["data"]["FDB_REDUNDANCY_MODE"].as_str().unwrap()
+    )
+    .into();
+    let answer = answers_for(
+        repository(),
+        &[json!({"kustomization": kustomization, "objects": settings.to_string()})],
+    )
+    .remove(0);
+    answer["objects"]
+        .as_array()
+        .unwrap_or_else(|| panic!("{answer}"))
+        .clone()
 }
 
 fn database(objects: &[Json]) -> &Json {
-    &objects.iter().find(|object| object["kind"] == "FoundationDBCluster").unwrap()["spec"]
+    &objects
+        .iter()
+        .find(|object| object["kind"] == "FoundationDBCluster")
+        .unwrap()["spec"]
 }
 
 fn runs_on_database_nodes(object: &Json) -> bool {
-    object.to_string().contains(r#""inferadb.com/pool":"database""#)
+    object
+        .to_string()
+        .contains(r#""inferadb.com/pool":"database""#)
 }
 
 #[test]
@@ -78,30 +129,64 @@ fn each_size_has_the_processes_that_fit_its_database_nodes() {
         let mut values = Values::default();
         values.set(&environment, "size", json!(size)).unwrap();
         let files = environment.generated_files(&values).unwrap();
-        let file = |end: &str| &files.iter().find(|file| file.path.ends_with(end)).unwrap().content;
-        assert!(file(".auto.tfvars").lines().any(|line| line.replace(' ', "") == format!("size=\"{size}\"")));
-        let settings = serde_saphyr::from_str(file(&format!("{cluster}/cluster-settings.yaml"))).unwrap();
+        let file = |end: &str| {
+            &files
+                .iter()
+                .find(|file| file.path.ends_with(end))
+                .unwrap()
+                .content
+        };
+        assert!(
+            file(".auto.tfvars")
+                .lines()
+                .any(|line| line.replace(' ', "") == format!("size=\"{size}\""))
+        );
+        let settings =
+            serde_saphyr::from_str(file(&format!("{cluster}/cluster-settings.yaml"))).unwrap();
         let objects = build_database(cluster, &settings);
         let spec = database(&objects);
         let case = format!("{cluster}, {size}");
 
-        assert_eq!(spec["processCounts"], json!({"storage": nodes, "log": nodes, "stateless": nodes}), "{case}");
-        assert_eq!(spec["databaseConfiguration"]["redundancy_mode"], mode, "{case}");
+        assert_eq!(
+            spec["processCounts"],
+            json!({"storage": nodes, "log": nodes, "stateless": nodes}),
+            "{case}"
+        );
+        assert_eq!(
+            spec["databaseConfiguration"]["redundancy_mode"], mode,
+            "{case}"
+        );
         assert_eq!(spec["databaseConfiguration"]["logs"], logs, "{case}");
-        let budget = objects.iter().find(|object| object["metadata"]["name"] == "fdb-log").unwrap();
+        let budget = objects
+            .iter()
+            .find(|object| object["metadata"]["name"] == "fdb-log")
+            .unwrap();
         assert_eq!(budget["spec"]["minAvailable"], nodes - 1, "{case}");
 
         let pod = &spec["processes"]["general"]["podTemplate"];
         let room = |resource| room(&environment, cluster, "database", resource);
         for resource in RESOURCES {
             // The fourth pod is a replacement or a job.
-            let jobs = objects.iter().filter(|object| object["kind"] != "FoundationDBCluster" && runs_on_database_nodes(object));
-            let fourth = jobs.chain([pod]).map(|object| requests(object, resource)).max().unwrap();
+            let jobs = objects.iter().filter(|object| {
+                object["kind"] != "FoundationDBCluster" && runs_on_database_nodes(object)
+            });
+            let fourth = jobs
+                .chain([pod])
+                .map(|object| requests(object, resource))
+                .max()
+                .unwrap();
             let needed = 3 * requests(pod, resource) + fourth;
-            assert!(needed <= room(resource), "{case}: {resource}: {needed} thousandths of {}", room(resource));
+            assert!(
+                needed <= room(resource),
+                "{case}: {resource}: {needed} thousandths of {}",
+                room(resource)
+            );
         }
         let limit = quantity(&pod["spec"]["containers"][0]["resources"]["limits"]["memory"]);
-        assert!(3 * limit <= room("memory"), "{case}: the node runs out of memory before its processes reach their limits");
+        assert!(
+            3 * limit <= room("memory"),
+            "{case}: the node runs out of memory before its processes reach their limits"
+        );
     }
 }
 
@@ -109,20 +194,46 @@ fn each_size_has_the_processes_that_fit_its_database_nodes() {
 #[test]
 #[ignore = "needs flux-oracle"]
 fn controllers_and_observability_fit_the_general_nodes() {
-    // Pods whose requests are not in the tree: Flux' controllers, CoreDNS and the defaults of charts.
+    // Pods whose requests are not in the tree: Flux' controllers, CoreDNS and the defaults of
+    // charts.
     let others = json!({"cpu": "1200m", "memory": "2Gi"});
     for cluster in clusters().filter(|cluster| is_full_size(cluster)) {
         let environment = environment(cluster);
-        let count = environment.variable("worker_pools")["general"]["count"].as_u64().unwrap();
-        let nodes = if environment.name() == "production" { count - count.div_ceil(3) } else { count };
-        let objects = built_objects().iter().filter(|built| built.cluster == cluster && built.kustomization != "apps");
-        let objects: Vec<_> = objects.filter(|it| !DAEMONS.contains(&it.name()) && !runs_on_database_nodes(&it.object)).collect();
-        assert!(objects.iter().any(|built| built.name() == "loki" && requests(&built.object, "cpu") > 0), "{cluster}");
+        let count = environment.variable("worker_pools")["general"]["count"]
+            .as_u64()
+            .unwrap();
+        let nodes = if environment.name() == "production" {
+            count - count.div_ceil(3)
+        } else {
+            count
+        };
+        let objects = built_objects()
+            .iter()
+            .filter(|built| built.cluster == cluster && built.kustomization != "apps");
+        let objects: Vec<_> = objects
+            .filter(|it| !DAEMONS.contains(&it.name()) && !runs_on_database_nodes(&it.object))
+            .collect();
+        assert!(
+            objects
+                .iter()
+                .any(|built| built.name() == "loki" && requests(&built.object, "cpu") > 0),
+            "{cluster}"
+        );
         for resource in RESOURCES {
-            let needed = objects.iter().map(|built| requests(&built.object, resource)).sum::<u64>() + quantity(&others[resource]);
+            let needed = objects
+                .iter()
+                .map(|built| requests(&built.object, resource))
+                .sum::<u64>()
+                + quantity(&others[resource]);
             let available = nodes * room(&environment, cluster, "general", resource);
-            println!("{cluster}: {resource}: {}% of {nodes} nodes", 100 * needed / available);
-            assert!(needed <= available, "{cluster}: {resource}: {needed} thousandths of {available}");
+            println!(
+                "{cluster}: {resource}: {}% of {nodes} nodes",
+                100 * needed / available
+            );
+            assert!(
+                needed <= available,
+                "{cluster}: {resource}: {needed} thousandths of {available}"
+            );
         }
     }
 }
@@ -131,10 +242,20 @@ fn controllers_and_observability_fit_the_general_nodes() {
 #[ignore = "needs flux-oracle"]
 fn processes_reach_their_own_memory_limit_before_that_of_the_container() {
     for cluster in clusters() {
-        let general = &find(built_objects(), cluster, "FoundationDBCluster", "inferadb-fdb")["spec"]["processes"]["general"];
-        let own = list(&general["customParameters"]).find_map(|it| it.as_str()?.strip_prefix("memory=")?.strip_suffix('B'));
-        let limit = &general["podTemplate"]["spec"]["containers"][0]["resources"]["limits"]["memory"];
-        assert!(10 * quantity(&json!(own.unwrap())) <= 9 * quantity(limit), "{cluster}: {own:?} of {limit}");
+        let general = &find(
+            built_objects(),
+            cluster,
+            "FoundationDBCluster",
+            "inferadb-fdb",
+        )["spec"]["processes"]["general"];
+        let own = list(&general["customParameters"])
+            .find_map(|it| it.as_str()?.strip_prefix("memory=")?.strip_suffix('B'));
+        let limit =
+            &general["podTemplate"]["spec"]["containers"][0]["resources"]["limits"]["memory"];
+        assert!(
+            10 * quantity(&json!(own.unwrap())) <= 9 * quantity(limit),
+            "{cluster}: {own:?} of {limit}"
+        );
     }
 }
 
@@ -145,7 +266,13 @@ fn the_volume_size_only_changes_an_annotation() {
     let cluster = "prod-nyc1";
     let mut settings = find(built_objects(), cluster, "ConfigMap", "cluster-settings").clone();
     settings["data"]["FDB_VOLUME_SIZE"] = json!("777Gi");
-    let mut expected = find(built_objects(), cluster, "FoundationDBCluster", "inferadb-fdb")["spec"].clone();
+    let mut expected = find(
+        built_objects(),
+        cluster,
+        "FoundationDBCluster",
+        "inferadb-fdb",
+    )["spec"]
+        .clone();
     expected["processes"]["general"]["volumeClaimTemplate"]["metadata"]["annotations"]["inferadb.com/volume-size"] =
         json!("777Gi");
     assert_eq!(*database(&build_database(cluster, &settings)), expected);

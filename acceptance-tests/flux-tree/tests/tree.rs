@@ -9,14 +9,23 @@ use serde_json::Value as Json;
 use test_support::{cached, clouds, oracle, program, repository};
 
 /// Clusters that must exist. `flux inferadb new-region` adds others.
-pub(crate) const REQUIRED: [&str; 6] = ["dev-local", "prod-nyc1", "prod-sfo1", "staging-nyc1", "staging-sfo1", "trial-nyc1"];
+pub(crate) const REQUIRED: [&str; 6] = [
+    "dev-local",
+    "prod-nyc1",
+    "prod-sfo1",
+    "staging-nyc1",
+    "staging-sfo1",
+    "trial-nyc1",
+];
 
 /// The names of the directories in `flux/clusters`, sorted.
 pub(crate) fn clusters() -> impl Iterator<Item = &'static str> {
     static CLUSTERS: OnceLock<Vec<String>> = OnceLock::new();
     let clusters = CLUSTERS.get_or_init(|| {
         let entries = fs::read_dir(repository().join("flux/clusters")).unwrap();
-        let mut names: Vec<String> = entries.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
+        let mut names: Vec<String> = entries
+            .map(|entry| entry.unwrap().file_name().into_string().unwrap())
+            .collect();
         names.sort();
         names
     });
@@ -25,10 +34,14 @@ pub(crate) fn clusters() -> impl Iterator<Item = &'static str> {
 
 /// Returns a value of a cluster's `cluster-settings.yaml`.
 pub(crate) fn setting(cluster: &str, name: &str) -> String {
-    yaml(&format!("flux/clusters/{cluster}/cluster-settings.yaml"))["data"][name].as_str().unwrap().to_owned()
+    yaml(&format!("flux/clusters/{cluster}/cluster-settings.yaml"))["data"][name]
+        .as_str()
+        .unwrap()
+        .to_owned()
 }
 
-/// Whether a cluster belongs to staging or production, which have a domain, backups and standby regions.
+/// Whether a cluster belongs to staging or production, which have a domain, backups and standby
+/// regions.
 pub(crate) fn is_full_size(cluster: &str) -> bool {
     !["dev", "trial"].contains(&setting(cluster, "ENVIRONMENT").as_str())
 }
@@ -50,7 +63,9 @@ impl BuiltObject {
     }
 
     pub(crate) fn namespace(&self) -> &str {
-        self.object["metadata"]["namespace"].as_str().unwrap_or_default()
+        self.object["metadata"]["namespace"]
+            .as_str()
+            .unwrap_or_default()
     }
 }
 
@@ -75,7 +90,12 @@ pub(crate) fn files(directory: &str) -> BTreeMap<String, String> {
             if path.is_dir() {
                 pending.push(path);
             } else {
-                let name = path.strip_prefix(&root).unwrap().to_str().unwrap().to_owned();
+                let name = path
+                    .strip_prefix(&root)
+                    .unwrap()
+                    .to_str()
+                    .unwrap()
+                    .to_owned();
                 files.insert(name, fs::read_to_string(&path).unwrap_or_default());
             }
         }
@@ -91,20 +111,38 @@ pub(crate) fn built_objects() -> &'static [BuiltObject] {
 
 /// Returns the objects of the clusters in [`clouds::MOVED`].
 pub(crate) fn objects_on_other_clouds() -> Vec<BuiltObject> {
-    build("flux-tree-clouds", || walk(clouds::copy().path(), clouds::clusters()))
+    build("flux-tree-clouds", || {
+        walk(clouds::copy().path(), clouds::clusters())
+    })
 }
 
 fn walk(root: &Path, clusters: impl IntoIterator<Item = &'static str>) -> String {
     let clusters: Vec<&str> = clusters.into_iter().collect();
-    oracle::run("flux-oracle", &[&["walk", "-objects", root.to_str().unwrap()], clusters.as_slice()].concat(), "")
+    oracle::run(
+        "flux-oracle",
+        &[
+            &["walk", "-objects", root.to_str().unwrap()],
+            clusters.as_slice(),
+        ]
+        .concat(),
+        "",
+    )
 }
 
 fn build(cache: &str, walk: impl Fn() -> String) -> Vec<BuiltObject> {
-    let entries = fs::read_dir(repository().join("flux")).unwrap().map(|entry| entry.unwrap().path());
+    let entries = fs::read_dir(repository().join("flux"))
+        .unwrap()
+        .map(|entry| entry.unwrap().path());
     let mut inputs: Vec<PathBuf> = entries.filter(|path| !path.ends_with("plugins")).collect();
-    inputs.extend([repository().join(".sourceignore"), repository().join("acceptance-tests/support/src/clouds.rs"), program("flux-oracle")]);
+    inputs.extend([
+        repository().join(".sourceignore"),
+        repository().join("acceptance-tests/support/src/clouds.rs"),
+        program("flux-oracle"),
+    ]);
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(cache);
-    cached(&folder, &inputs, |folder| fs::write(folder.join("objects"), walk()).unwrap());
+    cached(&folder, &inputs, |folder| {
+        fs::write(folder.join("objects"), walk()).unwrap()
+    });
     let parse = |line: &str| {
         let mut line: Json = serde_json::from_str(line).unwrap();
         BuiltObject {
@@ -113,5 +151,9 @@ fn build(cache: &str, walk: impl Fn() -> String) -> Vec<BuiltObject> {
             object: line["object"].take(),
         }
     };
-    fs::read_to_string(folder.join("objects")).unwrap().lines().map(parse).collect()
+    fs::read_to_string(folder.join("objects"))
+        .unwrap()
+        .lines()
+        .map(parse)
+        .collect()
 }

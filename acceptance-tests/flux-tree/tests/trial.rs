@@ -13,38 +13,65 @@ use crate::tree::{BuiltObject, built_objects, read};
 const CLUSTER: &str = "trial-nyc1";
 
 fn objects() -> impl Iterator<Item = &'static BuiltObject> {
-    built_objects().iter().filter(|built| built.cluster == CLUSTER)
+    built_objects()
+        .iter()
+        .filter(|built| built.cluster == CLUSTER)
 }
 
 #[test]
 #[ignore = "needs flux-oracle"]
 fn all_pods_fit_on_one_worker() {
     let values = read("terraform/environments/trial/terraform.tfvars");
-    assert!(values.contains("worker_pools = {\n  general = { count = 1, machine_type = \"medium\" }\n}"), "adjust this test");
+    assert!(
+        values
+            .contains("worker_pools = {\n  general = { count = 1, machine_type = \"medium\" }\n}"),
+        "adjust this test"
+    );
     // A t3.xlarge, without what Talos and the kubelet reserve.
     let allocatable = json!({"cpu": "3950m", "memory": "15000Mi"});
-    // Pods whose requests are not in the tree: Flux' controllers, CoreDNS and the defaults of charts.
+    // Pods whose requests are not in the tree: Flux' controllers, CoreDNS and the defaults of
+    // charts.
     let others = json!({"cpu": "1200m", "memory": "2Gi"});
     for resource in ["cpu", "memory"] {
-        let in_tree: u64 = objects().map(|built| requests(&built.object, resource)).sum();
+        let in_tree: u64 = objects()
+            .map(|built| requests(&built.object, resource))
+            .sum();
         let needed = in_tree + quantity(&others[resource]);
         let available = quantity(&allocatable[resource]);
         println!("{resource}: {in_tree} in the tree, {needed} of {available}");
-        assert!(in_tree > available / 10, "{resource}: only {in_tree} was found");
-        assert!(needed <= available, "{resource}: the pods need {needed} thousandths, but the worker has {available}");
+        assert!(
+            in_tree > available / 10,
+            "{resource}: only {in_tree} was found"
+        );
+        assert!(
+            needed <= available,
+            "{resource}: the pods need {needed} thousandths, but the worker has {available}"
+        );
     }
 }
 
 #[test]
 #[ignore = "needs flux-oracle"]
 fn needs_no_other_account_or_secret() {
-    let secrets =
-        objects().filter(|built| built.kind() == "ExternalSecret").flat_map(|built| list(&built.object["spec"]["data"]));
-    let keys: BTreeSet<_> = secrets.map(|entry| entry["remoteRef"]["key"].as_str().unwrap()).collect();
-    assert_eq!(keys, BTreeSet::from(["control", "engine", "foundationdb-ca"]));
-    let services = Regex::new(r#"smtp_|EMAIL__|tailscale\.com/v|tailscale-operator"|"acme"|route53"#).unwrap();
+    let secrets = objects()
+        .filter(|built| built.kind() == "ExternalSecret")
+        .flat_map(|built| list(&built.object["spec"]["data"]));
+    let keys: BTreeSet<_> = secrets
+        .map(|entry| entry["remoteRef"]["key"].as_str().unwrap())
+        .collect();
+    assert_eq!(
+        keys,
+        BTreeSet::from(["control", "engine", "foundationdb-ca"])
+    );
+    let services =
+        Regex::new(r#"smtp_|EMAIL__|tailscale\.com/v|tailscale-operator"|"acme"|route53"#).unwrap();
     for built in objects() {
-        assert!(!services.is_match(&built.object.to_string()), "{} {}", built.kind(), built.name());
+        assert!(
+            !services.is_match(&built.object.to_string()),
+            "{} {}",
+            built.kind(),
+            built.name()
+        );
     }
 }
 
@@ -58,11 +85,25 @@ fn the_name_of_the_load_balancer_replaces_the_committed_one() {
     for user in users {
         let sources = &find(built_objects(), CLUSTER, "Kustomization", user)["spec"]["postBuild"]["substituteFrom"];
         let position = |name: &str| list(sources).position(|source| source["name"] == name);
-        assert!(position("cluster-address") > position("cluster-settings"), "{user}: the later source wins");
+        assert!(
+            position("cluster-address") > position("cluster-settings"),
+            "{user}: the later source wins"
+        );
     }
     let certificate = &find(built_objects(), CLUSTER, "Certificate", "public")["spec"];
-    assert_eq!((&certificate["dnsNames"], &certificate["commonName"]), (&json!([name]), &Json::Null));
-    let issuer = find(built_objects(), CLUSTER, "ClusterIssuer", certificate["issuerRef"]["name"].as_str().unwrap());
+    assert_eq!(
+        (&certificate["dnsNames"], &certificate["commonName"]),
+        (&json!([name]), &Json::Null)
+    );
+    let issuer = find(
+        built_objects(),
+        CLUSTER,
+        "ClusterIssuer",
+        certificate["issuerRef"]["name"].as_str().unwrap(),
+    );
     let authority = &find(built_objects(), CLUSTER, "Certificate", "cluster-ca")["spec"];
-    assert_eq!((&authority["isCA"], &authority["secretName"]), (&json!(true), &issuer["spec"]["ca"]["secretName"]));
+    assert_eq!(
+        (&authority["isCA"], &authority["secretName"]),
+        (&json!(true), &issuer["spec"]["ca"]["secretName"])
+    );
 }

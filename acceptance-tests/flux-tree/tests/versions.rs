@@ -16,13 +16,17 @@ struct Versions {
 
 /// Parses major and minor number of `v1.14.1` or `1.36`.
 fn minor(version: &str) -> (u32, u32) {
-    let mut numbers = version.trim_start_matches('v').split('.').map(|number| number.parse().unwrap());
+    let mut numbers = version
+        .trim_start_matches('v')
+        .split('.')
+        .map(|number| number.parse().unwrap());
     (numbers.next().unwrap(), numbers.next().unwrap())
 }
 
 fn within(version: &str, range: &Json) -> bool {
     let bound = |side: &str| range[side].as_str().map(minor);
-    bound("from").is_none_or(|from| from <= minor(version)) && bound("to").is_none_or(|to| minor(version) <= to)
+    bound("from").is_none_or(|from| from <= minor(version))
+        && bound("to").is_none_or(|to| minor(version) <= to)
 }
 
 /// Returns a message for each incompatible version.
@@ -33,37 +37,108 @@ fn incompatibilities(used: &Versions, versions: &Json) -> Vec<String> {
     [
         ("Talos", &used.talos, supported("talos"), "versions.yaml"),
         ("Flux", &used.flux, supported("flux"), "versions.yaml"),
-        ("Flux", &used.flux, &versions["flux_operator"]["flux"], "flux-operator"),
+        (
+            "Flux",
+            &used.flux,
+            &versions["flux_operator"]["flux"],
+            "flux-operator",
+        ),
         ("Cilium", &used.cilium, supported("cilium"), "versions.yaml"),
-        ("cert-manager", &used.cert_manager, supported("cert_manager"), "versions.yaml"),
-        ("Kubernetes", &used.kubernetes, &on_kubernetes("talos")[format!("v{major}.{number}")], "Talos"),
-        ("Kubernetes", &used.kubernetes, on_kubernetes("flux"), "Flux"),
-        ("Kubernetes", &used.kubernetes, on_kubernetes("cilium"), "Cilium"),
-        ("Kubernetes", &used.kubernetes, on_kubernetes("cert_manager"), "cert-manager"),
-        ("Kubernetes", &used.kubernetes, on_kubernetes("envoy_gateway"), "Envoy Gateway"),
-        ("Kubernetes", &used.kubernetes, on_kubernetes("cluster_autoscaler"), "the cluster autoscaler"),
-        ("Kubernetes", &used.kubernetes, on_kubernetes("external_secrets"), "external-secrets"),
-        ("Kubernetes", &used.kubernetes, on_kubernetes("flagger"), "Flagger"),
-        ("Kubernetes", &used.kubernetes, on_kubernetes("kube_prometheus_stack"), "kube-prometheus-stack"),
-        ("Kubernetes", &used.kubernetes, on_kubernetes("metrics_server"), "metrics-server"),
+        (
+            "cert-manager",
+            &used.cert_manager,
+            supported("cert_manager"),
+            "versions.yaml",
+        ),
+        (
+            "Kubernetes",
+            &used.kubernetes,
+            &on_kubernetes("talos")[format!("v{major}.{number}")],
+            "Talos",
+        ),
+        (
+            "Kubernetes",
+            &used.kubernetes,
+            on_kubernetes("flux"),
+            "Flux",
+        ),
+        (
+            "Kubernetes",
+            &used.kubernetes,
+            on_kubernetes("cilium"),
+            "Cilium",
+        ),
+        (
+            "Kubernetes",
+            &used.kubernetes,
+            on_kubernetes("cert_manager"),
+            "cert-manager",
+        ),
+        (
+            "Kubernetes",
+            &used.kubernetes,
+            on_kubernetes("envoy_gateway"),
+            "Envoy Gateway",
+        ),
+        (
+            "Kubernetes",
+            &used.kubernetes,
+            on_kubernetes("cluster_autoscaler"),
+            "the cluster autoscaler",
+        ),
+        (
+            "Kubernetes",
+            &used.kubernetes,
+            on_kubernetes("external_secrets"),
+            "external-secrets",
+        ),
+        (
+            "Kubernetes",
+            &used.kubernetes,
+            on_kubernetes("flagger"),
+            "Flagger",
+        ),
+        (
+            "Kubernetes",
+            &used.kubernetes,
+            on_kubernetes("kube_prometheus_stack"),
+            "kube-prometheus-stack",
+        ),
+        (
+            "Kubernetes",
+            &used.kubernetes,
+            on_kubernetes("metrics_server"),
+            "metrics-server",
+        ),
     ]
     .into_iter()
     .filter(|(_, version, range, _)| range.is_null() || !within(version, range))
-    .map(|(component, version, range, source)| format!("{component} {version} is not supported by {source}: {range}"))
+    .map(|(component, version, range, source)| {
+        format!("{component} {version} is not supported by {source}: {range}")
+    })
     .collect()
 }
 
 fn of_cluster(cluster: &str) -> Versions {
     let settings = yaml(&format!("flux/clusters/{cluster}/cluster-settings.yaml"));
     let environment = settings["data"]["ENVIRONMENT"].as_str().unwrap();
-    let values = read(&format!("terraform/environments/{environment}/terraform.tfvars"));
+    let values = read(&format!(
+        "terraform/environments/{environment}/terraform.tfvars"
+    ));
     let value = |name: &str| {
-        let line = values.lines().find(|line| line.starts_with(name)).unwrap_or_else(|| panic!("{environment}: no {name}"));
+        let line = values
+            .lines()
+            .find(|line| line.starts_with(name))
+            .unwrap_or_else(|| panic!("{environment}: no {name}"));
         line.split('"').nth(1).unwrap().to_owned()
     };
     let text = |value: &Json| value.as_str().unwrap().to_owned();
-    let chart = |name: &str| text(&yaml(&format!("flux/infrastructure/base/sources/{name}.yaml"))["spec"]["ref"]["tag"]);
-    let instance = yaml(&format!("flux/clusters/{cluster}/flux-system/flux-instance.yaml"));
+    let chart = |name: &str| {
+        text(&yaml(&format!("flux/infrastructure/base/sources/{name}.yaml"))["spec"]["ref"]["tag"])
+    };
+    let instance = yaml(&format!(
+        "flux/clusters/{cluster}/flux-system/flux-instance.yaml"
+    ));
     Versions {
         talos: value("talos_version"),
         kubernetes: value("kubernetes_version"),
@@ -77,7 +152,11 @@ fn of_cluster(cluster: &str) -> Versions {
 fn versions_of_each_cluster_are_compatible() {
     let versions = yaml("versions.yaml");
     for cluster in clusters() {
-        assert_eq!(incompatibilities(&of_cluster(cluster), &versions), Vec::<String>::new(), "{cluster}");
+        assert_eq!(
+            incompatibilities(&of_cluster(cluster), &versions),
+            Vec::<String>::new(),
+            "{cluster}"
+        );
     }
 }
 
@@ -86,61 +165,160 @@ fn reports_incompatible_versions() {
     let versions = yaml("versions.yaml");
     let compatible = of_cluster("prod-nyc1");
     let cases = [
-        (Versions { talos: "v1.7.6".to_owned(), ..compatible.clone() }, "Talos v1.7.6 is not supported by versions.yaml"),
         (
-            Versions { talos: "v1.11.0".to_owned(), kubernetes: "1.36.8".to_owned(), ..compatible.clone() },
+            Versions {
+                talos: "v1.7.6".to_owned(),
+                ..compatible.clone()
+            },
+            "Talos v1.7.6 is not supported by versions.yaml",
+        ),
+        (
+            Versions {
+                talos: "v1.11.0".to_owned(),
+                kubernetes: "1.36.8".to_owned(),
+                ..compatible.clone()
+            },
             "Kubernetes 1.36.8 is not supported by Talos",
         ),
-        (Versions { kubernetes: "1.33.9".to_owned(), ..compatible.clone() }, "Kubernetes 1.33.9 is not supported by Flux"),
-        (Versions { kubernetes: "1.32.0".to_owned(), ..compatible.clone() }, "Kubernetes 1.32.0 is not supported by Cilium"),
         (
-            Versions { kubernetes: "1.37.0".to_owned(), ..compatible.clone() },
+            Versions {
+                kubernetes: "1.33.9".to_owned(),
+                ..compatible.clone()
+            },
+            "Kubernetes 1.33.9 is not supported by Flux",
+        ),
+        (
+            Versions {
+                kubernetes: "1.32.0".to_owned(),
+                ..compatible.clone()
+            },
+            "Kubernetes 1.32.0 is not supported by Cilium",
+        ),
+        (
+            Versions {
+                kubernetes: "1.37.0".to_owned(),
+                ..compatible.clone()
+            },
             "Kubernetes 1.37.0 is not supported by cert-manager",
         ),
-        (Versions { flux: "2.10.0".to_owned(), ..compatible.clone() }, "Flux 2.10.0 is not supported by flux-operator"),
-        (Versions { cilium: "1.19.5".to_owned(), ..compatible.clone() }, "Cilium 1.19.5 is not supported by versions.yaml"),
-        (Versions { cert_manager: "v1.22.0".to_owned(), ..compatible }, "cert-manager v1.22.0 is not supported by versions.yaml"),
+        (
+            Versions {
+                flux: "2.10.0".to_owned(),
+                ..compatible.clone()
+            },
+            "Flux 2.10.0 is not supported by flux-operator",
+        ),
+        (
+            Versions {
+                cilium: "1.19.5".to_owned(),
+                ..compatible.clone()
+            },
+            "Cilium 1.19.5 is not supported by versions.yaml",
+        ),
+        (
+            Versions {
+                cert_manager: "v1.22.0".to_owned(),
+                ..compatible
+            },
+            "cert-manager v1.22.0 is not supported by versions.yaml",
+        ),
     ];
     for (used, expected) in cases {
         let messages = incompatibilities(&used, &versions);
-        assert!(messages.iter().any(|message| message.starts_with(expected)), "expected `{expected}`, got {messages:?}");
+        assert!(
+            messages.iter().any(|message| message.starts_with(expected)),
+            "expected `{expected}`, got {messages:?}"
+        );
     }
 }
 
 #[test]
 fn manifests_use_the_preferred_versions() {
     let versions = yaml("versions.yaml");
-    let preferred = |component: &str| versions[component]["preferred"].as_str().unwrap().trim_start_matches('v').to_owned();
+    let preferred = |component: &str| {
+        versions[component]["preferred"]
+            .as_str()
+            .unwrap()
+            .trim_start_matches('v')
+            .to_owned()
+    };
     for cluster in clusters() {
         let used = of_cluster(cluster);
         assert_eq!(used.flux, preferred("flux"), "{cluster}");
         assert_eq!(used.cilium, preferred("cilium"), "{cluster}");
-        assert_eq!(used.cert_manager.trim_start_matches('v'), preferred("cert_manager"), "{cluster}");
+        assert_eq!(
+            used.cert_manager.trim_start_matches('v'),
+            preferred("cert_manager"),
+            "{cluster}"
+        );
     }
     for (name, component) in [("cilium", "cilium"), ("cert-manager", "cert_manager")] {
         let source = yaml(&format!("flux/infrastructure/base/sources/{name}.yaml"));
-        assert_eq!(source["spec"]["url"], versions[component]["chart"], "{name}");
+        assert_eq!(
+            source["spec"]["url"], versions[component]["chart"],
+            "{name}"
+        );
     }
     let flagger = &yaml("flux/infrastructure/base/controllers/flagger/source.yaml")["spec"];
-    assert_eq!([&flagger["url"], &flagger["ref"]["tag"]], [&versions["flagger"]["chart"], &versions["flagger"]["preferred"]]);
-    let approver = read("flux/infrastructure/base/controllers/kubelet-serving-cert-approver/deployment.yaml");
-    assert!(approver.contains(&format!("kubelet-serving-cert-approver:{}\n", preferred("kubelet_serving_cert_approver"))));
+    assert_eq!(
+        [&flagger["url"], &flagger["ref"]["tag"]],
+        [
+            &versions["flagger"]["chart"],
+            &versions["flagger"]["preferred"]
+        ]
+    );
+    let approver =
+        read("flux/infrastructure/base/controllers/kubelet-serving-cert-approver/deployment.yaml");
+    assert!(approver.contains(&format!(
+        "kubelet-serving-cert-approver:{}\n",
+        preferred("kubelet_serving_cert_approver")
+    )));
     let snapshots = read("flux/infrastructure/shared/controllers/etcd-snapshots/cronjob.yaml");
     assert!(snapshots.contains(&format!("talos-backup:v{}\n", preferred("talos_backup"))));
-    for (directory, component) in [("ebs-csi-driver", "ebs_csi_driver"), ("node-termination-handler", "node_termination_handler")]
-    {
-        let source = &yaml(&format!("flux/clouds/aws/controllers/{directory}/source.yaml"))["spec"];
-        assert_eq!([&source["url"], &source["ref"]["tag"]], [&versions[component]["chart"], &versions[component]["preferred"]]);
+    for (directory, component) in [
+        ("ebs-csi-driver", "ebs_csi_driver"),
+        ("node-termination-handler", "node_termination_handler"),
+    ] {
+        let source = &yaml(&format!(
+            "flux/clouds/aws/controllers/{directory}/source.yaml"
+        ))["spec"];
+        assert_eq!(
+            [&source["url"], &source["ref"]["tag"]],
+            [
+                &versions[component]["chart"],
+                &versions[component]["preferred"]
+            ]
+        );
     }
-    let autoscaler = |file: &str| yaml(&format!("flux/components/cluster-autoscaler/{file}.yaml"))["spec"].take();
-    assert_eq!(autoscaler("source")["url"], versions["cluster_autoscaler_chart"]["chart"]);
-    assert_eq!(autoscaler("helmrelease")["chart"]["spec"]["version"], preferred("cluster_autoscaler_chart"));
-    assert_eq!(autoscaler("helmrelease")["values"]["image"]["tag"], versions["cluster_autoscaler"]["preferred"]);
+    let autoscaler = |file: &str| {
+        yaml(&format!("flux/components/cluster-autoscaler/{file}.yaml"))["spec"].take()
+    };
+    assert_eq!(
+        autoscaler("source")["url"],
+        versions["cluster_autoscaler_chart"]["chart"]
+    );
+    assert_eq!(
+        autoscaler("helmrelease")["chart"]["spec"]["version"],
+        preferred("cluster_autoscaler_chart")
+    );
+    assert_eq!(
+        autoscaler("helmrelease")["values"]["image"]["tag"],
+        versions["cluster_autoscaler"]["preferred"]
+    );
     let webhook = read("flux/infrastructure/shared/configs/pod-identity-webhook/deployment.yaml");
-    assert!(webhook.contains(&format!("pod-identity-webhook:v{}\n", preferred("pod_identity_webhook"))));
-    assert!(read("flux/components/fdb-backup-credentials/pod.yaml").contains(&format!("aws-cli:{}\n", preferred("aws_cli"))));
+    assert!(webhook.contains(&format!(
+        "pod-identity-webhook:v{}\n",
+        preferred("pod_identity_webhook")
+    )));
+    assert!(
+        read("flux/components/fdb-backup-credentials/pod.yaml")
+            .contains(&format!("aws-cli:{}\n", preferred("aws_cli")))
+    );
     let kustomize = read("acceptance-tests/tools/kustomize/go.mod");
-    assert!(kustomize.contains(&format!("sigs.k8s.io/kustomize/kustomize/v5 v{} ", preferred("kustomize"))));
+    assert!(kustomize.contains(&format!(
+        "sigs.k8s.io/kustomize/kustomize/v5 v{} ",
+        preferred("kustomize")
+    )));
     let helm = read("acceptance-tests/tools/helm/go.mod");
     assert!(helm.contains(&format!("helm.sh/helm/v4 v{} ", preferred("helm"))));
 }
@@ -149,6 +327,13 @@ fn manifests_use_the_preferred_versions() {
 fn schemas_are_those_of_the_preferred_kubernetes() {
     let settings = yaml(".flux-inferadb.yaml");
     let versions = yaml("versions.yaml");
-    let [schemas, preferred] = [&settings["schemas"]["kubernetes"], &versions["kubernetes"]["preferred"]];
-    assert_eq!(minor(schemas.as_str().unwrap()), minor(preferred.as_str().unwrap()), "update .flux-inferadb.yaml");
+    let [schemas, preferred] = [
+        &settings["schemas"]["kubernetes"],
+        &versions["kubernetes"]["preferred"],
+    ];
+    assert_eq!(
+        minor(schemas.as_str().unwrap()),
+        minor(preferred.as_str().unwrap()),
+        "update .flux-inferadb.yaml"
+    );
 }

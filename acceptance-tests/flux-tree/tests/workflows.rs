@@ -6,15 +6,29 @@ use serde_json::Value as Json;
 use crate::tree::{files, read, yaml};
 
 /// Commands that prepare a runner.
-const PREPARATIONS: [&str; 7] =
-    ["sudo apt-get ", "sudo chown ", "cargo install ", "cargo build ", "chmod +x ", "gpg --batch --import ", "printenv "];
+const PREPARATIONS: [&str; 7] = [
+    "sudo apt-get ",
+    "sudo chown ",
+    "cargo install ",
+    "cargo build ",
+    "chmod +x ",
+    "gpg --batch --import ",
+    "printenv ",
+];
 
 /// Returns each step of all workflows and actions, with its file.
 fn steps() -> Vec<(String, Json)> {
     let mut all = Vec::new();
-    for name in files(".github").into_keys().filter(|name| name.contains('/')) {
+    for name in files(".github")
+        .into_keys()
+        .filter(|name| name.contains('/'))
+    {
         let file = yaml(&format!(".github/{name}"));
-        let jobs = file["jobs"].as_object().into_iter().flat_map(|jobs| jobs.values()).chain([&file["runs"]]);
+        let jobs = file["jobs"]
+            .as_object()
+            .into_iter()
+            .flat_map(|jobs| jobs.values())
+            .chain([&file["runs"]]);
         let steps = jobs.filter_map(|job| job["steps"].as_array()).flatten();
         all.extend(steps.map(|step| (name.clone(), step.clone())));
     }
@@ -27,19 +41,29 @@ fn jobs() -> Vec<(String, Json, Json)> {
     let mut all = Vec::new();
     for name in files(".github/workflows").into_keys() {
         let workflow = yaml(&format!(".github/workflows/{name}"));
-        all.extend(workflow["jobs"].as_object().unwrap().values().map(|job| (name.clone(), workflow.clone(), job.clone())));
+        all.extend(
+            workflow["jobs"]
+                .as_object()
+                .unwrap()
+                .values()
+                .map(|job| (name.clone(), workflow.clone(), job.clone())),
+        );
     }
     all
 }
 
 /// Whether a job can log in somewhere: with a secret or an OIDC token.
 fn has_credentials(job: &Json) -> bool {
-    job.to_string().contains("secrets.") || !job["environment"].is_null() || job["permissions"]["id-token"] == "write"
+    job.to_string().contains("secrets.")
+        || !job["environment"].is_null()
+        || job["permissions"]["id-token"] == "write"
 }
 
 fn restores_a_cache(step: &Json) -> bool {
     let action = step["uses"].as_str().unwrap_or_default();
-    action.starts_with("./") || action.contains("cache") || (action.contains("setup-go") && step["with"]["cache"] != false)
+    action.starts_with("./")
+        || action.contains("cache")
+        || (action.contains("setup-go") && step["with"]["cache"] != false)
 }
 
 /// Permissions and secrets reach every step of a job, and so the build scripts of all dependencies.
@@ -48,37 +72,68 @@ fn privileged_jobs_compile_nothing_and_restore_no_cache() {
     let compiles = Regex::new(r"(^|[ &|(])(cargo|make|go|pip|npm|\.ci/run)( |$)").unwrap();
     let mut privileged = 0;
     for (file, workflow, job) in jobs() {
-        let defaults = workflow["permissions"].as_object().unwrap_or_else(|| panic!("{file} must list its permissions"));
-        assert!(defaults.values().all(|level| level == "read"), "{file}: only jobs may have more");
+        let defaults = workflow["permissions"]
+            .as_object()
+            .unwrap_or_else(|| panic!("{file} must list its permissions"));
+        assert!(
+            defaults.values().all(|level| level == "read"),
+            "{file}: only jobs may have more"
+        );
         if !has_credentials(&job) && !job["permissions"].to_string().contains("write") {
             continue;
         }
         privileged += 1;
         for step in job["steps"].as_array().unwrap() {
             let command = step["run"].as_str().unwrap_or_default();
-            let builds_the_provider = command.contains("mirror.sh") && step["env"]["INFERADB_PROVIDER"].is_null();
-            assert!(!compiles.is_match(command) && !builds_the_provider && !restores_a_cache(step), "{file}: {step}");
-            assert!(step["with"]["run-id"].is_null(), "{file}: artifacts must come from the same run");
+            let builds_the_provider =
+                command.contains("mirror.sh") && step["env"]["INFERADB_PROVIDER"].is_null();
+            assert!(
+                !compiles.is_match(command) && !builds_the_provider && !restores_a_cache(step),
+                "{file}: {step}"
+            );
+            assert!(
+                step["with"]["run-id"].is_null(),
+                "{file}: artifacts must come from the same run"
+            );
         }
     }
     assert!(privileged >= 4);
 }
 
-/// Every branch can read the secrets of the repository, and every job on `main` can write its caches.
+/// Every branch can read the secrets of the repository, and every job on `main` can write its
+/// caches.
 #[test]
 fn credentials_reach_only_reviewed_code() {
-    for (file, workflow, job) in jobs().into_iter().filter(|(_, _, job)| has_credentials(job)) {
+    for (file, workflow, job) in jobs()
+        .into_iter()
+        .filter(|(_, _, job)| has_credentials(job))
+    {
         let events = workflow["on"].as_object().unwrap();
         if events.contains_key("workflow_call") {
             continue; // it runs with the credentials of its caller
         }
-        assert!(job["environment"].is_string(), "{file}: only an environment can limit the branches");
+        assert!(
+            job["environment"].is_string(),
+            "{file}: only an environment can limit the branches"
+        );
         for (event, filter) in events {
-            let only_tags = event == "push" && filter["branches"].is_null() && filter["tags"].is_array();
-            assert!(only_tags || ["schedule", "workflow_dispatch"].contains(&event.as_str()), "{file}: {event}");
+            let only_tags =
+                event == "push" && filter["branches"].is_null() && filter["tags"].is_array();
+            assert!(
+                only_tags || ["schedule", "workflow_dispatch"].contains(&event.as_str()),
+                "{file}: {event}"
+            );
         }
-        let steps = workflow["jobs"].as_object().unwrap().values().flat_map(|job| job["steps"].as_array().unwrap());
-        assert_eq!(steps.filter(|step| restores_a_cache(step)).count(), 0, "{file}: its programs must not come from a cache");
+        let steps = workflow["jobs"]
+            .as_object()
+            .unwrap()
+            .values()
+            .flat_map(|job| job["steps"].as_array().unwrap());
+        assert_eq!(
+            steps.filter(|step| restores_a_cache(step)).count(),
+            0,
+            "{file}: its programs must not come from a cache"
+        );
     }
 }
 
@@ -86,7 +141,13 @@ fn credentials_reach_only_reviewed_code() {
 fn actions_are_pinned_by_commit() {
     let pinned = Regex::new(r"^\./|@[0-9a-f]{40}$").unwrap();
     for (file, step) in steps() {
-        assert!(step["uses"].as_str().is_none_or(|action| pinned.is_match(action)), "{file}: {}", step["uses"]);
+        assert!(
+            step["uses"]
+                .as_str()
+                .is_none_or(|action| pinned.is_match(action)),
+            "{file}: {}",
+            step["uses"]
+        );
     }
 }
 
@@ -94,12 +155,23 @@ fn actions_are_pinned_by_commit() {
 fn steps_run_existing_make_targets_and_scripts() {
     let makefile = read("Makefile");
     // Other repositories call sign-image.yaml, and do not have our scripts.
-    for (file, step) in steps().into_iter().filter(|(file, _)| file != "workflows/sign-image.yaml") {
-        let Some(command) = step["run"].as_str() else { continue };
-        assert!(!command.contains(['\n', ';']) && !command.contains("${{"), "{file}: move this into a script: {command}");
+    for (file, step) in steps()
+        .into_iter()
+        .filter(|(file, _)| file != "workflows/sign-image.yaml")
+    {
+        let Some(command) = step["run"].as_str() else {
+            continue;
+        };
+        assert!(
+            !command.contains(['\n', ';']) && !command.contains("${{"),
+            "{file}: move this into a script: {command}"
+        );
         let command = command.trim_start_matches(r#"sudo --preserve-env env "PATH=$PATH" "#);
         match command.split(' ').collect::<Vec<_>>().as_slice() {
-            ["make", target, ..] => assert!(makefile.contains(&format!("\n{target}:")), "{file}: {command}"),
+            ["make", target, ..] => assert!(
+                makefile.contains(&format!("\n{target}:")),
+                "{file}: {command}"
+            ),
             ["cargo", "xtask", ..] | [".build/packaging/xtask" | "flux-inferadb" | "gh", ..] => {}
             _ if PREPARATIONS.iter().any(|start| command.starts_with(start)) => {}
             [script, ..] => assert!(read(script).starts_with("#!"), "{file}: {command}"),
@@ -111,12 +183,21 @@ fn steps_run_existing_make_targets_and_scripts() {
 #[test]
 fn workflows_install_the_preferred_versions() {
     let versions = yaml("versions.yaml");
-    for (action, input, component) in [("setup-terraform", "terraform_version", "terraform"), ("setup-trivy", "version", "trivy")]
-    {
-        let steps = steps().into_iter().filter(|(_, step)| step["uses"].as_str().is_some_and(|uses| uses.contains(action)));
+    for (action, input, component) in [
+        ("setup-terraform", "terraform_version", "terraform"),
+        ("setup-trivy", "version", "trivy"),
+    ] {
+        let steps = steps().into_iter().filter(|(_, step)| {
+            step["uses"]
+                .as_str()
+                .is_some_and(|uses| uses.contains(action))
+        });
         let used: Vec<Json> = steps.map(|(_, step)| step["with"][input].clone()).collect();
         assert!(
-            !used.is_empty() && used.iter().all(|version| *version == versions[component]["preferred"]),
+            !used.is_empty()
+                && used
+                    .iter()
+                    .all(|version| *version == versions[component]["preferred"]),
             "{action}: {used:?}"
         );
     }
@@ -128,19 +209,39 @@ fn the_drill_cleans_up_only_after_its_own_checks() {
     let workflow = crate::tree::yaml(".github/workflows/dr-drill.yaml");
     let steps = workflow["jobs"]["drill"]["steps"].as_array().unwrap();
     let step = |command: &str| steps.iter().find(|step| step["run"] == command).unwrap();
-    let id = step("flux-inferadb drill --dry-run")["id"].as_str().unwrap();
-    let condition = step("flux-inferadb drill --clean-up --yes")["if"].as_str().unwrap();
-    assert!(condition.ends_with(&format!("&& steps.{id}.outcome == 'success'")), "{condition}");
+    let id = step("flux-inferadb drill --dry-run")["id"]
+        .as_str()
+        .unwrap();
+    let condition = step("flux-inferadb drill --clean-up --yes")["if"]
+        .as_str()
+        .unwrap();
+    assert!(
+        condition.ends_with(&format!("&& steps.{id}.outcome == 'success'")),
+        "{condition}"
+    );
 }
 
 /// Terraform needs the credentials of all regions, also to clean up.
 #[test]
 fn every_command_of_the_drill_can_use_digitalocean() {
     let mut commands = steps();
-    commands.retain(|(_, step)| step["run"].as_str().is_some_and(|run| run.starts_with("flux-inferadb drill")));
+    commands.retain(|(_, step)| {
+        step["run"]
+            .as_str()
+            .is_some_and(|run| run.starts_with("flux-inferadb drill"))
+    });
     assert!(!commands.is_empty());
-    for name in ["DIGITALOCEAN_TOKEN", "SPACES_ACCESS_KEY_ID", "SPACES_SECRET_ACCESS_KEY", "TF_VAR_digitalocean_controller_token"]
-    {
-        assert!(commands.iter().all(|(_, step)| step["env"][name].is_string()), "{name}");
+    for name in [
+        "DIGITALOCEAN_TOKEN",
+        "SPACES_ACCESS_KEY_ID",
+        "SPACES_SECRET_ACCESS_KEY",
+        "TF_VAR_digitalocean_controller_token",
+    ] {
+        assert!(
+            commands
+                .iter()
+                .all(|(_, step)| step["env"][name].is_string()),
+            "{name}"
+        );
     }
 }

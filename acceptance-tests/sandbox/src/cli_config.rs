@@ -53,13 +53,16 @@ pub fn provider() -> Result<PathBuf> {
         .ok_or(Error::NoProvider(program))
 }
 
-/// Writes a configuration that installs the provider from a filesystem mirror in `folder`: `terraform init` works as with a
-/// registry, but without network access.
+/// Writes a configuration that installs the provider from a filesystem mirror in `folder`:
+/// `terraform init` works as with a registry, but without network access.
 pub fn filesystem_mirror(folder: &Path) -> Result<PathBuf> {
     let provider = provider()?;
     let mirror = folder.join("mirror");
     for registry in REGISTRIES {
-        let package = mirror.join(format!("{registry}/inferadb/inferadb/{VERSION}/{}", platform()));
+        let package = mirror.join(format!(
+            "{registry}/inferadb/inferadb/{VERSION}/{}",
+            platform()
+        ));
         copy_provider(&provider, &package.join(format!("{PROVIDER}_v{VERSION}")))?;
     }
     write(
@@ -71,15 +74,16 @@ pub fn filesystem_mirror(folder: &Path) -> Result<PathBuf> {
     )
 }
 
-/// Writes a configuration with `dev_overrides`: no `terraform init`, no lock file, and no checksum of the provider on every
-/// command.
+/// Writes a configuration with `dev_overrides`: no `terraform init`, no lock file, and no checksum
+/// of the provider on every command.
 pub fn dev_overrides(folder: &Path) -> Result<PathBuf> {
     let programs = folder.join("provider");
     copy_provider(&provider()?, &programs.join(PROVIDER))?;
     write(folder, &dev_overrides_block(&programs))
 }
 
-/// Like [`dev_overrides`], but links to the provider, so that Terraform uses the latest build. Replaces an existing link.
+/// Like [`dev_overrides`], but links to the provider, so that Terraform uses the latest build.
+/// Replaces an existing link.
 pub fn linked_dev_overrides(folder: &Path) -> Result<PathBuf> {
     let programs = folder.join("provider");
     let link = programs.join(PROVIDER);
@@ -97,13 +101,19 @@ pub fn without_providers(folder: &Path) -> Result<PathBuf> {
 }
 
 fn dev_overrides_block(programs: &Path) -> String {
-    format!("  dev_overrides {{\n    \"inferadb/inferadb\" = {path:?}\n  }}\n", path = programs.display().to_string())
+    format!(
+        "  dev_overrides {{\n    \"inferadb/inferadb\" = {path:?}\n  }}\n",
+        path = programs.display().to_string()
+    )
 }
 
 fn write(folder: &Path, installation: &str) -> Result<PathBuf> {
     let path = folder.join("cli.tfrc");
-    fs::write(&path, format!("disable_checkpoint = true\n\nprovider_installation {{\n{installation}}}\n"))
-        .map_err(Error::io(format!("write `{}`", path.display())))?;
+    fs::write(
+        &path,
+        format!("disable_checkpoint = true\n\nprovider_installation {{\n{installation}}}\n"),
+    )
+    .map_err(Error::io(format!("write `{}`", path.display())))?;
     Ok(path)
 }
 

@@ -1,7 +1,7 @@
 //! Simulated nodes in containers that run `talos-node`.
 //!
-//! The container provides the node's address, ports, volumes and environment. Over a Unix socket, it reports its boot and
-//! forwards connections to the node, which listens on a loopback address.
+//! The container provides the node's address, ports, volumes and environment. Over a Unix socket,
+//! it reports its boot and forwards connections to the node, which listens on a loopback address.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -39,8 +39,9 @@ pub struct ContainerNodes {
 }
 
 impl ContainerNodes {
-    /// Listens on `socket`, which must be in the folder that containers mount as `/talos-world`. `nodes.sock` serves all
-    /// containers, and `A.B.sock` those with addresses in `A.B.0.0/16`. The nodes listen on loopback addresses from `first` on.
+    /// Listens on `socket`, which must be in the folder that containers mount as `/talos-world`.
+    /// `nodes.sock` serves all containers, and `A.B.sock` those with addresses in `A.B.0.0/16`. The
+    /// nodes listen on loopback addresses from `first` on.
     ///
     /// # Errors
     ///
@@ -50,16 +51,30 @@ impl ContainerNodes {
             std::fs::remove_file(socket)?;
         }
         let listener = UnixListener::bind(socket)?;
-        let server = Arc::new(Server { nodes, first, addresses: Mutex::default() });
+        let server = Arc::new(Server {
+            nodes,
+            first,
+            addresses: Mutex::default(),
+        });
         let stop = CancellationToken::new();
         tokio::spawn(serve(listener, Arc::clone(&server), stop.clone()));
-        Ok(Self { server, _stop: stop.drop_guard() })
+        Ok(Self {
+            server,
+            _stop: stop.drop_guard(),
+        })
     }
 
     /// Returns the instance ID of the container with this address.
     pub fn node_at(&self, address: Ipv4Addr) -> Option<String> {
-        let addresses = self.server.addresses.lock().unwrap_or_else(PoisonError::into_inner);
-        addresses.iter().find(|(_, node)| node.address == address).map(|(id, _)| id.clone())
+        let addresses = self
+            .server
+            .addresses
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        addresses
+            .iter()
+            .find(|(_, node)| node.address == address)
+            .map(|(id, _)| id.clone())
     }
 }
 
@@ -116,7 +131,12 @@ impl Server {
             }
             ["connect", id, port] => {
                 let port: u16 = port.parse().map_err(io::Error::other)?;
-                let node = self.addresses.lock().unwrap_or_else(PoisonError::into_inner).get(*id).copied();
+                let node = self
+                    .addresses
+                    .lock()
+                    .unwrap_or_else(PoisonError::into_inner)
+                    .get(*id)
+                    .copied();
                 let node = node.ok_or_else(|| io::Error::other("the node has not booted"))?;
                 let mut node = TcpStream::connect((node.loopback, port)).await?;
                 node.set_nodelay(true)?;
@@ -126,18 +146,36 @@ impl Server {
         }
     }
 
-    async fn boot(&self, id: &str, address: Ipv4Addr, host: &str, version: &str, user_data: Vec<u8>) {
+    async fn boot(
+        &self,
+        id: &str,
+        address: Ipv4Addr,
+        host: &str,
+        version: &str,
+        user_data: Vec<u8>,
+    ) {
         let (known, old, loopback) = {
-            let mut addresses = self.addresses.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut addresses = self
+                .addresses
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner);
             let known = addresses.contains_key(id);
             // The address was reused, so the old container was removed.
-            let old = addresses.iter().find(|(other, node)| node.address == address && other.as_str() != id);
+            let old = addresses
+                .iter()
+                .find(|(other, node)| node.address == address && other.as_str() != id);
             let old = old.map(|(other, _)| other.clone());
             if let Some(old) = &old {
                 addresses.remove(old);
             }
-            let next = addresses.values().map(|node| u32::from(node.loopback) + 1).max().unwrap_or(u32::from(self.first));
-            let loopback = addresses.get(id).map_or(Ipv4Addr::from(next), |node| node.loopback);
+            let next = addresses
+                .values()
+                .map(|node| u32::from(node.loopback) + 1)
+                .max()
+                .unwrap_or(u32::from(self.first));
+            let loopback = addresses
+                .get(id)
+                .map_or(Ipv4Addr::from(next), |node| node.loopback);
             addresses.insert(id.to_owned(), Addresses { address, loopback });
             (known, old, loopback)
         };
@@ -149,7 +187,8 @@ impl Server {
         if known {
             // A new image on the same volumes upgrades Talos.
             self.nodes.install(id, version);
-            // A container that somebody removed gets a new one with its volumes, but another address.
+            // A container that somebody removed gets a new one with its volumes, but another
+            // address.
             self.nodes.set_private_ip(id, address);
             return self.nodes.restarted(id, None);
         }

@@ -1,7 +1,7 @@
 //! A proxy for a Docker engine, which records calls and injects faults.
 //!
-//! The API has no action names, so the ledger contains the method and path without version and names, such as `POST
-//! /containers/start`.
+//! The API has no action names, so the ledger contains the method and path without version and
+//! names, such as `POST /containers/start`.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -34,7 +34,9 @@ const MARK: &str = "inferadb.com/mark";
 /// Label of containers that are nodes.
 const ROLE: &str = "inferadb.com/role";
 /// Last path segments that name an operation.
-const VERBS: [&str; 10] = ["create", "json", "start", "stop", "kill", "archive", "logs", "rename", "unpause", "prune"];
+const VERBS: [&str; 10] = [
+    "create", "json", "start", "stop", "kill", "archive", "logs", "rename", "unpause", "prune",
+];
 
 type Reply = Response<BoxBody<Bytes, hyper::Error>>;
 
@@ -61,23 +63,39 @@ impl DockerEngine {
     /// If the proxy cannot listen.
     pub fn open(engine: &Path, ledger: Ledger) -> io::Result<Self> {
         // The path of a Unix socket has at most 108 bytes.
-        let folder = tempfile::Builder::new().prefix("engine-").tempdir_in("/tmp")?;
+        let folder = tempfile::Builder::new()
+            .prefix("engine-")
+            .tempdir_in("/tmp")?;
         let listener = UnixListener::bind(folder.path().join("docker.sock"))?;
         let stop = CancellationToken::new();
         let cgroups = Arc::<AtomicU8>::default();
-        let target = Target { engine: Arc::from(engine), ledger: ledger.clone(), cgroups: Arc::clone(&cgroups) };
+        let target = Target {
+            engine: Arc::from(engine),
+            ledger: ledger.clone(),
+            cgroups: Arc::clone(&cgroups),
+        };
         tokio::spawn(serve(listener, target, stop.clone()));
-        Ok(Self { engine: engine.to_owned(), folder, ledger, cgroups, _stop: stop.drop_guard() })
+        Ok(Self {
+            engine: engine.to_owned(),
+            folder,
+            ledger,
+            cgroups,
+            _stop: stop.drop_guard(),
+        })
     }
 
-    /// Makes the engine report this version of control groups: 1 or 2. Simulated nodes run with both, real ones only with 2.
+    /// Makes the engine report this version of control groups: 1 or 2. Simulated nodes run with
+    /// both, real ones only with 2.
     pub fn report_cgroups(&self, version: u8) {
         self.cgroups.store(version, Ordering::Relaxed);
     }
 
     /// Returns the URL for `DOCKER_HOST`.
     pub fn host(&self) -> String {
-        format!("unix://{}", self.folder.path().join("docker.sock").display())
+        format!(
+            "unix://{}",
+            self.folder.path().join("docker.sock").display()
+        )
     }
 
     /// Returns the ledger with the calls to this proxy.
@@ -85,8 +103,8 @@ impl DockerEngine {
         &self.ledger
     }
 
-    /// Returns all objects with the label of an environment, sorted by kind and ID. The kinds are `machine`, `container`,
-    /// `volume`, `mark` and `network`.
+    /// Returns all objects with the label of an environment, sorted by kind and ID. The kinds are
+    /// `machine`, `container`, `volume`, `mark` and `network`.
     ///
     /// # Errors
     ///
@@ -97,33 +115,67 @@ impl DockerEngine {
             let _ = write!(encoded, "%{byte:02X}");
             encoded
         });
-        let containers = self.get(&format!("/containers/json?all=1&filters={filter}")).await?;
+        let containers = self
+            .get(&format!("/containers/json?all=1&filters={filter}"))
+            .await?;
         let volumes = self.get(&format!("/volumes?filters={filter}")).await?;
         let networks = self.get(&format!("/networks?filters={filter}")).await?;
         let mut objects: Vec<Object> = Vec::new();
         for container in list(&containers) {
-            let kind = if container["Labels"].get(ROLE).is_some() { "machine" } else { "container" };
-            let name = container["Names"][0].as_str().unwrap_or_default().trim_start_matches('/');
+            let kind = if container["Labels"].get(ROLE).is_some() {
+                "machine"
+            } else {
+                "container"
+            };
+            let name = container["Names"][0]
+                .as_str()
+                .unwrap_or_default()
+                .trim_start_matches('/');
             objects.push(object(kind, &container["Id"], name, container));
         }
         for volume in list(&volumes["Volumes"]) {
-            let kind = if volume["Labels"].get(MARK).is_some() { "mark" } else { "volume" };
-            objects.push(object(kind, &volume["Name"], volume["Name"].as_str().unwrap_or_default(), volume));
+            let kind = if volume["Labels"].get(MARK).is_some() {
+                "mark"
+            } else {
+                "volume"
+            };
+            objects.push(object(
+                kind,
+                &volume["Name"],
+                volume["Name"].as_str().unwrap_or_default(),
+                volume,
+            ));
         }
         for network in list(&networks) {
-            objects.push(object("network", &network["Id"], network["Name"].as_str().unwrap_or_default(), network));
+            objects.push(object(
+                "network",
+                &network["Id"],
+                network["Name"].as_str().unwrap_or_default(),
+                network,
+            ));
         }
         objects.sort();
         Ok(objects)
     }
 
     async fn get(&self, path: &str) -> io::Result<Json> {
-        let request = Request::builder().uri(path).header("host", SERVICE).body(Empty::<Bytes>::new());
+        let request = Request::builder()
+            .uri(path)
+            .header("host", SERVICE)
+            .body(Empty::<Bytes>::new());
         let response = forward(&self.engine, request.map_err(io::Error::other)?).await?;
         let status = response.status();
-        let body = response.into_body().collect().await.map_err(io::Error::other)?.to_bytes();
+        let body = response
+            .into_body()
+            .collect()
+            .await
+            .map_err(io::Error::other)?
+            .to_bytes();
         if status != StatusCode::OK {
-            return Err(io::Error::other(format!("{path}: {status}: {}", String::from_utf8_lossy(&body))));
+            return Err(io::Error::other(format!(
+                "{path}: {status}: {}",
+                String::from_utf8_lossy(&body)
+            )));
         }
         serde_json::from_slice(&body).map_err(io::Error::other)
     }
@@ -135,8 +187,11 @@ fn list(value: &Json) -> &[Json] {
 
 fn object(kind: &str, id: &Json, name: &str, value: &Json) -> Object {
     let labels = value["Labels"].as_object();
-    let tags: BTreeMap<String, String> =
-        labels.into_iter().flatten().map(|(key, value)| (key.clone(), value.as_str().unwrap_or_default().to_owned())).collect();
+    let tags: BTreeMap<String, String> = labels
+        .into_iter()
+        .flatten()
+        .map(|(key, value)| (key.clone(), value.as_str().unwrap_or_default().to_owned()))
+        .collect();
     Object {
         kind: kind.to_owned(),
         id: id.as_str().unwrap_or_default().to_owned(),
@@ -166,10 +221,12 @@ async fn serve(listener: UnixListener, target: Target, stop: CancellationToken) 
         let stop = stop.clone();
         tokio::spawn(async move {
             let service = service_fn(move |request| handle(target.clone(), request));
-            let connection = hyper::server::conn::http1::Builder::new().serve_connection(TokioIo::new(stream), service);
+            let connection = hyper::server::conn::http1::Builder::new()
+                .serve_connection(TokioIo::new(stream), service);
             tokio::select! {
                 () = stop.cancelled() => {}
-                // Also ends if the response is lost or the client disconnects, which the engine notices.
+                // Also ends if the response is lost or the client disconnects, which the engine
+                // notices.
                 _ = connection => {}
             }
         });
@@ -180,7 +237,9 @@ async fn handle(target: Target, request: Request<Incoming>) -> Result<Reply, Los
     let action = action(request.method(), request.uri().path());
     let cgroups = target.cgroups.load(Ordering::Relaxed);
     let replaces_cgroups = action == "GET /info" && cgroups != 0;
-    let ticket = target.ledger.begin(Plane::Cloud, SERVICE, action, detail(request.uri()));
+    let ticket = target
+        .ledger
+        .begin(Plane::Cloud, SERVICE, action, detail(request.uri()));
     let response = match ticket.fault().await {
         Some(fault) => {
             ticket.failed(fault.code());
@@ -194,7 +253,11 @@ async fn handle(target: Target, request: Request<Incoming>) -> Result<Reply, Los
                 } else {
                     ticket.ok();
                 }
-                if replaces_cgroups { with_cgroups(response, cgroups).await? } else { response.map(BodyExt::boxed) }
+                if replaces_cgroups {
+                    with_cgroups(response, cgroups).await?
+                } else {
+                    response.map(BodyExt::boxed)
+                }
             }
             Err(error) => {
                 ticket.failed("the engine does not respond");
@@ -215,7 +278,9 @@ where
     B::Error: Into<Box<dyn std::error::Error + Send + Sync>>,
 {
     let stream = UnixStream::connect(engine).await?;
-    let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.map_err(io::Error::other)?;
+    let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream))
+        .await
+        .map_err(io::Error::other)?;
     tokio::spawn(connection);
     sender.send_request(request).await.map_err(io::Error::other)
 }
@@ -235,9 +300,14 @@ async fn with_cgroups(response: Response<Incoming>, version: u8) -> Result<Reply
 fn fault_response(fault: &Fault) -> Reply {
     match fault {
         Fault::Throttle => error_response(StatusCode::TOO_MANY_REQUESTS, "too many requests"),
-        Fault::ServerError => error_response(StatusCode::INTERNAL_SERVER_ERROR, "the engine failed"),
+        Fault::ServerError => {
+            error_response(StatusCode::INTERNAL_SERVER_ERROR, "the engine failed")
+        }
         Fault::Refuse { code, message } => {
-            let status = code.parse().ok().and_then(|code| StatusCode::from_u16(code).ok());
+            let status = code
+                .parse()
+                .ok()
+                .and_then(|code| StatusCode::from_u16(code).ok());
             error_response(status.unwrap_or(StatusCode::INTERNAL_SERVER_ERROR), message)
         }
     }
@@ -245,10 +315,14 @@ fn fault_response(fault: &Fault) -> Reply {
 
 /// Returns an error response like the engine's.
 fn error_response(status: StatusCode, message: &str) -> Reply {
-    let body = Full::new(Bytes::from(json!({ "message": message }).to_string())).map_err(|never| match never {});
+    let body = Full::new(Bytes::from(json!({ "message": message }).to_string()))
+        .map_err(|never| match never {});
     let mut response = Response::new(body.boxed());
     *response.status_mut() = status;
-    response.headers_mut().insert(http::header::CONTENT_TYPE, http::HeaderValue::from_static("application/json"));
+    response.headers_mut().insert(
+        http::header::CONTENT_TYPE,
+        http::HeaderValue::from_static("application/json"),
+    );
     response
 }
 
@@ -260,7 +334,10 @@ fn action(method: &Method, path: &str) -> String {
         _ => &words,
     };
     let kind = words.first().copied().unwrap_or_default();
-    match words.last().filter(|last| words.len() > 1 && VERBS.contains(last)) {
+    match words
+        .last()
+        .filter(|last| words.len() > 1 && VERBS.contains(last))
+    {
         Some(verb) => format!("{method} /{kind}/{verb}"),
         None => format!("{method} /{kind}"),
     }
@@ -268,7 +345,9 @@ fn action(method: &Method, path: &str) -> String {
 
 /// Returns the path, and the name of a new object. Omits bodies, which contain secrets.
 fn detail(uri: &http::Uri) -> Json {
-    let named = uri.query().and_then(|query| query.split('&').find_map(|pair| pair.strip_prefix("name=")));
+    let named = uri
+        .query()
+        .and_then(|query| query.split('&').find_map(|pair| pair.strip_prefix("name=")));
     match named {
         Some(name) => json!({ "path": uri.path(), "name": name }),
         None => json!({ "path": uri.path() }),
@@ -283,10 +362,22 @@ mod tests {
     fn actions_contain_neither_version_nor_names() {
         let of = |method: Method, path: &str| action(&method, path);
         assert_eq!(of(Method::GET, "/v1.47/info"), "GET /info");
-        assert_eq!(of(Method::POST, "/v1.47/containers/create"), "POST /containers/create");
-        assert_eq!(of(Method::POST, "/containers/0f5e/start"), "POST /containers/start");
-        assert_eq!(of(Method::DELETE, "/v1.47/containers/0f5e"), "DELETE /containers");
-        assert_eq!(of(Method::GET, "/v1.47/images/tests/talos:v1.13.9/json"), "GET /images/json");
+        assert_eq!(
+            of(Method::POST, "/v1.47/containers/create"),
+            "POST /containers/create"
+        );
+        assert_eq!(
+            of(Method::POST, "/containers/0f5e/start"),
+            "POST /containers/start"
+        );
+        assert_eq!(
+            of(Method::DELETE, "/v1.47/containers/0f5e"),
+            "DELETE /containers"
+        );
+        assert_eq!(
+            of(Method::GET, "/v1.47/images/tests/talos:v1.13.9/json"),
+            "GET /images/json"
+        );
         assert_eq!(of(Method::GET, "/v1.47/volumes"), "GET /volumes");
     }
 }

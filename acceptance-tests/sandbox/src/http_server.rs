@@ -12,8 +12,8 @@ use hyper_util::rt::TokioIo;
 use tokio::net::TcpListener;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-/// Starts a server on a loopback port. 0 selects a free one. Returns its address, and a guard that stops the server and its
-/// connections when dropped.
+/// Starts a server on a loopback port. 0 selects a free one. Returns its address, and a guard that
+/// stops the server and its connections when dropped.
 pub(crate) async fn start<S>(port: u16, service: S) -> std::io::Result<(SocketAddr, DropGuard)>
 where
     S: Service<Request<Incoming>, Response = Response<Full<Bytes>>> + Clone + Send + 'static,
@@ -35,7 +35,8 @@ where
             let stopped = stopped.clone();
             tokio::spawn(async move {
                 let _ = stream.set_nodelay(true);
-                let connection = hyper::server::conn::http1::Builder::new().serve_connection(TokioIo::new(stream), service);
+                let connection = hyper::server::conn::http1::Builder::new()
+                    .serve_connection(TokioIo::new(stream), service);
                 tokio::select! {
                     () = stopped.cancelled() => {}
                     _ = connection => {}

@@ -7,7 +7,8 @@ use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
 
-/// User data of an instance, without base64. Contains the cluster's keys, so `Debug` only shows its size.
+/// User data of an instance, without base64. Contains the cluster's keys, so `Debug` only shows its
+/// size.
 #[derive(Clone, PartialEq, Eq)]
 pub struct UserData(Arc<[u8]>);
 
@@ -34,7 +35,8 @@ impl fmt::Debug for UserData {
 pub enum Platform {
     /// Instances have only their private address on an interface.
     Aws,
-    /// Instances have their public address on the first interface, and their private one on the second.
+    /// Instances have their public address on the first interface, and their private one on the
+    /// second.
     DigitalOcean,
     /// Like on AWS, the public address is on no interface.
     Gcp,
@@ -91,17 +93,25 @@ pub struct Instance {
 }
 
 impl Instance {
-    /// Returns the address that the kubelet or etcd chooses if its config has these subnets: the first one that fits.
+    /// Returns the address that the kubelet or etcd chooses if its config has these subnets: the
+    /// first one that fits.
     pub(crate) fn address_in(&self, subnets: &[ipnet::Ipv4Net]) -> Ipv4Addr {
-        let fits = |address: &Ipv4Addr| subnets.is_empty() || subnets.iter().any(|subnet| subnet.contains(address));
-        let public = self.public_ip.filter(|_| self.platform == Platform::DigitalOcean);
-        public.filter(|public| fits(public) || !fits(&self.private_ip)).unwrap_or(self.private_ip)
+        let fits = |address: &Ipv4Addr| {
+            subnets.is_empty() || subnets.iter().any(|subnet| subnet.contains(address))
+        };
+        let public = self
+            .public_ip
+            .filter(|_| self.platform == Platform::DigitalOcean);
+        public
+            .filter(|public| fits(public) || !fits(&self.private_ip))
+            .unwrap_or(self.private_ip)
     }
 }
 
 /// Runs the instances of a cloud, which calls it in the order of events on an instance.
 pub trait InstanceHost: Send + Sync {
-    /// Called when a new instance is powered on, before it is `running`. Must neither block nor call the cloud.
+    /// Called when a new instance is powered on, before it is `running`. Must neither block nor
+    /// call the cloud.
     fn started(&self, instance: Instance);
 
     /// Called when an instance is stopped. It keeps its disks.
@@ -116,7 +126,8 @@ pub trait InstanceHost: Send + Sync {
     /// Called when the user data changes. A node that has not read it yet gets the new one.
     fn user_data_changed(&self, _instance_id: &str, _user_data: UserData) {}
 
-    /// Called when an instance is terminated. It is `terminated` once the future completes, when its addresses must be free.
+    /// Called when an instance is terminated. It is `terminated` once the future completes, when
+    /// its addresses must be free.
     fn terminated(&self, instance_id: &str) -> BoxFuture<'static, ()>;
 }
 

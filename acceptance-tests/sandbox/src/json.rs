@@ -16,7 +16,9 @@ pub(crate) fn fields(json: &Json) -> impl Iterator<Item = (&String, &Json)> {
 
 /// Reads a number, or a string with one. Defaults to 0.
 pub(crate) fn number(json: &Json) -> u64 {
-    json.as_u64().or_else(|| text(json).parse().ok()).unwrap_or_default()
+    json.as_u64()
+        .or_else(|| text(json).parse().ok())
+        .unwrap_or_default()
 }
 
 /// Replaces fields.

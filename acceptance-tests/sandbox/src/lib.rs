@@ -1,9 +1,11 @@
-//! AWS, DigitalOcean, Google Cloud, Talos nodes and the Kubernetes API, simulated on loopback addresses.
+//! AWS, DigitalOcean, Google Cloud, Talos nodes and the Kubernetes API, simulated on loopback
+//! addresses.
 //!
-//! [`Sandbox`] starts everything at once. [`digitalocean::Sandbox`] and [`gcp::Sandbox`] start one cloud, without Python. A cloud
-//! hands its instances to an [`instance_host`]. [`nodes`] runs them as Talos nodes with a [`kube_api`], and [`load_balancer`]
-//! connects clients to them. `image_factory` builds images with system extensions. The [`ledger`] records every call, and injects
-//! faults.
+//! [`Sandbox`] starts everything at once. [`digitalocean::Sandbox`] and [`gcp::Sandbox`] start one
+//! cloud, without Python. A cloud hands its instances to an [`instance_host`]. [`nodes`] runs them
+//! as Talos nodes with a [`kube_api`], and [`load_balancer`] connects clients to them.
+//! `image_factory` builds images with system extensions. The [`ledger`] records every call, and
+//! injects faults.
 
 pub mod aws;
 pub mod cli_config;

@@ -18,7 +18,8 @@ use crate::{digitalocean, gcp};
 /// Configuration of a sandbox.
 #[derive(Clone, Debug, Default)]
 pub struct SandboxConfig {
-    /// Number of the sandbox, from 0 to 49. It determines the loopback addresses. Defaults to the first free number.
+    /// Number of the sandbox, from 0 to 49. It determines the loopback addresses. Defaults to the
+    /// first free number.
     pub number: Option<u8>,
     /// Configuration of the cloud.
     pub aws: aws::Config,
@@ -49,20 +50,50 @@ impl Sandbox {
     }
 
     /// Starts a cloud with another instance host, which can use the same ledger.
-    pub async fn start_with(config: SandboxConfig, ledger: Ledger, host: Arc<dyn InstanceHost>) -> Result<Self, Error> {
+    pub async fn start_with(
+        config: SandboxConfig,
+        ledger: Ledger,
+        host: Arc<dyn InstanceHost>,
+    ) -> Result<Self, Error> {
         Self::start_clouds(config, ledger, Some(host)).await
     }
 
-    async fn start_clouds(mut config: SandboxConfig, ledger: Ledger, host: Option<Arc<dyn InstanceHost>>) -> Result<Self, Error> {
-        let site = Site::start(config.number, ledger.clone(), &config.nodes, config.disk_images).await?;
+    async fn start_clouds(
+        mut config: SandboxConfig,
+        ledger: Ledger,
+        host: Option<Arc<dyn InstanceHost>>,
+    ) -> Result<Self, Error> {
+        let site = Site::start(
+            config.number,
+            ledger.clone(),
+            &config.nodes,
+            config.disk_images,
+        )
+        .await?;
         let runs_nodes = host.is_none();
         config.aws.load_balancer_base = site.load_balancers(Platform::Aws);
         config.aws.vpc_network = Some(site.network());
         let aws = Aws::start(config.aws, ledger, host.unwrap_or_else(|| site.host(true))).await?;
-        let config = digitalocean::Config { runs_nodes, ..Default::default() };
+        let config = digitalocean::Config {
+            runs_nodes,
+            ..Default::default()
+        };
         let digitalocean = digitalocean::Sandbox::start_at(Arc::clone(&site), config).await?;
-        let gcp = gcp::Sandbox::start_at(Arc::clone(&site), gcp::Config { runs_nodes, ..Default::default() }).await?;
-        Ok(Self { aws, digitalocean, gcp, runs_nodes, site })
+        let gcp = gcp::Sandbox::start_at(
+            Arc::clone(&site),
+            gcp::Config {
+                runs_nodes,
+                ..Default::default()
+            },
+        )
+        .await?;
+        Ok(Self {
+            aws,
+            digitalocean,
+            gcp,
+            runs_nodes,
+            site,
+        })
     }
 
     /// Stops the sandbox.
@@ -97,8 +128,8 @@ impl Sandbox {
         self.runs_nodes.then_some(&self.site.nodes)
     }
 
-    /// Returns the host of the Image Factory for the provider's `image_factory`: `127.0.0.1:PORT`. Nodes can also use the
-    /// schematics that it knows with `factory.talos.dev`.
+    /// Returns the host of the Image Factory for the provider's `image_factory`: `127.0.0.1:PORT`.
+    /// Nodes can also use the schematics that it knows with `factory.talos.dev`.
     pub fn image_factory(&self) -> String {
         self.site.image_factory.host()
     }
@@ -108,7 +139,8 @@ impl Sandbox {
         self.site.network()
     }
 
-    /// Returns environment variables that make Terraform, providers and AWS clients use this sandbox.
+    /// Returns environment variables that make Terraform, providers and AWS clients use this
+    /// sandbox.
     pub fn env(&self) -> Vec<(String, String)> {
         self.env_of(0)
     }
@@ -120,7 +152,12 @@ impl Sandbox {
 
     /// Returns the variables for another account of [`aws::Config::credentials`].
     pub fn env_of(&self, account: usize) -> Vec<(String, String)> {
-        let key = self.aws.credentials().get(account).map(|known| known.access_key_id.clone()).unwrap_or_default();
+        let key = self
+            .aws
+            .credentials()
+            .get(account)
+            .map(|known| known.access_key_id.clone())
+            .unwrap_or_default();
         [
             ("AWS_ENDPOINT_URL", self.aws.endpoint()),
             ("AWS_ACCESS_KEY_ID", key),
@@ -139,7 +176,12 @@ impl Sandbox {
 
     /// Returns the resources in all clouds. Excludes those that a cloud creates by itself.
     pub async fn inventory(&self) -> Result<Vec<Object>, Error> {
-        Ok([self.aws.inventory().await?, self.digitalocean.inventory(), self.gcp.inventory()].concat())
+        Ok([
+            self.aws.inventory().await?,
+            self.digitalocean.inventory(),
+            self.gcp.inventory(),
+        ]
+        .concat())
     }
 
     /// Returns how many resources were created, by action.
@@ -152,7 +194,8 @@ impl Sandbox {
         self.aws.set_impaired(instance_id, since);
     }
 
-    /// Sets the rules per security group that Service Quotas reports. EC2 still enforces the default.
+    /// Sets the rules per security group that Service Quotas reports. EC2 still enforces the
+    /// default.
     pub fn report_rule_quota(&self, quota: usize) {
         self.aws.report_rule_quota(quota);
     }
@@ -177,12 +220,24 @@ impl Sandbox {
         self.aws.set_policy(policy);
     }
 
-    /// Denies an action until [`Ledger::withdraw`]. Services are `ec2`, `elasticloadbalancing`, `iam`, `route53`, `s3` and
-    /// `sts`.
+    /// Denies an action until [`Ledger::withdraw`]. Services are `ec2`, `elasticloadbalancing`,
+    /// `iam`, `route53`, `s3` and `sts`.
     pub fn deny(&self, service: &str, action: &str) -> InjectionId {
-        let account = self.aws.credentials().first().map(|known| known.account.clone()).unwrap_or_default();
+        let account = self
+            .aws
+            .credentials()
+            .first()
+            .map(|known| known.account.clone())
+            .unwrap_or_default();
         let (code, message) = aws::denial(service, &format!("{service}:{action}"), &account);
-        let fault = Fault::Refuse { code: code.to_owned(), message };
-        self.site.ledger.inject(Matcher::cloud(service, action), Injection::Fault(fault), None)
+        let fault = Fault::Refuse {
+            code: code.to_owned(),
+            message,
+        };
+        self.site.ledger.inject(
+            Matcher::cloud(service, action),
+            Injection::Fault(fault),
+            None,
+        )
     }
 }

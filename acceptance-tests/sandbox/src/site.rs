@@ -1,4 +1,5 @@
-//! What the clouds of a sandbox share: loopback addresses, the ledger, the nodes and the Image Factory.
+//! What the clouds of a sandbox share: loopback addresses, the ledger, the nodes and the Image
+//! Factory.
 
 use std::net::{Ipv4Addr, TcpListener};
 use std::sync::Arc;
@@ -37,11 +38,15 @@ pub enum Error {
     UnknownNumber(u8),
     /// The number is in use.
     #[error(
-        "sandbox number {0} is taken by another sandbox, or its addresses are not available ({1}). Omit the number to use the first free one"
+        "sandbox number {0} is taken by another sandbox, or its addresses are not available \
+         ({1}). Omit the number to use the first free one"
     )]
     NumberTaken(u8, std::io::Error),
     /// All numbers are in use.
-    #[error("no sandbox number is free: {NUMBERS} sandboxes are running, or their addresses are not available ({0})")]
+    #[error(
+        "no sandbox number is free: {NUMBERS} sandboxes are running, or their addresses are not \
+         available ({0})"
+    )]
     NoNumber(std::io::Error),
 }
 
@@ -55,7 +60,10 @@ impl Number {
     fn reserve(number: Option<u8>) -> Result<Self, Error> {
         let reserve_number = |value| {
             let listener = TcpListener::bind((Ipv4Addr::new(127, 255, value, 1), NUMBER_PORT));
-            listener.map(|listener| Self { value, _held: listener })
+            listener.map(|listener| Self {
+                value,
+                _held: listener,
+            })
         };
         match number {
             Some(value) if value >= NUMBERS => Err(Error::UnknownNumber(value)),
@@ -63,7 +71,9 @@ impl Number {
             None => {
                 // If no number is free, the error of the last one explains why.
                 let last = || reserve_number(NUMBERS - 1).map_err(Error::NoNumber);
-                (0..NUMBERS - 1).find_map(|value| reserve_number(value).ok()).map_or_else(last, Ok)
+                (0..NUMBERS - 1)
+                    .find_map(|value| reserve_number(value).ok())
+                    .map_or_else(last, Ok)
             }
         }
     }
@@ -85,24 +95,43 @@ impl Site {
     ) -> Result<Arc<Self>, Error> {
         let number = Number::reserve(number)?;
         let nodes = NodeHost::new(ledger.clone(), *timing);
-        let image_factory = ImageFactory::start(nodes.schematics(), size, ledger.clone()).await.map_err(Error::ImageFactory)?;
-        Ok(Arc::new(Self { ledger, nodes, image_factory, number }))
+        let image_factory = ImageFactory::start(nodes.schematics(), size, ledger.clone())
+            .await
+            .map_err(Error::ImageFactory)?;
+        Ok(Arc::new(Self {
+            ledger,
+            nodes,
+            image_factory,
+            number,
+        }))
     }
 
     pub(crate) async fn with_defaults() -> Result<Arc<Self>, Error> {
-        Self::start(None, Ledger::new(), &Timing::default(), DiskImageSize::Small).await
+        Self::start(
+            None,
+            Ledger::new(),
+            &Timing::default(),
+            DiskImageSize::Small,
+        )
+        .await
     }
 
     pub(crate) fn host(&self, runs_nodes: bool) -> Arc<dyn InstanceHost> {
-        if runs_nodes { Arc::new(self.nodes.clone()) } else { Arc::new(NoHost) }
+        if runs_nodes {
+            Arc::new(self.nodes.clone())
+        } else {
+            Arc::new(NoHost)
+        }
     }
 
-    /// Returns the network of the VPCs: `127.10.0.0/16` for the first sandbox. Public addresses start with `127.110`.
+    /// Returns the network of the VPCs: `127.10.0.0/16` for the first sandbox. Public addresses
+    /// start with `127.110`.
     pub(crate) fn network(&self) -> Ipv4Net {
         Ipv4Net::new_assert(Ipv4Addr::new(127, 10 + self.number.value, 0, 0), 16)
     }
 
-    /// Returns the base address of a cloud's load balancers: `127.200.0.0` for AWS in the first sandbox.
+    /// Returns the base address of a cloud's load balancers: `127.200.0.0` for AWS in the first
+    /// sandbox.
     pub(crate) fn load_balancers(&self, cloud: Platform) -> Ipv4Addr {
         Ipv4Addr::new(127, 200 + self.number.value, 64 * cloud as u8, 0)
     }

@@ -21,12 +21,18 @@ pub(crate) enum Node {
 
 impl Element {
     pub(crate) fn new(name: &str) -> Self {
-        Self { name: name.to_owned(), ..Self::default() }
+        Self {
+            name: name.to_owned(),
+            ..Self::default()
+        }
     }
 
     /// Creates an element with text.
     pub(crate) fn with_text(name: &str, text: &str) -> Self {
-        Self { children: vec![Node::Text(text.to_owned())], ..Self::new(name) }
+        Self {
+            children: vec![Node::Text(text.to_owned())],
+            ..Self::new(name)
+        }
     }
 
     /// Adds a child with text.
@@ -49,10 +55,11 @@ impl Element {
         let mut reader = Reader::from_str(text);
         let mut open: Vec<Self> = Vec::new();
         let mut root = None;
-        let close = |open: &mut Vec<Self>, element: Self, root: &mut Option<Self>| match open.last_mut() {
-            Some(parent) => parent.children.push(Node::Element(element)),
-            None => *root = Some(element),
-        };
+        let close =
+            |open: &mut Vec<Self>, element: Self, root: &mut Option<Self>| match open.last_mut() {
+                Some(parent) => parent.children.push(Node::Element(element)),
+                None => *root = Some(element),
+            };
         loop {
             match reader.read_event().ok()? {
                 Event::Start(start) => open.push(Self::from_start(&start)?),
@@ -91,7 +98,10 @@ impl Element {
         let mut element = Self::new(start.name().as_ref());
         for attribute in start.attributes() {
             let attribute = attribute.ok()?;
-            element.attributes.push((attribute.key.as_ref().to_owned(), unescape(&attribute.value).ok()?.into_owned()));
+            element.attributes.push((
+                attribute.key.as_ref().to_owned(),
+                unescape(&attribute.value).ok()?.into_owned(),
+            ));
         }
         Some(element)
     }
@@ -104,10 +114,16 @@ impl Element {
         }
     }
 
-    /// Removes whitespace between elements. Whitespace in an element without child elements is its text.
+    /// Removes whitespace between elements. Whitespace in an element without child elements is its
+    /// text.
     fn drop_layout(&mut self) {
-        if self.children.iter().any(|child| matches!(child, Node::Element(_))) {
-            self.children.retain(|child| !matches!(child, Node::Text(text) if text.trim().is_empty()));
+        if self
+            .children
+            .iter()
+            .any(|child| matches!(child, Node::Element(_)))
+        {
+            self.children
+                .retain(|child| !matches!(child, Node::Text(text) if text.trim().is_empty()));
         }
     }
 
@@ -173,11 +189,13 @@ impl Element {
 
     /// Follows a path of names. Uses the first child with each name.
     pub(crate) fn at(&self, path: &[&str]) -> Option<&Self> {
-        path.iter().try_fold(self, |element, name| element.child(name))
+        path.iter()
+            .try_fold(self, |element, name| element.child(name))
     }
 
     pub(crate) fn at_mut(&mut self, path: &[&str]) -> Option<&mut Self> {
-        path.iter().try_fold(self, |element, name| element.child_mut(name))
+        path.iter()
+            .try_fold(self, |element, name| element.child_mut(name))
     }
 
     /// Returns the text of this element, without that of its children.
@@ -207,7 +225,8 @@ impl Element {
 
     /// Removes all children with a name.
     pub(crate) fn remove(&mut self, name: &str) {
-        self.children.retain(|child| !matches!(child, Node::Element(element) if element.name == name));
+        self.children
+            .retain(|child| !matches!(child, Node::Element(element) if element.name == name));
     }
 
     /// Keeps the child elements for which `keep` returns true.
@@ -241,7 +260,8 @@ mod tests {
 
     #[test]
     fn parses_and_writes_documents() {
-        let text = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<A x=\"1&amp;2\"><B>a &lt; b &amp; \u{e9}</B><C/><D> </D></A>";
+        let text = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<A x=\"1&amp;2\"><B>a &lt; b \
+                    &amp; \u{e9}</B><C/><D> </D></A>";
         let element = Element::parse(text.as_bytes()).expect("well-formed");
         assert_eq!(element.text_of("B"), "a < b & \u{e9}");
         assert_eq!(element.text_of("D"), " ");

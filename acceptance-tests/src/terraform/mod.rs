@@ -1,5 +1,5 @@
-//! Runs Terraform and OpenTofu. A [`Workspace`] is a directory with a configuration, a [`Run`] is a command in it, and an
-//! [`Outcome`] is its result.
+//! Runs Terraform and OpenTofu. A [`Workspace`] is a directory with a configuration, a [`Run`] is a
+//! command in it, and an [`Outcome`] is its result.
 
 pub mod outcome;
 pub mod process;

@@ -42,7 +42,10 @@ pub struct Outcome {
     pub stderr: String,
 }
 
-#[allow(clippy::return_self_not_must_use, reason = "each method is an assertion")]
+#[allow(
+    clippy::return_self_not_must_use,
+    reason = "each method is an assertion"
+)]
 impl Outcome {
     /// Returns errors and warnings in order.
     pub fn diagnostics(&self) -> Vec<Diagnostic> {
@@ -63,14 +66,19 @@ impl Outcome {
 
     /// Returns errors in order.
     pub fn errors(&self) -> Vec<Diagnostic> {
-        self.diagnostics().into_iter().filter(|diagnostic| diagnostic.is_error).collect()
+        self.diagnostics()
+            .into_iter()
+            .filter(|diagnostic| diagnostic.is_error)
+            .collect()
     }
 
     /// Returns warnings in order, except for the one about development overrides.
     pub fn warnings(&self) -> Vec<Diagnostic> {
         self.diagnostics()
             .into_iter()
-            .filter(|diagnostic| !diagnostic.is_error && !diagnostic.summary.contains("development overrides"))
+            .filter(|diagnostic| {
+                !diagnostic.is_error && !diagnostic.summary.contains("development overrides")
+            })
             .collect()
     }
 
@@ -79,7 +87,10 @@ impl Outcome {
         self.of_type("planned_change")
             .filter_map(|message| {
                 let change = &message["change"];
-                Some((change["resource"]["addr"].as_str()?.to_owned(), change["action"].as_str()?.to_owned()))
+                Some((
+                    change["resource"]["addr"].as_str()?.to_owned(),
+                    change["action"].as_str()?.to_owned(),
+                ))
             })
             .collect()
     }
@@ -100,7 +111,11 @@ impl Outcome {
     /// If it did not.
     #[track_caller]
     pub fn fails(self) -> Self {
-        assert!(self.code == Some(1) && !self.errors().is_empty(), "the command should fail with an error: {}", self.report());
+        assert!(
+            self.code == Some(1) && !self.errors().is_empty(),
+            "the command should fail with an error: {}",
+            self.report()
+        );
         self
     }
 
@@ -110,7 +125,11 @@ impl Outcome {
     /// If it has changes.
     #[track_caller]
     pub fn is_empty_plan(self) -> Self {
-        assert!(self.code == Some(0) && self.planned().is_empty(), "the plan should be empty: {}", self.report());
+        assert!(
+            self.code == Some(0) && self.planned().is_empty(),
+            "the plan should be empty: {}",
+            self.report()
+        );
         self
     }
 
@@ -120,7 +139,11 @@ impl Outcome {
     /// If it has no changes.
     #[track_caller]
     pub fn has_changes(self) -> Self {
-        assert!(self.code == Some(2), "the plan should have changes: {}", self.report());
+        assert!(
+            self.code == Some(2),
+            "the plan should have changes: {}",
+            self.report()
+        );
         self
     }
 
@@ -132,7 +155,9 @@ impl Outcome {
     pub fn says(self, words: &[&str]) -> Self {
         let errors = self.errors();
         assert!(
-            errors.iter().any(|error| words.iter().all(|word| error.text().contains(word))),
+            errors
+                .iter()
+                .any(|error| words.iter().all(|word| error.text().contains(word))),
             "no error says {words:?}: {}",
             self.report()
         );
@@ -147,7 +172,9 @@ impl Outcome {
     pub fn warns(self, words: &[&str]) -> Self {
         let warnings = self.warnings();
         assert!(
-            warnings.iter().any(|warning| words.iter().all(|word| warning.text().contains(word))),
+            warnings
+                .iter()
+                .any(|warning| words.iter().all(|word| warning.text().contains(word))),
             "no warning says {words:?}: {}",
             self.report()
         );
@@ -161,7 +188,11 @@ impl Outcome {
             let _ = writeln!(report, "  plan: {action} {address}");
         }
         for diagnostic in self.diagnostics() {
-            let kind = if diagnostic.is_error { "error" } else { "warning" };
+            let kind = if diagnostic.is_error {
+                "error"
+            } else {
+                "warning"
+            };
             let _ = writeln!(
                 report,
                 "  {kind}: {} ({})\n    {}\n    {}",
@@ -170,7 +201,15 @@ impl Outcome {
         }
         // Without errors in JSON, standard error explains the failure.
         if self.errors().is_empty() {
-            for line in self.stderr.lines().rev().take(20).collect::<Vec<_>>().into_iter().rev() {
+            for line in self
+                .stderr
+                .lines()
+                .rev()
+                .take(20)
+                .collect::<Vec<_>>()
+                .into_iter()
+                .rev()
+            {
                 let _ = writeln!(report, "  | {line}");
             }
         }
@@ -178,6 +217,8 @@ impl Outcome {
     }
 
     fn of_type<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a Json> {
-        self.messages.iter().filter(move |message| message["type"] == name)
+        self.messages
+            .iter()
+            .filter(move |message| message["type"] == name)
     }
 }

@@ -6,14 +6,15 @@ use std::time::{Duration, Instant};
 
 use rustix::process::{Pid, Signal, kill_process, kill_process_group};
 
-/// Returns the provider process of this Terraform. Terraform also starts one for schemas and validation, but that ends before
-/// the next one starts.
+/// Returns the provider process of this Terraform. Terraform also starts one for schemas and
+/// validation, but that ends before the next one starts.
 pub fn provider_of(terraform: u32) -> Option<u32> {
     fs::read_dir("/proc")
         .ok()?
         .filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok())
         .filter(|&process| {
-            stat(process).is_some_and(|(state, parent)| parent == terraform && state != 'Z') && is_provider(process)
+            stat(process).is_some_and(|(state, parent)| parent == terraform && state != 'Z')
+                && is_provider(process)
         })
         .max()
 }
@@ -50,7 +51,12 @@ fn send(process: u32, signal: impl FnOnce(Pid) -> rustix::io::Result<()>) -> io:
     let pid = i32::try_from(process)
         .ok()
         .and_then(Pid::from_raw)
-        .ok_or_else(|| io::Error::new(io::ErrorKind::InvalidInput, format!("no such process id: {process}")))?;
+        .ok_or_else(|| {
+            io::Error::new(
+                io::ErrorKind::InvalidInput,
+                format!("no such process id: {process}"),
+            )
+        })?;
     match signal(pid) {
         Err(rustix::io::Errno::SRCH) => Ok(()),
         other => other.map_err(io::Error::from),
@@ -59,13 +65,14 @@ fn send(process: u32, signal: impl FnOnce(Pid) -> rustix::io::Result<()>) -> io:
 
 fn is_provider(process: u32) -> bool {
     fs::read(format!("/proc/{process}/cmdline")).is_ok_and(|line| {
-        line.split(|&byte| byte == 0)
-            .next()
-            .is_some_and(|program| String::from_utf8_lossy(program).contains("terraform-provider-inferadb"))
+        line.split(|&byte| byte == 0).next().is_some_and(|program| {
+            String::from_utf8_lossy(program).contains("terraform-provider-inferadb")
+        })
     })
 }
 
-/// Returns the state and parent from `/proc/PID/stat`: `PID (name) STATE PARENT …`. The name can contain any character.
+/// Returns the state and parent from `/proc/PID/stat`: `PID (name) STATE PARENT …`. The name can
+/// contain any character.
 fn stat(process: u32) -> Option<(char, u32)> {
     let text = fs::read_to_string(format!("/proc/{process}/stat")).ok()?;
     let mut fields = text.rsplit_once(')')?.1.split_whitespace();

@@ -45,7 +45,15 @@ impl Run {
             let _ = line.send(text.to_owned());
         }));
         let process = child.id().unwrap_or_default();
-        Ok(Self { command: name, process, child, stdout, stderr, messages: Some(messages), log: Some(log) })
+        Ok(Self {
+            command: name,
+            process,
+            child,
+            stdout,
+            stderr,
+            messages: Some(messages),
+            log: Some(log),
+        })
     }
 
     /// Returns Terraform's process ID.
@@ -73,10 +81,24 @@ impl Run {
         }
         // A provider that is still running keeps these open.
         let patience = Duration::from_secs(10);
-        let stdout = tokio::time::timeout(patience, self.stdout).await.ok().and_then(std::result::Result::ok).unwrap_or_default();
-        let stderr = tokio::time::timeout(patience, self.stderr).await.ok().and_then(std::result::Result::ok).unwrap_or_default();
+        let stdout = tokio::time::timeout(patience, self.stdout)
+            .await
+            .ok()
+            .and_then(std::result::Result::ok)
+            .unwrap_or_default();
+        let stderr = tokio::time::timeout(patience, self.stderr)
+            .await
+            .ok()
+            .and_then(std::result::Result::ok)
+            .unwrap_or_default();
         let Ok(ended) = ended else {
-            let last: Vec<String> = stdout.lines().chain(stderr.lines()).rev().take(8).map(readable).collect();
+            let last: Vec<String> = stdout
+                .lines()
+                .chain(stderr.lines())
+                .rev()
+                .take(8)
+                .map(readable)
+                .collect();
             return Err(Error::TimedOut {
                 command: self.command,
                 limit,
@@ -85,7 +107,10 @@ impl Run {
         };
         let status = ended.map_err(Error::io(format!("wait for `{}`", self.command)))?;
         Ok(Outcome {
-            messages: stdout.lines().filter_map(|line| serde_json::from_str(line).ok()).collect(),
+            messages: stdout
+                .lines()
+                .filter_map(|line| serde_json::from_str(line).ok())
+                .collect(),
             command: self.command,
             code: status.code(),
             stdout,
@@ -97,7 +122,9 @@ impl Run {
 /// Returns the readable part of a machine-readable line.
 fn readable(line: &str) -> String {
     let message: Option<Json> = serde_json::from_str(line).ok();
-    message.and_then(|message| message["@message"].as_str().map(str::to_owned)).unwrap_or_else(|| line.to_owned())
+    message
+        .and_then(|message| message["@message"].as_str().map(str::to_owned))
+        .unwrap_or_else(|| line.to_owned())
 }
 
 async fn collect(stream: Option<impl AsyncRead + Unpin>, each: impl Fn(&str)) -> String {

@@ -24,19 +24,24 @@ pub struct Tool {
 }
 
 impl Tool {
-    /// Finds a program: `$TERRAFORM` or `$TOFU`, the one that `cargo xtask tools tofu` provides, or the one on `PATH`.
+    /// Finds a program: `$TERRAFORM` or `$TOFU`, the one that `cargo xtask tools tofu` provides, or
+    /// the one on `PATH`.
     pub fn find(kind: Kind) -> Result<Self> {
         let program = match kind {
             Kind::Terraform => named_by("TERRAFORM").or_else(|| on_path("terraform")),
-            Kind::OpenTofu => named_by("TOFU").or_else(built_here).or_else(|| on_path("tofu")),
+            Kind::OpenTofu => named_by("TOFU")
+                .or_else(built_here)
+                .or_else(|| on_path("tofu")),
         };
-        program.map(|program| Self { kind, program }).ok_or_else(|| Error::NoTool {
-            program: kind.program().to_owned(),
-            hint: match kind {
-                Kind::Terraform => "see https://developer.hashicorp.com/terraform/install",
-                Kind::OpenTofu => "run `cargo xtask tools tofu`",
-            },
-        })
+        program
+            .map(|program| Self { kind, program })
+            .ok_or_else(|| Error::NoTool {
+                program: kind.program().to_owned(),
+                hint: match kind {
+                    Kind::Terraform => "see https://developer.hashicorp.com/terraform/install",
+                    Kind::OpenTofu => "run `cargo xtask tools tofu`",
+                },
+            })
     }
 
     /// Finds the program that the user prefers: `$TF_BIN`, Terraform or OpenTofu.
@@ -48,10 +53,13 @@ impl Tool {
             };
             return Ok(Self { kind, program });
         }
-        Self::find(Kind::Terraform).or_else(|_| Self::find(Kind::OpenTofu)).map_err(|_| Error::NoTool {
-            program: "terraform` or `tofu".to_owned(),
-            hint: "see https://developer.hashicorp.com/terraform/install or https://opentofu.org/docs/intro/install/",
-        })
+        Self::find(Kind::Terraform)
+            .or_else(|_| Self::find(Kind::OpenTofu))
+            .map_err(|_| Error::NoTool {
+                program: "terraform` or `tofu".to_owned(),
+                hint: "see https://developer.hashicorp.com/terraform/install or \
+                 https://opentofu.org/docs/intro/install/",
+            })
     }
 
     /// Returns the name for users.
@@ -107,5 +115,7 @@ fn built_here() -> Option<PathBuf> {
 }
 
 fn on_path(name: &str) -> Option<PathBuf> {
-    env::split_paths(&env::var_os("PATH")?).map(|folder| folder.join(name)).find(|program| program.is_file())
+    env::split_paths(&env::var_os("PATH")?)
+        .map(|folder| folder.join(name))
+        .find(|program| program.is_file())
 }

@@ -37,13 +37,22 @@ pub struct Workspace {
 impl Workspace {
     /// Creates an empty directory. Its commands only inherit `PATH`, and get `environment`.
     pub fn new(tool: Tool, install: Install, environment: Vec<(String, String)>) -> Result<Self> {
-        let folder = tempfile::Builder::new().prefix("inferadb-").tempdir().map_err(Error::io("make a work folder"))?;
+        let folder = tempfile::Builder::new()
+            .prefix("inferadb-")
+            .tempdir()
+            .map_err(Error::io("make a work folder"))?;
         let cli_config = match install {
             Install::Nothing => cli_config::without_providers(folder.path())?,
             Install::Override => cli_config::dev_overrides(folder.path())?,
             Install::Mirror => cli_config::filesystem_mirror(folder.path())?,
         };
-        let this = Self { tool, folder, cli_config, environment, limit: LIMIT };
+        let this = Self {
+            tool,
+            folder,
+            cli_config,
+            environment,
+            limit: LIMIT,
+        };
         fs::create_dir_all(this.path()).map_err(Error::io("make a work folder"))?;
         Ok(this)
     }
@@ -61,7 +70,10 @@ impl Workspace {
     /// Returns the environment variables that other shells need to run the same commands.
     pub fn exports(&self) -> Vec<(String, String)> {
         let mut exports = self.environment.clone();
-        exports.push(("TF_CLI_CONFIG_FILE".to_owned(), self.cli_config.display().to_string()));
+        exports.push((
+            "TF_CLI_CONFIG_FILE".to_owned(),
+            self.cli_config.display().to_string(),
+        ));
         exports
     }
 
@@ -97,7 +109,8 @@ impl Workspace {
         for entry in fs::read_dir(folder).map_err(Error::io(tried()))? {
             let entry = entry.map_err(Error::io(tried()))?;
             if entry.path().is_file() {
-                fs::copy(entry.path(), self.path().join(entry.file_name())).map_err(Error::io(tried()))?;
+                fs::copy(entry.path(), self.path().join(entry.file_name()))
+                    .map_err(Error::io(tried()))?;
             }
         }
         Ok(())
@@ -105,12 +118,21 @@ impl Workspace {
 
     /// Creates another directory with the same configuration, but without state.
     pub fn copy(&self) -> Result<Self> {
-        let mut other = Self::new(self.tool.clone(), Install::Override, self.environment.clone())?;
+        let mut other = Self::new(
+            self.tool.clone(),
+            Install::Override,
+            self.environment.clone(),
+        )?;
         other.allow(self.limit);
         for entry in fs::read_dir(self.path()).map_err(Error::io("read the work folder"))? {
             let entry = entry.map_err(Error::io("read the work folder"))?;
-            if entry.path().extension().is_some_and(|extension| extension == "tf" || extension == "tfvars") {
-                fs::copy(entry.path(), other.path().join(entry.file_name())).map_err(Error::io("copy the configuration"))?;
+            if entry
+                .path()
+                .extension()
+                .is_some_and(|extension| extension == "tf" || extension == "tfvars")
+            {
+                fs::copy(entry.path(), other.path().join(entry.file_name()))
+                    .map_err(Error::io("copy the configuration"))?;
             }
         }
         Ok(other)
@@ -156,7 +178,8 @@ impl Workspace {
 
     /// Runs `plan` and saves the plan. Exits with 0 (no changes), 2 (changes) or 1 (error).
     pub async fn plan(&self) -> Result<Outcome> {
-        self.run(&["plan", "-json", "-detailed-exitcode", "-out=plan"]).await
+        self.run(&["plan", "-json", "-detailed-exitcode", "-out=plan"])
+            .await
     }
 
     /// Runs `apply` with the plan that [`Workspace::plan`] saved.
@@ -184,30 +207,47 @@ impl Workspace {
         self.json(&["show", "-json"]).await
     }
 
-    /// Returns the attributes of a resource of the root module in the state, or `Null` if it does not exist.
+    /// Returns the attributes of a resource of the root module in the state, or `Null` if it does
+    /// not exist.
     ///
-    /// Reads the state file, because `show` would start the provider. Values of dynamic types are objects with `type` and
-    /// `value`.
+    /// Reads the state file, because `show` would start the provider. Values of dynamic types are
+    /// objects with `type` and `value`.
     pub async fn attributes(&self, address: &str) -> Result<Json> {
         let text = match tokio::fs::read_to_string(self.path().join("terraform.tfstate")).await {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(Json::Null),
             text => text.map_err(Error::io("read the state"))?,
         };
         let Ok(state) = serde_json::from_str::<Json>(&text) else {
-            return Err(Error::NoJson { command: "terraform.tfstate".to_owned(), text });
+            return Err(Error::NoJson {
+                command: "terraform.tfstate".to_owned(),
+                text,
+            });
         };
-        let (mode, address) = address.strip_prefix("data.").map_or(("managed", address), |address| ("data", address));
+        let (mode, address) = address
+            .strip_prefix("data.")
+            .map_or(("managed", address), |address| ("data", address));
         let (kind, name) = address.split_once('.').unwrap_or_default();
         let mut resources = state["resources"].as_array().into_iter().flatten();
-        let resource =
-            resources.find(|it| it["module"].is_null() && it["mode"] == mode && it["type"] == kind && it["name"] == name);
-        let mut instances = resource.and_then(|resource| resource["instances"].as_array()).into_iter().flatten();
-        Ok(instances.find(|instance| instance["deposed"].is_null()).map_or(Json::Null, |instance| instance["attributes"].clone()))
+        let resource = resources.find(|it| {
+            it["module"].is_null() && it["mode"] == mode && it["type"] == kind && it["name"] == name
+        });
+        let mut instances = resource
+            .and_then(|resource| resource["instances"].as_array())
+            .into_iter()
+            .flatten();
+        Ok(instances
+            .find(|instance| instance["deposed"].is_null())
+            .map_or(Json::Null, |instance| instance["attributes"].clone()))
     }
 
     /// Returns the value of an output as text.
     pub async fn output(&self, name: &str) -> Result<String> {
-        Ok(self.run(&["output", "-raw", name]).await?.stdout.trim_end().to_owned())
+        Ok(self
+            .run(&["output", "-raw", name])
+            .await?
+            .stdout
+            .trim_end()
+            .to_owned())
     }
 
     async fn json(&self, arguments: &[&str]) -> Result<Json> {

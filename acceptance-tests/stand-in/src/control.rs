@@ -36,7 +36,10 @@ pub(crate) struct Grant {
 
 impl Control {
     pub(crate) fn records(&self) -> usize {
-        self.users.values().map(|user| 1 + usize::from(user.organization.is_some()) + user.vaults.len()).sum()
+        self.users
+            .values()
+            .map(|user| 1 + usize::from(user.organization.is_some()) + user.vaults.len())
+            .sum()
     }
 
     pub(crate) fn grant(&self, token: &str) -> Option<Grant> {
@@ -50,73 +53,116 @@ impl Control {
             return self.register(request);
         }
         let id = self.next_id();
-        let session = request.header("cookie").and_then(|cookie| cookie.strip_prefix("infera_session=")?.parse().ok());
-        let Some((session, user)) = session.and_then(|session| Some((session, self.users.get_mut(&session)?))) else {
+        let session = request
+            .header("cookie")
+            .and_then(|cookie| cookie.strip_prefix("infera_session=")?.parse().ok());
+        let Some((session, user)) =
+            session.and_then(|session| Some((session, self.users.get_mut(&session)?)))
+        else {
             return Response::error(401, "No session cookie found");
         };
         let number = |text: &str| text.parse::<u64>().unwrap_or_default();
         let rest = match (method, parts.as_slice()) {
             ("DELETE", ["users", "me"]) if user.organization.is_some() => {
-                return Response::error(400, "Cannot delete account while being the only owner of organization");
+                return Response::error(
+                    400,
+                    "Cannot delete account while being the only owner of organization",
+                );
             }
             ("DELETE", ["users", "me"]) => {
                 self.users.remove(&session);
-                return Response::json(200, &json!({ "message": "User account deleted successfully" }));
+                return Response::json(
+                    200,
+                    &json!({ "message": "User account deleted successfully" }),
+                );
             }
-            ("POST", ["tokens", "revoke", "vault", vault]) if user.vaults.contains_key(&number(vault)) => {
+            ("POST", ["tokens", "revoke", "vault", vault])
+                if user.vaults.contains_key(&number(vault)) =>
+            {
                 let revoked = user.vaults.insert(number(vault), false) == Some(true);
                 return Response::json(201, &json!({ "revoked_count": u8::from(revoked) }));
             }
-            (_, ["organizations", organization, rest @ ..]) if user.organization == Some(number(organization)) => rest,
+            (_, ["organizations", organization, rest @ ..])
+                if user.organization == Some(number(organization)) =>
+            {
+                rest
+            }
             _ => return Response::error(404, "Not found"),
         };
         let is_named = request.body["name"].is_string();
         match (method, rest) {
             ("POST", ["vaults"]) if is_named => {
                 user.vaults.insert(id, false);
-                Response::json(201, &json!({ "vault": { "id": id, "sync_status": "FAILED" } }))
+                Response::json(
+                    201,
+                    &json!({ "vault": { "id": id, "sync_status": "FAILED" } }),
+                )
             }
             ("POST", ["clients"]) if is_named => {
                 user.clients.insert(id, false);
                 Response::json(201, &json!({ "client": { "id": id } }))
             }
-            ("POST", ["clients", client, "certificates"]) if is_named && user.clients.contains_key(&number(client)) => {
+            ("POST", ["clients", client, "certificates"])
+                if is_named && user.clients.contains_key(&number(client)) =>
+            {
                 user.clients.insert(number(client), true);
                 let key = format!("private-key-{id}");
                 self.secrets.push(key.clone());
-                Response::json(201, &json!({ "certificate": { "kid": format!("cert-{id}") }, "private_key": key }))
+                Response::json(
+                    201,
+                    &json!({ "certificate": { "kid": format!("cert-{id}") }, "private_key": key }),
+                )
             }
             ("POST", ["vaults", vault, "tokens"]) if user.vaults.contains_key(&number(vault)) => {
-                if !user.clients.values().any(|has_certificate| *has_certificate) {
+                if !user
+                    .clients
+                    .values()
+                    .any(|has_certificate| *has_certificate)
+                {
                     return Response::error(404, "No active clients found");
                 }
                 user.vaults.insert(number(vault), true);
                 let token = format!("access-token-{id}");
-                let grant = Grant { vault: number(vault), can_write: request.body["requested_role"] == "write" };
+                let grant = Grant {
+                    vault: number(vault),
+                    can_write: request.body["requested_role"] == "write",
+                };
                 self.tokens.insert(token.clone(), grant);
                 self.secrets.push(token.clone());
                 Response::json(201, &json!({ "access_token": token }))
             }
             ("DELETE", ["vaults", vault]) => match user.vaults.get(&number(vault)) {
                 None => Response::error(404, "Vault not found"),
-                Some(true) => Response::error(400, "Cannot delete vault with 1 active refresh token."),
+                Some(true) => {
+                    Response::error(400, "Cannot delete vault with 1 active refresh token.")
+                }
                 Some(false) => {
                     user.vaults.remove(&number(vault));
                     Response::text(204, "")
                 }
             },
-            ("DELETE", []) if !user.vaults.is_empty() => Response::error(400, "Cannot delete organization with 1 active vault."),
+            ("DELETE", []) if !user.vaults.is_empty() => {
+                Response::error(400, "Cannot delete organization with 1 active vault.")
+            }
             ("DELETE", []) => {
                 user.organization = None;
-                Response::json(200, &json!({ "message": "Organization deleted successfully" }))
+                Response::json(
+                    200,
+                    &json!({ "message": "Organization deleted successfully" }),
+                )
             }
             _ => Response::error(404, "Not found"),
         }
     }
 
     fn register(&mut self, request: &Request) -> Response {
-        let [Some(_), Some(email), Some(password)] = ["name", "email", "password"].map(|key| request.body[key].as_str()) else {
-            return Response::text(422, "Failed to deserialize the JSON body into the target type");
+        let [Some(_), Some(email), Some(password)] =
+            ["name", "email", "password"].map(|key| request.body[key].as_str())
+        else {
+            return Response::text(
+                422,
+                "Failed to deserialize the JSON body into the target type",
+            );
         };
         if !(12..=128).contains(&password.len()) || !email.contains('@') || !email.contains('.') {
             return Response::error(400, "Invalid email or password");
@@ -126,12 +172,20 @@ impl Control {
         }
         let session = self.next_id();
         let organization = self.next_id();
-        let user = User { email: email.to_owned(), organization: Some(organization), vaults: [].into(), clients: [].into() };
+        let user = User {
+            email: email.to_owned(),
+            organization: Some(organization),
+            vaults: [].into(),
+            clients: [].into(),
+        };
         self.users.insert(session, user);
-        self.secrets.extend([password.to_owned(), session.to_string()]);
+        self.secrets
+            .extend([password.to_owned(), session.to_string()]);
         Response::json(200, &json!({ "default_organization_id": organization })).with_header(
             "set-cookie",
-            &format!("infera_session={session}; HttpOnly; SameSite=Lax; Secure; Path=/; Max-Age=86400"),
+            &format!(
+                "infera_session={session}; HttpOnly; SameSite=Lax; Secure; Path=/; Max-Age=86400"
+            ),
         )
     }
 

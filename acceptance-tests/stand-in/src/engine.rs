@@ -1,4 +1,5 @@
-//! The engine. It has no schema, so it only allows relationships that were written, and calls every other check an error.
+//! The engine. It has no schema, so it only allows relationships that were written, and calls every
+//! other check an error.
 
 use std::collections::BTreeSet;
 
@@ -16,9 +17,18 @@ pub(crate) struct Engine {
 }
 
 impl Engine {
-    pub(crate) fn answer(&mut self, path: &str, request: &Request, control: &Control, fault: Option<Fault>) -> Response {
+    pub(crate) fn answer(
+        &mut self,
+        path: &str,
+        request: &Request,
+        control: &Control,
+        fault: Option<Fault>,
+    ) -> Response {
         let header = request.header("authorization").unwrap_or_default();
-        let Some(grant) = header.strip_prefix("Bearer ").and_then(|token| control.grant(token)) else {
+        let Some(grant) = header
+            .strip_prefix("Bearer ")
+            .and_then(|token| control.grant(token))
+        else {
             return Response::text(401, "Missing or invalid token");
         };
         if fault == Some(Fault::SlowEngine) {
@@ -26,14 +36,24 @@ impl Engine {
         }
         match (fault, request.method.as_str(), path) {
             (Some(Fault::WrongAudience), ..) => Response::text(503, "Unable to verify vault"),
-            (Some(Fault::EchoesCredentials), ..) => Response::error(500, &format!("cannot handle `{header}`")),
-            (_, "POST", "relationships/write") if !grant.can_write => Response::error(403, "Missing scope"),
+            (Some(Fault::EchoesCredentials), ..) => {
+                Response::error(500, &format!("cannot handle `{header}`"))
+            }
+            (_, "POST", "relationships/write") if !grant.can_write => {
+                Response::error(403, "Missing scope")
+            }
             (_, "POST", "relationships/write") => {
                 let written = items(&request.body["relationships"]);
                 for item in written.iter().filter(|_| fault != Some(Fault::LostWrites)) {
-                    self.relationships.insert((grant.vault, ["resource", "relation", "subject"].map(|key| text(&item[key]))));
+                    self.relationships.insert((
+                        grant.vault,
+                        ["resource", "relation", "subject"].map(|key| text(&item[key])),
+                    ));
                 }
-                Response::json(200, &json!({ "revision": "1", "relationships_written": written.len() }))
+                Response::json(
+                    200,
+                    &json!({ "revision": "1", "relationships_written": written.len() }),
+                )
             }
             (_, "POST", "evaluation") if self.allows(grant.vault, &request.body, fault) => {
                 Response::json(200, &json!({ "decision": true, "context": {} }))
@@ -42,10 +62,17 @@ impl Engine {
             (_, "POST", "evaluations") => {
                 let decide = |check| {
                     let is_allowed = self.allows(grant.vault, check, fault);
-                    let context = if is_allowed { json!({}) } else { json!({ "error": "Type not found" }) };
+                    let context = if is_allowed {
+                        json!({})
+                    } else {
+                        json!({ "error": "Type not found" })
+                    };
                     json!({ "decision": is_allowed, "context": context })
                 };
-                let decisions: Vec<Value> = items(&request.body["evaluations"]).iter().map(decide).collect();
+                let decisions: Vec<Value> = items(&request.body["evaluations"])
+                    .iter()
+                    .map(decide)
+                    .collect();
                 Response::json(200, &json!({ "evaluations": decisions }))
             }
             _ => Response::text(404, ""),
@@ -53,9 +80,18 @@ impl Engine {
     }
 
     fn allows(&mut self, vault: u64, check: &Value, fault: Option<Fault>) -> bool {
-        let entity = |key: &str| format!("{}:{}", text(&check[key]["type"]), text(&check[key]["id"]));
-        let relationship = (vault, [entity("resource"), text(&check["action"]["name"]), entity("subject")]);
-        let is_allowed = fault == Some(Fault::AllowsEverything) || self.relationships.contains(&relationship);
+        let entity =
+            |key: &str| format!("{}:{}", text(&check[key]["type"]), text(&check[key]["id"]));
+        let relationship = (
+            vault,
+            [
+                entity("resource"),
+                text(&check["action"]["name"]),
+                entity("subject"),
+            ],
+        );
+        let is_allowed =
+            fault == Some(Fault::AllowsEverything) || self.relationships.contains(&relationship);
         self.allowed += usize::from(is_allowed);
         is_allowed
     }

@@ -14,19 +14,40 @@ pub(crate) struct Request {
 
 impl Request {
     pub(crate) fn header(&self, name: &str) -> Option<&str> {
-        self.headers.iter().find(|(key, _)| key.eq_ignore_ascii_case(name)).map(|(_, value)| value.as_str())
+        self.headers
+            .iter()
+            .find(|(key, _)| key.eq_ignore_ascii_case(name))
+            .map(|(_, value)| value.as_str())
     }
 
     /// Returns `None` until the request is complete.
     fn parse(bytes: &[u8]) -> Option<Self> {
         let mut headers = [httparse::EMPTY_HEADER; 32];
         let mut head = httparse::Request::new(&mut headers);
-        let httparse::Status::Complete(start) = head.parse(bytes).ok()? else { return None };
-        let headers = head.headers.iter().map(|header| (header.name.to_owned(), String::from_utf8_lossy(header.value).into()));
-        let request =
-            Self { method: head.method?.to_owned(), path: head.path?.to_owned(), headers: headers.collect(), body: Value::Null };
-        let length: usize = request.header("content-length").unwrap_or("0").parse().ok()?;
-        Some(Self { body: serde_json::from_slice(bytes.get(start..start + length)?).unwrap_or_default(), ..request })
+        let httparse::Status::Complete(start) = head.parse(bytes).ok()? else {
+            return None;
+        };
+        let headers = head.headers.iter().map(|header| {
+            (
+                header.name.to_owned(),
+                String::from_utf8_lossy(header.value).into(),
+            )
+        });
+        let request = Self {
+            method: head.method?.to_owned(),
+            path: head.path?.to_owned(),
+            headers: headers.collect(),
+            body: Value::Null,
+        };
+        let length: usize = request
+            .header("content-length")
+            .unwrap_or("0")
+            .parse()
+            .ok()?;
+        Some(Self {
+            body: serde_json::from_slice(bytes.get(start..start + length)?).unwrap_or_default(),
+            ..request
+        })
     }
 }
 
@@ -38,7 +59,11 @@ pub(crate) struct Response {
 
 impl Response {
     pub(crate) fn text(status: u16, body: &str) -> Self {
-        Self { status, headers: String::new(), body: body.to_owned() }
+        Self {
+            status,
+            headers: String::new(),
+            body: body.to_owned(),
+        }
     }
 
     pub(crate) fn json(status: u16, body: &Value) -> Self {
@@ -50,7 +75,10 @@ impl Response {
     }
 
     pub(crate) fn with_header(self, name: &str, value: &str) -> Self {
-        Self { headers: format!("{}{name}: {value}\r\n", self.headers), ..self }
+        Self {
+            headers: format!("{}{name}: {value}\r\n", self.headers),
+            ..self
+        }
     }
 }
 
@@ -58,13 +86,24 @@ pub(crate) fn serve(stream: &mut (impl Read + Write), answer: impl FnOnce(&Reque
     let mut bytes = Vec::new();
     let mut chunk = [0; 4096];
     let request = loop {
-        let Ok(length @ 1..) = stream.read(&mut chunk) else { return };
+        let Ok(length @ 1..) = stream.read(&mut chunk) else {
+            return;
+        };
         bytes.extend_from_slice(&chunk[..length]);
         if let Some(request) = Request::parse(&bytes) {
             break request;
         }
     };
-    let Response { status, headers, body } = answer(&request);
-    let response = format!("HTTP/1.1 {status} \r\n{headers}content-length: {}\r\nconnection: close\r\n\r\n{body}", body.len());
-    let _ = stream.write_all(response.as_bytes()).and_then(|()| stream.flush());
+    let Response {
+        status,
+        headers,
+        body,
+    } = answer(&request);
+    let response = format!(
+        "HTTP/1.1 {status} \r\n{headers}content-length: {}\r\nconnection: close\r\n\r\n{body}",
+        body.len()
+    );
+    let _ = stream
+        .write_all(response.as_bytes())
+        .and_then(|()| stream.flush());
 }

@@ -7,11 +7,14 @@ use crate::server::Server;
 pub struct Kubelet(Server);
 
 impl Kubelet {
-    /// Starts a kubelet on a free port. `log` gets `NAMESPACE/POD/CONTAINER?QUERY`, and returns `None` for a failure.
+    /// Starts a kubelet on a free port. `log` gets `NAMESPACE/POD/CONTAINER?QUERY`, and returns
+    /// `None` for a failure.
     pub fn start(log: impl Fn(&str) -> Option<String> + Send + Sync + 'static) -> Self {
-        Self(Server::start("127.0.0.1", move |request| match request.path.strip_prefix("/containerLogs/").and_then(&log) {
-            Some(text) => Response::text(200, &text),
-            None => Response::text(500, "unable to retrieve container logs"),
+        Self(Server::start("127.0.0.1", move |request| {
+            match request.path.strip_prefix("/containerLogs/").and_then(&log) {
+                Some(text) => Response::text(200, &text),
+                None => Response::text(500, "unable to retrieve container logs"),
+            }
         }))
     }
 

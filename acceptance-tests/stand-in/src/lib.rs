@@ -1,10 +1,14 @@
 //! A stand-in for InferaDB behind its gateway, on 127.0.0.1. It is not part of the product.
 //!
-//! It answers as engine a31e3c3 and control 1f3c7a2 did when they ran with this repository's settings, oddities included: IDs are
-//! JSON numbers above 2^53, a denial is a 500, and a wrong audience gives 503 while `/healthz` passes. The rules for deleting are
-//! from control's source.
+//! It answers as engine a31e3c3 and control 1f3c7a2 did when they ran with this repository's
+//! settings, oddities included: IDs are JSON numbers above 2^53, a denial is a 500, and a wrong
+//! audience gives 503 while `/healthz` passes. The rules for deleting are from control's source.
 
-#![allow(clippy::missing_panics_doc, clippy::unwrap_used, reason = "only for tests")]
+#![allow(
+    clippy::missing_panics_doc,
+    clippy::unwrap_used,
+    reason = "only for tests"
+)]
 
 mod control;
 mod engine;
@@ -58,13 +62,23 @@ struct State {
 }
 
 impl Services {
-    /// Starts the services of a region on a free port, with a certificate for the public name `name` from a new CA.
+    /// Starts the services of a region on a free port, with a certificate for the public name
+    /// `name` from a new CA.
     pub fn start(name: &str, region: &str) -> Self {
         let (control, engine) = Default::default();
-        let state = State { name: name.to_owned(), region: region.to_owned(), fault: None, control, engine };
+        let state = State {
+            name: name.to_owned(),
+            region: region.to_owned(),
+            fault: None,
+            control,
+            engine,
+        };
         let state = Arc::new(Mutex::new(state));
         let shared = Arc::clone(&state);
-        Self { server: Server::start(name, move |request| shared.lock().unwrap().route(request)), state }
+        Self {
+            server: Server::start(name, move |request| shared.lock().unwrap().route(request)),
+            state,
+        }
     }
 
     /// Returns the port of the gateway.
@@ -108,17 +122,36 @@ impl State {
     fn route(&mut self, request: &Request) -> Response {
         let no_pod = || Response::text(503, "no healthy upstream");
         if request.path == "/healthz" {
-            let response = if self.fault == Some(Fault::EngineDown) { no_pod() } else { Response::json(200, &json!({})) };
+            let response = if self.fault == Some(Fault::EngineDown) {
+                no_pod()
+            } else {
+                Response::json(200, &json!({}))
+            };
             return response.with_header("inferadb-region", &self.region);
         }
-        if request.header("host").and_then(|host| host.split(':').next()) != Some(&self.name) {
+        if request
+            .header("host")
+            .and_then(|host| host.split(':').next())
+            != Some(&self.name)
+        {
             return Response::text(404, "");
         }
-        match (self.fault, request.path.strip_prefix("/control/v1/"), request.path.strip_prefix("/access/v1/")) {
+        match (
+            self.fault,
+            request.path.strip_prefix("/control/v1/"),
+            request.path.strip_prefix("/access/v1/"),
+        ) {
             (Some(Fault::ForbiddenAddress), ..) => Response::text(403, "RBAC: access denied"),
-            (Some(Fault::ControlDown), Some(_), _) | (Some(Fault::EngineDown), _, Some(_)) => no_pod(),
-            _ if request.method == "POST" && request.header("content-type") != Some("application/json") => {
-                Response::text(415, "Expected request with `Content-Type: application/json`")
+            (Some(Fault::ControlDown), Some(_), _) | (Some(Fault::EngineDown), _, Some(_)) => {
+                no_pod()
+            }
+            _ if request.method == "POST"
+                && request.header("content-type") != Some("application/json") =>
+            {
+                Response::text(
+                    415,
+                    "Expected request with `Content-Type: application/json`",
+                )
             }
             (_, Some(path), _) => self.control.answer(path, request),
             (_, _, Some(path)) => self.engine.answer(path, request, &self.control, self.fault),

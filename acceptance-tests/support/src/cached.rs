@@ -4,8 +4,8 @@ use std::fmt::Write as _;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 
-/// Calls `create` with the empty `folder`, unless it has filled the folder since the last change to a file in `inputs`. Other
-/// processes wait meanwhile.
+/// Calls `create` with the empty `folder`, unless it has filled the folder since the last change to
+/// a file in `inputs`. Other processes wait meanwhile.
 pub fn cached(folder: &Path, inputs: &[PathBuf], create: impl FnOnce(&Path)) {
     fs::create_dir_all(folder.parent().unwrap()).unwrap();
     let lock = File::create(folder.with_extension("lock")).unwrap();
@@ -28,12 +28,22 @@ pub fn cached(folder: &Path, inputs: &[PathBuf], create: impl FnOnce(&Path)) {
 fn describe(path: &Path, key: &mut String) {
     let metadata = fs::metadata(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
     if metadata.is_dir() {
-        let mut entries: Vec<PathBuf> = fs::read_dir(path).unwrap().map(|entry| entry.unwrap().path()).collect();
+        let mut entries: Vec<PathBuf> = fs::read_dir(path)
+            .unwrap()
+            .map(|entry| entry.unwrap().path())
+            .collect();
         entries.sort();
         for entry in entries {
             describe(&entry, key);
         }
     } else {
-        writeln!(key, "{} {} {:?}", path.display(), metadata.len(), metadata.modified().unwrap()).unwrap();
+        writeln!(
+            key,
+            "{} {} {:?}",
+            path.display(),
+            metadata.len(),
+            metadata.modified().unwrap()
+        )
+        .unwrap();
     }
 }

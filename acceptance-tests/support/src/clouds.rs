@@ -1,4 +1,5 @@
-//! The committed clusters are on AWS and Docker. This module moves some to the other clouds, in a copy of the repository.
+//! The committed clusters are on AWS and Docker. This module moves some to the other clouds, in a
+//! copy of the repository.
 
 use std::fs;
 use std::path::Path;
@@ -28,15 +29,26 @@ pub const MOVED: [Moved; 3] = [
         cloud: "gcp",
         settings: &[
             ("PROVIDER_REGION", "us-west1"),
-            ("AUTOSCALING_GROUPS", r#"[{"maxSize":3,"minSize":1,"name":"production-sfo1-prod-sfo1-stateless--"}]"#),
+            (
+                "AUTOSCALING_GROUPS",
+                r#"[{"maxSize":3,"minSize":1,"name":"production-sfo1-prod-sfo1-stateless--"}]"#,
+            ),
         ],
     },
-    Moved { cluster: "staging-nyc1", environment: "staging", cloud: "digitalocean", settings: &[("PROVIDER_REGION", "nyc1")] },
+    Moved {
+        cluster: "staging-nyc1",
+        environment: "staging",
+        cloud: "digitalocean",
+        settings: &[("PROVIDER_REGION", "nyc1")],
+    },
     Moved {
         cluster: "prod-nyc1",
         environment: "production",
         cloud: "digitalocean",
-        settings: &[("PROVIDER_REGION", "nyc1"), ("FDB_REDUNDANCY_MODE", "triple")],
+        settings: &[
+            ("PROVIDER_REGION", "nyc1"),
+            ("FDB_REDUNDANCY_MODE", "triple"),
+        ],
     },
 ];
 
@@ -48,20 +60,48 @@ pub fn clusters() -> [&'static str; 3] {
 /// Returns a Git working tree with the [`MOVED`] clusters, and without a fork's own values.
 pub fn copy() -> TempDir {
     let copy = tempfile::tempdir().unwrap();
-    let paths = ".flux-inferadb.yaml .sourceignore docs/index.md flux talos terraform :!flux/plugins :!*/generated.auto.tfvars";
-    let files = git(repository(), &format!("ls-files -z --cached --others --exclude-standard -- {paths}"));
-    for file in files.split('\0').filter(|file| repository().join(file).is_file()) {
+    let paths = ".flux-inferadb.yaml .sourceignore docs/index.md flux talos terraform \
+                 :!flux/plugins :!*/generated.auto.tfvars";
+    let files = git(
+        repository(),
+        &format!("ls-files -z --cached --others --exclude-standard -- {paths}"),
+    );
+    for file in files
+        .split('\0')
+        .filter(|file| repository().join(file).is_file())
+    {
         let target = copy.path().join(file);
         fs::create_dir_all(target.parent().unwrap()).unwrap();
         fs::copy(repository().join(file), target).unwrap();
     }
     git(copy.path(), "init --quiet");
-    for Moved { cluster, environment, cloud, settings } in MOVED {
-        let source = format!("source = \"../../regions/{}/", cluster.split_once('-').unwrap().1);
-        set(&copy.path().join(format!("terraform/environments/{environment}/regions.tf")), &source, &format!("{cloud}\""));
+    for Moved {
+        cluster,
+        environment,
+        cloud,
+        settings,
+    } in MOVED
+    {
+        let source = format!(
+            "source = \"../../regions/{}/",
+            cluster.split_once('-').unwrap().1
+        );
+        set(
+            &copy
+                .path()
+                .join(format!("terraform/environments/{environment}/regions.tf")),
+            &source,
+            &format!("{cloud}\""),
+        );
         for (key, value) in settings.iter().copied().chain([("PROVIDER_TYPE", cloud)]) {
-            let file = copy.path().join(format!("flux/clusters/{cluster}/cluster-settings.yaml"));
-            set(&file, &format!(" {key}: "), &serde_json::Value::from(value).to_string());
+            let file = copy
+                .path()
+                .join(format!("flux/clusters/{cluster}/cluster-settings.yaml"));
+            set(
+                &file,
+                &format!(" {key}: "),
+                &serde_json::Value::from(value).to_string(),
+            );
         }
     }
     copy
@@ -70,12 +110,29 @@ pub fn copy() -> TempDir {
 /// Replaces the rest of the line after `start`.
 fn set(file: &Path, start: &str, value: &str) {
     let text = fs::read_to_string(file).unwrap();
-    let (before, rest) = text.split_once(start).unwrap_or_else(|| panic!("{} has no `{start}`", file.display()));
-    fs::write(file, format!("{before}{start}{value}\n{}", rest.split_once('\n').unwrap().1)).unwrap();
+    let (before, rest) = text
+        .split_once(start)
+        .unwrap_or_else(|| panic!("{} has no `{start}`", file.display()));
+    fs::write(
+        file,
+        format!(
+            "{before}{start}{value}\n{}",
+            rest.split_once('\n').unwrap().1
+        ),
+    )
+    .unwrap();
 }
 
 fn git(folder: &Path, arguments: &str) -> String {
-    let output = Command::new("git").current_dir(folder).args(arguments.split(' ')).output().unwrap();
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let output = Command::new("git")
+        .current_dir(folder)
+        .args(arguments.split(' '))
+        .output()
+        .unwrap();
+    assert!(
+        output.status.success(),
+        "{}",
+        String::from_utf8_lossy(&output.stderr)
+    );
     String::from_utf8(output.stdout).unwrap()
 }

@@ -1,9 +1,16 @@
 //! What the tests of several crates share.
 //!
-//! A test that needs more than Rust and Git declares it with `#[ignore = "needs …"]`. It never checks whether a tool exists: the
-//! functions here panic with the name of what is missing, so that a test cannot pass without running.
+//! A test that needs more than Rust and Git declares it with `#[ignore = "needs …"]`. It never
+//! checks whether a tool exists: the functions here panic with the name of what is missing, so that
+//! a test cannot pass without running.
 
-#![allow(clippy::missing_panics_doc, clippy::panic, clippy::print_stdout, clippy::unwrap_used, reason = "only for tests")]
+#![allow(
+    clippy::missing_panics_doc,
+    clippy::panic,
+    clippy::print_stdout,
+    clippy::unwrap_used,
+    reason = "only for tests"
+)]
 
 pub mod api_server;
 mod cached;

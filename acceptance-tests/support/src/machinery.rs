@@ -28,17 +28,30 @@ impl Machinery {
             .unwrap_or_else(|error| panic!("{}: {error}", program.display()));
         let stdin = child.stdin.take().unwrap();
         let stdout = BufReader::new(child.stdout.take().unwrap());
-        let mut machinery = Self { child, stdin, stdout, version: String::new() };
+        let mut machinery = Self {
+            child,
+            stdin,
+            stdout,
+            version: String::new(),
+        };
         let response = machinery.request(&json!({"op": "version"})).unwrap();
-        response["version"].as_str().unwrap().clone_into(&mut machinery.version);
+        response["version"]
+            .as_str()
+            .unwrap()
+            .clone_into(&mut machinery.version);
         machinery
     }
 
     /// Starts all programs, the newest version last.
     pub fn all() -> Vec<Self> {
         let programs = std::fs::read_dir(crate::tool("machinery", "machinery")).unwrap();
-        let mut all: Vec<_> = programs.map(|program| Self::start(&program.unwrap().path())).collect();
-        assert!(!all.is_empty(), ".build/machinery is empty. Run `cargo xtask tools machinery`.");
+        let mut all: Vec<_> = programs
+            .map(|program| Self::start(&program.unwrap().path()))
+            .collect();
+        assert!(
+            !all.is_empty(),
+            ".build/machinery is empty. Run `cargo xtask tools machinery`."
+        );
         all.sort_by_key(Self::minor);
         all
     }
@@ -53,14 +66,25 @@ impl Machinery {
         self.version.split('.').nth(1).unwrap().parse().unwrap()
     }
 
-    /// Returns the secrets of a cluster. All tests share them, because their RSA key takes the library seconds.
+    /// Returns the secrets of a cluster. All tests share them, because their RSA key takes the
+    /// library seconds.
     pub fn secrets(&mut self) -> Value {
         let folder = crate::repository().join(format!(".build/test-secrets/{}", self.minor()));
-        crate::cached(&folder, &[crate::tool("machinery", "machinery")], |folder| {
-            let response = self.request(&json!({"op": "secrets", "contract": "v1.8"})).unwrap();
-            std::fs::write(folder.join("secrets.json"), response["secrets"].to_string()).unwrap();
-        });
-        std::fs::read_to_string(folder.join("secrets.json")).unwrap().parse().unwrap()
+        crate::cached(
+            &folder,
+            &[crate::tool("machinery", "machinery")],
+            |folder| {
+                let response = self
+                    .request(&json!({"op": "secrets", "contract": "v1.8"}))
+                    .unwrap();
+                std::fs::write(folder.join("secrets.json"), response["secrets"].to_string())
+                    .unwrap();
+            },
+        );
+        std::fs::read_to_string(folder.join("secrets.json"))
+            .unwrap()
+            .parse()
+            .unwrap()
     }
 
     /// Sends a request. Returns the error message if the library rejects it.
@@ -69,7 +93,11 @@ impl Machinery {
         let mut line = String::new();
         self.stdout.read_line(&mut line).unwrap();
         let response: Value = serde_json::from_str(&line).unwrap();
-        if response["ok"] == true { Ok(response) } else { Err(response["error"].as_str().unwrap_or_default().to_owned()) }
+        if response["ok"] == true {
+            Ok(response)
+        } else {
+            Err(response["error"].as_str().unwrap_or_default().to_owned())
+        }
     }
 
     /// Parses and validates a config like a cloud node. Returns it in Talos' encoding.
@@ -80,7 +108,8 @@ impl Machinery {
 
     /// Applies patches to a config. Returns it in Talos' encoding.
     pub fn patch(&mut self, config: &str, patches: &[&str]) -> Result<String, String> {
-        let response = self.request(&json!({"op": "patch", "config": config, "patches": patches}))?;
+        let response =
+            self.request(&json!({"op": "patch", "config": config, "patches": patches}))?;
         Ok(response["config"].as_str().unwrap().to_owned())
     }
 }

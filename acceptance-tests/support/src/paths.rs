@@ -4,14 +4,23 @@ use std::path::{Path, PathBuf};
 
 /// Returns the root of the repository.
 pub fn repository() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).unwrap()
+    Path::new(env!("CARGO_MANIFEST_DIR"))
+        .ancestors()
+        .nth(2)
+        .unwrap()
 }
 
-/// Returns a file or folder that `cargo xtask tools NAME` puts at `path` in `.build`, or in the folder that
-/// `$INFERADB_TEST_TOOLS` names.
+/// Returns a file or folder that `cargo xtask tools NAME` puts at `path` in `.build`, or in the
+/// folder that `$INFERADB_TEST_TOOLS` names.
 pub fn tool(name: &str, path: &str) -> PathBuf {
-    let path = repository().join(std::env::var_os("INFERADB_TEST_TOOLS").unwrap_or_else(|| ".build".into())).join(path);
-    assert!(path.exists(), "{} is missing. Run `cargo xtask tools {name}`.", path.display());
+    let path = repository()
+        .join(std::env::var_os("INFERADB_TEST_TOOLS").unwrap_or_else(|| ".build".into()))
+        .join(path);
+    assert!(
+        path.exists(),
+        "{} is missing. Run `cargo xtask tools {name}`.",
+        path.display()
+    );
     path
 }
 
@@ -25,16 +34,32 @@ pub fn charts() -> PathBuf {
     tool("charts", "charts")
 }
 
-/// Returns the folder with the schemas of other projects: `$INFERADB_SCHEMA_DIR`, or the one that `make flux` fills.
+/// Returns the folder with the schemas of other projects: `$INFERADB_SCHEMA_DIR`, or the one that
+/// `make flux` fills.
 pub fn schemas() -> PathBuf {
-    let folder = repository().join(std::env::var_os("INFERADB_SCHEMA_DIR").unwrap_or_else(|| ".build/schemas".into()));
-    assert!(folder.is_dir(), "{} is missing. Run `make flux`, or set INFERADB_SCHEMA_DIR.", folder.display());
+    let folder = repository()
+        .join(std::env::var_os("INFERADB_SCHEMA_DIR").unwrap_or_else(|| ".build/schemas".into()));
+    assert!(
+        folder.is_dir(),
+        "{} is missing. Run `make flux`, or set INFERADB_SCHEMA_DIR.",
+        folder.display()
+    );
     folder
 }
 
-/// Returns a program of this workspace, such as `flux-inferadb`, from the folder that the running test was built in.
+/// Returns a program of this workspace, such as `flux-inferadb`, from the folder that the running
+/// test was built in.
 pub fn built(name: &str) -> PathBuf {
-    let path = std::env::current_exe().unwrap().ancestors().nth(2).unwrap().join(name);
-    assert!(path.is_file(), "{} is missing. Run `make build`.", path.display());
+    let path = std::env::current_exe()
+        .unwrap()
+        .ancestors()
+        .nth(2)
+        .unwrap()
+        .join(name);
+    assert!(
+        path.is_file(),
+        "{} is missing. Run `make build`.",
+        path.display()
+    );
     path
 }

@@ -4,14 +4,16 @@ use rand::rngs::Xoshiro256PlusPlus;
 use rand::seq::{IndexedRandom as _, SliceRandom as _};
 use rand::{RngExt as _, SeedableRng as _};
 
-/// Returns `$SEED`, or `default` if it is not set. Prints it, so that the output of a failed test shows it.
+/// Returns `$SEED`, or `default` if it is not set. Prints it, so that the output of a failed test
+/// shows it.
 pub fn seed(default: u64) -> u64 {
     let seed = std::env::var("SEED").map_or(default, |seed| seed.parse().unwrap());
     println!("SEED={seed}");
     seed
 }
 
-/// Declares two tests of a function that takes a number of random cases: `NAME::sample` with a tenth of them, and `NAME::slow`.
+/// Declares two tests of a function that takes a number of random cases: `NAME::sample` with a
+/// tenth of them, and `NAME::slow`.
 #[macro_export]
 macro_rules! random_tests {
     ($(#[$attribute:meta])* $name:ident, $cases:literal) => {

@@ -11,7 +11,8 @@ use crate::harness::world::World;
 
 const REGION: &str = "inferadb_region.nyc1";
 const PRIMARY: &str = "failover = \"PRIMARY\"\n health_check {}";
-const ZONE: &str = "route53 = boto3.client('route53')\nzone = route53.list_hosted_zones()['HostedZones'][0]['Id']";
+const ZONE: &str =
+    "route53 = boto3.client('route53')\nzone = route53.list_hosted_zones()['HostedZones'][0]['Id']";
 
 fn region(world: &World, cloud: &'static str) -> Configuration {
     world.region().with(|it| it.provider_type = cloud.into())
@@ -27,7 +28,8 @@ fn with_dns(region: Configuration, record: &str, extra: &str) -> Configuration {
 /// Returns the name, role and address of each A record, and the address of each health check.
 async fn route53(world: &World) -> Json {
     let script = format!(
-        "{ZONE}\nsets = route53.list_resource_record_sets(HostedZoneId=zone)['ResourceRecordSets']\n\
+        "{ZONE}\n\
+         sets = route53.list_resource_record_sets(HostedZoneId=zone)['ResourceRecordSets']\n\
          records = [[it['Name'], it.get('Failover'), it['ResourceRecords'][0]['Value']] for it in sets if it['Type'] == 'A']\n\
          print(json.dumps([records, [it['HealthCheckConfig']['IPAddress'] for it in route53.list_health_checks()['HealthChecks']]]))"
     );
@@ -45,23 +47,35 @@ async fn killed_applies_leave_nothing_in_route_53(kind: Kind) {
     for cloud in ["digitalocean", "gcp"] {
         let dns = |record, extra| with_dns(region(&world, cloud), record, extra);
         let workspace = world.workspace(kind, &dns("first", PRIMARY));
-        world.kill_provider_at(&workspace, Matcher::action("ChangeResourceRecordSets")).await;
+        world
+            .kill_provider_at(&workspace, Matcher::action("ChangeResourceRecordSets"))
+            .await;
         apply(&workspace, &dns("api", PRIMARY)).await;
         let state = workspace.attributes(REGION).await.unwrap();
         let address = &state["ingress_address"];
-        assert_eq!(route53(&world).await, json!([[["api.inferadb.com.", "PRIMARY", address]], [address]]));
+        assert_eq!(
+            route53(&world).await,
+            json!([[["api.inferadb.com.", "PRIMARY", address]], [address]])
+        );
 
         let imported = workspace.copy().unwrap();
         import(&imported, REGION, state["id"].as_str().unwrap()).await;
         imported.plan().await.unwrap().is_empty_plan();
 
-        workspace.write("main.tf", &dns("second", PRIMARY).hcl()).unwrap();
-        world.kill_provider_at(&workspace, Matcher::action("CreateHealthCheck")).await;
+        workspace
+            .write("main.tf", &dns("second", PRIMARY).hcl())
+            .unwrap();
+        world
+            .kill_provider_at(&workspace, Matcher::action("CreateHealthCheck"))
+            .await;
         apply(&workspace, &region(&world, cloud)).await;
         assert_eq!(route53(&world).await, json!([[], []]));
 
         apply(&workspace, &dns("api", "")).await;
-        assert_eq!(route53(&world).await, json!([[["api.inferadb.com.", null, address]], []]));
+        assert_eq!(
+            route53(&world).await,
+            json!([[["api.inferadb.com.", null, address]], []])
+        );
         apply(&workspace, &dns("api", PRIMARY)).await;
         workspace.destroy().await.unwrap().succeeds();
         assert_eq!(route53(&world).await, json!([[], []]));
@@ -72,25 +86,41 @@ async fn killed_applies_leave_nothing_in_route_53(kind: Kind) {
 #[acceptance]
 async fn a_record_of_somebody_else_is_neither_changed_nor_deleted(kind: Kind) {
     let world = World::start_on_all_clouds().await;
-    let record = "{'Name': 'api.inferadb.com', 'Type': 'A', 'TTL': 60, 'ResourceRecords': [{'Value': '192.0.2.1'}]}";
+    let record = "{'Name': 'api.inferadb.com', 'Type': 'A', 'TTL': 60, 'ResourceRecords': \
+                  [{'Value': '192.0.2.1'}]}";
     let batch = format!("{{'Changes': [{{'Action': 'CREATE', 'ResourceRecordSet': {record}}}]}}");
-    world.run_boto3(&format!("{ZONE}\nroute53.change_resource_record_sets(HostedZoneId=zone, ChangeBatch={batch})")).await;
+    world
+        .run_boto3(&format!(
+            "{ZONE}\nroute53.change_resource_record_sets(HostedZoneId=zone, ChangeBatch={batch})"
+        ))
+        .await;
     let workspace = world.workspace(kind, &with_dns(region(&world, "digitalocean"), "api", ""));
     for _ in 0..2 {
-        workspace.apply().await.unwrap().fails().says(&["already has an A record"]);
+        workspace
+            .apply()
+            .await
+            .unwrap()
+            .fails()
+            .says(&["already has an A record"]);
     }
     workspace.destroy().await.unwrap().succeeds();
-    assert_eq!(route53(&world).await, json!([[["api.inferadb.com.", null, "192.0.2.1"]], []]));
+    assert_eq!(
+        route53(&world).await,
+        json!([[["api.inferadb.com.", null, "192.0.2.1"]], []])
+    );
 }
 
 #[acceptance]
 async fn a_region_on_another_cloud_backs_up_to_s3_and_restores_from_it(kind: Kind) {
     const BACKUP: &str = "inferadb_fdb_backup.demo";
-    const BUCKET: &str = "bucket = inferadb_fdb_backup.demo.bucket\n cloud_region = \"aws/us-west-2\"";
+    const BUCKET: &str =
+        "bucket = inferadb_fdb_backup.demo.bucket\n cloud_region = \"aws/us-west-2\"";
     const KEY: &str = "kms_key_arn = \"arn:aws:kms:us-west-2:123456789012:key/1\"";
     let world = World::start_on_all_clouds().await;
     let store = |extra: &str| {
-        let settings = format!("cloud_region = \"aws/us-west-2\"\n replica {{\n provider_region = \"nyc1\"\n }}\n{extra}");
+        let settings = format!(
+            "cloud_region = \"aws/us-west-2\"\n replica {{\n provider_region = \"nyc1\"\n }}\n{extra}"
+        );
         region(&world, "digitalocean").with(|it| it.backup = Some(settings))
     };
     let cluster = |version: &str, extra: &str| {
@@ -102,18 +132,47 @@ async fn a_region_on_another_cloud_backs_up_to_s3_and_restores_from_it(kind: Kin
     let workspace = world.workspace(kind, &cluster("1.35.4", ""));
     workspace.apply().await.unwrap().succeeds();
     let backup = workspace.attributes(BACKUP).await.unwrap();
-    assert!(backup["url"].as_str().unwrap().ends_with("&region=us-west-2&secure_connection=1"), "{backup}");
+    assert!(
+        backup["url"]
+            .as_str()
+            .unwrap()
+            .ends_with("&region=us-west-2&secure_connection=1"),
+        "{backup}"
+    );
 
     let imported = world.workspace(kind, &store(""));
     import(&imported, REGION, "test/digitalocean/nyc1/nyc1").await;
-    import(&imported, BACKUP, "test/aws/us-west-2/nyc1/inferadb-test-fdb-backup").await;
+    import(
+        &imported,
+        BACKUP,
+        "test/aws/us-west-2/nyc1/inferadb-test-fdb-backup",
+    )
+    .await;
     imported.plan().await.unwrap().is_empty_plan();
 
     apply(&workspace, &cluster("1.36.8", "")).await;
-    let objects = format!("boto3.client('s3', 'us-west-2').list_objects_v2(Bucket={})['Contents']", backup["bucket"]);
-    let key = world.run_boto3(&format!("print(*[it['Key'] for it in {objects} if it['Key'].endswith('.snapshot')])")).await;
-    workspace.run(&["taint", "inferadb_cluster.demo"]).await.unwrap().succeeds();
-    apply(&workspace, &cluster("1.35.4", &format!("restore_from {{\n {BUCKET}\n key = \"{key}\"\n }}"))).await;
+    let objects = format!(
+        "boto3.client('s3', 'us-west-2').list_objects_v2(Bucket={})['Contents']",
+        backup["bucket"]
+    );
+    let key = world
+        .run_boto3(&format!(
+            "print(*[it['Key'] for it in {objects} if it['Key'].endswith('.snapshot')])"
+        ))
+        .await;
+    workspace
+        .run(&["taint", "inferadb_cluster.demo"])
+        .await
+        .unwrap()
+        .succeeds();
+    apply(
+        &workspace,
+        &cluster(
+            "1.35.4",
+            &format!("restore_from {{\n {BUCKET}\n key = \"{key}\"\n }}"),
+        ),
+    )
+    .await;
     assert_eq!(world.ledger().count(&Matcher::node("restore")), 1);
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;

@@ -14,14 +14,27 @@ const LIMIT: Duration = Duration::from_mins(20);
 fn start(world: &World, workspace: &Workspace, account: &str) -> Run {
     let cloud = world.region().provider_type;
     let cidr = world.cidr();
-    let arguments = ["--folder=state", "--cloud", &cloud, "--cidr-block", &cidr, "--account", account];
-    workspace.start_program(Path::new(env!("CARGO_BIN_EXE_test-cloud")), &arguments).unwrap()
+    let arguments = [
+        "--folder=state",
+        "--cloud",
+        &cloud,
+        "--cidr-block",
+        &cidr,
+        "--account",
+        account,
+    ];
+    workspace
+        .start_program(Path::new(env!("CARGO_BIN_EXE_test-cloud")), &arguments)
+        .unwrap()
 }
 
 async fn finish(run: Run, code: i32, words: &str) -> Outcome {
     let outcome = run.finish(LIMIT).await.unwrap();
     let output = format!("{}{}", outcome.stdout, outcome.stderr);
-    assert!(outcome.code == Some(code) && output.contains(words), "{output}");
+    assert!(
+        outcome.code == Some(code) && output.contains(words),
+        "{output}"
+    );
     outcome
 }
 
@@ -31,7 +44,18 @@ async fn ask(world: &World, kind: Kind) -> (Workspace, String) {
     workspace.set("TF_BIN", workspace.tool().program.display().to_string());
     let refused = finish(start(world, &workspace, "other"), 1, "costs money").await;
     world.assert_unchanged_since(0);
-    (workspace, refused.stderr.split_once("ACCOUNT=").unwrap().1.split('`').next().unwrap().to_owned())
+    (
+        workspace,
+        refused
+            .stderr
+            .split_once("ACCOUNT=")
+            .unwrap()
+            .1
+            .split('`')
+            .next()
+            .unwrap()
+            .to_owned(),
+    )
 }
 
 #[acceptance(every_cloud, slow)]
@@ -47,16 +71,30 @@ async fn cleans_up_after_ctrl_c_and_after_a_failed_destroy(kind: Kind) {
     let world = World::start().await;
     let (workspace, account) = ask(&world, kind).await;
     for action in ["DeleteVpc", "DELETE /v2/vpcs/{vpc_id}", "networks.delete"] {
-        let denied = Fault::Refuse { code: "forbidden".to_owned(), message: "denied".to_owned() };
-        world.ledger().inject(Matcher::action(action), Injection::Fault(denied), None);
+        let denied = Fault::Refuse {
+            code: "forbidden".to_owned(),
+            message: "denied".to_owned(),
+        };
+        world
+            .ledger()
+            .inject(Matcher::action(action), Injection::Fault(denied), None);
     }
     let run = start(&world, &workspace, &account);
-    world.ledger().wait_answered(&Matcher::talos("Bootstrap"), 1, LIMIT).await.unwrap();
+    world
+        .ledger()
+        .wait_answered(&Matcher::talos("Bootstrap"), 1, LIMIT)
+        .await
+        .unwrap();
     process::interrupt_group(run.process()).unwrap();
     finish(run, 1, "may still exist and cost money").await;
     assert!(world.inventory().await.machines().is_empty());
 
     world.ledger().clear();
-    finish(start(&world, &workspace, &account), 0, "An earlier run did not clean up").await;
+    finish(
+        start(&world, &workspace, &account),
+        0,
+        "An earlier run did not clean up",
+    )
+    .await;
     world.assert_empty().await;
 }

@@ -40,26 +40,65 @@ impl Drop for Cluster {
 impl Cluster {
     pub(crate) async fn start(server: Server, name: &'static str) -> Self {
         let administrator = Server::administrator();
-        let identity = Identity::new(server.authority.clone(), administrator.crt.clone(), administrator.key.clone());
+        let identity = Identity::new(
+            server.authority.clone(),
+            administrator.crt.clone(),
+            administrator.key.clone(),
+        );
         let kubernetes = KubernetesClient::new(&server.url, &identity).unwrap();
         let mut config = kube::Config::new(server.url.parse().unwrap());
         config.accept_invalid_certs = true;
         config.auth_info.client_certificate_data = Some(BASE64_STANDARD.encode(&administrator.crt));
-        config.auth_info.client_key_data = Some(BASE64_STANDARD.encode(administrator.key.as_bytes()).into());
-        let api = Api { client: kube::Client::try_from(config).unwrap(), namespace: name };
+        config.auth_info.client_key_data =
+            Some(BASE64_STANDARD.encode(administrator.key.as_bytes()).into());
+        let api = Api {
+            client: kube::Client::try_from(config).unwrap(),
+            namespace: name,
+        };
         let processes_budgets = Arc::new(AtomicBool::new(true));
-        let controllers = tokio::spawn(controllers::run(api.clone(), Arc::clone(&processes_budgets)));
-        let cluster = Self { name, identity, kubernetes, api, processes_budgets, controllers, _server: server };
-        cluster.operation(LIMIT, &|_| {}).wait_for_kubernetes_api().await.unwrap();
+        let controllers = tokio::spawn(controllers::run(
+            api.clone(),
+            Arc::clone(&processes_budgets),
+        ));
+        let cluster = Self {
+            name,
+            identity,
+            kubernetes,
+            api,
+            processes_budgets,
+            controllers,
+            _server: server,
+        };
+        cluster
+            .operation(LIMIT, &|_| {})
+            .wait_for_kubernetes_api()
+            .await
+            .unwrap();
         // The sandbox needs no namespaces.
-        let namespace = json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": { "name": name } });
-        let _ = cluster.api.apply(&format!("/api/v1/namespaces/{name}"), &namespace).await;
+        let namespace =
+            json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": { "name": name } });
+        let _ = cluster
+            .api
+            .apply(&format!("/api/v1/namespaces/{name}"), &namespace)
+            .await;
         // Kubernetes records no managers for the fields of an object that is created without any.
         let labels = json!({ "kubernetes.io/hostname": name });
         let node = json!({ "apiVersion": "v1", "kind": "Node", "metadata": { "name": name, "labels": labels } });
-        cluster.api.apply(&cluster.node_path(), &node).await.unwrap();
+        cluster
+            .api
+            .apply(&cluster.node_path(), &node)
+            .await
+            .unwrap();
         let status = json!({ "status": { "conditions": [{ "type": "Ready", "status": "True" }] } });
-        cluster.api.patch(&format!("{}/status", cluster.node_path()), "merge-patch", &status).await.unwrap();
+        cluster
+            .api
+            .patch(
+                &format!("{}/status", cluster.node_path()),
+                "merge-patch",
+                &status,
+            )
+            .await
+            .unwrap();
         cluster
     }
 
@@ -69,15 +108,26 @@ impl Cluster {
 
     fn operation<'a>(&self, drain_timeout: Duration, progress: &'a Progress<'a>) -> Operation<'a> {
         let talos = Clients::new(&self.identity).unwrap();
-        Operation { talos, kubernetes: self.kubernetes.clone(), deadline: Instant::now() + LIMIT, drain_timeout, progress }
+        Operation {
+            talos,
+            kubernetes: self.kubernetes.clone(),
+            deadline: Instant::now() + LIMIT,
+            drain_timeout,
+            progress,
+        }
     }
 
     pub(crate) async fn drain(&self, timeout: Duration) -> Result<Drained, Error> {
         self.operation(timeout, &|_| {}).drain(self.name).await
     }
 
-    /// Starts a drain, and completes it after a change. The change is made when the drain waits because of `reason`.
-    pub(crate) async fn drain_with(&self, reason: &str, change: impl Future<Output = ()>) -> Result<Drained, Error> {
+    /// Starts a drain, and completes it after a change. The change is made when the drain waits
+    /// because of `reason`.
+    pub(crate) async fn drain_with(
+        &self,
+        reason: &str,
+        change: impl Future<Output = ()>,
+    ) -> Result<Drained, Error> {
         let (sender, mut lines) = mpsc::unbounded_channel::<String>();
         let progress = move |line: &str| drop(sender.send(line.to_owned()));
         let operation = self.operation(LIMIT, &progress);
@@ -91,14 +141,20 @@ impl Cluster {
     }
 
     pub(crate) async fn uncordon(&self) {
-        self.operation(LIMIT, &|_| {}).uncordon(self.name).await.unwrap();
+        self.operation(LIMIT, &|_| {})
+            .uncordon(self.name)
+            .await
+            .unwrap();
     }
 
     /// Sends the same request as `kubectl cordon` or `kubectl uncordon`.
     pub(crate) async fn cordon_with_kubectl(&self, cordoned: bool) {
         let patch = json!({ "spec": { "unschedulable": cordoned.then_some(true) } });
         let path = format!("{}?fieldManager=kubectl", self.node_path());
-        self.api.patch(&path, "strategic-merge-patch", &patch).await.unwrap();
+        self.api
+            .patch(&path, "strategic-merge-patch", &patch)
+            .await
+            .unwrap();
     }
 
     pub(crate) async fn node(&self) -> Node {
@@ -108,7 +164,9 @@ impl Cluster {
     /// Returns the names of all pods.
     pub(crate) async fn pods(&self) -> Vec<String> {
         let pods = self.api.list("pods").await.unwrap();
-        pods.iter().map(|pod| pod["metadata"]["name"].as_str().unwrap().to_owned()).collect()
+        pods.iter()
+            .map(|pod| pod["metadata"]["name"].as_str().unwrap().to_owned())
+            .collect()
     }
 
     /// Starts a pod on the node. `changes` replaces some of its fields.
@@ -126,7 +184,10 @@ impl Cluster {
             }
         }
         let status = json!({ "status": pod["status"].take() });
-        self.api.apply(&self.api.path(&format!("pods/{name}")), &pod).await.unwrap();
+        self.api
+            .apply(&self.api.path(&format!("pods/{name}")), &pod)
+            .await
+            .unwrap();
         self.patch(&format!("pods/{name}/status"), &status).await;
     }
 
@@ -138,7 +199,13 @@ impl Cluster {
             "metadata": { "name": name, "namespace": self.name },
             "spec": { "minAvailable": 1, "selector": { "matchLabels": { "app": app } } },
         });
-        self.api.apply(&self.api.path(&format!("poddisruptionbudgets/{name}")), &budget).await.unwrap();
+        self.api
+            .apply(
+                &self.api.path(&format!("poddisruptionbudgets/{name}")),
+                &budget,
+            )
+            .await
+            .unwrap();
     }
 
     /// Sets whether the disruption controller processes budgets.
@@ -148,7 +215,10 @@ impl Cluster {
 
     /// Changes an object in the namespace.
     pub(crate) async fn patch(&self, path: &str, patch: &Json) {
-        self.api.patch(&self.api.path(path), "merge-patch", patch).await.unwrap();
+        self.api
+            .patch(&self.api.path(path), "merge-patch", patch)
+            .await
+            .unwrap();
     }
 }
 
@@ -162,26 +232,57 @@ pub(crate) struct Api {
 impl Api {
     /// Returns the URL path of an object or a collection in the namespace, such as `pods/NAME`.
     pub(crate) fn path(&self, path: &str) -> String {
-        let root = if path.starts_with("poddisruptionbudgets") { "apis/policy/v1" } else { "api/v1" };
+        let root = if path.starts_with("poddisruptionbudgets") {
+            "apis/policy/v1"
+        } else {
+            "api/v1"
+        };
         format!("/{root}/namespaces/{}/{path}", self.namespace)
     }
 
     pub(crate) async fn list(&self, resource: &str) -> Result<Vec<Json>, kube::Error> {
-        let list = self.send("GET", &self.path(resource), "json", &Json::Null).await?;
+        let list = self
+            .send("GET", &self.path(resource), "json", &Json::Null)
+            .await?;
         Ok(list["items"].as_array().cloned().unwrap_or_default())
     }
 
     async fn apply(&self, path: &str, object: &Json) -> Result<Json, kube::Error> {
-        self.send("PATCH", &format!("{path}?fieldManager=test"), "apply-patch+yaml", object).await
+        self.send(
+            "PATCH",
+            &format!("{path}?fieldManager=test"),
+            "apply-patch+yaml",
+            object,
+        )
+        .await
     }
 
-    pub(crate) async fn patch(&self, path: &str, kind: &str, patch: &Json) -> Result<Json, kube::Error> {
-        self.send("PATCH", path, &format!("{kind}+json"), patch).await
+    pub(crate) async fn patch(
+        &self,
+        path: &str,
+        kind: &str,
+        patch: &Json,
+    ) -> Result<Json, kube::Error> {
+        self.send("PATCH", path, &format!("{kind}+json"), patch)
+            .await
     }
 
-    pub(crate) async fn send(&self, method: &str, path: &str, content: &str, body: &Json) -> Result<Json, kube::Error> {
-        let body = if body.is_null() { Vec::new() } else { body.to_string().into_bytes() };
-        let request = http::Request::builder().method(method).uri(path).header("content-type", format!("application/{content}"));
+    pub(crate) async fn send(
+        &self,
+        method: &str,
+        path: &str,
+        content: &str,
+        body: &Json,
+    ) -> Result<Json, kube::Error> {
+        let body = if body.is_null() {
+            Vec::new()
+        } else {
+            body.to_string().into_bytes()
+        };
+        let request = http::Request::builder()
+            .method(method)
+            .uri(path)
+            .header("content-type", format!("application/{content}"));
         self.client.request(request.body(body).unwrap()).await
     }
 }

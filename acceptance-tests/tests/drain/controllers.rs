@@ -1,4 +1,5 @@
-//! What runs besides an API server during a drain: the kubelet, which stops pods, and the disruption controller.
+//! What runs besides an API server during a drain: the kubelet, which stops pods, and the
+//! disruption controller.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -10,7 +11,8 @@ use crate::cluster::Api;
 
 const INTERVAL: Duration = Duration::from_millis(50);
 
-/// Works on the objects of a test until it ends. Errors, such as conflicts with the API server, are retried.
+/// Works on the objects of a test until it ends. Errors, such as conflicts with the API server, are
+/// retried.
 pub(crate) async fn run(api: Api, processes_budgets: Arc<AtomicBool>) {
     loop {
         let _ = stop_pods(&api).await;
@@ -26,8 +28,12 @@ async fn stop_pods(api: &Api) -> Result<(), kube::Error> {
     for pod in api.list("pods").await? {
         let metadata = &pod["metadata"];
         if !metadata["deletionTimestamp"].is_null() && metadata["deletionGracePeriodSeconds"] != 0 {
-            let path = api.path(&format!("pods/{}", metadata["name"].as_str().unwrap_or_default()));
-            let options = json!({ "gracePeriodSeconds": 0, "preconditions": { "uid": metadata["uid"] } });
+            let path = api.path(&format!(
+                "pods/{}",
+                metadata["name"].as_str().unwrap_or_default()
+            ));
+            let options =
+                json!({ "gracePeriodSeconds": 0, "preconditions": { "uid": metadata["uid"] } });
             api.send("DELETE", &path, "json", &options).await?;
         }
     }
@@ -44,7 +50,8 @@ async fn count_healthy_pods(api: &Api) -> Result<(), kube::Error> {
             metadata["labels"]["app"] == budget["spec"]["selector"]["matchLabels"]["app"]
                 && metadata["deletionTimestamp"].is_null()
                 && disrupted[metadata["name"].as_str().unwrap_or_default()].is_null()
-                && conditions.any(|condition| condition["type"] == "Ready" && condition["status"] == "True")
+                && conditions
+                    .any(|condition| condition["type"] == "Ready" && condition["status"] == "True")
         };
         let healthy = api.list("pods").await?.iter().filter(is_healthy).count() as u64;
         let required = budget["spec"]["minAvailable"].as_u64().unwrap_or_default();
@@ -56,7 +63,10 @@ async fn count_healthy_pods(api: &Api) -> Result<(), kube::Error> {
             "expectedPods": healthy,
         });
         let patch = json!({ "metadata": { "resourceVersion": budget["metadata"]["resourceVersion"] }, "status": status });
-        let path = api.path(&format!("poddisruptionbudgets/{}/status", budget["metadata"]["name"].as_str().unwrap_or_default()));
+        let path = api.path(&format!(
+            "poddisruptionbudgets/{}/status",
+            budget["metadata"]["name"].as_str().unwrap_or_default()
+        ));
         api.patch(&path, "merge-patch", &patch).await?;
     }
     Ok(())

@@ -29,9 +29,16 @@ impl Server {
         let authority = folder.path().join("clients.crt");
         fs::write(&authority, SECRETS.kubernetes_ca()).unwrap();
         // Without the plugin, pods need no service account.
-        let options = [("client-ca-file", authority.to_str().unwrap()), ("disable-admission-plugins", "ServiceAccount")];
+        let options = [
+            ("client-ca-file", authority.to_str().unwrap()),
+            ("disable-admission-plugins", "ServiceAccount"),
+        ];
         let server = ApiServer::start(folder, &options);
-        Self { url: server.url(), authority: server.certificates(), _running: Box::new(server) }
+        Self {
+            url: server.url(),
+            authority: server.certificates(),
+            _running: Box::new(server),
+        }
     }
 
     pub(crate) async fn simulated() -> Self {
@@ -47,9 +54,21 @@ impl Server {
                 names: vec![address.to_string()],
                 version: "v1.35.4".to_owned(),
             };
-            if serve(KubeCluster::new(Ledger::new()), &[address], identity, stop.clone()).await.is_ok() {
+            if serve(
+                KubeCluster::new(Ledger::new()),
+                &[address],
+                identity,
+                stop.clone(),
+            )
+            .await
+            .is_ok()
+            {
                 let url = format!("https://{address}:{PORT}");
-                return Self { url, authority: SECRETS.kubernetes_ca().to_owned(), _running: Box::new(stop.drop_guard()) };
+                return Self {
+                    url,
+                    authority: SECRETS.kubernetes_ca().to_owned(),
+                    _running: Box::new(stop.drop_guard()),
+                };
             }
         }
         panic!("no address is available");
@@ -57,6 +76,11 @@ impl Server {
 
     /// Returns an administrator's certificate.
     pub(crate) fn administrator() -> CertificateAndKey {
-        credentials::kubernetes_certificate(&SECRETS, &["system:masters".to_owned()], time::Duration::minutes(10)).unwrap()
+        credentials::kubernetes_certificate(
+            &SECRETS,
+            &["system:masters".to_owned()],
+            time::Duration::minutes(10),
+        )
+        .unwrap()
     }
 }

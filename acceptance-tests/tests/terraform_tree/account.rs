@@ -12,43 +12,80 @@ use crate::tree::{Tree, directories, files, read};
 const ACCOUNT: &str = "accounts/staging";
 const OTHER_ACCOUNT: &str = "accounts/production";
 
-/// An error after the bucket's creation taints it, and `prevent_destroy` refuses to replace it. The README has the remedy.
+/// An error after the bucket's creation taints it, and `prevent_destroy` refuses to replace it. The
+/// README has the remedy.
 async fn fail_and_recover(tree: &Tree) {
     let denial = tree.sandbox.deny("s3", "GetBucketAcl");
     // The other resources would only add waiting.
-    tree.apply(ACCOUNT, &["-target=module.state_backend.aws_s3_bucket.this"]).await.fails().says(&["AccessDenied"]);
+    tree.apply(
+        ACCOUNT,
+        &["-target=module.state_backend.aws_s3_bucket.this"],
+    )
+    .await
+    .fails()
+    .says(&["AccessDenied"]);
     tree.sandbox.ledger().withdraw(denial);
-    tree.plan(ACCOUNT, &[]).await.fails().says(&["cannot be destroyed", "aws_s3_bucket.this"]);
+    tree.plan(ACCOUNT, &[])
+        .await
+        .fails()
+        .says(&["cannot be destroyed", "aws_s3_bucket.this"]);
 
     let documented = commands(&read("terraform/accounts/README.md"));
-    let untaint = documented.iter().find(|command| command.starts_with("terraform untaint ")).expect("the README has no remedy");
-    tree.run(ACCOUNT, &untaint.split(' ').skip(1).collect::<Vec<_>>()).await.succeeds();
+    let untaint = documented
+        .iter()
+        .find(|command| command.starts_with("terraform untaint "))
+        .expect("the README has no remedy");
+    tree.run(ACCOUNT, &untaint.split(' ').skip(1).collect::<Vec<_>>())
+        .await
+        .succeeds();
 }
 
 /// Without their key, no states could be read.
 async fn assert_protected(tree: &Tree) {
-    tree.destroy(ACCOUNT, &[]).await.fails().says(&["prevent_destroy", "cannot be destroyed"]);
+    tree.destroy(ACCOUNT, &[])
+        .await
+        .fails()
+        .says(&["prevent_destroy", "cannot be destroyed"]);
     for kept in [
         "module.state_backend.aws_kms_key.this",
         "module.state_backend.aws_s3_bucket.this",
         "module.zone[0].aws_route53_zone.this",
     ] {
-        tree.destroy(ACCOUNT, &[&format!("-target={kept}")]).await.fails().says(&["prevent_destroy", kept]);
+        tree.destroy(ACCOUNT, &[&format!("-target={kept}")])
+            .await
+            .fails()
+            .says(&["prevent_destroy", kept]);
     }
 }
 
 async fn assert_refuses_another_environment(tree: &Tree) {
     tree.get(OTHER_ACCOUNT).await;
     let bucket = "-var=state_bucket=inferadb-other-states";
-    tree.plan(OTHER_ACCOUNT, &[bucket]).await.fails().says(&["already has another environment", "shared_account"]);
-    tree.plan(OTHER_ACCOUNT, &[bucket, "-var=shared_account=true", "-var=zone=example.org"]).await.has_changes();
+    tree.plan(OTHER_ACCOUNT, &[bucket])
+        .await
+        .fails()
+        .says(&["already has another environment", "shared_account"]);
+    tree.plan(
+        OTHER_ACCOUNT,
+        &[bucket, "-var=shared_account=true", "-var=zone=example.org"],
+    )
+    .await
+    .has_changes();
 }
 
 async fn create_protect_and_destroy(kind: Kind) {
     let tree = Tree::with_aws(kind, Install::Nothing).await;
-    let values = "state_bucket = \"inferadb-test-states\"\nzone = \"example.com\"\nactivate_cost_tag = true\n\
-        delegations = { \"dev.example.com\" = [\"ns-1.awsdns-00.com\"] }\n";
-    std::fs::write(tree.path().join("terraform").join(ACCOUNT).join(fixtures::FILE), values).unwrap();
+    let values = "state_bucket = \"inferadb-test-states\"\nzone = \"example.com\"\n\
+                  activate_cost_tag = true\n\
+                  delegations = { \"dev.example.com\" = [\"ns-1.awsdns-00.com\"] }\n";
+    std::fs::write(
+        tree.path()
+            .join("terraform")
+            .join(ACCOUNT)
+            .join(fixtures::FILE),
+        values,
+    )
+    .unwrap();
     tree.use_cost_tag().await;
     tree.get(ACCOUNT).await;
     fail_and_recover(&tree).await;
@@ -68,8 +105,15 @@ fn accounts_only_differ_in_their_values() {
         let directory = format!("terraform/accounts/{account}");
         let first = format!("terraform/{ACCOUNT}");
         assert_eq!(files(&directory), files(&first));
-        for file in files(&directory).iter().filter(|file| !file.ends_with(".tfvars")) {
-            assert_eq!(read(&format!("{directory}/{file}")), read(&format!("{first}/{file}")), "{directory}/{file}");
+        for file in files(&directory)
+            .iter()
+            .filter(|file| !file.ends_with(".tfvars"))
+        {
+            assert_eq!(
+                read(&format!("{directory}/{file}")),
+                read(&format!("{first}/{file}")),
+                "{directory}/{file}"
+            );
         }
     }
 }
@@ -77,26 +121,49 @@ fn accounts_only_differ_in_their_values() {
 /// A role can only use what both its policy and its boundary allow.
 #[test]
 fn the_boundary_allows_the_actions_of_every_role() {
-    let boundary: Json = serde_json::from_str(&read("terraform/accounts/permissions-boundary.json.tftpl")).unwrap();
+    let boundary: Json =
+        serde_json::from_str(&read("terraform/accounts/permissions-boundary.json.tftpl")).unwrap();
     let has = |effect: &str, action: &str| {
         let statements = boundary["Statement"].as_array().unwrap().iter();
-        let mut statements = statements.filter(|it| it["Effect"] == effect && (effect == "Allow" || it["Sid"] == "NoUserData"));
+        let mut statements = statements.filter(|it| {
+            it["Effect"] == effect && (effect == "Allow" || it["Sid"] == "NoUserData")
+        });
         statements.any(|statement| {
-            let mut patterns = statement["Action"].as_array().unwrap().iter().map(|pattern| pattern.as_str().unwrap());
-            patterns.any(|pattern| pattern.strip_suffix('*').map_or(pattern == action, |start| action.starts_with(start)))
+            let mut patterns = statement["Action"]
+                .as_array()
+                .unwrap()
+                .iter()
+                .map(|pattern| pattern.as_str().unwrap());
+            patterns.any(|pattern| {
+                pattern
+                    .strip_suffix('*')
+                    .map_or(pattern == action, |start| action.starts_with(start))
+            })
         })
     };
-    let modules = directories("terraform/modules").into_iter().map(|module| format!("terraform/modules/{module}/main.tf"));
-    let provider = ["integration/control-plane-policy.json", "integration/worker-policy.json", "backup/replication/role.rs"];
+    let modules = directories("terraform/modules")
+        .into_iter()
+        .map(|module| format!("terraform/modules/{module}/main.tf"));
+    let provider = [
+        "integration/control-plane-policy.json",
+        "integration/worker-policy.json",
+        "backup/replication/role.rs",
+    ];
     let actions = Regex::new(r#"\bAction"? *[:=] *(\[[^\]]*\]|"[^"]*")"#).unwrap();
     let mut checked = 0;
     for file in modules.chain(provider.map(|file| format!("provider/clouds/aws/src/{file}"))) {
         let text = read(&file);
         for list in actions.captures_iter(&text) {
-            for action in list[1].split('"').filter(|text| text.contains(':') && !text.contains([' ', '*'])) {
+            for action in list[1]
+                .split('"')
+                .filter(|text| text.contains(':') && !text.contains([' ', '*']))
+            {
                 // The others are in trust policies, and in the policy of a queue.
                 if !action.starts_with("sts:") && action != "sqs:SendMessage" {
-                    assert!(has("Allow", action) && !has("Deny", action), "{file}: {action}");
+                    assert!(
+                        has("Allow", action) && !has("Deny", action),
+                        "{file}: {action}"
+                    );
                     checked += 1;
                 }
             }

@@ -1,5 +1,5 @@
-//! Generates the tables in `docs/cost-estimation.md` from the environments, `flux/` and `terraform/prices.yaml`. `make docs`
-//! writes them.
+//! Generates the tables in `docs/cost-estimation.md` from the environments, `flux/` and
+//! `terraform/prices.yaml`. `make docs` writes them.
 
 use std::fmt::Write as _;
 
@@ -39,10 +39,22 @@ fn estimate(column: &str) -> Estimate {
     let clouds = vec!["aws"; environment.regions().len()];
     let costs = environment.estimate_on(&values, &clouds).unwrap();
     let prices = environment.prices().unwrap();
-    assert_eq!(costs.unpriced, Vec::<String>::new(), "add these machine types to terraform/prices.yaml");
+    assert_eq!(
+        costs.unpriced,
+        Vec::<String>::new(),
+        "add these machine types to terraform/prices.yaml"
+    );
     let vcpus = |nodes: fn(&Pool) -> f64| {
-        let of_node = |pool: &Pool| prices.instance_type(&pool.machine_type).unwrap().1["vcpus"].as_f64().unwrap();
-        environment.pools(&values, "aws").iter().map(|pool| nodes(pool) * of_node(pool)).sum()
+        let of_node = |pool: &Pool| {
+            prices.instance_type(&pool.machine_type).unwrap().1["vcpus"]
+                .as_f64()
+                .unwrap()
+        };
+        environment
+            .pools(&values, "aws")
+            .iter()
+            .map(|pool| nodes(pool) * of_node(pool))
+            .sum()
     };
     Estimate {
         costs,
@@ -54,46 +66,104 @@ fn estimate(column: &str) -> Estimate {
 }
 
 fn costs_table(estimates: &[Estimate]) -> String {
-    let headings = COLUMNS.map(|name| format!(" {name}, number | {name}, $ |")).concat();
-    let mut table = format!("| what | price, $ |{headings}\n|{}\n", " --- |".repeat(2 + 2 * estimates.len()));
+    let headings = COLUMNS
+        .map(|name| format!(" {name}, number | {name}, $ |"))
+        .concat();
+    let mut table = format!(
+        "| what | price, $ |{headings}\n|{}\n",
+        " --- |".repeat(2 + 2 * estimates.len())
+    );
     for (index, first) in estimates[0].costs.items.iter().enumerate() {
-        let items = || estimates.iter().map(|estimate| &estimate.costs.items[index]);
+        let items = || {
+            estimates
+                .iter()
+                .map(|estimate| &estimate.costs.items[index])
+        };
         if items().any(|item| item.quantity > 0.0) {
-            let price = format!("{}{}", (first.price * 1e4).round() / 1e4, if first.is_hourly { " an hour" } else { "" });
-            let cells: Vec<String> = items().map(|item| format!("{:.0} | {}", item.quantity, item.monthly())).collect();
-            let _ = writeln!(table, "| {} | {price} | {} |", first.name, cells.join(" | "));
+            let price = format!(
+                "{}{}",
+                (first.price * 1e4).round() / 1e4,
+                if first.is_hourly { " an hour" } else { "" }
+            );
+            let cells: Vec<String> = items()
+                .map(|item| format!("{:.0} | {}", item.quantity, item.monthly()))
+                .collect();
+            let _ = writeln!(
+                table,
+                "| {} | {price} | {} |",
+                first.name,
+                cells.join(" | ")
+            );
         }
     }
-    let totals: Vec<String> = estimates.iter().map(|estimate| format!(" | {} |", estimate.total())).collect();
+    let totals: Vec<String> = estimates
+        .iter()
+        .map(|estimate| format!(" | {} |", estimate.total()))
+        .collect();
     let _ = writeln!(table, "| total | |{}", totals.concat());
     table
 }
 
 fn limits_table(estimates: &[Estimate]) -> String {
     let row = |name: &str, value: fn(&Estimate) -> f64| {
-        format!("| {name} | {} |\n", estimates.iter().map(|it| value(it).to_string()).collect::<Vec<_>>().join(" | "))
+        format!(
+            "| {name} | {} |\n",
+            estimates
+                .iter()
+                .map(|it| value(it).to_string())
+                .collect::<Vec<_>>()
+                .join(" | ")
+        )
     };
     [
-        format!("| | {} |\n|{}\n", COLUMNS.join(" | "), " --- |".repeat(1 + estimates.len())),
+        format!(
+            "| | {} |\n|{}\n",
+            COLUMNS.join(" | "),
+            " --- |".repeat(1 + estimates.len())
+        ),
         row("monthly budget, $", |it| it.budget),
-        row("costs of a region per hour, $", |it| (it.total() / it.regions / HOURS_PER_MONTH * 100.0).round() / 100.0),
+        row("costs of a region per hour, $", |it| {
+            (it.total() / it.regions / HOURS_PER_MONTH * 100.0).round() / 100.0
+        }),
         row("vCPUs of On-Demand Instances in each region", |it| it.vcpus),
-        row("vCPUs of Spot Instances in each region, at most", |it| it.spot_vcpus),
-        row("Elastic IP addresses in each region", |it| it.costs.nat_gateways),
+        row("vCPUs of Spot Instances in each region, at most", |it| {
+            it.spot_vcpus
+        }),
+        row("Elastic IP addresses in each region", |it| {
+            it.costs.nat_gateways
+        }),
     ]
     .concat()
 }
 
 fn clouds_table() -> String {
-    let mut table = "| environment | clouds of its regions | instances, $ | total, $ |\n| --- | --- | --- | --- |\n".to_owned();
+    let mut table = "| environment | clouds of its regions | instances, $ | total, $ |\n| --- | \
+                     --- | --- | --- |\n"
+        .to_owned();
     for (name, first) in [("staging", None), ("production", Some("aws"))] {
         let environment = Environment::open(repository(), name).unwrap();
         for cloud in ["aws", "gcp", "digitalocean"] {
             let clouds: Vec<&str> = first.into_iter().chain([cloud]).collect();
-            let costs = environment.estimate_on(&Values::default(), &clouds).unwrap();
-            assert_eq!(costs.unpriced, Vec::<String>::new(), "add these machine types to terraform/prices.yaml");
-            let instances: f64 = costs.items.iter().filter(|item| item.name.starts_with('`')).map(CostItem::monthly).sum();
-            let _ = writeln!(table, "| {name} | `{}` | {instances} | {} |", clouds.join("`, `"), costs.total());
+            let costs = environment
+                .estimate_on(&Values::default(), &clouds)
+                .unwrap();
+            assert_eq!(
+                costs.unpriced,
+                Vec::<String>::new(),
+                "add these machine types to terraform/prices.yaml"
+            );
+            let instances: f64 = costs
+                .items
+                .iter()
+                .filter(|item| item.name.starts_with('`'))
+                .map(CostItem::monthly)
+                .sum();
+            let _ = writeln!(
+                table,
+                "| {name} | `{}` | {instances} | {} |",
+                clouds.join("`, `"),
+                costs.total()
+            );
         }
     }
     table
@@ -103,11 +173,16 @@ fn backups_table() -> String {
     let environment = Environment::open(repository(), "production").unwrap();
     let prices = environment.prices().unwrap();
     let mut table =
-        "| data, GB | in both buckets, GB | between regions, GB a month | $ a month |\n| --- | --- | --- | --- |\n".to_owned();
+        "| data, GB | in both buckets, GB | between regions, GB a month | $ a month |\n| --- | \
+         --- | --- | --- |\n"
+            .to_owned();
     for data in [1.0, 20.0, 100.0, 500.0] {
-        let Backups { stored, transferred } = environment.backups(&prices, data);
-        let cost =
-            stored * prices.get("month", "bucket_gb").unwrap() + transferred * prices.get("gb", "between_regions").unwrap();
+        let Backups {
+            stored,
+            transferred,
+        } = environment.backups(&prices, data);
+        let cost = stored * prices.get("month", "bucket_gb").unwrap()
+            + transferred * prices.get("gb", "between_regions").unwrap();
         let _ = writeln!(table, "| {data} | {stored} | {transferred} | {cost:.0} |");
     }
     table
@@ -117,7 +192,11 @@ fn backups_table() -> String {
 fn with_table(page: &str, name: &str, table: &str) -> String {
     let begin = format!("<!-- BEGIN {name} -->\n");
     let end = format!("<!-- END {name} -->\n");
-    format!("{}{begin}{table}{end}{}", page.split_once(&begin).unwrap().0, page.split_once(&end).unwrap().1)
+    format!(
+        "{}{begin}{table}{end}{}",
+        page.split_once(&begin).unwrap().0,
+        page.split_once(&end).unwrap().1
+    )
 }
 
 #[test]
@@ -132,6 +211,9 @@ fn budgets_fit_and_page_is_up_to_date() {
     for estimate in estimates {
         let limit = estimate.budget;
         let total = estimate.total();
-        assert!(limit * 0.8 > total && limit < total * 1.5, "a budget of {limit} does not fit costs of {total}");
+        assert!(
+            limit * 0.8 > total && limit < total * 1.5,
+            "a budget of {limit} does not fit costs of {total}"
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! `terraform/environments/dev` on a Docker engine with simulated Talos nodes, with Terraform and OpenTofu.
+//! `terraform/environments/dev` on a Docker engine with simulated Talos nodes, with Terraform and
+//! OpenTofu.
 
 use std::fs;
 use std::net::TcpListener;
@@ -19,21 +20,56 @@ use crate::tree::{TreeCopy, copy};
 const DEV: &str = "environments/dev";
 
 fn variable(name: &str) -> String {
-    std::env::var(name).unwrap_or_else(|_| panic!("{name} is not set. Run `cargo xtask test docker`, which starts the engine."))
+    std::env::var(name).unwrap_or_else(|_| {
+        panic!("{name} is not set. Run `cargo xtask test docker`, which starts the engine.")
+    })
 }
 
-/// Returns the containers, volumes and networks of `dev`. Other tests use the engine at the same time.
+/// Returns the containers, volumes and networks of `dev`. Other tests use the engine at the same
+/// time.
 fn existing_objects() -> Vec<String> {
     let lists: [&[&str]; 3] = [
-        &["ps", "--all", "--filter", "name=inferadb.dev.", "--format", "{{.Names}}"],
-        &["volume", "ls", "--filter", "name=inferadb.dev.", "--format", "{{.Name}}"],
-        &["network", "ls", "--filter", "name=inferadb.dev.", "--format", "{{.Name}}"],
+        &[
+            "ps",
+            "--all",
+            "--filter",
+            "name=inferadb.dev.",
+            "--format",
+            "{{.Names}}",
+        ],
+        &[
+            "volume",
+            "ls",
+            "--filter",
+            "name=inferadb.dev.",
+            "--format",
+            "{{.Name}}",
+        ],
+        &[
+            "network",
+            "ls",
+            "--filter",
+            "name=inferadb.dev.",
+            "--format",
+            "{{.Name}}",
+        ],
     ];
     let list = |arguments: &&[&str]| {
-        let result =
-            Command::new("docker").env("DOCKER_HOST", variable("INFERADB_TEST_DOCKER_HOST")).args(*arguments).output().unwrap();
-        assert!(result.status.success(), "docker {arguments:?}: {}", String::from_utf8_lossy(&result.stderr));
-        String::from_utf8(result.stdout).unwrap().lines().map(str::to_owned).collect::<Vec<_>>()
+        let result = Command::new("docker")
+            .env("DOCKER_HOST", variable("INFERADB_TEST_DOCKER_HOST"))
+            .args(*arguments)
+            .output()
+            .unwrap();
+        assert!(
+            result.status.success(),
+            "docker {arguments:?}: {}",
+            String::from_utf8_lossy(&result.stderr)
+        );
+        String::from_utf8(result.stdout)
+            .unwrap()
+            .lines()
+            .map(str::to_owned)
+            .collect::<Vec<_>>()
     };
     lists.iter().flat_map(list).collect()
 }
@@ -47,7 +83,11 @@ fn free_ports() -> [u16; 2] {
 /// Opens the engine for nodes that are simulated, and so need no control groups.
 fn open_engine() -> DockerEngine {
     let socket = variable("INFERADB_TEST_DOCKER_HOST");
-    let engine = DockerEngine::open(Path::new(socket.trim_start_matches("unix://")), Ledger::new()).unwrap();
+    let engine = DockerEngine::open(
+        Path::new(socket.trim_start_matches("unix://")),
+        Ledger::new(),
+    )
+    .unwrap();
     engine.report_cgroups(2);
     engine
 }
@@ -56,14 +96,26 @@ async fn creates_and_destroys_the_environment(kind: Kind) {
     let engine = open_engine();
     let environment = vec![
         ("DOCKER_HOST".to_owned(), engine.host()),
-        ("TF_VAR_talos_image".to_owned(), variable("INFERADB_TEST_TALOS_IMAGE")),
-        ("TF_VAR_load_balancer_image".to_owned(), variable("INFERADB_TEST_PROXY_IMAGE")),
+        (
+            "TF_VAR_talos_image".to_owned(),
+            variable("INFERADB_TEST_TALOS_IMAGE"),
+        ),
+        (
+            "TF_VAR_load_balancer_image".to_owned(),
+            variable("INFERADB_TEST_PROXY_IMAGE"),
+        ),
     ];
-    let tree = TreeCopy::new(Workspace::new(Tool::find(kind).unwrap(), Install::Override, environment).unwrap());
+    let tree = TreeCopy::new(
+        Workspace::new(Tool::find(kind).unwrap(), Install::Override, environment).unwrap(),
+    );
     let [http, https] = free_ports();
     let default_region = "cidr_block = \"10.5.0.0/16\"";
-    let with_free_ports = format!("{default_region}, ports = {{ \"80\" = {http}, \"443\" = {https} }}");
-    tree.replace(&format!("terraform/{DEV}/terraform.tfvars"), &[(default_region, &with_free_ports)]);
+    let with_free_ports =
+        format!("{default_region}, ports = {{ \"80\" = {http}, \"443\" = {https} }}");
+    tree.replace(
+        &format!("terraform/{DEV}/terraform.tfvars"),
+        &[(default_region, &with_free_ports)],
+    );
     tree.get(DEV).await;
     assert_eq!(existing_objects(), Vec::<String>::new());
 
@@ -71,9 +123,22 @@ async fn creates_and_destroys_the_environment(kind: Kind) {
     let regions = tree.output(DEV, "regions").await;
     let local = &regions["local"];
     assert_eq!(local["cluster_id"], "dev/docker/local/local/dev-local");
-    assert!(local["endpoint"].as_str().unwrap().starts_with("https://127.0.0.1:"), "{local}");
-    assert_eq!(local["nodes"].as_object().unwrap().len(), 2, "a control-plane node and a worker");
-    assert_eq!(tree.output(DEV, "cluster_settings").await["local"], serde_json::json!(settings::committed("dev-local")));
+    assert!(
+        local["endpoint"]
+            .as_str()
+            .unwrap()
+            .starts_with("https://127.0.0.1:"),
+        "{local}"
+    );
+    assert_eq!(
+        local["nodes"].as_object().unwrap().len(),
+        2,
+        "a control-plane node and a worker"
+    );
+    assert_eq!(
+        tree.output(DEV, "cluster_settings").await["local"],
+        serde_json::json!(settings::committed("dev-local"))
+    );
     tree.plan(DEV, &[]).await.is_empty_plan();
 
     let again = tree.apply(DEV, &[]).await.succeeds();
@@ -83,42 +148,79 @@ async fn creates_and_destroys_the_environment(kind: Kind) {
     assert_eq!(existing_objects(), Vec::<String>::new());
 }
 
-/// Runs the commands in the documentation: creates the environment, applies it again, uses it and destroys it.
+/// Runs the commands in the documentation: creates the environment, applies it again, uses it and
+/// destroys it.
 fn runs_the_documented_commands() {
-    let commands = crate::page::commands(&fs::read_to_string(repository().join("docs/getting-started.md")).unwrap());
-    let [up, kubectl, .., down] = commands.as_slice() else { panic!("the page has other commands: {commands:?}") };
+    let commands = crate::page::commands(
+        &fs::read_to_string(repository().join("docs/getting-started.md")).unwrap(),
+    );
+    let [up, kubectl, .., down] = commands.as_slice() else {
+        panic!("the page has other commands: {commands:?}")
+    };
     let home = tempfile::tempdir().unwrap();
     let here = home.path().join("deploy");
     let plugins = home.path().join(".fluxcd/plugins");
     for folder in ["terraform", "scripts", "flux/clusters"] {
         copy(&repository().join(folder), &here.join(folder));
     }
-    fs::create_dir(here.join("environments")).and_then(|()| fs::create_dir_all(&plugins)).unwrap();
-    for file in ["environments/dev.yaml", "terraform/environments/dev/generated.auto.tfvars"] {
+    fs::create_dir(here.join("environments"))
+        .and_then(|()| fs::create_dir_all(&plugins))
+        .unwrap();
+    for file in [
+        "environments/dev.yaml",
+        "terraform/environments/dev/generated.auto.tfvars",
+    ] {
         fs::copy(repository().join(file), here.join(file)).unwrap();
     }
-    std::os::unix::fs::symlink(test_support::built("flux-inferadb"), plugins.join("flux-inferadb")).unwrap();
+    std::os::unix::fs::symlink(
+        test_support::built("flux-inferadb"),
+        plugins.join("flux-inferadb"),
+    )
+    .unwrap();
     let engine = open_engine();
     let [http, https] = free_ports();
     let values = here.join(format!("terraform/{DEV}/terraform.tfvars"));
     let network = "cidr_block = \"10.5.0.0/16\"";
     let with_ports = format!("{network}, ports = {{ \"80\" = {http}, \"443\" = {https} }}");
-    fs::write(&values, fs::read_to_string(&values).unwrap().replace(network, &with_ports)).unwrap();
+    fs::write(
+        &values,
+        fs::read_to_string(&values)
+            .unwrap()
+            .replace(network, &with_ports),
+    )
+    .unwrap();
     // The lock file has the checksum of another build.
     let lock = format!(
         "provider \"registry.terraform.io/inferadb/inferadb\" {{\n  version = \"{VERSION}\"\n  hashes = [\"h1:other\"]\n}}\n"
     );
-    fs::write(here.join(format!("terraform/{DEV}/.terraform.lock.hcl")), lock).unwrap();
+    fs::write(
+        here.join(format!("terraform/{DEV}/.terraform.lock.hcl")),
+        lock,
+    )
+    .unwrap();
     let run = |script: &str| {
         let result = Command::new("bash")
             .args(["-c", &format!("exec 2>&1; {script}")])
             .current_dir(&here)
             .env_clear()
-            .envs([("HOME", home.path()), ("TF_BIN", &Tool::find(Kind::Terraform).unwrap().program)])
-            .env("PATH", format!("{}:{}", test_support::program("kubectl").parent().unwrap().display(), variable("PATH")))
+            .envs([
+                ("HOME", home.path()),
+                ("TF_BIN", &Tool::find(Kind::Terraform).unwrap().program),
+            ])
+            .env(
+                "PATH",
+                format!(
+                    "{}:{}",
+                    test_support::program("kubectl").parent().unwrap().display(),
+                    variable("PATH")
+                ),
+            )
             .env("DOCKER_HOST", engine.host())
             .env("TF_VAR_talos_image", variable("INFERADB_TEST_TALOS_IMAGE"))
-            .env("TF_VAR_load_balancer_image", variable("INFERADB_TEST_PROXY_IMAGE"))
+            .env(
+                "TF_VAR_load_balancer_image",
+                variable("INFERADB_TEST_PROXY_IMAGE"),
+            )
             .output()
             .unwrap();
         let output = String::from_utf8_lossy(&result.stdout).into_owned();
@@ -135,7 +237,8 @@ fn runs_the_documented_commands() {
     // Covers a run that was killed before Terraform wrote a state.
     for kind in ["volume", "network"] {
         run(&format!(
-            "docker {kind} create --label inferadb.com/environment=dev --label inferadb.com/region=local inferadb.dev.left"
+            "docker {kind} create --label inferadb.com/environment=dev --label \
+             inferadb.com/region=local inferadb.dev.left"
         ));
     }
     assert!(!existing_objects().is_empty());
@@ -143,15 +246,20 @@ fn runs_the_documented_commands() {
     assert_eq!(existing_objects(), Vec::<String>::new());
 }
 
-/// Waits until no other test of this module runs: all use the same names on the engine. Dropping the file lets the next one
-/// start.
+/// Waits until no other test of this module runs: all use the same names on the engine. Dropping
+/// the file lets the next one start.
 fn take_turn() -> fs::File {
-    let file =
-        fs::File::create(format!("{}.dev-environment.lock", variable("INFERADB_TEST_DOCKER_HOST").trim_start_matches("unix://")))
-            .unwrap();
+    let file = fs::File::create(format!(
+        "{}.dev-environment.lock",
+        variable("INFERADB_TEST_DOCKER_HOST").trim_start_matches("unix://")
+    ))
+    .unwrap();
     let started = Instant::now();
     while file.try_lock().is_err() {
-        assert!(started.elapsed() < Duration::from_mins(20), "another test of the dev environment does not end");
+        assert!(
+            started.elapsed() < Duration::from_mins(20),
+            "another test of the dev environment does not end"
+        );
         std::thread::sleep(Duration::from_millis(100));
     }
     file

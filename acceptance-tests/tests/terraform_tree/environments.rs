@@ -1,5 +1,5 @@
-//! Staging and production, applied from their own files. Only the CIDR blocks of networks change, so that this machine answers
-//! them.
+//! Staging and production, applied from their own files. Only the CIDR blocks of networks change,
+//! so that this machine answers them.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -12,8 +12,8 @@ use sandbox::aws::Object;
 use serde_json::{Value as Json, json};
 
 use crate::roles::{
-    assert_backup_agents_get_a_session, assert_documented_roles, assert_limited_permissions, assert_reads_the_other_replica,
-    assert_tags_allow, of_type,
+    assert_backup_agents_get_a_session, assert_documented_roles, assert_limited_permissions,
+    assert_reads_the_other_replica, assert_tags_allow, of_type,
 };
 use crate::settings;
 use crate::tree::{Tree, read};
@@ -26,28 +26,46 @@ const SNAPSHOTS: &str = "inferadb-production-etcd-snapshots";
 pub(crate) fn pool_sizes(region: &Json) -> BTreeMap<String, usize> {
     let mut sizes = BTreeMap::new();
     for node in region["nodes"].as_object().unwrap().values() {
-        *sizes.entry(node["pool"].as_str().unwrap_or("control-plane").to_owned()).or_default() += 1;
+        *sizes
+            .entry(node["pool"].as_str().unwrap_or("control-plane").to_owned())
+            .or_default() += 1;
     }
     sizes
 }
 
 fn sizes(control_plane: usize, general: usize, database: usize) -> BTreeMap<String, usize> {
-    [("control-plane", control_plane), ("general", general), ("database", database)]
-        .map(|(pool, nodes)| (pool.to_owned(), nodes))
-        .into()
+    [
+        ("control-plane", control_plane),
+        ("general", general),
+        ("database", database),
+    ]
+    .map(|(pool, nodes)| (pool.to_owned(), nodes))
+    .into()
 }
 
 async fn assert_committed_settings(tree: &Tree, environment: &str, region: &str, cluster: &str) {
-    settings::assert_same(&tree.output(environment, "cluster_settings").await[region], settings::committed(cluster));
+    settings::assert_same(
+        &tree.output(environment, "cluster_settings").await[region],
+        settings::committed(cluster),
+    );
 }
 
 /// Copies the tree, with networks of production and staging that this machine answers.
 pub(crate) async fn start(kind: Kind) -> Tree {
     let tree = Tree::with_aws(kind, Install::Override).await;
     let [first, second] = tree.cidr_blocks();
-    tree.replace(&format!("terraform/{PRODUCTION}/terraform.tfvars"), &[("10.10.0.0/16", &first), ("10.20.0.0/16", &second)]);
-    tree.replace(&format!("terraform/{STAGING}/terraform.tfvars"), &[("10.30.0.0/16", &first)]);
-    tree.replace(&format!("terraform/{STAGING}/drill.tfvars"), &[("10.40.0.0/16", &second)]);
+    tree.replace(
+        &format!("terraform/{PRODUCTION}/terraform.tfvars"),
+        &[("10.10.0.0/16", &first), ("10.20.0.0/16", &second)],
+    );
+    tree.replace(
+        &format!("terraform/{STAGING}/terraform.tfvars"),
+        &[("10.30.0.0/16", &first)],
+    );
+    tree.replace(
+        &format!("terraform/{STAGING}/drill.tfvars"),
+        &[("10.40.0.0/16", &second)],
+    );
     tree
 }
 
@@ -72,7 +90,10 @@ pub(crate) async fn wait_for_dns(tree: &Tree, name: &str, address: Ipv4Addr) {
         }
     });
     let result = wait.await;
-    assert!(result.is_ok(), "`{name}` resolves to {resolved:?} instead of {address}");
+    assert!(
+        result.is_ok(),
+        "`{name}` resolves to {resolved:?} instead of {address}"
+    );
 }
 
 /// Stops the primary's workers and starts them again. DNS must switch to the secondary and back.
@@ -102,15 +123,29 @@ async fn create_and_destroy_production(kind: Kind) {
     let regions = tree.output(PRODUCTION, "regions").await;
     for (name, provider_region) in [("nyc1", "us-east-1"), ("sfo1", "us-west-2")] {
         let region = &regions[name];
-        assert_eq!(region["region_id"], json!(format!("production/aws/{provider_region}/{name}")));
-        assert_eq!(region["cluster_id"], json!(format!("production/aws/{provider_region}/{name}/prod-{name}")));
+        assert_eq!(
+            region["region_id"],
+            json!(format!("production/aws/{provider_region}/{name}"))
+        );
+        assert_eq!(
+            region["cluster_id"],
+            json!(format!(
+                "production/aws/{provider_region}/{name}/prod-{name}"
+            ))
+        );
         assert_eq!(region["fqdn"], "api.inferadb.com");
         assert_eq!(pool_sizes(region), sizes(3, 3, 9));
         // FoundationDB's three data halls.
         for zone in ["a", "b", "c"] {
             let zone = format!("{provider_region}{zone}");
             let nodes = region["nodes"].as_object().unwrap().values();
-            assert_eq!(nodes.filter(|node| node["pool"] == "database" && node["zone"] == json!(zone)).count(), 3, "{zone}");
+            assert_eq!(
+                nodes
+                    .filter(|node| node["pool"] == "database" && node["zone"] == json!(zone))
+                    .count(),
+                3,
+                "{zone}"
+            );
         }
         let resources = tree.resources(PRODUCTION, name).await;
         assert_private(&resources);
@@ -118,7 +153,9 @@ async fn create_and_destroy_production(kind: Kind) {
         assert_limited_permissions(&resources);
         assert_reads_the_other_replica(
             &resources,
-            &tree.resources(PRODUCTION, if name == "nyc1" { "sfo1" } else { "nyc1" }).await,
+            &tree
+                .resources(PRODUCTION, if name == "nyc1" { "sfo1" } else { "nyc1" })
+                .await,
         );
         assert_controllers_find_the_spot_pool(&tree, &resources, &format!("prod-{name}")).await;
     }
@@ -126,18 +163,37 @@ async fn create_and_destroy_production(kind: Kind) {
     assert_committed_settings(&tree, PRODUCTION, "sfo1", "prod-sfo1").await;
     let arns = tree.output(PRODUCTION, "oidc_provider_arn").await;
     let urls = tree.output(PRODUCTION, "oidc_issuer_url").await;
-    let (_, issuer) = arns["sfo1"].as_str().unwrap().split_once(":oidc-provider/").unwrap();
+    let (_, issuer) = arns["sfo1"]
+        .as_str()
+        .unwrap()
+        .split_once(":oidc-provider/")
+        .unwrap();
     assert_eq!(urls["sfo1"], format!("https://{issuer}"));
-    assert_eq!(tree.output(PRODUCTION, "observability_buckets").await["sfo1"]["loki"], "inferadb-production-sfo1-loki");
-    assert_eq!(tree.count("record").await, 2, "a primary and a secondary record");
-    let buckets = "backups, their replica, OIDC documents, logs, traces and metrics for each region, and etcd snapshots";
+    assert_eq!(
+        tree.output(PRODUCTION, "observability_buckets").await["sfo1"]["loki"],
+        "inferadb-production-sfo1-loki"
+    );
+    assert_eq!(
+        tree.count("record").await,
+        2,
+        "a primary and a secondary record"
+    );
+    let buckets = "backups, their replica, OIDC documents, logs, traces and metrics for each \
+                   region, and etcd snapshots";
     assert_eq!(tree.count("bucket").await, 13, "{buckets}");
     assert_eq!(tree.count("budget").await, 1);
     assert_eq!(tree.count("nat-gateway").await, 6, "one in each zone");
     tree.plan(PRODUCTION, &[]).await.is_empty_plan();
 
-    tree.destroy(PRODUCTION, &[]).await.fails().says(&["deletion_protection"]);
-    assert_eq!(tree.count("instance").await, 40, "protected nodes, and their subnet routers");
+    tree.destroy(PRODUCTION, &[])
+        .await
+        .fails()
+        .says(&["deletion_protection"]);
+    assert_eq!(
+        tree.count("instance").await,
+        40,
+        "protected nodes, and their subnet routers"
+    );
     let unprotect = ["-var=deletion_protection=false"];
     tree.apply(PRODUCTION, &unprotect).await.succeeds();
     tree.destroy(PRODUCTION, &unprotect).await.succeeds();
@@ -146,32 +202,56 @@ async fn create_and_destroy_production(kind: Kind) {
 }
 
 pub(crate) async fn delete_etcd_snapshots(tree: &Tree) {
-    tree.boto3(&format!("bucket = boto3.resource('s3').Bucket('{SNAPSHOTS}')\nbucket.objects.delete()\nbucket.delete()")).await;
+    tree.boto3(&format!(
+        "bucket = boto3.resource('s3').Bucket('{SNAPSHOTS}')\nbucket.objects.delete()\n\
+         bucket.delete()"
+    ))
+    .await;
 }
 
 /// Creates a bucket for production's snapshots of etcd, as its user does.
 pub(crate) async fn enable_etcd_snapshots(tree: &Tree) {
-    tree.boto3(&format!("boto3.client('s3').create_bucket(Bucket='{SNAPSHOTS}')")).await;
+    tree.boto3(&format!(
+        "boto3.client('s3').create_bucket(Bucket='{SNAPSHOTS}')"
+    ))
+    .await;
     let key = "arn:aws:kms:us-east-1:123456789012:key/1234abcd-12ab-34cd-56ef-1234567890ab";
-    let values = format!("etcd_snapshots = {{ bucket = \"{SNAPSHOTS}\", kms_key_arn = \"{key}\" }}\n");
-    fs::write(tree.path().join("terraform").join(PRODUCTION).join("snapshots.auto.tfvars"), values).unwrap();
+    let values =
+        format!("etcd_snapshots = {{ bucket = \"{SNAPSHOTS}\", kms_key_arn = \"{key}\" }}\n");
+    fs::write(
+        tree.path()
+            .join("terraform")
+            .join(PRODUCTION)
+            .join("snapshots.auto.tfvars"),
+        values,
+    )
+    .unwrap();
 }
 
 /// Returns the Helm values of a controller in the GitOps tree, with the settings of a cluster.
 fn chart_values(controller: &str, cluster: &str) -> Json {
-    let mut release = read(&format!("flux/clouds/aws/controllers/{controller}/helmrelease.yaml"));
+    let mut release = read(&format!(
+        "flux/clouds/aws/controllers/{controller}/helmrelease.yaml"
+    ));
     for (name, value) in settings::committed(cluster) {
         release = release.replace(&format!("${{{name}}}"), &value);
     }
     serde_saphyr::from_str::<Json>(&release).unwrap()["spec"]["values"].take()
 }
 
-/// Asserts that the groups and instances have the tags that the GitOps tree and the conditions of the roles name.
+/// Asserts that the groups and instances have the tags that the GitOps tree and the conditions of
+/// the roles name.
 async fn assert_controllers_find_the_spot_pool(tree: &Tree, resources: &[Json], cluster: &str) {
-    let cluster_id = of_type(resources, "inferadb_cluster").next().unwrap()["values"]["cloud_cluster_id"].as_str().unwrap();
+    let cluster_id =
+        of_type(resources, "inferadb_cluster").next().unwrap()["values"]["cloud_cluster_id"]
+            .as_str()
+            .unwrap();
     let driver = chart_values("ebs-csi-driver", cluster);
     assert_eq!(driver["controller"]["k8sTagClusterId"], cluster_id);
-    let volume = BTreeMap::from([(format!("kubernetes.io/cluster/{cluster_id}"), "owned".to_owned())]);
+    let volume = BTreeMap::from([(
+        format!("kubernetes.io/cluster/{cluster_id}"),
+        "owned".to_owned(),
+    )]);
     assert_tags_allow(resources, "ec2:AttachVolume", ":volume/*", &volume);
     let groups = tree.cluster_objects(cluster, "auto-scaling-group").await;
     assert_eq!(groups.len(), 3, "one in each zone");
@@ -179,31 +259,76 @@ async fn assert_controllers_find_the_spot_pool(tree: &Tree, resources: &[Json], 
     let handler = chart_values("node-termination-handler", cluster);
     for group in &groups {
         for tag in autoscaler["autoDiscovery"]["tags"].as_array().unwrap() {
-            assert!(group.tags.iter().any(|(key, value)| tag == key || *tag == format!("{key}={value}")), "{tag}: {group:?}");
+            assert!(
+                group
+                    .tags
+                    .iter()
+                    .any(|(key, value)| tag == key || *tag == format!("{key}={value}")),
+                "{tag}: {group:?}"
+            );
         }
-        for action in ["autoscaling:SetDesiredCapacity", "autoscaling:CompleteLifecycleAction"] {
+        for action in [
+            "autoscaling:SetDesiredCapacity",
+            "autoscaling:CompleteLifecycleAction",
+        ] {
             assert_tags_allow(resources, action, ":autoScalingGroup:*", &group.tags);
         }
     }
     let workers = workers(tree, cluster).await;
-    assert_eq!(workers.iter().filter(|worker| worker.tags["inferadb.com/pool"] == "stateless").count(), 3);
+    assert_eq!(
+        workers
+            .iter()
+            .filter(|worker| worker.tags["inferadb.com/pool"] == "stateless")
+            .count(),
+        3
+    );
     for worker in &workers {
-        assert!(worker.tags.contains_key(handler["managedTag"].as_str().unwrap()), "{worker:?}");
+        assert!(
+            worker
+                .tags
+                .contains_key(handler["managedTag"].as_str().unwrap()),
+            "{worker:?}"
+        );
         assert_tags_allow(resources, "ec2:AttachVolume", ":instance/*", &worker.tags);
     }
 }
 
-/// Asserts that only the ingress of a region is public, and that its subnet routers can reach the APIs.
+/// Asserts that only the ingress of a region is public, and that its subnet routers can reach the
+/// APIs.
 fn assert_private(resources: &[Json]) {
-    let [region, cluster] = ["inferadb_region", "inferadb_cluster"].map(|kind| of_type(resources, kind).next().unwrap());
-    assert_eq!((&region["values"]["public_ingress"], &cluster["values"]["public_endpoint"]), (&json!(true), &json!(false)));
+    let [region, cluster] = ["inferadb_region", "inferadb_cluster"]
+        .map(|kind| of_type(resources, kind).next().unwrap());
+    assert_eq!(
+        (
+            &region["values"]["public_ingress"],
+            &cluster["values"]["public_endpoint"]
+        ),
+        (&json!(true), &json!(false))
+    );
     assert_eq!(region["values"]["ingress_proxy_protocol"], true);
-    assert!(cluster["values"]["nodes"].as_object().unwrap().values().all(|node| node["public_ip"].is_null()), "{cluster:#}");
+    assert!(
+        cluster["values"]["nodes"]
+            .as_object()
+            .unwrap()
+            .values()
+            .all(|node| node["public_ip"].is_null()),
+        "{cluster:#}"
+    );
     for list in ["kubernetes_api_allowed_cidrs", "talos_api_allowed_cidrs"] {
-        assert_eq!(cluster["values"][list], json!(["127.0.0.0/8", region["values"]["cidr_block"]]), "{list}");
+        assert_eq!(
+            cluster["values"][list],
+            json!(["127.0.0.0/8", region["values"]["cidr_block"]]),
+            "{list}"
+        );
     }
     let is_router = json!("module.tailscale.aws_instance.this");
-    assert!(cluster["depends_on"].as_array().unwrap().contains(&is_router), "the cluster does not wait for the routers");
+    assert!(
+        cluster["depends_on"]
+            .as_array()
+            .unwrap()
+            .contains(&is_router),
+        "the cluster does not wait for the routers"
+    );
 }
 
 /// Adds staging's second region and removes it again. The first region must not change.
@@ -216,29 +341,71 @@ async fn drill_in_staging(kind: Kind) {
     assert_eq!(tree.count("nat-gateway").await, 1);
     let resources = tree.resources(STAGING, "nyc1").await;
     assert_private(&resources);
-    assert_backup_agents_get_a_session(&tree, &resources, &tree.output(STAGING, "cluster_settings").await["nyc1"]).await;
+    assert_backup_agents_get_a_session(
+        &tree,
+        &resources,
+        &tree.output(STAGING, "cluster_settings").await["nyc1"],
+    )
+    .await;
     assert_committed_settings(&tree, STAGING, "nyc1", "staging-nyc1").await;
     tree.plan(STAGING, &[]).await.is_empty_plan();
 
-    let started = tree.apply(STAGING, &["-var-file=drill.tfvars"]).await.succeeds();
-    let only_creates = started.planned().iter().all(|(address, action)| address.contains("sfo1") && action == "create");
+    let started = tree
+        .apply(STAGING, &["-var-file=drill.tfvars"])
+        .await
+        .succeeds();
+    let only_creates = started
+        .planned()
+        .iter()
+        .all(|(address, action)| address.contains("sfo1") && action == "create");
     assert!(only_creates, "{}", started.report());
     let during = tree.output(STAGING, "regions").await;
     assert_eq!(during["nyc1"], before["nyc1"]);
     assert_eq!(pool_sizes(&during["sfo1"]), sizes(3, 2, 3));
-    assert_eq!(workers(&tree, "staging-sfo1").await.len(), 7, "including two Spot Instances");
+    assert_eq!(
+        workers(&tree, "staging-sfo1").await.len(),
+        7,
+        "including two Spot Instances"
+    );
     assert_committed_settings(&tree, STAGING, "nyc1", "staging-nyc1").await;
     assert_committed_settings(&tree, STAGING, "sfo1", "staging-sfo1").await;
-    assert_eq!(tree.count("record").await, 2, "a primary and a secondary record");
-    let promoted = tree.apply(STAGING, &["-var-file=drill.tfvars", "-var=active_region=sfo1"]).await.succeeds();
-    assert!(promoted.planned().is_empty(), "a promotion must change no resource: {}", promoted.report());
+    assert_eq!(
+        tree.count("record").await,
+        2,
+        "a primary and a secondary record"
+    );
+    let promoted = tree
+        .apply(
+            STAGING,
+            &["-var-file=drill.tfvars", "-var=active_region=sfo1"],
+        )
+        .await
+        .succeeds();
+    assert!(
+        promoted.planned().is_empty(),
+        "a promotion must change no resource: {}",
+        promoted.report()
+    );
     let settings = tree.output(STAGING, "cluster_settings").await;
-    assert_eq!([&settings["nyc1"]["DATABASE_ROLE"], &settings["sfo1"]["DATABASE_ROLE"]], ["standby", "active"]);
+    assert_eq!(
+        [
+            &settings["nyc1"]["DATABASE_ROLE"],
+            &settings["sfo1"]["DATABASE_ROLE"]
+        ],
+        ["standby", "active"]
+    );
     assert_eq!(settings["nyc1"]["ACTIVE_REGION_DNS"], "10.240.0.10");
-    tree.boto3("boto3.client('s3').put_object(Bucket='inferadb-staging-sfo1-fdb-backup', Key='backup', Body=b'x')").await;
+    tree.boto3(
+        "boto3.client('s3').put_object(Bucket='inferadb-staging-sfo1-fdb-backup', Key='backup', \
+         Body=b'x')",
+    )
+    .await;
 
     let ended = tree.apply(STAGING, &[]).await.succeeds();
-    let only_deletes = ended.planned().iter().all(|(address, action)| address.contains("sfo1") && action == "delete");
+    let only_deletes = ended
+        .planned()
+        .iter()
+        .all(|(address, action)| address.contains("sfo1") && action == "delete");
     assert!(only_deletes, "{}", ended.report());
     assert_eq!(tree.output(STAGING, "regions").await, before);
     tree.plan(STAGING, &[]).await.is_empty_plan();
@@ -272,13 +439,26 @@ fn assert_roles_have_the_boundary(plan: &Json, environment: &str) {
 async fn assert_planned_settings(environment: &str, options: &[&str], prefix: &str) {
     let tree = start(Kind::Terraform).await;
     tree.get(environment).await;
-    tree.plan(environment, &[options, &["-out=plan"]].concat()).await.has_changes();
-    let plan: Json = serde_json::from_str(&tree.run(environment, &["show", "-json", "plan"]).await.succeeds().stdout).unwrap();
+    tree.plan(environment, &[options, &["-out=plan"]].concat())
+        .await
+        .has_changes();
+    let plan: Json = serde_json::from_str(
+        &tree
+            .run(environment, &["show", "-json", "plan"])
+            .await
+            .succeeds()
+            .stdout,
+    )
+    .unwrap();
     assert_roles_have_the_boundary(&plan, environment.trim_start_matches("environments/"));
     for region in ["nyc1", "sfo1"] {
         let change = &plan["output_changes"]["cluster_settings"];
         let committed = settings::committed(&format!("{prefix}-{region}"));
-        settings::assert_planned(&change["after"][region], &change["after_unknown"][region], committed);
+        settings::assert_planned(
+            &change["after"][region],
+            &change["after_unknown"][region],
+            committed,
+        );
     }
 }
 
@@ -334,7 +514,8 @@ mod with_hashicorp_aws {
             #[tokio::test(flavor = "multi_thread")]
             #[ignore = "needs Terraform, Python, hashicorp/aws and port 443"]
             async fn production_fails_over() {
-                TcpListener::bind("127.255.255.1:443").expect("the sandbox's load balancers need port 443");
+                TcpListener::bind("127.255.255.1:443")
+                    .expect("the sandbox's load balancers need port 443");
                 let tree = start(Kind::Terraform).await;
                 tree.get(PRODUCTION).await;
                 // The other modules would only add minutes of waiting.

@@ -7,7 +7,10 @@ pub(crate) const FILE: &str = "generated.auto.tfvars";
 pub(crate) const LOOPBACK: &str = r#"["127.0.0.0/8"]"#;
 
 /// The sandbox's hosted zones, by environment.
-pub(crate) const ZONES: [(&str, &str); 2] = [("production", "inferadb.com"), ("staging", "staging.inferadb.com")];
+pub(crate) const ZONES: [(&str, &str); 2] = [
+    ("production", "inferadb.com"),
+    ("staging", "staging.inferadb.com"),
+];
 
 /// The content of [`FILE`] for the trial, which has no zone.
 pub(crate) const TRIAL: &str = r#"allowed_account_ids  = ["123456789012"]
@@ -15,8 +18,8 @@ allowed_client_cidrs = ["127.0.0.0/8"]
 permissions_boundary = null
 "#;
 
-/// Returns the content of [`FILE`] for the sandbox. It sets all values that depend on an account, because a fork may have
-/// committed its own.
+/// Returns the content of [`FILE`] for the sandbox. It sets all values that depend on an account,
+/// because a fork may have committed its own.
 pub(crate) fn values(zone: &str) -> String {
     format!(
         r#"allowed_account_ids          = ["123456789012"]

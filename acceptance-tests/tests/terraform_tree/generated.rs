@@ -10,7 +10,9 @@ use crate::tree::{directories, read, read_yaml};
 fn preferred_version(component: &str) -> String {
     let versions = read_yaml("versions.yaml");
     let version = versions[component]["preferred"].as_str();
-    version.unwrap_or_else(|| panic!("versions.yaml has no preferred version of {component}")).to_owned()
+    version
+        .unwrap_or_else(|| panic!("versions.yaml has no preferred version of {component}"))
+        .to_owned()
 }
 
 fn updates() -> bool {
@@ -23,7 +25,10 @@ pub(crate) fn assert_up_to_date(path: &str, content: &str) {
     if updates() && read(path) != content {
         fs::write(repository().join(path), content).unwrap();
     }
-    assert!(read(path) == content, "{path} is out of date. Run `make docs`.");
+    assert!(
+        read(path) == content,
+        "{path} is out of date. Run `make docs`."
+    );
 }
 
 #[test]
@@ -31,19 +36,30 @@ pub(crate) fn assert_up_to_date(path: &str, content: &str) {
 fn each_module_readme_is_up_to_date() {
     for module in directories("terraform/modules") {
         let output = Command::new(program("terraform-docs"))
-            .args(["-c", ".terraform-docs.yml", &format!("--output-check={}", !updates()), &format!("modules/{module}")])
+            .args([
+                "-c",
+                ".terraform-docs.yml",
+                &format!("--output-check={}", !updates()),
+                &format!("modules/{module}"),
+            ])
             .current_dir(repository().join("terraform"))
             .output()
             .unwrap();
         let message = String::from_utf8_lossy(&output.stderr);
-        assert!(output.status.success(), "terraform/modules/{module}/README.md is out of date. Run `make docs`. {message}");
+        assert!(
+            output.status.success(),
+            "terraform/modules/{module}/README.md is out of date. Run `make docs`. {message}"
+        );
     }
 }
 
 #[test]
 #[ignore = "needs Cilium's rendered chart"]
 fn cilium_patch_is_up_to_date() {
-    assert_up_to_date("terraform/talos/patches/common/cilium.yaml", &fs::read_to_string(tool("cilium", "cilium.yaml")).unwrap());
+    assert_up_to_date(
+        "terraform/talos/patches/common/cilium.yaml",
+        &fs::read_to_string(tool("cilium", "cilium.yaml")).unwrap(),
+    );
 }
 
 #[test]
@@ -56,18 +72,38 @@ fn cilium_patch_contains_no_secrets() {
 fn configuration_uses_the_preferred_versions() {
     let [talos, kubernetes, cilium] = ["talos", "kubernetes", "cilium"].map(preferred_version);
     for environment in ["dev", "trial", "staging", "production"] {
-        let values = read(&format!("terraform/environments/{environment}/terraform.tfvars"));
-        assert!(values.contains(&format!("talos_version      = \"{talos}\"")), "{environment}");
-        assert!(values.contains(&format!("kubernetes_version = \"{kubernetes}\"")), "{environment}");
+        let values = read(&format!(
+            "terraform/environments/{environment}/terraform.tfvars"
+        ));
+        assert!(
+            values.contains(&format!("talos_version      = \"{talos}\"")),
+            "{environment}"
+        );
+        assert!(
+            values.contains(&format!("kubernetes_version = \"{kubernetes}\"")),
+            "{environment}"
+        );
     }
     for module in ["talos-cluster", "regional-stack"] {
         let variables = read(&format!("terraform/modules/{module}/variables.tf"));
-        assert!(variables.contains(&format!("default     = \"{talos}\"")), "{module}");
-        assert!(variables.contains(&format!("default     = \"{kubernetes}\"")), "{module}");
+        assert!(
+            variables.contains(&format!("default     = \"{talos}\"")),
+            "{module}"
+        );
+        assert!(
+            variables.contains(&format!("default     = \"{kubernetes}\"")),
+            "{module}"
+        );
     }
     let talconfig = read("terraform/talos/talconfig.yaml");
     assert!(talconfig.contains(&format!("talosVersion: {talos}\n")));
     assert!(talconfig.contains(&format!("kubernetesVersion: v{kubernetes}\n")));
-    assert!(read("acceptance-tests/tools/charts/go.mod").contains(&format!("\tgithub.com/cilium/cilium {cilium}\n")));
-    assert!(read("terraform/talos/patches/common/cilium.yaml").starts_with(&format!("# Cilium {} ", cilium.trim_start_matches('v'))));
+    assert!(
+        read("acceptance-tests/tools/charts/go.mod")
+            .contains(&format!("\tgithub.com/cilium/cilium {cilium}\n"))
+    );
+    assert!(
+        read("terraform/talos/patches/common/cilium.yaml")
+            .starts_with(&format!("# Cilium {} ", cilium.trim_start_matches('v')))
+    );
 }

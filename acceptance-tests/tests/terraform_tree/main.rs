@@ -1,5 +1,5 @@
-//! Tests of `terraform/`: Terraform and OpenTofu apply every module and environment in the sandbox, and the
-//! documentation is compared with the configuration.
+//! Tests of `terraform/`: Terraform and OpenTofu apply every module and environment in the sandbox,
+//! and the documentation is compared with the configuration.
 
 #![allow(
     clippy::expect_used,

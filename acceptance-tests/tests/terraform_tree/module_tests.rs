@@ -1,7 +1,8 @@
 //! Runs `terraform test`, and checks what its assertions cannot.
 //!
-//! An assertion does not see the actions of a plan, and an update in place keeps IDs and ARNs known. So this reads the plan that
-//! `-verbose` prints. `-json` would also print all schemas of the providers for each run.
+//! An assertion does not see the actions of a plan, and an update in place keeps IDs and ARNs
+//! known. So this reads the plan that `-verbose` prints. `-json` would also print all schemas of
+//! the providers for each run.
 
 use acceptance_tests::terraform::workspace::Install;
 use acceptance_tests::terraform::{Kind, Outcome, Tool, Workspace};
@@ -10,27 +11,43 @@ use crate::tree::TreeCopy;
 
 const TEST: [&str; 3] = ["test", "-no-color", "-verbose"];
 
-/// Runs the tests of a module. Asserts that they pass, and that the run `plan_without_changes` has an empty plan.
+/// Runs the tests of a module. Asserts that they pass, and that the run `plan_without_changes` has
+/// an empty plan.
 pub(crate) async fn run(tree: &TreeCopy, module: &str) {
     tree.get(module).await;
     let outcome = tree.run(module, &TEST).await;
-    assert_eq!(changes(&outcome), None, "the second plan of {module} must be empty");
+    assert_eq!(
+        changes(&outcome),
+        None,
+        "the second plan of {module} must be empty"
+    );
 }
 
-/// Returns the plan of the run `plan_without_changes`, unless it is empty. All runs must have passed.
+/// Returns the plan of the run `plan_without_changes`, unless it is empty. All runs must have
+/// passed.
 fn changes(outcome: &Outcome) -> Option<&str> {
     let output = &outcome.stdout;
-    assert!(outcome.code == Some(0) && output.contains(" passed, 0 failed"), "{output}{}", outcome.stderr);
-    let (_, rest) =
-        output.split_once("run \"plan_without_changes\"... pass").unwrap_or_else(|| panic!("no second plan: {output}"));
+    assert!(
+        outcome.code == Some(0) && output.contains(" passed, 0 failed"),
+        "{output}{}",
+        outcome.stderr
+    );
+    let (_, rest) = output
+        .split_once("run \"plan_without_changes\"... pass")
+        .unwrap_or_else(|| panic!("no second plan: {output}"));
     let plan = rest.split("\"... ").next().unwrap();
     (!plan.trim_start().starts_with("No changes.")).then_some(plan)
 }
 
 async fn assert_sees_an_update_in_place(kind: Kind) {
-    let workspace = Workspace::new(Tool::find(kind).unwrap(), Install::Nothing, Vec::new()).unwrap();
+    let workspace =
+        Workspace::new(Tool::find(kind).unwrap(), Install::Nothing, Vec::new()).unwrap();
     workspace
-        .write("main.tf", "variable \"limit\" { default = 2000 }\nresource \"terraform_data\" \"this\" { input = var.limit }")
+        .write(
+            "main.tf",
+            "variable \"limit\" { default = 2000 }\nresource \"terraform_data\" \"this\" { input \
+             = var.limit }",
+        )
         .unwrap();
     for (limit, is_update) in [(2000, false), (5, true)] {
         let test = format!(

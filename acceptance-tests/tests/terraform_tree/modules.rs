@@ -7,7 +7,8 @@ use crate::module_tests;
 use crate::tree::{Tree, directories, files, read};
 
 fn uses(module: &str, provider: &str) -> bool {
-    read(&format!("terraform/modules/{module}/versions.tf")).contains(&format!("hashicorp/{provider}"))
+    read(&format!("terraform/modules/{module}/versions.tf"))
+        .contains(&format!("hashicorp/{provider}"))
 }
 
 async fn start(module: &str, kind: Kind) -> Tree {
@@ -19,7 +20,10 @@ async fn start(module: &str, kind: Kind) -> Tree {
     let [first, second] = tree.cidr_blocks();
     let vpc_cidr = tree.sandbox.vpc_cidr().to_string();
     tree.set("TF_VAR_cidr_block", vpc_cidr);
-    tree.set("TF_VAR_cidr_blocks", format!(r#"{{"nyc1": "{first}", "sfo1": "{second}"}}"#));
+    tree.set(
+        "TF_VAR_cidr_blocks",
+        format!(r#"{{"nyc1": "{first}", "sfo1": "{second}"}}"#),
+    );
     tree.allow_destroy();
     tree
 }
@@ -35,7 +39,8 @@ async fn test_module(module: &str, kind: Kind) {
     tree.assert_empty().await;
 }
 
-/// Users run the tests in an account that already has production's budget, and the active tag that it filters by.
+/// Users run the tests in an account that already has production's budget, and the active tag that
+/// it filters by.
 async fn assert_keeps_the_budgets_of_an_account(tree: &Tree, directory: &str) {
     tree.use_cost_tag().await;
     let create = "
@@ -46,13 +51,18 @@ boto3.client('budgets').create_budget(AccountId='123456789012', Budget=budget)";
     tree.boto3(create).await;
     module_tests::run(tree, directory).await;
     assert_eq!(tree.cost_tag_status().await, "Active");
-    tree.boto3("boto3.client('budgets').delete_budget(AccountId='123456789012', BudgetName='inferadb-production-monthly')").await;
+    tree.boto3(
+        "boto3.client('budgets').delete_budget(AccountId='123456789012', \
+         BudgetName='inferadb-production-monthly')",
+    )
+    .await;
 }
 
 async fn test_example(module: &str, kind: Kind) {
     let mut tree = start(module, kind).await;
     // The example of the routers needs an existing network.
-    let network = (module == "tailscale-subnet-router").then(|| format!("modules/{module}/tests/network"));
+    let network =
+        (module == "tailscale-subnet-router").then(|| format!("modules/{module}/tests/network"));
     if let Some(network) = &network {
         tree.apply(network, &[]).await.succeeds();
         let id = tree.output(network, "network_id").await;
@@ -64,9 +74,16 @@ async fn test_example(module: &str, kind: Kind) {
     tree.get(&example).await;
     tree.apply(&example, &[]).await.succeeds();
     tree.plan(&example, &[]).await.is_empty_plan();
-    let unprotect: &[&str] = if module == "fdb-backup" { &["-var=deletion_protection=false"] } else { &[] };
+    let unprotect: &[&str] = if module == "fdb-backup" {
+        &["-var=deletion_protection=false"]
+    } else {
+        &[]
+    };
     if !unprotect.is_empty() {
-        tree.destroy(&example, &[]).await.fails().says(&["deletion_protection"]);
+        tree.destroy(&example, &[])
+            .await
+            .fails()
+            .says(&["deletion_protection"]);
         tree.apply(&example, unprotect).await.succeeds();
     }
     tree.destroy(&example, unprotect).await.succeeds();
@@ -76,7 +93,8 @@ async fn test_example(module: &str, kind: Kind) {
     tree.assert_empty().await;
 }
 
-/// Their tests use mocks, so the real providers validate the resources but create none. The module `clouds` applies the routers.
+/// Their tests use mocks, so the real providers validate the resources but create none. The module
+/// `clouds` applies the routers.
 async fn test_google_modules(kind: Kind) {
     let mut tree = Tree::with_aws(kind, Install::Nothing).await;
     tree.add_provider("google", kind).await;
@@ -127,7 +145,14 @@ macro_rules! suite {
 }
 
 mod with_inferadb {
-    suite!("needs Terraform and Python", "needs OpenTofu and Python", fdb_backup, region, regional_stack, talos_cluster);
+    suite!(
+        "needs Terraform and Python",
+        "needs OpenTofu and Python",
+        fdb_backup,
+        region,
+        regional_stack,
+        talos_cluster
+    );
 }
 
 mod with_hashicorp_aws {
@@ -157,10 +182,21 @@ mod with_hashicorp_aws {
 #[test]
 fn all_modules_are_tested() {
     // `test_google_modules` finds its own.
-    let names = directories("terraform/modules").into_iter().filter(|module| !uses(module, "google"));
+    let names = directories("terraform/modules")
+        .into_iter()
+        .filter(|module| !uses(module, "google"));
     let (aws, inferadb): (Vec<_>, Vec<_>) = names.partition(|module| uses(module, "aws"));
-    for (existing, tested) in [(aws, with_hashicorp_aws::MODULES), (inferadb, with_inferadb::MODULES)] {
-        assert_eq!(existing.iter().map(|module| module.replace('-', "_")).collect::<Vec<_>>(), tested);
+    for (existing, tested) in [
+        (aws, with_hashicorp_aws::MODULES),
+        (inferadb, with_inferadb::MODULES),
+    ] {
+        assert_eq!(
+            existing
+                .iter()
+                .map(|module| module.replace('-', "_"))
+                .collect::<Vec<_>>(),
+            tested
+        );
     }
 }
 
@@ -171,17 +207,42 @@ fn modules_have_the_same_files() {
         let mut own = files(&directory);
         // User data of the subnet routers.
         own.retain(|file| file != "start.sh.tftpl");
-        assert_eq!(own, ["README.md", "main.tf", "outputs.tf", "variables.tf", "versions.tf"], "{directory}");
-        assert_eq!(files(&format!("{directory}/examples/complete")), ["main.tf", "versions.tf"], "{directory}");
-        assert_eq!(files(&format!("{directory}/tests")), ["lifecycle.tftest.hcl", "validation.tftest.hcl"], "{directory}");
+        assert_eq!(
+            own,
+            [
+                "README.md",
+                "main.tf",
+                "outputs.tf",
+                "variables.tf",
+                "versions.tf"
+            ],
+            "{directory}"
+        );
+        assert_eq!(
+            files(&format!("{directory}/examples/complete")),
+            ["main.tf", "versions.tf"],
+            "{directory}"
+        );
+        assert_eq!(
+            files(&format!("{directory}/tests")),
+            ["lifecycle.tftest.hcl", "validation.tftest.hcl"],
+            "{directory}"
+        );
     }
 }
 
-/// Returns the version constraints for `hashicorp/aws` in a directory and below it, with their files.
+/// Returns the version constraints for `hashicorp/aws` in a directory and below it, with their
+/// files.
 fn aws_constraints(directory: &str) -> Vec<(String, String)> {
-    let mut constraints: Vec<_> =
-        directories(directory).iter().flat_map(|name| aws_constraints(&format!("{directory}/{name}"))).collect();
-    for file in files(directory).iter().filter(|file| *file == "versions.tf").map(|file| format!("{directory}/{file}")) {
+    let mut constraints: Vec<_> = directories(directory)
+        .iter()
+        .flat_map(|name| aws_constraints(&format!("{directory}/{name}")))
+        .collect();
+    for file in files(directory)
+        .iter()
+        .filter(|file| *file == "versions.tf")
+        .map(|file| format!("{directory}/{file}"))
+    {
         if let Some((_, rest)) = read(&file).split_once("\"hashicorp/aws\"") {
             constraints.push((file, rest.split('"').nth(1).unwrap().to_owned()));
         }
@@ -189,13 +250,21 @@ fn aws_constraints(directory: &str) -> Vec<(String, String)> {
     constraints
 }
 
-/// From 6.22 to 6.39, the encryption of buckets has a perpetual diff (hashicorp/terraform-provider-aws#47320).
+/// From 6.22 to 6.39, the encryption of buckets has a perpetual diff
+/// (hashicorp/terraform-provider-aws#47320).
 #[test]
 fn constraints_exclude_aws_providers_with_a_perpetual_diff() {
     let constraints = aws_constraints("terraform");
-    assert!(constraints.len() > with_hashicorp_aws::MODULES.len(), "{constraints:?}");
+    assert!(
+        constraints.len() > with_hashicorp_aws::MODULES.len(),
+        "{constraints:?}"
+    );
     for (file, constraint) in constraints {
-        let oldest: Vec<u32> = constraint.trim_start_matches("~> ").split('.').map(|number| number.parse().unwrap()).collect();
+        let oldest: Vec<u32> = constraint
+            .trim_start_matches("~> ")
+            .split('.')
+            .map(|number| number.parse().unwrap())
+            .collect();
         assert!(oldest >= vec![6, 40], "{file} allows {constraint}");
     }
 }

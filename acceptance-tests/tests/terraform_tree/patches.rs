@@ -1,4 +1,5 @@
-//! The patches under `terraform/talos`, applied with the provider's parser and with Talos' own library.
+//! The patches under `terraform/talos`, applied with the provider's parser and with Talos' own
+//! library.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,12 +23,36 @@ const UNTIL: &str = "until-v1.13/";
 
 /// Settings that both forms of a patch have, by their location in each form.
 const SETTINGS: [(&str, &str, &str); 6] = [
-    ("common/kubelet.yaml", "/machine/kubelet/extraConfig", "/config"),
-    ("production/kubelet.yaml", "/machine/kubelet/extraConfig", "/config"),
-    ("production/kubelet.yaml", "/machine/kubelet/extraArgs", "/extraArgs"),
-    ("production/audit.yaml", "/cluster/apiServer/auditPolicy", "/configuration"),
-    ("staging/audit.yaml", "/cluster/apiServer/auditPolicy", "/configuration"),
-    ("production/pod-security.yaml", "/cluster/apiServer/admissionControl/0/configuration", "/configuration"),
+    (
+        "common/kubelet.yaml",
+        "/machine/kubelet/extraConfig",
+        "/config",
+    ),
+    (
+        "production/kubelet.yaml",
+        "/machine/kubelet/extraConfig",
+        "/config",
+    ),
+    (
+        "production/kubelet.yaml",
+        "/machine/kubelet/extraArgs",
+        "/extraArgs",
+    ),
+    (
+        "production/audit.yaml",
+        "/cluster/apiServer/auditPolicy",
+        "/configuration",
+    ),
+    (
+        "staging/audit.yaml",
+        "/cluster/apiServer/auditPolicy",
+        "/configuration",
+    ),
+    (
+        "production/pod-security.yaml",
+        "/cluster/apiServer/admissionControl/0/configuration",
+        "/configuration",
+    ),
 ];
 
 /// A row of the table in `terraform/talos/README.md`.
@@ -39,17 +64,29 @@ struct DocumentedPatch {
 }
 
 impl DocumentedPatch {
-    /// Returns the path of the form for clusters that were created with this minor version of Talos.
+    /// Returns the path of the form for clusters that were created with this minor version of
+    /// Talos.
     fn path_for(&self, contract: u16) -> String {
-        if contract < 14 { self.path.replace(SINCE, UNTIL) } else { self.path.clone() }
+        if contract < 14 {
+            self.path.replace(SINCE, UNTIL)
+        } else {
+            self.path.clone()
+        }
     }
 
     fn text(&self, contract: u16) -> String {
-        read(&format!("terraform/talos/patches/{}", self.path_for(contract)))
+        read(&format!(
+            "terraform/talos/patches/{}",
+            self.path_for(contract)
+        ))
     }
 
     fn applies_to(&self, environment: &str) -> bool {
-        self.environments == "all" || self.environments.split(", ").any(|name| name == environment)
+        self.environments == "all"
+            || self
+                .environments
+                .split(", ")
+                .any(|name| name == environment)
     }
 
     fn is_for(&self, role: Role) -> bool {
@@ -58,10 +95,23 @@ impl DocumentedPatch {
 }
 
 fn documented_patches() -> Vec<DocumentedPatch> {
-    let path = |cell: &str| cell.split_once("](patches/").unwrap().1.trim_end_matches(')').to_owned();
-    let rows = table(&read("terraform/talos/README.md"), &["patch", "nodes", "environments"]);
+    let path = |cell: &str| {
+        cell.split_once("](patches/")
+            .unwrap()
+            .1
+            .trim_end_matches(')')
+            .to_owned()
+    };
+    let rows = table(
+        &read("terraform/talos/README.md"),
+        &["patch", "nodes", "environments"],
+    );
     rows.into_iter()
-        .map(|row| DocumentedPatch { path: path(&row[0]), nodes: row[1].clone(), environments: row[2].clone() })
+        .map(|row| DocumentedPatch {
+            path: path(&row[0]),
+            nodes: row[1].clone(),
+            environments: row[2].clone(),
+        })
         .collect()
 }
 
@@ -79,14 +129,21 @@ fn machine_config(machinery: &mut Machinery, secrets: &Json, contract: u16, role
         "op": "generate", "contract": format!("v1.{contract}"), "secrets": secrets, "cluster": "c", "endpoint": "https://api.example.com:6443",
         "kubernetes": "1.36.8", "role": role.as_str(), "disk": "/dev/xvda", "image": "ghcr.io/siderolabs/installer:v1",
     });
-    machinery.request(&request).unwrap()["config"].as_str().unwrap().to_owned()
+    machinery.request(&request).unwrap()["config"]
+        .as_str()
+        .unwrap()
+        .to_owned()
 }
 
 #[test]
 fn readme_lists_all_patches() {
     let mut existing: BTreeSet<String> = BTreeSet::new();
     let mut add = |directory: &str| {
-        existing.extend(files(&format!("terraform/talos/patches/{directory}")).into_iter().map(|file| format!("{directory}/{file}")));
+        existing.extend(
+            files(&format!("terraform/talos/patches/{directory}"))
+                .into_iter()
+                .map(|file| format!("{directory}/{file}")),
+        );
     };
     for directory in directories("terraform/talos/patches") {
         add(&directory);
@@ -95,7 +152,13 @@ fn readme_lists_all_patches() {
         }
     }
     let documented = documented_patches();
-    assert_eq!(documented.iter().flat_map(|patch| [patch.path_for(13), patch.path_for(14)]).collect::<BTreeSet<_>>(), existing);
+    assert_eq!(
+        documented
+            .iter()
+            .flat_map(|patch| [patch.path_for(13), patch.path_for(14)])
+            .collect::<BTreeSet<_>>(),
+        existing
+    );
 }
 
 #[test]
@@ -103,7 +166,10 @@ fn both_forms_of_a_patch_have_the_same_settings() {
     for (path, until, since) in SETTINGS {
         let setting = |form: &str, pointer: &str| -> Json {
             let patch = read_yaml(&format!("terraform/talos/patches/{form}{path}"));
-            patch.pointer(pointer).unwrap_or_else(|| panic!("{form}{path} has no {pointer}")).clone()
+            patch
+                .pointer(pointer)
+                .unwrap_or_else(|| panic!("{form}{path} has no {pointer}"))
+                .clone()
         };
         assert_eq!(setting(UNTIL, until), setting(SINCE, since), "{path}");
     }
@@ -121,7 +187,11 @@ fn patches_are_valid_for_all_clusters() {
                 endpoint: "https://api.example.com:6443".to_owned(),
                 talos_version: version.clone(),
                 contract: talos(contract),
-                kubernetes_version: KubernetesVersion::parse(&format!("1.{}.0", version.kubernetes_minors().1)).unwrap(),
+                kubernetes_version: KubernetesVersion::parse(&format!(
+                    "1.{}.0",
+                    version.kubernetes_minors().1
+                ))
+                .unwrap(),
                 pod_cidrs: vec!["10.244.0.0/16".parse().unwrap()],
                 service_cidrs: vec!["10.96.0.0/12".parse().unwrap()],
                 cert_sans: Vec::new(),
@@ -130,13 +200,31 @@ fn patches_are_valid_for_all_clusters() {
                 previous_service_account_issuer: None,
                 external_cloud_provider: false,
             };
-            for (environment, role) in ENVIRONMENTS.into_iter().flat_map(|it| [(it, Role::ControlPlane), (it, Role::Worker)]) {
-                let patches =
-                    documented_patches().into_iter().filter(|patch| patch.is_for(role) && patch.applies_to(environment));
-                let patches: Vec<Patch> = patches.map(|patch| Patch::parse(&patch.text(contract), &version).unwrap()).collect();
-                let config = generate(&bundle, &cluster, &NodeInput { patches: &patches, ..NodeInput::new(role) }).unwrap();
+            for (environment, role) in ENVIRONMENTS
+                .into_iter()
+                .flat_map(|it| [(it, Role::ControlPlane), (it, Role::Worker)])
+            {
+                let patches = documented_patches()
+                    .into_iter()
+                    .filter(|patch| patch.is_for(role) && patch.applies_to(environment));
+                let patches: Vec<Patch> = patches
+                    .map(|patch| Patch::parse(&patch.text(contract), &version).unwrap())
+                    .collect();
+                let config = generate(
+                    &bundle,
+                    &cluster,
+                    &NodeInput {
+                        patches: &patches,
+                        ..NodeInput::new(role)
+                    },
+                )
+                .unwrap();
                 let violations = validate(&config, &version);
-                assert_eq!(violations, [], "{environment}, {role:?}, created with v1.{contract}, running v1.{minor}");
+                assert_eq!(
+                    violations,
+                    [],
+                    "{environment}, {role:?}, created with v1.{contract}, running v1.{minor}"
+                );
             }
         }
     }
@@ -151,15 +239,26 @@ fn provider_applies_patches_like_talos() {
         for contract in TalosVersion::OLDEST_MINOR..=version.minor() {
             for role in [Role::ControlPlane, Role::Worker] {
                 let config = machine_config(&mut machinery, &secrets, contract, role);
-                for patch in documented_patches().into_iter().filter(|patch| patch.is_for(role)) {
+                for patch in documented_patches()
+                    .into_iter()
+                    .filter(|patch| patch.is_for(role))
+                {
                     let path = patch.path_for(contract);
                     let text = patch.text(contract);
                     let expected = machinery.patch(&config, &[&text]).unwrap();
-                    machinery.load(&expected).unwrap_or_else(|error| panic!("{path} on contract v1.{contract}: {error}"));
+                    machinery.load(&expected).unwrap_or_else(|error| {
+                        panic!("{path} on contract v1.{contract}: {error}")
+                    });
                     let parsed = MachineConfig::parse(&config, &version).unwrap();
-                    let patched = Patch::parse(&text, &version).unwrap().apply_to(&parsed).unwrap();
+                    let patched = Patch::parse(&text, &version)
+                        .unwrap()
+                        .apply_to(&parsed)
+                        .unwrap();
                     let actual = machinery.patch(patched.to_yaml(), &[]).unwrap();
-                    assert!(actual == expected, "{path} on contract v1.{contract}:\n{actual}\n{expected}");
+                    assert!(
+                        actual == expected,
+                        "{path} on contract v1.{contract}:\n{actual}\n{expected}"
+                    );
                 }
             }
         }
@@ -173,10 +272,18 @@ fn patches_for_older_clusters_are_refused_by_new_ones() {
     let version = TalosVersion::parse(&machinery.version).unwrap();
     let secrets = machinery.secrets();
     let config = machine_config(&mut machinery, &secrets, 14, Role::ControlPlane);
-    for patch in documented_patches().into_iter().filter(|patch| patch.path.starts_with(SINCE)) {
+    for patch in documented_patches()
+        .into_iter()
+        .filter(|patch| patch.path.starts_with(SINCE))
+    {
         let patched = machinery.patch(&config, &[&patch.text(13)]).unwrap();
         assert!(machinery.load(&patched).is_err(), "{}", patch.path_for(13));
-        assert_ne!(validate(&MachineConfig::parse(&patched, &version).unwrap(), &version), [], "{}", patch.path_for(13));
+        assert_ne!(
+            validate(&MachineConfig::parse(&patched, &version).unwrap(), &version),
+            [],
+            "{}",
+            patch.path_for(13)
+        );
     }
 }
 
@@ -188,13 +295,16 @@ fn patches_of_an_environment_can_be_combined() {
         let secrets = machinery.secrets();
         for environment in ENVIRONMENTS {
             for role in [Role::ControlPlane, Role::Worker] {
-                let patches =
-                    documented_patches().into_iter().filter(|patch| patch.is_for(role) && patch.applies_to(environment));
+                let patches = documented_patches()
+                    .into_iter()
+                    .filter(|patch| patch.is_for(role) && patch.applies_to(environment));
                 let patches: Vec<String> = patches.map(|patch| patch.text(contract)).collect();
                 let texts: Vec<&str> = patches.iter().map(String::as_str).collect();
                 let config = machine_config(&mut machinery, &secrets, contract, role);
                 let config = machinery.patch(&config, &texts).unwrap();
-                machinery.load(&config).unwrap_or_else(|error| panic!("{environment}, {role:?}: {error}"));
+                machinery
+                    .load(&config)
+                    .unwrap_or_else(|error| panic!("{environment}, {role:?}: {error}"));
             }
         }
     }
@@ -203,15 +313,29 @@ fn patches_of_an_environment_can_be_combined() {
 #[test]
 fn environments_use_the_documented_patches() {
     for environment in ENVIRONMENTS {
-        let main = read(&format!("terraform/environments/{environment}/main.tf")).replace("${local.environment}", environment);
+        let main = read(&format!("terraform/environments/{environment}/main.tf"))
+            .replace("${local.environment}", environment);
         let main = main.replace("local.region_values[", "var.regions[");
         let (all_nodes, control_plane) = main.split_once("control_plane_patches").unwrap();
         for patch in documented_patches() {
             let expected = patch.applies_to(environment);
-            let path = patch.path.replace(SINCE, "${var.regions[each.key].talos_patches}/");
-            let uses_patch = |text: &str| text.contains(&format!("file(\"${{local.patches}}/{path}\")"));
-            assert_eq!(uses_patch(all_nodes), expected && patch.nodes == "all", "{environment}: {}", patch.path);
-            assert_eq!(uses_patch(control_plane), expected && patch.nodes == "control plane", "{environment}: {}", patch.path);
+            let path = patch
+                .path
+                .replace(SINCE, "${var.regions[each.key].talos_patches}/");
+            let uses_patch =
+                |text: &str| text.contains(&format!("file(\"${{local.patches}}/{path}\")"));
+            assert_eq!(
+                uses_patch(all_nodes),
+                expected && patch.nodes == "all",
+                "{environment}: {}",
+                patch.path
+            );
+            assert_eq!(
+                uses_patch(control_plane),
+                expected && patch.nodes == "control plane",
+                "{environment}: {}",
+                patch.path
+            );
         }
     }
 }
@@ -220,41 +344,89 @@ fn environments_use_the_documented_patches() {
 fn talconfig_uses_the_patches_of_production() {
     let talconfig = talconfig();
     let actual = |list: &Json| -> BTreeSet<String> {
-        list.as_array().unwrap().iter().map(|path| path.as_str().unwrap().trim_start_matches("@./patches/").to_owned()).collect()
+        list.as_array()
+            .unwrap()
+            .iter()
+            .map(|path| {
+                path.as_str()
+                    .unwrap()
+                    .trim_start_matches("@./patches/")
+                    .to_owned()
+            })
+            .collect()
     };
     let expected = |nodes: &str| -> BTreeSet<String> {
-        let patches = documented_patches().into_iter().filter(|patch| patch.nodes == nodes && patch.applies_to("production"));
+        let patches = documented_patches()
+            .into_iter()
+            .filter(|patch| patch.nodes == nodes && patch.applies_to("production"));
         patches.map(|patch| patch.path).collect()
     };
     assert_eq!(actual(&talconfig["patches"]), expected("all"));
-    assert_eq!(actual(&talconfig["controlPlane"]["patches"]), expected("control plane"));
+    assert_eq!(
+        actual(&talconfig["controlPlane"]["patches"]),
+        expected("control plane")
+    );
 }
 
 #[test]
 fn talconfig_has_the_node_pools_of_production() {
     let talconfig = talconfig();
     let nodes = talconfig["nodes"].as_array().unwrap();
-    let pool_size = |pool: &str| nodes.iter().filter(|node| node["nodeLabels"]["inferadb.com/pool"] == pool).count();
-    let rows = table(&read("docs/environment-parity.md"), &["expression", "production"]);
+    let pool_size = |pool: &str| {
+        nodes
+            .iter()
+            .filter(|node| node["nodeLabels"]["inferadb.com/pool"] == pool)
+            .count()
+    };
+    let rows = table(
+        &read("docs/environment-parity.md"),
+        &["expression", "production"],
+    );
     let documented = |expression: &str| -> usize {
-        let row = rows.iter().find(|row| without_backticks(&row[0]) == expression).unwrap();
+        let row = rows
+            .iter()
+            .find(|row| without_backticks(&row[0]) == expression)
+            .unwrap();
         row[1].parse().unwrap()
     };
-    assert_eq!(nodes.iter().filter(|node| node["controlPlane"] == true).count(), documented("var.control_plane.count"));
-    assert_eq!(pool_size("general"), documented("var.worker_pools.general.count"));
-    assert_eq!(pool_size("database"), documented("var.worker_pools.database.count"));
+    assert_eq!(
+        nodes
+            .iter()
+            .filter(|node| node["controlPlane"] == true)
+            .count(),
+        documented("var.control_plane.count")
+    );
+    assert_eq!(
+        pool_size("general"),
+        documented("var.worker_pools.general.count")
+    );
+    assert_eq!(
+        pool_size("database"),
+        documented("var.worker_pools.database.count")
+    );
     let is_tainted = |node: &&Json| node["patches"].to_string().contains("registerWithTaints");
-    assert_eq!(nodes.iter().filter(is_tainted).count(), pool_size("database"));
+    assert_eq!(
+        nodes.iter().filter(is_tainted).count(),
+        pool_size("database")
+    );
 }
 
 #[test]
 fn talenv_sets_the_variables_of_talconfig() {
     let text = read("terraform/talos/talconfig.yaml");
-    let lines = text.lines().filter(|line| !line.trim_start().starts_with('#'));
+    let lines = text
+        .lines()
+        .filter(|line| !line.trim_start().starts_with('#'));
     let used: BTreeSet<String> = lines
-        .flat_map(|line| line.split("${").skip(1).map(|rest| rest.split('}').next().unwrap().to_owned()).collect::<Vec<_>>())
+        .flat_map(|line| {
+            line.split("${")
+                .skip(1)
+                .map(|rest| rest.split('}').next().unwrap().to_owned())
+                .collect::<Vec<_>>()
+        })
         .collect();
-    let values: BTreeMap<String, String> = serde_saphyr::from_str(&read("terraform/talos/talenv.yaml")).unwrap();
+    let values: BTreeMap<String, String> =
+        serde_saphyr::from_str(&read("terraform/talos/talenv.yaml")).unwrap();
     assert_eq!(used, values.into_keys().collect());
 }
 
@@ -262,7 +434,8 @@ fn talenv_sets_the_variables_of_talconfig() {
 #[test]
 fn talconfig_has_no_unknown_keys() {
     let talconfig = talconfig();
-    let keys = |value: &Json| -> Vec<String> { value.as_object().unwrap().keys().cloned().collect() };
+    let keys =
+        |value: &Json| -> Vec<String> { value.as_object().unwrap().keys().cloned().collect() };
     let known = [
         "allowSchedulingOnControlPlanes",
         "clusterName",
@@ -275,10 +448,26 @@ fn talconfig_has_no_unknown_keys() {
         "patches",
         "talosVersion",
     ];
-    assert!(keys(&talconfig).iter().all(|key| known.contains(&key.as_str())), "{:?}", keys(&talconfig));
+    assert!(
+        keys(&talconfig)
+            .iter()
+            .all(|key| known.contains(&key.as_str())),
+        "{:?}",
+        keys(&talconfig)
+    );
     for node in talconfig["nodes"].as_array().unwrap() {
-        let known = ["controlPlane", "hostname", "installDisk", "ipAddress", "nodeLabels", "patches"];
-        assert!(keys(node).iter().all(|key| known.contains(&key.as_str())), "{node}");
+        let known = [
+            "controlPlane",
+            "hostname",
+            "installDisk",
+            "ipAddress",
+            "nodeLabels",
+            "patches",
+        ];
+        assert!(
+            keys(node).iter().all(|key| known.contains(&key.as_str())),
+            "{node}"
+        );
     }
 }
 
@@ -288,7 +477,11 @@ fn inline_patches_of_talconfig_are_valid() {
     let version = TalosVersion::parse(talconfig["talosVersion"].as_str().unwrap()).unwrap();
     for node in talconfig["nodes"].as_array().unwrap() {
         for patch in node["patches"].as_array().into_iter().flatten() {
-            assert_eq!(Patch::problems(patch.as_str().unwrap(), &version), Vec::new(), "{node}");
+            assert_eq!(
+                Patch::problems(patch.as_str().unwrap(), &version),
+                Vec::new(),
+                "{node}"
+            );
         }
     }
 }

@@ -1,4 +1,5 @@
-//! The sandbox keeps the state behind the calls that only `hashicorp/aws` makes. Otherwise, an empty plan would prove nothing.
+//! The sandbox keeps the state behind the calls that only `hashicorp/aws` makes. Otherwise, an
+//! empty plan would prove nothing.
 
 use acceptance_tests::terraform::Kind;
 use acceptance_tests::terraform::workspace::Install;

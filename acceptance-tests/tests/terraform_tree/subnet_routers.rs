@@ -11,7 +11,12 @@ use tokio::process::Command;
 
 /// Renders the user data of a new instance.
 async fn user_data(gcp: &str) -> String {
-    let workspace = Workspace::new(Tool::find(Kind::Terraform).unwrap(), Install::Nothing, Vec::new()).unwrap();
+    let workspace = Workspace::new(
+        Tool::find(Kind::Terraform).unwrap(),
+        Install::Nothing,
+        Vec::new(),
+    )
+    .unwrap();
     let template = repository().join("terraform/modules/tailscale-subnet-router/start.sh.tftpl");
     let configuration = format!(
         "output \"user_data\" {{\n  value = templatefile({template:?}, {{ hostname = \"test-a\", auth_key_secret = \"test/key\", \
@@ -19,8 +24,19 @@ async fn user_data(gcp: &str) -> String {
         template = template.display().to_string()
     );
     workspace.write("main.tf", &configuration).unwrap();
-    assert_eq!(workspace.run(&["apply", "-auto-approve", "-json"]).await.unwrap().code, Some(0));
-    workspace.run(&["output", "-raw", "user_data"]).await.unwrap().stdout
+    assert_eq!(
+        workspace
+            .run(&["apply", "-auto-approve", "-json"])
+            .await
+            .unwrap()
+            .code,
+        Some(0)
+    );
+    workspace
+        .run(&["output", "-raw", "user_data"])
+        .await
+        .unwrap()
+        .stdout
 }
 
 /// Returns the here-document that ends with `delimiter`.
@@ -33,7 +49,14 @@ fn here_document<'a>(script: &'a str, delimiter: &str) -> &'a str {
 fn fake_program(directory: &Path, name: &str, command: &str) {
     let path = directory.join(name);
     let log = directory.join("log");
-    fs::write(&path, format!("#!/bin/sh\necho \"{name} $*\" >> {}\n{command}\n", log.display())).unwrap();
+    fs::write(
+        &path,
+        format!(
+            "#!/bin/sh\necho \"{name} $*\" >> {}\n{command}\n",
+            log.display()
+        ),
+    )
+    .unwrap();
     fs::set_permissions(path, fs::Permissions::from_mode(0o755)).unwrap();
 }
 
@@ -41,7 +64,11 @@ fn fake_program(directory: &Path, name: &str, command: &str) {
 #[ignore = "needs Terraform"]
 async fn router_joins_after_its_auth_key_is_created() {
     assert_joins("null", "placement/region").await;
-    assert_joins(r#"{ aws_region = "us-east-1", role_arn = "router" }"#, "assumed router").await;
+    assert_joins(
+        r#"{ aws_region = "us-east-1", role_arn = "router" }"#,
+        "assumed router",
+    )
+    .await;
 }
 
 async fn assert_joins(gcp: &str, logged: &str) {
@@ -54,23 +81,40 @@ async fn assert_joins(gcp: &str, logged: &str) {
         // Nobody can log in to a router that is not in the tailnet.
         "StandardOutput=journal+console",
     ] {
-        assert!(unit.lines().any(|line| line == expected), "{expected}: {unit}");
+        assert!(
+            unit.lines().any(|line| line == expected),
+            "{expected}: {unit}"
+        );
     }
 
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().display().to_string();
     let join = here_document(&script, "JOIN");
-    let join = join.replace("/run/", &format!("{path}/")).replace("/var/lib/tailscale/", &format!("{path}/"));
+    let join = join
+        .replace("/run/", &format!("{path}/"))
+        .replace("/var/lib/tailscale/", &format!("{path}/"));
     for name in ["dnf", "systemctl"] {
         fake_program(directory.path(), name, "");
     }
     fake_program(directory.path(), "curl", "echo us-east-1");
-    let assume = format!(r#"[ -s "$AWS_WEB_IDENTITY_TOKEN_FILE" ] && echo "assumed $AWS_ROLE_ARN" >> {path}/log"#);
-    fake_program(directory.path(), "aws", &format!("{assume}\ncat {path}/secret"));
-    fake_program(directory.path(), "tailscale", &format!("cp {path}/tailscale-auth-key {path}/used-key"));
+    let assume = format!(
+        r#"[ -s "$AWS_WEB_IDENTITY_TOKEN_FILE" ] && echo "assumed $AWS_ROLE_ARN" >> {path}/log"#
+    );
+    fake_program(
+        directory.path(),
+        "aws",
+        &format!("{assume}\ncat {path}/secret"),
+    );
+    fake_program(
+        directory.path(),
+        "tailscale",
+        &format!("cp {path}/tailscale-auth-key {path}/used-key"),
+    );
     let run = async || {
         let mut shell = Command::new("bash");
-        shell.args(["-c", &join]).env("PATH", format!("{path}:{}", std::env::var("PATH").unwrap()));
+        shell
+            .args(["-c", &join])
+            .env("PATH", format!("{path}:{}", std::env::var("PATH").unwrap()));
         shell.output().await.unwrap()
     };
     let joined = directory.path().join("joined");
@@ -78,15 +122,34 @@ async fn assert_joins(gcp: &str, logged: &str) {
 
     assert!(!run().await.status.success(), "joined without an auth key");
     assert!(!joined.exists() && !key.exists());
-    fs::write(directory.path().join("secret"), r#"{"auth_key": "tskey-test"}"#).unwrap();
+    fs::write(
+        directory.path().join("secret"),
+        r#"{"auth_key": "tskey-test"}"#,
+    )
+    .unwrap();
     let output = run().await;
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    assert!(joined.exists() && !key.exists(), "the auth key must be deleted");
-    assert_eq!(fs::read_to_string(directory.path().join("used-key")).unwrap(), "tskey-test\n");
+    assert!(
+        output.status.success(),
+        "{}",
+        String::from_utf8_lossy(&output.stderr)
+    );
+    assert!(
+        joined.exists() && !key.exists(),
+        "the auth key must be deleted"
+    );
+    assert_eq!(
+        fs::read_to_string(directory.path().join("used-key")).unwrap(),
+        "tskey-test\n"
+    );
     let log = fs::read_to_string(directory.path().join("log")).unwrap();
     assert_eq!(log.matches("tailscale up ").count(), 1, "{log}");
-    for argument in [logged, "--region us-east-1", "--secret-id test/key", "--advertise-routes=10.10.0.0/16", "--hostname=test-a"]
-    {
+    for argument in [
+        logged,
+        "--region us-east-1",
+        "--secret-id test/key",
+        "--advertise-routes=10.10.0.0/16",
+        "--hostname=test-a",
+    ] {
         assert!(log.contains(argument), "{argument}: {log}");
     }
 }

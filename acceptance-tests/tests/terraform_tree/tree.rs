@@ -16,7 +16,8 @@ use test_support::repository;
 use crate::fixtures;
 use crate::hashicorp::{HashicorpProvider, reattach};
 
-/// Time limit of a command. `hashicorp/aws` waits for minutes until AWS is consistent, and the machine may be busy.
+/// Time limit of a command. `hashicorp/aws` waits for minutes until AWS is consistent, and the
+/// machine may be busy.
 const LIMIT: Duration = Duration::from_mins(20);
 
 /// A copy of the repository's `terraform/`, with [`fixtures`] instead of the user's values.
@@ -26,12 +27,25 @@ pub(crate) struct TreeCopy {
 
 impl TreeCopy {
     pub(crate) fn new(workspace: Workspace) -> Self {
-        copy(&repository().join("terraform"), &workspace.path().join("terraform"));
+        copy(
+            &repository().join("terraform"),
+            &workspace.path().join("terraform"),
+        );
         for (environment, zone) in fixtures::ZONES {
-            let directory = workspace.path().join("terraform/environments").join(environment);
+            let directory = workspace
+                .path()
+                .join("terraform/environments")
+                .join(environment);
             fs::write(directory.join(fixtures::FILE), fixtures::values(zone)).unwrap();
         }
-        fs::write(workspace.path().join("terraform/environments/trial").join(fixtures::FILE), fixtures::TRIAL).unwrap();
+        fs::write(
+            workspace
+                .path()
+                .join("terraform/environments/trial")
+                .join(fixtures::FILE),
+            fixtures::TRIAL,
+        )
+        .unwrap();
         Self { workspace }
     }
 
@@ -58,40 +72,77 @@ impl TreeCopy {
     /// Runs a command in a directory under `terraform/`.
     pub(crate) async fn run(&self, directory: &str, arguments: &[&str]) -> Outcome {
         let chdir = format!("-chdir=terraform/{directory}");
-        let arguments: Vec<&str> = [chdir.as_str()].into_iter().chain(arguments.iter().copied()).collect();
-        self.workspace.start(&arguments).unwrap().finish(LIMIT).await.unwrap()
+        let arguments: Vec<&str> = [chdir.as_str()]
+            .into_iter()
+            .chain(arguments.iter().copied())
+            .collect();
+        self.workspace
+            .start(&arguments)
+            .unwrap()
+            .finish(LIMIT)
+            .await
+            .unwrap()
     }
 
-    /// Removes `prevent_destroy` from the modules that have it. Terraform before 1.14 could not delete the resources of their
-    /// tests otherwise.
+    /// Removes `prevent_destroy` from the modules that have it. Terraform before 1.14 could not
+    /// delete the resources of their tests otherwise.
     pub(crate) fn allow_destroy(&self) {
-        for (module, resources) in
-            [("state-backend", ["aws_kms_key", "aws_s3_bucket"].as_slice()), ("dns", &["aws_route53_zone"])]
-        {
+        for (module, resources) in [
+            ("state-backend", ["aws_kms_key", "aws_s3_bucket"].as_slice()),
+            ("dns", &["aws_route53_zone"]),
+        ] {
             let allow = |resource: &&str| {
-                format!("resource \"{resource}\" \"this\" {{\n  lifecycle {{\n    prevent_destroy = false\n  }}\n}}\n")
+                format!(
+                    "resource \"{resource}\" \"this\" {{\n  lifecycle {{\n    prevent_destroy = false\n  }}\n}}\n"
+                )
             };
             let text: String = resources.iter().map(allow).collect();
-            fs::write(self.path().join(format!("terraform/modules/{module}/allow_destroy_override.tf")), text).unwrap();
+            fs::write(
+                self.path().join(format!(
+                    "terraform/modules/{module}/allow_destroy_override.tf"
+                )),
+                text,
+            )
+            .unwrap();
         }
     }
 
     /// Installs the modules that a configuration and its tests use.
     pub(crate) async fn get(&self, directory: &str) {
-        let outcome = self.run(directory, &["get", "-no-color", "-test-directory=tests"]).await;
-        assert_eq!(outcome.code, Some(0), "{}{}", outcome.stdout, outcome.stderr);
+        let outcome = self
+            .run(directory, &["get", "-no-color", "-test-directory=tests"])
+            .await;
+        assert_eq!(
+            outcome.code,
+            Some(0),
+            "{}{}",
+            outcome.stdout,
+            outcome.stderr
+        );
     }
 
     pub(crate) async fn apply(&self, directory: &str, options: &[&str]) -> Outcome {
-        self.run(directory, &[&["apply", "-json", "-auto-approve"], options].concat()).await
+        self.run(
+            directory,
+            &[&["apply", "-json", "-auto-approve"], options].concat(),
+        )
+        .await
     }
 
     pub(crate) async fn plan(&self, directory: &str, options: &[&str]) -> Outcome {
-        self.run(directory, &[&["plan", "-json", "-detailed-exitcode"], options].concat()).await
+        self.run(
+            directory,
+            &[&["plan", "-json", "-detailed-exitcode"], options].concat(),
+        )
+        .await
     }
 
     pub(crate) async fn destroy(&self, directory: &str, options: &[&str]) -> Outcome {
-        self.run(directory, &[&["destroy", "-json", "-auto-approve"], options].concat()).await
+        self.run(
+            directory,
+            &[&["destroy", "-json", "-auto-approve"], options].concat(),
+        )
+        .await
     }
 
     pub(crate) async fn output(&self, directory: &str, name: &str) -> Json {
@@ -99,16 +150,29 @@ impl TreeCopy {
         serde_json::from_str(&outcome.stdout).unwrap_or_else(|_| panic!("{}", outcome.report()))
     }
 
-    /// Returns the resources in the state that belong to a region, as `terraform show -json` prints them.
+    /// Returns the resources in the state that belong to a region, as `terraform show -json` prints
+    /// them.
     pub(crate) async fn resources(&self, directory: &str, region: &str) -> Vec<Json> {
-        let state: Json = serde_json::from_str(&self.run(directory, &["show", "-json"]).await.stdout).unwrap();
+        let state: Json =
+            serde_json::from_str(&self.run(directory, &["show", "-json"]).await.stdout).unwrap();
         let mut modules = vec![&state["values"]["root_module"]];
         let mut resources = Vec::new();
         while let Some(module) = modules.pop() {
             modules.extend(module["child_modules"].as_array().into_iter().flatten());
-            resources.extend(module["resources"].as_array().into_iter().flatten().cloned());
+            resources.extend(
+                module["resources"]
+                    .as_array()
+                    .into_iter()
+                    .flatten()
+                    .cloned(),
+            );
         }
-        resources.retain(|resource| resource["address"].as_str().unwrap().contains(&format!("[\"{region}\"]")));
+        resources.retain(|resource| {
+            resource["address"]
+                .as_str()
+                .unwrap()
+                .contains(&format!("[\"{region}\"]"))
+        });
         resources
     }
 }
@@ -123,11 +187,22 @@ pub(crate) struct Tree {
 impl Tree {
     pub(crate) async fn start(kind: Kind, install: Install) -> Self {
         let mut config = SandboxConfig::default();
-        config.aws.regions = ["us-east-1", "us-west-2", "eu-west-2"].map(str::to_owned).into();
+        config.aws.regions = ["us-east-1", "us-west-2", "eu-west-2"]
+            .map(str::to_owned)
+            .into();
         config.aws.dns_zones = fixtures::ZONES.map(|(_, zone)| zone.to_owned()).into();
         let sandbox = Sandbox::start(config).await.unwrap();
-        let workspace = Workspace::new(Tool::find(kind).unwrap(), install, sandbox.env_of_all_clouds()).unwrap();
-        Self { sandbox, copy: TreeCopy::new(workspace), providers: Vec::new() }
+        let workspace = Workspace::new(
+            Tool::find(kind).unwrap(),
+            install,
+            sandbox.env_of_all_clouds(),
+        )
+        .unwrap();
+        Self {
+            sandbox,
+            copy: TreeCopy::new(workspace),
+            providers: Vec::new(),
+        }
     }
 
     /// Also starts the provider `hashicorp/aws`.
@@ -139,16 +214,30 @@ impl Tree {
 
     /// Starts the provider `hashicorp/NAME`.
     pub(crate) async fn add_provider(&mut self, name: &'static str, kind: Kind) {
-        self.providers.push(HashicorpProvider::start(name, &self.sandbox).await);
-        self.copy.set("TF_REATTACH_PROVIDERS", reattach(&self.providers, kind));
+        self.providers
+            .push(HashicorpProvider::start(name, &self.sandbox).await);
+        self.copy
+            .set("TF_REATTACH_PROVIDERS", reattach(&self.providers, kind));
     }
 
     /// Runs a Python script with `boto3` in the sandbox, and returns its output.
     pub(crate) async fn boto3(&self, script: &str) -> String {
-        let mut python = tokio::process::Command::new(sandbox::python::interpreter().await.unwrap());
-        python.args(["-c", &format!("import boto3\n{script}")]).env_clear().envs(self.sandbox.env()).kill_on_drop(true);
-        let output = tokio::time::timeout(LIMIT, python.output()).await.unwrap().unwrap();
-        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        let mut python =
+            tokio::process::Command::new(sandbox::python::interpreter().await.unwrap());
+        python
+            .args(["-c", &format!("import boto3\n{script}")])
+            .env_clear()
+            .envs(self.sandbox.env())
+            .kill_on_drop(true);
+        let output = tokio::time::timeout(LIMIT, python.output())
+            .await
+            .unwrap()
+            .unwrap();
+        assert!(
+            output.status.success(),
+            "{}",
+            String::from_utf8_lossy(&output.stderr)
+        );
         String::from_utf8(output.stdout).unwrap().trim().to_owned()
     }
 
@@ -177,24 +266,43 @@ s3.delete_bucket(Bucket='tagged')";
 
     /// Counts the cloud objects of a kind.
     pub(crate) async fn count(&self, kind: &str) -> usize {
-        self.sandbox.inventory().await.unwrap().iter().filter(|object| object.kind == kind).count()
+        self.sandbox
+            .inventory()
+            .await
+            .unwrap()
+            .iter()
+            .filter(|object| object.kind == kind)
+            .count()
     }
 
     /// Returns a cluster's cloud objects of a kind.
     pub(crate) async fn cluster_objects(&self, cluster: &str, kind: &str) -> Vec<Object> {
         let mut objects = self.sandbox.inventory().await.unwrap();
-        objects
-            .retain(|object| object.kind == kind && object.tags.get("inferadb.com/cluster").is_some_and(|name| name == cluster));
+        objects.retain(|object| {
+            object.kind == kind
+                && object
+                    .tags
+                    .get("inferadb.com/cluster")
+                    .is_some_and(|name| name == cluster)
+        });
         objects
     }
 
-    /// Asserts that no cloud objects are left, and that the simulated nodes recorded no invalid operation.
+    /// Asserts that no cloud objects are left, and that the simulated nodes recorded no invalid
+    /// operation.
     pub(crate) async fn assert_empty(&self) {
         let nodes = self.sandbox.nodes().unwrap();
         assert_eq!(nodes.violations(), Vec::<String>::new());
-        assert!(nodes.boot_failures().is_empty(), "{:?}", nodes.boot_failures());
+        assert!(
+            nodes.boot_failures().is_empty(),
+            "{:?}",
+            nodes.boot_failures()
+        );
         let objects = self.sandbox.inventory().await.unwrap();
-        assert!(objects.is_empty(), "objects left in the cloud: {objects:#?}");
+        assert!(
+            objects.is_empty(),
+            "objects left in the cloud: {objects:#?}"
+        );
     }
 }
 
@@ -222,19 +330,31 @@ pub(crate) fn read_yaml(path: &str) -> Json {
     serde_saphyr::from_str(&read(path)).unwrap()
 }
 
-/// Returns the names of the directories in a directory of the repository, sorted, without hidden ones.
+/// Returns the names of the directories in a directory of the repository, sorted, without hidden
+/// ones.
 pub(crate) fn directories(path: &str) -> Vec<String> {
-    let entries = fs::read_dir(repository().join(path)).unwrap().map(|entry| entry.unwrap().path());
-    let mut names: Vec<String> = entries.filter(|path| path.is_dir()).map(|path| name(&path)).collect();
+    let entries = fs::read_dir(repository().join(path))
+        .unwrap()
+        .map(|entry| entry.unwrap().path());
+    let mut names: Vec<String> = entries
+        .filter(|path| path.is_dir())
+        .map(|path| name(&path))
+        .collect();
     names.retain(|name| !name.starts_with('.'));
     names.sort();
     names
 }
 
-/// Returns the names of the files in a directory of the repository, sorted, without those of the user.
+/// Returns the names of the files in a directory of the repository, sorted, without those of the
+/// user.
 pub(crate) fn files(path: &str) -> Vec<String> {
-    let entries = fs::read_dir(repository().join(path)).unwrap().map(|entry| entry.unwrap().path());
-    let mut names: Vec<String> = entries.filter(|path| path.is_file()).map(|path| name(&path)).collect();
+    let entries = fs::read_dir(repository().join(path))
+        .unwrap()
+        .map(|entry| entry.unwrap().path());
+    let mut names: Vec<String> = entries
+        .filter(|path| path.is_file())
+        .map(|path| name(&path))
+        .collect();
     names.retain(|name| !is_users(name));
     names.sort();
     names
@@ -244,11 +364,19 @@ fn name(path: &Path) -> String {
     path.file_name().unwrap().to_str().unwrap().to_owned()
 }
 
-/// Whether a file belongs to a user's account: states, lock files and other hidden ones, backends, overrides, values and
-/// credentials.
+/// Whether a file belongs to a user's account: states, lock files and other hidden ones, backends,
+/// overrides, values and credentials.
 fn is_users(name: &str) -> bool {
     let parts = [".tfstate", ".tfplan", ".auto.tfvars", "override.tf"];
-    [".", "backend.tf", "terraform.d", "kubeconfig", "talosconfig"].iter().any(|start| name.starts_with(start))
+    [
+        ".",
+        "backend.tf",
+        "terraform.d",
+        "kubeconfig",
+        "talosconfig",
+    ]
+    .iter()
+    .any(|start| name.starts_with(start))
         || parts.iter().any(|part| name.contains(part))
 }
 
@@ -273,12 +401,20 @@ pub(crate) fn copy(from: &Path, to: &Path) {
 fn copies_have_no_files_of_the_user() {
     let from = tempfile::tempdir().unwrap();
     let to = tempfile::tempdir().unwrap();
-    for file in
-        ["main.tf", "backend.tf", "backend_override.tf", "generated.auto.tfvars", ".terraform.lock.hcl", "terraform.tfstate"]
-    {
+    for file in [
+        "main.tf",
+        "backend.tf",
+        "backend_override.tf",
+        "generated.auto.tfvars",
+        ".terraform.lock.hcl",
+        "terraform.tfstate",
+    ] {
         fs::write(from.path().join(file), "").unwrap();
     }
     copy(from.path(), to.path());
-    let copied: Vec<String> = fs::read_dir(to.path()).unwrap().map(|entry| name(&entry.unwrap().path())).collect();
+    let copied: Vec<String> = fs::read_dir(to.path())
+        .unwrap()
+        .map(|entry| name(&entry.unwrap().path()))
+        .collect();
     assert_eq!(copied, ["main.tf"]);
 }

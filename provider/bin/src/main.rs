@@ -1,4 +1,5 @@
-//! The program `terraform-provider-inferadb`: the provider, and the clouds that its Cargo features select.
+//! The program `terraform-provider-inferadb`: the provider, and the clouds that its Cargo features
+//! select.
 
 use std::process::ExitCode;
 
@@ -7,12 +8,17 @@ use terraform_provider_inferadb::Connectors;
 fn main() -> ExitCode {
     terraform_provider_inferadb::run(Connectors {
         #[cfg(feature = "aws")]
-        aws: Some(|cloud_region, settings| Box::pin(clouds_aws::connect(&cloud_region.provider_region, settings))),
+        aws: Some(|cloud_region, settings| {
+            Box::pin(clouds_aws::connect(&cloud_region.provider_region, settings))
+        }),
         #[cfg(not(feature = "aws"))]
         aws: None,
         #[cfg(feature = "digitalocean")]
         digitalocean: Some(|cloud_region, settings| {
-            Box::pin(std::future::ready(clouds_digitalocean::connect(&cloud_region.provider_region, settings)))
+            Box::pin(std::future::ready(clouds_digitalocean::connect(
+                &cloud_region.provider_region,
+                settings,
+            )))
         }),
         #[cfg(not(feature = "digitalocean"))]
         digitalocean: None,
@@ -22,7 +28,10 @@ fn main() -> ExitCode {
         docker: None,
         #[cfg(feature = "gcp")]
         gcp: Some(|cloud_region, settings| {
-            Box::pin(std::future::ready(clouds_gcp::connect(&cloud_region.provider_region, &settings)))
+            Box::pin(std::future::ready(clouds_gcp::connect(
+                &cloud_region.provider_region,
+                &settings,
+            )))
         }),
         #[cfg(not(feature = "gcp"))]
         gcp: None,

@@ -1,4 +1,5 @@
-//! Anchor resources: the first cloud object of each resource. Their tags record which Terraform state owns the resource.
+//! Anchor resources: the first cloud object of each resource. Their tags record which Terraform
+//! state owns the resource.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -17,7 +18,8 @@ pub struct Scope {
     pub region: String,
 }
 
-/// Random token that ties an anchor resource to the one Terraform state that may change or delete it.
+/// Random token that ties an anchor resource to the one Terraform state that may change or delete
+/// it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct OwnershipId(pub String);
 
@@ -37,12 +39,14 @@ impl fmt::Display for OwnershipId {
 /// Kind of resource that an anchor belongs to. On Google Cloud, every anchor is a secret.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ResourceKind {
-    /// A region. Its anchor is the network (on AWS the VPC), or the security group of the ingress load balancer in an existing
-    /// network.
+    /// A region. Its anchor is the network (on AWS the VPC), or the security group of the ingress
+    /// load balancer in an existing network.
     Region,
-    /// A cluster. Its anchor is the nodes' security group on AWS, a record in Spaces on DigitalOcean, and a volume on Docker.
+    /// A cluster. Its anchor is the nodes' security group on AWS, a record in Spaces on
+    /// DigitalOcean, and a volume on Docker.
     Cluster,
-    /// A backup store. Its anchor is the bucket on AWS, a record in Spaces on DigitalOcean, and a volume on Docker.
+    /// A backup store. Its anchor is the bucket on AWS, a record in Spaces on DigitalOcean, and a
+    /// volume on Docker.
     Backup,
 }
 
@@ -61,8 +65,8 @@ pub struct AnchorResource {
     pub ownership_id: Option<OwnershipId>,
     /// Whether the resource was created completely.
     pub finished: bool,
-    /// The network that the anchor is, or is in. The cloud reports it, so no tag can change it. `None` for objects outside of
-    /// networks, such as buckets.
+    /// The network that the anchor is, or is in. The cloud reports it, so no tag can change it.
+    /// `None` for objects outside of networks, such as buckets.
     pub network_id: Option<String>,
     /// CIDR block, if the anchor is a network.
     pub cidr: Option<ipnet::Ipv4Net>,
@@ -83,19 +87,29 @@ impl AnchorResource {
 
     /// Returns whether the anchor has this ownership ID.
     pub fn is_owned_by(&self, ownership_id: &str) -> bool {
-        self.ownership_id.as_ref().is_some_and(|id| id.0 == ownership_id)
+        self.ownership_id
+            .as_ref()
+            .is_some_and(|id| id.0 == ownership_id)
     }
 
     /// Describes the resource for messages.
     pub fn description(&self) -> String {
-        format!("{} `{}` (`{}`)", tags::kind_name(self.kind), self.name, self.id)
+        format!(
+            "{} `{}` (`{}`)",
+            tags::kind_name(self.kind),
+            self.name,
+            self.id
+        )
     }
 
     /// Returns the error for a resource that another state owns.
     pub fn ownership_mismatch(&self) -> Error {
         Error::OwnershipMismatch {
             object: self.description(),
-            owner: self.ownership_id.as_ref().map(|ownership_id| ownership_id.0.clone()),
+            owner: self
+                .ownership_id
+                .as_ref()
+                .map(|ownership_id| ownership_id.0.clone()),
         }
     }
 }
@@ -107,11 +121,13 @@ pub enum AnchorTag {
     Owner(OwnershipId),
     /// Records that the resource was created completely.
     Finished,
-    /// Records whether an unfinished cluster has the secrets of a snapshot. [`AnchorTag::Finished`] ends that.
+    /// Records whether an unfinished cluster has the secrets of a snapshot. [`AnchorTag::Finished`]
+    /// ends that.
     Restoring(bool),
     /// Sets or removes the deletion protection.
     Protected(bool),
-    /// Sets or removes an entry of [`AnchorResource::tags`] that refers to objects on another cloud.
+    /// Sets or removes an entry of [`AnchorResource::tags`] that refers to objects on another
+    /// cloud.
     Note {
         /// Starts with [`tags::PREFIX`].
         key: &'static str,
@@ -128,9 +144,14 @@ pub trait AnchorApi: Send + Sync {
 
     /// Returns the anchor resource with this ID, or `None`.
     ///
-    /// The anchor ID of a backup store is its bucket name. Looking it up costs one call; listing costs a call per bucket.
+    /// The anchor ID of a backup store is its bucket name. Looking it up costs one call; listing
+    /// costs a call per bucket.
     async fn anchor(&self, kind: ResourceKind, id: &str) -> Result<Option<AnchorResource>> {
-        Ok(self.anchors(kind).await?.into_iter().find(|anchor| anchor.id == id))
+        Ok(self
+            .anchors(kind)
+            .await?
+            .into_iter()
+            .find(|anchor| anchor.id == id))
     }
 
     /// Sets a tag of an anchor resource. Returns once reads show it.
@@ -139,7 +160,10 @@ pub trait AnchorApi: Send + Sync {
 
 /// Fails if there are clusters or backup stores in a region that is to be deleted.
 pub fn check_no_members(region: &str, members: &[AnchorResource]) -> Result<()> {
-    let names: Vec<String> = members.iter().map(|member| format!("{} `{}`", tags::kind_name(member.kind), member.name)).collect();
+    let names: Vec<String> = members
+        .iter()
+        .map(|member| format!("{} `{}`", tags::kind_name(member.kind), member.name))
+        .collect();
     if names.is_empty() {
         return Ok(());
     }
@@ -158,7 +182,10 @@ mod tests {
         let member = |kind, name: &str| AnchorResource {
             kind,
             id: name.to_owned(),
-            scope: Scope { environment: "dev".to_owned(), region: "nyc1".to_owned() },
+            scope: Scope {
+                environment: "dev".to_owned(),
+                region: "nyc1".to_owned(),
+            },
             name: name.to_owned(),
             ownership_id: None,
             finished: true,
@@ -166,8 +193,13 @@ mod tests {
             cidr: None,
             tags: BTreeMap::new(),
         };
-        let members = [member(ResourceKind::Cluster, "a"), member(ResourceKind::Cluster, "b"), member(ResourceKind::Backup, "c")];
-        let message = |members: &[AnchorResource]| check_no_members("nyc1", members).unwrap_err().to_string();
+        let members = [
+            member(ResourceKind::Cluster, "a"),
+            member(ResourceKind::Cluster, "b"),
+            member(ResourceKind::Backup, "c"),
+        ];
+        let message =
+            |members: &[AnchorResource]| check_no_members("nyc1", members).unwrap_err().to_string();
         assert!(check_no_members("nyc1", &[]).is_ok());
         insta::assert_snapshot!(message(&members[..1]), @"region `nyc1` is not empty: it contains cluster `a`, which must be deleted first");
         insta::assert_snapshot!(message(&members), @"region `nyc1` is not empty: it contains cluster `a`, cluster `b` and backup `c`, which must be deleted first");

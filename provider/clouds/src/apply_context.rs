@@ -4,7 +4,8 @@ use std::sync::{Mutex, PoisonError};
 
 use crate::{AnchorResource, OwnershipId};
 
-/// Receives the state after each object that is created, so that an interrupted apply leaves a correct record.
+/// Receives the state after each object that is created, so that an interrupted apply leaves a
+/// correct record.
 pub trait StateObserver<T>: Send + Sync {
     /// `state` includes everything that exists by now.
     fn observe(&self, state: &T);
@@ -20,7 +21,8 @@ impl<T, F: Fn(&T) + Send + Sync> StateObserver<T> for F {
 pub struct ApplyContext<'a, T> {
     /// Owner of the resource.
     pub ownership_id: &'a OwnershipId,
-    /// Anchor of the existing resource to update or resume. If it is `None`, the apply finds or creates the anchor.
+    /// Anchor of the existing resource to update or resume. If it is `None`, the apply finds or
+    /// creates the anchor.
     pub anchor: Option<&'a AnchorResource>,
     /// Receives the state as it grows.
     pub observer: &'a dyn StateObserver<T>,
@@ -29,7 +31,11 @@ pub struct ApplyContext<'a, T> {
 impl<'a, T: 'a> ApplyContext<'a, T> {
     /// Returns a context without an observer.
     pub fn new(ownership_id: &'a OwnershipId, anchor: Option<&'a AnchorResource>) -> Self {
-        Self { ownership_id, anchor, observer: &|_: &T| () }
+        Self {
+            ownership_id,
+            anchor,
+            observer: &|_: &T| (),
+        }
     }
 
     /// Sets the observer.
@@ -48,7 +54,10 @@ pub struct Progress<'a, T> {
 impl<'a, T: Clone> Progress<'a, T> {
     /// Starts with a state that the observer does not receive.
     pub fn new(state: T, observer: &'a dyn StateObserver<T>) -> Self {
-        Self { state: Mutex::new(state), observer }
+        Self {
+            state: Mutex::new(state),
+            observer,
+        }
     }
 
     /// Changes the state, and passes it to the observer.

@@ -10,13 +10,22 @@ use crate::{ApplyContext, OwnershipId, Result, Scope};
 #[async_trait]
 pub trait BackupApi: Send + Sync {
     /// Creates or updates a backup store.
-    async fn apply_backup(&self, spec: &BackupSpec, cx: &ApplyContext<'_, BackupState>) -> Result<BackupState>;
+    async fn apply_backup(
+        &self,
+        spec: &BackupSpec,
+        cx: &ApplyContext<'_, BackupState>,
+    ) -> Result<BackupState>;
 
     /// Returns the backup store with this anchor, or `None`.
     async fn read_backup(&self, anchor_id: &str) -> Result<Option<BackupState>>;
 
     /// Deletes a backup store. Unless `force` is set, it must be empty.
-    async fn delete_backup(&self, anchor_id: &str, ownership_id: &OwnershipId, force: bool) -> Result<()>;
+    async fn delete_backup(
+        &self,
+        anchor_id: &str,
+        ownership_id: &OwnershipId,
+        force: bool,
+    ) -> Result<()>;
 }
 
 /// Desired state of a backup store.

@@ -35,7 +35,8 @@ pub struct Capabilities {
     pub backup_archive: Support,
     /// Replicas of backup stores in a second region.
     pub backup_replicas: Support,
-    /// Buckets that check their owner, refuse connections without TLS, and have settings for encryption.
+    /// Buckets that check their owner, refuse connections without TLS, and have settings for
+    /// encryption.
     pub bucket_security: Support,
     /// Regions in networks that the provider has not created.
     pub existing_networks: Support,
@@ -67,6 +68,7 @@ pub struct Capabilities {
     pub late_integration: Support,
     /// Kubelets that log in to the cloud's image registry as their machine.
     pub registry_credentials: Support,
-    /// Whether upgrades and reboots must use `rebuild_machine` and `restart_machine`, because Talos cannot do them itself.
+    /// Whether upgrades and reboots must use `rebuild_machine` and `restart_machine`, because Talos
+    /// cannot do them itself.
     pub rebuilds_machines: bool,
 }

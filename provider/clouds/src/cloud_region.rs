@@ -53,10 +53,17 @@ impl FromStr for ProviderType {
     type Err = String;
 
     fn from_str(name: &str) -> std::result::Result<Self, Self::Err> {
-        Self::ALL.iter().copied().find(|kind| kind.as_str() == name).ok_or_else(|| {
-            let known: Vec<String> = Self::ALL.iter().map(|kind| format!("`{kind}`")).collect();
-            format!("`{name}` is not a supported cloud. Use one of {}.", known.join(", "))
-        })
+        Self::ALL
+            .iter()
+            .copied()
+            .find(|kind| kind.as_str() == name)
+            .ok_or_else(|| {
+                let known: Vec<String> = Self::ALL.iter().map(|kind| format!("`{kind}`")).collect();
+                format!(
+                    "`{name}` is not a supported cloud. Use one of {}.",
+                    known.join(", ")
+                )
+            })
     }
 }
 

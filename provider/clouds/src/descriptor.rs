@@ -23,11 +23,13 @@ pub struct Descriptor {
     pub disk_types: &'static [&'static str],
     /// Returns the region in the ID of an encryption key, if the key works only there.
     pub key_region: fn(&str) -> Option<&str>,
-    /// Region through which its DNS service is called, if regions on other clouds can have their records and buckets here.
+    /// Region through which its DNS service is called, if regions on other clouds can have their
+    /// records and buckets here.
     pub dns_region: Option<&'static str>,
     /// Which features the cloud supports.
     pub capabilities: Capabilities,
-    /// Returns the machine config patches that every node needs on this cloud. They come before those of the user.
+    /// Returns the machine config patches that every node needs on this cloud. They come before
+    /// those of the user.
     pub config_patches: fn(ConfigPatchInput<'_>) -> Vec<String>,
     /// Returns the region that has the buckets of a region.
     pub bucket_region: fn(&str) -> &str,
@@ -37,7 +39,8 @@ pub struct Descriptor {
     pub tag_rules: Option<TagRules>,
     /// Format of account IDs.
     pub account_id_format: AccountIdFormat,
-    /// Default host ports by port of the ingress load balancer, for clouds that publish ports on a host.
+    /// Default host ports by port of the ingress load balancer, for clouds that publish ports on a
+    /// host.
     pub ingress_ports: &'static [(u16, u16)],
     /// Limits of firewalls, for clouds that have them.
     pub firewall: Option<FirewallLimits>,
@@ -45,7 +48,8 @@ pub struct Descriptor {
     pub ingress: Option<IngressLimits>,
     /// Limits of DNS health checks, for clouds that have them.
     pub health_checks: Option<HealthCheckLimits>,
-    /// The cloud's name of the quota on the public addresses of NAT gateways, for clouds that have one.
+    /// The cloud's name of the quota on the public addresses of NAT gateways, for clouds that have
+    /// one.
     pub nat_address_quota: Option<&'static str>,
     /// ID suffix of the default role that groups use to launch machines, for clouds that have one.
     pub default_group_role: Option<&'static str>,
@@ -64,7 +68,8 @@ pub struct TalosInstaller {
     pub platform: &'static str,
     /// File extension of the disk images for the cloud, such as `raw.xz`.
     pub image_format: &'static str,
-    /// Whether Sidero Labs publishes images in the cloud. If not, every cluster gets its own from the Image Factory.
+    /// Whether Sidero Labs publishes images in the cloud. If not, every cluster gets its own from
+    /// the Image Factory.
     pub has_published_images: bool,
     /// ID of the schematic that the official images were built with. It lists their extensions.
     pub official_schematic: &'static str,
@@ -86,9 +91,11 @@ pub struct ConfigPatchInput<'a> {
 }
 
 impl ConfigPatchInput<'_> {
-    /// Returns the patch that keeps pods from the metadata service, which has the machine config, for clouds without a hop limit.
+    /// Returns the patch that keeps pods from the metadata service, which has the machine config,
+    /// for clouds without a hop limit.
     ///
-    /// Linux routes a packet before it masquerades it, so the rule sees the pod's address. Talos has such rules since v1.13.
+    /// Linux routes a packet before it masquerades it, so the rule sees the pod's address. Talos
+    /// has such rules since v1.13.
     pub(crate) fn deny_metadata_to_pods(self) -> Option<String> {
         let rule = serde_json::json!({
             "apiVersion": "v1alpha1",
@@ -134,7 +141,8 @@ pub struct AccountIdFormat {
 /// Limits of firewalls.
 #[derive(Debug)]
 pub struct FirewallLimits {
-    /// Maximum number of rules for a load balancer, and for the nodes of a cluster. Each port needs a rule for each CIDR block.
+    /// Maximum number of rules for a load balancer, and for the nodes of a cluster. Each port needs
+    /// a rule for each CIDR block.
     pub max_rules: usize,
     /// Number of rules for the nodes of a cluster besides those for CIDR blocks.
     pub node_rules: usize,
@@ -171,7 +179,8 @@ pub struct HealthCheckLimits {
 pub struct ArchiveClass {
     /// The cloud's name.
     pub name: &'static str,
-    /// Minimum storage duration in days. The cloud charges for it even if an object is deleted earlier.
+    /// Minimum storage duration in days. The cloud charges for it even if an object is deleted
+    /// earlier.
     pub minimum_days: i64,
 }
 
@@ -182,18 +191,31 @@ impl Descriptor {
     ///
     /// A sentence that lists the valid names.
     pub fn region(&self, name: &str) -> Result<&'static str, String> {
-        let alias = self.region_aliases.iter().find(|(alias, _)| *alias == name).map(|(_, region)| *region);
-        alias.or_else(|| self.regions.iter().copied().find(|region| *region == name)).ok_or_else(|| {
-            if let Some(only) = self.only_region() {
-                return format!("`{name}` is not a region of `{}`. Use `{only}`.", self.provider_type);
-            }
-            let example = self.regions.first().copied().unwrap_or_default();
-            let aliases = match self.region_aliases {
-                [] => String::new(),
-                aliases => format!(", or an alias: {}", list(aliases)),
-            };
-            format!("`{name}` is not a known region of `{}`. Use a region such as `{example}`{aliases}.", self.provider_type)
-        })
+        let alias = self
+            .region_aliases
+            .iter()
+            .find(|(alias, _)| *alias == name)
+            .map(|(_, region)| *region);
+        alias
+            .or_else(|| self.regions.iter().copied().find(|region| *region == name))
+            .ok_or_else(|| {
+                if let Some(only) = self.only_region() {
+                    return format!(
+                        "`{name}` is not a region of `{}`. Use `{only}`.",
+                        self.provider_type
+                    );
+                }
+                let example = self.regions.first().copied().unwrap_or_default();
+                let aliases = match self.region_aliases {
+                    [] => String::new(),
+                    aliases => format!(", or an alias: {}", list(aliases)),
+                };
+                format!(
+                    "`{name}` is not a known region of `{}`. Use a region such as \
+                     `{example}`{aliases}.",
+                    self.provider_type
+                )
+            })
     }
 
     /// Returns the schematic of the official images if the cloud has to import them.
@@ -219,22 +241,35 @@ impl Descriptor {
 
     /// Returns the cloud's machine type for an alias. Any other name is returned as it is.
     pub fn machine_type<'n>(&self, name: &'n str) -> &'n str {
-        self.machine_type_aliases.iter().find(|(alias, _)| *alias == name).map_or(name, |(_, machine_type)| machine_type)
+        self.machine_type_aliases
+            .iter()
+            .find(|(alias, _)| *alias == name)
+            .map_or(name, |(_, machine_type)| machine_type)
     }
 
     /// Returns the alias of the cloud's machine type. A type without an alias is returned as it is.
     pub fn machine_type_alias<'n>(&self, name: &'n str) -> &'n str {
-        self.machine_type_aliases.iter().find(|(_, machine_type)| *machine_type == name).map_or(name, |(alias, _)| alias)
+        self.machine_type_aliases
+            .iter()
+            .find(|(_, machine_type)| *machine_type == name)
+            .map_or(name, |(alias, _)| alias)
     }
 
     /// Lists the valid machine types for an error message.
     pub fn machine_type_names(&self) -> String {
-        format!("{}, or the cloud's name of a machine type", list(self.machine_type_aliases))
+        format!(
+            "{}, or the cloud's name of a machine type",
+            list(self.machine_type_aliases)
+        )
     }
 }
 
 fn list(aliases: &[Alias]) -> String {
-    aliases.iter().map(|(alias, name)| format!("`{alias}` ({name})")).collect::<Vec<_>>().join(", ")
+    aliases
+        .iter()
+        .map(|(alias, name)| format!("`{alias}` ({name})"))
+        .collect::<Vec<_>>()
+        .join(", ")
 }
 
 impl TagRules {
@@ -247,7 +282,10 @@ impl TagRules {
         if count <= self.max_count {
             return Ok(());
         }
-        Err(format!("There are {count} tags, including `default_tags`. Use at most {}.", self.max_count))
+        Err(format!(
+            "There are {count} tags, including `default_tags`. Use at most {}.",
+            self.max_count
+        ))
     }
 
     /// Checks a tag.
@@ -257,32 +295,57 @@ impl TagRules {
     /// A sentence that says what is wrong.
     pub fn check(&self, key: &str, value: &str) -> Result<(), String> {
         if self.reserved_keys.contains(&key) {
-            return Err(format!("Tag `{key}` is reserved for the provider. Choose another key."));
+            return Err(format!(
+                "Tag `{key}` is reserved for the provider. Choose another key."
+            ));
         }
-        if let Some(prefix) = self.reserved_prefixes.iter().find(|prefix| key.starts_with(**prefix)) {
-            return Err(format!("Tag `{key}` starts with the reserved prefix `{prefix}`. Choose another key."));
+        if let Some(prefix) = self
+            .reserved_prefixes
+            .iter()
+            .find(|prefix| key.starts_with(**prefix))
+        {
+            return Err(format!(
+                "Tag `{key}` starts with the reserved prefix `{prefix}`. Choose another key."
+            ));
         }
         let length = key.chars().count();
         let max = self.max_key_length;
         if length == 0 || length > max {
-            return Err(format!("The key of tag `{key}` has {length} characters. Use 1 to {max}."));
+            return Err(format!(
+                "The key of tag `{key}` has {length} characters. Use 1 to {max}."
+            ));
         }
         let length = value.chars().count();
         let max = self.max_value_length;
         if length > max {
-            return Err(format!("The value of tag `{key}` has {length} characters. Use at most {max}."));
+            return Err(format!(
+                "The value of tag `{key}` has {length} characters. Use at most {max}."
+            ));
         }
         if self.lower_case && !key.starts_with(char::is_alphabetic) {
-            return Err(format!("The key of tag `{key}` does not start with a letter. Choose another key."));
+            return Err(format!(
+                "The key of tag `{key}` does not start with a letter. Choose another key."
+            ));
         }
-        let Some(symbols) = self.symbols else { return Ok(()) };
+        let Some(symbols) = self.symbols else {
+            return Ok(());
+        };
         let is_text = |c: char| c.is_alphanumeric() || (c.is_whitespace() && !c.is_control());
-        let is_allowed =
-            |c: char| symbols.contains(c) || (is_text(c) && !(self.lower_case && (c.is_uppercase() || c.is_whitespace())));
-        let allowed = if self.lower_case { "lower-case letters, digits" } else { "letters, digits, spaces" };
+        let is_allowed = |c: char| {
+            symbols.contains(c)
+                || (is_text(c) && !(self.lower_case && (c.is_uppercase() || c.is_whitespace())))
+        };
+        let allowed = if self.lower_case {
+            "lower-case letters, digits"
+        } else {
+            "letters, digits, spaces"
+        };
         for (part, text) in [("key", key), ("value", value)] {
             if let Some(character) = text.chars().find(|c| !is_allowed(*c)) {
-                return Err(format!("The {part} of tag `{key}` contains {character:?}. Use {allowed} and `{symbols}`."));
+                return Err(format!(
+                    "The {part} of tag `{key}` contains {character:?}. Use {allowed} and \
+                     `{symbols}`."
+                ));
             }
         }
         Ok(())
@@ -299,11 +362,19 @@ mod tests {
 
     #[test]
     fn accepts_aliases_and_cloud_names() {
-        for (alias, region) in [("nyc1", "us-east-1"), ("sfo1", "us-west-1"), ("lon1", "eu-west-2")] {
+        for (alias, region) in [
+            ("nyc1", "us-east-1"),
+            ("sfo1", "us-west-1"),
+            ("lon1", "eu-west-2"),
+        ] {
             assert_eq!(aws().region(alias), Ok(region));
             assert_eq!(aws().region(region), Ok(region));
         }
-        for (alias, machine_type) in [("small", "t3.medium"), ("medium", "t3.xlarge"), ("large", "t3.2xlarge")] {
+        for (alias, machine_type) in [
+            ("small", "t3.medium"),
+            ("medium", "t3.xlarge"),
+            ("large", "t3.2xlarge"),
+        ] {
             assert_eq!(aws().machine_type(alias), machine_type);
             assert_eq!(aws().machine_type(machine_type), machine_type);
             assert_eq!(aws().machine_type_alias(machine_type), alias);
@@ -329,16 +400,27 @@ mod tests {
             @"`nyc2` is not a known region of `aws`. Use a region such as `af-south-1`, or an alias: `nyc1` (us-east-1), `sfo1` (us-west-1), `lon1` (eu-west-2)."
         );
         assert_eq!(
-            ProviderType::Docker.descriptor().region("nyc1").unwrap_err(),
+            ProviderType::Docker
+                .descriptor()
+                .region("nyc1")
+                .unwrap_err(),
             "`nyc1` is not a region of `docker`. Use `local`."
         );
     }
 
     #[test]
     fn documentation_lists_every_alias() {
-        let page = std::fs::read_to_string(test_support::repository().join("docs/index.md")).unwrap();
-        for (alias, name) in aws().region_aliases.iter().chain(aws().machine_type_aliases) {
-            assert!(page.contains(&format!("| `{alias}` | `{name}` |")), "`{alias}` is not in docs/index.md as `{name}`");
+        let page =
+            std::fs::read_to_string(test_support::repository().join("docs/index.md")).unwrap();
+        for (alias, name) in aws()
+            .region_aliases
+            .iter()
+            .chain(aws().machine_type_aliases)
+        {
+            assert!(
+                page.contains(&format!("| `{alias}` | `{name}` |")),
+                "`{alias}` is not in docs/index.md as `{name}`"
+            );
         }
     }
 
@@ -362,7 +444,11 @@ mod tests {
 
     #[test]
     fn recognizes_account_ids() {
-        let is_valid = |id: &str| ProviderType::ALL.iter().any(|cloud| (cloud.descriptor().account_id_format.is_valid)(id));
+        let is_valid = |id: &str| {
+            ProviderType::ALL
+                .iter()
+                .any(|cloud| (cloud.descriptor().account_id_format.is_valid)(id))
+        };
         for id in ["123456789012", "0f5e0a4f-7d0e-4a6c-9b0e-0d7c4b5a6f10"] {
             assert!(is_valid(id), "{id}");
         }

@@ -1,4 +1,5 @@
-//! Images that are uploaded for a cluster, on clouds where machines boot from images in the account.
+//! Images that are uploaded for a cluster, on clouds where machines boot from images in the
+//! account.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +9,8 @@ use futures_util::stream::BoxStream;
 
 use crate::{ClusterRef, Error, Image, Result};
 
-/// A disk image in [`crate::TalosInstaller::image_format`], in parts. An error is a message, and ends it.
+/// A disk image in [`crate::TalosInstaller::image_format`], in parts. An error is a message, and
+/// ends it.
 pub type DiskImage = BoxStream<'static, std::result::Result<Bytes, String>>;
 
 /// Where a disk image comes from.
@@ -17,7 +19,8 @@ pub trait DiskImageSource: Send + Sync {
     /// Starts to read the image. The error is a message.
     async fn open(&self) -> std::result::Result<DiskImage, String>;
 
-    /// Returns the URL of the image, for clouds that download it themselves. The error is a message.
+    /// Returns the URL of the image, for clouds that download it themselves. The error is a
+    /// message.
     async fn url(&self) -> std::result::Result<String, String>;
 }
 
@@ -37,8 +40,14 @@ pub struct DiskImageSpec {
 /// Manages the uploaded images of clusters. Clouds that pull images have none.
 #[async_trait]
 pub trait DiskImageApi: Send + Sync {
-    /// Returns the image with this content. Uploads it if it does not exist, or resumes an interrupted upload.
-    async fn upload_image(&self, cluster: &ClusterRef, spec: &DiskImageSpec, source: &dyn DiskImageSource) -> Result<Image> {
+    /// Returns the image with this content. Uploads it if it does not exist, or resumes an
+    /// interrupted upload.
+    async fn upload_image(
+        &self,
+        cluster: &ClusterRef,
+        spec: &DiskImageSpec,
+        source: &dyn DiskImageSource,
+    ) -> Result<Image> {
         let _ = (cluster, source);
         Err(Error::Unsupported {
             feature: format!("an image with schematic `{}`", spec.schematic),
@@ -52,7 +61,8 @@ pub trait DiskImageApi: Send + Sync {
         Ok(Vec::new())
     }
 
-    /// Deletes the uploaded images from which no machine of the cluster has booted, and what interrupted uploads have left.
+    /// Deletes the uploaded images from which no machine of the cluster has booted, and what
+    /// interrupted uploads have left.
     async fn delete_unused_images(&self, cluster: &ClusterRef) -> Result<()> {
         let _ = cluster;
         Ok(())

@@ -6,8 +6,8 @@ use crate::anchor::Scope;
 use crate::error::{Error, Result};
 use crate::tags::Tags;
 
-/// Finds DNS zones, and manages the records of regions on other clouds. [`crate::RegionApi::apply_region`] writes those of the
-/// cloud's own regions.
+/// Finds DNS zones, and manages the records of regions on other clouds.
+/// [`crate::RegionApi::apply_region`] writes those of the cloud's own regions.
 #[async_trait]
 pub trait DnsApi: Send + Sync {
     /// Fails with [`Error::NotFound`] if the account has no such DNS zone.
@@ -17,17 +17,30 @@ pub trait DnsApi: Send + Sync {
 
     /// Returns a DNS zone. Fails with [`Error::NotFound`] if the account has no such zone.
     async fn dns_zone(&self, zone: &str) -> Result<DnsZone> {
-        Err(Error::Unsupported { feature: format!("DNS zone `{zone}`"), message: "this cloud has no DNS service".to_owned() })
+        Err(Error::Unsupported {
+            feature: format!("DNS zone `{zone}`"),
+            message: "this cloud has no DNS service".to_owned(),
+        })
     }
 
-    /// Creates or updates an A record and its health check. Fails if a record of another owner is in the way.
-    async fn apply_external_record(&self, record: &ExternalRecord, spec: &DnsSpec, address: &str, tags: &Tags) -> Result<()> {
+    /// Creates or updates an A record and its health check. Fails if a record of another owner is
+    /// in the way.
+    async fn apply_external_record(
+        &self,
+        record: &ExternalRecord,
+        spec: &DnsSpec,
+        address: &str,
+        tags: &Tags,
+    ) -> Result<()> {
         let _ = (spec, address, tags);
         Err(record.unsupported())
     }
 
     /// Returns the record and the address that it points to, or `None`.
-    async fn read_external_record(&self, record: &ExternalRecord) -> Result<Option<(DnsState, String)>> {
+    async fn read_external_record(
+        &self,
+        record: &ExternalRecord,
+    ) -> Result<Option<(DnsState, String)>> {
         Err(record.unsupported())
     }
 
@@ -37,7 +50,8 @@ pub trait DnsApi: Send + Sync {
     }
 }
 
-/// Identifies the record of a region on another cloud. See [`crate::Descriptor::serves_other_clouds`].
+/// Identifies the record of a region on another cloud. See
+/// [`crate::Descriptor::serves_other_clouds`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExternalRecord {
     /// ID of the region, which is unique among all clouds.
@@ -53,7 +67,10 @@ pub struct ExternalRecord {
 impl ExternalRecord {
     fn unsupported(&self) -> Error {
         let message = "this cloud has records only for its own regions".to_owned();
-        Error::Unsupported { feature: format!("the DNS record of region `{}`", self.owner), message }
+        Error::Unsupported {
+            feature: format!("the DNS record of region `{}`", self.owner),
+            message,
+        }
     }
 }
 

@@ -13,8 +13,9 @@ pub fn list(parts: &[String]) -> String {
 
 /// A failed cloud call.
 ///
-/// `operation` is the cloud's name of the call (`ec2:RunInstances`), `object` describes what the call was for
-/// (``machine `control-plane-3` ``), and `message` is the cloud's own message or the next step.
+/// `operation` is the cloud's name of the call (`ec2:RunInstances`), `object` describes what the
+/// call was for (``machine `control-plane-3` ``), and `message` is the cloud's own message or the
+/// next step.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum Error {
     /// No credentials were found.

@@ -1,4 +1,5 @@
-//! Groups: workers that the cloud launches and replaces by itself. A spot or autoscaling pool has one group in each of its zones.
+//! Groups: workers that the cloud launches and replaces by itself. A spot or autoscaling pool has
+//! one group in each of its zones.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
@@ -22,14 +23,20 @@ pub trait GroupApi: Send + Sync {
         self.groups(cluster_anchor_id).await
     }
 
-    /// Checks that a group can describe these nodes besides this many tags of the user. The error is a sentence.
-    fn check_node_template(&self, template: &NodeTemplate, user_tags: usize) -> std::result::Result<(), String> {
+    /// Checks that a group can describe these nodes besides this many tags of the user. The error
+    /// is a sentence.
+    fn check_node_template(
+        &self,
+        template: &NodeTemplate,
+        user_tags: usize,
+    ) -> std::result::Result<(), String> {
         let _ = (template, user_tags);
         Ok(())
     }
 
-    /// Creates or updates a group. Existing machines stay as they are, and the group keeps room for them even above
-    /// [`GroupSize::max`]: the caller detaches the surplus ones, and calls this again.
+    /// Creates or updates a group. Existing machines stay as they are, and the group keeps room for
+    /// them even above [`GroupSize::max`]: the caller detaches the surplus ones, and calls this
+    /// again.
     async fn apply_group(&self, cluster: &ClusterRef, spec: &GroupSpec) -> Result<()> {
         let _ = (cluster, spec);
         Err(unsupported())
@@ -47,9 +54,14 @@ pub trait GroupApi: Send + Sync {
         Ok(None)
     }
 
-    /// Takes running machines out of a group. They become [`Groups::detached`], and the caller terminates them. Skips machines
-    /// that have left the group in the meantime.
-    async fn detach_machines(&self, group: &Group, machine_ids: &[String], replacement: Replacement) -> Result<()> {
+    /// Takes running machines out of a group. They become [`Groups::detached`], and the caller
+    /// terminates them. Skips machines that have left the group in the meantime.
+    async fn detach_machines(
+        &self,
+        group: &Group,
+        machine_ids: &[String],
+        replacement: Replacement,
+    ) -> Result<()> {
         let _ = (group, machine_ids, replacement);
         Err(unsupported())
     }
@@ -60,15 +72,23 @@ pub trait GroupApi: Send + Sync {
         Err(unsupported())
     }
 
-    /// Deletes all groups of a cluster with their machines, except for those with these pools and zones.
-    async fn delete_groups_except(&self, cluster: &ClusterRef, kept: &BTreeSet<(String, String)>) -> Result<()> {
+    /// Deletes all groups of a cluster with their machines, except for those with these pools and
+    /// zones.
+    async fn delete_groups_except(
+        &self,
+        cluster: &ClusterRef,
+        kept: &BTreeSet<(String, String)>,
+    ) -> Result<()> {
         let _ = (cluster, kept);
         Ok(())
     }
 }
 
 fn unsupported() -> Error {
-    Error::Unsupported { feature: "a spot or autoscaling pool".to_owned(), message: "this cloud has no groups".to_owned() }
+    Error::Unsupported {
+        feature: "a spot or autoscaling pool".to_owned(),
+        message: "this cloud has no groups".to_owned(),
+    }
 }
 
 /// Desired state of a group. A cluster has one group per pool and zone of `machine`.
@@ -76,7 +96,8 @@ fn unsupported() -> Error {
 pub struct GroupSpec {
     /// What the group launches. `index` and `replaces` have no effect.
     pub machine: MachineSpec,
-    /// Identifies what a running machine cannot change. New machines report it as [`GroupMachine::revision`].
+    /// Identifies what a running machine cannot change. New machines report it as
+    /// [`GroupMachine::revision`].
     pub revision: String,
     /// All zones of the pool.
     pub pool_zones: Vec<String>,
@@ -117,7 +138,12 @@ pub struct Spot {
 impl PartialEq for Spot {
     /// Compares prices as numbers: `0.10` is `0.1`.
     fn eq(&self, other: &Self) -> bool {
-        let price = |spot: &Self| spot.max_price.as_ref().and_then(|text| text.parse::<f64>().ok()).map(f64::to_bits);
+        let price = |spot: &Self| {
+            spot.max_price
+                .as_ref()
+                .and_then(|text| text.parse::<f64>().ok())
+                .map(f64::to_bits)
+        };
         self.on_demand_base == other.on_demand_base && price(self) == price(other)
     }
 }
@@ -136,10 +162,11 @@ pub struct NodeTemplate {
 pub struct Groups {
     /// Sorted by pool and zone.
     pub groups: Vec<Group>,
-    /// Machines that [`GroupApi::detach_machines`] has taken out of their group, and that still exist.
+    /// Machines that [`GroupApi::detach_machines`] has taken out of their group, and that still
+    /// exist.
     pub detached: Vec<GroupMachine>,
-    /// Private addresses of all existing machines that come from a group, also of copies and of those that someone else has
-    /// detached.
+    /// Private addresses of all existing machines that come from a group, also of copies and of
+    /// those that someone else has detached.
     pub addresses: BTreeSet<Ipv4Addr>,
 }
 
@@ -220,6 +247,7 @@ pub struct LaunchFailure {
     pub cause: String,
     /// The cause with the next step, for an apply that stops.
     pub error: Error,
-    /// Whether the cause usually ends by itself, because an earlier change is not visible everywhere yet.
+    /// Whether the cause usually ends by itself, because an earlier change is not visible
+    /// everywhere yet.
     pub is_temporary: bool,
 }

@@ -1,17 +1,22 @@
-//! What Kubernetes' controllers need to use a cloud: roles for the machines, and tags by which they find the cluster's objects.
+//! What Kubernetes' controllers need to use a cloud: roles for the machines, and tags by which they
+//! find the cluster's objects.
 
 use async_trait::async_trait;
 
 use crate::{ClusterRef, Error, Machine, MachineRole, Result, Scope};
 
-/// Reads and records what belongs to clusters that use their cloud. [`crate::ClusterApi::apply_cluster`] creates it.
+/// Reads and records what belongs to clusters that use their cloud.
+/// [`crate::ClusterApi::apply_cluster`] creates it.
 #[async_trait]
 pub trait IntegrationApi: Send + Sync {
-    /// Records the issuer that a running cluster had before it got a [`crate::TokenIssuer`]. From then on, the integration cannot
-    /// be removed.
+    /// Records the issuer that a running cluster had before it got a [`crate::TokenIssuer`]. From
+    /// then on, the integration cannot be removed.
     async fn record_previous_issuer(&self, cluster: &ClusterRef, url: &str) -> Result<()> {
         let _ = (cluster, url);
-        Err(Error::Unsupported { feature: "cloud integration".to_owned(), message: "this cloud has no controllers".to_owned() })
+        Err(Error::Unsupported {
+            feature: "cloud integration".to_owned(),
+            message: "this cloud has no controllers".to_owned(),
+        })
     }
 
     /// Returns `spec.providerID` of a machine's node.
@@ -20,13 +25,15 @@ pub trait IntegrationApi: Send + Sync {
         None
     }
 
-    /// Fails if another cluster has the ID by which controllers would know the cluster with this name.
+    /// Fails if another cluster has the ID by which controllers would know the cluster with this
+    /// name.
     async fn check_cluster_id(&self, scope: &Scope, name: &str) -> Result<()> {
         let _ = (scope, name);
         Ok(())
     }
 
-    /// Lists the volumes that the controllers of a cluster have created, also after the cluster was deleted.
+    /// Lists the volumes that the controllers of a cluster have created, also after the cluster was
+    /// deleted.
     async fn volumes(&self, cluster_id: &str) -> Result<Vec<Volume>> {
         let _ = cluster_id;
         Ok(Vec::new())
@@ -38,11 +45,13 @@ pub trait IntegrationApi: Send + Sync {
 pub struct CloudController {
     /// Name of its DaemonSet in the namespace `kube-system`.
     pub name: &'static str,
-    /// Returns its Kubernetes objects in YAML. `None` if it has no release for the version of Kubernetes.
+    /// Returns its Kubernetes objects in YAML. `None` if it has no release for the version of
+    /// Kubernetes.
     pub manifest: fn(ControllerInput<'_>) -> Option<String>,
     /// Returns the ID by which controllers know the cluster with this name.
     pub cluster_id: fn(&Scope, &str) -> String,
-    /// How kubelets log in to the cloud's image registry, for clouds with [`crate::Capabilities::registry_credentials`].
+    /// How kubelets log in to the cloud's image registry, for clouds with
+    /// [`crate::Capabilities::registry_credentials`].
     pub credential_provider: Option<CredentialProvider>,
     /// Where it reads an API token, for clouds whose machines have no identity.
     pub token_secret: Option<TokenSecret>,
@@ -87,7 +96,10 @@ pub struct TokenSecret {
 
 /// Returns a manifest without its comments, because user data is scarce.
 pub(crate) fn without_comments(manifest: &str) -> String {
-    manifest.split_inclusive('\n').filter(|line| !line.trim_start().starts_with('#')).collect()
+    manifest
+        .split_inclusive('\n')
+        .filter(|line| !line.trim_start().starts_with('#'))
+        .collect()
 }
 
 /// Desired integration of a cluster.
@@ -104,7 +116,8 @@ pub struct IntegrationSpec {
 /// Actual integration of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IntegrationState {
-    /// Cluster ID for the cloud controller manager and add-ons, as in the tag `kubernetes.io/cluster/ID`.
+    /// Cluster ID for the cloud controller manager and add-ons, as in the tag
+    /// `kubernetes.io/cluster/ID`.
     pub cluster_id: String,
     /// Key of the tag with that ID.
     pub cluster_tag: String,

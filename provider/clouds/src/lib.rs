@@ -1,12 +1,13 @@
 //! One interface to several clouds.
 //!
-//! [`Cloud`] manages regions, clusters, machines and backup stores. Every call converges and can be repeated after an
-//! interruption. Each cloud has a crate that implements it, such as `clouds-aws`. [`aws`], [`digitalocean`], [`docker`] and
-//! [`gcp`] have only what is known without a connection, so this crate needs no SDK. [`backoff`], [`poll`], [`shared_read`] and
-//! [`tags`] are for the implementations.
+//! [`Cloud`] manages regions, clusters, machines and backup stores. Every call converges and can be
+//! repeated after an interruption. Each cloud has a crate that implements it, such as `clouds-aws`.
+//! [`aws`], [`digitalocean`], [`docker`] and [`gcp`] have only what is known without a connection,
+//! so this crate needs no SDK. [`backoff`], [`poll`], [`shared_read`] and [`tags`] are for the
+//! implementations.
 //!
-//! These crates use neither Terraform's protocol nor Talos' API: a machine boots a Talos image with the user data that it is
-//! given.
+//! These crates use neither Terraform's protocol nor Talos' API: a machine boots a Talos image with
+//! the user data that it is given.
 
 mod anchor;
 mod apply_context;
@@ -36,36 +37,45 @@ pub mod tags;
 mod token_issuer;
 mod user_data;
 
-pub use anchor::{AnchorApi, AnchorResource, AnchorTag, OwnershipId, ResourceKind, Scope, check_no_members};
+pub use anchor::{
+    AnchorApi, AnchorResource, AnchorTag, OwnershipId, ResourceKind, Scope, check_no_members,
+};
 pub use apply_context::{ApplyContext, Progress, StateObserver};
 pub use backup::{BackupApi, BackupSpec, BackupState, ReplicaSpec, ReplicaState};
 pub use bytes::Bytes;
 pub use capabilities::{Capabilities, Support};
 pub use cloud::Cloud;
 pub use cloud_region::{CloudRegion, ProviderType};
-pub use cluster::{ClusterApi, ClusterImport, ClusterSpec, ClusterState, MachineCopy, TargetHealth};
+pub use cluster::{
+    ClusterApi, ClusterImport, ClusterSpec, ClusterState, MachineCopy, TargetHealth,
+};
 pub use descriptor::{
-    AccountIdFormat, Alias, ArchiveClass, ConfigPatchInput, Descriptor, FirewallLimits, HealthCheckLimits, IngressLimits,
-    TagRules, TalosInstaller,
+    AccountIdFormat, Alias, ArchiveClass, ConfigPatchInput, Descriptor, FirewallLimits,
+    HealthCheckLimits, IngressLimits, TagRules, TalosInstaller,
 };
 pub use disk_image::{DiskImage, DiskImageApi, DiskImageSource, DiskImageSpec};
 pub use dns::{DnsApi, DnsSpec, DnsState, DnsZone, ExternalRecord, Failover, HealthCheckSpec};
 pub use error::{Error, Result, list};
-pub use group::{Group, GroupApi, GroupMachine, GroupSize, GroupSpec, Groups, LaunchFailure, NodeTemplate, Replacement, Spot};
+pub use group::{
+    Group, GroupApi, GroupMachine, GroupSize, GroupSpec, Groups, LaunchFailure, NodeTemplate,
+    Replacement, Spot,
+};
 pub use integration::{
-    CloudController, ControllerInput, CredentialProvider, IntegrationApi, IntegrationSpec, IntegrationState, NodeIdentity,
-    TokenSecret, Volume, VolumePolicy,
+    CloudController, ControllerInput, CredentialProvider, IntegrationApi, IntegrationSpec,
+    IntegrationState, NodeIdentity, TokenSecret, Volume, VolumePolicy,
 };
 pub use machine::{
-    ClusterRef, Image, Machine, MachineApi, MachineRole, MachineSpec, MachineStatus, MachineType, Pricing, RootDisk, VcpuQuota,
-    machine_name,
+    ClusterRef, Image, Machine, MachineApi, MachineRole, MachineSpec, MachineStatus, MachineType,
+    Pricing, RootDisk, VcpuQuota, machine_name,
 };
 pub use objects::{Bucket, Download, ObjectApi, StoredObject, Upload};
 pub use region::{
-    ExistingNetwork, IngressState, NetworkCheck, NetworkProblem, NetworkSpec, RegionApi, RegionSpec, RegionState, Subnet,
-    Topology, existing_network_unsupported,
+    ExistingNetwork, IngressState, NetworkCheck, NetworkProblem, NetworkSpec, RegionApi,
+    RegionSpec, RegionState, Subnet, Topology, existing_network_unsupported,
 };
 pub use secrets::{SecretApi, StoredSecret};
 pub use tags::PREFIX as TAG_PREFIX;
-pub use token_issuer::{DISCOVERY, KEYS, TokenIssuer, TokenIssuerApi, TokenIssuerSpec, issuer_documents};
+pub use token_issuer::{
+    DISCOVERY, KEYS, TokenIssuer, TokenIssuerApi, TokenIssuerSpec, issuer_documents,
+};
 pub use user_data::{UserDataApi, UserDataTooLarge};

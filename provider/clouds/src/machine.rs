@@ -20,14 +20,21 @@ pub trait MachineApi: Send + Sync {
         Ok(None)
     }
 
-    /// Returns the quota that machines of this type and pricing count towards, if the cloud reports it.
+    /// Returns the quota that machines of this type and pricing count towards, if the cloud reports
+    /// it.
     async fn vcpu_quota(&self, machine_type: &str, pricing: Pricing) -> Result<Option<VcpuQuota>> {
         let _ = (machine_type, pricing);
         Ok(None)
     }
 
-    /// Returns the official Talos image for a version (`v1.13.9`) and architecture (`amd64`), or the image with the given ID.
-    async fn image(&self, talos_version: &str, architecture: &str, image_id: Option<&str>) -> Result<Image>;
+    /// Returns the official Talos image for a version (`v1.13.9`) and architecture (`amd64`), or
+    /// the image with the given ID.
+    async fn image(
+        &self,
+        talos_version: &str,
+        architecture: &str,
+        image_id: Option<&str>,
+    ) -> Result<Image>;
 
     /// Checks that machines can run this minor version of Kubernetes, for example 35 for 1.35.
     async fn check_kubernetes(&self, minor: u16) -> Result<()> {
@@ -41,25 +48,32 @@ pub trait MachineApi: Send + Sync {
         Ok(())
     }
 
-    /// Lists the machines of a cluster except [`MachineStatus::Terminated`] ones, sorted by role, pool and index.
+    /// Lists the machines of a cluster except [`MachineStatus::Terminated`] ones, sorted by role,
+    /// pool and index.
     ///
     /// Leaves out copies, which [`crate::ClusterState::copies`] lists.
     async fn machines(&self, cluster_anchor_id: &str) -> Result<Vec<Machine>>;
 
-    /// Returns the IDs of running machines that the cloud reports as unhealthy, and since when. Empty on clouds that do not check
-    /// it.
+    /// Returns the IDs of running machines that the cloud reports as unhealthy, and since when.
+    /// Empty on clouds that do not check it.
     async fn impaired_machines(&self) -> Result<BTreeMap<String, SystemTime>> {
         Ok(BTreeMap::new())
     }
 
-    /// Creates a machine and waits until it runs. If a machine other than `spec.replaces` already has this role, pool and index,
-    /// returns that machine instead.
+    /// Creates a machine and waits until it runs. If a machine other than `spec.replaces` already
+    /// has this role, pool and index, returns that machine instead.
     async fn create_machine(&self, cluster: &ClusterRef, spec: &MachineSpec) -> Result<Machine>;
 
-    /// Recreates a machine with another image or user data. It keeps its disks and addresses, but may get a new ID.
+    /// Recreates a machine with another image or user data. It keeps its disks and addresses, but
+    /// may get a new ID.
     ///
     /// Only for clouds whose machines cannot upgrade Talos in place.
-    async fn rebuild_machine(&self, cluster: &ClusterRef, machine_id: &str, spec: &MachineSpec) -> Result<Machine> {
+    async fn rebuild_machine(
+        &self,
+        cluster: &ClusterRef,
+        machine_id: &str,
+        spec: &MachineSpec,
+    ) -> Result<Machine> {
         let _ = (cluster, spec);
         Err(Error::Unsupported {
             feature: format!("rebuilding machine `{machine_id}`"),
@@ -75,7 +89,8 @@ pub trait MachineApi: Send + Sync {
         })
     }
 
-    /// Returns an error once one of the machines has crashed. Never returns on clouds that cannot tell.
+    /// Returns an error once one of the machines has crashed. Never returns on clouds that cannot
+    /// tell.
     async fn watch_machines(&self, machine_ids: &[String]) -> Error {
         let _ = machine_ids;
         std::future::pending().await
@@ -84,8 +99,8 @@ pub trait MachineApi: Send + Sync {
     /// Sets a tag on a machine. Returns once reads show it.
     async fn tag_machine(&self, machine_id: &str, key: &str, value: &str) -> Result<()>;
 
-    /// Grows the root disk of a machine to the given size, if it is smaller, and changes its type. Returns whether it has
-    /// grown: the machine uses the new size after a reboot.
+    /// Grows the root disk of a machine to the given size, if it is smaller, and changes its type.
+    /// Returns whether it has grown: the machine uses the new size after a reboot.
     async fn change_disk(&self, machine_id: &str, disk: &RootDisk) -> Result<bool> {
         let _ = disk;
         Err(Error::Unsupported {
@@ -129,7 +144,9 @@ impl MachineRole {
 
     /// Returns the role with this name.
     pub fn from_name(name: &str) -> Option<Self> {
-        [Self::ControlPlane, Self::Worker].into_iter().find(|role| role.as_str() == name)
+        [Self::ControlPlane, Self::Worker]
+            .into_iter()
+            .find(|role| role.as_str() == name)
     }
 }
 
@@ -141,7 +158,8 @@ pub fn machine_name(role: MachineRole, pool: &str, index: u32) -> String {
     }
 }
 
-/// Desired state of a machine. A cluster has one machine per `role`, `pool`, `index` and `replaces`.
+/// Desired state of a machine. A cluster has one machine per `role`, `pool`, `index` and
+/// `replaces`.
 #[derive(Clone)]
 pub struct MachineSpec {
     /// Role in the cluster.
@@ -166,10 +184,11 @@ pub struct MachineSpec {
     pub root_disk: RootDisk,
     /// User data in plain bytes. The cloud's encoding is applied when the machine is created.
     pub user_data: Zeroizing<Vec<u8>>,
-    /// Fingerprint of the secrets and other values that cannot change after the machine has booted, stored as a tag.
+    /// Fingerprint of the secrets and other values that cannot change after the machine has booted,
+    /// stored as a tag.
     pub bundle_fingerprint: String,
-    /// Name of the [`crate::NodeIdentity`], in clusters with an integration. Such a machine also gets the tag and the hostname by
-    /// which the cloud controller manager finds it.
+    /// Name of the [`crate::NodeIdentity`], in clusters with an integration. Such a machine also
+    /// gets the tag and the hostname by which the cloud controller manager finds it.
     pub identity: Option<String>,
     /// The user's tags, set on every object besides the provider's own.
     pub tags: BTreeMap<String, String>,
@@ -227,8 +246,8 @@ pub struct Machine {
     pub private_ip: Option<Ipv4Addr>,
     /// Public IP address.
     pub public_ip: Option<Ipv4Addr>,
-    /// Address of the Talos API, unless it is port 50000 of the public or private address: `HOST:PORT`, or `HOST/NODE` if the
-    /// node at `HOST` forwards calls to the address `NODE`.
+    /// Address of the Talos API, unless it is port 50000 of the public or private address:
+    /// `HOST:PORT`, or `HOST/NODE` if the node at `HOST` forwards calls to the address `NODE`.
     pub talos_address: Option<String>,
     /// Image that the machine was created from.
     pub image_id: String,
@@ -246,7 +265,10 @@ impl Machine {
 
     /// Describes a machine that is a copy of the one that its tags name.
     pub fn as_copy(&self) -> MachineCopy {
-        MachineCopy { id: self.id.clone(), node: self.name() }
+        MachineCopy {
+            id: self.id.clone(),
+            node: self.name(),
+        }
     }
 }
 

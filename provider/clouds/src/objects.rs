@@ -8,8 +8,8 @@ use crate::Result;
 /// Finds buckets.
 #[async_trait]
 pub trait ObjectApi: Send + Sync {
-    /// Returns a bucket, which can be in any region of the cloud. Every call fails unless the account `owner` owns it, which
-    /// defaults to that of the credentials.
+    /// Returns a bucket, which can be in any region of the cloud. Every call fails unless the
+    /// account `owner` owns it, which defaults to that of the credentials.
     ///
     /// # Errors
     ///
@@ -23,10 +23,12 @@ pub trait Bucket: Send + Sync {
     /// Returns the cloud's region of the bucket.
     fn region(&self) -> &str;
 
-    /// Returns whether secrets need a key of the user to be safe here. If not, the bucket accepts none.
+    /// Returns whether secrets need a key of the user to be safe here. If not, the bucket accepts
+    /// none.
     fn needs_encryption_key(&self) -> bool;
 
-    /// Returns the user's key with which the bucket encrypts objects by default. `None` if it uses one of the cloud.
+    /// Returns the user's key with which the bucket encrypts objects by default. `None` if it uses
+    /// one of the cloud.
     fn encryption_key(&self) -> Option<&str>;
 
     /// Creates or replaces an object.

@@ -17,7 +17,12 @@ pub struct Poll {
 impl Poll {
     /// Starts the timeout. Pauses grow up to `longest`.
     pub fn new(timeout: Duration, longest: Duration) -> Self {
-        Self { pause: Duration::from_millis(200), longest, timeout, deadline: Instant::now() + timeout }
+        Self {
+            pause: Duration::from_millis(200),
+            longest,
+            timeout,
+            deadline: Instant::now() + timeout,
+        }
     }
 
     /// Sleeps until the next check. Returns `false` if the deadline has passed.
@@ -35,6 +40,10 @@ impl Poll {
         if self.pause().await {
             return Ok(());
         }
-        Err(Error::Timeout { object: object.to_owned(), awaited, seconds: self.timeout.as_secs() })
+        Err(Error::Timeout {
+            object: object.to_owned(),
+            awaited,
+            seconds: self.timeout.as_secs(),
+        })
     }
 }

@@ -15,34 +15,49 @@ pub trait RegionApi: Send + Sync {
     /// Lists the zones that machines can run in, sorted.
     async fn zones(&self) -> Result<Vec<String>>;
 
-    /// Lists ID and CIDR block of every network in this cloud region, whoever created it, to check for overlaps.
+    /// Lists ID and CIDR block of every network in this cloud region, whoever created it, to check
+    /// for overlaps.
     async fn networks(&self) -> Result<Vec<(String, Ipv4Net)>>;
 
-    /// Checks whether a new region can use an existing network. [`crate::Capabilities::existing_networks`] says whether the cloud
-    /// supports this.
-    async fn check_network(&self, network: &ExistingNetwork, topology: Topology) -> Result<NetworkCheck> {
+    /// Checks whether a new region can use an existing network.
+    /// [`crate::Capabilities::existing_networks`] says whether the cloud supports this.
+    async fn check_network(
+        &self,
+        network: &ExistingNetwork,
+        topology: Topology,
+    ) -> Result<NetworkCheck> {
         let _ = topology;
         Err(existing_network_unsupported(&network.id))
     }
 
-    /// Returns the free addresses of the subnets for machines by zone. Empty unless the region is in an existing network.
-    async fn free_subnet_addresses(&self, region: &AnchorResource) -> Result<BTreeMap<String, usize>> {
+    /// Returns the free addresses of the subnets for machines by zone. Empty unless the region is
+    /// in an existing network.
+    async fn free_subnet_addresses(
+        &self,
+        region: &AnchorResource,
+    ) -> Result<BTreeMap<String, usize>> {
         let _ = region;
         Ok(BTreeMap::new())
     }
 
-    /// Returns the account's quota of rules for one firewall. `None` if the cloud does not report it.
+    /// Returns the account's quota of rules for one firewall. `None` if the cloud does not report
+    /// it.
     async fn firewall_rule_quota(&self) -> Result<Option<usize>> {
         Ok(None)
     }
 
-    /// Returns how many more addresses for NAT gateways the account can allocate. `None` on clouds without them.
+    /// Returns how many more addresses for NAT gateways the account can allocate. `None` on clouds
+    /// without them.
     async fn free_nat_addresses(&self) -> Result<Option<usize>> {
         Ok(None)
     }
 
     /// Creates or updates a region.
-    async fn apply_region(&self, spec: &RegionSpec, cx: &ApplyContext<'_, RegionState>) -> Result<RegionState>;
+    async fn apply_region(
+        &self,
+        spec: &RegionSpec,
+        cx: &ApplyContext<'_, RegionState>,
+    ) -> Result<RegionState>;
 
     /// Returns the region with this anchor, or `None`.
     async fn read_region(&self, anchor_id: &str) -> Result<Option<RegionState>>;
@@ -75,7 +90,9 @@ impl Topology {
 
     /// Returns the topology with this name.
     pub fn from_name(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|topology| topology.as_str() == name)
+        Self::ALL
+            .into_iter()
+            .find(|topology| topology.as_str() == name)
     }
 }
 
@@ -92,7 +109,8 @@ pub struct RegionSpec {
     pub single_nat_gateway: bool,
     /// Whether the ingress load balancer has a public address. A change replaces the load balancer.
     pub public_ingress: bool,
-    /// Zones that get a subnet in a new network. If empty, the zones of the existing subnets, and others until there are three.
+    /// Zones that get a subnet in a new network. If empty, the zones of the existing subnets, and
+    /// others until there are three.
     pub zones: Vec<String>,
     /// CIDR blocks allowed to reach ports 80 and 443 of the ingress load balancer.
     pub ingress_allowed_cidrs: Vec<Ipv4Net>,
@@ -128,7 +146,10 @@ pub struct ExistingNetwork {
 
 /// Returns the error of clouds that create the network of each region.
 pub fn existing_network_unsupported(id: &str) -> Error {
-    Error::Unsupported { feature: format!("existing network `{id}`"), message: "set a CIDR block for a new network".to_owned() }
+    Error::Unsupported {
+        feature: format!("existing network `{id}`"),
+        message: "set a CIDR block for a new network".to_owned(),
+    }
 }
 
 /// Result of [`RegionApi::check_network`].
@@ -158,7 +179,8 @@ pub struct NetworkProblem {
 /// Actual state of a region. Missing parts are empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RegionState {
-    /// ID of the anchor: the network, or in an existing network the security group of the ingress load balancer.
+    /// ID of the anchor: the network, or in an existing network the security group of the ingress
+    /// load balancer.
     pub anchor_id: String,
     /// ID of the network.
     pub network_id: String,
@@ -170,8 +192,8 @@ pub struct RegionState {
     pub topology: Topology,
     /// One subnet for machines per zone, sorted by zone.
     pub subnets: Vec<Subnet>,
-    /// Subnets for public load balancers in a private region, sorted by zone. In a public one, they use the subnets of the
-    /// machines.
+    /// Subnets for public load balancers in a private region, sorted by zone. In a public one, they
+    /// use the subnets of the machines.
     pub public_subnets: Vec<Subnet>,
     /// Whether a private region has one NAT gateway for all zones.
     pub single_nat_gateway: bool,
@@ -183,14 +205,19 @@ pub struct RegionState {
     pub dns: Option<DnsState>,
     /// The user's tags on the anchor.
     pub tags: BTreeMap<String, String>,
-    /// Differences from what every region has, one sentence each, for example a missing load balancer. Set by reads.
+    /// Differences from what every region has, one sentence each, for example a missing load
+    /// balancer. Set by reads.
     pub drift: Vec<String>,
 }
 
 impl RegionState {
     /// Returns the subnets for a load balancer.
     pub fn balancer_subnets(&self, public: bool) -> &[Subnet] {
-        if public && self.topology == Topology::Private { &self.public_subnets } else { &self.subnets }
+        if public && self.topology == Topology::Private {
+            &self.public_subnets
+        } else {
+            &self.subnets
+        }
     }
 }
 

@@ -39,12 +39,16 @@ pub trait SecretApi: Send + Sync {
         Err(unsupported())
     }
 
-    /// Makes the cloud keep copies of a secret in these regions, in addition to those that have one.
+    /// Makes the cloud keep copies of a secret in these regions, in addition to those that have
+    /// one.
     async fn replicate_secret(&self, _name: &str, _regions: &[String]) -> Result<()> {
         Err(unsupported())
     }
 }
 
 fn unsupported() -> Error {
-    Error::Unsupported { feature: "storing secrets".to_owned(), message: "this cloud has no secret store".to_owned() }
+    Error::Unsupported {
+        feature: "storing secrets".to_owned(),
+        message: "this cloud has no secret store".to_owned(),
+    }
 }

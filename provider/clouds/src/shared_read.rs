@@ -14,8 +14,9 @@ type Request<T> = BoxFuture<'static, Result<Arc<T>>>;
 
 /// The last result of a read.
 ///
-/// Callers that arrive while a read is in progress wait for its result. [`SharedRead::invalidate`] discards the result and also
-/// any read in progress, so nobody who writes and then reads gets old data.
+/// Callers that arrive while a read is in progress wait for its result. [`SharedRead::invalidate`]
+/// discards the result and also any read in progress, so nobody who writes and then reads gets old
+/// data.
 pub struct SharedRead<T> {
     state: Arc<Mutex<State<T>>>,
 }
@@ -24,13 +25,20 @@ struct State<T> {
     /// Number of invalidations.
     epoch: u64,
     cached: Option<(Instant, Arc<T>)>,
-    /// Weak, so that a read ends when everyone who waits for it is dropped. The next caller then starts a new one.
+    /// Weak, so that a read ends when everyone who waits for it is dropped. The next caller then
+    /// starts a new one.
     in_progress: Option<WeakShared<Request<T>>>,
 }
 
 impl<T> Default for SharedRead<T> {
     fn default() -> Self {
-        Self { state: Arc::new(Mutex::new(State { epoch: 0, cached: None, in_progress: None })) }
+        Self {
+            state: Arc::new(Mutex::new(State {
+                epoch: 0,
+                cached: None,
+                in_progress: None,
+            })),
+        }
     }
 }
 
@@ -59,7 +67,11 @@ impl<T: Send + Sync + 'static> SharedRead<T> {
         request.await
     }
 
-    fn start(&self, epoch: u64, read: impl Future<Output = Result<T>> + Send + 'static) -> Request<T> {
+    fn start(
+        &self,
+        epoch: u64,
+        read: impl Future<Output = Result<T>> + Send + 'static,
+    ) -> Request<T> {
         let state = Arc::clone(&self.state);
         let started = Instant::now();
         async move {
@@ -98,7 +110,9 @@ mod tests {
 
     const AGE: Duration = Duration::from_mins(1);
 
-    fn read(count: &Arc<AtomicUsize>) -> impl Future<Output = Result<usize>> + Send + 'static + use<> {
+    fn read(
+        count: &Arc<AtomicUsize>,
+    ) -> impl Future<Output = Result<usize>> + Send + 'static + use<> {
         let count = Arc::clone(count);
         async move {
             tokio::task::yield_now().await;
@@ -110,7 +124,8 @@ mod tests {
     async fn concurrent_callers_share_one_read() {
         let shared = SharedRead::default();
         let count = Arc::new(AtomicUsize::new(0));
-        let results = futures_util::future::join_all((0..50).map(|_| shared.get(AGE, || read(&count)))).await;
+        let results =
+            futures_util::future::join_all((0..50).map(|_| shared.get(AGE, || read(&count)))).await;
         assert!(results.into_iter().all(|result| *result.unwrap() == 1));
         assert_eq!(count.load(Ordering::SeqCst), 1);
     }
@@ -126,14 +141,23 @@ mod tests {
         };
         let (before, after) = futures_util::future::join(before, after).await;
         assert_eq!((*before.unwrap(), *after.unwrap()), (1, 2));
-        assert_eq!(*shared.get(AGE, || read(&count)).await.unwrap(), 2, "the later result is cached");
+        assert_eq!(
+            *shared.get(AGE, || read(&count)).await.unwrap(),
+            2,
+            "the later result is cached"
+        );
     }
 
     #[tokio::test]
     async fn a_dropped_read_is_started_again() {
         let shared = SharedRead::default();
         let count = Arc::new(AtomicUsize::new(0));
-        assert!(shared.get(AGE, std::future::pending::<Result<usize>>).now_or_never().is_none());
+        assert!(
+            shared
+                .get(AGE, std::future::pending::<Result<usize>>)
+                .now_or_never()
+                .is_none()
+        );
         assert_eq!(*shared.get(AGE, || read(&count)).await.unwrap(), 1);
     }
 }

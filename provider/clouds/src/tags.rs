@@ -19,7 +19,8 @@ pub const KIND: &str = "inferadb.com/kind";
 pub const NAME: &str = "inferadb.com/name";
 /// Ownership ID. On anchors.
 pub const OWNERSHIP_ID: &str = "inferadb.com/claim";
-/// Whether the resource was created completely: [`FINISHED`], [`UNFINISHED`] or [`RESTORING`]. On anchors.
+/// Whether the resource was created completely: [`FINISHED`], [`UNFINISHED`] or [`RESTORING`]. On
+/// anchors.
 pub const COMPLETION: &str = "inferadb.com/state";
 /// Whether the resource must not be deleted. On anchors.
 pub const PROTECTED: &str = "inferadb.com/deletion-protection";
@@ -33,9 +34,11 @@ pub const ROLE: &str = "inferadb.com/role";
 pub const POOL: &str = "inferadb.com/pool";
 /// Index in the control plane or the pool. On machines.
 pub const INDEX: &str = "inferadb.com/index";
-/// Fingerprint of the secrets and other values that cannot change after the machine has booted. On machines.
+/// Fingerprint of the secrets and other values that cannot change after the machine has booted. On
+/// machines.
 pub const BUNDLE: &str = "inferadb.com/bundle";
-/// ID of the machine that this one replaces, or on AWS its client token if EC2 no longer returns the ID. On machines.
+/// ID of the machine that this one replaces, or on AWS its client token if EC2 no longer returns
+/// the ID. On machines.
 pub const REPLACES: &str = "inferadb.com/replaces";
 /// Value of [`COMPLETION`] once the resource was created completely.
 pub const FINISHED: &str = "finished";

@@ -1,5 +1,5 @@
-//! Token issuers: public documents with which a cloud verifies the service-account tokens of a cluster, so that its pods can
-//! assume roles.
+//! Token issuers: public documents with which a cloud verifies the service-account tokens of a
+//! cluster, so that its pods can assume roles.
 
 use std::collections::BTreeMap;
 
@@ -21,22 +21,35 @@ pub trait TokenIssuerApi: Send + Sync {
         Ok(true)
     }
 
-    /// Publishes the documents, and makes the cloud trust the issuer. [`crate::ClusterApi::delete_cluster`] deletes both.
-    async fn apply_token_issuer(&self, cluster: &ClusterRef, spec: &TokenIssuerSpec) -> Result<TokenIssuer> {
+    /// Publishes the documents, and makes the cloud trust the issuer.
+    /// [`crate::ClusterApi::delete_cluster`] deletes both.
+    async fn apply_token_issuer(
+        &self,
+        cluster: &ClusterRef,
+        spec: &TokenIssuerSpec,
+    ) -> Result<TokenIssuer> {
         let _ = (cluster, spec);
         Err(unsupported())
     }
 
-    /// Returns why the cloud refuses the tokens of a cluster, or accepts those of others, one sentence for each reason.
-    /// [`Self::apply_token_issuer`] reverts all of it. `keys` is [`TokenIssuerSpec::keys`], if the caller knows them.
-    async fn token_issuer_drift(&self, cluster: &AnchorResource, keys: Option<&str>) -> Result<Vec<String>> {
+    /// Returns why the cloud refuses the tokens of a cluster, or accepts those of others, one
+    /// sentence for each reason. [`Self::apply_token_issuer`] reverts all of it. `keys` is
+    /// [`TokenIssuerSpec::keys`], if the caller knows them.
+    async fn token_issuer_drift(
+        &self,
+        cluster: &AnchorResource,
+        keys: Option<&str>,
+    ) -> Result<Vec<String>> {
         let _ = (cluster, keys);
         Ok(Vec::new())
     }
 }
 
 fn unsupported() -> Error {
-    Error::Unsupported { feature: "a token issuer".to_owned(), message: "this cloud has no roles for pods".to_owned() }
+    Error::Unsupported {
+        feature: "a token issuer".to_owned(),
+        message: "this cloud has no roles for pods".to_owned(),
+    }
 }
 
 /// Desired state of a token issuer.
@@ -55,7 +68,8 @@ pub struct TokenIssuerSpec {
 pub struct TokenIssuer {
     /// URL of the issuer.
     pub url: String,
-    /// The cloud's ID of the identity provider (on AWS the ARN). `None` on clouds without roles for pods.
+    /// The cloud's ID of the identity provider (on AWS the ARN). `None` on clouds without roles for
+    /// pods.
     pub provider_id: Option<String>,
 }
 
@@ -68,9 +82,12 @@ pub fn issuer_documents(url: &str, keys: &str) -> BTreeMap<String, String> {
         "response_types_supported": ["id_token"],
         "subject_types_supported": ["public"],
         "id_token_signing_alg_values_supported": ["RS256"],
-        // Optional in OpenID Connect, but not for AWS (IAM user guide, "Create an OpenID Connect (OIDC) identity provider in
-        // IAM").
+        // Optional in OpenID Connect, but not for AWS (IAM user guide, "Create an OpenID Connect
+        // (OIDC) identity provider in IAM").
         "claims_supported": ["aud", "iat", "iss", "sub"],
     });
-    BTreeMap::from([(DISCOVERY.to_owned(), discovery.to_string()), (KEYS.to_owned(), keys.to_owned())])
+    BTreeMap::from([
+        (DISCOVERY.to_owned(), discovery.to_string()),
+        (KEYS.to_owned(), keys.to_owned()),
+    ])
 }

@@ -5,10 +5,12 @@ use zeroize::Zeroizing;
 
 use crate::error::Result;
 
-/// Keeps what machines boot with. Resumed creations, imports and credentials without a state read the secrets from here.
+/// Keeps what machines boot with. Resumed creations, imports and credentials without a state read
+/// the secrets from here.
 ///
-/// A cloud that does not return user data keeps a copy in private storage. [`crate::MachineApi::create_machine`] writes the copy
-/// before it creates the machine, so that no machine has secrets that are stored nowhere.
+/// A cloud that does not return user data keeps a copy in private storage.
+/// [`crate::MachineApi::create_machine`] writes the copy before it creates the machine, so that no
+/// machine has secrets that are stored nowhere.
 #[async_trait]
 pub trait UserDataApi: Send + Sync {
     /// Checks that user data fits the cloud's limit once it is encoded.
@@ -17,8 +19,8 @@ pub trait UserDataApi: Send + Sync {
     /// Returns the decoded user data of a machine, or `None` if the cloud does not have it.
     async fn user_data(&self, machine_id: &str) -> Result<Option<Zeroizing<Vec<u8>>>>;
 
-    /// Removes the user data from a machine that has its config on its disk, on clouds that show it to every viewer. The copy
-    /// stays.
+    /// Removes the user data from a machine that has its config on its disk, on clouds that show it
+    /// to every viewer. The copy stays.
     async fn hide_user_data(&self, machine_id: &str) -> Result<()> {
         let _ = machine_id;
         Ok(())
@@ -27,7 +29,10 @@ pub trait UserDataApi: Send + Sync {
 
 /// User data that exceeds the cloud's limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the encoded machine config has {size} bytes; this cloud accepts at most {limit} bytes of user data")]
+#[error(
+    "the encoded machine config has {size} bytes; this cloud accepts at most {limit} bytes of \
+     user data"
+)]
 pub struct UserDataTooLarge {
     /// Size in bytes in the cloud's encoding.
     pub size: usize,

@@ -36,39 +36,107 @@ fn rows(cloud: ProviderType) -> Vec<(&'static str, &'static str, Support)> {
     } = cloud.descriptor().capabilities;
     vec![
         ("DNS record", "`dns`", dns),
-        ("Failover in its own DNS", "`dns.failover`, `dns.health_check`", dns_failover),
+        (
+            "Failover in its own DNS",
+            "`dns.failover`, `dns.health_check`",
+            dns_failover,
+        ),
         ("Existing network", "`network`", existing_networks),
         ("Several zones", "`zones`", zones),
-        ("Private nodes", "`topology`, `public_ingress`, `public_endpoint`", private_topology),
+        (
+            "Private nodes",
+            "`topology`, `public_ingress`, `public_endpoint`",
+            private_topology,
+        ),
         ("Ports on the host", "`ports`", published_ports),
         ("PROXY protocol", "`ingress_proxy_protocol`", proxy_protocol),
         ("Firewall", "`*_allowed_cidrs`", firewall),
-        ("Firewall of internal load balancers", "`*_allowed_cidrs`", internal_firewall),
-        ("Different CIDR blocks for the two APIs", "`*_api_allowed_cidrs`", separate_api_firewalls),
-        ("System extensions", "`extensions`, `schematic_id`", extensions),
-        ("Spot and autoscaling pools", "`spot`, `autoscaling`", groups),
+        (
+            "Firewall of internal load balancers",
+            "`*_allowed_cidrs`",
+            internal_firewall,
+        ),
+        (
+            "Different CIDR blocks for the two APIs",
+            "`*_api_allowed_cidrs`",
+            separate_api_firewalls,
+        ),
+        (
+            "System extensions",
+            "`extensions`, `schematic_id`",
+            extensions,
+        ),
+        (
+            "Spot and autoscaling pools",
+            "`spot`, `autoscaling`",
+            groups,
+        ),
         ("Maximum spot price", "`spot.max_price`", spot_max_price),
-        ("On-demand nodes in spot pools", "`spot.on_demand_base`", spot_on_demand_base),
-        ("Several types in a spot pool", "`spot.instance_types`", spot_instance_types),
+        (
+            "On-demand nodes in spot pools",
+            "`spot.on_demand_base`",
+            spot_on_demand_base,
+        ),
+        (
+            "Several types in a spot pool",
+            "`spot.instance_types`",
+            spot_instance_types,
+        ),
         ("Root disks", "`disk_size`, `disk_type`", root_disks),
-        ("Another type for existing disks", "`disk_type`", disk_type_changes),
-        ("Cloud controller manager, volumes", "`cloud_integration`", cloud_integration),
-        ("Adding them to a running cluster", "`cloud_integration`", late_integration),
-        ("Kubelets log in to the registry", "`registry_credentials`", registry_credentials),
-        ("Keys and owners of snapshot buckets", "`etcd_snapshots.aws`, `restore_from.aws`", bucket_security),
-        ("Versioned backups", "`noncurrent_days`, `abort_incomplete_days`, `retention_days`", durable_backups),
+        (
+            "Another type for existing disks",
+            "`disk_type`",
+            disk_type_changes,
+        ),
+        (
+            "Cloud controller manager, volumes",
+            "`cloud_integration`",
+            cloud_integration,
+        ),
+        (
+            "Adding them to a running cluster",
+            "`cloud_integration`",
+            late_integration,
+        ),
+        (
+            "Kubelets log in to the registry",
+            "`registry_credentials`",
+            registry_credentials,
+        ),
+        (
+            "Keys and owners of snapshot buckets",
+            "`etcd_snapshots.aws`, `restore_from.aws`",
+            bucket_security,
+        ),
+        (
+            "Versioned backups",
+            "`noncurrent_days`, `abort_incomplete_days`, `retention_days`",
+            durable_backups,
+        ),
         ("Archived backups", "`archive_after_days`", backup_archive),
         ("Replicated backups", "`replica`", backup_replicas),
     ]
 }
 
 fn table() -> String {
-    let mut lines = vec!["| feature | attributes |".to_owned(), "| --- | --- |".to_owned()];
-    lines.extend(rows(ProviderType::Aws).iter().map(|(feature, attributes, _)| format!("| {feature} | {attributes} |")));
+    let mut lines = vec![
+        "| feature | attributes |".to_owned(),
+        "| --- | --- |".to_owned(),
+    ];
+    lines.extend(
+        rows(ProviderType::Aws)
+            .iter()
+            .map(|(feature, attributes, _)| format!("| {feature} | {attributes} |")),
+    );
     for cloud in ProviderType::ALL {
         let name = format!("`{cloud}`");
-        let cells = rows(*cloud).into_iter().map(|(_, _, support)| if support.is_supported() { "yes" } else { "no" });
-        for (line, cell) in lines.iter_mut().zip([name.as_str(), "---"].into_iter().chain(cells)) {
+        let cells = rows(*cloud)
+            .into_iter()
+            .map(|(_, _, support)| if support.is_supported() { "yes" } else { "no" });
+        for (line, cell) in lines
+            .iter_mut()
+            .zip([name.as_str(), "---"].into_iter().chain(cells))
+        {
             *line = format!("{line} {cell} |");
         }
     }

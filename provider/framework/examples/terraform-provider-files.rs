@@ -7,9 +7,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tf_provider::{
-    ApplyContext, ConfigureContext, DataSource, DefaultTimeouts, Diagnostic, Diagnostics, EphemeralResource, ErasedDataSource,
-    ErasedEphemeralResource, ErasedResource, Lease, Model, OpenResult, PlanContext, Provider, ReadContext, ReadResult, Resource,
-    Timeouts, Value, path,
+    ApplyContext, ConfigureContext, DataSource, DefaultTimeouts, Diagnostic, Diagnostics,
+    EphemeralResource, ErasedDataSource, ErasedEphemeralResource, ErasedResource, Lease, Model,
+    OpenResult, PlanContext, Provider, ReadContext, ReadResult, Resource, Timeouts, Value, path,
 };
 use tokio::fs;
 
@@ -28,14 +28,22 @@ struct Files;
 
 impl Provider for Files {
     const NAME: &'static str = "files";
-    const ISSUES_URL: Option<&'static str> = Some("https://github.com/example/terraform-provider-files/issues");
+    const ISSUES_URL: Option<&'static str> =
+        Some("https://github.com/example/terraform-provider-files/issues");
     type Config = Config;
     type ProviderData = Directory;
 
-    async fn configure(&self, _cx: &ConfigureContext, config: Config) -> Result<Arc<Directory>, Diagnostics> {
+    async fn configure(
+        &self,
+        _cx: &ConfigureContext,
+        config: Config,
+    ) -> Result<Arc<Directory>, Diagnostics> {
         let Value::Known(directory) = config.directory else {
             return Err(Diagnostic::error("`directory` is not known until apply")
-                .detail("The provider needs it to read the files. Apply the resources that it depends on first, with `-target`.")
+                .detail(
+                    "The provider needs it to read the files. Apply the resources that it \
+                     depends on first, with `-target`.",
+                )
                 .at(path!("directory"))
                 .into());
         };
@@ -73,7 +81,13 @@ struct File {
 }
 
 fn validate_name(name: &str) -> Result<(), String> {
-    if name.contains('/') { Err(format!("`{name}` contains a slash. Use a file name without a directory.")) } else { Ok(()) }
+    if name.contains('/') {
+        Err(format!(
+            "`{name}` contains a slash. Use a file name without a directory."
+        ))
+    } else {
+        Ok(())
+    }
 }
 
 struct FileResource;
@@ -105,18 +119,31 @@ impl Resource for FileResource {
         Ok(())
     }
 
-    async fn create(&self, cx: &ApplyContext<Self>, _planned_private: (), plan: File) -> Result<(File, ()), Diagnostics> {
+    async fn create(
+        &self,
+        cx: &ApplyContext<Self>,
+        _planned_private: (),
+        plan: File,
+    ) -> Result<(File, ()), Diagnostics> {
         let file_path = cx.provider_data.path_of(&plan);
         if fs::try_exists(&file_path).await.unwrap_or(false) {
             return Err(Diagnostic::error("The file already exists")
-                .detail(format!("Choose a different `name`, or delete `{}`.", file_path.display()))
+                .detail(format!(
+                    "Choose a different `name`, or delete `{}`.",
+                    file_path.display()
+                ))
                 .at(path!("name"))
                 .into());
         }
         cx.provider_data.write(plan).await
     }
 
-    async fn read(&self, cx: &ReadContext<Directory>, _private: Option<()>, mut state: File) -> ReadResult<Self> {
+    async fn read(
+        &self,
+        cx: &ReadContext<Directory>,
+        _private: Option<()>,
+        mut state: File,
+    ) -> ReadResult<Self> {
         let file_path = cx.provider_data.path_of(&state);
         match fs::read_to_string(&file_path).await {
             Ok(content) => {
@@ -149,7 +176,9 @@ impl Resource for FileResource {
     ) -> Result<(), Diagnostics> {
         let file_path = cx.provider_data.path_of(&prior);
         match fs::remove_file(&file_path).await {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(io_error("Cannot delete the file", &error).into()),
+            Err(error) if error.kind() != io::ErrorKind::NotFound => {
+                Err(io_error("Cannot delete the file", &error).into())
+            }
             // A file that is already gone counts as deleted.
             _ => Ok(()),
         }
@@ -163,7 +192,9 @@ impl Directory {
 
     async fn write(&self, mut file: File) -> Result<(File, ()), Diagnostics> {
         let content = file.content.as_str().unwrap_or_default();
-        fs::write(self.path_of(&file), content).await.map_err(|error| io_error("Cannot write the file", &error))?;
+        fs::write(self.path_of(&file), content)
+            .await
+            .map_err(|error| io_error("Cannot write the file", &error))?;
         file.size = size(content);
         Ok((file, ()))
     }
@@ -192,12 +223,20 @@ impl DataSource for ListDataSource {
     type ProviderData = Directory;
     type Model = List;
 
-    async fn read(&self, cx: &ReadContext<Directory>, mut config: List) -> Result<List, Diagnostics> {
+    async fn read(
+        &self,
+        cx: &ReadContext<Directory>,
+        mut config: List,
+    ) -> Result<List, Diagnostics> {
         let cannot_list = |error: io::Error| io_error("Cannot list the directory", &error);
-        let mut entries = fs::read_dir(&cx.provider_data.0).await.map_err(cannot_list)?;
+        let mut entries = fs::read_dir(&cx.provider_data.0)
+            .await
+            .map_err(cannot_list)?;
         let mut names = Vec::new();
         while let Some(entry) = entries.next_entry().await.map_err(cannot_list)? {
-            names.push(Value::Known(entry.file_name().to_string_lossy().into_owned()));
+            names.push(Value::Known(
+                entry.file_name().to_string_lossy().into_owned(),
+            ));
         }
         names.sort();
         config.names = names.into();
@@ -225,9 +264,13 @@ impl EphemeralResource for SecretResource {
     type Private = ();
 
     async fn open(&self, cx: &ReadContext<Directory>, mut config: Secret) -> OpenResult<Self> {
-        let file_path = cx.provider_data.0.join(config.name.as_str().unwrap_or_default());
-        let content =
-            fs::read_to_string(file_path).await.map_err(|error| io_error("Cannot read the secret", &error).at(path!("name")))?;
+        let file_path = cx
+            .provider_data
+            .0
+            .join(config.name.as_str().unwrap_or_default());
+        let content = fs::read_to_string(file_path)
+            .await
+            .map_err(|error| io_error("Cannot read the secret", &error).at(path!("name")))?;
         config.content = content.into();
         Ok((config, Lease::default()))
     }

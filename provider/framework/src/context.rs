@@ -27,8 +27,8 @@ impl Warnings {
     }
 }
 
-/// Locks the mutex and ignores poisoning. Each caller does one simple operation, such as a push or an assignment, so a panic
-/// cannot leave the value half-written.
+/// Locks the mutex and ignores poisoning. Each caller does one simple operation, such as a push or
+/// an assignment, so a panic cannot leave the value half-written.
 pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -54,7 +54,8 @@ impl ConfigureContext {
 pub struct PlanContext<P> {
     /// The result of [`Provider::configure`](crate::Provider::configure).
     pub provider_data: Arc<P>,
-    /// Cancelled when the user interrupts Terraform. Use it to stop tasks that you spawn. The operation's own future is dropped.
+    /// Cancelled when the user interrupts Terraform. Use it to stop tasks that you spawn. The
+    /// operation's own future is dropped.
     pub stop: CancellationToken,
     /// When the operation times out.
     pub deadline: Instant,
@@ -68,7 +69,8 @@ impl<P> PlanContext<P> {
         self.warnings.push(diagnostic);
     }
 
-    /// Plans to replace the resource because of the change at `path`. Terraform ignores paths whose value does not change.
+    /// Plans to replace the resource because of the change at `path`. Terraform ignores paths whose
+    /// value does not change.
     pub fn require_replace(&self, path: Path) {
         lock(&self.requires_replace).push(path);
     }
@@ -78,7 +80,8 @@ impl<P> PlanContext<P> {
 pub struct ReadContext<P> {
     /// The result of [`Provider::configure`](crate::Provider::configure).
     pub provider_data: Arc<P>,
-    /// Cancelled when the user interrupts Terraform. Use it to stop tasks that you spawn. The operation's own future is dropped.
+    /// Cancelled when the user interrupts Terraform. Use it to stop tasks that you spawn. The
+    /// operation's own future is dropped.
     pub stop: CancellationToken,
     /// When the operation times out.
     pub deadline: Instant,
@@ -96,7 +99,8 @@ impl<P> ReadContext<P> {
 pub struct ApplyContext<R: Resource + ?Sized> {
     /// The result of [`Provider::configure`](crate::Provider::configure).
     pub provider_data: Arc<R::ProviderData>,
-    /// Cancelled when the user interrupts Terraform. Use it to stop tasks that you spawn. The operation's own future is dropped.
+    /// Cancelled when the user interrupts Terraform. Use it to stop tasks that you spawn. The
+    /// operation's own future is dropped.
     pub stop: CancellationToken,
     /// When the operation times out.
     pub deadline: Instant,
@@ -113,8 +117,8 @@ pub(crate) struct EncodedState {
 }
 
 impl<R: Resource> ApplyContext<R> {
-    /// Records what exists now. If the operation does not complete, this becomes the state, with null for unknown values.
-    /// Call it whenever something was created, changed or deleted.
+    /// Records what exists now. If the operation does not complete, this becomes the state, with
+    /// null for unknown values. Call it whenever something was created, changed or deleted.
     pub fn checkpoint(&self, model: &R::Model, private: &R::Private) {
         match private::encode_state(Some(private)) {
             Ok(private) => {
@@ -123,7 +127,9 @@ impl<R: Resource> ApplyContext<R> {
             }
             Err(error) => self.warn(
                 Diagnostic::warning("Cannot save progress")
-                    .detail(format!("The private state cannot be encoded as JSON: {error}."))
+                    .detail(format!(
+                        "The private state cannot be encoded as JSON: {error}."
+                    ))
                     .bug(),
             ),
         }
@@ -137,18 +143,24 @@ impl<R: Resource> ApplyContext<R> {
 
 impl<P> fmt::Debug for PlanContext<P> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("PlanContext").field("deadline", &self.deadline).finish_non_exhaustive()
+        f.debug_struct("PlanContext")
+            .field("deadline", &self.deadline)
+            .finish_non_exhaustive()
     }
 }
 
 impl<P> fmt::Debug for ReadContext<P> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("ReadContext").field("deadline", &self.deadline).finish_non_exhaustive()
+        f.debug_struct("ReadContext")
+            .field("deadline", &self.deadline)
+            .finish_non_exhaustive()
     }
 }
 
 impl<R: Resource> fmt::Debug for ApplyContext<R> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("ApplyContext").field("deadline", &self.deadline).finish_non_exhaustive()
+        f.debug_struct("ApplyContext")
+            .field("deadline", &self.deadline)
+            .finish_non_exhaustive()
     }
 }

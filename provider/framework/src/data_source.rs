@@ -19,13 +19,14 @@ pub trait DataSource: Send + Sync + 'static {
     /// The `data` block.
     type Model: Model;
 
-    /// Validates attributes that depend on each other. Accept values that are unknown: they are validated again later.
+    /// Validates attributes that depend on each other. Accept values that are unknown: they are
+    /// validated again later.
     fn validate(&self, config: &Self::Model, diagnostics: &mut Diagnostics) {
         let _ = (config, diagnostics);
     }
 
-    /// Reads the data source and returns `config` with its computed attributes set. All values of `config` are known, and
-    /// defaults are applied.
+    /// Reads the data source and returns `config` with its computed attributes set. All values of
+    /// `config` are known, and defaults are applied.
     fn read(
         &self,
         cx: &ReadContext<Self::ProviderData>,

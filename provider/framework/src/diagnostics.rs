@@ -44,7 +44,13 @@ impl Diagnostic {
     }
 
     fn new(severity: Severity, summary: impl Into<String>) -> Self {
-        Self { severity, summary: summary.into(), detail: String::new(), path: Path::root(), is_bug: false }
+        Self {
+            severity,
+            summary: summary.into(),
+            detail: String::new(),
+            path: Path::root(),
+            is_bug: false,
+        }
     }
 
     /// Sets the detail: the cause, what exists now, and the next step, in sentences.
@@ -61,8 +67,9 @@ impl Diagnostic {
         self
     }
 
-    /// Marks the cause as a bug in the provider. The detail that users see then ends with a request to report it, at
-    /// [`Provider::ISSUES_URL`](crate::Provider::ISSUES_URL) if the provider has one.
+    /// Marks the cause as a bug in the provider. The detail that users see then ends with a request
+    /// to report it, at [`Provider::ISSUES_URL`](crate::Provider::ISSUES_URL) if the provider has
+    /// one.
     #[must_use]
     pub fn bug(mut self) -> Self {
         self.is_bug = true;
@@ -125,7 +132,9 @@ impl Diagnostics {
 
     /// Returns whether the list contains an error.
     pub fn has_errors(&self) -> bool {
-        self.0.iter().any(|diagnostic| diagnostic.severity == Severity::Error)
+        self.0
+            .iter()
+            .any(|diagnostic| diagnostic.severity == Severity::Error)
     }
 
     /// Returns whether the list is empty.
@@ -140,7 +149,13 @@ impl Diagnostics {
 
     /// Turns all errors into warnings.
     pub(crate) fn into_warnings(self) -> Self {
-        self.0.into_iter().map(|diagnostic| Diagnostic { severity: Severity::Warning, ..diagnostic }).collect()
+        self.0
+            .into_iter()
+            .map(|diagnostic| Diagnostic {
+                severity: Severity::Warning,
+                ..diagnostic
+            })
+            .collect()
     }
 
     /// Returns an iterator over the diagnostics.
@@ -148,8 +163,8 @@ impl Diagnostics {
         self.0.iter()
     }
 
-    /// Returns `Err` with the whole list if it contains an error. Otherwise, warnings are dropped: pass them to the
-    /// context's `warn` to show them.
+    /// Returns `Err` with the whole list if it contains an error. Otherwise, warnings are dropped:
+    /// pass them to the context's `warn` to show them.
     pub fn into_result(self) -> Result<(), Self> {
         if self.has_errors() { Err(self) } else { Ok(()) }
     }

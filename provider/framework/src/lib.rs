@@ -1,20 +1,22 @@
 //! Write Terraform and OpenTofu providers in Rust.
 //!
-//! The crate implements version 5 of Terraform's plugin protocol: the process and its handshake, schemas, plans, state,
-//! timeouts and diagnostics. A provider implements these traits:
+//! The crate implements version 5 of Terraform's plugin protocol: the process and its handshake,
+//! schemas, plans, state, timeouts and diagnostics. A provider implements these traits:
 //!
-//! - [`Provider`]: the `provider` block, and the lists of resources, data sources and ephemeral resources
-//! - [`Resource`]: a type of `resource` block, with its plan, create, read, update, delete and import
+//! - [`Provider`]: the `provider` block, and the lists of resources, data sources and ephemeral
+//!   resources
+//! - [`Resource`]: a type of `resource` block, with its plan, create, read, update, delete and
+//!   import
 //! - [`DataSource`]: a type of `data` block
 //! - [`EphemeralResource`]: a type of `ephemeral` block, whose data is not stored
 //!
 //! # Write a provider
 //!
-//! `examples/terraform-provider-files.rs` is a complete provider with a resource, a data source and an ephemeral
-//! resource. Copy it to start your own.
+//! `examples/terraform-provider-files.rs` is a complete provider with a resource, a data source and
+//! an ephemeral resource. Copy it to start your own.
 //!
-//! **Blocks are structs** with `#[derive(Model)]`. Doc comments are the descriptions that users see. Each field is a [`Value`],
-//! which is known, null, or unknown until apply:
+//! **Blocks are structs** with `#[derive(Model)]`. Doc comments are the descriptions that users
+//! see. Each field is a [`Value`], which is known, null, or unknown until apply:
 //!
 //! ```
 //! use tf_provider::{Model, Timeouts, Value};
@@ -41,11 +43,13 @@
 //! }
 //! ```
 //!
-//! **Operations are async methods** that receive and return these structs. Terraform first plans a change: the crate combines
-//! configuration, defaults and prior state, and [`Resource::plan_create`] or [`Resource::plan_update`] can modify the result.
-//! Then it applies the plan: [`Resource::create`] returns the planned struct with all unknown values set.
+//! **Operations are async methods** that receive and return these structs. Terraform first plans a
+//! change: the crate combines configuration, defaults and prior state, and
+//! [`Resource::plan_create`] or [`Resource::plan_update`] can modify the result. Then it applies
+//! the plan: [`Resource::create`] returns the planned struct with all unknown values set.
 //!
-//! **Errors are [`Diagnostics`]**. Add the path of an attribute, and Terraform shows its line in the configuration:
+//! **Errors are [`Diagnostics`]**. Add the path of an attribute, and Terraform shows its line in
+//! the configuration:
 //!
 //! ```
 //! use tf_provider::{Diagnostic, path};
@@ -99,17 +103,18 @@
 //!    $ TF_CLI_CONFIG_FILE=dev.tfrc terraform apply
 //!    ```
 //!
-//! To see the provider's log, set `TF_LOG_PROVIDER=DEBUG`. To run the provider in a debugger, start it with
-//! `--debug=registry.terraform.io/example/files`; see [`serve()`].
+//! To see the provider's log, set `TF_LOG_PROVIDER=DEBUG`. To run the provider in a debugger, start
+//! it with `--debug=registry.terraform.io/example/files`; see [`serve()`].
 //!
 //! # How a request is handled
 //!
 //! A request passes through these private modules:
 //!
 //! 1. `serve` accepts Terraform's connection.
-//! 2. `service` has the methods of the protocol. It finds the resource and decodes the values into `cty`, which has
-//!    Terraform's types.
-//! 3. `erased` converts them to the resource's structs, and calls the resource with a timeout (`runner`).
+//! 2. `service` has the methods of the protocol. It finds the resource and decodes the values into
+//!    `cty`, which has Terraform's types.
+//! 3. `erased` converts them to the resource's structs, and calls the resource with a timeout
+//!    (`runner`).
 //! 4. `consistency` checks plans and results against Terraform's rules.
 
 // For the code that the derive macros generate.
@@ -169,7 +174,9 @@ pub use value::Value;
 pub mod __private {
     pub use crate::cty::{Cty, Type};
     pub use crate::diagnostics::{Diagnostic, Diagnostics};
-    pub use crate::model::{AttributeField, AttributeValue, BlockField, BlockValue, ObjectReader, run_validator};
+    pub use crate::model::{
+        AttributeField, AttributeValue, BlockField, BlockValue, ObjectReader, run_validator,
+    };
     pub use crate::path::Path;
     pub use crate::schema::{Attribute, Block, NestedBlock, Nesting, description};
 }

@@ -5,7 +5,7 @@
 pub(crate) enum Lifetime {
     /// A Terraform command has started the process. The process does not outlive the command.
     OneCommand,
-    /// A developer has started it with `--debug`. It serves one Terraform command after another, until the developer presses
-    /// Ctrl-C.
+    /// A developer has started it with `--debug`. It serves one Terraform command after another,
+    /// until the developer presses Ctrl-C.
     ManyCommands,
 }

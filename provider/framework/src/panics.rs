@@ -10,7 +10,8 @@ use futures_util::FutureExt;
 use crate::diagnostics::Diagnostic;
 
 thread_local! {
-    /// Source location of the last panic on this thread. A future's panic is caught on the thread where it happens.
+    /// Source location of the last panic on this thread. A future's panic is caught on the thread
+    /// where it happens.
     static LAST_LOCATION: RefCell<Option<String>> = const { RefCell::new(None) };
 }
 
@@ -27,20 +28,37 @@ pub(crate) fn install_hook() {
     }));
 }
 
-/// Runs `future` and returns an error if it panics. `description` starts the error's first sentence: "Creating `example_disk`".
-pub(crate) async fn catch_panic<T>(description: &str, future: impl Future<Output = T>) -> Result<T, Diagnostic> {
-    AssertUnwindSafe(future).catch_unwind().await.map_err(|payload| diagnostic(description, &*payload))
+/// Runs `future` and returns an error if it panics. `description` starts the error's first
+/// sentence: "Creating `example_disk`".
+pub(crate) async fn catch_panic<T>(
+    description: &str,
+    future: impl Future<Output = T>,
+) -> Result<T, Diagnostic> {
+    AssertUnwindSafe(future)
+        .catch_unwind()
+        .await
+        .map_err(|payload| diagnostic(description, &*payload))
 }
 
 /// Runs `f` and returns an error if it panics.
-pub(crate) fn catch_panic_sync<T>(description: &str, f: impl FnOnce() -> T) -> Result<T, Diagnostic> {
+pub(crate) fn catch_panic_sync<T>(
+    description: &str,
+    f: impl FnOnce() -> T,
+) -> Result<T, Diagnostic> {
     panic::catch_unwind(AssertUnwindSafe(f)).map_err(|payload| diagnostic(description, &*payload))
 }
 
 fn diagnostic(description: &str, payload: &(dyn Any + Send)) -> Diagnostic {
     let location = LAST_LOCATION.with(|last| last.borrow_mut().take());
-    let location = location.map(|location| format!(" at {location}")).unwrap_or_default();
-    Diagnostic::error("The provider crashed").detail(format!("{description} panicked{location}: {}.", message(payload))).bug()
+    let location = location
+        .map(|location| format!(" at {location}"))
+        .unwrap_or_default();
+    Diagnostic::error("The provider crashed")
+        .detail(format!(
+            "{description} panicked{location}: {}.",
+            message(payload)
+        ))
+        .bug()
 }
 
 fn message(payload: &(dyn Any + Send)) -> &str {

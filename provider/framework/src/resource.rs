@@ -11,27 +11,31 @@ use crate::model::Model;
 use crate::timeouts::{DefaultTimeouts, Timeouts};
 use crate::value::Value;
 
-/// The result of [`Resource::read`]: the state and private state, or `None` if the resource no longer exists.
-pub type ReadResult<R> = Result<Option<(<R as Resource>::Model, Option<<R as Resource>::Private>)>, Diagnostics>;
+/// The result of [`Resource::read`]: the state and private state, or `None` if the resource no
+/// longer exists.
+pub type ReadResult<R> =
+    Result<Option<(<R as Resource>::Model, Option<<R as Resource>::Private>)>, Diagnostics>;
 
 /// A managed resource. Methods can be `async fn`.
 ///
-/// An operation does not need to watch its timeout or the user's interrupt: its future is dropped in both cases. Call
-/// [`ApplyContext::checkpoint`] after each step of a create, update or delete. The last checkpoint becomes the state if the
-/// operation fails, panics, times out or is interrupted.
+/// An operation does not need to watch its timeout or the user's interrupt: its future is dropped
+/// in both cases. Call [`ApplyContext::checkpoint`] after each step of a create, update or delete.
+/// The last checkpoint becomes the state if the operation fails, panics, times out or is
+/// interrupted.
 pub trait Resource: Send + Sync + 'static {
     /// Name of the type without the provider's prefix: `region` for `inferadb_region`.
     const NAME: &'static str;
-    /// Version of the state's schema. Increase it with incompatible changes of [`Resource::Model`], and implement
-    /// [`Resource::upgrade`].
+    /// Version of the state's schema. Increase it with incompatible changes of [`Resource::Model`],
+    /// and implement [`Resource::upgrade`].
     const SCHEMA_VERSION: i64 = 0;
     /// Timeouts that apply if the configuration does not set its own.
     const TIMEOUTS: DefaultTimeouts;
-    /// Whether the next apply resumes an incomplete create. This only changes the advice after an interrupt, a panic or a
-    /// timeout.
+    /// Whether the next apply resumes an incomplete create. This only changes the advice after an
+    /// interrupt, a panic or a timeout.
     ///
-    /// Terraform taints an incomplete resource, so the next apply calls [`Resource::delete`] and then [`Resource::create`]. To
-    /// resume, `delete` must keep the incomplete resource, and `create` must finish it.
+    /// Terraform taints an incomplete resource, so the next apply calls [`Resource::delete`] and
+    /// then [`Resource::create`]. To resume, `delete` must keep the incomplete resource, and
+    /// `create` must finish it.
     const RESUMES_CREATE: bool = false;
 
     /// The provider's [`ProviderData`](crate::Provider::ProviderData).
@@ -46,12 +50,14 @@ pub trait Resource: Send + Sync + 'static {
     /// Returns the model's `timeouts` block.
     fn timeouts(model: &Self::Model) -> &Value<Timeouts>;
 
-    /// Validates attributes that depend on each other. Accept values that are unknown: they are validated again later.
+    /// Validates attributes that depend on each other. Accept values that are unknown: they are
+    /// validated again later.
     fn validate(&self, config: &Self::Model, diagnostics: &mut Diagnostics) {
         let _ = (config, diagnostics);
     }
 
-    /// Modifies the plan for a new resource. `plan` is the configuration with defaults, and with unknown computed attributes.
+    /// Modifies the plan for a new resource. `plan` is the configuration with defaults, and with
+    /// unknown computed attributes.
     fn plan_create(
         &self,
         cx: &PlanContext<Self::ProviderData>,
@@ -62,8 +68,9 @@ pub trait Resource: Send + Sync + 'static {
         async { Ok(Self::PlannedPrivate::default()) }
     }
 
-    /// Modifies the plan for an update. `plan` is the configuration with defaults, and with the prior values of computed
-    /// attributes: set those that will change to unknown. If `plan` equals `prior`, there is no update.
+    /// Modifies the plan for an update. `plan` is the configuration with defaults, and with the
+    /// prior values of computed attributes: set those that will change to unknown. If `plan` equals
+    /// `prior`, there is no update.
     fn plan_update(
         &self,
         cx: &PlanContext<Self::ProviderData>,
@@ -115,8 +122,8 @@ pub trait Resource: Send + Sync + 'static {
 
     /// Deletes the resource. `planned_private` is the result of [`Resource::plan_destroy`].
     ///
-    /// In a replacement, `planned_private` is the result of [`Resource::plan_create`] for the new resource instead. If the
-    /// resource is replaced because it is tainted, `private` is `None`.
+    /// In a replacement, `planned_private` is the result of [`Resource::plan_create`] for the new
+    /// resource instead. If the resource is replaced because it is tainted, `private` is `None`.
     fn delete(
         &self,
         cx: &ApplyContext<Self>,
@@ -130,12 +137,18 @@ pub trait Resource: Send + Sync + 'static {
         &self,
         cx: &ReadContext<Self::ProviderData>,
         id: &str,
-    ) -> impl Future<Output = Result<(Self::Model, Option<Self::Private>), Diagnostics>> + Send {
+    ) -> impl Future<Output = Result<(Self::Model, Option<Self::Private>), Diagnostics>> + Send
+    {
         let _ = (cx, id);
-        async { Err(Diagnostic::error("Import is not supported").detail("Resources of this type cannot be imported.").into()) }
+        async {
+            Err(Diagnostic::error("Import is not supported")
+                .detail("Resources of this type cannot be imported.")
+                .into())
+        }
     }
 
-    /// Upgrades the state from an older [`Resource::SCHEMA_VERSION`]. Returns `None` if `version` is not supported.
+    /// Upgrades the state from an older [`Resource::SCHEMA_VERSION`]. Returns `None` if `version`
+    /// is not supported.
     fn upgrade(
         &self,
         version: i64,

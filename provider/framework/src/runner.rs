@@ -15,7 +15,8 @@ use crate::timeouts::{deadline_after, format_duration};
 pub(crate) struct Runner<'a> {
     /// Describes the operation in error messages: "Creating `example_disk`".
     pub(crate) description: &'a str,
-    /// Sentences for the error message after an interrupt, a panic or a timeout. They tell the user what to do next.
+    /// Sentences for the error message after an interrupt, a panic or a timeout. They tell the user
+    /// what to do next.
     pub(crate) advice: &'a str,
     /// A sentence that tells the user how to increase the timeout, if that is possible.
     pub(crate) timeout_advice: Option<&'a str>,
@@ -31,8 +32,17 @@ impl Runner<'_> {
     }
 
     /// Runs `future`, and drops it if it times out or is interrupted.
-    pub(crate) async fn run<T>(&self, future: impl Future<Output = Result<T, Diagnostics>>) -> Result<T, Diagnostics> {
-        let Self { description, advice, timeout, stop, .. } = self;
+    pub(crate) async fn run<T>(
+        &self,
+        future: impl Future<Output = Result<T, Diagnostics>>,
+    ) -> Result<T, Diagnostics> {
+        let Self {
+            description,
+            advice,
+            timeout,
+            stop,
+            ..
+        } = self;
         tokio::select! {
             biased;
             () = stop.cancelled() => {
@@ -57,7 +67,8 @@ impl Runner<'_> {
 
 /// Runs a blocking function on its own thread, and returns an error if it panics or times out.
 ///
-/// A thread cannot be cancelled. After a timeout, it keeps running until the function returns or the process exits.
+/// A thread cannot be cancelled. After a timeout, it keeps running until the function returns or
+/// the process exits.
 pub(crate) async fn run_blocking<T: Send + 'static>(
     description: &str,
     timeout: Duration,
@@ -66,18 +77,22 @@ pub(crate) async fn run_blocking<T: Send + 'static>(
     let (sender, receiver) = oneshot::channel();
     let name = description.to_owned();
     let run = move || {
-        let result = panics::catch_panic_sync(&name, function).unwrap_or_else(|panic| Err(panic.into()));
+        let result =
+            panics::catch_panic_sync(&name, function).unwrap_or_else(|panic| Err(panic.into()));
         // Nobody receives it after the timeout.
         let _ = sender.send(result);
     };
     if let Err(error) = thread::Builder::new().spawn(run) {
-        return Err(Diagnostic::error("Cannot start a thread").detail(format!("{description} failed: {error}.")).into());
+        return Err(Diagnostic::error("Cannot start a thread")
+            .detail(format!("{description} failed: {error}."))
+            .into());
     }
     if let Ok(Ok(result)) = tokio::time::timeout(timeout, receiver).await {
         return result;
     }
     let detail = format!(
-        "{description} did not complete within {}. Very large values in the configuration can cause this: make them smaller.",
+        "{description} did not complete within {}. Very large values in the configuration can \
+         cause this: make them smaller.",
         format_duration(timeout)
     );
     Err(Diagnostic::error("Timeout").detail(detail).into())
@@ -90,10 +105,14 @@ mod tests {
     #[tokio::test]
     async fn blocking_functions_have_a_timeout() {
         let wait = |time: Duration| {
-            run_blocking("Validating `notes_note`", Duration::from_secs(1), move || {
-                thread::sleep(time);
-                Ok(7)
-            })
+            run_blocking(
+                "Validating `notes_note`",
+                Duration::from_secs(1),
+                move || {
+                    thread::sleep(time);
+                    Ok(7)
+                },
+            )
         };
         assert_eq!(wait(Duration::ZERO).await, Ok(7));
         let errors = wait(Duration::from_secs(10)).await.unwrap_err();

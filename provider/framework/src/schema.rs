@@ -1,4 +1,5 @@
-//! Schemas: the attributes and nested blocks of a block. They are sent to Terraform and used for planning.
+//! Schemas: the attributes and nested blocks of a block. They are sent to Terraform and used for
+//! planning.
 
 use std::collections::BTreeMap;
 
@@ -68,11 +69,16 @@ pub enum Nesting {
     Map,
 }
 
-/// Appends the default and the effect of a change to a description, because the protocol has no fields for them.
+/// Appends the default and the effect of a change to a description, because the protocol has no
+/// fields for them.
 pub fn description(text: &str, default: Option<&Cty>, requires_replace: bool) -> String {
     let default = default.map(|value| format!("Defaults to `{}`.", format_default(value)));
     let replace = requires_replace.then(|| "A change replaces the resource.".to_owned());
-    let parts = [Some(text.to_owned()).filter(|text| !text.is_empty()), default, replace];
+    let parts = [
+        Some(text.to_owned()).filter(|text| !text.is_empty()),
+        default,
+        replace,
+    ];
     parts.into_iter().flatten().collect::<Vec<_>>().join(" ")
 }
 
@@ -92,10 +98,20 @@ fn format_hcl(value: &Cty) -> String {
         Cty::Bool(value) => value.to_string(),
         Cty::Number(number) => number.to_string(),
         Cty::String(text) => format!("{text:?}"),
-        Cty::List(elements) => format!("[{}]", elements.iter().map(format_hcl).collect::<Vec<_>>().join(", ")),
+        Cty::List(elements) => format!(
+            "[{}]",
+            elements
+                .iter()
+                .map(format_hcl)
+                .collect::<Vec<_>>()
+                .join(", ")
+        ),
         Cty::Map(entries) if entries.is_empty() => "{}".to_owned(),
         Cty::Map(entries) => {
-            let entries: Vec<String> = entries.iter().map(|(key, value)| format!("{key} = {}", format_hcl(value))).collect();
+            let entries: Vec<String> = entries
+                .iter()
+                .map(|(key, value)| format!("{key} = {}", format_hcl(value)))
+                .collect();
             format!("{{ {} }}", entries.join(", "))
         }
         Cty::Dynamic(_, value) => format_hcl(value),
@@ -105,15 +121,24 @@ fn format_hcl(value: &Cty) -> String {
 impl Block {
     /// Returns the type of the block's value.
     pub fn ty(&self) -> Type {
-        let attributes = self.attributes.iter().map(|(name, attribute)| (name.clone(), attribute.ty.clone()));
-        let blocks = self.blocks.iter().map(|(name, nested)| (name.clone(), nested.ty()));
+        let attributes = self
+            .attributes
+            .iter()
+            .map(|(name, attribute)| (name.clone(), attribute.ty.clone()));
+        let blocks = self
+            .blocks
+            .iter()
+            .map(|(name, nested)| (name.clone(), nested.ty()));
         Type::Object(attributes.chain(blocks).collect())
     }
 
     /// Returns the value of an empty block.
     pub fn empty(&self) -> Cty {
         let attributes = self.attributes.keys().map(|name| (name.clone(), Cty::Null));
-        let blocks = self.blocks.iter().map(|(name, nested)| (name.clone(), nested.absent()));
+        let blocks = self
+            .blocks
+            .iter()
+            .map(|(name, nested)| (name.clone(), nested.absent()));
         Cty::Map(attributes.chain(blocks).collect())
     }
 
@@ -130,12 +155,18 @@ impl Block {
             let value = match (nested.nesting, entries.remove(name)) {
                 (_, None | Some(Cty::Null)) => nested.absent(),
                 (Nesting::Single | Nesting::Group, Some(value)) => nested.block.fill_missing(value),
-                (Nesting::List | Nesting::Set, Some(Cty::List(blocks))) => {
-                    Cty::List(blocks.into_iter().map(|block| nested.block.fill_missing(block)).collect())
-                }
-                (Nesting::Map, Some(Cty::Map(blocks))) => {
-                    Cty::Map(blocks.into_iter().map(|(label, block)| (label, nested.block.fill_missing(block))).collect())
-                }
+                (Nesting::List | Nesting::Set, Some(Cty::List(blocks))) => Cty::List(
+                    blocks
+                        .into_iter()
+                        .map(|block| nested.block.fill_missing(block))
+                        .collect(),
+                ),
+                (Nesting::Map, Some(Cty::Map(blocks))) => Cty::Map(
+                    blocks
+                        .into_iter()
+                        .map(|(label, block)| (label, nested.block.fill_missing(block)))
+                        .collect(),
+                ),
                 (_, Some(other)) => other,
             };
             filled.insert(name.clone(), value);
@@ -156,7 +187,8 @@ impl NestedBlock {
         }
     }
 
-    /// Returns the value that represents an omitted block: null, an empty collection, or an object with null attributes.
+    /// Returns the value that represents an omitted block: null, an empty collection, or an object
+    /// with null attributes.
     pub fn absent(&self) -> Cty {
         match self.nesting {
             Nesting::Single => Cty::Null,
@@ -179,17 +211,35 @@ mod tests {
         assert_eq!(describe(Cty::Number(3.into())), "A size. Defaults to `3`.");
         assert_eq!(describe(text("gp3")), "A size. Defaults to `gp3`.");
         assert_eq!(describe(text("")), "A size. Defaults to `\"\"`.");
-        assert_eq!(describe(Cty::List(vec![text("a"), text("b")])), "A size. Defaults to `[\"a\", \"b\"]`.");
-        assert_eq!(describe(Cty::Map(BTreeMap::new())), "A size. Defaults to `{}`.");
-        assert_eq!(describe(Cty::Map([("a".to_owned(), Cty::Bool(true))].into())), "A size. Defaults to `{ a = true }`.");
+        assert_eq!(
+            describe(Cty::List(vec![text("a"), text("b")])),
+            "A size. Defaults to `[\"a\", \"b\"]`."
+        );
+        assert_eq!(
+            describe(Cty::Map(BTreeMap::new())),
+            "A size. Defaults to `{}`."
+        );
+        assert_eq!(
+            describe(Cty::Map([("a".to_owned(), Cty::Bool(true))].into())),
+            "A size. Defaults to `{ a = true }`."
+        );
     }
 
     #[test]
     fn descriptions_say_if_a_change_replaces_the_resource() {
         let default = Cty::Bool(true);
         assert_eq!(description("A size.", None, false), "A size.");
-        assert_eq!(description("A size.", None, true), "A size. A change replaces the resource.");
-        assert_eq!(description("A size.", Some(&default), true), "A size. Defaults to `true`. A change replaces the resource.");
-        assert_eq!(description("", Some(&default), false), "Defaults to `true`.");
+        assert_eq!(
+            description("A size.", None, true),
+            "A size. A change replaces the resource."
+        );
+        assert_eq!(
+            description("A size.", Some(&default), true),
+            "A size. Defaults to `true`. A change replaces the resource."
+        );
+        assert_eq!(
+            description("", Some(&default), false),
+            "Defaults to `true`."
+        );
     }
 }

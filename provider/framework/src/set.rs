@@ -3,11 +3,12 @@
 use crate::cty::Cty;
 use crate::value::Value;
 
-/// An unordered collection without duplicates. Unknown elements are kept even if they are equal, because their final
-/// values can differ.
+/// An unordered collection without duplicates. Unknown elements are kept even if they are equal,
+/// because their final values can differ.
 ///
-/// Modify a planned set with [`Set::iter_mut`] instead of rebuilding it. Two elements that look equal can differ after the apply
-/// if they *contain* unknown values. Decoding keeps both, but [`Set::insert`] and `collect` merge them.
+/// Modify a planned set with [`Set::iter_mut`] instead of rebuilding it. Two elements that look
+/// equal can differ after the apply if they *contain* unknown values. Decoding keeps both, but
+/// [`Set::insert`] and `collect` merge them.
 #[derive(Clone, Debug)]
 pub struct Set<T>(Vec<Value<T>>);
 
@@ -24,7 +25,10 @@ impl<T: PartialEq> Set<T> {
     }
 
     /// Decodes a set. Removes duplicates only among wholly known elements.
-    pub(crate) fn decode<E>(elements: Vec<Cty>, decode: impl Fn(Cty) -> Result<Value<T>, E>) -> Result<Self, E> {
+    pub(crate) fn decode<E>(
+        elements: Vec<Cty>,
+        decode: impl Fn(Cty) -> Result<Value<T>, E>,
+    ) -> Result<Self, E> {
         let mut set = Self::new();
         for element in elements {
             if element.is_wholly_known() {
@@ -58,7 +62,8 @@ impl<T> Set<T> {
         self.0.iter()
     }
 
-    /// Returns an iterator that allows modifying the elements. Terraform merges elements that become equal.
+    /// Returns an iterator that allows modifying the elements. Terraform merges elements that
+    /// become equal.
     pub fn iter_mut(&mut self) -> std::slice::IterMut<'_, Value<T>> {
         self.0.iter_mut()
     }
@@ -77,8 +82,13 @@ impl<T> Set<T> {
 impl<T: PartialEq> PartialEq for Set<T> {
     fn eq(&self, other: &Self) -> bool {
         // Unknown elements can repeat, so compare how often each element occurs.
-        let count = |set: &Self, element: &Value<T>| set.iter().filter(|candidate| *candidate == element).count();
-        self.len() == other.len() && self.iter().all(|element| count(self, element) == count(other, element))
+        let count = |set: &Self, element: &Value<T>| {
+            set.iter().filter(|candidate| *candidate == element).count()
+        };
+        self.len() == other.len()
+            && self
+                .iter()
+                .all(|element| count(self, element) == count(other, element))
     }
 }
 
@@ -129,10 +139,25 @@ mod tests {
     #[test]
     fn keeps_equal_elements_that_contain_unknown_values() {
         let twice = |element: Cty| Cty::List(vec![element.clone(), element]);
-        let blocks = |block: Nested| <Set<Nested> as BlockValue>::from_cty(twice(block.to_cty()), &Path::root()).unwrap().len();
-        assert_eq!(blocks(Nested { key: Value::unknown(), computed: Value::Null }), 2);
+        let blocks = |block: Nested| {
+            <Set<Nested> as BlockValue>::from_cty(twice(block.to_cty()), &Path::root())
+                .unwrap()
+                .len()
+        };
+        assert_eq!(
+            blocks(Nested {
+                key: Value::unknown(),
+                computed: Value::Null
+            }),
+            2
+        );
         assert_eq!(blocks(configured("a")), 1);
         let lists = twice(Cty::List(vec![Cty::unknown()]));
-        assert_eq!(<Set<Vec<Value<String>>> as AttributeValue>::from_cty(lists, &Path::root()).unwrap().len(), 2);
+        assert_eq!(
+            <Set<Vec<Value<String>>> as AttributeValue>::from_cty(lists, &Path::root())
+                .unwrap()
+                .len(),
+            2
+        );
     }
 }

@@ -1,14 +1,15 @@
 //! Finds out which command Terraform runs.
 //!
-//! For [`Provider::DESTROYS_DESPITE_ERRORS`](crate::Provider::DESTROYS_DESPITE_ERRORS). Terraform's requests do not name the
-//! command, so this module reads the command line of the parent process.
+//! For [`Provider::DESTROYS_DESPITE_ERRORS`](crate::Provider::DESTROYS_DESPITE_ERRORS). Terraform's
+//! requests do not name the command, so this module reads the command line of the parent process.
 
 use std::env;
 use std::fs;
 use std::os::unix::process::parent_id;
 use std::process::Command;
 
-/// Returns whether the command is `terraform destroy`, or has the option `-destroy`. False if the command line cannot be read.
+/// Returns whether the command is `terraform destroy`, or has the option `-destroy`. False if the
+/// command line cannot be read.
 pub(crate) fn is_destroy() -> bool {
     requests_destroy(&arguments())
 }
@@ -17,9 +18,15 @@ pub(crate) fn is_destroy() -> bool {
 fn arguments() -> Vec<String> {
     let parent = parent_id();
     let command_line: Vec<String> = match fs::read(format!("/proc/{parent}/cmdline")) {
-        Ok(line) => line.split(|byte| *byte == 0).map(|argument| String::from_utf8_lossy(argument).into_owned()).collect(),
+        Ok(line) => line
+            .split(|byte| *byte == 0)
+            .map(|argument| String::from_utf8_lossy(argument).into_owned())
+            .collect(),
         // Without `/proc`, as on macOS.
-        Err(_) => match Command::new("ps").args(["-o", "args=", "-p", &parent.to_string()]).output() {
+        Err(_) => match Command::new("ps")
+            .args(["-o", "args=", "-p", &parent.to_string()])
+            .output()
+        {
             Ok(output) => words(&String::from_utf8_lossy(&output.stdout)),
             Err(_) => Vec::new(),
         },
@@ -39,11 +46,16 @@ fn words(text: &str) -> Vec<String> {
 
 /// Returns the command, such as `plan`. Options such as `-chdir=DIR` can come before it.
 fn command(arguments: &[String]) -> Option<&str> {
-    arguments.iter().find(|argument| !argument.starts_with('-')).map(String::as_str)
+    arguments
+        .iter()
+        .find(|argument| !argument.starts_with('-'))
+        .map(String::as_str)
 }
 
 fn requests_destroy(arguments: &[String]) -> bool {
-    let is_option = |argument: &String| ["-destroy", "--destroy", "-destroy=true", "--destroy=true"].contains(&argument.as_str());
+    let is_option = |argument: &String| {
+        ["-destroy", "--destroy", "-destroy=true", "--destroy=true"].contains(&argument.as_str())
+    };
     command(arguments) == Some("destroy") || arguments.iter().any(is_option)
 }
 

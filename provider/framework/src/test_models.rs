@@ -49,10 +49,16 @@ pub(crate) struct Nested {
 
 /// Returns a nested block as configured.
 pub(crate) fn configured(key: &str) -> Nested {
-    Nested { key: key.into(), computed: Value::Null }
+    Nested {
+        key: key.into(),
+        computed: Value::Null,
+    }
 }
 
 /// Returns a nested block as applied.
 pub(crate) fn applied(key: &str, computed: &str) -> Nested {
-    Nested { key: key.into(), computed: computed.into() }
+    Nested {
+        key: key.into(),
+        computed: computed.into(),
+    }
 }

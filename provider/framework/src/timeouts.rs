@@ -42,16 +42,29 @@ pub struct DefaultTimeouts {
 impl DefaultTimeouts {
     /// Uses the same timeout for all operations.
     pub const fn all(timeout: Duration) -> Self {
-        Self { create: timeout, read: timeout, update: timeout, delete: timeout }
+        Self {
+            create: timeout,
+            read: timeout,
+            update: timeout,
+            delete: timeout,
+        }
     }
 
     /// Adds the defaults to the descriptions of the resource's `timeouts` block.
     pub(crate) fn describe(&self, resource: &mut Block) {
-        let Some(timeouts) = resource.blocks.get_mut("timeouts") else { return };
-        for kind in [TimeoutKind::Create, TimeoutKind::Read, TimeoutKind::Update, TimeoutKind::Delete] {
+        let Some(timeouts) = resource.blocks.get_mut("timeouts") else {
+            return;
+        };
+        for kind in [
+            TimeoutKind::Create,
+            TimeoutKind::Read,
+            TimeoutKind::Update,
+            TimeoutKind::Delete,
+        ] {
             if let Some(attribute) = timeouts.block.attributes.get_mut(kind.attribute()) {
                 let default = format_duration(kind.timeout(&Value::Null, self));
-                attribute.description = description(&attribute.description, Some(&Cty::String(default)), false);
+                attribute.description =
+                    description(&attribute.description, Some(&Cty::String(default)), false);
             }
         }
     }
@@ -78,14 +91,21 @@ impl TimeoutKind {
     }
 
     /// Returns the configured timeout, or the default.
-    pub(crate) fn timeout(self, configured: &Value<Timeouts>, defaults: &DefaultTimeouts) -> Duration {
+    pub(crate) fn timeout(
+        self,
+        configured: &Value<Timeouts>,
+        defaults: &DefaultTimeouts,
+    ) -> Duration {
         let (default, configured) = match (self, configured.known()) {
             (Self::Create, block) => (defaults.create, block.map(|b| &b.create)),
             (Self::Read, block) => (defaults.read, block.map(|b| &b.read)),
             (Self::Update, block) => (defaults.update, block.map(|b| &b.update)),
             (Self::Delete, block) => (defaults.delete, block.map(|b| &b.delete)),
         };
-        configured.and_then(Value::as_str).and_then(parse_duration).unwrap_or(default)
+        configured
+            .and_then(Value::as_str)
+            .and_then(parse_duration)
+            .unwrap_or(default)
     }
 }
 
@@ -103,18 +123,24 @@ pub fn validate_duration(text: &str) -> Result<(), String> {
     match parse_duration(text) {
         Some(_) => Ok(()),
         None => Err(format!(
-            "`{text}` is not a duration between one second and 100 years. Use hours, minutes and seconds in this order, such as `30m`, `1h30m` or `90s`."
+            "`{text}` is not a duration between one second and 100 years. Use hours, minutes and \
+             seconds in this order, such as `30m`, `1h30m` or `90s`."
         )),
     }
 }
 
-/// Parses a duration such as `1h30m`: integers with the units `h`, `m` and `s`, each at most once and in this order. Returns
-/// `None` for zero and for more than a century.
+/// Parses a duration such as `1h30m`: integers with the units `h`, `m` and `s`, each at most once
+/// and in this order. Returns `None` for zero and for more than a century.
 pub fn parse_duration(text: &str) -> Option<Duration> {
-    let units: Vec<&str> = text.split(|c: char| c.is_ascii_digit()).filter(|unit| !unit.is_empty()).collect();
+    let units: Vec<&str> = text
+        .split(|c: char| c.is_ascii_digit())
+        .filter(|unit| !unit.is_empty())
+        .collect();
     // Their order in the alphabet is also that of their size.
-    let is_simple = units.iter().all(|unit| ["h", "m", "s"].contains(unit)) && units.is_sorted_by(|a, b| a < b);
-    go_duration::parse(text).filter(|duration| is_simple && !duration.is_zero() && *duration <= MAX_TIMEOUT)
+    let is_simple =
+        units.iter().all(|unit| ["h", "m", "s"].contains(unit)) && units.is_sorted_by(|a, b| a < b);
+    go_duration::parse(text)
+        .filter(|duration| is_simple && !duration.is_zero() && *duration <= MAX_TIMEOUT)
 }
 
 /// Formats a duration for [`parse_duration`].
@@ -125,8 +151,14 @@ pub fn format_duration(duration: Duration) -> String {
     let rest = seconds % 60;
     let parts = [(hours, "h"), (minutes, "m"), (rest, "s")];
     let parts = parts.iter().filter(|(number, _)| *number > 0);
-    let text = parts.fold(String::new(), |text, (number, unit)| format!("{text}{number}{unit}"));
-    if text.is_empty() { "0s".to_owned() } else { text }
+    let text = parts.fold(String::new(), |text, (number, unit)| {
+        format!("{text}{number}{unit}")
+    });
+    if text.is_empty() {
+        "0s".to_owned()
+    } else {
+        text
+    }
 }
 
 #[cfg(test)]
@@ -135,15 +167,38 @@ mod tests {
 
     #[test]
     fn parses_and_formats_durations() {
-        for (text, seconds) in [("30m", 1800), ("1h30m", 5400), ("90s", 90), ("1h0m1s", 3601)] {
-            assert_eq!(parse_duration(text), Some(Duration::from_secs(seconds)), "{text}");
+        for (text, seconds) in [
+            ("30m", 1800),
+            ("1h30m", 5400),
+            ("90s", 90),
+            ("1h0m1s", 3601),
+        ] {
+            assert_eq!(
+                parse_duration(text),
+                Some(Duration::from_secs(seconds)),
+                "{text}"
+            );
         }
         assert_eq!(format_duration(Duration::from_secs(5401)), "1h30m1s");
     }
 
     #[test]
     fn rejects_invalid_durations() {
-        for text in ["", "0s", "5", "m", "1m1h", "1h1h", "1.5h", "-1m", "1 h", "1d", "5ms", "99999999999999999999h", "1ü"] {
+        for text in [
+            "",
+            "0s",
+            "5",
+            "m",
+            "1m1h",
+            "1h1h",
+            "1.5h",
+            "-1m",
+            "1 h",
+            "1d",
+            "5ms",
+            "99999999999999999999h",
+            "1ü",
+        ] {
             assert_eq!(parse_duration(text), None, "{text}");
         }
     }

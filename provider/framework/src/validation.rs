@@ -1,4 +1,5 @@
-//! Validates configurations: required values, then the validators of attributes, then those of the whole block.
+//! Validates configurations: required values, then the validators of attributes, then those of the
+//! whole block.
 
 use crate::cty::{Cty, Type};
 use crate::diagnostics::{Diagnostic, Diagnostics};
@@ -6,7 +7,8 @@ use crate::model::{BlockValue, decode};
 use crate::path::Path;
 use crate::schema::{Block, Nesting};
 
-/// Decodes a configuration and runs all validators. `validate` is the one of the resource, data source or provider.
+/// Decodes a configuration and runs all validators. `validate` is the one of the resource, data
+/// source or provider.
 pub(crate) fn validate_config<M: BlockValue>(
     block: &Block,
     config: Cty,
@@ -26,8 +28,8 @@ pub(crate) fn validate_config<M: BlockValue>(
     diagnostics
 }
 
-/// Reports required attributes that are null, and null elements of lists and sets. Terraform accepts both, for example from
-/// variables without a value. Null values in maps are not reported.
+/// Reports required attributes that are null, and null elements of lists and sets. Terraform
+/// accepts both, for example from variables without a value. Null values in maps are not reported.
 fn check_nulls(block: &Block, config: &Cty, path: &Path, diagnostics: &mut Diagnostics) {
     if !matches!(config, Cty::Map(_)) {
         return;
@@ -38,7 +40,10 @@ fn check_nulls(block: &Block, config: &Cty, path: &Path, diagnostics: &mut Diagn
         if attribute.required && value.is_null() {
             diagnostics.push(
                 Diagnostic::error(format!("`{name}` is required"))
-                    .detail(format!("`{path}` is null, for example because a variable has no value. Set a value."))
+                    .detail(format!(
+                        "`{path}` is null, for example because a variable has no value. Set a \
+                         value."
+                    ))
                     .at(path),
             );
         } else {
@@ -50,7 +55,12 @@ fn check_nulls(block: &Block, config: &Cty, path: &Path, diagnostics: &mut Diagn
         match (nested.nesting, config.get(name)) {
             (Nesting::List, Cty::List(blocks)) => {
                 for (index, config) in blocks.iter().enumerate() {
-                    check_nulls(&nested.block, config, &path.clone().element(index), diagnostics);
+                    check_nulls(
+                        &nested.block,
+                        config,
+                        &path.clone().element(index),
+                        diagnostics,
+                    );
                 }
             }
             // Elements of a set have no path of their own.
@@ -61,7 +71,12 @@ fn check_nulls(block: &Block, config: &Cty, path: &Path, diagnostics: &mut Diagn
             }
             (Nesting::Map, Cty::Map(blocks)) => {
                 for (label, config) in blocks {
-                    check_nulls(&nested.block, config, &path.clone().element(label), diagnostics);
+                    check_nulls(
+                        &nested.block,
+                        config,
+                        &path.clone().element(label),
+                        diagnostics,
+                    );
                 }
             }
             // The configuration omits the block, so its attributes are not required.
@@ -71,11 +86,14 @@ fn check_nulls(block: &Block, config: &Cty, path: &Path, diagnostics: &mut Diagn
     }
 }
 
-/// Reports null elements of all lists and sets in `value`, which is the attribute `name` or a part of it.
+/// Reports null elements of all lists and sets in `value`, which is the attribute `name` or a part
+/// of it.
 fn check_elements(name: &str, ty: &Type, value: &Cty, path: &Path, diagnostics: &mut Diagnostics) {
     let null_element = |path: Path, problem: &str| {
         Diagnostic::error(format!("`{name}` contains null"))
-            .detail(format!("`{path}` {problem}. Remove the element, for example with `compact`."))
+            .detail(format!(
+                "`{path}` {problem}. Remove the element, for example with `compact`."
+            ))
             .at(path)
     };
     match (ty, value) {
@@ -100,12 +118,24 @@ fn check_elements(name: &str, ty: &Type, value: &Cty, path: &Path, diagnostics: 
         }
         (Type::Map(element_type), Cty::Map(entries)) => {
             for (key, entry) in entries {
-                check_elements(name, element_type, entry, &path.clone().element(key), diagnostics);
+                check_elements(
+                    name,
+                    element_type,
+                    entry,
+                    &path.clone().element(key),
+                    diagnostics,
+                );
             }
         }
         (Type::Object(types), object) => {
             for (key, ty) in types {
-                check_elements(name, ty, object.get(key), &path.clone().attribute(key), diagnostics);
+                check_elements(
+                    name,
+                    ty,
+                    object.get(key),
+                    &path.clone().attribute(key),
+                    diagnostics,
+                );
             }
         }
         _ => {}
@@ -143,7 +173,11 @@ mod tests {
     }
 
     fn errors(name: Value<String>, zones: Value<Vec<Value<String>>>, count: Value<i64>) -> String {
-        let cluster = Cluster { name, zones, pool: BTreeMap::from([("general".to_owned(), Pool { count })]).into() };
+        let cluster = Cluster {
+            name,
+            zones,
+            pool: BTreeMap::from([("general".to_owned(), Pool { count })]).into(),
+        };
         validate_config::<Cluster>(&Cluster::schema(), cluster.to_cty(), |_, _| {}).to_string()
     }
 
@@ -163,11 +197,19 @@ mod tests {
 
     #[test]
     fn accepts_omitted_groups_and_reports_blocks_in_sets_without_an_index() {
-        let errors = |config: Everything| validate_config::<Everything>(&Everything::schema(), config.to_cty(), |_, _| {});
+        let errors = |config: Everything| {
+            validate_config::<Everything>(&Everything::schema(), config.to_cty(), |_, _| {})
+        };
         assert!(errors(Everything::default()).is_empty());
         let set = Set::from_iter([configured("b"), Nested::default()]);
-        let errors = errors(Everything { set: set.into(), ..Everything::default() });
-        assert_eq!(errors.iter().map(Diagnostic::path).collect::<Vec<_>>(), [&path!("set", "key")]);
+        let errors = errors(Everything {
+            set: set.into(),
+            ..Everything::default()
+        });
+        assert_eq!(
+            errors.iter().map(Diagnostic::path).collect::<Vec<_>>(),
+            [&path!("set", "key")]
+        );
     }
 
     #[test]

@@ -2,7 +2,8 @@
 
 use crate::cty::refinement::Refinement;
 
-/// An attribute or block value in a configuration, plan or state. In a plan, any value can be unknown until apply.
+/// An attribute or block value in a configuration, plan or state. In a plan, any value can be
+/// unknown until apply.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Value<T> {
     /// Not set.
@@ -77,12 +78,16 @@ impl<T> Value<T> {
     pub fn map<U>(self, f: impl FnOnce(T) -> U) -> Value<U> {
         match self {
             Self::Null => Value::Null,
-            Self::Unknown(refinement) => Value::Unknown(Refinement { not_null: refinement.not_null, ..Refinement::none() }),
+            Self::Unknown(refinement) => Value::Unknown(Refinement {
+                not_null: refinement.not_null,
+                ..Refinement::none()
+            }),
             Self::Known(value) => Value::Known(f(value)),
         }
     }
 
-    /// Applies `f`, which can return null or unknown, to a known value. An unknown value loses all refinements.
+    /// Applies `f`, which can return null or unknown, to a known value. An unknown value loses all
+    /// refinements.
     pub fn and_then<U>(self, f: impl FnOnce(T) -> Value<U>) -> Value<U> {
         match self {
             Self::Null => Value::Null,
@@ -130,7 +135,13 @@ mod tests {
     #[test]
     fn only_map_promises_that_the_result_is_not_null() {
         let name = Value::<String>::Unknown(Refinement::not_null().with_prefix("x-"));
-        assert_eq!(name.clone().map(|name| name.len()), Value::Unknown(Refinement::not_null()));
-        assert_eq!(name.and_then(|name| Value::<usize>::from(name.find('-'))), Value::unknown());
+        assert_eq!(
+            name.clone().map(|name| name.len()),
+            Value::Unknown(Refinement::not_null())
+        );
+        assert_eq!(
+            name.and_then(|name| Value::<usize>::from(name.find('-'))),
+            Value::unknown()
+        );
     }
 }

@@ -30,13 +30,19 @@ impl Approval {
         let mut approval = Self::default();
         for machine in &observed.machines {
             approval.known.insert(machine.id.clone());
-            approval.unhealthy.extend(machine.is_unhealthy.then(|| machine.id.clone()));
+            approval
+                .unhealthy
+                .extend(machine.is_unhealthy.then(|| machine.id.clone()));
         }
         for planned in &plan.steps {
             approval.interrupts_api |= planned.interrupts_api;
             match &planned.step {
-                Step::Nodes { action, targets, .. } if action.reboots() || action.deletes() => {
-                    approval.drained.extend(targets.iter().map(|target| target.node.to_string()));
+                Step::Nodes {
+                    action, targets, ..
+                } if action.reboots() || action.deletes() => {
+                    approval
+                        .drained
+                        .extend(targets.iter().map(|target| target.node.to_string()));
                     for target in targets.iter().filter(|_| action.deletes()) {
                         if approval.known.contains(&target.id) {
                             approval.deleted.insert(target.id.clone());
@@ -45,10 +51,15 @@ impl Approval {
                         }
                     }
                 }
-                Step::RollGroups { pool, .. } | Step::RemoveGroups { pool, .. } => drop(approval.pools.insert(pool.clone())),
+                Step::RollGroups { pool, .. } | Step::RemoveGroups { pool, .. } => {
+                    drop(approval.pools.insert(pool.clone()))
+                }
                 // Until it has the new settings, a group can launch nodes with the old ones.
                 Step::ApplyGroups { pool, trust, .. }
-                    if observed.groups.iter().any(|group| group.pool == *pool && group.launches != Some(*trust)) =>
+                    if observed
+                        .groups
+                        .iter()
+                        .any(|group| group.pool == *pool && group.launches != Some(*trust)) =>
                 {
                     approval.pools.insert(pool.clone());
                 }
@@ -58,9 +69,13 @@ impl Approval {
         approval
     }
 
-    /// Approves nothing after a refusal. The apply is refused too while these machines are unhealthy.
+    /// Approves nothing after a refusal. The apply is refused too while these machines are
+    /// unhealthy.
     pub fn of_refusal(unhealthy: impl Iterator<Item = MachineId>) -> Self {
-        Self { unhealthy: unhealthy.collect(), ..Self::default() }
+        Self {
+            unhealthy: unhealthy.collect(),
+            ..Self::default()
+        }
     }
 
     /// Leaves the repair of machines that have become unhealthy since the plan to the next one.
@@ -78,10 +93,13 @@ impl Approval {
                 excess.insert("restart the only API server".to_owned());
             }
             match &planned.step {
-                Step::Nodes { action, targets, .. } => {
+                Step::Nodes {
+                    action, targets, ..
+                } => {
                     for target in targets {
                         let node = target.node.to_string();
-                        let is_own = !self.known.contains(&target.id) && self.deleted_later.contains(&node);
+                        let is_own =
+                            !self.known.contains(&target.id) && self.deleted_later.contains(&node);
                         if action.deletes() && !self.deleted.contains(&target.id) && !is_own {
                             excess.insert(format!("delete {node}"));
                         } else if action.reboots() && !self.drained.contains(&node) {
@@ -89,7 +107,9 @@ impl Approval {
                         }
                     }
                 }
-                Step::RollGroups { pool, .. } | Step::RemoveGroups { pool, .. } if !self.pools.contains(pool) => {
+                Step::RollGroups { pool, .. } | Step::RemoveGroups { pool, .. }
+                    if !self.pools.contains(pool) =>
+                {
                     excess.insert(format!("delete nodes of pool {pool}"));
                 }
                 _ => {}

@@ -32,17 +32,31 @@ struct Writer<'a> {
 impl Plan {
     /// Returns the steps as a numbered list. `extensions` names the specified system extensions.
     pub fn describe(&self, spec: &Spec, observed: &Observation, extensions: &str) -> String {
-        let mut writer = Writer { spec, observed, plan: self, extensions, lines: Vec::new() };
+        let mut writer = Writer {
+            spec,
+            observed,
+            plan: self,
+            extensions,
+            lines: Vec::new(),
+        };
         for planned in &self.steps {
             writer.add_step(planned);
         }
-        let lines = writer.lines.iter().zip(1..).map(|(line, number)| format!("{number}. {}", line.text()));
+        let lines = writer
+            .lines
+            .iter()
+            .zip(1..)
+            .map(|(line, number)| format!("{number}. {}", line.text()));
         lines.collect::<Vec<_>>().join("\n")
     }
 }
 
 fn count(nodes: usize) -> String {
-    if nodes == 1 { "1 node".to_owned() } else { format!("{nodes} nodes") }
+    if nodes == 1 {
+        "1 node".to_owned()
+    } else {
+        format!("{nodes} nodes")
+    }
 }
 
 fn phrase(verb: &str, details: &str) -> Phrase {
@@ -50,9 +64,17 @@ fn phrase(verb: &str, details: &str) -> Phrase {
 }
 
 impl<'a> Writer<'a> {
-    fn add(&mut self, planned: &'a PlannedStep, phrase: Phrase, node: Option<(&'a NodeName, Option<&'a str>)>) {
+    fn add(
+        &mut self,
+        planned: &'a PlannedStep,
+        phrase: Phrase,
+        node: Option<(&'a NodeName, Option<&'a str>)>,
+    ) {
         if self.lines.last().is_none_or(|line| line.phrase != phrase) {
-            self.lines.push(Line { phrase, ..Line::default() });
+            self.lines.push(Line {
+                phrase,
+                ..Line::default()
+            });
         }
         if let Some(line) = self.lines.last_mut() {
             line.nodes.extend(node);
@@ -71,7 +93,9 @@ impl<'a> Writer<'a> {
                     self.add(planned, phrase, Some((&new.node, Some(&new.zone))));
                 }
             }
-            Step::Nodes { action, targets, .. } => {
+            Step::Nodes {
+                action, targets, ..
+            } => {
                 for target in targets {
                     if let Some(phrase) = self.of_action(*action, target) {
                         self.add(planned, phrase, Some((&target.node, None)));
@@ -88,24 +112,47 @@ impl<'a> Writer<'a> {
 
     /// Returns `None` for what an earlier line implies.
     fn of_action(&self, action: Action, target: &Target) -> Option<Phrase> {
-        let Spec { talos, kubernetes, .. } = self.spec;
+        let Spec {
+            talos, kubernetes, ..
+        } = self.spec;
         let machine = self.observed.machine(&target.id);
-        let mentions = || self.lines.iter().filter_map(|line| line.nodes.get(&target.node));
-        let pace = || match self.spec.pools.values().map(|pool| pool.max_unavailable).max() {
-            Some(2..) => "with a reboot, control-plane nodes one at a time and workers `max_unavailable` at a time",
+        let mentions = || {
+            self.lines
+                .iter()
+                .filter_map(|line| line.nodes.get(&target.node))
+        };
+        let pace = || match self
+            .spec
+            .pools
+            .values()
+            .map(|pool| pool.max_unavailable)
+            .max()
+        {
+            Some(2..) => {
+                "with a reboot, control-plane nodes one at a time and workers `max_unavailable` \
+                 at a time"
+            }
             _ => "with a reboot, one at a time",
         };
         Some(match action {
             Action::Contact | Action::Verify if mentions().next().is_some() => return None,
             Action::Remove(Removal::Replaced) if mentions().any(Option::is_some) => return None,
             Action::Start => phrase("Start", ""),
-            Action::Contact | Action::Verify => phrase("Wait for", " to be healthy and schedulable"),
-            Action::Configure(ConfigChange::Reboot) => phrase("Update and reboot", ", one at a time"),
-            Action::Configure(ConfigChange::Unknown) => phrase("Update, and reboot if necessary,", ", one at a time"),
+            Action::Contact | Action::Verify => {
+                phrase("Wait for", " to be healthy and schedulable")
+            }
+            Action::Configure(ConfigChange::Reboot) => {
+                phrase("Update and reboot", ", one at a time")
+            }
+            Action::Configure(ConfigChange::Unknown) => {
+                phrase("Update, and reboot if necessary,", ", one at a time")
+            }
             Action::Configure(_) | Action::Label => phrase("Update", " in place"),
             Action::SetVersion(component) => {
-                let is_revert = machine.and_then(|machine| machine.components.get(&component)) > Some(kubernetes);
-                let details = format!(" to Kubernetes {kubernetes}, one at a time, without a reboot");
+                let is_revert = machine.and_then(|machine| machine.components.get(&component))
+                    > Some(kubernetes);
+                let details =
+                    format!(" to Kubernetes {kubernetes}, one at a time, without a reboot");
                 phrase(if is_revert { "Revert" } else { "Upgrade" }, &details)
             }
             Action::SetTrust => match target.trust {
@@ -113,64 +160,131 @@ impl<'a> Writer<'a> {
                 Trust::NewAndOld => phrase("Switch", " to the new CAs, without a reboot"),
                 Trust::New => phrase("Remove the old CAs from", ", without a reboot"),
             },
-            Action::SetIssuer(_) => phrase("Change the issuer of service-account tokens on", ", without a reboot"),
+            Action::SetIssuer(_) => phrase(
+                "Change the issuer of service-account tokens on",
+                ", without a reboot",
+            ),
             Action::ChangeDisk => phrase("Change the root disk of", ""),
             Action::UpgradeTalos if machine.is_some_and(|machine| machine.talos >= *talos) => {
-                phrase("Change extensions of", &format!(" to {} {}", self.extensions, pace()))
+                phrase(
+                    "Change extensions of",
+                    &format!(" to {} {}", self.extensions, pace()),
+                )
             }
             Action::UpgradeTalos => phrase("Upgrade", &format!(" to Talos v{talos} {}", pace())),
-            Action::KeepInstallation => phrase("Undo the interrupted installation of Talos on", ", without a reboot"),
+            Action::KeepInstallation => phrase(
+                "Undo the interrupted installation of Talos on",
+                ", without a reboot",
+            ),
             Action::Rebuild => {
-                let purpose = if self.observed.rotates_cas { "for the new CAs" } else { &format!("to run Talos v{talos}") };
-                phrase("Replace", &format!(" {purpose}, one at a time, keeping disks and IP addresses"))
+                let purpose = if self.observed.rotates_cas {
+                    "for the new CAs"
+                } else {
+                    &format!("to run Talos v{talos}")
+                };
+                phrase(
+                    "Replace",
+                    &format!(" {purpose}, one at a time, keeping disks and IP addresses"),
+                )
             }
             Action::RejoinEtcd => phrase("Reboot", " to join etcd again"),
             Action::Remove(Removal::Surplus) => phrase("Drain and delete", ""),
-            Action::Remove(Removal::Replaced) => phrase("Drain and delete the second machine of", ""),
-            Action::Remove(Removal::Outdated) => phrase("Replace", " (destroy and then create replacement)"),
-            Action::Remove(Removal::Unhealthy) => phrase("Replace", " (unhealthy, destroy and then create replacement)"),
+            Action::Remove(Removal::Replaced) => {
+                phrase("Drain and delete the second machine of", "")
+            }
+            Action::Remove(Removal::Outdated) => {
+                phrase("Replace", " (destroy and then create replacement)")
+            }
+            Action::Remove(Removal::Unhealthy) => phrase(
+                "Replace",
+                " (unhealthy, destroy and then create replacement)",
+            ),
             Action::Discard => phrase("Delete", ""),
         })
     }
 
     fn groups(&self, pool: &str) -> impl Iterator<Item = &'a Group> {
-        self.observed.groups.iter().filter(move |group| group.pool == pool)
+        self.observed
+            .groups
+            .iter()
+            .filter(move |group| group.pool == pool)
     }
 
     fn sentence(&self, step: &Step) -> Option<String> {
         let sentence = match step {
             Step::RemoveLostMembers => "Remove the etcd members of machines that no longer exist",
-            Step::SetTargets(targets) if targets.is_empty() => "Deregister the workers from the ingress load balancer",
-            Step::SetTargets(_) if !self.lines.iter().any(|line| line.nodes.values().any(Option::is_some)) => {
+            Step::SetTargets(targets) if targets.is_empty() => {
+                "Deregister the workers from the ingress load balancer"
+            }
+            Step::SetTargets(_)
+                if !self
+                    .lines
+                    .iter()
+                    .any(|line| line.nodes.values().any(Option::is_some)) =>
+            {
                 "Register the workers with the ingress load balancer"
             }
             Step::ApplyGroups { pool, sizes, .. } => {
-                let verb = if self.groups(pool).next().is_some() { "Update" } else { "Create" };
-                let zones: Vec<String> = sizes.iter().map(|(zone, size)| format!("{size} in {zone}")).collect();
-                &format!("{verb} pool {pool} with {}: {}", count(sizes.values().sum::<u32>() as usize), zones.join(", "))
+                let verb = if self.groups(pool).next().is_some() {
+                    "Update"
+                } else {
+                    "Create"
+                };
+                let zones: Vec<String> = sizes
+                    .iter()
+                    .map(|(zone, size)| format!("{size} in {zone}"))
+                    .collect();
+                &format!(
+                    "{verb} pool {pool} with {}: {}",
+                    count(sizes.values().sum::<u32>() as usize),
+                    zones.join(", ")
+                )
             }
             Step::RollGroups { pool, trust } => {
                 let nodes: Vec<_> = self.groups(pool).flat_map(|group| &group.nodes).collect();
                 let outdated = nodes.iter().filter(|node| ***node != Some(*trust)).count();
-                let which = if outdated == nodes.len() { "all nodes".to_owned() } else { count(outdated) };
+                let which = if outdated == nodes.len() {
+                    "all nodes".to_owned()
+                } else {
+                    count(outdated)
+                };
                 &match outdated {
                     0 => format!("Drain and delete the surplus nodes of pool {pool}"),
-                    _ => format!("Replace {which} of pool {pool} (create replacement and then destroy)"),
+                    _ => format!(
+                        "Replace {which} of pool {pool} (create replacement and then destroy)"
+                    ),
                 }
             }
-            Step::RemoveGroups { pool, zones } if zones.is_empty() => &format!("Drain and delete the last nodes of pool {pool}"),
+            Step::RemoveGroups { pool, zones } if zones.is_empty() => {
+                &format!("Drain and delete the last nodes of pool {pool}")
+            }
             Step::RemoveGroups { pool, zones } => {
-                let nodes = self.groups(pool).filter(|group| zones.contains(&group.zone)).map(|group| group.nodes.len()).sum();
-                &format!("Drain and delete {} of pool {pool}, and its groups in {}", count(nodes), zones.join(", "))
+                let nodes = self
+                    .groups(pool)
+                    .filter(|group| zones.contains(&group.zone))
+                    .map(|group| group.nodes.len())
+                    .sum();
+                &format!(
+                    "Drain and delete {} of pool {pool}, and its groups in {}",
+                    count(nodes),
+                    zones.join(", ")
+                )
             }
             Step::Task(Task::RestartPods) => {
-                "Restart system pods, Deployments and DaemonSets. Other pods cannot use the Kubernetes API until they are drained"
+                "Restart system pods, Deployments and DaemonSets. Other pods cannot use the \
+                 Kubernetes API until they are drained"
             }
             Step::Task(Task::Bootstrap) => "Bootstrap etcd",
             Step::Task(Task::Snapshot) => "Take a snapshot of etcd",
-            Step::Task(Task::InitializeNodes) => "Let the cloud controller manager initialize the nodes",
-            Step::Task(Task::PrepareKubernetes) => "Check for objects of removed APIs, and pull the images of Kubernetes",
-            Step::Task(Task::CleanUp) if self.plan.steps.len() == 1 => "Delete the Node objects of machines that no longer exist",
+            Step::Task(Task::InitializeNodes) => {
+                "Let the cloud controller manager initialize the nodes"
+            }
+            Step::Task(Task::PrepareKubernetes) => {
+                "Check for objects of removed APIs, and pull the images of Kubernetes"
+            }
+            Step::Task(Task::CleanUp) if self.plan.steps.len() == 1 => {
+                "Delete the Node objects of machines that no longer exist"
+            }
             _ => return None,
         };
         Some(sentence.to_owned())
@@ -180,24 +294,47 @@ impl<'a> Writer<'a> {
 impl Line<'_> {
     fn text(&self) -> String {
         let (verb, details) = &self.phrase;
-        let name = |node: &NodeName, zone: Option<&str>| zone.map_or_else(|| node.to_string(), |zone| format!("{node} ({zone})"));
-        let mut names: Vec<String> = self.nodes.iter().take(MAX_LISTED).map(|(node, zone)| name(node, *zone)).collect();
+        let name = |node: &NodeName, zone: Option<&str>| {
+            zone.map_or_else(|| node.to_string(), |zone| format!("{node} ({zone})"))
+        };
+        let mut names: Vec<String> = self
+            .nodes
+            .iter()
+            .take(MAX_LISTED)
+            .map(|(node, zone)| name(node, *zone))
+            .collect();
         names.extend((self.nodes.len() > MAX_LISTED).then(|| "…".to_owned()));
         let first = match self.nodes.len() {
             0 => verb.clone(),
             nodes => format!("{verb} {}{details}: {}", count(nodes), names.join(", ")),
         };
         // Times of real nodes in containers, rounded up. A server also has to boot.
-        let outage = self.steps.iter().find(|planned| planned.interrupts_api).map(|planned| match &planned.step {
-            Step::Nodes { action: Action::Rebuild, .. } => {
-                "The Kubernetes API is down during the replacement, for about 2 minutes."
-            }
-            Step::Nodes { action, .. } if action.reboots() => {
-                "The Kubernetes API is down during the reboot, for about 3 minutes."
-            }
-            _ => "The Kubernetes API is down for about 1 minute each time that its only server restarts.",
-        });
-        let irreversible = self.steps.iter().any(|planned| planned.is_irreversible).then_some("This step cannot be undone.");
-        [Some(first.as_str()), outage, irreversible].into_iter().flatten().collect::<Vec<_>>().join("\n   ")
+        let outage = self
+            .steps
+            .iter()
+            .find(|planned| planned.interrupts_api)
+            .map(|planned| match &planned.step {
+                Step::Nodes {
+                    action: Action::Rebuild,
+                    ..
+                } => "The Kubernetes API is down during the replacement, for about 2 minutes.",
+                Step::Nodes { action, .. } if action.reboots() => {
+                    "The Kubernetes API is down during the reboot, for about 3 minutes."
+                }
+                _ => {
+                    "The Kubernetes API is down for about 1 minute each time that its only server \
+                     restarts."
+                }
+            });
+        let irreversible = self
+            .steps
+            .iter()
+            .any(|planned| planned.is_irreversible)
+            .then_some("This step cannot be undone.");
+        [Some(first.as_str()), outage, irreversible]
+            .into_iter()
+            .flatten()
+            .collect::<Vec<_>>()
+            .join("\n   ")
     }
 }

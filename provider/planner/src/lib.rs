@@ -1,7 +1,9 @@
-//! Decides what happens to a cluster: [`plan`] turns a [`Spec`] and an [`Observation`] into ordered [`Step`]s or a [`Refusal`].
+//! Decides what happens to a cluster: [`plan`] turns a [`Spec`] and an [`Observation`] into ordered
+//! [`Step`]s or a [`Refusal`].
 //!
-//! Terraform's plan prints these steps. The apply runs the first one, observes the cluster, and plans again, as long as the
-//! [`Approval`] of the printed plan covers the new one. This crate has no I/O, and knows neither Terraform nor any cloud.
+//! Terraform's plan prints these steps. The apply runs the first one, observes the cluster, and
+//! plans again, as long as the [`Approval`] of the printed plan covers the new one. This crate has
+//! no I/O, and knows neither Terraform nor any cloud.
 //!
 //! Start reading at `rules`, which has the order of all changes.
 
@@ -23,7 +25,8 @@ pub use semver::Version;
 
 pub use self::approval::Approval;
 pub use self::observation::{
-    Component, ConfigChange, Disk, Etcd, Group, Issuer, Machine, MachineId, Observation, Phase, Power, Task, Trust,
+    Component, ConfigChange, Disk, Etcd, Group, Issuer, Machine, MachineId, Observation, Phase,
+    Power, Task, Trust,
 };
 pub use self::plan::{Plan, PlannedStep, plan};
 pub use self::refusal::Refusal;

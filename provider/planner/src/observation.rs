@@ -7,7 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::spec::NodeName;
 
-/// The state of a cluster. Machine configs and other settings appear only as their difference from the spec.
+/// The state of a cluster. Machine configs and other settings appear only as their difference from
+/// the spec.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Observation {
     /// Whether the cluster has been in service.
@@ -18,7 +19,8 @@ pub struct Observation {
     pub groups: Vec<Group>,
     /// The pools with machines that have left their group and still exist.
     pub detached: BTreeSet<String>,
-    /// The worker pools after the last complete apply. Only they tell a renamed pool from two unrelated ones.
+    /// The worker pools after the last complete apply. Only they tell a renamed pool from two
+    /// unrelated ones.
     pub applied_pools: BTreeSet<String>,
     /// The zones of nodes whose machines no longer exist.
     pub former_zones: BTreeMap<NodeName, String>,
@@ -107,7 +109,8 @@ pub struct Machine {
     pub talos: Version,
     /// Whether its system extensions differ.
     pub has_other_extensions: bool,
-    /// Whether an installer has run since it booted, so that its next boot may start something else.
+    /// Whether an installer has run since it booted, so that its next boot may start something
+    /// else.
     pub has_pending_installation: bool,
     /// Versions of Kubernetes' components. Workers have only the kubelet.
     pub components: BTreeMap<Component, Version>,
@@ -151,7 +154,8 @@ pub enum Etcd {
     Stranded,
     /// It is no member yet, or a learner.
     Joining,
-    /// It counts for the quorum, but is down or knows no leader. Without a quorum, all machines are assumed to be this.
+    /// It counts for the quorum, but is down or knows no leader. Without a quorum, all machines are
+    /// assumed to be this.
     UnhealthyVoter,
     /// It votes, and knows the leader.
     Voter,
@@ -185,7 +189,8 @@ pub enum ConfigChange {
     Unknown,
 }
 
-/// The CAs of a node, in the order of a rotation. Outside a rotation, all nodes have [`Trust::New`].
+/// The CAs of a node, in the order of a rotation. Outside a rotation, all nodes have
+/// [`Trust::New`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Trust {
     /// It does not accept the new CAs.
@@ -231,7 +236,8 @@ pub struct Group {
     pub size: u32,
     /// Whether its limits or other settings may differ.
     pub has_other_settings: bool,
-    /// The CAs of the nodes that it launches. `None` if these nodes differ from the spec in something else.
+    /// The CAs of the nodes that it launches. `None` if these nodes differ from the spec in
+    /// something else.
     pub launches: Option<Trust>,
     /// The same for each of its nodes.
     pub nodes: Vec<Option<Trust>>,
@@ -239,7 +245,13 @@ pub struct Group {
 
 impl Component {
     /// All components, in the order of an upgrade.
-    pub const ALL: [Self; 5] = [Self::ApiServer, Self::ControllerManager, Self::Scheduler, Self::Proxy, Self::Kubelet];
+    pub const ALL: [Self; 5] = [
+        Self::ApiServer,
+        Self::ControllerManager,
+        Self::Scheduler,
+        Self::Proxy,
+        Self::Kubelet,
+    ];
 }
 
 impl Machine {
@@ -273,7 +285,11 @@ impl Machine {
 
     /// Returns what [`crate::Action::Configure`] takes, which also makes it use its whole disk.
     pub(crate) fn pending_change(&self) -> ConfigChange {
-        if self.has_unused_disk_space { ConfigChange::Reboot } else { self.config }
+        if self.has_unused_disk_space {
+            ConfigChange::Reboot
+        } else {
+            self.config
+        }
     }
 }
 
@@ -292,12 +308,20 @@ impl Observation {
 
     /// Returns the number of etcd members that count for the quorum.
     pub fn voters(&self) -> usize {
-        self.lost_voters + self.machines.iter().filter(|machine| machine.is_voter()).count()
+        self.lost_voters
+            + self
+                .machines
+                .iter()
+                .filter(|machine| machine.is_voter())
+                .count()
     }
 
     /// Returns the number of etcd members that vote and know the leader.
     pub fn healthy_voters(&self) -> usize {
-        self.machines.iter().filter(|machine| machine.is_healthy_voter()).count()
+        self.machines
+            .iter()
+            .filter(|machine| machine.is_healthy_voter())
+            .count()
     }
 
     pub(crate) fn has_quorum(&self) -> bool {
@@ -306,7 +330,8 @@ impl Observation {
 }
 
 impl Trust {
-    /// Returns whether the new CAs issue certificates. A machine with such user data needs no other replacement.
+    /// Returns whether the new CAs issue certificates. A machine with such user data needs no other
+    /// replacement.
     pub fn has_new_keys(self) -> bool {
         self >= Self::NewAndOld
     }

@@ -3,17 +3,33 @@
 use crate::spec::{NodeName, Pool, PoolName};
 use crate::view::View;
 
-/// Returns the zone for a new machine of each node of a pool, by index. `None` if the pool has no zone.
+/// Returns the zone for a new machine of each node of a pool, by index. `None` if the pool has no
+/// zone.
 ///
 /// A node keeps its zone while that is listed. The others go to the zones with the fewest nodes.
-pub(crate) fn zones<'a>(view: &View<'a>, name: &PoolName, pool: &'a Pool) -> Vec<Option<&'a String>> {
+pub(crate) fn zones<'a>(
+    view: &View<'a>,
+    name: &PoolName,
+    pool: &'a Pool,
+) -> Vec<Option<&'a String>> {
     let kept = |index: u32| {
-        let node = NodeName { pool: name.clone(), index };
-        let zone = view.machine_of(&node).map(|machine| &machine.zone).or_else(|| view.observed.former_zones.get(&node))?;
+        let node = NodeName {
+            pool: name.clone(),
+            index,
+        };
+        let zone = view
+            .machine_of(&node)
+            .map(|machine| &machine.zone)
+            .or_else(|| view.observed.former_zones.get(&node))?;
         pool.zones.iter().find(|other| *other == zone)
     };
     let mut zones: Vec<Option<&String>> = (0..pool.count).map(kept).collect();
-    let count = |zone| (zone, zones.iter().filter(|other| **other == Some(zone)).count());
+    let count = |zone| {
+        (
+            zone,
+            zones.iter().filter(|other| **other == Some(zone)).count(),
+        )
+    };
     let mut counts: Vec<(&String, usize)> = pool.zones.iter().map(count).collect();
     let mut places = Vec::new();
     for _ in zones.iter().filter(|zone| zone.is_none()) {
@@ -22,9 +38,17 @@ pub(crate) fn zones<'a>(view: &View<'a>, name: &PoolName, pool: &'a Pool) -> Vec
             places.push(*zone);
         }
     }
-    // By index where possible. A resumed apply then chooses the same zone for a machine that the cloud does not list yet.
-    for (zone, by_index) in zones.iter_mut().zip(pool.zones.iter().cycle()).filter(|(zone, _)| zone.is_none()) {
-        *zone = places.iter().position(|place| *place == by_index).map(|position| places.remove(position));
+    // By index where possible. A resumed apply then chooses the same zone for a machine that the
+    // cloud does not list yet.
+    for (zone, by_index) in zones
+        .iter_mut()
+        .zip(pool.zones.iter().cycle())
+        .filter(|(zone, _)| zone.is_none())
+    {
+        *zone = places
+            .iter()
+            .position(|place| *place == by_index)
+            .map(|position| places.remove(position));
     }
     for (zone, place) in zones.iter_mut().filter(|zone| zone.is_none()).zip(places) {
         *zone = Some(place);

@@ -4,7 +4,9 @@ use std::collections::HashSet;
 
 use semver::Version;
 
-use crate::observation::{Component, ConfigChange, Disk, Etcd, Group, Issuer, Machine, MachineId, Observation, Power};
+use crate::observation::{
+    Component, ConfigChange, Disk, Etcd, Group, Issuer, Machine, MachineId, Observation, Power,
+};
 use crate::spec::Spec;
 use crate::step::{Action, NewNode, Step, Target};
 
@@ -13,18 +15,32 @@ pub(crate) fn apply(spec: &Spec, observed: &mut Observation, step: &Step, number
     observed.has_leftovers = true;
     match step {
         Step::Create { nodes, kubernetes } => {
-            observed.machines.extend(nodes.iter().filter_map(|node| new_machine(spec, node, kubernetes, number)));
+            observed.machines.extend(
+                nodes
+                    .iter()
+                    .filter_map(|node| new_machine(spec, node, kubernetes, number)),
+            );
         }
-        Step::Nodes { action, targets, .. } if action.deletes() => {
-            for machine in observed.machines.extract_if(.., |machine| targets.iter().any(|target| target.id == machine.id)) {
+        Step::Nodes {
+            action, targets, ..
+        } if action.deletes() => {
+            for machine in observed.machines.extract_if(.., |machine| {
+                targets.iter().any(|target| target.id == machine.id)
+            }) {
                 if *action != Action::Discard {
                     observed.former_zones.insert(machine.node, machine.zone);
                 }
             }
         }
-        Step::Nodes { action, targets, .. } => {
+        Step::Nodes {
+            action, targets, ..
+        } => {
             for target in targets {
-                if let Some(machine) = observed.machines.iter_mut().find(|machine| machine.id == target.id) {
+                if let Some(machine) = observed
+                    .machines
+                    .iter_mut()
+                    .find(|machine| machine.id == target.id)
+                {
                     change(spec, machine, *action, target);
                 }
             }
@@ -39,17 +55,33 @@ pub(crate) fn apply(spec: &Spec, observed: &mut Observation, step: &Step, number
         }
         Step::ApplyGroups { pool, sizes, trust } => {
             for (zone, size) in sizes {
-                let old = observed.groups.extract_if(.., |group| group.pool == *pool && group.zone == *zone).last();
-                let (size, mut nodes) = old.map_or((*size, Vec::new()), |group| (group.size.max(*size), group.nodes));
+                let old = observed
+                    .groups
+                    .extract_if(.., |group| group.pool == *pool && group.zone == *zone)
+                    .last();
+                let (size, mut nodes) = old.map_or((*size, Vec::new()), |group| {
+                    (group.size.max(*size), group.nodes)
+                });
                 nodes.resize(nodes.len().max(size as usize), Some(*trust));
                 let pool = pool.clone();
                 let zone = zone.clone();
-                observed.groups.push(Group { pool, zone, size, has_other_settings: false, launches: Some(*trust), nodes });
+                observed.groups.push(Group {
+                    pool,
+                    zone,
+                    size,
+                    has_other_settings: false,
+                    launches: Some(*trust),
+                    nodes,
+                });
             }
         }
         Step::RollGroups { pool, trust } => {
             observed.detached.remove(pool);
-            for group in observed.groups.iter_mut().filter(|group| group.pool == *pool) {
+            for group in observed
+                .groups
+                .iter_mut()
+                .filter(|group| group.pool == *pool)
+            {
                 if let Some(limits) = spec.limits(pool, &group.zone) {
                     group.size = group.size.min(limits.max);
                     group.nodes = vec![Some(*trust); group.size as usize];
@@ -58,7 +90,9 @@ pub(crate) fn apply(spec: &Spec, observed: &mut Observation, step: &Step, number
         }
         Step::RemoveGroups { pool, zones } => {
             observed.detached.remove(pool);
-            observed.groups.retain(|group| group.pool != *pool || !zones.contains(&group.zone));
+            observed
+                .groups
+                .retain(|group| group.pool != *pool || !zones.contains(&group.zone));
         }
         Step::Task(task) => drop(observed.completed.insert(*task)),
     }
@@ -66,14 +100,23 @@ pub(crate) fn apply(spec: &Spec, observed: &mut Observation, step: &Step, number
 
 fn change(spec: &Spec, machine: &mut Machine, action: Action, target: &Target) {
     match action {
-        Action::Start => (machine.power, machine.is_verified, machine.is_unhealthy) = (Power::Silent, false, false),
+        Action::Start => {
+            (machine.power, machine.is_verified, machine.is_unhealthy) =
+                (Power::Silent, false, false)
+        }
         Action::Contact => machine.power = Power::Responding,
         Action::Verify => {
             (machine.is_verified, machine.has_other_labels) = (true, false);
             return_to_service(machine);
         }
-        Action::Configure(_) => (machine.config, machine.trust) = (ConfigChange::None, target.trust),
-        Action::SetVersion(component) => drop(machine.components.insert(component, spec.kubernetes.clone())),
+        Action::Configure(_) => {
+            (machine.config, machine.trust) = (ConfigChange::None, target.trust)
+        }
+        Action::SetVersion(component) => drop(
+            machine
+                .components
+                .insert(component, spec.kubernetes.clone()),
+        ),
         Action::SetTrust => machine.trust = target.trust,
         Action::SetIssuer(issuer) => machine.issuer = issuer,
         Action::Label => machine.has_other_labels = false,
@@ -94,7 +137,10 @@ fn change(spec: &Spec, machine: &mut Machine, action: Action, target: &Target) {
         Action::Remove(_) | Action::Discard => {}
     }
     if action.reboots() {
-        (machine.has_unused_disk_space, machine.has_pending_installation) = (false, false);
+        (
+            machine.has_unused_disk_space,
+            machine.has_pending_installation,
+        ) = (false, false);
         if machine.is_voter() || !machine.is_control_plane() {
             return_to_service(machine);
         }
@@ -109,7 +155,9 @@ fn return_to_service(machine: &mut Machine) {
 fn new_machine(spec: &Spec, new: &NewNode, kubernetes: &Version, number: usize) -> Option<Machine> {
     let node = &new.node;
     let pool = spec.pool_of(&new.node)?;
-    let components = Component::ALL.into_iter().filter(|component| node.is_control_plane() || *component == Component::Kubelet);
+    let components = Component::ALL
+        .into_iter()
+        .filter(|component| node.is_control_plane() || *component == Component::Kubelet);
     Some(Machine {
         id: MachineId(format!("{node} of step {number}")),
         node: node.clone(),
@@ -126,7 +174,9 @@ fn new_machine(spec: &Spec, new: &NewNode, kubernetes: &Version, number: usize) 
         talos: spec.talos.clone(),
         has_other_extensions: false,
         has_pending_installation: false,
-        components: components.map(|component| (component, kubernetes.clone())).collect(),
+        components: components
+            .map(|component| (component, kubernetes.clone()))
+            .collect(),
         config: ConfigChange::None,
         accepts_config: true,
         trust: new.trust,

@@ -18,7 +18,8 @@ pub enum Refusal {
     Unhealthy(Vec<NodeName>),
     /// etcd has no quorum without this node, although all members are healthy.
     NeededForQuorum(NodeName),
-    /// This cloud deletes a machine before it creates the next one, and the node has the only copy of etcd's data.
+    /// This cloud deletes a machine before it creates the next one, and the node has the only copy
+    /// of etcd's data.
     OnlyMember(NodeName),
     /// No zone can have the nodes of this pool.
     NoZone(PoolName),

@@ -1,8 +1,9 @@
 //! The stages of a rotation of the CAs.
 //!
-//! Two facts of Talos decide their order. A pod gets only the issuing CA, when it starts, so workers are replaced after the
-//! control plane. A worker's Talos API asks the control plane which clients to accept whenever its own CAs change
-//! (`controllers/secrets/api.go`), so the control plane always changes first.
+//! Two facts of Talos decide their order. A pod gets only the issuing CA, when it starts, so
+//! workers are replaced after the control plane. A worker's Talos API asks the control plane which
+//! clients to accept whenever its own CAs change (`controllers/secrets/api.go`), so the control
+//! plane always changes first.
 
 use crate::observation::{Machine, Observation, Trust};
 use crate::spec::NodeName;
@@ -22,22 +23,38 @@ pub(crate) enum Rotation {
 
 impl Rotation {
     pub(crate) fn of(observed: &Observation) -> Self {
-        let control_plane = || observed.machines.iter().filter(|machine| machine.is_control_plane());
-        let has =
-            |machine: &Machine, trust: Trust| machine.trust >= trust && (machine.has_current_secrets || !trust.has_new_keys());
+        let control_plane = || {
+            observed
+                .machines
+                .iter()
+                .filter(|machine| machine.is_control_plane())
+        };
+        let has = |machine: &Machine, trust: Trust| {
+            machine.trust >= trust && (machine.has_current_secrets || !trust.has_new_keys())
+        };
         let all_have = |trust: Trust| {
-            let mut launched = observed.groups.iter().flat_map(|group| group.nodes.iter().chain([&group.launches]));
+            let mut launched = observed
+                .groups
+                .iter()
+                .flat_map(|group| group.nodes.iter().chain([&group.launches]));
             observed.machines.iter().all(|machine| has(machine, trust))
                 && launched.all(|node| *node >= Some(trust))
                 && observed.detached.is_empty()
         };
         if !observed.rotates_cas || control_plane().all(|machine| has(machine, Trust::New)) {
             Self::Complete
-        } else if all_have(Trust::NewAndOld) || control_plane().any(|machine| has(machine, Trust::New)) {
+        } else if all_have(Trust::NewAndOld)
+            || control_plane().any(|machine| has(machine, Trust::New))
+        {
             Self::Dropping
         } else if control_plane().all(|machine| has(machine, Trust::NewAndOld)) {
             Self::ReplacingWorkers
-        } else if all_have(Trust::OldAndNew) || observed.machines.iter().any(|machine| machine.has_current_secrets) {
+        } else if all_have(Trust::OldAndNew)
+            || observed
+                .machines
+                .iter()
+                .any(|machine| machine.has_current_secrets)
+        {
             Self::ReplacingControlPlane
         } else {
             Self::Accepting

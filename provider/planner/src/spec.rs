@@ -22,7 +22,8 @@ pub struct Spec {
     pub ingress: bool,
     /// Whether etcd is saved before steps that can break it.
     pub takes_snapshots: bool,
-    /// Whether the cloud has one machine for a node at a time, and upgrades Talos by rebuilding it on its disks.
+    /// Whether the cloud has one machine for a node at a time, and upgrades Talos by rebuilding it
+    /// on its disks.
     pub rebuilds_machines: bool,
 }
 
@@ -90,11 +91,18 @@ pub fn share(total: u32, index: usize, parts: usize) -> u32 {
 impl Spec {
     /// Returns the pool of a node, or `None` if the spec does not have the node.
     pub(crate) fn pool_of(&self, node: &NodeName) -> Option<&Pool> {
-        self.pools.get(&node.pool).filter(|pool| node.index < pool.count)
+        self.pools
+            .get(&node.pool)
+            .filter(|pool| node.index < pool.count)
     }
 
     pub(crate) fn nodes(&self) -> impl Iterator<Item = NodeName> {
-        self.pools.iter().flat_map(|(name, pool)| (0..pool.count).map(|index| NodeName { pool: name.clone(), index }))
+        self.pools.iter().flat_map(|(name, pool)| {
+            (0..pool.count).map(|index| NodeName {
+                pool: name.clone(),
+                index,
+            })
+        })
     }
 
     pub(crate) fn limits(&self, pool: &str, zone: &str) -> Option<Limits> {

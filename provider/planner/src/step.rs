@@ -1,4 +1,5 @@
-//! The steps that change a cluster. Each can be interrupted at any point: the next observation shows what is left.
+//! The steps that change a cluster. Each can be interrupted at any point: the next observation
+//! shows what is left.
 
 use std::collections::BTreeMap;
 
@@ -17,8 +18,8 @@ pub enum Step {
         /// The version of Kubernetes that they start with.
         kubernetes: Version,
     },
-    /// Does the same to several machines, in this order. If the action disrupts workers, the step ends early as soon as another
-    /// node is no longer ready.
+    /// Does the same to several machines, in this order. If the action disrupts workers, the step
+    /// ends early as soon as another node is no longer ready.
     Nodes {
         /// What happens to each.
         action: Action,
@@ -31,7 +32,8 @@ pub enum Step {
     RemoveLostMembers,
     /// Makes these the cluster's targets of the ingress load balancer, besides the nodes of groups.
     SetTargets(Vec<MachineId>),
-    /// Creates or updates the groups of a pool. If they grow, change or take over from other nodes, waits for theirs.
+    /// Creates or updates the groups of a pool. If they grow, change or take over from other nodes,
+    /// waits for theirs.
     ApplyGroups {
         /// Name of the pool.
         pool: String,
@@ -40,7 +42,8 @@ pub enum Step {
         /// The CAs of new nodes.
         trust: Trust,
     },
-    /// Replaces the outdated nodes of a pool's groups, new ones first. Drains and deletes surplus and detached ones.
+    /// Replaces the outdated nodes of a pool's groups, new ones first. Drains and deletes surplus
+    /// and detached ones.
     RollGroups {
         /// Name of the pool.
         pool: String,
@@ -82,7 +85,8 @@ pub struct Target {
     pub trust: Trust,
 }
 
-/// What happens to a machine. A reboot includes the drain before it, and ends when the node serves again.
+/// What happens to a machine. A reboot includes the drain before it, and ends when the node serves
+/// again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Action {
     /// Starts it.
@@ -111,7 +115,8 @@ pub enum Action {
     Rebuild,
     /// Reboots it without its etcd data, so that it joins again.
     RejoinEtcd,
-    /// Drains it, takes it out of the load balancers and of etcd, terminates it, and deletes its Node object.
+    /// Drains it, takes it out of the load balancers and of etcd, terminates it, and deletes its
+    /// Node object.
     Remove(Removal),
     /// Terminates it. Only in a cluster that has never been in service.
     Discard,
@@ -135,7 +140,10 @@ impl Action {
     pub fn reboots(self) -> bool {
         match self {
             Self::Configure(change) => change.may_reboot(),
-            action => matches!(action, Self::UpgradeTalos | Self::Rebuild | Self::RejoinEtcd),
+            action => matches!(
+                action,
+                Self::UpgradeTalos | Self::Rebuild | Self::RejoinEtcd
+            ),
         }
     }
 
@@ -147,15 +155,22 @@ impl Action {
 
 impl Target {
     pub(crate) fn new(machine: &Machine, trust: Trust) -> Self {
-        Self { node: machine.node.clone(), id: machine.id.clone(), trust }
+        Self {
+            node: machine.node.clone(),
+            id: machine.id.clone(),
+            trust,
+        }
     }
 }
 
 impl Step {
-    /// Returns as how many steps it counts in progress lines: one for each node, unless all go at once.
+    /// Returns as how many steps it counts in progress lines: one for each node, unless all go at
+    /// once.
     pub fn weight(&self) -> usize {
         match self {
-            Self::Nodes { targets, at_once, .. } if *at_once < targets.len() => targets.len(),
+            Self::Nodes {
+                targets, at_once, ..
+            } if *at_once < targets.len() => targets.len(),
             _ => 1,
         }
     }

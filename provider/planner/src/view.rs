@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 
 use semver::Version;
 
-use crate::observation::{Component, ConfigChange, Etcd, Machine, Observation, Phase, Power, Task, Trust};
+use crate::observation::{
+    Component, ConfigChange, Etcd, Machine, Observation, Phase, Power, Task, Trust,
+};
 use crate::rotation::Rotation;
 use crate::spec::{NodeName, Pool, PoolName, Spec};
 use crate::step::Removal;
@@ -28,14 +30,35 @@ pub(crate) struct View<'a> {
 
 impl<'a> View<'a> {
     pub(crate) fn new(spec: &'a Spec, observed: &'a Observation) -> Self {
-        let mut view = Self { spec, observed, machines: Vec::new(), not_repaired: Vec::new(), rotation: Rotation::of(observed) };
+        let mut view = Self {
+            spec,
+            observed,
+            machines: Vec::new(),
+            not_repaired: Vec::new(),
+            rotation: Rotation::of(observed),
+        };
         let merit = |machine: &Machine| {
             let is_usable = machine.etcd != Some(Etcd::Left) && !machine.is_dead();
-            (is_usable, view.fits(machine), machine.etcd, machine.serves(), machine.power, machine.is_verified)
+            (
+                is_usable,
+                view.fits(machine),
+                machine.etcd,
+                machine.serves(),
+                machine.power,
+                machine.is_verified,
+            )
         };
         let mut sorted: Vec<&Machine> = observed.machines.iter().collect();
-        sorted.sort_by(|a, b| a.node.cmp(&b.node).then_with(|| merit(b).cmp(&merit(a))).then_with(|| a.id.cmp(&b.id)));
-        for (rank, machine) in sorted.chunk_by(|a, b| a.node == b.node).flat_map(|same| same.iter().enumerate()) {
+        sorted.sort_by(|a, b| {
+            a.node
+                .cmp(&b.node)
+                .then_with(|| merit(b).cmp(&merit(a)))
+                .then_with(|| a.id.cmp(&b.id))
+        });
+        for (rank, machine) in sorted
+            .chunk_by(|a, b| a.node == b.node)
+            .flat_map(|same| same.iter().enumerate())
+        {
             let fate = match spec.pool_of(&machine.node) {
                 None => Fate::Goes(Removal::Surplus),
                 Some(_) if rank > 0 => Fate::Goes(Removal::Replaced),
@@ -51,13 +74,21 @@ impl<'a> View<'a> {
 
     /// Returns whether a machine can become its specified node without a replacement.
     fn fits(&self, machine: &Machine) -> bool {
-        let Some(pool) = self.spec.pool_of(&machine.node) else { return false };
+        let Some(pool) = self.spec.pool_of(&machine.node) else {
+            return false;
+        };
         let is_rebuilt = self.spec.rebuilds_machines && self.observed.phase == Phase::Running;
         let has_hardware = pool.machine_type == machine.machine_type
-            && pool.listed_zones.as_ref().is_none_or(|zones| zones.contains(&machine.zone));
+            && pool
+                .listed_zones
+                .as_ref()
+                .is_none_or(|zones| zones.contains(&machine.zone));
         // On its old disks, the kubelet of a worker would keep its old certificate.
-        let has_secrets = !self.needs_secrets(machine) || (is_rebuilt && machine.is_control_plane());
-        machine.generation >= pool.generation(machine.node.index) && (is_rebuilt || has_hardware) && has_secrets
+        let has_secrets =
+            !self.needs_secrets(machine) || (is_rebuilt && machine.is_control_plane());
+        machine.generation >= pool.generation(machine.node.index)
+            && (is_rebuilt || has_hardware)
+            && has_secrets
     }
 
     /// Returns whether a machine is due for other user data.
@@ -71,41 +102,74 @@ impl<'a> View<'a> {
             // Talos cannot delete the etcd data of such a machine.
             Some(Etcd::Stranded) => self.spec.rebuilds_machines,
             // One of two members cannot reboot, but it can leave.
-            Some(Etcd::Voter) if !machine.is_verified && machine.config.may_reboot() && self.observed.voters() == 2 => {
-                self.observed.machines.iter().any(|other| other.is_healthy_voter() && other.is_verified)
+            Some(Etcd::Voter)
+                if !machine.is_verified
+                    && machine.config.may_reboot()
+                    && self.observed.voters() == 2 =>
+            {
+                self.observed
+                    .machines
+                    .iter()
+                    .any(|other| other.is_healthy_voter() && other.is_verified)
             }
             // It can become one of two members at any moment, or a learner that the reboot strands.
-            Some(Etcd::Joining) if self.observed.phase == Phase::Running && machine.config == ConfigChange::Reboot => {
+            Some(Etcd::Joining)
+                if self.observed.phase == Phase::Running
+                    && machine.config == ConfigChange::Reboot =>
+            {
                 self.observed.voters() == 1 || self.spec.rebuilds_machines
             }
             _ => false,
         }
     }
 
-    /// Replaces one unhealthy control-plane node, and up to `max_unavailable` workers of each pool. If there are more, the cause
-    /// is probably another one, and all of them stay.
+    /// Replaces one unhealthy control-plane node, and up to `max_unavailable` workers of each pool.
+    /// If there are more, the cause is probably another one, and all of them stay.
     fn choose_repairs(&mut self) {
         let mut pools: BTreeMap<&PoolName, Vec<&Machine>> = BTreeMap::new();
-        for machine in self.staying().filter(|machine| machine.is_unhealthy && machine.power != Power::Stopped) {
+        for machine in self
+            .staying()
+            .filter(|machine| machine.is_unhealthy && machine.power != Power::Stopped)
+        {
             pools.entry(&machine.node.pool).or_default().push(machine);
         }
-        let usable_voters = self.all().filter(|machine| machine.is_voter() && !machine.is_unhealthy).count();
+        let usable_voters = self
+            .all()
+            .filter(|machine| machine.is_voter() && !machine.is_unhealthy)
+            .count();
         let obstacle = |pool: &PoolName, unhealthy: &[&Machine]| match (pool, unhealthy) {
-            (PoolName::ControlPlane, [only]) if only.is_voter() && self.observed.voters() == 1 => Some(NoRepair::OnlyMember),
+            (PoolName::ControlPlane, [only]) if only.is_voter() && self.observed.voters() == 1 => {
+                Some(NoRepair::OnlyMember)
+            }
             (PoolName::ControlPlane, [only]) => {
-                let has_quorum = usable_voters + usize::from(only.is_healthy_voter()) > self.observed.voters() / 2;
+                let has_quorum = usable_voters + usize::from(only.is_healthy_voter())
+                    > self.observed.voters() / 2;
                 (!has_quorum).then_some(NoRepair::ControlPlane)
             }
             (PoolName::ControlPlane, _) => Some(NoRepair::ControlPlane),
-            _ => self.spec.pools.get(pool).filter(|pool| unhealthy.len() > pool.max_unavailable).map(|_| NoRepair::Pool),
+            _ => self
+                .spec
+                .pools
+                .get(pool)
+                .filter(|pool| unhealthy.len() > pool.max_unavailable)
+                .map(|_| NoRepair::Pool),
         };
-        let is_outage = pools.iter().any(|(pool, unhealthy)| unhealthy.len() > 1 && obstacle(pool, unhealthy).is_some());
+        let is_outage = pools
+            .iter()
+            .any(|(pool, unhealthy)| unhealthy.len() > 1 && obstacle(pool, unhealthy).is_some());
         for (pool, unhealthy) in &pools {
-            if let Some(reason) = obstacle(pool, unhealthy).or(is_outage.then_some(NoRepair::Cluster)) {
-                self.not_repaired.extend(unhealthy.iter().map(|machine| (reason, *machine)));
+            if let Some(reason) =
+                obstacle(pool, unhealthy).or(is_outage.then_some(NoRepair::Cluster))
+            {
+                self.not_repaired
+                    .extend(unhealthy.iter().map(|machine| (reason, *machine)));
                 continue;
             }
-            for (_, fate) in self.machines.iter_mut().filter(|(machine, _)| unhealthy.contains(machine)) {
+            for (_, fate) in self
+                .machines
+                .iter_mut()
+                .filter(|(machine, _)| unhealthy.contains(machine))
+            {
                 *fate = Fate::Goes(Removal::Unhealthy);
             }
         }
@@ -116,38 +180,56 @@ impl<'a> View<'a> {
     }
 
     pub(crate) fn staying(&self) -> impl Iterator<Item = &'a Machine> {
-        self.machines.iter().filter(|(_, fate)| *fate == Fate::Stays).map(|(machine, _)| *machine)
+        self.machines
+            .iter()
+            .filter(|(_, fate)| *fate == Fate::Stays)
+            .map(|(machine, _)| *machine)
     }
 
     pub(crate) fn going(&self) -> impl DoubleEndedIterator<Item = (&'a Machine, Removal)> {
-        self.machines.iter().filter_map(|(machine, fate)| match fate {
-            Fate::Stays => None,
-            Fate::Goes(reason) => Some((*machine, *reason)),
-        })
+        self.machines
+            .iter()
+            .filter_map(|(machine, fate)| match fate {
+                Fate::Stays => None,
+                Fate::Goes(reason) => Some((*machine, *reason)),
+            })
     }
 
     pub(crate) fn going_as(&self, reason: Removal) -> impl Iterator<Item = &'a Machine> {
-        self.going().filter(move |(_, other)| *other == reason).map(|(machine, _)| machine)
+        self.going()
+            .filter(move |(_, other)| *other == reason)
+            .map(|(machine, _)| machine)
     }
 
     /// Returns the best machine of a node.
     pub(crate) fn machine_of(&self, node: &NodeName) -> Option<&'a Machine> {
-        let (machine, _) = self.machines.get(self.machines.partition_point(|(machine, _)| machine.node < *node))?;
+        let (machine, _) = self.machines.get(
+            self.machines
+                .partition_point(|(machine, _)| machine.node < *node),
+        )?;
         (machine.node == *node).then_some(machine)
     }
 
     /// Returns the specified nodes that have no machine.
     pub(crate) fn missing(&self) -> impl Iterator<Item = NodeName> {
-        self.spec.nodes().filter(|node| self.machine_of(node).is_none())
+        self.spec
+            .nodes()
+            .filter(|node| self.machine_of(node).is_none())
     }
 
     /// Returns those of them that had one.
     pub(crate) fn lost(&self) -> impl Iterator<Item = &'a NodeName> {
-        self.observed.former_zones.keys().filter(|node| self.spec.pool_of(node).is_some() && self.machine_of(node).is_none())
+        self.observed
+            .former_zones
+            .keys()
+            .filter(|node| self.spec.pool_of(node).is_some() && self.machine_of(node).is_none())
     }
 
     pub(crate) fn worker_pools(&self) -> impl Iterator<Item = (&'a PoolName, &'a Pool)> {
-        self.spec.pools.iter().filter(|(name, _)| **name != PoolName::ControlPlane)
+        self.spec
+            .pools
+            .iter()
+            .filter(|(name, _)| **name != PoolName::ControlPlane)
     }
 
     pub(crate) fn has_completed(&self, task: Task) -> bool {
@@ -157,7 +239,8 @@ impl<'a> View<'a> {
     /// Returns the version of the oldest API server that runs or may come back.
     pub(crate) fn oldest_api_server(&self) -> Option<(&'a Machine, &'a Version)> {
         let members = self.all().filter(|machine| machine.etcd > Some(Etcd::Left));
-        let versions = members.filter_map(|machine| Some((machine, machine.components.get(&Component::ApiServer)?)));
+        let versions = members
+            .filter_map(|machine| Some((machine, machine.components.get(&Component::ApiServer)?)));
         versions.min_by_key(|(_, version)| *version)
     }
 
@@ -170,12 +253,19 @@ impl<'a> View<'a> {
     }
 
     pub(crate) fn needs_reboot(&self, machine: &Machine) -> bool {
-        self.needs_installation(machine) || self.needs_secrets(machine) || machine.pending_change().may_reboot()
+        self.needs_installation(machine)
+            || self.needs_secrets(machine)
+            || machine.pending_change().may_reboot()
     }
 
-    /// Returns the CAs that an existing machine should have now. It uses only keys that user data stores, so a kill loses none.
+    /// Returns the CAs that an existing machine should have now. It uses only keys that user data
+    /// stores, so a kill loses none.
     pub(crate) fn trust_of(&self, machine: &Machine) -> Trust {
         let lacks_keys = self.observed.rotates_cas && !machine.has_current_secrets;
-        if lacks_keys { Trust::OldAndNew } else { self.rotation.trust_of_new(&machine.node) }
+        if lacks_keys {
+            Trust::OldAndNew
+        } else {
+            self.rotation.trust_of_new(&machine.node)
+        }
     }
 }

@@ -14,8 +14,8 @@ use crate::provider_data::ProviderData;
 /// An existing backup store for FoundationDB.
 #[derive(Model, Clone, PartialEq)]
 pub(crate) struct BackupData {
-    /// ID of the backup store: `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION_NAME/NAME`, such as
-    /// `production/aws/us-east-1/nyc1/inferadb-prod-fdb-backup`.
+    /// ID of the backup store: `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION_NAME/NAME`, such
+    /// as `production/aws/us-east-1/nyc1/inferadb-prod-fdb-backup`.
     #[attr(required, validate = ids::check_member)]
     id: Value<String>,
     /// Name of the bucket.
@@ -79,17 +79,29 @@ impl DataSource for BackupDataSource {
     type ProviderData = ProviderData;
     type Model = BackupData;
 
-    async fn read(&self, cx: &ReadContext<ProviderData>, config: BackupData) -> Result<BackupData, Diagnostics> {
+    async fn read(
+        &self,
+        cx: &ReadContext<ProviderData>,
+        config: BackupData,
+    ) -> Result<BackupData, Diagnostics> {
         let id = MemberId::parse(config.id.as_str().unwrap_or_default());
         let id = id.map_err(|error| Diagnostic::error("Invalid ID").detail(error.to_string()))?;
-        cx.provider_data.check_environment(&id.to_string(), &id.region.environment, "`id`")?;
+        cx.provider_data
+            .check_environment(&id.to_string(), &id.region.environment, "`id`")?;
         let connection = cx.provider_data.connection(&id.region.cloud_region).await?;
-        let failed = |error: clouds::Error| diagnostics::read_error(&format!("Cannot read backup store `{id}`"), &error);
+        let failed = |error: clouds::Error| {
+            diagnostics::read_error(&format!("Cannot read backup store `{id}`"), &error)
+        };
         let missing = || missing(&id, &connection);
         let scope = id.region.scope();
-        let anchor = ownership::find(&*connection.cloud, ResourceKind::Backup, &scope, &id.name).await.map_err(failed)?;
+        let anchor = ownership::find(&*connection.cloud, ResourceKind::Backup, &scope, &id.name)
+            .await
+            .map_err(failed)?;
         let anchor = anchor.ok_or_else(missing)?;
-        let backup = describe(&cx.provider_data, &id, &connection, &anchor).await.map_err(failed)?.ok_or_else(missing)?;
+        let backup = describe(&cx.provider_data, &id, &connection, &anchor)
+            .await
+            .map_err(failed)?
+            .ok_or_else(missing)?;
         Ok(BackupData {
             id: config.id,
             name: backup.name,
@@ -105,7 +117,10 @@ impl DataSource for BackupDataSource {
             abort_incomplete_days: backup.abort_incomplete_days,
             archive_after_days: backup.archive_after_days,
             retention_days: backup.retention_days,
-            replica_region: backup.replica.into_known().map_or(Value::Null, |replica| replica.provider_region),
+            replica_region: backup
+                .replica
+                .into_known()
+                .map_or(Value::Null, |replica| replica.provider_region),
             replica_bucket: backup.replica_bucket,
             former_replicas: backup.former_replicas,
             tags_all: backup.tags_all,

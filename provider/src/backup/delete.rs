@@ -22,35 +22,54 @@ pub(super) async fn delete(
         return Ok(());
     }
     check_protection(prior)?;
-    let connection =
-        cx.provider_data.connection_for(&id.to_string(), &id.region.cloud_region, &prior.environment, &prior.account_id).await?;
+    let connection = cx
+        .provider_data
+        .connection_for(
+            &id.to_string(),
+            &id.region.cloud_region,
+            &prior.environment,
+            &prior.account_id,
+        )
+        .await?;
     let cloud = &*connection.cloud;
     let summary = format!("Cannot delete backup store `{id}`");
     let force = prior.force_destroy.known() == Some(&true);
     let failed = |error: clouds::Error| delete_error(&summary, &error, force);
 
     let ownership_id = OwnershipId(prior.ownership_id.as_str().unwrap_or_default().to_owned());
-    let anchor = cloud.anchor(ResourceKind::Backup, &id.name).await.map_err(failed)?;
-    let Some(anchor) = anchor.as_ref().filter(|anchor| anchor.is_owned_by(&ownership_id.0)) else {
+    let anchor = cloud
+        .anchor(ResourceKind::Backup, &id.name)
+        .await
+        .map_err(failed)?;
+    let Some(anchor) = anchor
+        .as_ref()
+        .filter(|anchor| anchor.is_owned_by(&ownership_id.0))
+    else {
         tracing::info!(backup = %id, "the backup store is already deleted, or another state has adopted it");
         return Ok(());
     };
     deletion_protection::check_tag(anchor)?;
-    cloud.delete_backup(&anchor.id, &ownership_id, force).await.map_err(failed)?;
+    cloud
+        .delete_backup(&anchor.id, &ownership_id, force)
+        .await
+        .map_err(failed)?;
     Ok(())
 }
 
 fn delete_error(summary: &str, error: &clouds::Error, force: bool) -> Diagnostic {
     match error {
-        clouds::Error::NotEmpty { message, .. } if force => Diagnostic::error(summary).detail(format!(
-            "Objects were written while the backup store was being deleted: {message}.\n\n\
-             Stop all backups to this store, then destroy again. The next run deletes what is left."
-        )),
+        clouds::Error::NotEmpty { message, .. } if force => {
+            Diagnostic::error(summary).detail(format!(
+                "Objects were written while the backup store was being deleted: {message}.\n\n\
+                 Stop all backups to this store, then destroy again. The next run deletes what is \
+                 left."
+            ))
+        }
         clouds::Error::NotEmpty { message, .. } => Diagnostic::error(summary)
             .detail(format!(
-                "`force_destroy` is `false` in the state, but {message}. No object was deleted.\n\n\
-                 Delete all objects and their versions yourself, or set `force_destroy = true`, apply that, and destroy again. All \
-                 backups will be lost."
+                "`force_destroy` is `false` in the state, but {message}. No object was \
+                 deleted.\n\nDelete all objects and their versions yourself, or set \
+                 `force_destroy = true`, apply that, and destroy again. All backups will be lost."
             ))
             .at(path!("force_destroy")),
         other => diagnostics::delete_error(summary, other),
@@ -64,7 +83,10 @@ mod tests {
     #[test]
     fn the_error_for_a_bucket_with_objects_mentions_force_destroy() {
         let message = "there are objects in bucket `b`".into();
-        let error = clouds::Error::NotEmpty { object: "backup store `b`".into(), message };
+        let error = clouds::Error::NotEmpty {
+            object: "backup store `b`".into(),
+            message,
+        };
         insta::assert_snapshot!(delete_error("Cannot delete backup store `b`", &error, false), @r"
         force_destroy: Cannot delete backup store `b`: `force_destroy` is `false` in the state, but there are objects in bucket `b`. No object was deleted.
 

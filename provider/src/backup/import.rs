@@ -10,30 +10,50 @@ use crate::ids::MemberId;
 use crate::ownership;
 use crate::provider_data::{Connection, ProviderData};
 
-pub(super) async fn import(cx: &ReadContext<ProviderData>, id: &str) -> Result<BackupModel, Diagnostics> {
-    let id = MemberId::parse(id).map_err(|error| Diagnostic::error("Invalid ID").detail(error.to_string()))?;
-    cx.provider_data.check_environment(&id.to_string(), &id.region.environment, "The import ID")?;
+pub(super) async fn import(
+    cx: &ReadContext<ProviderData>,
+    id: &str,
+) -> Result<BackupModel, Diagnostics> {
+    let id = MemberId::parse(id)
+        .map_err(|error| Diagnostic::error("Invalid ID").detail(error.to_string()))?;
+    cx.provider_data
+        .check_environment(&id.to_string(), &id.region.environment, "The import ID")?;
     let connection = cx.provider_data.connection(&id.region.cloud_region).await?;
 
-    let failed = |error: clouds::Error| diagnostics::read_error(&format!("Cannot import backup store `{id}`"), &error);
+    let failed = |error: clouds::Error| {
+        diagnostics::read_error(&format!("Cannot import backup store `{id}`"), &error)
+    };
     let missing = || missing(&id, &connection);
-    let (anchor, ownership_id) = ownership::import(&*connection.cloud, ResourceKind::Backup, &id.region.scope(), &id.name)
+    let (anchor, ownership_id) = ownership::import(
+        &*connection.cloud,
+        ResourceKind::Backup,
+        &id.region.scope(),
+        &id.name,
+    )
+    .await
+    .map_err(failed)?
+    .ok_or_else(missing)?;
+    let state = describe(&cx.provider_data, &id, &connection, &anchor)
         .await
         .map_err(failed)?
         .ok_or_else(missing)?;
-    let state = describe(&cx.provider_data, &id, &connection, &anchor).await.map_err(failed)?.ok_or_else(missing)?;
-    Ok(BackupModel { ownership_id: ownership_id.0.into(), ..state })
+    Ok(BackupModel {
+        ownership_id: ownership_id.0.into(),
+        ..state
+    })
 }
 
-/// Reads the attributes of a backup store from the cloud, except for `ownership_id`. Returns `None` if the bucket no longer
-/// exists.
+/// Reads the attributes of a backup store from the cloud, except for `ownership_id`. Returns `None`
+/// if the bucket no longer exists.
 pub(super) async fn describe(
     provider: &ProviderData,
     id: &MemberId,
     connection: &Connection,
     anchor: &AnchorResource,
 ) -> Result<Option<BackupModel>, clouds::Error> {
-    let Some(existing) = connection.cloud.read_backup(&anchor.id).await? else { return Ok(None) };
+    let Some(existing) = connection.cloud.read_backup(&anchor.id).await? else {
+        return Ok(None);
+    };
     let mut state = BackupModel {
         account_id: connection.account_id.as_str().into(),
         tags: provider.without_default_tags(&existing.tags),
@@ -44,18 +64,27 @@ pub(super) async fn describe(
         state.region_id = region_id.as_str().into();
         state.cloud_region = id.region.cloud_region.to_string().into();
     }
-    Ok(Some(refreshed(id, &state, &existing, ownership::status(anchor))))
+    Ok(Some(refreshed(
+        id,
+        &state,
+        &existing,
+        ownership::status(anchor),
+    )))
 }
 
 pub(super) fn missing(id: &MemberId, connection: &Connection) -> Diagnostic {
     Diagnostic::error(format!("Backup store `{id}` does not exist")).detail(format!(
         "Account `{}` has no bucket `{}` in `{}` with the tags of region `{}` in environment `{}`.",
-        connection.account_id, id.name, id.region.cloud_region, id.region.name, id.region.environment,
+        connection.account_id,
+        id.name,
+        id.region.cloud_region,
+        id.region.name,
+        id.region.environment,
     ))
 }
 
-/// Returns a state with only the attributes that identify the backup store, and the defaults of those that the cloud does not
-/// store.
+/// Returns a state with only the attributes that identify the backup store, and the defaults of
+/// those that the cloud does not store.
 pub(super) fn new_state(id: &MemberId) -> BackupModel {
     BackupModel {
         name: id.name.as_str().into(),

@@ -21,7 +21,9 @@ mod validators;
 
 use std::time::Duration;
 
-use tf_provider::{ApplyContext, DefaultTimeouts, Diagnostics, PlanContext, ReadContext, Resource, Timeouts, Value};
+use tf_provider::{
+    ApplyContext, DefaultTimeouts, Diagnostics, PlanContext, ReadContext, Resource, Timeouts, Value,
+};
 
 use crate::ownership::ReplacementKey;
 use crate::provider_data::ProviderData;
@@ -102,7 +104,9 @@ impl Resource for BackupResource {
         _private: Option<()>,
         state: BackupModel,
     ) -> Result<Option<(BackupModel, Option<()>)>, Diagnostics> {
-        Ok(Box::pin(read::read(cx, state)).await?.map(|model| (model, None)))
+        Ok(Box::pin(read::read(cx, state))
+            .await?
+            .map(|model| (model, None)))
     }
 
     async fn update(
@@ -126,7 +130,11 @@ impl Resource for BackupResource {
         delete::delete(cx, &planned_private, &prior).await
     }
 
-    async fn import(&self, cx: &ReadContext<ProviderData>, id: &str) -> Result<(BackupModel, Option<()>), Diagnostics> {
+    async fn import(
+        &self,
+        cx: &ReadContext<ProviderData>,
+        id: &str,
+    ) -> Result<(BackupModel, Option<()>), Diagnostics> {
         Ok((import::import(cx, id).await?, None))
     }
 }

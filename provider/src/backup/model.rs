@@ -7,58 +7,64 @@ use tf_provider::{Model, Timeouts, Value};
 use super::validators;
 use crate::cloud_blocks::AwsReplica;
 
-/// A backup store for FoundationDB: a bucket with versioning and encryption at rest, without public access, for TLS connections
-/// only. On Google Cloud and DigitalOcean, it is a private bucket with versioning. On Docker, it is a container for tests,
-/// without versioning, encryption and TLS.
+/// A backup store for FoundationDB: a bucket with versioning and encryption at rest, without public
+/// access, for TLS connections only. On Google Cloud and DigitalOcean, it is a private bucket with
+/// versioning. On Docker, it is a container for tests, without versioning, encryption and TLS.
 ///
-/// Pass `url` to `fdbbackup start -d`. FoundationDB also needs credentials for the bucket. On AWS, the Terraform module
-/// `workload-roles` in the InferaDB repository creates an IAM role for it. On Docker, an access key is in the container's
-/// environment variables.
+/// Pass `url` to `fdbbackup start -d`. FoundationDB also needs credentials for the bucket. On AWS,
+/// the Terraform module `workload-roles` in the InferaDB repository creates an IAM role for it. On
+/// Docker, an access key is in the container's environment variables.
 ///
-/// To delete old backups, run `fdbbackup expire`, which keeps everything that a restore needs. `retention_days` deletes objects
-/// by age alone.
+/// To delete old backups, run `fdbbackup expire`, which keeps everything that a restore needs.
+/// `retention_days` deletes objects by age alone.
 ///
-/// If the bucket contains objects, set `force_destroy = true` and apply it before you destroy the backup store.
+/// If the bucket contains objects, set `force_destroy = true` and apply it before you destroy the
+/// backup store.
 #[derive(Model, Clone, Debug, Default, PartialEq)]
 pub(crate) struct BackupModel {
-    /// Name of the bucket: 3 to 63 lower-case letters, digits and hyphens. It must be unique among all accounts of the cloud.
+    /// Name of the bucket: 3 to 63 lower-case letters, digits and hyphens. It must be unique among
+    /// all accounts of the cloud.
     #[attr(required, requires_replace, validate = validators::bucket)]
     pub(crate) name: Value<String>,
     /// `id` of the `inferadb_region` to create the bucket in.
     #[attr(required, requires_replace, validate = validators::region_id)]
     pub(crate) region_id: Value<String>,
-    /// Cloud and region of the bucket, such as `aws/us-east-1`, to back up a region on another cloud to S3. They are then in
-    /// `id`, and decide which attributes are supported. Defaults to those of `region_id`.
+    /// Cloud and region of the bucket, such as `aws/us-east-1`, to back up a region on another
+    /// cloud to S3. They are then in `id`, and decide which attributes are supported. Defaults to
+    /// those of `region_id`.
     #[attr(optional, requires_replace, validate = crate::ids::check_bucket_location)]
     pub(crate) cloud_region: Value<String>,
-    /// Days to keep replaced and deleted versions of objects, from 1 to 3650. Not supported on Docker.
+    /// Days to keep replaced and deleted versions of objects, from 1 to 3650. Not supported on
+    /// Docker.
     #[attr(optional, default = 7, validate = validators::days)]
     pub(crate) noncurrent_days: Value<i64>,
     /// Days to keep incomplete uploads, from 1 to 3650. Not supported on Docker.
     #[attr(optional, default = 7, validate = validators::days)]
     pub(crate) abort_incomplete_days: Value<i64>,
-    /// Days after which objects move to an archive with instant access (`GLACIER_IR` on AWS), from 1 to 3650. Defaults to never.
-    /// Only supported on AWS.
+    /// Days after which objects move to an archive with instant access (`GLACIER_IR` on AWS), from
+    /// 1 to 3650. Defaults to never. Only supported on AWS.
     #[attr(optional, validate = validators::days)]
     pub(crate) archive_after_days: Value<i64>,
-    /// Days after which objects are deleted, from 1 to 3650. Defaults to never. This also deletes files that a continuous backup
-    /// still needs, so prefer `fdbbackup expire`. Not supported on Docker.
+    /// Days after which objects are deleted, from 1 to 3650. Defaults to never. This also deletes
+    /// files that a continuous backup still needs, so prefer `fdbbackup expire`. Not supported on
+    /// Docker.
     #[attr(optional, validate = validators::days)]
     pub(crate) retention_days: Value<i64>,
-    /// Whether to refuse to destroy or replace the backup store. The setting is stored in the cloud, as a tag. To destroy the
-    /// backup store, set this to `false` and apply first.
+    /// Whether to refuse to destroy or replace the backup store. The setting is stored in the
+    /// cloud, as a tag. To destroy the backup store, set this to `false` and apply first.
     #[attr(optional, default = false)]
     pub(crate) deletion_protection: Value<bool>,
-    /// Whether a destroy also deletes the objects in the bucket, its replica and its former replicas. Apply this before the
-    /// destroy.
+    /// Whether a destroy also deletes the objects in the bucket, its replica and its former
+    /// replicas. Apply this before the destroy.
     #[attr(optional, default = false)]
     pub(crate) force_destroy: Value<bool>,
-    /// Tags for all cloud resources of the backup store. They override the provider's `default_tags`.
+    /// Tags for all cloud resources of the backup store. They override the provider's
+    /// `default_tags`.
     #[attr(optional, validate = crate::tags::check)]
     pub(crate) tags: Value<BTreeMap<String, Value<String>>>,
 
-    /// ID of the backup store: `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION_NAME/NAME`, such as
-    /// `production/aws/us-east-1/nyc1/inferadb-prod-fdb-backup`.
+    /// ID of the backup store: `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION_NAME/NAME`, such
+    /// as `production/aws/us-east-1/nyc1/inferadb-prod-fdb-backup`.
     #[attr(computed)]
     pub(crate) id: Value<String>,
     /// Random ownership ID. The provider only changes the bucket if it has a tag with this ID.
@@ -83,9 +89,10 @@ pub(crate) struct BackupModel {
     #[attr(computed)]
     pub(crate) host: Value<String>,
     /// Backup URL for FoundationDB:
-    /// `blobstore://@HOST/ENVIRONMENT-REGION?bucket=BUCKET&region=PROVIDER_REGION&secure_connection=1`. FoundationDB reads the
-    /// credentials for `@HOST` from its blob credentials file (`FDB_BLOB_CREDENTIALS`). The path is the name of the backup. To
-    /// store several backups in one bucket, change the path.
+    /// `blobstore://@HOST/ENVIRONMENT-REGION?bucket=BUCKET&region=PROVIDER_REGION&secure_connection=1`.
+    /// FoundationDB reads the credentials for `@HOST` from its blob credentials file
+    /// (`FDB_BLOB_CREDENTIALS`). The path is the name of the backup. To store several backups in
+    /// one bucket, change the path.
     #[attr(computed)]
     pub(crate) url: Value<String>,
     /// Name of the replica bucket. Null without a `replica` block.
@@ -101,9 +108,10 @@ pub(crate) struct BackupModel {
     #[attr(computed)]
     pub(crate) tags_all: Value<BTreeMap<String, Value<String>>>,
 
-    /// Replica of the bucket in a second region. Only objects written after the replica exists are replicated. If you change or
-    /// remove this block, the previous replica bucket remains and is listed in `former_replicas`. To use it again, set its region
-    /// and name here. Destroying the backup store also deletes former replicas. Only supported on AWS.
+    /// Replica of the bucket in a second region. Only objects written after the replica exists are
+    /// replicated. If you change or remove this block, the previous replica bucket remains and is
+    /// listed in `former_replicas`. To use it again, set its region and name here. Destroying the
+    /// backup store also deletes former replicas. Only supported on AWS.
     #[block]
     pub(crate) replica: Value<Replica>,
     #[block]

@@ -10,34 +10,48 @@ use crate::ownership::{READY, ReplacementKey};
 use crate::tags;
 use crate::values::{list_value, non_empty, string_map, unknown_at_apply};
 
-/// Tag of a backup store with `cloud_region`. It has `region_id`, which an import cannot tell from the ID.
+/// Tag of a backup store with `cloud_region`. It has `region_id`, which an import cannot tell from
+/// the ID.
 pub(super) const REGION_ID_TAG: &str = "inferadb.com/region-id";
 
 pub(super) fn region_id(model: &BackupModel) -> Result<RegionId, Diagnostic> {
     let region = model.region_id.as_str().unwrap_or_default();
-    region
-        .parse()
-        .map_err(|error: IdError| Diagnostic::error("Invalid `region_id`").detail(error.to_string()).at(path!("region_id")))
+    region.parse().map_err(|error: IdError| {
+        Diagnostic::error("Invalid `region_id`")
+            .detail(error.to_string())
+            .at(path!("region_id"))
+    })
 }
 
-/// Returns the ID of a backup store in the state or in a plan. It has the cloud region of the bucket.
+/// Returns the ID of a backup store in the state or in a plan. It has the cloud region of the
+/// bucket.
 pub(super) fn member_id(model: &BackupModel) -> Result<MemberId, Diagnostic> {
     let mut region = region_id(model)?;
     if !model.cloud_region.is_null() {
         region.cloud_region = bucket_location(model.cloud_region.as_str().unwrap_or_default())
-            .map_err(|problem| Diagnostic::error("Invalid `cloud_region`").detail(problem).at(path!("cloud_region")))?;
+            .map_err(|problem| {
+                Diagnostic::error("Invalid `cloud_region`")
+                    .detail(problem)
+                    .at(path!("cloud_region"))
+            })?;
     }
-    Ok(MemberId { region, name: model.name.as_str().unwrap_or_default().to_owned() })
+    Ok(MemberId {
+        region,
+        name: model.name.as_str().unwrap_or_default().to_owned(),
+    })
 }
 
 /// Returns the cloud of the bucket, or `None` if it is unknown.
 pub(super) fn bucket_cloud(model: &BackupModel) -> Option<ProviderType> {
-    member_id(model).ok().map(|id| id.region.cloud_region.provider_type)
+    member_id(model)
+        .ok()
+        .map(|id| id.region.cloud_region.provider_type)
 }
 
 /// Returns the planned backup store as the `clouds` crate expects it.
 pub(super) fn spec(id: &MemberId, plan: &BackupModel) -> Result<BackupSpec, Diagnostic> {
-    let required = |value: &Value<i64>, name: &str| days(value).ok_or_else(|| unknown_at_apply(name));
+    let required =
+        |value: &Value<i64>, name: &str| days(value).ok_or_else(|| unknown_at_apply(name));
     let optional = |value: &Value<i64>, name: &str| match value {
         Value::Null => Ok(None),
         value => days(value).map(Some).ok_or_else(|| unknown_at_apply(name)),
@@ -60,13 +74,33 @@ fn replica_spec(id: &MemberId, block: &Value<Replica>) -> Result<Option<ReplicaS
         Value::Unknown(_) => return Err(unknown_at_apply("replica")),
         Value::Known(replica) => replica,
     };
-    let region = replica.provider_region.as_str().ok_or_else(|| unknown_at_apply("replica"))?;
-    let provider_region = id.region.cloud_region.descriptor().region(region).map_err(|problem| {
-        Diagnostic::error("Invalid `replica.provider_region`").detail(problem).at(path!("replica", "provider_region"))
-    })?;
-    let name = replica.name.as_str().ok_or_else(|| unknown_at_apply("replica"))?;
-    let permissions_boundary = replica.aws.setting(Setting::PermissionsBoundary).into_known();
-    Ok(Some(ReplicaSpec { provider_region: provider_region.to_owned(), name: name.to_owned(), permissions_boundary }))
+    let region = replica
+        .provider_region
+        .as_str()
+        .ok_or_else(|| unknown_at_apply("replica"))?;
+    let provider_region =
+        id.region
+            .cloud_region
+            .descriptor()
+            .region(region)
+            .map_err(|problem| {
+                Diagnostic::error("Invalid `replica.provider_region`")
+                    .detail(problem)
+                    .at(path!("replica", "provider_region"))
+            })?;
+    let name = replica
+        .name
+        .as_str()
+        .ok_or_else(|| unknown_at_apply("replica"))?;
+    let permissions_boundary = replica
+        .aws
+        .setting(Setting::PermissionsBoundary)
+        .into_known();
+    Ok(Some(ReplicaSpec {
+        provider_region: provider_region.to_owned(),
+        name: name.to_owned(),
+        permissions_boundary,
+    }))
 }
 
 fn days(value: &Value<i64>) -> Option<u32> {
@@ -78,14 +112,25 @@ pub(super) fn replica_name(bucket: &str) -> String {
     format!("{bucket}-replica")
 }
 
-/// Returns the backup URL for FoundationDB. It has no key or secret, so FoundationDB reads them from its blob credentials file.
+/// Returns the backup URL for FoundationDB. It has no key or secret, so FoundationDB reads them
+/// from its blob credentials file.
 pub(super) fn url(id: &MemberId, host: &str) -> Value<String> {
     if host.is_empty() {
         return Value::Null;
     }
-    let RegionId { environment, cloud_region, name } = &id.region;
+    let RegionId {
+        environment,
+        cloud_region,
+        name,
+    } = &id.region;
     // Durable backup stores have TLS.
-    let secure = u8::from(cloud_region.descriptor().capabilities.durable_backups.is_supported());
+    let secure = u8::from(
+        cloud_region
+            .descriptor()
+            .capabilities
+            .durable_backups
+            .is_supported(),
+    );
     let bucket = &id.name;
     let region = (cloud_region.descriptor().bucket_region)(&cloud_region.provider_region);
     format!("blobstore://@{host}/{environment}-{name}?bucket={bucket}&region={region}&secure_connection={secure}").into()
@@ -106,8 +151,15 @@ pub(super) fn applied(
         bucket: existing.bucket.as_str().into(),
         host: non_empty(&existing.host),
         url: url(id, &existing.host),
-        replica_bucket: existing.replica.as_ref().map(|replica| replica.bucket.clone()).into(),
-        replication_role: existing.replica.as_ref().map_or(Value::Null, |replica| non_empty(&replica.role)),
+        replica_bucket: existing
+            .replica
+            .as_ref()
+            .map(|replica| replica.bucket.clone())
+            .into(),
+        replication_role: existing
+            .replica
+            .as_ref()
+            .map_or(Value::Null, |replica| non_empty(&replica.role)),
         former_replicas: if plan.former_replicas.is_unknown() {
             list_value(&existing.former_replicas)
         } else {
@@ -118,12 +170,28 @@ pub(super) fn applied(
 }
 
 /// Returns the state after a refresh: the previous state, updated from the cloud.
-pub(super) fn refreshed(id: &MemberId, state: &BackupModel, existing: &BackupState, status: &str) -> BackupModel {
+pub(super) fn refreshed(
+    id: &MemberId,
+    state: &BackupModel,
+    existing: &BackupState,
+    status: &str,
+) -> BackupModel {
     let count = |days: Option<u32>| Value::from(days.map(i64::from));
-    let durable = id.region.cloud_region.descriptor().capabilities.durable_backups.is_supported();
-    let drift = if status == READY && durable { drift(id, existing) } else { Vec::new() };
+    let durable = id
+        .region
+        .cloud_region
+        .descriptor()
+        .capabilities
+        .durable_backups
+        .is_supported();
+    let drift = if status == READY && durable {
+        drift(id, existing)
+    } else {
+        Vec::new()
+    };
     // Only durable backup stores have lifecycle rules. The others do not store these.
-    let stored = |days: Option<u32>, state: &Value<i64>| if durable { count(days) } else { state.clone() };
+    let stored =
+        |days: Option<u32>, state: &Value<i64>| if durable { count(days) } else { state.clone() };
     BackupModel {
         status: status.into(),
         drift: list_value(&drift),
@@ -135,8 +203,15 @@ pub(super) fn refreshed(id: &MemberId, state: &BackupModel, existing: &BackupSta
         archive_after_days: count(existing.archive_after_days),
         retention_days: count(existing.retention_days),
         replica: refreshed_replica(id, &state.replica, existing.replica.as_ref()),
-        replica_bucket: existing.replica.as_ref().map(|replica| replica.bucket.clone()).into(),
-        replication_role: existing.replica.as_ref().map_or(Value::Null, |replica| non_empty(&replica.role)),
+        replica_bucket: existing
+            .replica
+            .as_ref()
+            .map(|replica| replica.bucket.clone())
+            .into(),
+        replication_role: existing
+            .replica
+            .as_ref()
+            .map_or(Value::Null, |replica| non_empty(&replica.role)),
         former_replicas: list_value(&existing.former_replicas),
         tags_all: tags::refresh(&state.tags_all, &existing.tags),
         ..state.clone()
@@ -144,12 +219,27 @@ pub(super) fn refreshed(id: &MemberId, state: &BackupModel, existing: &BackupSta
 }
 
 fn drift(id: &MemberId, existing: &BackupState) -> Vec<&'static str> {
-    let has_settings = id.region.cloud_region.descriptor().capabilities.bucket_security.is_supported();
+    let has_settings = id
+        .region
+        .cloud_region
+        .descriptor()
+        .capabilities
+        .bucket_security
+        .is_supported();
     [
         (existing.versioning, "versioning is disabled"),
-        (existing.encrypted || !has_settings, "encryption at rest is disabled"),
-        (existing.public_access_blocked, "public access is not blocked"),
-        (existing.tls_only || !has_settings, "connections without TLS are allowed"),
+        (
+            existing.encrypted || !has_settings,
+            "encryption at rest is disabled",
+        ),
+        (
+            existing.public_access_blocked,
+            "public access is not blocked",
+        ),
+        (
+            existing.tls_only || !has_settings,
+            "connections without TLS are allowed",
+        ),
     ]
     .into_iter()
     .filter_map(|(is_correct, problem)| (!is_correct).then_some(problem))
@@ -157,18 +247,37 @@ fn drift(id: &MemberId, existing: &BackupState) -> Vec<&'static str> {
 }
 
 /// Keeps the region's name in the state if it is the region of the existing replica.
-fn refreshed_replica(id: &MemberId, state: &Value<Replica>, existing: Option<&ReplicaState>) -> Value<Replica> {
-    let Some(existing) = existing else { return Value::Null };
-    let name = state.known().and_then(|state| state.provider_region.as_str());
-    let is_same_region =
-        |name: &&str| id.region.cloud_region.descriptor().region(name).is_ok_and(|region| region == existing.provider_region);
+fn refreshed_replica(
+    id: &MemberId,
+    state: &Value<Replica>,
+    existing: Option<&ReplicaState>,
+) -> Value<Replica> {
+    let Some(existing) = existing else {
+        return Value::Null;
+    };
+    let name = state
+        .known()
+        .and_then(|state| state.provider_region.as_str());
+    let is_same_region = |name: &&str| {
+        id.region
+            .cloud_region
+            .descriptor()
+            .region(name)
+            .is_ok_and(|region| region == existing.provider_region)
+    };
     let mut aws = state.known().map_or(Value::Null, |state| state.aws.clone());
     // An empty block stays.
     if aws.setting(Setting::PermissionsBoundary).into_known() != existing.permissions_boundary {
-        aws.set_setting(Setting::PermissionsBoundary, existing.permissions_boundary.clone().into());
+        aws.set_setting(
+            Setting::PermissionsBoundary,
+            existing.permissions_boundary.clone().into(),
+        );
     }
     Value::Known(Replica {
-        provider_region: name.filter(is_same_region).unwrap_or(&existing.provider_region).into(),
+        provider_region: name
+            .filter(is_same_region)
+            .unwrap_or(&existing.provider_region)
+            .into(),
         name: existing.bucket.as_str().into(),
         aws,
     })
@@ -206,8 +315,15 @@ mod tests {
             ..BackupState::default()
         };
         assert_eq!(drift(&id(), &protected), Vec::<&str>::new());
-        let public = BackupState { public_access_blocked: false, versioning: false, ..protected };
-        assert_eq!(drift(&id(), &public), ["versioning is disabled", "public access is not blocked"]);
+        let public = BackupState {
+            public_access_blocked: false,
+            versioning: false,
+            ..protected
+        };
+        assert_eq!(
+            drift(&id(), &public),
+            ["versioning is disabled", "public access is not blocked"]
+        );
     }
 
     #[test]
@@ -218,10 +334,21 @@ mod tests {
             role: "r".into(),
             permissions_boundary: None,
         };
-        let state =
-            |region: &str| Value::Known(Replica { provider_region: region.into(), name: "b-replica".into(), aws: Value::Null });
-        assert_eq!(refreshed_replica(&id(), &state("sfo1"), Some(&existing)), state("sfo1"));
-        assert_eq!(refreshed_replica(&id(), &state("eu-west-2"), Some(&existing)), state("us-west-1"));
+        let state = |region: &str| {
+            Value::Known(Replica {
+                provider_region: region.into(),
+                name: "b-replica".into(),
+                aws: Value::Null,
+            })
+        };
+        assert_eq!(
+            refreshed_replica(&id(), &state("sfo1"), Some(&existing)),
+            state("sfo1")
+        );
+        assert_eq!(
+            refreshed_replica(&id(), &state("eu-west-2"), Some(&existing)),
+            state("us-west-1")
+        );
         assert_eq!(refreshed_replica(&id(), &state("sfo1"), None), Value::Null);
     }
 }

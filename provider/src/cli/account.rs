@@ -1,4 +1,5 @@
-//! `account`: what `flux inferadb` must know about a cloud account before it creates an environment, and after it deleted one.
+//! `account`: what `flux inferadb` must know about a cloud account before it creates an
+//! environment, and after it deleted one.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +7,8 @@ use clap::Args;
 use clouds::{Cloud, CloudRegion, Error, Pricing, ResourceKind, VcpuQuota};
 use serde_json::{Value as Json, json};
 
-/// Print the ID of a cloud account and what it contains as JSON, for `flux inferadb`. Changes nothing.
+/// Print the ID of a cloud account and what it contains as JSON, for `flux inferadb`. Changes
+/// nothing.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Do three nodes of the type `medium` fit into the quota?
@@ -33,7 +35,9 @@ pub(super) struct AccountArgs {
 }
 
 fn nodes(text: &str) -> Result<(String, u32), String> {
-    let parsed = text.split_once('=').and_then(|(name, count)| Some((name.to_owned(), count.parse().ok()?)));
+    let parsed = text
+        .split_once('=')
+        .and_then(|(name, count)| Some((name.to_owned(), count.parse().ok()?)));
     parsed.ok_or_else(|| "expected a machine type and a number, such as `medium=3`".to_owned())
 }
 
@@ -44,22 +48,31 @@ pub(super) async fn describe(cloud: &dyn Cloud, args: &AccountArgs) -> clouds::R
         None => false,
     };
     let zone = match &args.zone {
-        Some(zone) => {
-            if_exists(cloud.dns_zone(zone).await)?.map(|zone| json!({ "id": zone.id, "name_servers": zone.name_servers }))
-        }
+        Some(zone) => if_exists(cloud.dns_zone(zone).await)?
+            .map(|zone| json!({ "id": zone.id, "name_servers": zone.name_servers })),
         None => None,
     };
     let mut resources = Vec::new();
     if let Some(environment) = &args.environment {
-        for kind in [ResourceKind::Region, ResourceKind::Cluster, ResourceKind::Backup] {
-            let anchors = cloud.anchors(kind).await?.into_iter().filter(|anchor| anchor.scope.environment == *environment);
+        for kind in [
+            ResourceKind::Region,
+            ResourceKind::Cluster,
+            ResourceKind::Backup,
+        ] {
+            let anchors = cloud
+                .anchors(kind)
+                .await?
+                .into_iter()
+                .filter(|anchor| anchor.scope.environment == *environment);
             resources.extend(anchors.map(|anchor| {
                 json!({ "kind": clouds::tags::kind_name(kind), "name": anchor.name, "id": anchor.id, "region": anchor.scope.region })
             }));
         }
     }
     let quotas = quotas(cloud, args).await?;
-    Ok(json!({ "id": id, "has_bucket": has_bucket, "zone": zone, "quotas": quotas, "resources": resources }))
+    Ok(
+        json!({ "id": id, "has_bucket": has_bucket, "zone": zone, "quotas": quotas, "resources": resources }),
+    )
 }
 
 fn if_exists<T>(result: clouds::Result<T>) -> clouds::Result<Option<T>> {
@@ -72,13 +85,22 @@ fn if_exists<T>(result: clouds::Result<T>) -> clouds::Result<Option<T>> {
 /// Returns each quota of virtual CPUs that the nodes count against, and how many they need of it.
 async fn quotas(cloud: &dyn Cloud, args: &AccountArgs) -> clouds::Result<Vec<Json>> {
     let mut needed = BTreeMap::<VcpuQuota, u32>::new();
-    for (pricing, nodes) in [(Pricing::OnDemand, &args.nodes), (Pricing::Spot, &args.spot_nodes)] {
+    for (pricing, nodes) in [
+        (Pricing::OnDemand, &args.nodes),
+        (Pricing::Spot, &args.spot_nodes),
+    ] {
         for (name, count) in nodes {
             let name = args.cloud_region.descriptor().machine_type(name);
-            let machine_type = cloud.machine_type(name).await?.ok_or_else(|| Error::NotFound {
-                object: format!("machine type `{name}`"),
-                message: format!("`{}` does not offer it: choose another one", args.cloud_region),
-            })?;
+            let machine_type = cloud
+                .machine_type(name)
+                .await?
+                .ok_or_else(|| Error::NotFound {
+                    object: format!("machine type `{name}`"),
+                    message: format!(
+                        "`{}` does not offer it: choose another one",
+                        args.cloud_region
+                    ),
+                })?;
             if let Some(quota) = cloud.vcpu_quota(name, pricing).await? {
                 let total = needed.entry(quota).or_default();
                 *total = total.saturating_add(machine_type.vcpus.saturating_mul(*count));

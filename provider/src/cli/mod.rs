@@ -44,18 +44,31 @@ enum Command {
 }
 
 fn cluster_id(text: &str) -> Result<String, String> {
-    MemberId::parse(text).map(|id| id.to_string()).map_err(|error| error.to_string())
+    MemberId::parse(text)
+        .map(|id| id.to_string())
+        .map_err(|error| error.to_string())
 }
 
 fn cloud_region(text: &str) -> Result<CloudRegion, String> {
-    let (cloud, region) = text.split_once('/').ok_or("expected a cloud and a region, such as `aws/us-east-1`")?;
-    Ok(CloudRegion { provider_type: cloud.parse()?, provider_region: region.to_owned() })
+    let (cloud, region) = text
+        .split_once('/')
+        .ok_or("expected a cloud and a region, such as `aws/us-east-1`")?;
+    Ok(CloudRegion {
+        provider_type: cloud.parse()?,
+        provider_region: region.to_owned(),
+    })
 }
 
-/// Returns whether the program was started with a command. Terraform uses no arguments, and developers use `--debug`.
+/// Returns whether the program was started with a command. Terraform uses no arguments, and
+/// developers use `--debug`.
 pub(crate) fn is_requested() -> bool {
     let argument = std::env::args_os().nth(1);
-    argument.is_some_and(|argument| !argument.to_string_lossy().trim_start_matches('-').starts_with("debug"))
+    argument.is_some_and(|argument| {
+        !argument
+            .to_string_lossy()
+            .trim_start_matches('-')
+            .starts_with("debug")
+    })
 }
 
 /// Runs the command in the program's arguments.
@@ -64,14 +77,25 @@ pub(crate) async fn run(connectors: Connectors) -> ExitCode {
         Ok(cli) => cli,
         Err(error) => {
             let _ = error.print();
-            return if error.use_stderr() { ExitCode::from(2) } else { ExitCode::SUCCESS };
+            return if error.use_stderr() {
+                ExitCode::from(2)
+            } else {
+                ExitCode::SUCCESS
+            };
         }
     };
-    match tokio::time::timeout(TIMEOUT, Box::pin(execute(connectors, &cli.command))).await.unwrap_or_else(|_| Err(timeout())) {
+    match tokio::time::timeout(TIMEOUT, Box::pin(execute(connectors, &cli.command)))
+        .await
+        .unwrap_or_else(|_| Err(timeout()))
+    {
         Ok(()) => ExitCode::SUCCESS,
         Err(errors) => {
             for error in errors {
-                print(&format!("error: {}\n\n{}", error.summary(), error.detail_text()));
+                print(&format!(
+                    "error: {}\n\n{}",
+                    error.summary(),
+                    error.detail_text()
+                ));
             }
             ExitCode::FAILURE
         }
@@ -79,7 +103,13 @@ pub(crate) async fn run(connectors: Connectors) -> ExitCode {
 }
 
 async fn execute(connectors: Connectors, command: &Command) -> Result<(), Diagnostics> {
-    let clouds = CloudSettings::new(connectors, &Value::Null, &Value::Null, &Value::Null, &Value::Null)?;
+    let clouds = CloudSettings::new(
+        connectors,
+        &Value::Null,
+        &Value::Null,
+        &Value::Null,
+        &Value::Null,
+    )?;
     let provider = ProviderData::new(Value::Null, Value::Null, Value::Null, Value::Null, clouds);
     let text = match command {
         Command::Kubeconfig(args) => Box::pin(credentials::kubeconfig(&provider, args)).await?,
@@ -88,19 +118,31 @@ async fn execute(connectors: Connectors, command: &Command) -> Result<(), Diagno
         Command::Health(args) => Box::pin(health::run(&provider, args)).await?.into(),
         Command::Account(args) => {
             let cloud = provider.connection(&args.cloud_region).await?.cloud;
-            let account =
-                account::describe(&*cloud, args).await.map_err(|error| read_error("Cannot read the account", &error))?;
+            let account = account::describe(&*cloud, args)
+                .await
+                .map_err(|error| read_error("Cannot read the account", &error))?;
             format!("{account:#}\n").into()
         }
-        Command::Secrets(args) => secrets::run(&*provider.connection(&args.cloud_region).await?.cloud, args).await?,
+        Command::Secrets(args) => {
+            secrets::run(&*provider.connection(&args.cloud_region).await?.cloud, args).await?
+        }
     };
     let mut stdout = io::stdout().lock();
-    let written = stdout.write_all(text.as_bytes()).and_then(|()| stdout.flush());
-    written.map_err(|error| Diagnostic::error("Cannot write the output").detail(format!("{error}.")).into())
+    let written = stdout
+        .write_all(text.as_bytes())
+        .and_then(|()| stdout.flush());
+    written.map_err(|error| {
+        Diagnostic::error("Cannot write the output")
+            .detail(format!("{error}."))
+            .into()
+    })
 }
 
 fn timeout() -> Diagnostics {
-    let detail = format!("The cloud or the nodes did not respond within {} minutes. Try again.", TIMEOUT.as_secs() / 60);
+    let detail = format!(
+        "The cloud or the nodes did not respond within {} minutes. Try again.",
+        TIMEOUT.as_secs() / 60
+    );
     Diagnostic::error("Timeout").detail(detail).into()
 }
 

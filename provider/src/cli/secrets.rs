@@ -1,4 +1,5 @@
-//! `secrets`: the cloud's secret store. Values are on standard input and output, because other users can read arguments.
+//! `secrets`: the cloud's secret store. Values are on standard input and output, because other
+//! users can read arguments.
 
 use std::io;
 
@@ -42,27 +43,47 @@ enum Action {
     },
 }
 
-pub(super) async fn run(cloud: &dyn Cloud, args: &SecretsArgs) -> Result<Zeroizing<String>, Diagnostic> {
+pub(super) async fn run(
+    cloud: &dyn Cloud,
+    args: &SecretsArgs,
+) -> Result<Zeroizing<String>, Diagnostic> {
     let output = match &args.action {
         Action::List { prefix } => cloud.secrets(prefix).await.map(|secrets| {
             let seconds = |time| OffsetDateTime::from(time).unix_timestamp();
-            let entries =
-                secrets.into_iter().map(|secret| json!({ "name": secret.name, "changed": secret.changed.map(seconds) }));
+            let entries = secrets.into_iter().map(
+                |secret| json!({ "name": secret.name, "changed": secret.changed.map(seconds) }),
+            );
             Zeroizing::new(format!("{}\n", entries.collect::<serde_json::Value>()))
         }),
         Action::Get { name } => cloud.read_secret(name).await.map(Option::unwrap_or_default),
-        Action::Create { name } => {
-            cloud.create_secret(name, &read_value().await?).await.map(|is_new| Zeroizing::new(format!("{is_new}\n")))
-        }
-        Action::Put { name } => cloud.update_secret(name, &read_value().await?).await.map(|()| Zeroizing::default()),
-        Action::Replicate { name, regions } => cloud.replicate_secret(name, regions).await.map(|()| Zeroizing::default()),
+        Action::Create { name } => cloud
+            .create_secret(name, &read_value().await?)
+            .await
+            .map(|is_new| Zeroizing::new(format!("{is_new}\n"))),
+        Action::Put { name } => cloud
+            .update_secret(name, &read_value().await?)
+            .await
+            .map(|()| Zeroizing::default()),
+        Action::Replicate { name, regions } => cloud
+            .replicate_secret(name, regions)
+            .await
+            .map(|()| Zeroizing::default()),
     };
     output.map_err(|error| read_error("Cannot use the secret store", &error))
 }
 
 async fn read_value() -> Result<Zeroizing<String>, Diagnostic> {
-    let failed = |reason: String| Diagnostic::error("Cannot read the value").detail(format!("{reason}. Nothing was changed."));
-    let value = tokio::task::spawn_blocking(|| io::read_to_string(io::stdin()).map(Zeroizing::new)).await;
-    let value = value.map_err(|error| failed(error.to_string()))?.map_err(|error| failed(error.to_string()))?;
-    if value.is_empty() { Err(failed("Standard input is empty".to_owned())) } else { Ok(value) }
+    let failed = |reason: String| {
+        Diagnostic::error("Cannot read the value").detail(format!("{reason}. Nothing was changed."))
+    };
+    let value =
+        tokio::task::spawn_blocking(|| io::read_to_string(io::stdin()).map(Zeroizing::new)).await;
+    let value = value
+        .map_err(|error| failed(error.to_string()))?
+        .map_err(|error| failed(error.to_string()))?;
+    if value.is_empty() {
+        Err(failed("Standard input is empty".to_owned()))
+    } else {
+        Ok(value)
+    }
 }

@@ -27,32 +27,58 @@ pub(crate) trait Settings {
     /// Returns the meaning, the name and the value of each attribute.
     fn entries(&self) -> Vec<(Setting, &'static str, Value<String>)>;
 
-    /// Sets an attribute, if the block has one with this meaning. A block without values becomes null.
+    /// Sets an attribute, if the block has one with this meaning. A block without values becomes
+    /// null.
     fn set_setting(&mut self, setting: Setting, value: Value<String>);
 
     /// Returns null if the block has no attribute with this meaning.
     fn setting(&self, setting: Setting) -> Value<String> {
-        self.entries().into_iter().find(|(other, ..)| *other == setting).map_or(Value::Null, |(.., value)| value)
+        self.entries()
+            .into_iter()
+            .find(|(other, ..)| *other == setting)
+            .map_or(Value::Null, |(.., value)| value)
     }
 
     /// Returns the names of the attributes that are known to be set.
     fn configured(&self) -> Vec<&'static str> {
-        self.entries().into_iter().filter(|(.., value)| value.is_known()).map(|(_, name, _)| name).collect()
+        self.entries()
+            .into_iter()
+            .filter(|(.., value)| value.is_known())
+            .map(|(_, name, _)| name)
+            .collect()
     }
 }
 
 impl<B: CloudBlock> Settings for Value<B> {
     fn entries(&self) -> Vec<(Setting, &'static str, Value<String>)> {
         let mut block = self.known().cloned().unwrap_or_default();
-        let read = |value: &mut Value<String>| if self.is_unknown() { Value::unknown() } else { value.take() };
-        block.attributes().into_iter().map(|(setting, name, value)| (setting, name, read(value))).collect()
+        let read = |value: &mut Value<String>| {
+            if self.is_unknown() {
+                Value::unknown()
+            } else {
+                value.take()
+            }
+        };
+        block
+            .attributes()
+            .into_iter()
+            .map(|(setting, name, value)| (setting, name, read(value)))
+            .collect()
     }
 
     fn set_setting(&mut self, setting: Setting, value: Value<String>) {
         let mut block = self.known().cloned().unwrap_or_default();
-        if let Some((.., attribute)) = block.attributes().into_iter().find(|(other, ..)| *other == setting) {
+        if let Some((.., attribute)) = block
+            .attributes()
+            .into_iter()
+            .find(|(other, ..)| *other == setting)
+        {
             *attribute = value;
         }
-        *self = if block == B::default() { Self::Null } else { Self::Known(block) };
+        *self = if block == B::default() {
+            Self::Null
+        } else {
+            Self::Known(block)
+        };
     }
 }

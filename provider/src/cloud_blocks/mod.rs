@@ -1,4 +1,5 @@
-//! The blocks of resources with what only one cloud has. Other code reads them by [`Setting`], not by the cloud's names.
+//! The blocks of resources with what only one cloud has. Other code reads them by [`Setting`], not
+//! by the cloud's names.
 
 mod aws;
 mod block;

@@ -13,17 +13,20 @@ use crate::values::string_map;
 /// Settings for AWS.
 #[derive(Model, Clone, Debug, PartialEq)]
 pub(crate) struct Aws {
-    /// Name of a profile in the shared config and credentials files. If set, the provider uses no other credentials.
+    /// Name of a profile in the shared config and credentials files. If set, the provider uses no
+    /// other credentials.
     #[attr(optional)]
     pub(crate) profile: Value<String>,
-    /// Paths of shared config files. Later files override earlier ones. Defaults to `AWS_CONFIG_FILE`, then to `~/.aws/config`.
+    /// Paths of shared config files. Later files override earlier ones. Defaults to
+    /// `AWS_CONFIG_FILE`, then to `~/.aws/config`.
     #[attr(optional)]
     pub(crate) shared_config_files: Value<Vec<Value<String>>>,
-    /// Paths of shared credentials files. Later files override earlier ones. Defaults to `AWS_SHARED_CREDENTIALS_FILE`, then to
-    /// `~/.aws/credentials`.
+    /// Paths of shared credentials files. Later files override earlier ones. Defaults to
+    /// `AWS_SHARED_CREDENTIALS_FILE`, then to `~/.aws/credentials`.
     #[attr(optional)]
     pub(crate) shared_credentials_files: Value<Vec<Value<String>>>,
-    /// Maximum number of retries of a request that is throttled or fails, from 0 to 1000. Defaults to `25`.
+    /// Maximum number of retries of a request that is throttled or fails, from 0 to 1000. Defaults
+    /// to `25`.
     #[attr(optional, validate = max_retries)]
     pub(crate) max_retries: Value<i64>,
     /// Path of a PEM file with additional CA certificates. Defaults to `AWS_CA_BUNDLE`.
@@ -35,18 +38,20 @@ pub(crate) struct Aws {
     /// Comma-separated list of hosts to reach without a proxy. Defaults to `NO_PROXY`.
     #[attr(optional)]
     pub(crate) no_proxy: Value<String>,
-    /// Whether to skip the request to STS that validates the credentials. The provider still sends the request if it needs to
-    /// look up the account ID. Defaults to `false`.
+    /// Whether to skip the request to STS that validates the credentials. The provider still sends
+    /// the request if it needs to look up the account ID. Defaults to `false`.
     #[attr(optional)]
     pub(crate) skip_credentials_validation: Value<bool>,
-    /// Whether to use FIPS endpoints. Defaults to `AWS_USE_FIPS_ENDPOINT`, then to the profile's setting.
-    #[attr(optional)]
-    pub(crate) use_fips_endpoint: Value<bool>,
-    /// Whether to use dual-stack endpoints, which support IPv6. Defaults to `AWS_USE_DUALSTACK_ENDPOINT`, then to the profile's
+    /// Whether to use FIPS endpoints. Defaults to `AWS_USE_FIPS_ENDPOINT`, then to the profile's
     /// setting.
     #[attr(optional)]
+    pub(crate) use_fips_endpoint: Value<bool>,
+    /// Whether to use dual-stack endpoints, which support IPv6. Defaults to
+    /// `AWS_USE_DUALSTACK_ENDPOINT`, then to the profile's setting.
+    #[attr(optional)]
     pub(crate) use_dualstack_endpoint: Value<bool>,
-    /// Whether to use path-style S3 URLs (`https://HOST/BUCKET`), as some S3-compatible stores require. Defaults to `false`.
+    /// Whether to use path-style S3 URLs (`https://HOST/BUCKET`), as some S3-compatible stores
+    /// require. Defaults to `false`.
     #[attr(optional)]
     pub(crate) s3_use_path_style: Value<bool>,
 
@@ -56,8 +61,8 @@ pub(crate) struct Aws {
     pub(crate) endpoints: Value<Endpoints>,
 }
 
-/// IAM role to assume. If there are several blocks, the provider assumes the roles in order, each with the credentials of the
-/// previous one.
+/// IAM role to assume. If there are several blocks, the provider assumes the roles in order, each
+/// with the credentials of the previous one.
 #[derive(Model, Clone, Debug, PartialEq)]
 pub(crate) struct AssumeRole {
     /// ARN of the role.
@@ -80,8 +85,8 @@ pub(crate) struct AssumeRole {
     pub(crate) tags: Value<BTreeMap<String, Value<String>>>,
 }
 
-/// Custom endpoints, such as `https://ec2.example.com`. Each defaults to the service's `AWS_ENDPOINT_URL_…`, then to
-/// `AWS_ENDPOINT_URL`.
+/// Custom endpoints, such as `https://ec2.example.com`. Each defaults to the service's
+/// `AWS_ENDPOINT_URL_…`, then to `AWS_ENDPOINT_URL`.
 #[derive(Model, Clone, Debug, PartialEq)]
 pub(crate) struct Endpoints {
     /// URL of EC2 Auto Scaling.
@@ -113,16 +118,33 @@ pub(crate) struct Endpoints {
     pub(crate) sts: Value<String>,
 }
 
-#[allow(clippy::trivially_copy_pass_by_ref, reason = "the derive passes attributes by reference")]
+#[allow(
+    clippy::trivially_copy_pass_by_ref,
+    reason = "the derive passes attributes by reference"
+)]
 fn max_retries(retries: &i64) -> Result<(), String> {
-    if (0..=1000).contains(retries) { Ok(()) } else { Err(format!("Use 0 to 1000 retries, not {retries}.")) }
+    if (0..=1000).contains(retries) {
+        Ok(())
+    } else {
+        Err(format!("Use 0 to 1000 retries, not {retries}."))
+    }
 }
 
 fn url(text: &str) -> Result<(), String> {
-    let rest = text.strip_prefix("https://").or_else(|| text.strip_prefix("http://"));
+    let rest = text
+        .strip_prefix("https://")
+        .or_else(|| text.strip_prefix("http://"));
     match rest {
-        Some(host) if !host.is_empty() && !host.starts_with('/') && !host.contains(char::is_whitespace) => Ok(()),
-        _ => Err(format!("`{text}` is not a URL. Use a form such as `https://ec2.example.com`.")),
+        Some(host)
+            if !host.is_empty()
+                && !host.starts_with('/')
+                && !host.contains(char::is_whitespace) =>
+        {
+            Ok(())
+        }
+        _ => Err(format!(
+            "`{text}` is not a URL. Use a form such as `https://ec2.example.com`."
+        )),
     }
 }
 
@@ -132,11 +154,14 @@ fn validate_session_duration(text: &str) -> Result<(), String> {
 
 /// Parses a duration that STS allows for sessions.
 fn session_duration(text: &str) -> Result<Duration, String> {
-    let duration = parse_duration(text).ok_or_else(|| format!("`{text}` is not a duration. Use a form such as `1h30m`."))?;
+    let duration = parse_duration(text)
+        .ok_or_else(|| format!("`{text}` is not a duration. Use a form such as `1h30m`."))?;
     if (900..=43_200).contains(&duration.as_secs()) {
         Ok(duration)
     } else {
-        Err(format!("A session cannot last `{text}`. Use 15 minutes to 12 hours."))
+        Err(format!(
+            "A session cannot last `{text}`. Use 15 minutes to 12 hours."
+        ))
     }
 }
 
@@ -152,15 +177,16 @@ pub(super) fn settings(block: &Value<Aws>) -> Result<Option<AwsSettings>, Diagno
 fn known_settings(block: &Aws) -> Option<Result<AwsSettings, Diagnostic>> {
     let mut roles = Vec::new();
     for (index, role) in list(&block.assume_role)?.into_iter().enumerate() {
-        let duration = match optional(&role.duration)?.as_deref().map(session_duration).transpose() {
+        let duration = match optional(&role.duration)?
+            .as_deref()
+            .map(session_duration)
+            .transpose()
+        {
             Ok(duration) => duration,
             Err(problem) => {
-                return Some(Err(Diagnostic::error("Invalid session duration").detail(problem).at(path!(
-                    "aws",
-                    "assume_role",
-                    [index],
-                    "duration"
-                ))));
+                return Some(Err(Diagnostic::error("Invalid session duration")
+                    .detail(problem)
+                    .at(path!("aws", "assume_role", [index], "duration"))));
             }
         };
         roles.push(clouds::aws::AssumeRole {
@@ -182,7 +208,8 @@ fn known_settings(block: &Aws) -> Option<Result<AwsSettings, Diagnostic>> {
         custom_ca_bundle: optional(&block.custom_ca_bundle)?.map(PathBuf::from),
         http_proxy: optional(&block.http_proxy)?,
         no_proxy: optional(&block.no_proxy)?,
-        skip_credentials_validation: optional(&block.skip_credentials_validation)?.unwrap_or_default(),
+        skip_credentials_validation: optional(&block.skip_credentials_validation)?
+            .unwrap_or_default(),
         s3_use_path_style: optional(&block.s3_use_path_style)?.unwrap_or_default(),
         use_fips_endpoint: optional(&block.use_fips_endpoint)?,
         use_dualstack_endpoint: optional(&block.use_dualstack_endpoint)?,
@@ -190,7 +217,9 @@ fn known_settings(block: &Aws) -> Option<Result<AwsSettings, Diagnostic>> {
 }
 
 fn endpoints(block: &Value<Endpoints>) -> Option<BTreeMap<String, String>> {
-    let Some(block) = optional(block)? else { return Some(BTreeMap::new()) };
+    let Some(block) = optional(block)? else {
+        return Some(BTreeMap::new());
+    };
     let named = [
         ("autoscaling", &block.autoscaling),
         ("ebs", &block.ebs),
@@ -236,15 +265,27 @@ mod tests {
     #[test]
     fn an_empty_block_has_the_defaults() {
         assert_eq!(settings(&Value::Null), Ok(Some(AwsSettings::default())));
-        assert_eq!(settings(&Value::Known(empty())), Ok(Some(AwsSettings::default())));
+        assert_eq!(
+            settings(&Value::Known(empty())),
+            Ok(Some(AwsSettings::default()))
+        );
     }
 
     #[test]
     fn settings_are_unknown_if_one_value_is() {
         for block in [
-            Aws { profile: Value::unknown(), ..empty() },
-            Aws { shared_config_files: Value::Known(vec![Value::unknown()]), ..empty() },
-            Aws { endpoints: Value::unknown(), ..empty() },
+            Aws {
+                profile: Value::unknown(),
+                ..empty()
+            },
+            Aws {
+                shared_config_files: Value::Known(vec![Value::unknown()]),
+                ..empty()
+            },
+            Aws {
+                endpoints: Value::unknown(),
+                ..empty()
+            },
         ] {
             assert_eq!(settings(&Value::Known(block)), Ok(None));
         }
@@ -280,9 +321,18 @@ mod tests {
         };
         let settings = settings(&Value::Known(block)).unwrap().unwrap();
         assert_eq!(settings.max_retries, Some(3));
-        assert_eq!(settings.shared_config_files, [PathBuf::from("a"), PathBuf::from("b")]);
-        assert_eq!(settings.assume_role[0].duration, Some(Duration::from_mins(90)));
-        assert_eq!(settings.assume_role[0].external_id.as_deref(), Some("outside"));
+        assert_eq!(
+            settings.shared_config_files,
+            [PathBuf::from("a"), PathBuf::from("b")]
+        );
+        assert_eq!(
+            settings.assume_role[0].duration,
+            Some(Duration::from_mins(90))
+        );
+        assert_eq!(
+            settings.assume_role[0].external_id.as_deref(),
+            Some("outside")
+        );
         assert_eq!(settings.endpoints["ec2"], "http://127.0.0.1:5000");
     }
 
@@ -298,7 +348,13 @@ mod tests {
     #[test]
     fn accepts_only_urls_as_endpoints() {
         assert_eq!(url("http://127.0.0.1:5000"), Ok(()));
-        for wrong in ["127.0.0.1:5000", "https://", "ftp://a", "https:///a", "https://a b"] {
+        for wrong in [
+            "127.0.0.1:5000",
+            "https://",
+            "ftp://a",
+            "https:///a",
+            "https://a b",
+        ] {
             assert!(url(wrong).is_err(), "{wrong}");
         }
     }

@@ -21,28 +21,33 @@ pub(crate) struct DigitalOcean {
     /// URL of the API. Defaults to `DIGITALOCEAN_API_URL`, then to `https://api.digitalocean.com`.
     #[attr(optional)]
     pub(crate) api_endpoint: Value<String>,
-    /// URL of Spaces. Defaults to `SPACES_ENDPOINT_URL`, then to `https://{{.Region}}.digitaloceanspaces.com`.
+    /// URL of Spaces. Defaults to `SPACES_ENDPOINT_URL`, then to
+    /// `https://{{.Region}}.digitaloceanspaces.com`.
     #[attr(optional)]
     pub(crate) spaces_endpoint: Value<String>,
-    /// Maximum number of retries after connection errors and server errors. Defaults to `DIGITALOCEAN_HTTP_RETRY_MAX`, then to
-    /// `4`.
+    /// Maximum number of retries after connection errors and server errors. Defaults to
+    /// `DIGITALOCEAN_HTTP_RETRY_MAX`, then to `4`.
     #[attr(optional)]
     pub(crate) http_retry_max: Value<i64>,
-    /// Longest pause before a retry, in seconds. Defaults to `DIGITALOCEAN_HTTP_RETRY_WAIT_MAX`, then to `30`.
+    /// Longest pause before a retry, in seconds. Defaults to `DIGITALOCEAN_HTTP_RETRY_WAIT_MAX`,
+    /// then to `30`.
     #[attr(optional)]
     pub(crate) http_retry_wait_max: Value<f64>,
-    /// Shortest pause before a retry, in seconds. Defaults to `DIGITALOCEAN_HTTP_RETRY_WAIT_MIN`, then to `1`.
+    /// Shortest pause before a retry, in seconds. Defaults to `DIGITALOCEAN_HTTP_RETRY_WAIT_MIN`,
+    /// then to `1`.
     #[attr(optional)]
     pub(crate) http_retry_wait_min: Value<f64>,
-    /// Maximum rate of requests to the API and Spaces, for each region. Defaults to `DIGITALOCEAN_REQUESTS_PER_SECOND`, then to
-    /// `0`, which means no limit.
+    /// Maximum rate of requests to the API and Spaces, for each region. Defaults to
+    /// `DIGITALOCEAN_REQUESTS_PER_SECOND`, then to `0`, which means no limit.
     #[attr(optional)]
     pub(crate) requests_per_second: Value<f64>,
 }
 
 /// Converts the block. Returns `None` if a value is unknown.
 pub(super) fn settings(block: &Value<DigitalOcean>) -> Option<DigitalOceanSettings> {
-    let Some(block) = optional(block)? else { return Some(DigitalOceanSettings::default()) };
+    let Some(block) = optional(block)? else {
+        return Some(DigitalOceanSettings::default());
+    };
     Some(DigitalOceanSettings {
         token: optional(&block.token)?.map(Zeroizing::new),
         spaces_access_id: optional(&block.spaces_access_id)?,

@@ -10,12 +10,13 @@ use super::optional;
 /// Settings for Docker.
 #[derive(Model, Clone, Debug, PartialEq)]
 pub(crate) struct Docker {
-    /// Address of the Docker engine, such as `unix:///var/run/docker.sock` or `tcp://HOST:2376`. Defaults to the address in
-    /// `context`, then to `DOCKER_HOST`, then to the Docker CLI's current context.
+    /// Address of the Docker engine, such as `unix:///var/run/docker.sock` or `tcp://HOST:2376`.
+    /// Defaults to the address in `context`, then to `DOCKER_HOST`, then to the Docker CLI's
+    /// current context.
     #[attr(optional, validate = engine_address)]
     pub(crate) host: Value<String>,
-    /// Directory with `ca.pem`, `cert.pem` and `key.pem` for an engine with TLS. Defaults to `DOCKER_CERT_PATH` if
-    /// `DOCKER_TLS_VERIFY` is set.
+    /// Directory with `ca.pem`, `cert.pem` and `key.pem` for an engine with TLS. Defaults to
+    /// `DOCKER_CERT_PATH` if `DOCKER_TLS_VERIFY` is set.
     #[attr(optional)]
     pub(crate) cert_path: Value<String>,
     /// Docker CLI context with the engine's address. Used if `host` is not set.
@@ -33,13 +34,18 @@ fn engine_address(text: &str) -> Result<(), String> {
     if text.starts_with("unix:///") || text.starts_with("tcp://") {
         Ok(())
     } else {
-        Err(format!("`{text}` is not supported. Use an address such as `unix:///var/run/docker.sock` or `tcp://HOST:2376`."))
+        Err(format!(
+            "`{text}` is not supported. Use an address such as `unix:///var/run/docker.sock` or \
+             `tcp://HOST:2376`."
+        ))
     }
 }
 
 /// Converts the block. Returns `None` if a value is unknown.
 pub(super) fn settings(block: &Value<Docker>) -> Option<DockerSettings> {
-    let Some(block) = optional(block)? else { return Some(DockerSettings::default()) };
+    let Some(block) = optional(block)? else {
+        return Some(DockerSettings::default());
+    };
     Some(DockerSettings {
         host: optional(&block.host)?,
         cert_path: optional(&block.cert_path)?.map(PathBuf::from),

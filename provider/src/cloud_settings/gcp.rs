@@ -13,21 +13,25 @@ pub(crate) struct Gcp {
     /// `CLOUDSDK_CORE_PROJECT`.
     #[attr(optional)]
     pub(crate) project: Value<String>,
-    /// Content or path of a credentials file in JSON. Defaults to `GOOGLE_CREDENTIALS`, `GOOGLE_CLOUD_KEYFILE_JSON` or
-    /// `GCLOUD_KEYFILE_JSON`, then to Application Default Credentials.
+    /// Content or path of a credentials file in JSON. Defaults to `GOOGLE_CREDENTIALS`,
+    /// `GOOGLE_CLOUD_KEYFILE_JSON` or `GCLOUD_KEYFILE_JSON`, then to Application Default
+    /// Credentials.
     #[attr(optional, sensitive)]
     pub(crate) credentials: Value<String>,
-    /// OAuth 2.0 access token, which takes precedence over `credentials`. It is not refreshed. Defaults to
-    /// `GOOGLE_OAUTH_ACCESS_TOKEN`.
+    /// OAuth 2.0 access token, which takes precedence over `credentials`. It is not refreshed.
+    /// Defaults to `GOOGLE_OAUTH_ACCESS_TOKEN`.
     #[attr(optional, sensitive)]
     pub(crate) access_token: Value<String>,
-    /// Email address of a service account to act as. Defaults to `GOOGLE_IMPERSONATE_SERVICE_ACCOUNT`.
+    /// Email address of a service account to act as. Defaults to
+    /// `GOOGLE_IMPERSONATE_SERVICE_ACCOUNT`.
     #[attr(optional)]
     pub(crate) impersonate_service_account: Value<String>,
-    /// Whether requests use the quota of `billing_project`. Defaults to `USER_PROJECT_OVERRIDE`, then to `false`.
+    /// Whether requests use the quota of `billing_project`. Defaults to `USER_PROJECT_OVERRIDE`,
+    /// then to `false`.
     #[attr(optional)]
     pub(crate) user_project_override: Value<bool>,
-    /// Quota project for `user_project_override`. Defaults to `GOOGLE_BILLING_PROJECT`, then to `project`.
+    /// Quota project for `user_project_override`. Defaults to `GOOGLE_BILLING_PROJECT`, then to
+    /// `project`.
     #[attr(optional)]
     pub(crate) billing_project: Value<String>,
     /// URL of Compute Engine. Defaults to `GOOGLE_COMPUTE_CUSTOM_ENDPOINT`, then to
@@ -58,7 +62,9 @@ pub(crate) struct Gcp {
 
 /// Converts the block. Returns `None` if a value is unknown.
 pub(super) fn settings(block: &Value<Gcp>) -> Option<GcpSettings> {
-    let Some(block) = optional(block)? else { return Some(GcpSettings::default()) };
+    let Some(block) = optional(block)? else {
+        return Some(GcpSettings::default());
+    };
     Some(GcpSettings {
         project: optional(&block.project)?,
         credentials: optional(&block.credentials)?.map(Zeroizing::new),

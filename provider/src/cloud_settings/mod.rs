@@ -1,7 +1,7 @@
 //! The provider's settings for each cloud, and connections with them.
 //!
-//! The modules have the blocks of the provider configuration. To add a cloud, add a module with its block,
-//! a field to [`Connectors`], and a line to each method of [`CloudSettings`].
+//! The modules have the blocks of the provider configuration. To add a cloud, add a module with its
+//! block, a field to [`Connectors`], and a line to each method of [`CloudSettings`].
 
 mod aws;
 mod digitalocean;
@@ -27,7 +27,8 @@ pub(crate) use docker::Docker;
 pub(crate) use gcp::Gcp;
 
 /// Returns a client for a cloud region, with the cloud's settings.
-pub type Connector<Settings> = fn(&CloudRegion, Settings) -> BoxFuture<'_, clouds::Result<Arc<dyn Cloud>>>;
+pub type Connector<Settings> =
+    fn(&CloudRegion, Settings) -> BoxFuture<'_, clouds::Result<Arc<dyn Cloud>>>;
 
 /// The implementation of each cloud. `None` if the program was built without it.
 #[derive(Clone, Copy, Debug, Default)]
@@ -81,25 +82,46 @@ impl CloudSettings {
     }
 
     /// Connects to a region of a cloud. `summary` is that of errors from the cloud.
-    pub(crate) async fn connect(&self, cloud_region: &CloudRegion, summary: &str) -> Result<Arc<dyn Cloud>, Diagnostic> {
-        let Connectors { aws, digitalocean, docker, gcp } = self.connectors;
+    pub(crate) async fn connect(
+        &self,
+        cloud_region: &CloudRegion,
+        summary: &str,
+    ) -> Result<Arc<dyn Cloud>, Diagnostic> {
+        let Connectors {
+            aws,
+            digitalocean,
+            docker,
+            gcp,
+        } = self.connectors;
         let connecting = match cloud_region.provider_type {
-            ProviderType::Aws => aws.map(|connect| connect(cloud_region, self.aws.clone().unwrap_or_default())),
-            ProviderType::DigitalOcean => {
-                digitalocean.map(|connect| connect(cloud_region, self.digitalocean.clone().unwrap_or_default()))
+            ProviderType::Aws => {
+                aws.map(|connect| connect(cloud_region, self.aws.clone().unwrap_or_default()))
             }
-            ProviderType::Docker => docker.map(|connect| connect(cloud_region, self.docker.clone().unwrap_or_default())),
-            ProviderType::Gcp => gcp.map(|connect| connect(cloud_region, self.gcp.clone().unwrap_or_default())),
+            ProviderType::DigitalOcean => digitalocean.map(|connect| {
+                connect(cloud_region, self.digitalocean.clone().unwrap_or_default())
+            }),
+            ProviderType::Docker => {
+                docker.map(|connect| connect(cloud_region, self.docker.clone().unwrap_or_default()))
+            }
+            ProviderType::Gcp => {
+                gcp.map(|connect| connect(cloud_region, self.gcp.clone().unwrap_or_default()))
+            }
         };
         let connecting = connecting.ok_or_else(|| not_included(cloud_region.provider_type))?;
-        connecting.await.map_err(|error| diagnostics::read_error(summary, &error))
+        connecting
+            .await
+            .map_err(|error| diagnostics::read_error(summary, &error))
     }
 }
 
 fn not_included(cloud: ProviderType) -> Diagnostic {
-    Diagnostic::error(format!("This build of the provider does not support `{cloud}`")).detail(format!(
-        "It was built without the Cargo feature `{cloud}`. Nothing was changed. To use `provider_type = \"{cloud}\"`, build the \
-         provider with `--features {cloud}`, or without `--no-default-features`."
+    Diagnostic::error(format!(
+        "This build of the provider does not support `{cloud}`"
+    ))
+    .detail(format!(
+        "It was built without the Cargo feature `{cloud}`. Nothing was changed. To use \
+         `provider_type = \"{cloud}\"`, build the provider with `--features {cloud}`, or without \
+         `--no-default-features`."
     ))
 }
 
@@ -138,14 +160,40 @@ mod tests {
             aws: None,
             digitalocean: None,
             gcp: None,
-            docker: Some(|_, _| Box::pin(async { Err(Error::Settings { setting: "host", message: "it is empty".to_owned() }) })),
+            docker: Some(|_, _| {
+                Box::pin(async {
+                    Err(Error::Settings {
+                        setting: "host",
+                        message: "it is empty".to_owned(),
+                    })
+                })
+            }),
         };
-        let settings = CloudSettings::new(connectors, &Value::Null, &Value::Null, &Value::Null, &Value::Null).unwrap();
+        let settings = CloudSettings::new(
+            connectors,
+            &Value::Null,
+            &Value::Null,
+            &Value::Null,
+            &Value::Null,
+        )
+        .unwrap();
         let error = async |provider_type| {
-            let cloud_region = CloudRegion { provider_type, provider_region: "a".to_owned() };
-            settings.connect(&cloud_region, "Cannot connect").await.err().unwrap().to_string()
+            let cloud_region = CloudRegion {
+                provider_type,
+                provider_region: "a".to_owned(),
+            };
+            settings
+                .connect(&cloud_region, "Cannot connect")
+                .await
+                .err()
+                .unwrap()
+                .to_string()
         };
         insta::assert_snapshot!(error(ProviderType::Aws).await, @r#"This build of the provider does not support `aws`: It was built without the Cargo feature `aws`. Nothing was changed. To use `provider_type = "aws"`, build the provider with `--features aws`, or without `--no-default-features`."#);
-        assert!(error(ProviderType::Docker).await.starts_with("Cannot connect: The setting `host` is invalid"));
+        assert!(
+            error(ProviderType::Docker)
+                .await
+                .starts_with("Cannot connect: The setting `host` is invalid")
+        );
     }
 }

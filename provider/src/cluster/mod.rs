@@ -1,6 +1,7 @@
 //! `inferadb_cluster`: a Kubernetes cluster on Talos Linux.
 //!
-//! The crate `planner` decides what happens to a cluster. Each folder imports only from those below it in this table.
+//! The crate `planner` decides what happens to a cluster. Each folder imports only from those below
+//! it in this table.
 //!
 //! | folder | content |
 //! | --- | --- |

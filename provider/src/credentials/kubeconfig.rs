@@ -8,19 +8,19 @@ use crate::ids;
 use crate::provider_data::ProviderData;
 use crate::values::strings;
 
-/// Short-lived credentials for the Kubernetes API of a cluster, for example for the provider `hashicorp/kubernetes`. Terraform
-/// stores them neither in the state nor in plans.
+/// Short-lived credentials for the Kubernetes API of a cluster, for example for the provider
+/// `hashicorp/kubernetes`. Terraform stores them neither in the state nor in plans.
 #[derive(Model, Clone, PartialEq)]
 pub(crate) struct Kubeconfig {
     /// `id` of the `inferadb_cluster`.
     #[attr(required, validate = ids::check_member)]
     cluster_id: Value<String>,
-    /// Kubernetes groups of the user. Members of `system:masters` have all permissions. Others have those that role bindings give
-    /// them.
+    /// Kubernetes groups of the user. Members of `system:masters` have all permissions. Others have
+    /// those that role bindings give them.
     #[attr(optional, default = vec![ADMIN_GROUP.into()], validate = validators::groups)]
     groups: Value<Vec<Value<String>>>,
-    /// How long the credentials are valid, such as `90m` or `3h`. They are not renewed during a run, so choose more time than the
-    /// longest apply takes.
+    /// How long the credentials are valid, such as `90m` or `3h`. They are not renewed during a
+    /// run, so choose more time than the longest apply takes.
     #[attr(optional, default = "1h", validate = validators::ttl)]
     ttl: Value<String>,
     /// URL of the Kubernetes API.
@@ -49,8 +49,17 @@ impl EphemeralResource for KubeconfigResource {
     type Model = Kubeconfig;
     type Private = ();
 
-    async fn open(&self, cx: &ReadContext<ProviderData>, mut config: Kubeconfig) -> OpenResult<Self> {
-        let issuer = Issuer::open(&cx.provider_data, config.cluster_id.as_str().unwrap_or_default(), "`cluster_id`").await?;
+    async fn open(
+        &self,
+        cx: &ReadContext<ProviderData>,
+        mut config: Kubeconfig,
+    ) -> OpenResult<Self> {
+        let issuer = Issuer::open(
+            &cx.provider_data,
+            config.cluster_id.as_str().unwrap_or_default(),
+            "`cluster_id`",
+        )
+        .await?;
         let ttl = super::ttl(&config.ttl)?;
         let credentials = issuer.kubernetes(&strings(&config.groups).unwrap_or_default(), ttl)?;
         config.host = credentials.host.into();

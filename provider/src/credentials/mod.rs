@@ -1,6 +1,7 @@
 //! Short-lived credentials for existing clusters, which no state contains.
 //!
-//! `kubeconfig` and `talosconfig` are ephemeral resources for configurations. `cli` issues the same credentials to people.
+//! `kubeconfig` and `talosconfig` are ephemeral resources for configurations. `cli` issues the same
+//! credentials to people.
 
 mod kubeconfig;
 mod talosconfig;
@@ -23,7 +24,11 @@ pub(crate) use validators::{check_role, parse_ttl};
 /// Returns the lifetime in the attribute `ttl`.
 fn ttl(ttl: &Value<String>) -> Result<time::Duration, Diagnostic> {
     let text = ttl.as_str().unwrap_or_default();
-    parse_ttl(text).map_err(|problem| Diagnostic::error("Invalid `ttl`").detail(problem).at(path!("ttl")))
+    parse_ttl(text).map_err(|problem| {
+        Diagnostic::error("Invalid `ttl`")
+            .detail(problem)
+            .at(path!("ttl"))
+    })
 }
 
 /// Issues credentials for a cluster.
@@ -43,10 +48,15 @@ pub(crate) struct KubernetesCredentials {
 }
 
 impl Issuer {
-    /// Finds the cluster and reads its secrets. `source` is where the ID comes from, such as `` `cluster_id` ``.
-    pub(crate) async fn open(provider: &ProviderData, cluster_id: &str, source: &str) -> Result<Self, Diagnostics> {
-        let id =
-            MemberId::parse(cluster_id).map_err(|error| Diagnostic::error("Invalid cluster ID").detail(error.to_string()))?;
+    /// Finds the cluster and reads its secrets. `source` is where the ID comes from, such as ``
+    /// `cluster_id` ``.
+    pub(crate) async fn open(
+        provider: &ProviderData,
+        cluster_id: &str,
+        source: &str,
+    ) -> Result<Self, Diagnostics> {
+        let id = MemberId::parse(cluster_id)
+            .map_err(|error| Diagnostic::error("Invalid cluster ID").detail(error.to_string()))?;
         let cluster = ExistingCluster::read(provider, id, source).await?;
         let secrets = cluster.secrets().await?;
         tracing::info!(cluster = %cluster.id, "issuing short-lived credentials");
@@ -59,13 +69,18 @@ impl Issuer {
     }
 
     /// Issues credentials for the Kubernetes API.
-    pub(crate) fn kubernetes(&self, groups: &[String], ttl: time::Duration) -> Result<KubernetesCredentials, Diagnostics> {
+    pub(crate) fn kubernetes(
+        &self,
+        groups: &[String],
+        ttl: time::Duration,
+    ) -> Result<KubernetesCredentials, Diagnostics> {
         let Self { cluster, secrets } = self;
         if cluster.state.api_address.is_empty() {
             return Err(self.no_load_balancer());
         }
         let host = endpoint(&cluster.state.api_address);
-        let client = credentials::kubernetes_certificate(secrets, groups, ttl).map_err(|error| self.failed(&error))?;
+        let client = credentials::kubernetes_certificate(secrets, groups, ttl)
+            .map_err(|error| self.failed(&error))?;
         Ok(KubernetesCredentials {
             kubeconfig: credentials::kubeconfig(secrets, &cluster.id.name, &host, &client),
             host,
@@ -75,8 +90,13 @@ impl Issuer {
         })
     }
 
-    /// Issues a talosconfig. Without an API load balancer, it has the addresses of the control-plane nodes.
-    pub(crate) fn talosconfig(&self, roles: &[String], ttl: time::Duration) -> Result<Zeroizing<String>, Diagnostics> {
+    /// Issues a talosconfig. Without an API load balancer, it has the addresses of the
+    /// control-plane nodes.
+    pub(crate) fn talosconfig(
+        &self,
+        roles: &[String],
+        ttl: time::Duration,
+    ) -> Result<Zeroizing<String>, Diagnostics> {
         let Self { cluster, secrets } = self;
         let state = &cluster.state;
         let endpoints = match (&state.talos_api_address, state.api_address.as_str()) {
@@ -84,27 +104,51 @@ impl Issuer {
             (None, "") => talos_addresses(&cluster.machines, MachineRole::ControlPlane),
             (None, address) => vec![host(&endpoint(address)).to_owned()],
         };
-        // One node, because commands for the whole cluster, such as `talosctl health`, refuse several.
-        let control_plane = cluster.machines.iter().filter(|machine| machine.role == MachineRole::ControlPlane);
+        // One node, because commands for the whole cluster, such as `talosctl health`, refuse
+        // several.
+        let control_plane = cluster
+            .machines
+            .iter()
+            .filter(|machine| machine.role == MachineRole::ControlPlane);
         let addressable = control_plane.filter(|machine| machine.private_ip.is_some());
-        let first = addressable.min_by_key(|machine| (machine.status == MachineStatus::Stopped, machine.name()));
-        let nodes = Vec::from_iter(first.and_then(|machine| machine.private_ip).map(|ip| ip.to_string()));
-        let client = credentials::talos_certificate(secrets, roles, ttl).map_err(|error| self.failed(&error))?;
-        Ok(credentials::talosconfig(secrets, &cluster.id.name, &endpoints, &nodes, &client))
+        let first = addressable
+            .min_by_key(|machine| (machine.status == MachineStatus::Stopped, machine.name()));
+        let nodes = Vec::from_iter(
+            first
+                .and_then(|machine| machine.private_ip)
+                .map(|ip| ip.to_string()),
+        );
+        let client = credentials::talos_certificate(secrets, roles, ttl)
+            .map_err(|error| self.failed(&error))?;
+        Ok(credentials::talosconfig(
+            secrets,
+            &cluster.id.name,
+            &endpoints,
+            &nodes,
+            &client,
+        ))
     }
 
     fn no_load_balancer(&self) -> Diagnostics {
-        Diagnostic::error(format!("Cluster `{}` has no API load balancer", self.cluster.id))
-            .detail(
-                "It was deleted out of band, or the creation of the cluster was interrupted. Apply the `inferadb_cluster`, which creates a new one. \
-                 If the same configuration needs these credentials, apply only the cluster first, with `terraform apply -target=ADDRESS`.",
-            )
-            .into()
+        Diagnostic::error(format!(
+            "Cluster `{}` has no API load balancer",
+            self.cluster.id
+        ))
+        .detail(
+            "It was deleted out of band, or the creation of the cluster was interrupted. \
+             Apply the `inferadb_cluster`, which creates a new one. If the same configuration \
+             needs these credentials, apply only the cluster first, with `terraform apply \
+             -target=ADDRESS`.",
+        )
+        .into()
     }
 
     fn failed(&self, error: &dyn std::error::Error) -> Diagnostics {
-        Diagnostic::error(format!("Cannot issue credentials for cluster `{}`", self.cluster.id))
-            .detail(format!("{error}."))
-            .into()
+        Diagnostic::error(format!(
+            "Cannot issue credentials for cluster `{}`",
+            self.cluster.id
+        ))
+        .detail(format!("{error}."))
+        .into()
     }
 }

@@ -8,7 +8,8 @@ use crate::ids;
 use crate::provider_data::ProviderData;
 use crate::values::strings;
 
-/// Short-lived credentials for the Talos API of a cluster. Terraform stores them neither in the state nor in plans.
+/// Short-lived credentials for the Talos API of a cluster. Terraform stores them neither in the
+/// state nor in plans.
 #[derive(Model, Clone, PartialEq)]
 pub(crate) struct Talosconfig {
     /// `id` of the `inferadb_cluster`.
@@ -17,8 +18,8 @@ pub(crate) struct Talosconfig {
     /// Talos roles, such as `os:reader` or `os:operator`.
     #[attr(optional, default = vec![ADMIN_ROLE.into()], validate = validators::roles)]
     roles: Value<Vec<Value<String>>>,
-    /// How long the credentials are valid, such as `90m` or `3h`. They are not renewed during a run, so choose more time than the
-    /// longest apply takes.
+    /// How long the credentials are valid, such as `90m` or `3h`. They are not renewed during a
+    /// run, so choose more time than the longest apply takes.
     #[attr(optional, default = "1h", validate = validators::ttl)]
     ttl: Value<String>,
     /// Talosconfig for `talosctl`.
@@ -35,10 +36,22 @@ impl EphemeralResource for TalosconfigResource {
     type Model = Talosconfig;
     type Private = ();
 
-    async fn open(&self, cx: &ReadContext<ProviderData>, mut config: Talosconfig) -> OpenResult<Self> {
-        let issuer = Issuer::open(&cx.provider_data, config.cluster_id.as_str().unwrap_or_default(), "`cluster_id`").await?;
+    async fn open(
+        &self,
+        cx: &ReadContext<ProviderData>,
+        mut config: Talosconfig,
+    ) -> OpenResult<Self> {
+        let issuer = Issuer::open(
+            &cx.provider_data,
+            config.cluster_id.as_str().unwrap_or_default(),
+            "`cluster_id`",
+        )
+        .await?;
         let ttl = super::ttl(&config.ttl)?;
-        config.talosconfig = issuer.talosconfig(&strings(&config.roles).unwrap_or_default(), ttl)?.to_string().into();
+        config.talosconfig = issuer
+            .talosconfig(&strings(&config.roles).unwrap_or_default(), ttl)?
+            .to_string()
+            .into();
         Ok((config, Lease::default()))
     }
 }

@@ -5,8 +5,15 @@ use std::time::Duration;
 use tf_provider::{Value, format_duration, parse_duration};
 
 /// The roles that Talos can grant to users (`pkg/machinery/role`). It ignores others.
-const ROLES: &[&str] =
-    &["os:admin", "os:operator", "os:reader", "os:etcd:backup", "os:image:verifier", "os:meta:writer", "os:impersonator"];
+const ROLES: &[&str] = &[
+    "os:admin",
+    "os:operator",
+    "os:reader",
+    "os:etcd:backup",
+    "os:image:verifier",
+    "os:meta:writer",
+    "os:impersonator",
+];
 
 /// The shortest and the longest lifetime of a certificate.
 const TTL: (Duration, Duration) = (Duration::from_mins(1), Duration::from_hours(365 * 24));
@@ -15,13 +22,15 @@ const TTL: (Duration, Duration) = (Duration::from_mins(1), Duration::from_hours(
 pub(crate) fn parse_ttl(text: &str) -> Result<time::Duration, String> {
     let (min, max) = TTL;
     let ttl = parse_duration(text).filter(|ttl| (min..=max).contains(ttl));
-    ttl.and_then(|ttl| time::Duration::try_from(ttl).ok()).ok_or_else(|| {
-        format!(
-            "`{text}` is not a duration between `{}` and `{}`. Use the units `h`, `m` and `s`, such as `90m` or `1h30m`.",
-            format_duration(min),
-            format_duration(max)
-        )
-    })
+    ttl.and_then(|ttl| time::Duration::try_from(ttl).ok())
+        .ok_or_else(|| {
+            format!(
+                "`{text}` is not a duration between `{}` and `{}`. Use the units `h`, `m` and \
+                 `s`, such as `90m` or `1h30m`.",
+                format_duration(min),
+                format_duration(max)
+            )
+        })
 }
 
 pub(super) fn ttl(text: &str) -> Result<(), String> {
@@ -34,21 +43,35 @@ pub(crate) fn check_role(role: &str) -> Result<(), String> {
         return Ok(());
     }
     let roles: Vec<String> = ROLES.iter().map(|role| format!("`{role}`")).collect();
-    Err(format!("Talos has no role `{role}`. Use {}.", roles.join(", ")))
+    Err(format!(
+        "Talos has no role `{role}`. Use {}.",
+        roles.join(", ")
+    ))
 }
 
 pub(super) fn roles(roles: &[Value<String>]) -> Result<(), String> {
     not_empty(roles)?;
-    roles.iter().filter_map(Value::as_str).try_for_each(check_role)
+    roles
+        .iter()
+        .filter_map(Value::as_str)
+        .try_for_each(check_role)
 }
 
 pub(super) fn groups(groups: &[Value<String>]) -> Result<(), String> {
     not_empty(groups)?;
-    if groups.iter().any(|group| group.as_str() == Some("")) { Err("The name of a group is empty.".to_owned()) } else { Ok(()) }
+    if groups.iter().any(|group| group.as_str() == Some("")) {
+        Err("The name of a group is empty.".to_owned())
+    } else {
+        Ok(())
+    }
 }
 
 fn not_empty(list: &[Value<String>]) -> Result<(), String> {
-    if list.is_empty() { Err("The list is empty. Add an element, or remove the attribute.".to_owned()) } else { Ok(()) }
+    if list.is_empty() {
+        Err("The list is empty. Add an element, or remove the attribute.".to_owned())
+    } else {
+        Ok(())
+    }
 }
 
 #[cfg(test)]
@@ -64,7 +87,12 @@ mod tests {
 
     #[test]
     fn accepts_only_roles_of_talos() {
-        let list = |names: &[&str]| names.iter().map(|name| Value::from(*name)).collect::<Vec<_>>();
+        let list = |names: &[&str]| {
+            names
+                .iter()
+                .map(|name| Value::from(*name))
+                .collect::<Vec<_>>()
+        };
         assert_eq!(roles(&list(&["os:reader", "os:etcd:backup"])), Ok(()));
         insta::assert_snapshot!(roles(&list(&["reader"])).unwrap_err(), @"Talos has no role `reader`. Use `os:admin`, `os:operator`, `os:reader`, `os:etcd:backup`, `os:image:verifier`, `os:meta:writer`, `os:impersonator`.");
         assert!(roles(&list(&[])).is_err() && groups(&list(&[""])).is_err());

@@ -1,10 +1,11 @@
 //! Ownership of cloud resources: which ones a Terraform resource adopts, changes and deletes.
 //!
-//! Terraform stores a resource in the state only after the provider has created it. If the provider is killed before that, there
-//! are cloud resources that no state knows. To find them again, each Terraform resource has an anchor: its first cloud resource,
-//! which is the network of a region, the security group of a cluster, or the bucket of a backup store. The anchor is tagged with
-//! a random ownership ID, which is also in the state (attribute `ownership_id`). Another tag shows whether the resource is
-//! finished:
+//! Terraform stores a resource in the state only after the provider has created it. If the provider
+//! is killed before that, there are cloud resources that no state knows. To find them again, each
+//! Terraform resource has an anchor: its first cloud resource, which is the network of a region,
+//! the security group of a cluster, or the bucket of a backup store. The anchor is tagged with a
+//! random ownership ID, which is also in the state (attribute `ownership_id`). Another tag shows
+//! whether the resource is finished:
 //!
 //! | finished | meaning | next create | refresh |
 //! | --- | --- | --- | --- |
@@ -54,13 +55,14 @@ pub(crate) enum Decision<'a> {
 }
 
 impl Decision<'_> {
-    /// Returns whether the resource is in the state of this run. The plan then replaces it, for example because its creation
-    /// failed.
+    /// Returns whether the resource is in the state of this run. The plan then replaces it, for
+    /// example because its creation failed.
     pub(crate) fn is_in_own_state(&self, provider: &ProviderData) -> bool {
         match self {
-            Self::Finished(anchor) | Self::Adopt { anchor, .. } => {
-                anchor.ownership_id.as_ref().is_some_and(|id| provider.planned.is_in_state(&id.0))
-            }
+            Self::Finished(anchor) | Self::Adopt { anchor, .. } => anchor
+                .ownership_id
+                .as_ref()
+                .is_some_and(|id| provider.planned.is_in_state(&id.0)),
             Self::New => false,
         }
     }
@@ -75,44 +77,56 @@ pub(crate) enum AdoptionOutcome {
     Replaces(String),
 }
 
-/// Decides what to do about the existing resource with that scope and name. `anchors` are all of one kind.
+/// Decides what to do about the existing resource with that scope and name. `anchors` are all of
+/// one kind.
 pub(crate) fn decide<'a>(anchors: &'a [AnchorResource], scope: &Scope, name: &str) -> Decision<'a> {
-    let mut existing: Vec<&AnchorResource> =
-        anchors.iter().filter(|anchor| anchor.scope == *scope && anchor.name == name).collect();
+    let mut existing: Vec<&AnchorResource> = anchors
+        .iter()
+        .filter(|anchor| anchor.scope == *scope && anchor.name == name)
+        .collect();
     // Make the same choice in every run.
     existing.sort_by(|a, b| b.finished.cmp(&a.finished).then_with(|| a.id.cmp(&b.id)));
     let mut existing = existing.into_iter();
     match existing.next() {
         None => Decision::New,
         Some(anchor) if anchor.finished => Decision::Finished(anchor),
-        Some(anchor) => Decision::Adopt { anchor, duplicates: existing.cloned().collect() },
+        Some(anchor) => Decision::Adopt {
+            anchor,
+            duplicates: existing.cloned().collect(),
+        },
     }
 }
 
 /// Finds the anchor to import, and its ownership ID.
 ///
-/// An import keeps the existing ownership ID, so that it changes nothing in the cloud. It adds a new one only if the tag is
-/// missing.
+/// An import keeps the existing ownership ID, so that it changes nothing in the cloud. It adds a
+/// new one only if the tag is missing.
 pub(crate) async fn import(
     cloud: &dyn Cloud,
     kind: ResourceKind,
     scope: &Scope,
     name: &str,
 ) -> Result<Option<(AnchorResource, OwnershipId)>, clouds::Error> {
-    let Some(anchor) = find(cloud, kind, scope, name).await? else { return Ok(None) };
+    let Some(anchor) = find(cloud, kind, scope, name).await? else {
+        return Ok(None);
+    };
     if let Some(ownership_id) = &anchor.ownership_id {
         let ownership_id = ownership_id.clone();
         return Ok(Some((anchor, ownership_id)));
     }
     let ownership_id = OwnershipId::random();
-    cloud.tag_anchor(&anchor, &AnchorTag::Owner(ownership_id.clone())).await?;
+    cloud
+        .tag_anchor(&anchor, &AnchorTag::Owner(ownership_id.clone()))
+        .await?;
     Ok(Some((anchor, ownership_id)))
 }
 
-/// What the old and the new resource of a replacement must have in common to use the same cloud resources.
+/// What the old and the new resource of a replacement must have in common to use the same cloud
+/// resources.
 ///
-/// Terraform taints a resource if its creation fails, so the next apply replaces it. If both have the same key, the delete keeps
-/// the cloud resources, and the create adopts them. The delete receives the new resource's key as planned private data.
+/// Terraform taints a resource if its creation fails, so the next apply replaces it. If both have
+/// the same key, the delete keeps the cloud resources, and the create adopts them. The delete
+/// receives the new resource's key as planned private data.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct ReplacementKey {
     /// `id` of the resource. Empty if no create follows the delete.
@@ -126,7 +140,13 @@ pub(crate) struct ReplacementKey {
 impl ReplacementKey {
     /// Describes a resource by its ID and its fixed attributes.
     pub(crate) fn new<const N: usize>(id: &str, fixed: [(&str, String); N]) -> Self {
-        Self { id: id.to_owned(), fixed: fixed.into_iter().map(|(name, value)| (name.to_owned(), value)).collect() }
+        Self {
+            id: id.to_owned(),
+            fixed: fixed
+                .into_iter()
+                .map(|(name, value)| (name.to_owned(), value))
+                .collect(),
+        }
     }
 
     /// Returns whether the delete keeps the existing resource for the create of the same plan.
@@ -146,15 +166,27 @@ pub(crate) const fn resource_type(kind: ResourceKind) -> &'static str {
 
 /// Returns the error for a resource that was finished, so that this or another state may manage it.
 pub(crate) fn already_exists(anchor: &AnchorResource, import_id: &str) -> Diagnostic {
-    Diagnostic::error(format!("`{}` `{}` already exists", resource_type(anchor.kind), anchor.name))
-        .detail(format!("{} Nothing was changed.\n\n{}", finished_earlier(anchor), how_to_manage(anchor, import_id)))
-        .at(path!("name"))
+    Diagnostic::error(format!(
+        "`{}` `{}` already exists",
+        resource_type(anchor.kind),
+        anchor.name
+    ))
+    .detail(format!(
+        "{} Nothing was changed.\n\n{}",
+        finished_earlier(anchor),
+        how_to_manage(anchor, import_id)
+    ))
+    .at(path!("name"))
 }
 
 fn finished_earlier(anchor: &AnchorResource) -> String {
-    let Scope { environment, region } = &anchor.scope;
+    let Scope {
+        environment,
+        region,
+    } = &anchor.scope;
     format!(
-        "An earlier apply created it (`{}` in environment `{environment}`, region `{region}`), so a state may already manage it.",
+        "An earlier apply created it (`{}` in environment `{environment}`, region `{region}`), \
+         so a state may already manage it.",
         anchor.id
     )
 }
@@ -173,40 +205,62 @@ fn how_to_manage(anchor: &AnchorResource, import_id: &str) -> String {
 
 /// Returns the error for an update of a resource that no longer exists.
 pub(crate) fn missing(kind: ResourceKind, id: &str) -> Diagnostic {
-    Diagnostic::error(format!("`{}` `{id}` no longer belongs to this state", resource_type(kind)))
-        .detail("It was deleted, or another state manages it now. Nothing was changed. Run the plan again.")
+    Diagnostic::error(format!(
+        "`{}` `{id}` no longer belongs to this state",
+        resource_type(kind)
+    ))
+    .detail(
+        "It was deleted, or another state manages it now. Nothing was changed. Run the plan again.",
+    )
 }
 
 /// Returns a warning if the planned create adopts an existing resource, or will fail because of it.
 ///
-/// The plan only warns. With `create_before_destroy`, Terraform plans the create again during the apply, when the existing
-/// resource is already a deposed object. If that plan failed, the resource would stay deposed, and the next apply would destroy
-/// it. If the create fails, Terraform restores it.
+/// The plan only warns. With `create_before_destroy`, Terraform plans the create again during the
+/// apply, when the existing resource is already a deposed object. If that plan failed, the resource
+/// would stay deposed, and the next apply would destroy it. If the create fails, Terraform restores
+/// it.
 pub(crate) fn existing_warning(
     decision: &Decision<'_>,
     import_id: &str,
     outcome: &AdoptionOutcome,
     is_in_own_state: bool,
 ) -> Option<Diagnostic> {
-    let name = |anchor: &AnchorResource| format!("`{}` `{}`", resource_type(anchor.kind), anchor.name);
+    let name =
+        |anchor: &AnchorResource| format!("`{}` `{}`", resource_type(anchor.kind), anchor.name);
     let (summary, detail) = match (decision, outcome) {
         (Decision::New, _) => return None,
         (Decision::Finished(_), _) if is_in_own_state => return None,
         (Decision::Finished(anchor), _) => (
             format!("{} already exists", name(anchor)),
-            format!("{} The apply will fail.\n\n{}", finished_earlier(anchor), how_to_manage(anchor, import_id)),
+            format!(
+                "{} The apply will fail.\n\n{}",
+                finished_earlier(anchor),
+                how_to_manage(anchor, import_id)
+            ),
         ),
         (Decision::Adopt { anchor, .. }, AdoptionOutcome::Resumes(outcome)) => {
             let reason = if is_in_own_state {
-                "Terraform shows a replacement because the creation failed, but the provider keeps what exists.".to_owned()
+                "Terraform shows a replacement because the creation failed, but the provider \
+                 keeps what exists."
+                    .to_owned()
             } else {
-                format!("`{}` exists from an earlier apply that was interrupted.", anchor.id)
+                format!(
+                    "`{}` exists from an earlier apply that was interrupted.",
+                    anchor.id
+                )
             };
-            (format!("This apply resumes the creation of {}", name(anchor)), format!("{reason} {outcome}"))
+            (
+                format!("This apply resumes the creation of {}", name(anchor)),
+                format!("{reason} {outcome}"),
+            )
         }
         (Decision::Adopt { anchor, .. }, AdoptionOutcome::Replaces(outcome)) => (
             format!("{} already exists", name(anchor)),
-            format!("`{}` exists from an earlier apply that was interrupted. {outcome}", anchor.id),
+            format!(
+                "`{}` exists from an earlier apply that was interrupted. {outcome}",
+                anchor.id
+            ),
         ),
     };
     Some(Diagnostic::warning(summary).detail(detail))
@@ -219,26 +273,43 @@ pub(crate) async fn adopt(
     duplicates: &[AnchorResource],
     ownership_id: &OwnershipId,
 ) -> Result<(), Diagnostics> {
-    let summary = format!("Cannot adopt `{}` `{}`", resource_type(anchor.kind), anchor.name);
+    let summary = format!(
+        "Cannot adopt `{}` `{}`",
+        resource_type(anchor.kind),
+        anchor.name
+    );
     cloud
         .tag_anchor(anchor, &AnchorTag::Owner(ownership_id.clone()))
         .await
         .map_err(|error| diagnostics::apply_error(&summary, &error))?;
     for duplicate in duplicates {
-        let summary =
-            format!("Cannot delete `{}`, which an interrupted apply created in addition to `{}`", duplicate.id, anchor.id);
-        delete_unfinished(cloud, duplicate).await.map_err(|error| diagnostics::apply_error(&summary, &error))?;
+        let summary = format!(
+            "Cannot delete `{}`, which an interrupted apply created in addition to `{}`",
+            duplicate.id, anchor.id
+        );
+        delete_unfinished(cloud, duplicate)
+            .await
+            .map_err(|error| diagnostics::apply_error(&summary, &error))?;
     }
     Ok(())
 }
 
 /// Deletes an unfinished resource that no state manages. Objects in a bucket are not deleted.
-pub(crate) async fn delete_unfinished(cloud: &dyn Cloud, anchor: &AnchorResource) -> Result<(), clouds::Error> {
+pub(crate) async fn delete_unfinished(
+    cloud: &dyn Cloud,
+    anchor: &AnchorResource,
+) -> Result<(), clouds::Error> {
     let ownership_id = OwnershipId::random();
-    cloud.tag_anchor(anchor, &AnchorTag::Owner(ownership_id.clone())).await?;
+    cloud
+        .tag_anchor(anchor, &AnchorTag::Owner(ownership_id.clone()))
+        .await?;
     match anchor.kind {
         ResourceKind::Region => cloud.delete_region(&anchor.id, &ownership_id).await,
-        ResourceKind::Cluster => cloud.delete_cluster(&anchor.id, &ownership_id, clouds::VolumePolicy::Retain).await,
+        ResourceKind::Cluster => {
+            cloud
+                .delete_cluster(&anchor.id, &ownership_id, clouds::VolumePolicy::Retain)
+                .await
+        }
         ResourceKind::Backup => cloud.delete_backup(&anchor.id, &ownership_id, false).await,
     }
 }
@@ -248,7 +319,10 @@ mod tests {
     use super::*;
 
     fn scope() -> Scope {
-        Scope { environment: "production".into(), region: "nyc1".into() }
+        Scope {
+            environment: "production".into(),
+            region: "nyc1".into(),
+        }
     }
 
     fn anchor(id: &str, finished: bool) -> AnchorResource {
@@ -267,8 +341,13 @@ mod tests {
 
     #[test]
     fn creates_decide_by_the_tags_of_existing_anchors() {
-        let other_environment =
-            AnchorResource { scope: Scope { environment: "staging".into(), region: "nyc1".into() }, ..anchor("vpc-9", true) };
+        let other_environment = AnchorResource {
+            scope: Scope {
+                environment: "staging".into(),
+                region: "nyc1".into(),
+            },
+            ..anchor("vpc-9", true)
+        };
         let unfinished = |id| anchor(id, false);
         let finished = |id| anchor(id, true);
         for (anchors, expected) in [
@@ -276,14 +355,20 @@ mod tests {
             (vec![other_environment], "create"),
             (vec![unfinished("vpc-1")], "adopt vpc-1"),
             (vec![finished("vpc-1")], "refuse vpc-1"),
-            (vec![unfinished("vpc-2"), unfinished("vpc-1")], "adopt vpc-1, delete vpc-2"),
+            (
+                vec![unfinished("vpc-2"), unfinished("vpc-1")],
+                "adopt vpc-1, delete vpc-2",
+            ),
             (vec![unfinished("vpc-1"), finished("vpc-2")], "refuse vpc-2"),
         ] {
             let decision = match decide(&anchors, &scope(), "nyc1") {
                 Decision::New => "create".to_owned(),
                 Decision::Finished(anchor) => format!("refuse {}", anchor.id),
                 Decision::Adopt { anchor, duplicates } => {
-                    let deletes: String = duplicates.iter().map(|duplicate| format!(", delete {}", duplicate.id)).collect();
+                    let deletes: String = duplicates
+                        .iter()
+                        .map(|duplicate| format!(", delete {}", duplicate.id))
+                        .collect();
                     format!("adopt {}{deletes}", anchor.id)
                 }
             };
@@ -293,22 +378,46 @@ mod tests {
 
     #[test]
     fn replacements_keep_only_identical_unfinished_resources() {
-        let planned = ReplacementKey::new("production/aws/us-east-1/nyc1", [("cidr_block", "10.10.0.0/16".into())]);
+        let planned = ReplacementKey::new(
+            "production/aws/us-east-1/nyc1",
+            [("cidr_block", "10.10.0.0/16".into())],
+        );
         assert!(planned.keeps(&planned.clone(), Some(UNFINISHED)));
-        assert!(!planned.keeps(&planned.clone(), Some(READY)), "finished resources are replaced");
+        assert!(
+            !planned.keeps(&planned.clone(), Some(READY)),
+            "finished resources are replaced"
+        );
         assert!(!planned.keeps(&planned.clone(), None));
-        let other_block = ReplacementKey::new("production/aws/us-east-1/nyc1", [("cidr_block", "10.20.0.0/16".into())]);
-        assert!(!planned.keeps(&other_block, Some(UNFINISHED)), "a network's CIDR block cannot change");
+        let other_block = ReplacementKey::new(
+            "production/aws/us-east-1/nyc1",
+            [("cidr_block", "10.20.0.0/16".into())],
+        );
+        assert!(
+            !planned.keeps(&other_block, Some(UNFINISHED)),
+            "a network's CIDR block cannot change"
+        );
         let destroy = ReplacementKey::default();
-        assert!(!destroy.keeps(&destroy.clone(), Some(UNFINISHED)), "a destroy keeps nothing");
+        assert!(
+            !destroy.keeps(&destroy.clone(), Some(UNFINISHED)),
+            "a destroy keeps nothing"
+        );
     }
 
     #[test]
     fn replacement_keys_round_trip() {
-        let planned = ReplacementKey::new("production/aws/us-east-1/nyc1", [("cidr_block", "10.10.0.0/16".into())]);
+        let planned = ReplacementKey::new(
+            "production/aws/us-east-1/nyc1",
+            [("cidr_block", "10.10.0.0/16".into())],
+        );
         let text = serde_json::to_string(&planned).unwrap();
-        assert_eq!(serde_json::from_str::<ReplacementKey>(&text).unwrap(), planned);
-        assert_eq!(serde_json::from_str::<ReplacementKey>("{}").unwrap(), ReplacementKey::default());
+        assert_eq!(
+            serde_json::from_str::<ReplacementKey>(&text).unwrap(),
+            planned
+        );
+        assert_eq!(
+            serde_json::from_str::<ReplacementKey>("{}").unwrap(),
+            ReplacementKey::default()
+        );
     }
 
     #[test]
@@ -316,8 +425,15 @@ mod tests {
         let resumes = || AdoptionOutcome::Resumes("This apply creates what is missing.".to_owned());
         let check = |anchor: &AnchorResource, outcome: AdoptionOutcome, is_in_own_state: bool| {
             let decision = decide(std::slice::from_ref(anchor), &scope(), "nyc1");
-            let warning = existing_warning(&decision, "production/aws/us-east-1/nyc1", &outcome, is_in_own_state);
-            warning.map(|warning| warning.to_string()).unwrap_or_default()
+            let warning = existing_warning(
+                &decision,
+                "production/aws/us-east-1/nyc1",
+                &outcome,
+                is_in_own_state,
+            );
+            warning
+                .map(|warning| warning.to_string())
+                .unwrap_or_default()
         };
         insta::assert_snapshot!(
             check(&anchor("vpc-1", false), resumes(), false),

@@ -13,10 +13,20 @@ use crate::diagnostics;
 use crate::ids::RegionId;
 use crate::ownership::{self, Decision, READY, UNFINISHED};
 
-pub(super) async fn create(cx: &ApplyContext<RegionResource>, plan: RegionModel) -> Result<RegionModel, Diagnostics> {
+pub(super) async fn create(
+    cx: &ApplyContext<RegionResource>,
+    plan: RegionModel,
+) -> Result<RegionModel, Diagnostics> {
     let id = region_id(&plan)?;
-    let connection =
-        cx.provider_data.connection_for(&id.to_string(), &id.cloud_region, &plan.environment, &plan.account_id).await?;
+    let connection = cx
+        .provider_data
+        .connection_for(
+            &id.to_string(),
+            &id.cloud_region,
+            &plan.environment,
+            &plan.account_id,
+        )
+        .await?;
     let cloud = &*connection.cloud;
     let spec = spec(&id, &plan)?;
     let ownership_id = OwnershipId::random();
@@ -27,14 +37,28 @@ pub(super) async fn create(cx: &ApplyContext<RegionResource>, plan: RegionModel)
         }
         Some(existing) => adopt(cx, cloud, &id, &plan, &ownership_id, existing).await?,
     };
-    let observer = |existing: &RegionState| cx.checkpoint(&applied(&plan, existing, &ownership_id, UNFINISHED), &());
+    let observer = |existing: &RegionState| {
+        cx.checkpoint(&applied(&plan, existing, &ownership_id, UNFINISHED), &())
+    };
     let apply = clouds::ApplyContext::new(&ownership_id, anchor.as_ref()).observed_by(&observer);
     let summary = format!("Cannot create region `{id}`");
     let failed = |error: clouds::Error| diagnostics::apply_error(&summary, &error);
-    let region = cloud.apply_region(&external_dns::own_part(&plan, &spec), &apply).await.map_err(failed)?;
+    let region = cloud
+        .apply_region(&external_dns::own_part(&plan, &spec), &apply)
+        .await
+        .map_err(failed)?;
     let anchor = &anchor.unwrap_or_else(|| new_anchor(&id, &ownership_id, &region));
-    ExternalDns { provider: &cx.provider_data, id: &id, anchor }.apply(&plan, &spec, &region).await?;
-    cloud.tag_anchor(anchor, &AnchorTag::Finished).await.map_err(failed)?;
+    ExternalDns {
+        provider: &cx.provider_data,
+        id: &id,
+        anchor,
+    }
+    .apply(&plan, &spec, &region)
+    .await?;
+    cloud
+        .tag_anchor(anchor, &AnchorTag::Finished)
+        .await
+        .map_err(failed)?;
     Ok(applied(&plan, &region, &ownership_id, READY))
 }
 
@@ -44,11 +68,22 @@ pub(super) async fn check_dns_zone(
     id: &RegionId,
     plan: &RegionModel,
 ) -> Result<(), Diagnostic> {
-    let Some(zone) = plan.dns.known().and_then(|dns| dns.zone.as_str()) else { return Ok(()) };
-    let connection = cx.provider_data.connection(external_dns::location(plan).as_ref().unwrap_or(&id.cloud_region)).await?;
+    let Some(zone) = plan.dns.known().and_then(|dns| dns.zone.as_str()) else {
+        return Ok(());
+    };
+    let connection = cx
+        .provider_data
+        .connection(
+            external_dns::location(plan)
+                .as_ref()
+                .unwrap_or(&id.cloud_region),
+        )
+        .await?;
     let checked = connection.cloud.check_dns_zone(zone).await;
-    checked
-        .map_err(|error| diagnostics::apply_error(&format!("Cannot use the DNS zone `{zone}`"), &error).at(path!("dns", "zone")))
+    checked.map_err(|error| {
+        diagnostics::apply_error(&format!("Cannot use the DNS zone `{zone}`"), &error)
+            .at(path!("dns", "zone"))
+    })
 }
 
 /// An unfinished region that the create can adopt.
@@ -61,25 +96,38 @@ struct Existing {
 }
 
 /// Finds the region to adopt, without changing it. Fails if it is finished.
-async fn find_existing(cloud: &dyn Cloud, id: &RegionId, plan: &RegionModel) -> Result<Option<Existing>, Diagnostics> {
+async fn find_existing(
+    cloud: &dyn Cloud,
+    id: &RegionId,
+    plan: &RegionModel,
+) -> Result<Option<Existing>, Diagnostics> {
     let summary = format!("Cannot create region `{id}`");
     let failed = |error: clouds::Error| diagnostics::apply_error(&summary, &error);
     let anchors = cloud.anchors(ResourceKind::Region).await.map_err(failed)?;
     let (anchor, duplicates) = match ownership::decide(&anchors, &id.scope(), &id.name) {
         Decision::New => return Ok(None),
-        Decision::Finished(anchor) => return Err(ownership::already_exists(anchor, &id.to_string()).into()),
+        Decision::Finished(anchor) => {
+            return Err(ownership::already_exists(anchor, &id.to_string()).into());
+        }
         Decision::Adopt { anchor, duplicates } => (anchor, duplicates),
     };
-    let Some(region) = cloud.read_region(&anchor.id).await.map_err(failed)? else { return Ok(None) };
+    let Some(region) = cloud.read_region(&anchor.id).await.map_err(failed)? else {
+        return Ok(None);
+    };
     let replace = mismatch(plan, &region).is_some();
-    Ok(Some(Existing { anchor: anchor.clone(), duplicates, region, replace }))
+    Ok(Some(Existing {
+        anchor: anchor.clone(),
+        duplicates,
+        region,
+        replace,
+    }))
 }
 
-/// Adopts an existing region with a new ownership ID. Returns its anchor, or `None` if it was deleted because it does not fit the
-/// plan.
+/// Adopts an existing region with a new ownership ID. Returns its anchor, or `None` if it was
+/// deleted because it does not fit the plan.
 ///
-/// If this create is part of a replacement, Terraform has already removed the region from the state. The checkpoints add it again
-/// before anything can fail.
+/// If this create is part of a replacement, Terraform has already removed the region from the
+/// state. The checkpoints add it again before anything can fail.
 async fn adopt(
     cx: &ApplyContext<RegionResource>,
     cloud: &dyn Cloud,
@@ -88,25 +136,52 @@ async fn adopt(
     ownership_id: &OwnershipId,
     existing: Existing,
 ) -> Result<Option<AnchorResource>, Diagnostics> {
-    let Existing { anchor, duplicates, region, replace } = existing;
-    let checkpoint = |ownership_id: &OwnershipId| cx.checkpoint(&applied(plan, &region, ownership_id, UNFINISHED), &());
+    let Existing {
+        anchor,
+        duplicates,
+        region,
+        replace,
+    } = existing;
+    let checkpoint = |ownership_id: &OwnershipId| {
+        cx.checkpoint(&applied(plan, &region, ownership_id, UNFINISHED), &())
+    };
     if let Some(previous) = &anchor.ownership_id {
         checkpoint(previous);
     }
     for anchor in &duplicates {
-        ExternalDns { provider: &cx.provider_data, id, anchor }.delete().await?;
+        ExternalDns {
+            provider: &cx.provider_data,
+            id,
+            anchor,
+        }
+        .delete()
+        .await?;
     }
     ownership::adopt(cloud, &anchor, &duplicates, ownership_id).await?;
     checkpoint(ownership_id);
     check_dns_zone(cx, id, plan).await?;
     if replace {
         delete_unfinished_members(cloud, id, &anchor).await?;
-        ExternalDns { provider: &cx.provider_data, id, anchor: &anchor }.delete().await?;
-        let failed = |error: clouds::Error| diagnostics::apply_error(&format!("Cannot replace region `{id}`"), &error);
-        cloud.delete_region(&anchor.id, ownership_id).await.map_err(failed)?;
+        ExternalDns {
+            provider: &cx.provider_data,
+            id,
+            anchor: &anchor,
+        }
+        .delete()
+        .await?;
+        let failed = |error: clouds::Error| {
+            diagnostics::apply_error(&format!("Cannot replace region `{id}`"), &error)
+        };
+        cloud
+            .delete_region(&anchor.id, ownership_id)
+            .await
+            .map_err(failed)?;
         return Ok(None);
     }
-    Ok(Some(AnchorResource { ownership_id: Some(ownership_id.clone()), ..anchor }))
+    Ok(Some(AnchorResource {
+        ownership_id: Some(ownership_id.clone()),
+        ..anchor
+    }))
 }
 
 /// Returns the anchor of a region that was just created.

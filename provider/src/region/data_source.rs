@@ -11,10 +11,12 @@ use crate::ids::RegionId;
 use crate::ownership;
 use crate::provider_data::ProviderData;
 
-/// An existing region. Use it to create clusters and backup stores in a region that another configuration manages.
+/// An existing region. Use it to create clusters and backup stores in a region that another
+/// configuration manages.
 #[derive(Model, Clone, PartialEq)]
 pub(crate) struct RegionData {
-    /// ID of the region: `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/NAME`, such as `production/aws/us-east-1/nyc1`.
+    /// ID of the region: `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/NAME`, such as
+    /// `production/aws/us-east-1/nyc1`.
     #[attr(required, validate = region_id)]
     id: Value<String>,
     /// Name of the region.
@@ -53,7 +55,8 @@ pub(crate) struct RegionData {
     /// `private` if nodes have no public addresses, otherwise `public`.
     #[attr(computed)]
     topology: Value<String>,
-    /// Public addresses of the NAT gateways, from which the nodes of a private region connect to the internet.
+    /// Public addresses of the NAT gateways, from which the nodes of a private region connect to
+    /// the internet.
     #[attr(computed)]
     nat_addresses: Value<Vec<Value<String>>>,
     /// DNS name or IP address of the ingress load balancer.
@@ -68,7 +71,8 @@ pub(crate) struct RegionData {
     /// Fully qualified name of the DNS record. Null if there is none.
     #[attr(computed)]
     fqdn: Value<String>,
-    /// DNS record for the ingress load balancer: its `zone`, `record` and `failover`. Null if there is none.
+    /// DNS record for the ingress load balancer: its `zone`, `record` and `failover`. Null if there
+    /// is none.
     #[attr(computed)]
     dns: Value<DnsData>,
     /// Tags of the region's cloud resources.
@@ -85,7 +89,9 @@ struct DnsData {
 }
 
 fn region_id(id: &str) -> Result<(), String> {
-    id.parse::<RegionId>().map(|_| ()).map_err(|error| error.to_string())
+    id.parse::<RegionId>()
+        .map(|_| ())
+        .map_err(|error| error.to_string())
 }
 
 /// The `inferadb_region` data source.
@@ -96,16 +102,32 @@ impl DataSource for RegionDataSource {
     type ProviderData = ProviderData;
     type Model = RegionData;
 
-    async fn read(&self, cx: &ReadContext<ProviderData>, config: RegionData) -> Result<RegionData, Diagnostics> {
+    async fn read(
+        &self,
+        cx: &ReadContext<ProviderData>,
+        config: RegionData,
+    ) -> Result<RegionData, Diagnostics> {
         let id = config.id.as_str().unwrap_or_default().parse::<RegionId>();
         let id = id.map_err(|error| Diagnostic::error("Invalid ID").detail(error.to_string()))?;
-        cx.provider_data.check_environment(&id.to_string(), &id.environment, "`id`")?;
+        cx.provider_data
+            .check_environment(&id.to_string(), &id.environment, "`id`")?;
         let connection = cx.provider_data.connection(&id.cloud_region).await?;
-        let failed = |error: clouds::Error| diagnostics::read_error(&format!("Cannot read region `{id}`"), &error);
+        let failed = |error: clouds::Error| {
+            diagnostics::read_error(&format!("Cannot read region `{id}`"), &error)
+        };
         let missing = || missing(&id, &connection);
-        let anchor = ownership::find(&*connection.cloud, ResourceKind::Region, &id.scope(), &id.name).await.map_err(failed)?;
+        let anchor = ownership::find(
+            &*connection.cloud,
+            ResourceKind::Region,
+            &id.scope(),
+            &id.name,
+        )
+        .await
+        .map_err(failed)?;
         let anchor = anchor.ok_or_else(missing)?;
-        let region = describe(&cx.provider_data, &id, &connection, &anchor).await?.ok_or_else(missing)?;
+        let region = describe(&cx.provider_data, &id, &connection, &anchor)
+            .await?
+            .ok_or_else(missing)?;
         Ok(RegionData {
             id: config.id,
             name: region.name,
@@ -125,7 +147,15 @@ impl DataSource for RegionDataSource {
             ingress_allowed_cidrs: region.ingress_allowed_cidrs,
             ports: region.ports,
             fqdn: region.fqdn,
-            dns: region.dns.into_known().map(|dns| DnsData { zone: dns.zone, record: dns.record, failover: dns.failover }).into(),
+            dns: region
+                .dns
+                .into_known()
+                .map(|dns| DnsData {
+                    zone: dns.zone,
+                    record: dns.record,
+                    failover: dns.failover,
+                })
+                .into(),
             tags_all: region.tags_all,
         })
     }

@@ -21,21 +21,44 @@ pub(super) async fn delete(
         tracing::info!(region = %id, "keeping the unfinished region for the create that follows");
         return Ok(());
     }
-    let connection =
-        cx.provider_data.connection_for(&id.to_string(), &id.cloud_region, &prior.environment, &prior.account_id).await?;
+    let connection = cx
+        .provider_data
+        .connection_for(
+            &id.to_string(),
+            &id.cloud_region,
+            &prior.environment,
+            &prior.account_id,
+        )
+        .await?;
     let cloud = &*connection.cloud;
     let summary = format!("Cannot delete region `{id}`");
     let failed = |error: clouds::Error| diagnostics::delete_error(&summary, &error);
 
     let ownership_id = OwnershipId(prior.ownership_id.as_str().unwrap_or_default().to_owned());
-    let anchor = ownership::owned_region(cloud, &id.scope(), &ownership_id.0, prior.network_id.as_str()).await.map_err(failed)?;
+    let anchor = ownership::owned_region(
+        cloud,
+        &id.scope(),
+        &ownership_id.0,
+        prior.network_id.as_str(),
+    )
+    .await
+    .map_err(failed)?;
     let Some(anchor) = anchor else {
         tracing::info!(region = %id, "the region is already deleted, or another state has adopted it");
         return Ok(());
     };
     delete_unfinished_members(cloud, &id, &anchor).await?;
-    ExternalDns { provider: &cx.provider_data, id: &id, anchor: &anchor }.delete().await?;
-    cloud.delete_region(&anchor.id, &ownership_id).await.map_err(failed)?;
+    ExternalDns {
+        provider: &cx.provider_data,
+        id: &id,
+        anchor: &anchor,
+    }
+    .delete()
+    .await?;
+    cloud
+        .delete_region(&anchor.id, &ownership_id)
+        .await
+        .map_err(failed)?;
     Ok(())
 }
 
@@ -52,13 +75,18 @@ pub(super) async fn delete_unfinished_members(
         return Err(error.into());
     }
     for member in &members {
-        ownership::delete_unfinished(cloud, member).await.map_err(failed)?;
+        ownership::delete_unfinished(cloud, member)
+            .await
+            .map_err(failed)?;
     }
     Ok(())
 }
 
 /// Lists the clusters and backup stores of a region.
-pub(super) async fn members(cloud: &dyn Cloud, region: &AnchorResource) -> clouds::Result<Vec<AnchorResource>> {
+pub(super) async fn members(
+    cloud: &dyn Cloud,
+    region: &AnchorResource,
+) -> clouds::Result<Vec<AnchorResource>> {
     let mut members = ownership::clusters(cloud, region).await?;
     members.extend(cloud.anchors(ResourceKind::Backup).await?);
     members.retain(|anchor| anchor.scope == region.scope);
@@ -70,17 +98,26 @@ pub(super) fn list_finished(members: &[AnchorResource]) -> Option<String> {
     let finished: Vec<String> = members
         .iter()
         .filter(|anchor| anchor.finished)
-        .map(|anchor| format!("`{}` `{}` (`{}`)", ownership::resource_type(anchor.kind), anchor.name, anchor.id))
+        .map(|anchor| {
+            format!(
+                "`{}` `{}` (`{}`)",
+                ownership::resource_type(anchor.kind),
+                anchor.name,
+                anchor.id
+            )
+        })
         .collect();
     (!finished.is_empty()).then(|| finished.join(", "))
 }
 
 fn in_use(id: &RegionId, members: &[AnchorResource]) -> Option<Diagnostic> {
     let existing = list_finished(members)?;
-    Some(Diagnostic::error(format!("Region `{id}` is in use")).detail(format!(
-        "It contains {existing}. Nothing was deleted.\n\nDestroy these resources first. If no state manages them, import them to \
-         destroy them."
-    )))
+    Some(
+        Diagnostic::error(format!("Region `{id}` is in use")).detail(format!(
+            "It contains {existing}. Nothing was deleted.\n\nDestroy these resources first. If no \
+             state manages them, import them to destroy them."
+        )),
+    )
 }
 
 #[cfg(test)]

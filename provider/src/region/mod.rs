@@ -23,7 +23,9 @@ mod validators;
 
 use std::time::Duration;
 
-use tf_provider::{ApplyContext, DefaultTimeouts, Diagnostics, PlanContext, ReadContext, Resource, Timeouts, Value};
+use tf_provider::{
+    ApplyContext, DefaultTimeouts, Diagnostics, PlanContext, ReadContext, Resource, Timeouts, Value,
+};
 
 use crate::ownership::ReplacementKey;
 use crate::provider_data::ProviderData;
@@ -94,7 +96,9 @@ impl Resource for RegionResource {
         _private: Option<()>,
         state: RegionModel,
     ) -> Result<Option<(RegionModel, Option<()>)>, Diagnostics> {
-        Ok(Box::pin(read::read(cx, state)).await?.map(|model| (model, None)))
+        Ok(Box::pin(read::read(cx, state))
+            .await?
+            .map(|model| (model, None)))
     }
 
     async fn update(
@@ -118,7 +122,11 @@ impl Resource for RegionResource {
         delete::delete(cx, &planned_private, &prior).await
     }
 
-    async fn import(&self, cx: &ReadContext<ProviderData>, id: &str) -> Result<(RegionModel, Option<()>), Diagnostics> {
+    async fn import(
+        &self,
+        cx: &ReadContext<ProviderData>,
+        id: &str,
+    ) -> Result<(RegionModel, Option<()>), Diagnostics> {
         Ok((import::import(cx, id).await?, None))
     }
 }

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use clouds::{DnsSpec, ExistingNetwork, Failover, HealthCheckSpec, NetworkSpec, RegionSpec, Topology};
+use clouds::{
+    DnsSpec, ExistingNetwork, Failover, HealthCheckSpec, NetworkSpec, RegionSpec, Topology,
+};
 use ipnet::Ipv4Net;
 use tf_provider::{Diagnostic, Value, path};
 
@@ -14,7 +16,10 @@ use crate::values::{string_map, strings, unknown_at_apply};
 /// Returns the planned region as the `clouds` crate expects it.
 pub(super) fn spec(id: &RegionId, plan: &RegionModel) -> Result<RegionSpec, Diagnostic> {
     let network = if plan.network.is_null() {
-        let cidr_block = plan.cidr_block.as_str().ok_or_else(|| unknown_at_apply("cidr_block"))?;
+        let cidr_block = plan
+            .cidr_block
+            .as_str()
+            .ok_or_else(|| unknown_at_apply("cidr_block"))?;
         NetworkSpec::New(parse_cidr(cidr_block, "cidr_block")?)
     } else {
         NetworkSpec::Existing(existing_network(plan).ok_or_else(|| unknown_at_apply("network"))?)
@@ -36,7 +41,11 @@ pub(super) fn spec(id: &RegionId, plan: &RegionModel) -> Result<RegionSpec, Diag
 
 /// Returns the topology, or `None` if it is unknown. A configuration without one is public.
 pub(super) fn topology(model: &RegionModel) -> Option<Topology> {
-    if model.topology.is_null() { Some(Topology::Public) } else { Topology::from_name(model.topology.as_str()?) }
+    if model.topology.is_null() {
+        Some(Topology::Public)
+    } else {
+        Topology::from_name(model.topology.as_str()?)
+    }
 }
 
 /// Returns whether the ingress load balancer has a public address, or `None` if that is unknown.
@@ -58,13 +67,20 @@ pub(super) fn existing_network(plan: &RegionModel) -> Option<ExistingNetwork> {
 }
 
 fn parse_cidr(text: &str, attribute: &str) -> Result<Ipv4Net, Diagnostic> {
-    cidr::parse(text).map_err(|problem| Diagnostic::error(format!("Invalid `{attribute}`")).detail(problem).at(path!(attribute)))
+    cidr::parse(text).map_err(|problem| {
+        Diagnostic::error(format!("Invalid `{attribute}`"))
+            .detail(problem)
+            .at(path!(attribute))
+    })
 }
 
 fn allowed_cidrs(plan: &RegionModel) -> Result<Vec<Ipv4Net>, Diagnostic> {
     let attribute = "ingress_allowed_cidrs";
     let cidrs = strings(&plan.ingress_allowed_cidrs).ok_or_else(|| unknown_at_apply(attribute))?;
-    cidrs.iter().map(|text| parse_cidr(text, attribute)).collect()
+    cidrs
+        .iter()
+        .map(|text| parse_cidr(text, attribute))
+        .collect()
 }
 
 /// Returns the host's ports by port of the ingress load balancer.
@@ -72,9 +88,17 @@ fn ports(plan: &RegionModel) -> Result<BTreeMap<u16, u16>, Diagnostic> {
     if plan.ports.is_null() {
         return Ok(BTreeMap::new());
     }
-    let ports = plan.ports.known().ok_or_else(|| unknown_at_apply("ports"))?;
-    let parse = |port: &String, host_port: &Value<i64>| Some((port.parse().ok()?, u16::try_from(*host_port.known()?).ok()?));
-    ports.iter().map(|(port, host_port)| parse(port, host_port).ok_or_else(|| unknown_at_apply("ports"))).collect()
+    let ports = plan
+        .ports
+        .known()
+        .ok_or_else(|| unknown_at_apply("ports"))?;
+    let parse = |port: &String, host_port: &Value<i64>| {
+        Some((port.parse().ok()?, u16::try_from(*host_port.known()?).ok()?))
+    };
+    ports
+        .iter()
+        .map(|(port, host_port)| parse(port, host_port).ok_or_else(|| unknown_at_apply("ports")))
+        .collect()
 }
 
 fn dns_spec(block: &Value<Dns>) -> Result<Option<DnsSpec>, Diagnostic> {
@@ -109,5 +133,7 @@ fn small(value: &Value<i64>) -> Option<u8> {
 }
 
 fn failover(text: &str) -> Option<Failover> {
-    [Failover::Primary, Failover::Secondary].into_iter().find(|role| role.as_str() == text)
+    [Failover::Primary, Failover::Secondary]
+        .into_iter()
+        .find(|role| role.as_str() == text)
 }

@@ -31,12 +31,21 @@ pub(super) fn fqdn(block: &Value<Dns>) -> Value<String> {
 }
 
 /// Returns the state during and after an apply: the plan, with the values that come from the cloud.
-pub(super) fn applied(plan: &RegionModel, existing: &RegionState, ownership_id: &OwnershipId, status: &str) -> RegionModel {
+pub(super) fn applied(
+    plan: &RegionModel,
+    existing: &RegionState,
+    ownership_id: &OwnershipId,
+    status: &str,
+) -> RegionModel {
     RegionModel {
         ownership_id: ownership_id.0.as_str().into(),
         status: status.into(),
         drift: Value::Known(Vec::new()),
-        cidr_block: if plan.cidr_block.is_known() { plan.cidr_block.clone() } else { cidr_block(plan, existing) },
+        cidr_block: if plan.cidr_block.is_known() {
+            plan.cidr_block.clone()
+        } else {
+            cidr_block(plan, existing)
+        },
         network_id: non_empty(&existing.network_id),
         subnet_ids: subnet_ids(&existing.subnets),
         nat_addresses: if plan.nat_addresses.is_unknown() {
@@ -56,12 +65,19 @@ pub(super) fn refreshed(state: &RegionModel, existing: &RegionState, status: &st
         drift.push("the ingress load balancer is missing".to_owned());
     }
     let is_public = existing.topology == Topology::Public;
-    let public_ingress = existing.ingress.as_ref().map_or(is_public, |ingress| ingress.public);
+    let public_ingress = existing
+        .ingress
+        .as_ref()
+        .map_or(is_public, |ingress| ingress.public);
     RegionModel {
         status: status.into(),
         drift: list_value(&drift),
         topology: existing.topology.as_str().into(),
-        single_nat_gateway: refreshed_flag(&state.single_nat_gateway, existing.single_nat_gateway, false),
+        single_nat_gateway: refreshed_flag(
+            &state.single_nat_gateway,
+            existing.single_nat_gateway,
+            false,
+        ),
         public_ingress: refreshed_flag(&state.public_ingress, public_ingress, is_public),
         nat_addresses: list_value(&existing.nat_addresses),
         network_id: non_empty(&existing.network_id),
@@ -81,11 +97,17 @@ pub(super) fn refreshed(state: &RegionModel, existing: &RegionState, status: &st
 
 /// Keeps null in the state if it means the same.
 fn refreshed_flag(state: &Value<bool>, existing: bool, default: bool) -> Value<bool> {
-    if state.is_null() && existing == default { Value::Null } else { existing.into() }
+    if state.is_null() && existing == default {
+        Value::Null
+    } else {
+        existing.into()
+    }
 }
 
 fn cidr_block(model: &RegionModel, existing: &RegionState) -> Value<String> {
-    existing.cidr.map_or_else(|| model.cidr_block.clone(), |cidr| cidr.to_string().into())
+    existing
+        .cidr
+        .map_or_else(|| model.cidr_block.clone(), |cidr| cidr.to_string().into())
 }
 
 /// Keeps the network in the state, because it cannot change. An import has none.
@@ -96,47 +118,80 @@ fn refreshed_network(state: &RegionModel, existing: &RegionState) -> Value<Netwo
     Value::Known(Network {
         id: existing.network_id.as_str().into(),
         subnet_ids: subnet_ids(&existing.subnets),
-        public_subnet_ids: if existing.public_subnets.is_empty() { Value::Null } else { subnet_ids(&existing.public_subnets) },
+        public_subnet_ids: if existing.public_subnets.is_empty() {
+            Value::Null
+        } else {
+            subnet_ids(&existing.public_subnets)
+        },
     })
 }
 
 /// Keeps the order in the state if the CIDR blocks are the same.
 fn refreshed_cidrs(state: &RegionModel, existing: &RegionState) -> Value<Vec<Value<String>>> {
-    let Some(ingress) = &existing.ingress else { return state.ingress_allowed_cidrs.clone() };
-    let cidrs: Vec<String> = ingress.allowed_cidrs.iter().map(ToString::to_string).collect();
-    if strings(&state.ingress_allowed_cidrs).is_some_and(|previous| same_elements(&previous, &cidrs)) {
+    let Some(ingress) = &existing.ingress else {
+        return state.ingress_allowed_cidrs.clone();
+    };
+    let cidrs: Vec<String> = ingress
+        .allowed_cidrs
+        .iter()
+        .map(ToString::to_string)
+        .collect();
+    if strings(&state.ingress_allowed_cidrs)
+        .is_some_and(|previous| same_elements(&previous, &cidrs))
+    {
         return state.ingress_allowed_cidrs.clone();
     }
     list_value(&cidrs)
 }
 
 fn refreshed_proxy_protocol(state: &RegionModel, existing: &RegionState) -> Value<bool> {
-    let Some(ingress) = &existing.ingress else { return state.ingress_proxy_protocol.clone() };
+    let Some(ingress) = &existing.ingress else {
+        return state.ingress_proxy_protocol.clone();
+    };
     refreshed_flag(&state.ingress_proxy_protocol, ingress.proxy_protocol, false)
 }
 
-fn refreshed_ports(state: &RegionModel, existing: &RegionState) -> Value<BTreeMap<String, Value<i64>>> {
+fn refreshed_ports(
+    state: &RegionModel,
+    existing: &RegionState,
+) -> Value<BTreeMap<String, Value<i64>>> {
     match &existing.ingress {
-        Some(ingress) if !ingress.ports.is_empty() => {
-            Value::Known(ingress.ports.iter().map(|(port, host_port)| (port.to_string(), i64::from(*host_port).into())).collect())
-        }
+        Some(ingress) if !ingress.ports.is_empty() => Value::Known(
+            ingress
+                .ports
+                .iter()
+                .map(|(port, host_port)| (port.to_string(), i64::from(*host_port).into()))
+                .collect(),
+        ),
         _ => state.ports.clone(),
     }
 }
 
 fn refreshed_dns(state: &Value<Dns>, existing: Option<&DnsState>) -> Value<Dns> {
-    let Some(existing) = existing else { return Value::Null };
-    let record = existing.fqdn.strip_suffix(&existing.zone).unwrap_or(&existing.fqdn).trim_end_matches('.').to_owned();
+    let Some(existing) = existing else {
+        return Value::Null;
+    };
+    let record = existing
+        .fqdn
+        .strip_suffix(&existing.zone)
+        .unwrap_or(&existing.fqdn)
+        .trim_end_matches('.')
+        .to_owned();
     let health_check = existing.health_check.as_ref().map(|check| HealthCheck {
         path: check.path.as_str().into(),
         failure_threshold: i64::from(check.failure_threshold).into(),
         request_interval: i64::from(check.request_interval).into(),
     });
     let dns = Dns {
-        provider_type: state.known().map_or(Value::Null, |state| state.provider_type.clone()),
+        provider_type: state
+            .known()
+            .map_or(Value::Null, |state| state.provider_type.clone()),
         zone: existing.zone.as_str().into(),
         record: record.into(),
-        failover: existing.failover.map(|role| role.as_str().to_owned()).into(),
+        failover: existing
+            .failover
+            .map(|role| role.as_str().to_owned())
+            .into(),
         health_check: health_check.into(),
     };
     match state.known() {
@@ -148,25 +203,48 @@ fn refreshed_dns(state: &Value<Dns>, existing: Option<&DnsState>) -> Value<Dns> 
 /// Returns the key of a region in a plan or in the state.
 pub(super) fn replacement_key(id: &RegionId, model: &RegionModel) -> ReplacementKey {
     // With unknown values, the plan cannot keep an existing region.
-    let Some(topology) = topology(model) else { return ReplacementKey::default() };
+    let Some(topology) = topology(model) else {
+        return ReplacementKey::default();
+    };
     let topology = ("topology", topology.as_str().to_owned());
-    if let Some(ExistingNetwork { id: network, subnet_ids, public_subnet_ids }) = existing_network(model) {
-        let subnets: Vec<String> = subnet_ids.into_values().chain(public_subnet_ids.into_values()).collect();
-        return ReplacementKey::new(&id.to_string(), [topology, ("network", network), ("subnets", subnets.join(","))]);
+    if let Some(ExistingNetwork {
+        id: network,
+        subnet_ids,
+        public_subnet_ids,
+    }) = existing_network(model)
+    {
+        let subnets: Vec<String> = subnet_ids
+            .into_values()
+            .chain(public_subnet_ids.into_values())
+            .collect();
+        return ReplacementKey::new(
+            &id.to_string(),
+            [
+                topology,
+                ("network", network),
+                ("subnets", subnets.join(",")),
+            ],
+        );
     }
     let zones = strings(&model.zones).map(|mut zones| {
         zones.sort();
         zones.join(",")
     });
     match (model.cidr_block.as_str(), zones) {
-        (Some(cidr_block), Some(zones)) => {
-            ReplacementKey::new(&id.to_string(), [topology, ("cidr_block", cidr_block.to_owned()), ("zones", zones)])
-        }
+        (Some(cidr_block), Some(zones)) => ReplacementKey::new(
+            &id.to_string(),
+            [
+                topology,
+                ("cidr_block", cidr_block.to_owned()),
+                ("zones", zones),
+            ],
+        ),
         _ => ReplacementKey::default(),
     }
 }
 
-/// Returns a sentence that says why an unfinished region does not fit the plan, if it does not. Unknown values fit.
+/// Returns a sentence that says why an unfinished region does not fit the plan, if it does not.
+/// Unknown values fit.
 pub(super) fn mismatch(plan: &RegionModel, existing: &RegionState) -> Option<String> {
     if let Some(planned) = topology(plan).filter(|planned| *planned != existing.topology) {
         return Some(format!(
@@ -176,7 +254,12 @@ pub(super) fn mismatch(plan: &RegionModel, existing: &RegionState) -> Option<Str
         ));
     }
     if existing.in_existing_network || plan.network.is_known() {
-        let by_zone = |subnets: &[Subnet]| subnets.iter().map(|subnet| (subnet.zone.clone(), subnet.id.clone())).collect();
+        let by_zone = |subnets: &[Subnet]| {
+            subnets
+                .iter()
+                .map(|subnet| (subnet.zone.clone(), subnet.id.clone()))
+                .collect()
+        };
         let used = ExistingNetwork {
             id: existing.network_id.clone(),
             subnet_ids: by_zone(&existing.subnets),
@@ -185,34 +268,60 @@ pub(super) fn mismatch(plan: &RegionModel, existing: &RegionState) -> Option<Str
         let fits = existing.in_existing_network
             && !plan.network.is_null()
             && existing_network(plan).is_none_or(|planned| planned == used);
-        return (!fits).then(|| format!("The region uses network `{}` or subnets that the plan does not.", existing.network_id));
+        return (!fits).then(|| {
+            format!(
+                "The region uses network `{}` or subnets that the plan does not.",
+                existing.network_id
+            )
+        });
     }
-    let planned = plan.cidr_block.as_str().and_then(|text| cidr::parse(text).ok());
+    let planned = plan
+        .cidr_block
+        .as_str()
+        .and_then(|text| cidr::parse(text).ok());
     if let (Some(planned), Some(existing)) = (planned, existing.cidr)
         && planned != existing
     {
-        return Some(format!("The existing network has the CIDR block `{existing}`, but `cidr_block` is `{planned}`."));
+        return Some(format!(
+            "The existing network has the CIDR block `{existing}`, but `cidr_block` is \
+             `{planned}`."
+        ));
     }
     let zones = strings(&plan.zones).filter(|zones| !zones.is_empty())?;
-    let subnet = existing.subnets.iter().find(|subnet| !zones.contains(&subnet.zone))?;
-    Some(format!("The existing network has a subnet in zone `{}`, which is not in `zones`.", subnet.zone))
+    let subnet = existing
+        .subnets
+        .iter()
+        .find(|subnet| !zones.contains(&subnet.zone))?;
+    Some(format!(
+        "The existing network has a subnet in zone `{}`, which is not in `zones`.",
+        subnet.zone
+    ))
 }
 
 /// Parses the `id` of a region in the state or in an applied plan.
 pub(super) fn region_id(state: &RegionModel) -> Result<RegionId, Diagnostic> {
     let id = state.id.as_str().unwrap_or_default();
     id.parse().map_err(|error: IdError| {
-        Diagnostic::error("The region in the state has an invalid ID")
-            .detail(format!("{error} Remove the region from the state, and import it again."))
+        Diagnostic::error("The region in the state has an invalid ID").detail(format!(
+            "{error} Remove the region from the state, and import it again."
+        ))
     })
 }
 
 fn ingress_address(existing: &RegionState) -> Value<String> {
-    existing.ingress.as_ref().map_or(Value::Null, |ingress| non_empty(&ingress.address))
+    existing
+        .ingress
+        .as_ref()
+        .map_or(Value::Null, |ingress| non_empty(&ingress.address))
 }
 
 fn subnet_ids(subnets: &[Subnet]) -> Value<BTreeMap<String, Value<String>>> {
-    Value::Known(subnets.iter().map(|subnet| (subnet.zone.clone(), subnet.id.as_str().into())).collect())
+    Value::Known(
+        subnets
+            .iter()
+            .map(|subnet| (subnet.zone.clone(), subnet.id.as_str().into()))
+            .collect(),
+    )
 }
 
 #[cfg(test)]
@@ -221,8 +330,11 @@ mod tests {
     use crate::region::spec::public_ingress;
 
     fn existing(cidr_block: &str, zones: &[&str]) -> RegionState {
-        let subnet =
-            |zone: &&str| Subnet { id: format!("subnet-{zone}"), zone: (*zone).into(), cidr: "10.10.0.0/20".parse().unwrap() };
+        let subnet = |zone: &&str| Subnet {
+            id: format!("subnet-{zone}"),
+            zone: (*zone).into(),
+            cidr: "10.10.0.0/20".parse().unwrap(),
+        };
         RegionState {
             network_id: "vpc-1".into(),
             cidr: Some(cidr_block.parse().unwrap()),
@@ -240,7 +352,10 @@ mod tests {
         };
         let mismatch_with_plan = |existing: &RegionState| mismatch(&plan, existing);
         assert_eq!(mismatch_with_plan(&existing("10.10.0.0/16", &[])), None);
-        assert_eq!(mismatch_with_plan(&existing("10.10.0.0/16", &["us-east-1b"])), None);
+        assert_eq!(
+            mismatch_with_plan(&existing("10.10.0.0/16", &["us-east-1b"])),
+            None
+        );
         insta::assert_snapshot!(
             mismatch_with_plan(&existing("10.20.0.0/16", &[])).unwrap(),
             @"The existing network has the CIDR block `10.20.0.0/16`, but `cidr_block` is `10.10.0.0/16`."
@@ -249,8 +364,15 @@ mod tests {
             mismatch_with_plan(&existing("10.10.0.0/16", &["us-east-1c"])).unwrap(),
             @"The existing network has a subnet in zone `us-east-1c`, which is not in `zones`."
         );
-        let unknown = RegionModel { cidr_block: Value::unknown(), zones: Value::unknown(), ..RegionModel::default() };
-        assert_eq!(mismatch(&unknown, &existing("10.20.0.0/16", &["us-east-1c"])), None);
+        let unknown = RegionModel {
+            cidr_block: Value::unknown(),
+            zones: Value::unknown(),
+            ..RegionModel::default()
+        };
+        assert_eq!(
+            mismatch(&unknown, &existing("10.20.0.0/16", &["us-east-1c"])),
+            None
+        );
     }
 
     #[test]
@@ -260,11 +382,22 @@ mod tests {
             network_id: network.to_owned(),
             ..existing("10.10.0.0/16", &["us-east-1a"])
         };
-        let plan = |network: Value<Network>| RegionModel { network, ..RegionModel::default() };
-        let subnet_ids = Value::Known([("us-east-1a".to_owned(), "subnet-us-east-1a".into())].into());
-        let planned = plan(Value::Known(Network { id: "vpc-1".into(), subnet_ids, public_subnet_ids: Value::Null }));
+        let plan = |network: Value<Network>| RegionModel {
+            network,
+            ..RegionModel::default()
+        };
+        let subnet_ids =
+            Value::Known([("us-east-1a".to_owned(), "subnet-us-east-1a".into())].into());
+        let planned = plan(Value::Known(Network {
+            id: "vpc-1".into(),
+            subnet_ids,
+            public_subnet_ids: Value::Null,
+        }));
         assert_eq!(mismatch(&planned, &in_existing("vpc-1")), None);
-        assert_eq!(mismatch(&plan(Value::unknown()), &in_existing("vpc-1")), None);
+        assert_eq!(
+            mismatch(&plan(Value::unknown()), &in_existing("vpc-1")),
+            None
+        );
         for (plan, existing) in [
             (&planned, in_existing("vpc-2")),
             (&planned, existing("10.10.0.0/16", &["us-east-1a"])),
@@ -277,9 +410,21 @@ mod tests {
     #[test]
     fn the_proxy_protocol_stays_null_until_it_is_enabled() {
         let refresh = |ingress_proxy_protocol: Value<bool>, proxy_protocol: bool| {
-            let ingress = Some(clouds::IngressState { proxy_protocol, ..clouds::IngressState::default() });
-            let state = RegionModel { ingress_proxy_protocol, ..RegionModel::default() };
-            refreshed_proxy_protocol(&state, &RegionState { ingress, ..RegionState::default() })
+            let ingress = Some(clouds::IngressState {
+                proxy_protocol,
+                ..clouds::IngressState::default()
+            });
+            let state = RegionModel {
+                ingress_proxy_protocol,
+                ..RegionModel::default()
+            };
+            refreshed_proxy_protocol(
+                &state,
+                &RegionState {
+                    ingress,
+                    ..RegionState::default()
+                },
+            )
         };
         assert_eq!(refresh(Value::Null, false), Value::Null);
         assert_eq!(refresh(Value::Null, true), Value::Known(true));
@@ -288,14 +433,29 @@ mod tests {
 
     #[test]
     fn the_topology_defaults_to_public() {
-        let state = |topology: Value<String>| RegionModel { topology, ..RegionModel::default() };
-        assert_eq!((topology(&state(Value::Null)), public_ingress(&state(Value::Null))), (Some(Topology::Public), Some(true)));
+        let state = |topology: Value<String>| RegionModel {
+            topology,
+            ..RegionModel::default()
+        };
+        assert_eq!(
+            (
+                topology(&state(Value::Null)),
+                public_ingress(&state(Value::Null))
+            ),
+            (Some(Topology::Public), Some(true))
+        );
         let private = state("private".into());
-        assert_eq!((topology(&private), public_ingress(&private)), (Some(Topology::Private), Some(false)));
+        assert_eq!(
+            (topology(&private), public_ingress(&private)),
+            (Some(Topology::Private), Some(false))
+        );
         assert_eq!(public_ingress(&state(Value::unknown())), None);
         assert!(mismatch(&private, &existing("10.10.0.0/16", &[])).is_some());
         let refreshed = refreshed(&state(Value::Null), &existing("10.10.0.0/16", &[]), READY);
-        assert_eq!((refreshed.single_nat_gateway, refreshed.public_ingress), (Value::Null, Value::Null));
+        assert_eq!(
+            (refreshed.single_nat_gateway, refreshed.public_ingress),
+            (Value::Null, Value::Null)
+        );
     }
 
     #[test]

@@ -18,8 +18,15 @@ pub(super) async fn update(
     plan: RegionModel,
 ) -> Result<RegionModel, Diagnostics> {
     let id = region_id(prior)?;
-    let connection =
-        cx.provider_data.connection_for(&id.to_string(), &id.cloud_region, &prior.environment, &prior.account_id).await?;
+    let connection = cx
+        .provider_data
+        .connection_for(
+            &id.to_string(),
+            &id.cloud_region,
+            &prior.environment,
+            &prior.account_id,
+        )
+        .await?;
     let cloud = &*connection.cloud;
     let spec = spec(&id, &plan)?;
     if plan.dns != prior.dns {
@@ -29,16 +36,36 @@ pub(super) async fn update(
     let summary = format!("Cannot update region `{id}`");
     let failed = |error: clouds::Error| diagnostics::apply_error(&summary, &error);
     let ownership_id = OwnershipId(prior.ownership_id.as_str().unwrap_or_default().to_owned());
-    let anchor = ownership::owned_region(cloud, &id.scope(), &ownership_id.0, prior.network_id.as_str()).await.map_err(failed)?;
-    let anchor = &anchor.ok_or_else(|| ownership::missing(ResourceKind::Region, &id.to_string()))?;
+    let anchor = ownership::owned_region(
+        cloud,
+        &id.scope(),
+        &ownership_id.0,
+        prior.network_id.as_str(),
+    )
+    .await
+    .map_err(failed)?;
+    let anchor =
+        &anchor.ok_or_else(|| ownership::missing(ResourceKind::Region, &id.to_string()))?;
     // If the update fails, the state stays as it was. The next refresh shows what has changed.
     let region = cloud
-        .apply_region(&external_dns::own_part(&plan, &spec), &clouds::ApplyContext::new(&ownership_id, Some(anchor)))
+        .apply_region(
+            &external_dns::own_part(&plan, &spec),
+            &clouds::ApplyContext::new(&ownership_id, Some(anchor)),
+        )
         .await
         .map_err(failed)?;
-    ExternalDns { provider: &cx.provider_data, id: &id, anchor }.apply(&plan, &spec, &region).await?;
+    ExternalDns {
+        provider: &cx.provider_data,
+        id: &id,
+        anchor,
+    }
+    .apply(&plan, &spec, &region)
+    .await?;
     if !anchor.finished {
-        cloud.tag_anchor(anchor, &AnchorTag::Finished).await.map_err(failed)?;
+        cloud
+            .tag_anchor(anchor, &AnchorTag::Finished)
+            .await
+            .map_err(failed)?;
     }
     Ok(applied(&plan, &region, &ownership_id, READY))
 }

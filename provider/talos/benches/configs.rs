@@ -1,9 +1,15 @@
-//! Compares how long it takes to generate 100 control-plane configs with Talos' own library. Fails if the provider is not much
-//! faster.
+//! Compares how long it takes to generate 100 control-plane configs with Talos' own library. Fails
+//! if the provider is not much faster.
 //!
 //! Run it with `make bench`, which builds programs with the library.
 
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::print_stdout, reason = "benchmarks panic and print")]
+#![allow(
+    clippy::unwrap_used,
+    clippy::expect_used,
+    clippy::panic,
+    clippy::print_stdout,
+    reason = "benchmarks panic and print"
+)]
 
 use std::hint::black_box;
 use std::process::ExitCode;
@@ -38,8 +44,15 @@ fn main() -> ExitCode {
         previous_service_account_issuer: None,
         external_cloud_provider: false,
     };
-    let patches = [Patch::parse("machine: {sysctls: {net.core.somaxconn: '65535'}}\n", &version).unwrap()];
-    let node = NodeInput { patches: &patches, ..NodeInput::new(Role::ControlPlane) };
+    let patches = [Patch::parse(
+        "machine: {sysctls: {net.core.somaxconn: '65535'}}\n",
+        &version,
+    )
+    .unwrap()];
+    let node = NodeInput {
+        patches: &patches,
+        ..NodeInput::new(Role::ControlPlane)
+    };
     // The first call loads the schema.
     black_box(generate(&bundle, &cluster, &node).unwrap());
     let mut libraries = Machinery::all();
@@ -53,7 +66,9 @@ fn main() -> ExitCode {
             black_box(generate(&bundle, &cluster, &node).unwrap());
         }
         ours.push(start.elapsed().as_secs_f64());
-        for ((library, secrets), (default, without_comments)) in libraries.iter_mut().zip(&secrets).zip(&mut theirs) {
+        for ((library, secrets), (default, without_comments)) in
+            libraries.iter_mut().zip(&secrets).zip(&mut theirs)
+        {
             let seconds = generate_with_talos(library, secrets);
             default.push(seconds[0]);
             without_comments.push(seconds[1]);
@@ -64,18 +79,30 @@ fn main() -> ExitCode {
     print("provider", ours);
     let mut is_met = true;
     for (library, (default, without_comments)) in libraries.iter().zip(&mut theirs) {
-        print(&format!("Talos {}, without comments", library.version), median(without_comments));
+        print(
+            &format!("Talos {}, without comments", library.version),
+            median(without_comments),
+        );
         let default = median(default);
-        print(&format!("Talos {}, as talosctl writes them", library.version), default);
+        print(
+            &format!("Talos {}, as talosctl writes them", library.version),
+            default,
+        );
         let ratio = default / ours;
         is_met &= ratio >= MIN_RATIO;
-        println!("    {ratio:.0} × as fast (limit: {MIN_RATIO}): {}", if ratio >= MIN_RATIO { "ok" } else { "FAILED" });
+        println!(
+            "    {ratio:.0} × as fast (limit: {MIN_RATIO}): {}",
+            if ratio >= MIN_RATIO { "ok" } else { "FAILED" }
+        );
     }
     ExitCode::from(u8::from(!is_met))
 }
 
 fn secrets(library: &mut Machinery) -> Value {
-    library.request(&json!({"op": "secrets", "contract": "v1.13"})).unwrap()["secrets"].take()
+    library
+        .request(&json!({"op": "secrets", "contract": "v1.13"}))
+        .unwrap()["secrets"]
+        .take()
 }
 
 /// Returns the seconds for all configs with and without comments.

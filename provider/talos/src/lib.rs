@@ -1,12 +1,16 @@
-//! Talos Linux clusters, independent of Terraform's protocol and of any cloud. Some messages name attributes of the provider,
-//! such as `talos_version`, because its users read them.
+//! Talos Linux clusters, independent of Terraform's protocol and of any cloud. Some messages name
+//! attributes of the provider, such as `talos_version`, because its users read them.
 //!
-//! - [`secrets`] and [`pki`]: the secrets of a cluster; [`credentials`]: `talosconfig` and `kubeconfig`
-//! - [`config`]: generates machine configs; [`patch`] changes them, [`validate`] checks them, [`schema`] knows their fields
+//! - [`secrets`] and [`pki`]: the secrets of a cluster; [`credentials`]: `talosconfig` and
+//!   `kubeconfig`
+//! - [`config`]: generates machine configs; [`patch`] changes them, [`validate`] checks them,
+//!   [`schema`] knows their fields
 //! - [`snapshot`]: checks snapshots of etcd
-//! - [`client`], [`kubernetes`] and [`image_factory`]: clients of the Talos and Kubernetes APIs, and of the Image Factory
-//! - [`lifecycle`]: procedures on a running cluster, such as bootstrap and drain; [`reboot`] decides which config changes need
-//!   a reboot, and [`upgrade_path`] in which order versions can be upgraded
+//! - [`client`], [`kubernetes`] and [`image_factory`]: clients of the Talos and Kubernetes APIs,
+//!   and of the Image Factory
+//! - [`lifecycle`]: procedures on a running cluster, such as bootstrap and drain; [`reboot`]
+//!   decides which config changes need a reboot, and [`upgrade_path`] in which order versions can
+//!   be upgraded
 
 pub mod client;
 pub mod config;

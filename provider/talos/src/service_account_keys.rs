@@ -17,7 +17,8 @@ const SEQUENCE: u8 = 0x30;
 const INTEGER: u8 = 0x02;
 
 impl SecretsBundle {
-    /// Returns a JSON Web Key Set with the public key of the service accounts, like the API server serves at `/openid/v1/jwks`.
+    /// Returns a JSON Web Key Set with the public key of the service accounts, like the API server
+    /// serves at `/openid/v1/jwks`.
     ///
     /// # Errors
     ///
@@ -37,7 +38,8 @@ impl SecretsBundle {
             "keys": [{
                 "use": "sig",
                 "kty": "RSA",
-                // The API server sets the same ID in tokens (`keyIDFromPublicKey` in `pkg/serviceaccount/jwt.go` of Kubernetes).
+                // The API server sets the same ID in tokens (`keyIDFromPublicKey` in
+                // `pkg/serviceaccount/jwt.go` of Kubernetes).
                 "kid": URL_SAFE_NO_PAD.encode(Sha256::digest(x509.as_ref())),
                 "alg": "RS256",
                 "n": URL_SAFE_NO_PAD.encode(modulus),
@@ -54,7 +56,10 @@ fn components(der: &[u8]) -> Option<(&[u8], &[u8])> {
     let (modulus, rest) = der_element(body, INTEGER)?;
     let (exponent, _) = der_element(rest, INTEGER)?;
     let strip = |number: &'_ [u8]| number.iter().position(|byte| *byte != 0);
-    Some((modulus.get(strip(modulus)?..)?, exponent.get(strip(exponent)?..)?))
+    Some((
+        modulus.get(strip(modulus)?..)?,
+        exponent.get(strip(exponent)?..)?,
+    ))
 }
 
 #[cfg(test)]
@@ -65,7 +70,10 @@ mod tests {
 
     #[test]
     fn contains_the_public_key() {
-        let keys = SecretsBundle::generate().unwrap().service_account_keys().unwrap();
+        let keys = SecretsBundle::generate()
+            .unwrap()
+            .service_account_keys()
+            .unwrap();
         let keys: Value = serde_json::from_str(&keys).unwrap();
         let key = &keys["keys"][0];
         let decode = |name: &str| URL_SAFE_NO_PAD.decode(key[name].as_str().unwrap()).unwrap();

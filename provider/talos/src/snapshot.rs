@@ -1,7 +1,7 @@
 //! Snapshots of etcd: its database, followed by the SHA-256 of the database.
 //!
-//! etcd checks the hash when it restores a snapshot (`etcdutl/snapshot/v3_snapshot.go`). A copy of the database from the disk of
-//! a node has none.
+//! etcd checks the hash when it restores a snapshot (`etcdutl/snapshot/v3_snapshot.go`). A copy of
+//! the database from the disk of a node has none.
 
 use aws_lc_rs::digest::{Context, SHA256, SHA256_OUTPUT_LEN};
 
@@ -50,7 +50,11 @@ pub struct SnapshotCheck {
 
 impl Default for SnapshotCheck {
     fn default() -> Self {
-        Self { hash: Context::new(&SHA256), tail: Vec::new(), size: 0 }
+        Self {
+            hash: Context::new(&SHA256),
+            tail: Vec::new(),
+            size: 0,
+        }
     }
 }
 
@@ -99,9 +103,16 @@ mod tests {
     #[test]
     fn accepts_snapshots_in_parts_of_any_size() {
         for part in [1, 31, 32, 33, 1024, 5000] {
-            assert_eq!(check(&snapshot(), part), Ok(SnapshotFormat::WithHash), "{part}");
+            assert_eq!(
+                check(&snapshot(), part),
+                Ok(SnapshotFormat::WithHash),
+                "{part}"
+            );
         }
-        assert_eq!(check(&snapshot()[..4096], 1000), Ok(SnapshotFormat::WithoutHash));
+        assert_eq!(
+            check(&snapshot()[..4096], 1000),
+            Ok(SnapshotFormat::WithoutHash)
+        );
     }
 
     #[test]
@@ -109,7 +120,10 @@ mod tests {
         let mut damaged = snapshot();
         damaged[100] ^= 1;
         assert_eq!(check(&damaged, 1024), Err(SnapshotError::Hash));
-        assert_eq!(check(&snapshot()[..4000], 1024), Err(SnapshotError::Size(4000)));
+        assert_eq!(
+            check(&snapshot()[..4000], 1024),
+            Err(SnapshotError::Size(4000))
+        );
         assert_eq!(check(&[], 1), Err(SnapshotError::Size(0)));
     }
 }

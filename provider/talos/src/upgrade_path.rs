@@ -1,6 +1,7 @@
 //! The steps between two pairs of Talos and Kubernetes versions.
 //!
-//! Both products are upgraded one minor version at a time, and Talos must support the Kubernetes version after every step.
+//! Both products are upgraded one minor version at a time, and Talos must support the Kubernetes
+//! version after every step.
 
 use std::fmt;
 
@@ -23,17 +24,29 @@ impl fmt::Display for Step {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Talos(version) => write!(formatter, "`talos_version = \"{version}\"`"),
-            Self::TalosMinor(minor) => write!(formatter, "`talos_version`: the newest release of v1.{minor}"),
+            Self::TalosMinor(minor) => write!(
+                formatter,
+                "`talos_version`: the newest release of v1.{minor}"
+            ),
             Self::Kubernetes(version) => write!(formatter, "`kubernetes_version = \"{version}\"`"),
-            Self::KubernetesMinor(minor) => write!(formatter, "`kubernetes_version`: the newest release of 1.{minor}"),
+            Self::KubernetesMinor(minor) => write!(
+                formatter,
+                "`kubernetes_version`: the newest release of 1.{minor}"
+            ),
         }
     }
 }
 
-/// Returns the steps from one pair of versions to another. Empty if `to` has an older version of Talos or Kubernetes than `from`,
-/// or if Talos does not support the Kubernetes version in one of the pairs.
-pub fn steps(from: (&TalosVersion, &KubernetesVersion), to: (&TalosVersion, &KubernetesVersion)) -> Vec<Step> {
-    let is_supported = |(talos, kubernetes): (&TalosVersion, &KubernetesVersion)| talos.check_kubernetes(kubernetes).is_ok();
+/// Returns the steps from one pair of versions to another. Empty if `to` has an older version of
+/// Talos or Kubernetes than `from`, or if Talos does not support the Kubernetes version in one of
+/// the pairs.
+pub fn steps(
+    from: (&TalosVersion, &KubernetesVersion),
+    to: (&TalosVersion, &KubernetesVersion),
+) -> Vec<Step> {
+    let is_supported = |(talos, kubernetes): (&TalosVersion, &KubernetesVersion)| {
+        talos.check_kubernetes(kubernetes).is_ok()
+    };
     if from.0 > to.0 || from.1 > to.1 || !is_supported(from) || !is_supported(to) {
         return Vec::new();
     }
@@ -42,10 +55,15 @@ pub fn steps(from: (&TalosVersion, &KubernetesVersion), to: (&TalosVersion, &Kub
     let mut steps = Vec::new();
     while talos < to.0.minor() || kubernetes < to.1.minor() {
         let (oldest, _) = TalosVersion::kubernetes_minors_of(talos + 1);
-        // If the next Talos does not support the current Kubernetes, the current Talos supports the next one.
+        // If the next Talos does not support the current Kubernetes, the current Talos supports the
+        // next one.
         if talos < to.0.minor() && kubernetes >= oldest {
             talos += 1;
-            steps.push(if talos < to.0.minor() { Step::TalosMinor(talos) } else { Step::Talos(to.0.clone()) });
+            steps.push(if talos < to.0.minor() {
+                Step::TalosMinor(talos)
+            } else {
+                Step::Talos(to.0.clone())
+            });
         } else {
             kubernetes += 1;
             steps.push(if kubernetes < to.1.minor() {
@@ -71,7 +89,10 @@ mod tests {
     fn between(from: (&str, &str), to: (&str, &str)) -> Vec<String> {
         let talos = |text| TalosVersion::parse(text).unwrap();
         let kubernetes = |text| KubernetesVersion::parse(text).unwrap();
-        let steps = steps((&talos(from.0), &kubernetes(from.1)), (&talos(to.0), &kubernetes(to.1)));
+        let steps = steps(
+            (&talos(from.0), &kubernetes(from.1)),
+            (&talos(to.0), &kubernetes(to.1)),
+        );
         steps.iter().map(ToString::to_string).collect()
     }
 
@@ -79,9 +100,15 @@ mod tests {
     fn upgrades_one_minor_version_at_a_time() {
         assert_eq!(
             between(("v1.12.0", "1.35.4"), ("v1.14.1", "1.35.4")),
-            ["`talos_version`: the newest release of v1.13", "`talos_version = \"v1.14.1\"`"]
+            [
+                "`talos_version`: the newest release of v1.13",
+                "`talos_version = \"v1.14.1\"`"
+            ]
         );
-        assert_eq!(between(("v1.13.0", "1.35.4"), ("v1.13.9", "1.35.4")), ["`talos_version = \"v1.13.9\"`"]);
+        assert_eq!(
+            between(("v1.13.0", "1.35.4"), ("v1.13.9", "1.35.4")),
+            ["`talos_version = \"v1.13.9\"`"]
+        );
         assert!(between(("v1.13.9", "1.35.4"), ("v1.13.9", "1.35.4")).is_empty());
     }
 
@@ -108,8 +135,14 @@ mod tests {
                 let from = (format!("v1.{talos}.0"), format!("1.{kubernetes}.0"));
                 let to = (format!("v1.{target}.1"), format!("1.{last}.1"));
                 let steps = steps(
-                    (&TalosVersion::parse(&from.0).unwrap(), &KubernetesVersion::parse(&from.1).unwrap()),
-                    (&TalosVersion::parse(&to.0).unwrap(), &KubernetesVersion::parse(&to.1).unwrap()),
+                    (
+                        &TalosVersion::parse(&from.0).unwrap(),
+                        &KubernetesVersion::parse(&from.1).unwrap(),
+                    ),
+                    (
+                        &TalosVersion::parse(&to.0).unwrap(),
+                        &KubernetesVersion::parse(&to.1).unwrap(),
+                    ),
                 );
                 let mut talos = talos;
                 let mut kubernetes = kubernetes;
@@ -121,7 +154,10 @@ mod tests {
                         Step::KubernetesMinor(minor) => kubernetes = minor,
                     }
                     let (oldest, newest) = TalosVersion::kubernetes_minors_of(talos);
-                    assert!((oldest..=newest).contains(&kubernetes), "v1.{talos} with 1.{kubernetes}");
+                    assert!(
+                        (oldest..=newest).contains(&kubernetes),
+                        "v1.{talos} with 1.{kubernetes}"
+                    );
                 }
                 assert_eq!((talos, kubernetes), (target, last));
             }

@@ -1,5 +1,5 @@
-//! The value type of machine configs, like `serde_json::Value`. It wipes its strings from memory when dropped, because
-//! most of a machine config is secret.
+//! The value type of machine configs, like `serde_json::Value`. It wipes its strings from memory
+//! when dropped, because most of a machine config is secret.
 
 use indexmap::IndexMap;
 use zeroize::Zeroizing;
@@ -81,7 +81,8 @@ impl ConfigValue {
 
     /// Returns the value at a path of keys.
     pub fn at(&self, path: &[&str]) -> Option<&ConfigValue> {
-        path.iter().try_fold(self, |value, key| value.as_map()?.get(key))
+        path.iter()
+            .try_fold(self, |value, key| value.as_map()?.get(key))
     }
 
     /// Returns the string at a path of keys.
@@ -93,9 +94,14 @@ impl ConfigValue {
     pub fn is_equivalent(&self, other: &Self) -> bool {
         match (self, other) {
             (Self::Map(a), Self::Map(b)) => {
-                a.len() == b.len() && a.iter().all(|(key, value)| b.get(key).is_some_and(|other| value.is_equivalent(other)))
+                a.len() == b.len()
+                    && a.iter().all(|(key, value)| {
+                        b.get(key).is_some_and(|other| value.is_equivalent(other))
+                    })
             }
-            (Self::List(a), Self::List(b)) => a.len() == b.len() && a.iter().zip(b).all(|(a, b)| a.is_equivalent(b)),
+            (Self::List(a), Self::List(b)) => {
+                a.len() == b.len() && a.iter().zip(b).all(|(a, b)| a.is_equivalent(b))
+            }
             (a, b) => a == b,
         }
     }
@@ -149,8 +155,9 @@ impl FromIterator<(String, ConfigValue)> for Map {
     }
 }
 
-/// Creates a value like `serde_json::json!`: `value!({ "a": text, "b": { "c": true }, "d": [x, y] })`.
-/// `"key"?: option` adds the key only if `option` is `Some`.
+/// Creates a value like `serde_json::json!`:
+/// `value!({ "a": text, "b": { "c": true }, "d": [x, y] })`. `"key"?: option` adds the key only if
+/// `option` is `Some`.
 macro_rules! value {
     ({ $($body:tt)* }) => {{
         #[allow(unused_mut, reason = "an empty mapping is not changed")]

@@ -1,6 +1,11 @@
 //! Settings of generated configs that `talosctl gen config` does not have, and patches.
 
-#![allow(clippy::unwrap_used, clippy::panic, clippy::print_stdout, reason = "tests panic and print")]
+#![allow(
+    clippy::unwrap_used,
+    clippy::panic,
+    clippy::print_stdout,
+    reason = "tests panic and print"
+)]
 
 use std::sync::LazyLock;
 use std::time::{Duration, Instant};
@@ -43,18 +48,33 @@ fn generate_valid(contract: &str, node: &NodeInput<'_>) -> MachineConfig {
 #[test]
 fn workers_register_with_their_taints() {
     let mut node = NodeInput::new(Role::Worker);
-    node.labels.insert("inferadb.com/pool".to_owned(), "yes".to_owned());
-    node.annotations.insert("inferadb.com/x".to_owned(), "1.30".to_owned());
-    node.taints = vec!["dedicated=database:NoSchedule".to_owned(), "spot:PreferNoSchedule".to_owned()];
+    node.labels
+        .insert("inferadb.com/pool".to_owned(), "yes".to_owned());
+    node.annotations
+        .insert("inferadb.com/x".to_owned(), "1.30".to_owned());
+    node.taints = vec![
+        "dedicated=database:NoSchedule".to_owned(),
+        "spot:PreferNoSchedule".to_owned(),
+    ];
     for contract in ["v1.8.0", "v1.13.0", "v1.14.0"] {
         let yaml = generate_valid(contract, &node).to_yaml().to_owned();
         assert!(
-            yaml.contains("register-with-taints: \"dedicated=database:NoSchedule,spot:PreferNoSchedule\"")
-                || yaml.contains("register-with-taints: dedicated=database:NoSchedule,spot:PreferNoSchedule"),
+            yaml.contains(
+                "register-with-taints: \"dedicated=database:NoSchedule,spot:PreferNoSchedule\""
+            ) || yaml.contains(
+                "register-with-taints: dedicated=database:NoSchedule,spot:PreferNoSchedule"
+            ),
             "{contract}"
         );
-        assert!(!yaml.contains("nodeTaints") && !yaml.contains("taints:\n"), "{contract}");
-        assert!(yaml.contains("inferadb.com/pool: \"yes\"") && yaml.contains("inferadb.com/x: \"1.30\""), "{contract}");
+        assert!(
+            !yaml.contains("nodeTaints") && !yaml.contains("taints:\n"),
+            "{contract}"
+        );
+        assert!(
+            yaml.contains("inferadb.com/pool: \"yes\"")
+                && yaml.contains("inferadb.com/x: \"1.30\""),
+            "{contract}"
+        );
         assert!(yaml.contains("externalCloudProvider:\n"), "{contract}");
     }
 }
@@ -62,13 +82,34 @@ fn workers_register_with_their_taints() {
 #[test]
 fn large_patches_take_seconds() {
     // With a quadratic step, this takes minutes.
-    let labels: String = (0..50_000).map(|number| format!("    example.com/label-{number}: x\n")).collect();
+    let labels: String = (0..50_000)
+        .map(|number| format!("    example.com/label-{number}: x\n"))
+        .collect();
     let start = Instant::now();
-    let patches = [Patch::parse(&format!("machine:\n  nodeLabels:\n{labels}"), &version("v1.14.1")).unwrap()];
-    let config = generate_valid("v1.13.0", &NodeInput { patches: &patches, ..NodeInput::new(Role::Worker) });
+    let patches = [Patch::parse(
+        &format!("machine:\n  nodeLabels:\n{labels}"),
+        &version("v1.14.1"),
+    )
+    .unwrap()];
+    let config = generate_valid(
+        "v1.13.0",
+        &NodeInput {
+            patches: &patches,
+            ..NodeInput::new(Role::Worker)
+        },
+    );
     assert!(config.is_equivalent(&config.clone(), &version("v1.14.1")));
-    assert!(MachineConfig::parse(config.to_yaml(), &version("v1.14.1")).unwrap().fingerprint() == config.fingerprint());
-    assert!(start.elapsed() < Duration::from_mins(1), "{:?}", start.elapsed());
+    assert!(
+        MachineConfig::parse(config.to_yaml(), &version("v1.14.1"))
+            .unwrap()
+            .fingerprint()
+            == config.fingerprint()
+    );
+    assert!(
+        start.elapsed() < Duration::from_mins(1),
+        "{:?}",
+        start.elapsed()
+    );
 }
 
 #[test]
@@ -77,13 +118,23 @@ fn workers_have_no_ca_keys() {
         let worker = generate_valid(contract, &NodeInput::new(Role::Worker));
         let control_plane = generate_valid(contract, &NodeInput::new(Role::ControlPlane));
         // All nodes have the tokens and the discovery secret.
-        let keys: Vec<_> =
-            BUNDLE.secret_strings().into_iter().filter(|text| text.len() > 100 || text.starts_with("-----")).collect();
-        let count = |config: &MachineConfig| keys.iter().filter(|key| config.to_yaml().contains(key.as_str())).count();
+        let keys: Vec<_> = BUNDLE
+            .secret_strings()
+            .into_iter()
+            .filter(|text| text.len() > 100 || text.starts_with("-----"))
+            .collect();
+        let count = |config: &MachineConfig| {
+            keys.iter()
+                .filter(|key| config.to_yaml().contains(key.as_str()))
+                .count()
+        };
         assert_eq!(count(&worker), 0, "{contract}");
         assert!(count(&control_plane) > 0, "{contract}");
         assert!(SecretsBundle::from_machine_config(worker.to_yaml().as_bytes()).is_err());
-        assert!(SecretsBundle::from_machine_config(control_plane.to_yaml().as_bytes()).unwrap() == *BUNDLE);
+        assert!(
+            SecretsBundle::from_machine_config(control_plane.to_yaml().as_bytes()).unwrap()
+                == *BUNDLE
+        );
     }
 }
 
@@ -95,7 +146,11 @@ fn recovers_secrets_from_a_gzipped_config() {
     let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::best());
     gzip.write_all(config.to_yaml().as_bytes()).unwrap();
     let compressed = gzip.finish().unwrap();
-    assert!(compressed.len() < 16 * 1024, "{} bytes do not fit EC2's user data", compressed.len());
+    assert!(
+        compressed.len() < 16 * 1024,
+        "{} bytes do not fit EC2's user data",
+        compressed.len()
+    );
     assert!(SecretsBundle::from_machine_config(&compressed).unwrap() == *BUNDLE);
     assert!(SecretsBundle::from_machine_config(&compressed[..compressed.len() / 2]).is_err());
     assert!(SecretsBundle::from_machine_config(b"machine: {}\n").is_err());
@@ -110,7 +165,11 @@ fn fingerprints_ignore_the_order_of_keys() {
     assert_eq!(config.fingerprint(), again.fingerprint());
     let parsed = MachineConfig::parse(config.to_yaml(), &version("v1.14.1")).unwrap();
     assert_eq!(parsed.fingerprint(), config.fingerprint());
-    let read = |text| MachineConfig::parse(text, &version("v1.14.1")).unwrap().fingerprint();
+    let read = |text| {
+        MachineConfig::parse(text, &version("v1.14.1"))
+            .unwrap()
+            .fingerprint()
+    };
     assert_eq!(
         read("machine: {token: x, sysctls: {a: '1', b: '2'}}\n"),
         read("machine: {sysctls: {b: '2', a: '1'}, token: x}\n")
@@ -127,38 +186,68 @@ fn detects_whether_a_config_installs_a_cni() {
         "cluster:\n  inlineManifests:\n    - name: cilium\n      contents: |\n        kind: DaemonSet\n        path: /opt/cni/bin\n",
         &talos,
     );
-    let no_flannel = parse("apiVersion: v1alpha1\nkind: KubeFlannelCNIConfig\n$patch: delete\n", &talos);
+    let no_flannel = parse(
+        "apiVersion: v1alpha1\nkind: KubeFlannelCNIConfig\n$patch: delete\n",
+        &talos,
+    );
     let installs_cni = |contract: &str, patches: &[Patch]| {
-        let node = NodeInput { patches, ..NodeInput::new(Role::ControlPlane) };
+        let node = NodeInput {
+            patches,
+            ..NodeInput::new(Role::ControlPlane)
+        };
         generate_valid(contract, &node).installs_cni()
     };
     assert!(installs_cni("v1.8.0", &[]));
     assert!(!installs_cni("v1.8.0", std::slice::from_ref(&without)));
     assert!(installs_cni("v1.8.0", &[without.clone(), cilium]));
-    let extra = |name: &str| parse(&format!("cluster: {{extraManifests: ['https://example.com/{name}.yaml']}}\n"), &talos);
+    let extra = |name: &str| {
+        parse(
+            &format!("cluster: {{extraManifests: ['https://example.com/{name}.yaml']}}\n"),
+            &talos,
+        )
+    };
     assert!(installs_cni("v1.8.0", &[without.clone(), extra("calico")]));
     assert!(!installs_cni("v1.8.0", &[without, extra("gateway-api")]));
     assert!(installs_cni("v1.14.0", &[]));
     assert!(!installs_cni("v1.14.0", std::slice::from_ref(&no_flannel)));
     let external = |name: &str| {
         let url = format!("https://example.com/{name}.yaml");
-        parse(&format!("apiVersion: v1alpha1\nkind: KubeExternalManifestConfig\nname: {name}\nurl: {url}\n"), &talos)
+        parse(
+            &format!(
+                "apiVersion: v1alpha1\nkind: KubeExternalManifestConfig\nname: {name}\n\
+                 url: {url}\n"
+            ),
+            &talos,
+        )
     };
-    assert!(installs_cni("v1.14.0", &[no_flannel.clone(), external("calico")]));
-    assert!(!installs_cni("v1.14.0", &[no_flannel, external("gateway-api")]));
+    assert!(installs_cni(
+        "v1.14.0",
+        &[no_flannel.clone(), external("calico")]
+    ));
+    assert!(!installs_cni(
+        "v1.14.0",
+        &[no_flannel, external("gateway-api")]
+    ));
 }
 
 #[test]
 fn removes_inline_manifests() {
     let talos = version("v1.14.1");
     let old = "cluster:\n  inlineManifests:\n    - {name: a, contents: 'kind: A'}\n    - {name: b, contents: 'kind: B'}\n";
-    let new = "apiVersion: v1alpha1\nkind: KubeInlineManifestConfig\nname: c\nmanifest: 'kind: C'\n";
+    let new =
+        "apiVersion: v1alpha1\nkind: KubeInlineManifestConfig\nname: c\nmanifest: 'kind: C'\n";
     for (contract, patch) in [("v1.8.0", old), ("v1.14.0", new)] {
         let patches = [Patch::parse(patch, &talos).unwrap()];
-        let node = NodeInput { patches: &patches, ..NodeInput::new(Role::ControlPlane) };
+        let node = NodeInput {
+            patches: &patches,
+            ..NodeInput::new(Role::ControlPlane)
+        };
         let config = generate_valid(contract, &node);
         let without = config.without_inline_manifests();
-        assert_eq!(without.fingerprint(), generate_valid(contract, &NodeInput::new(Role::ControlPlane)).fingerprint());
+        assert_eq!(
+            without.fingerprint(),
+            generate_valid(contract, &NodeInput::new(Role::ControlPlane)).fingerprint()
+        );
     }
 }
 
@@ -167,48 +256,108 @@ fn rejects_incompatible_versions_and_invalid_taints() {
     let node = NodeInput::new(Role::Worker);
     let mut input = cluster("v1.14.0");
     input.talos_version = version("v1.13.9");
-    assert!(matches!(generate(&BUNDLE, &input, &node), Err(GenerateError::Contract { .. })));
+    assert!(matches!(
+        generate(&BUNDLE, &input, &node),
+        Err(GenerateError::Contract { .. })
+    ));
     input.contract = version("v1.8.0");
     input.kubernetes_version = KubernetesVersion::parse("1.30.0").unwrap();
-    assert!(matches!(generate(&BUNDLE, &input, &node), Err(GenerateError::Version(_))));
-    for taint in ["", "a", "a=b", "a:Never", "a b:NoSchedule", "a=b c:NoSchedule", ":NoSchedule"] {
-        let node = NodeInput { taints: vec![taint.to_owned()], ..NodeInput::new(Role::Worker) };
-        assert!(matches!(generate(&BUNDLE, &cluster("v1.13.0"), &node), Err(GenerateError::Taint { .. })), "{taint}");
+    assert!(matches!(
+        generate(&BUNDLE, &input, &node),
+        Err(GenerateError::Version(_))
+    ));
+    for taint in [
+        "",
+        "a",
+        "a=b",
+        "a:Never",
+        "a b:NoSchedule",
+        "a=b c:NoSchedule",
+        ":NoSchedule",
+    ] {
+        let node = NodeInput {
+            taints: vec![taint.to_owned()],
+            ..NodeInput::new(Role::Worker)
+        };
+        assert!(
+            matches!(
+                generate(&BUNDLE, &cluster("v1.13.0"), &node),
+                Err(GenerateError::Taint { .. })
+            ),
+            "{taint}"
+        );
     }
 }
 
 /// Generates a config with a patch.
 fn patched(contract: &str, role: Role, patch: &str) -> Result<MachineConfig, String> {
     let patches = [Patch::parse(patch, &version("v1.14.1")).unwrap()];
-    generate(&BUNDLE, &cluster(contract), &NodeInput { patches: &patches, ..NodeInput::new(role) })
-        .map_err(|error| error.to_string())
+    generate(
+        &BUNDLE,
+        &cluster(contract),
+        &NodeInput {
+            patches: &patches,
+            ..NodeInput::new(role)
+        },
+    )
+    .map_err(|error| error.to_string())
 }
 
 #[test]
 fn rejects_patches_of_immutable_fields() {
     for (patch, field) in [
-        ("machine: { token: abcdef.0123456789abcdef }", "machine.token"),
+        (
+            "machine: { token: abcdef.0123456789abcdef }",
+            "machine.token",
+        ),
         ("machine: { type: worker }", "machine.type"),
-        ("cluster: { controlPlane: { endpoint: 'https://other.example.com:6443' } }", "cluster.controlPlane.endpoint"),
+        (
+            "cluster: { controlPlane: { endpoint: 'https://other.example.com:6443' } }",
+            "cluster.controlPlane.endpoint",
+        ),
         ("cluster: { clusterName: other }", "cluster.clusterName"),
         ("cluster: { id: other }", "cluster.id"),
-        ("cluster: { network: { podSubnets: [10.201.0.0/16] } }", "cluster.network.podSubnets"),
-        ("machine: { kubelet: { image: 'ghcr.io/siderolabs/kubelet:v1.30.0' } }", "machine.kubelet.image"),
-        ("machine: { kubelet: { $patch: delete } }", "machine.kubelet.image"),
+        (
+            "cluster: { network: { podSubnets: [10.201.0.0/16] } }",
+            "cluster.network.podSubnets",
+        ),
+        (
+            "machine: { kubelet: { image: 'ghcr.io/siderolabs/kubelet:v1.30.0' } }",
+            "machine.kubelet.image",
+        ),
+        (
+            "machine: { kubelet: { $patch: delete } }",
+            "machine.kubelet.image",
+        ),
     ] {
-        let error = patched("v1.13.9", Role::ControlPlane, patch).err().unwrap_or_default();
+        let error = patched("v1.13.9", Role::ControlPlane, patch)
+            .err()
+            .unwrap_or_default();
         assert!(error.contains(&format!("`{field}`")), "{patch}: {error:?}");
     }
     for (kind, patch, field) in [
         ("KubeClusterConfig", "clusterName: other", "clusterName"),
         ("DiscoveryIdentityConfig", "clusterID: other", "clusterID"),
-        ("DiscoveryIdentityConfig", "clusterSecret: other", "clusterSecret"),
+        (
+            "DiscoveryIdentityConfig",
+            "clusterSecret: other",
+            "clusterSecret",
+        ),
         ("KubeEtcdEncryptionConfig", "$patch: delete", "config"),
-        ("KubeEtcdEncryptionConfig", "config: { resources: { $patch: delete } }", "config"),
+        (
+            "KubeEtcdEncryptionConfig",
+            "config: { resources: { $patch: delete } }",
+            "config",
+        ),
     ] {
         let document = format!("apiVersion: v1alpha1\nkind: {kind}\n{patch}\n");
-        let error = patched("v1.14.1", Role::ControlPlane, &document).err().unwrap_or_default();
-        assert!(error.contains(&format!("`{kind}: {field}`")), "{document}: {error:?}");
+        let error = patched("v1.14.1", Role::ControlPlane, &document)
+            .err()
+            .unwrap_or_default();
+        assert!(
+            error.contains(&format!("`{kind}: {field}`")),
+            "{document}: {error:?}"
+        );
     }
 }
 
@@ -219,7 +368,11 @@ fn patches_can_change_registries_and_add_cidr_blocks() {
         "cluster: { network: { podSubnets: [10.200.0.0/16, 'fd00:10:244::/56'] } }",
         "cluster: { proxy: { disabled: true } }",
     ] {
-        assert_eq!(patched("v1.13.9", Role::ControlPlane, patch).err(), None, "{patch}");
+        assert_eq!(
+            patched("v1.13.9", Role::ControlPlane, patch).err(),
+            None,
+            "{patch}"
+        );
     }
 }
 
@@ -228,10 +381,18 @@ fn the_cidr_block_of_the_cluster_stays_first() {
     let pods = "podSubnets: ['fd00:10:244::/56', 10.200.0.0/16]";
     for (version, patch) in [
         ("v1.13.9", format!("cluster: {{ network: {{ {pods} }} }}")),
-        ("v1.14.1", format!("apiVersion: v1alpha1\nkind: KubeNetworkConfig\n{pods}\n")),
+        (
+            "v1.14.1",
+            format!("apiVersion: v1alpha1\nkind: KubeNetworkConfig\n{pods}\n"),
+        ),
     ] {
-        let error = patched(version, Role::ControlPlane, &patch).err().unwrap_or_default();
-        assert!(error.contains("to the start of the list"), "{patch}: {error:?}");
+        let error = patched(version, Role::ControlPlane, &patch)
+            .err()
+            .unwrap_or_default();
+        assert!(
+            error.contains("to the start of the list"),
+            "{patch}: {error:?}"
+        );
     }
 }
 
@@ -243,23 +404,55 @@ fn rotates_cas_and_keeps_those_of_patches() {
     let rotated = BUNDLE.with_new_cas().unwrap();
     let old = BUNDLE.ca_certificates();
     let new = rotated.ca_certificates();
-    assert!(old.talos != new.talos && old.kubernetes != new.kubernetes && BUNDLE.fingerprint() != rotated.fingerprint());
-    let own = base64::engine::general_purpose::STANDARD.encode(BUNDLE.with_new_cas().unwrap().ca_certificates().talos);
-    let patch = [Patch::parse(&format!("machine: {{acceptedCAs: [{{crt: {own}}}]}}"), &talos).unwrap()];
+    assert!(
+        old.talos != new.talos
+            && old.kubernetes != new.kubernetes
+            && BUNDLE.fingerprint() != rotated.fingerprint()
+    );
+    let own = base64::engine::general_purpose::STANDARD
+        .encode(BUNDLE.with_new_cas().unwrap().ca_certificates().talos);
+    let patch = [Patch::parse(
+        &format!("machine: {{acceptedCAs: [{{crt: {own}}}]}}"),
+        &talos,
+    )
+    .unwrap()];
     for contract in (8..=14).map(|minor| format!("v1.{minor}.0")) {
-        for (role, patches) in [(Role::ControlPlane, &[][..]), (Role::Worker, &[]), (Role::Worker, &patch)] {
-            let node = NodeInput { patches, ..NodeInput::new(role) };
+        for (role, patches) in [
+            (Role::ControlPlane, &[][..]),
+            (Role::Worker, &[]),
+            (Role::Worker, &patch),
+        ] {
+            let node = NodeInput {
+                patches,
+                ..NodeInput::new(role)
+            };
             let original = generate_valid(&contract, &node);
-            assert_eq!((original.issuing_cas(), original.accepted_cas()), (Some(old.clone()), vec![]));
+            assert_eq!(
+                (original.issuing_cas(), original.accepted_cas()),
+                (Some(old.clone()), vec![])
+            );
             let accepting = original.with_cas(&BUNDLE, std::slice::from_ref(&new));
             let swapped = accepting.with_cas(&rotated, std::slice::from_ref(&old));
             assert_eq!(validate(&swapped, &talos), []);
-            assert!(!talos::reboot::requires_reboot(&original, &swapped, &version(&contract)));
+            assert!(!talos::reboot::requires_reboot(
+                &original,
+                &swapped,
+                &version(&contract)
+            ));
             let parsed = MachineConfig::parse(swapped.to_yaml(), &talos).unwrap();
-            assert_eq!((parsed.issuing_cas(), parsed.accepted_cas()), (Some(new.clone()), vec![old.clone()]));
-            assert_eq!(swapped.with_cas(&BUNDLE, &[]).fingerprint(), original.fingerprint());
+            assert_eq!(
+                (parsed.issuing_cas(), parsed.accepted_cas()),
+                (Some(new.clone()), vec![old.clone()])
+            );
+            assert_eq!(
+                swapped.with_cas(&BUNDLE, &[]).fingerprint(),
+                original.fingerprint()
+            );
             let generated = generate(&rotated, &cluster(&contract), &node).unwrap();
-            assert_eq!(swapped.with_cas(&rotated, &[]).fingerprint(), generated.fingerprint());
+            assert_eq!(
+                swapped.with_cas(&rotated, &[]).fingerprint(),
+                generated.fingerprint()
+            );
         }
     }
 }

@@ -1,6 +1,12 @@
 //! Verifies secrets and credentials with OpenSSL and Talos' own library.
 
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::print_stdout, reason = "tests panic and print")]
+#![allow(
+    clippy::unwrap_used,
+    clippy::expect_used,
+    clippy::panic,
+    clippy::print_stdout,
+    reason = "tests panic and print"
+)]
 
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -19,19 +25,29 @@ use time::Duration;
 static BUNDLE: LazyLock<SecretsBundle> = LazyLock::new(|| SecretsBundle::generate().unwrap());
 
 fn openssl(arguments: &[&str]) -> String {
-    let output = Command::new("openssl").args(arguments).stdin(Stdio::null()).output().expect("openssl is not installed");
-    format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
+    let output = Command::new("openssl")
+        .args(arguments)
+        .stdin(Stdio::null())
+        .output()
+        .expect("openssl is not installed");
+    format!(
+        "{}{}",
+        String::from_utf8_lossy(&output.stdout),
+        String::from_utf8_lossy(&output.stderr)
+    )
 }
 
 /// Decodes the base64 value at a path.
 fn decoded_at(node: &Node, path: &[&str]) -> Vec<u8> {
-    let text = path.iter().fold(node, |node, key| match key.parse::<usize>() {
-        Ok(index) => match &node.value {
-            yaml::Value::List(items) => &items[index],
-            _ => panic!("no list at {key}"),
-        },
-        Err(_) => node.get(key).unwrap_or_else(|| panic!("no {key}")),
-    });
+    let text = path
+        .iter()
+        .fold(node, |node, key| match key.parse::<usize>() {
+            Ok(index) => match &node.value {
+                yaml::Value::List(items) => &items[index],
+                _ => panic!("no list at {key}"),
+            },
+            Err(_) => node.get(key).unwrap_or_else(|| panic!("no {key}")),
+        });
     STANDARD.decode(text.scalar().unwrap()).unwrap()
 }
 
@@ -47,9 +63,18 @@ fn verify(ca: &[u8], certificate: &[u8], key: &[u8]) -> String {
     let ca = file(folder.path(), "ca.pem", ca);
     let certificate = file(folder.path(), "crt.pem", certificate);
     // OpenSSL does not know the label that Talos uses for Ed25519 keys.
-    let key = String::from_utf8(key.to_vec()).unwrap().replace("ED25519 PRIVATE", "PRIVATE");
+    let key = String::from_utf8(key.to_vec())
+        .unwrap()
+        .replace("ED25519 PRIVATE", "PRIVATE");
     let key = file(folder.path(), "key.pem", key.as_bytes());
-    let result = openssl(&["verify", "-purpose", "sslclient", "-CAfile", &ca, &certificate]);
+    let result = openssl(&[
+        "verify",
+        "-purpose",
+        "sslclient",
+        "-CAfile",
+        &ca,
+        &certificate,
+    ]);
     assert!(result.contains("OK"), "{result}");
     let certificate_public_key = openssl(&["x509", "-in", &certificate, "-noout", "-pubkey"]);
     let key_public_key = openssl(&["pkey", "-in", &key, "-pubout"]);
@@ -60,47 +85,96 @@ fn verify(ca: &[u8], certificate: &[u8], key: &[u8]) -> String {
 #[test]
 #[ignore = "needs OpenSSL"]
 fn talosconfig_has_a_valid_client_certificate() {
-    let text = admin_talosconfig(&BUNDLE, "prod", &["10.0.0.1".to_owned()], &[], Duration::hours(1)).unwrap();
+    let text = admin_talosconfig(
+        &BUNDLE,
+        "prod",
+        &["10.0.0.1".to_owned()],
+        &[],
+        Duration::hours(1),
+    )
+    .unwrap();
     let config = &yaml::parse(&text).unwrap()[0];
     assert_eq!(config.get("context").and_then(Node::scalar), Some("prod"));
     let context = ["contexts", "prod"];
     let part = |name| decoded_at(config, &[&context[..], &[name]].concat());
     let certificate = verify(&part("ca"), &part("crt"), &part("key"));
-    assert!(certificate.contains("O = os:admin") || certificate.contains("O=os:admin"), "{certificate}");
-    assert!(certificate.contains("TLS Web Client Authentication") && !certificate.contains("Server"));
+    assert!(
+        certificate.contains("O = os:admin") || certificate.contains("O=os:admin"),
+        "{certificate}"
+    );
+    assert!(
+        certificate.contains("TLS Web Client Authentication") && !certificate.contains("Server")
+    );
     assert!(certificate.contains("ED25519"));
 }
 
 #[test]
 #[ignore = "needs OpenSSL"]
 fn kubeconfig_has_a_valid_client_certificate() {
-    let text = admin_kubeconfig(&BUNDLE, "prod", "https://api.example.com:6443", Duration::hours(1)).unwrap();
+    let text = admin_kubeconfig(
+        &BUNDLE,
+        "prod",
+        "https://api.example.com:6443",
+        Duration::hours(1),
+    )
+    .unwrap();
     let config = &yaml::parse(&text).unwrap()[0];
-    assert_eq!(config.get("current-context").and_then(Node::scalar), Some("admin@prod"));
-    let ca = decoded_at(config, &["clusters", "0", "cluster", "certificate-authority-data"]);
+    assert_eq!(
+        config.get("current-context").and_then(Node::scalar),
+        Some("admin@prod")
+    );
+    let ca = decoded_at(
+        config,
+        &["clusters", "0", "cluster", "certificate-authority-data"],
+    );
     let user = |name| decoded_at(config, &["users", "0", "user", name]);
-    let certificate = verify(&ca, &user("client-certificate-data"), &user("client-key-data"));
-    assert!(certificate.contains("system:masters") && certificate.contains("admin"), "{certificate}");
+    let certificate = verify(
+        &ca,
+        &user("client-certificate-data"),
+        &user("client-key-data"),
+    );
+    assert!(
+        certificate.contains("system:masters") && certificate.contains("admin"),
+        "{certificate}"
+    );
     assert!(certificate.contains("Digital Signature, Key Encipherment"));
 }
 
 /// A plan must not accept user data that is too large with the real key.
 #[test]
 fn the_placeholder_key_is_as_long_as_a_real_one() {
-    let length = |bundle: &SecretsBundle| bundle.secret_strings().iter().find(|text| text.contains("BEGIN RSA")).unwrap().len();
+    let length = |bundle: &SecretsBundle| {
+        bundle
+            .secret_strings()
+            .iter()
+            .find(|text| text.contains("BEGIN RSA"))
+            .unwrap()
+            .len()
+    };
     let placeholder = length(&SecretsBundle::placeholder().unwrap());
     let real = length(&BUNDLE);
-    assert!((real..real + 20).contains(&placeholder), "{placeholder}, {real}");
+    assert!(
+        (real..real + 20).contains(&placeholder),
+        "{placeholder}, {real}"
+    );
 }
 
 #[test]
 #[ignore = "needs OpenSSL"]
 fn service_account_key_is_rsa_4096() {
-    let key = BUNDLE.secret_strings().into_iter().find(|text| text.starts_with("-----BEGIN RSA PRIVATE KEY-----")).unwrap();
+    let key = BUNDLE
+        .secret_strings()
+        .into_iter()
+        .find(|text| text.starts_with("-----BEGIN RSA PRIVATE KEY-----"))
+        .unwrap();
     let folder = tempfile::tempdir().unwrap();
     let path = file(folder.path(), "sa.pem", key.as_bytes());
     let text = openssl(&["rsa", "-in", &path, "-noout", "-check", "-text"]);
-    assert!(text.contains("4096 bit") && text.contains("RSA key ok"), "{}", text.lines().next().unwrap());
+    assert!(
+        text.contains("4096 bit") && text.contains("RSA key ok"),
+        "{}",
+        text.lines().next().unwrap()
+    );
 }
 
 #[test]
@@ -122,7 +196,11 @@ fn secret_strings_contains_every_secret() {
     collect(&state, "", &mut texts);
     for (path, text) in texts {
         let public = path.ends_with("/crt") || path == "/cluster_id";
-        assert_eq!(secrets.iter().any(|secret| **secret == text), !public, "{path}");
+        assert_eq!(
+            secrets.iter().any(|secret| **secret == text),
+            !public,
+            "{path}"
+        );
     }
 }
 
@@ -162,7 +240,10 @@ fn talos_accepts_the_secrets() {
             "op": "generate", "contract": "v1.13", "secrets": secrets, "cluster": "c", "kubernetes": "1.35.0",
             "endpoint": "https://api.example.com:6443", "role": "controlplane",
         });
-        let config = machinery.request(&request).unwrap()["config"].as_str().unwrap().to_owned();
+        let config = machinery.request(&request).unwrap()["config"]
+            .as_str()
+            .unwrap()
+            .to_owned();
         machinery.load(&config).unwrap();
         assert!(SecretsBundle::from_machine_config(config.as_bytes()).unwrap() == *BUNDLE);
     }

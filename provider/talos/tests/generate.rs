@@ -1,6 +1,12 @@
 //! Compares generated configs with those of Talos' own library.
 
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::print_stdout, reason = "tests panic and print")]
+#![allow(
+    clippy::unwrap_used,
+    clippy::expect_used,
+    clippy::panic,
+    clippy::print_stdout,
+    reason = "tests panic and print"
+)]
 
 use serde_json::{Value, json};
 use talos::config::{ClusterInput, MachineConfig, NodeInput, Role, generate};
@@ -30,17 +36,28 @@ fn cluster(contract: &str, talos: &str) -> ClusterInput {
 
 /// Generates secrets with the library.
 fn library_secrets(machinery: &mut Machinery, contract: &str) -> Value {
-    machinery.request(&json!({"op": "secrets", "contract": contract})).unwrap()["secrets"].clone()
+    machinery
+        .request(&json!({"op": "secrets", "contract": contract}))
+        .unwrap()["secrets"]
+        .clone()
 }
 
-fn library_config(machinery: &mut Machinery, input: &ClusterInput, secrets: &Value, role: Role) -> String {
+fn library_config(
+    machinery: &mut Machinery,
+    input: &ClusterInput,
+    secrets: &Value,
+    role: Role,
+) -> String {
     let request = json!({
         "op": "generate", "contract": input.contract.to_string(), "secrets": secrets,
         "cluster": input.cluster_name, "endpoint": input.endpoint,
         "kubernetes": input.kubernetes_version.to_string(), "role": role.as_str(), "sans": input.cert_sans,
         "disk": "/dev/xvda", "image": "ghcr.io/siderolabs/installer:v1",
     });
-    machinery.request(&request).unwrap()["config"].as_str().unwrap().to_owned()
+    machinery.request(&request).unwrap()["config"]
+        .as_str()
+        .unwrap()
+        .to_owned()
 }
 
 fn node(role: Role) -> NodeInput<'static> {
@@ -52,7 +69,11 @@ fn node(role: Role) -> NodeInput<'static> {
 }
 
 fn assert_equal(ours: &str, theirs: &str, version: &TalosVersion) {
-    let fingerprint = |text: &str| MachineConfig::parse(text, version).unwrap_or_else(|error| panic!("{error}")).fingerprint();
+    let fingerprint = |text: &str| {
+        MachineConfig::parse(text, version)
+            .unwrap_or_else(|error| panic!("{error}"))
+            .fingerprint()
+    };
     if fingerprint(ours) != fingerprint(theirs) {
         fail_with_difference(ours, theirs);
     }
@@ -60,11 +81,21 @@ fn assert_equal(ours: &str, theirs: &str, version: &TalosVersion) {
 
 /// Shows only the first characters of each line, because values can be keys.
 fn fail_with_difference(ours: &str, theirs: &str) {
-    let lines = |text: &str| -> Vec<String> { text.lines().map(|line| line.chars().take(100).collect()).collect() };
+    let lines = |text: &str| -> Vec<String> {
+        text.lines()
+            .map(|line| line.chars().take(100).collect())
+            .collect()
+    };
     let ours = lines(ours);
     let theirs = lines(theirs);
-    let only = |a: &[String], b: &[String]| -> Vec<String> { a.iter().filter(|line| !b.contains(line)).cloned().collect() };
-    panic!("only ours: {:#?}\nonly theirs: {:#?}", only(&ours, &theirs), only(&theirs, &ours));
+    let only = |a: &[String], b: &[String]| -> Vec<String> {
+        a.iter().filter(|line| !b.contains(line)).cloned().collect()
+    };
+    panic!(
+        "only ours: {:#?}\nonly theirs: {:#?}",
+        only(&ours, &theirs),
+        only(&theirs, &ours)
+    );
 }
 
 #[test]
@@ -88,7 +119,11 @@ fn compare_with_talos(renews_secrets: bool) {
             let contract = format!("v1.{minor}.0");
             let version = machinery.version.clone();
             let input = cluster(&contract, &version);
-            let secrets = if renews_secrets { library_secrets(&mut machinery, &contract) } else { machinery.secrets() };
+            let secrets = if renews_secrets {
+                library_secrets(&mut machinery, &contract)
+            } else {
+                machinery.secrets()
+            };
             let theirs = library_config(&mut machinery, &input, &secrets, Role::ControlPlane);
             // Use the same secrets. This also tests that they can be recovered from a config.
             let bundle = SecretsBundle::from_machine_config(theirs.as_bytes()).unwrap();
@@ -100,7 +135,10 @@ fn compare_with_talos(renews_secrets: bool) {
                 compared += 1;
             }
         }
-        println!("compared {compared} configs with Talos {}", machinery.version);
+        println!(
+            "compared {compared} configs with Talos {}",
+            machinery.version
+        );
     }
 }
 
@@ -121,11 +159,20 @@ fn talos_accepts_configs_with_all_settings() {
             input.service_account_issuer = Some("https://oidc.example.com".to_owned());
             for role in [Role::ControlPlane, Role::Worker] {
                 let mut node = NodeInput::new(role);
-                node.labels.insert("topology.kubernetes.io/zone".to_owned(), "us-east-1a".to_owned());
-                node.labels.insert("inferadb.com/pool".to_owned(), "on".to_owned());
-                node.annotations.insert("inferadb.com/note".to_owned(), "a: b # c".to_owned());
-                node.taints = vec!["dedicated=database:NoSchedule".to_owned(), "spot:NoExecute".to_owned()];
-                node.kubelet_arguments.insert("v".to_owned(), "4".to_owned());
+                node.labels.insert(
+                    "topology.kubernetes.io/zone".to_owned(),
+                    "us-east-1a".to_owned(),
+                );
+                node.labels
+                    .insert("inferadb.com/pool".to_owned(), "on".to_owned());
+                node.annotations
+                    .insert("inferadb.com/note".to_owned(), "a: b # c".to_owned());
+                node.taints = vec![
+                    "dedicated=database:NoSchedule".to_owned(),
+                    "spot:NoExecute".to_owned(),
+                ];
+                node.kubelet_arguments
+                    .insert("v".to_owned(), "4".to_owned());
                 let config = generate(&bundle, &input, &node).unwrap();
                 if let Err(error) = machinery.load(config.to_yaml()) {
                     panic!("{version} v1.{minor} {role:?}: {error}");
@@ -134,6 +181,9 @@ fn talos_accepts_configs_with_all_settings() {
                 loaded += 1;
             }
         }
-        println!("Talos {}: {loaded} configs loaded and validated", machinery.version);
+        println!(
+            "Talos {}: {loaded} configs loaded and validated",
+            machinery.version
+        );
     }
 }

@@ -99,7 +99,11 @@ fn json_patches() {
 #[test]
 fn patches_that_cannot_be_applied() {
     let version = TalosVersion::parse("v1.13.9").unwrap();
-    let one_document = MachineConfig::parse("machine: {type: worker, kubelet: {extraConfig: {maxPods: 5}}}\n", &version).unwrap();
+    let one_document = MachineConfig::parse(
+        "machine: {type: worker, kubelet: {extraConfig: {maxPods: 5}}}\n",
+        &version,
+    )
+    .unwrap();
     let two_documents = MachineConfig::parse(
         "machine: {type: worker}\n---\napiVersion: v1alpha1\nkind: HostnameConfig\nauto: stable\n",
         &version,
@@ -109,12 +113,28 @@ fn patches_that_cannot_be_applied() {
     for (config, patch) in [
         (&two_documents, "- op: remove\n  path: /machine/kubelet\n"),
         (&one_document, "- op: remove\n  path: /machine/sysctls\n"),
-        (&one_document, "- op: test\n  path: /machine/type\n  value: controlplane\n"),
-        (&one_document, "machine:\n  sysctls:\n    a:\n      $patch: delete\n"),
-        (&one_document, "machine:\n  network:\n    interfaces:\n      - interface: eth0\n        $patch: delete\n"),
-        (&one_document, "machine:\n  kubelet:\n    extraConfig:\n      maxPods: many\n"),
+        (
+            &one_document,
+            "- op: test\n  path: /machine/type\n  value: controlplane\n",
+        ),
+        (
+            &one_document,
+            "machine:\n  sysctls:\n    a:\n      $patch: delete\n",
+        ),
+        (
+            &one_document,
+            "machine:\n  network:\n    interfaces:\n      - interface: eth0\n        $patch: delete\n",
+        ),
+        (
+            &one_document,
+            "machine:\n  kubelet:\n    extraConfig:\n      maxPods: many\n",
+        ),
     ] {
-        let error = Patch::parse(patch, &version).unwrap().apply_to(config).err().unwrap();
+        let error = Patch::parse(patch, &version)
+            .unwrap()
+            .apply_to(config)
+            .err()
+            .unwrap();
         writeln!(text, "{error}").unwrap();
     }
     insta::assert_snapshot!(text);
@@ -147,7 +167,10 @@ fn messages_contain_no_values() {
         assert!(!problems.is_empty(), "{patch}");
         for problem in problems {
             // A YAML tag is not a value.
-            assert!(!problem.to_string().contains("SECRET") || patch.contains("!SECRET"), "{patch}: {problem}");
+            assert!(
+                !problem.to_string().contains("SECRET") || patch.contains("!SECRET"),
+                "{patch}: {problem}"
+            );
         }
     }
 }

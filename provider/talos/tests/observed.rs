@@ -10,10 +10,16 @@ use talos::config::MachineConfig;
 use talos::validate::validate;
 use talos::version::TalosVersion;
 
-const RECORDINGS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../acceptance-tests/sandbox/recordings");
+const RECORDINGS: &str = concat!(
+    env!("CARGO_MANIFEST_DIR"),
+    "/../../acceptance-tests/sandbox/recordings"
+);
 
 fn files(folder: &Path) -> Vec<PathBuf> {
-    let mut files: Vec<_> = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).collect();
+    let mut files: Vec<_> = std::fs::read_dir(folder)
+        .unwrap()
+        .map(|entry| entry.unwrap().path())
+        .collect();
     files.sort();
     files
 }
@@ -21,17 +27,30 @@ fn files(folder: &Path) -> Vec<PathBuf> {
 /// Returns the gRPC codes of the responses to each config, by the first digits of its hash.
 fn responses() -> BTreeMap<String, Vec<String>> {
     let mut responses: BTreeMap<String, Vec<String>> = BTreeMap::new();
-    for file in files(Path::new(RECORDINGS)).iter().filter(|topic| topic.is_dir()).flat_map(|topic| files(topic)) {
+    for file in files(Path::new(RECORDINGS))
+        .iter()
+        .filter(|topic| topic.is_dir())
+        .flat_map(|topic| files(topic))
+    {
         if file.extension().is_none_or(|extension| extension != "json") {
             continue;
         }
-        let scenario: Value = serde_json::from_str(&std::fs::read_to_string(&file).unwrap()).unwrap();
+        let scenario: Value =
+            serde_json::from_str(&std::fs::read_to_string(&file).unwrap()).unwrap();
         let single_step = vec![scenario.clone()];
         for step in scenario["steps"].as_array().unwrap_or(&single_step) {
-            let hash = step["call"]["request"]["data"]["sha256"].as_str().unwrap_or_default();
+            let hash = step["call"]["request"]["data"]["sha256"]
+                .as_str()
+                .unwrap_or_default();
             if step["call"]["method"] == "ApplyConfiguration" && hash.len() > 16 {
-                let code = step["answer"]["code"].as_str().unwrap_or_default().to_owned();
-                responses.entry(hash[..16].to_owned()).or_default().push(code);
+                let code = step["answer"]["code"]
+                    .as_str()
+                    .unwrap_or_default()
+                    .to_owned();
+                responses
+                    .entry(hash[..16].to_owned())
+                    .or_default()
+                    .push(code);
             }
         }
     }

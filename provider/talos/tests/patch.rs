@@ -1,6 +1,12 @@
 //! Compares the results of patches with those of Talos' own library.
 
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::print_stdout, reason = "tests panic and print")]
+#![allow(
+    clippy::unwrap_used,
+    clippy::expect_used,
+    clippy::panic,
+    clippy::print_stdout,
+    reason = "tests panic and print"
+)]
 
 mod random_patch;
 
@@ -21,7 +27,10 @@ fn base(machinery: &mut Machinery, contract: &str) -> String {
         "endpoint": "https://api.example.com:6443", "kubernetes": "1.33.1", "role": "controlplane",
         "sans": ["10.0.0.1"], "disk": "/dev/xvda", "image": "ghcr.io/siderolabs/installer:v1",
     });
-    machinery.request(&request).unwrap()["config"].as_str().unwrap().to_owned()
+    machinery.request(&request).unwrap()["config"]
+        .as_str()
+        .unwrap()
+        .to_owned()
 }
 
 /// The result of a comparison.
@@ -46,19 +55,32 @@ fn compare(machinery: &mut Machinery, config: &str, patches: &[&str]) -> Outcome
         (Ok(ours), Ok(theirs)) => {
             let our_documents = read(&ours);
             let mut their_documents = read(&theirs);
-            // For a deletion in a document that does not exist, the library creates an empty document.
+            // For a deletion in a document that does not exist, the library creates an empty
+            // document.
             their_documents.retain(|document| {
                 let kind = document["kind"][0].as_str().unwrap_or_default();
-                let deleted_from = |patch: &&str| patch.contains("$patch") && patch.contains(&format!("\"{kind}\""));
-                let ours = our_documents.iter().any(|ours| ours["kind"] == document["kind"]);
+                let deleted_from = |patch: &&str| {
+                    patch.contains("$patch") && patch.contains(&format!("\"{kind}\""))
+                };
+                let ours = our_documents
+                    .iter()
+                    .any(|ours| ours["kind"] == document["kind"]);
                 *document != json!({}) && (ours || !patches.iter().any(deleted_from))
             });
-            if our_documents == their_documents { Outcome::Same } else { Outcome::Different(difference(&ours, &theirs)) }
+            if our_documents == their_documents {
+                Outcome::Same
+            } else {
+                Outcome::Different(difference(&ours, &theirs))
+            }
         }
         (Err(_), Err(_)) => Outcome::BothReject,
         (Err(ours), Ok(_)) => Outcome::OnlyWeReject(ours),
         // The library panics with some types, and rejects patches without content.
-        (Ok(_), Err(theirs)) if theirs.starts_with("panic: ") || theirs.ends_with("config not found") => Outcome::LibraryFails,
+        (Ok(_), Err(theirs))
+            if theirs.starts_with("panic: ") || theirs.ends_with("config not found") =>
+        {
+            Outcome::LibraryFails
+        }
         (Ok(_), Err(theirs)) => Outcome::OnlyLibraryRejects(theirs),
     }
 }
@@ -72,32 +94,48 @@ fn apply(config: &str, patches: &[&str], version: &TalosVersion) -> Result<Machi
     Ok(config)
 }
 
-/// Reads documents without types, because the library sometimes writes invalid values (`Protocol(0)`).
+/// Reads documents without types, because the library sometimes writes invalid values
+/// (`Protocol(0)`).
 fn read(config: &str) -> Vec<Value> {
     fn value(node: &Node) -> Value {
         match &node.value {
             yaml::Value::Scalar(scalar) => json!([scalar.text.as_str(), scalar.plain]),
             yaml::Value::List(items) => items.iter().map(value).collect(),
-            yaml::Value::Map(entries) => {
-                Value::Object(entries.iter().map(|entry| (entry.key.clone(), value(&entry.value))).collect())
-            }
+            yaml::Value::Map(entries) => Value::Object(
+                entries
+                    .iter()
+                    .map(|entry| (entry.key.clone(), value(&entry.value)))
+                    .collect(),
+            ),
         }
     }
     yaml::parse(config).unwrap().iter().map(value).collect()
 }
 
 fn difference(ours: &str, theirs: &str) -> String {
-    let lines = |text: &str| -> Vec<String> { text.lines().map(|line| line.chars().take(100).collect()).collect() };
+    let lines = |text: &str| -> Vec<String> {
+        text.lines()
+            .map(|line| line.chars().take(100).collect())
+            .collect()
+    };
     let ours = lines(ours);
     let theirs = lines(theirs);
-    let only = |a: &[String], b: &[String]| -> Vec<String> { a.iter().filter(|line| !b.contains(line)).cloned().collect() };
-    format!("only ours: {:#?}\nonly theirs: {:#?}", only(&ours, &theirs), only(&theirs, &ours))
+    let only = |a: &[String], b: &[String]| -> Vec<String> {
+        a.iter().filter(|line| !b.contains(line)).cloned().collect()
+    };
+    format!(
+        "only ours: {:#?}\nonly theirs: {:#?}",
+        only(&ours, &theirs),
+        only(&theirs, &ours)
+    )
 }
 
 /// Patches as users write them.
 const CASES: &[&[&str]] = &[
     &["machine:\n  sysctls:\n    net.core.somaxconn: 65535\n    vm.swappiness: \"10\"\n"],
-    &["machine:\n  certSANs: [a.example.com, b.example.com]\ncluster:\n  apiServer:\n    certSANs: [c.example.com]\n"],
+    &[
+        "machine:\n  certSANs: [a.example.com, b.example.com]\ncluster:\n  apiServer:\n    certSANs: [c.example.com]\n",
+    ],
     &["cluster:\n  network:\n    podSubnets: [10.0.0.0/16]\n    cni:\n      name: none\n"],
     &["cluster:\n  network:\n    podSubnets: []\n"],
     &["cluster:\n  controlPlane:\n    endpoint: https://other.example.com\n"],
@@ -111,7 +149,9 @@ const CASES: &[&[&str]] = &[
     &[
         "cluster:\n  apiServer:\n    admissionControl:\n      - name: PodSecurity\n        configuration:\n          exemptions:\n            namespaces: [cilium]\n",
     ],
-    &["cluster:\n  apiServer:\n    admissionControl:\n      - name: PodSecurity\n        $patch: delete\n"],
+    &[
+        "cluster:\n  apiServer:\n    admissionControl:\n      - name: PodSecurity\n        $patch: delete\n",
+    ],
     &[
         "cluster:\n  apiServer:\n    admissionControl:\n      $patch: delete\n    auditPolicy:\n      apiVersion: audit.k8s.io/v1\n      kind: Policy\n      rules: []\n",
     ],
@@ -120,7 +160,9 @@ const CASES: &[&[&str]] = &[
     &[
         "cluster:\n  discovery:\n    registries:\n      service:\n        disabled: true\n      kubernetes:\n        disabled: false\n",
     ],
-    &["machine:\n  nodeLabels:\n    node.kubernetes.io/exclude-from-external-load-balancers:\n      $patch: delete\n    a: b\n"],
+    &[
+        "machine:\n  nodeLabels:\n    node.kubernetes.io/exclude-from-external-load-balancers:\n      $patch: delete\n    a: b\n",
+    ],
     &["machine:\n  nodeLabels:\n    missing:\n      $patch: delete\n"],
     &["machine:\n  nothing:\n    $patch: delete\n"],
     &["machine:\n  env:\n    $patch: delete\n"],
@@ -129,7 +171,10 @@ const CASES: &[&[&str]] = &[
         "machine:\n  kubelet:\n    extraConfig:\n      maxPods: 200\n      evictionHard: {memory.available: 100Mi}\n",
         "machine:\n  kubelet:\n    extraConfig:\n      maxPods: 250\n      evictionHard: {nodefs.available: 10%}\n      featureGates: {A: false}\n",
     ],
-    &["machine:\n  kubelet:\n    extraConfig: {maxPods: 200}\n", "machine:\n  kubelet:\n    extraConfig: {maxPods: many}\n"],
+    &[
+        "machine:\n  kubelet:\n    extraConfig: {maxPods: 200}\n",
+        "machine:\n  kubelet:\n    extraConfig: {maxPods: many}\n",
+    ],
     &[
         "machine:\n  kubelet:\n    extraMounts:\n      - destination: /var/x\n        type: bind\n        source: /var/x\n        options: [bind, rshared, rw]\n",
     ],
@@ -146,8 +191,12 @@ const CASES: &[&[&str]] = &[
         "machine:\n  network:\n    interfaces:\n      - deviceSelector: {physical: true}\n        dhcp: true\n",
         "machine:\n  network:\n    interfaces:\n      - deviceSelector: {physical: true}\n        mtu: 1400\n",
     ],
-    &["machine:\n  network:\n    nameservers: [1.1.1.1]\n    searchDomains: [example.com]\n    disableSearchDomain: true\n"],
-    &["machine:\n  install:\n    disk: \"\"\n    wipe: true\n    extraKernelArgs: [console=ttyS0]\n"],
+    &[
+        "machine:\n  network:\n    nameservers: [1.1.1.1]\n    searchDomains: [example.com]\n    disableSearchDomain: true\n",
+    ],
+    &[
+        "machine:\n  install:\n    disk: \"\"\n    wipe: true\n    extraKernelArgs: [console=ttyS0]\n",
+    ],
     &["machine:\n  install:\n    diskSelector:\n      size: '>= 10GB'\n      type: nvme\n"],
     &["machine:\n  ca:\n    crt: LS0=\n"],
     &[
@@ -208,7 +257,9 @@ const CASES: &[&[&str]] = &[
     &["kind: VolumeConfig\nname: EPHEMERAL\n"],
     &["apiVersion: v2\nkind: VolumeConfig\nname: EPHEMERAL\n"],
     &["machine:\n  sysctls: {a: b}\n---\nmachine:\n  sysctls: {c: d}\n"],
-    &["machine:\n  sysctls: {a: b}\n---\napiVersion: v1alpha1\nkind: KmsgLogConfig\nname: x\nurl: udp://10.0.0.1:1\n"],
+    &[
+        "machine:\n  sysctls: {a: b}\n---\napiVersion: v1alpha1\nkind: KmsgLogConfig\nname: x\nurl: udp://10.0.0.1:1\n",
+    ],
     &["machine:\n  sysctls: {a: b, a: c}\n"],
     &["a: [\n"],
     &["text"],
@@ -217,7 +268,8 @@ const CASES: &[&[&str]] = &[
         "- op: add\n  path: /machine/certSANs/-\n  value: x.example.com\n- op: replace\n  path: /cluster/network/dnsDomain\n  value: example.local\n",
     ],
     &[
-        "[{\"op\": \"add\", \"path\": \"/machine/sysctls\", \"value\": {\"vm.swappiness\": \"1\"}}, {\"op\": \"remove\", \"path\": \"/cluster/discovery\"}]",
+        "[{\"op\": \"add\", \"path\": \"/machine/sysctls\", \"value\": {\"vm.swappiness\": \
+         \"1\"}}, {\"op\": \"remove\", \"path\": \"/cluster/discovery\"}]",
     ],
     &[
         "- op: add\n  path: /machine/nodeLabels/a~1b\n  value: c\n- op: move\n  from: /machine/nodeLabels/a~1b\n  path: /machine/nodeLabels/d\n- op: copy\n  from: /machine/nodeLabels/d\n  path: /machine/nodeLabels/e\n- op: test\n  path: /machine/nodeLabels/e\n  value: c\n",
@@ -247,19 +299,30 @@ fn patches_have_the_same_result_as_in_talos() {
                 match compare(&mut machinery, &config, patches) {
                     Outcome::Same => counts[0] += 1,
                     Outcome::BothReject => counts[1] += 1,
-                    outcome => different.push(format!("{} {contract} {patches:#?}\n{outcome:#?}", machinery.version)),
+                    outcome => different.push(format!(
+                        "{} {contract} {patches:#?}\n{outcome:#?}",
+                        machinery.version
+                    )),
                 }
             }
         }
-        println!("Talos {}: {} same results, {} rejected by both", machinery.version, counts[0], counts[1]);
+        println!(
+            "Talos {}: {} same results, {} rejected by both",
+            machinery.version, counts[0], counts[1]
+        );
     }
-    assert!(different.is_empty(), "{} differ:\n{}", different.len(), different.join("\n\n"));
+    assert!(
+        different.is_empty(),
+        "{} differ:\n{}",
+        different.len(),
+        different.join("\n\n")
+    );
 }
 
 /// Applies two patches, so that the second one changes the result of the first one.
 fn random_patches_have_the_same_result_as_in_talos(cases: u64) {
-    // Open bugs. 224: admission plugins without a name are merged differently. 922: the library appends an endpoint without a
-    // scheme to the existing one, and the result is no URL.
+    // Open bugs. 224: admission plugins without a name are merged differently. 922: the library
+    // appends an endpoint without a scheme to the existing one, and the result is no URL.
     const KNOWN_DIFFERENCES: [u64; 2] = [224, 922];
     let mut different = Vec::new();
     for mut machinery in Machinery::all() {
@@ -280,17 +343,26 @@ fn random_patches_have_the_same_result_as_in_talos(cases: u64) {
                 Outcome::BothReject => counts[1] += 1,
                 Outcome::LibraryFails => counts[2] += 1,
                 outcome => {
-                    different.push(format!("{} seed {seed}\n{}\n{}\n{outcome:#?}", machinery.version, patches[0], patches[1]));
+                    different.push(format!(
+                        "{} seed {seed}\n{}\n{}\n{outcome:#?}",
+                        machinery.version, patches[0], patches[1]
+                    ));
                 }
             }
         }
         println!(
-            "Talos {}: {} same results of random patches, {} rejected by both, {} failures of the library",
+            "Talos {}: {} same results of random patches, {} rejected by both, {} failures of \
+             the library",
             machinery.version, counts[0], counts[1], counts[2]
         );
     }
     different.truncate(200);
-    assert!(different.is_empty(), "{} differ:\n{}", different.len(), different.join("\n\n"));
+    assert!(
+        different.is_empty(),
+        "{} differ:\n{}",
+        different.len(),
+        different.join("\n\n")
+    );
 }
 
 test_support::random_tests!(
@@ -302,9 +374,14 @@ test_support::random_tests!(
 #[test]
 fn finds_patches_that_set_credential_providers() {
     let sets = |version: &str, text: &str| {
-        Patch::parse(text, &TalosVersion::parse(version).unwrap()).unwrap().sets_credential_providers()
+        Patch::parse(text, &TalosVersion::parse(version).unwrap())
+            .unwrap()
+            .sets_credential_providers()
     };
-    assert!(sets("v1.14.1", "apiVersion: v1alpha1\nkind: KubeCredentialProviderConfig\nconfiguration: {kind: a}"));
+    assert!(sets(
+        "v1.14.1",
+        "apiVersion: v1alpha1\nkind: KubeCredentialProviderConfig\nconfiguration: {kind: a}"
+    ));
     for text in [
         "machine: {kubelet: {credentialProviderConfig: {kind: a}}}",
         "- {op: add, path: /machine/kubelet, value: {credentialProviderConfig: {kind: a}}}",

@@ -1,6 +1,12 @@
 //! `patch::diff` returns patches that turn one config into another and contain no secrets.
 
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::print_stdout, reason = "tests panic and print")]
+#![allow(
+    clippy::unwrap_used,
+    clippy::expect_used,
+    clippy::panic,
+    clippy::print_stdout,
+    reason = "tests panic and print"
+)]
 
 mod random_patch;
 
@@ -27,7 +33,11 @@ fn input(contract: u16, talos: u16) -> ClusterInput {
         cluster_name: "prod-nyc1".to_owned(),
         endpoint: "https://api.example.com:6443".to_owned(),
         contract: version(contract),
-        kubernetes_version: KubernetesVersion::parse(&format!("1.{}.2", talos_version.kubernetes_minors().1)).unwrap(),
+        kubernetes_version: KubernetesVersion::parse(&format!(
+            "1.{}.2",
+            talos_version.kubernetes_minors().1
+        ))
+        .unwrap(),
         talos_version,
         pod_cidrs: vec!["10.244.0.0/16".parse().unwrap()],
         service_cidrs: vec!["10.96.0.0/12".parse().unwrap()],
@@ -41,8 +51,12 @@ fn input(contract: u16, talos: u16) -> ClusterInput {
 
 fn node(role: Role) -> NodeInput<'static> {
     let mut node = NodeInput::new(role);
-    node.labels.insert("topology.kubernetes.io/zone".to_owned(), "us-east-1a".to_owned());
-    node.annotations.insert("inferadb.com/note".to_owned(), "x".to_owned());
+    node.labels.insert(
+        "topology.kubernetes.io/zone".to_owned(),
+        "us-east-1a".to_owned(),
+    );
+    node.annotations
+        .insert("inferadb.com/note".to_owned(), "x".to_owned());
     if role == Role::Worker {
         node.taints = vec!["dedicated=database:NoSchedule".to_owned()];
     }
@@ -52,7 +66,8 @@ fn node(role: Role) -> NodeInput<'static> {
 /// Random patches can result in configs that no node can have. These are left out.
 fn is_valid(config: &MachineConfig, version: &TalosVersion) -> bool {
     let text = config.to_yaml();
-    MachineConfig::parse(text, version).is_ok() && text.lines().any(|line| line == "version: v1alpha1")
+    MachineConfig::parse(text, version).is_ok()
+        && text.lines().any(|line| line == "version: v1alpha1")
 }
 
 /// Applies patches to a config, and returns the diff between both configs.
@@ -61,7 +76,12 @@ fn recover(contract: u16, role: Role, patches: &[&str]) -> Vec<String> {
     let start = generate(&BUNDLE, &input, &node(role)).unwrap();
     let end = apply_all(&start, patches, &input.talos_version).expect("valid patches");
     let patches = diff(&start, &end, &input.talos_version).unwrap();
-    let result = apply_all(&start, &patches.iter().map(|text| text.as_str()).collect::<Vec<_>>(), &input.talos_version).unwrap();
+    let result = apply_all(
+        &start,
+        &patches.iter().map(|text| text.as_str()).collect::<Vec<_>>(),
+        &input.talos_version,
+    )
+    .unwrap();
     assert!(result.is_equivalent(&end, &input.talos_version));
     patches.iter().map(|text| text.to_string()).collect()
 }
@@ -73,36 +93,44 @@ fn recovers_random_patches(cases: u64) {
     let mut failures = Vec::new();
     for minor in 8..=14 {
         let fields = Fields::new(minor);
-        for (contract, role) in [(8, Role::ControlPlane), (minor, Role::ControlPlane), (minor, Role::Worker)] {
+        for (contract, role) in [
+            (8, Role::ControlPlane),
+            (minor, Role::ControlPlane),
+            (minor, Role::Worker),
+        ] {
             let input = input(contract, minor);
             let start = generate(&BUNDLE, &input, &node(role)).unwrap();
             for seed in 0..=cases {
                 let mut random = Random::new(seed);
                 // Few random patches replace a list, so the last case does.
                 let patches = match seed {
-                    _ if seed == cases => {
-                        ["{$patch: delete}", "[other.example.com]"].map(|list| format!("machine:\n  certSANs: {list}\n"))
-                    }
+                    _ if seed == cases => ["{$patch: delete}", "[other.example.com]"]
+                        .map(|list| format!("machine:\n  certSANs: {list}\n")),
                     _ => [fields.patch(&mut random), fields.patch(&mut random)],
                 };
                 let Some(end) = apply_all(&start, &patches, &input.talos_version) else {
                     skipped += 1;
                     continue;
                 };
-                let case = format!("v1.{minor}, contract v1.{contract}, {role:?}, seed {seed}\n{}\n{}", patches[0], patches[1]);
+                let case = format!(
+                    "v1.{minor}, contract v1.{contract}, {role:?}, seed {seed}\n{}\n{}",
+                    patches[0], patches[1]
+                );
                 if !is_valid(&end, &input.talos_version) {
                     skipped += 1;
                     continue;
                 }
                 // The reverse direction tests deletions and replacements.
-                for (from, to, direction) in [(&start, &end, "forward"), (&end, &start, "reverse")] {
+                for (from, to, direction) in [(&start, &end, "forward"), (&end, &start, "reverse")]
+                {
                     let Ok(recovered) = diff(from, to, &input.talos_version) else {
                         failures.push(format!("{case}\n{direction}: no patch found"));
                         continue;
                     };
                     let texts: Vec<&str> = recovered.iter().map(|text| text.as_str()).collect();
                     let result = apply_all(from, &texts, &input.talos_version);
-                    if !result.is_some_and(|result| result.is_equivalent(to, &input.talos_version)) {
+                    if !result.is_some_and(|result| result.is_equivalent(to, &input.talos_version))
+                    {
                         failures.push(format!("{case}\n{direction}: wrong result: {texts:#?}"));
                     }
                     if direction == "forward" && texts.iter().any(|text| BUNDLE.appears_in(text)) {
@@ -116,8 +144,16 @@ fn recovers_random_patches(cases: u64) {
     }
     println!("{compared} compared, {two_patches} took two patches, {skipped} skipped");
     failures.truncate(20);
-    assert!(failures.is_empty(), "{} failures:\n{}", failures.len(), failures.join("\n\n"));
-    assert!(compared > 10 * cases && two_patches > 20, "{compared} compared, {two_patches} took two patches");
+    assert!(
+        failures.is_empty(),
+        "{} failures:\n{}",
+        failures.len(),
+        failures.join("\n\n")
+    );
+    assert!(
+        compared > 10 * cases && two_patches > 20,
+        "{compared} compared, {two_patches} took two patches"
+    );
 }
 
 test_support::random_tests!(recovers_random_patches, 100);
@@ -135,25 +171,44 @@ fn talos_applies_the_patches_with_the_same_result(cases: u64) {
         for seed in 0..cases {
             let mut random = Random::new(seed);
             let patches = [fields.patch(&mut random), fields.patch(&mut random)];
-            let Some(end) = apply_all(&start, &patches, talos).filter(|end| is_valid(end, talos)) else { continue };
-            let Ok(recovered) = diff(&start, &end, talos) else { continue };
+            let Some(end) = apply_all(&start, &patches, talos).filter(|end| is_valid(end, talos))
+            else {
+                continue;
+            };
+            let Ok(recovered) = diff(&start, &end, talos) else {
+                continue;
+            };
             let texts: Vec<&str> = recovered.iter().map(|text| text.as_str()).collect();
             // The library panics with some types, and cannot read everything that it writes.
-            let theirs = match machinery.patch(start.to_yaml(), &texts).map(|config| MachineConfig::parse(&config, talos)) {
+            let theirs = match machinery
+                .patch(start.to_yaml(), &texts)
+                .map(|config| MachineConfig::parse(&config, talos))
+            {
                 Ok(Ok(theirs)) => theirs,
                 // An open bug: our schema has one list of file systems for all versions.
-                Err(error) if minor == 13 && error.contains("btrfs does not belong to FilesystemType values") => continue,
+                Err(error)
+                    if minor == 13
+                        && error.contains("btrfs does not belong to FilesystemType values") =>
+                {
+                    continue;
+                }
                 Err(error) if !error.starts_with("panic: ") => {
                     failures.push(format!("seed {seed}: {error}\n{texts:#?}"));
                     continue;
                 }
                 _ => continue,
             };
-            let Ok(Ok(ours)) = machinery.patch(end.to_yaml(), &[]).map(|config| MachineConfig::parse(&config, talos)) else {
+            let Ok(Ok(ours)) = machinery
+                .patch(end.to_yaml(), &[])
+                .map(|config| MachineConfig::parse(&config, talos))
+            else {
                 continue;
             };
             if !theirs.is_equivalent(&ours, talos) {
-                failures.push(format!("seed {seed}: wrong result:\n{}\n{}\n{texts:#?}", patches[0], patches[1]));
+                failures.push(format!(
+                    "seed {seed}: wrong result:\n{}\n{}\n{texts:#?}",
+                    patches[0], patches[1]
+                ));
             }
             compared += 1;
         }
@@ -161,7 +216,12 @@ fn talos_applies_the_patches_with_the_same_result(cases: u64) {
         assert!(compared > cases / 5, "{compared} compared");
     }
     failures.truncate(10);
-    assert!(failures.is_empty(), "{} failures:\n{}", failures.len(), failures.join("\n\n"));
+    assert!(
+        failures.is_empty(),
+        "{} failures:\n{}",
+        failures.len(),
+        failures.join("\n\n")
+    );
 }
 
 test_support::random_tests!(
@@ -176,7 +236,9 @@ fn recovers_a_merge_patch_as_written() {
     // The same patch for both roles can be set for the whole cluster.
     for role in [Role::ControlPlane, Role::Worker] {
         let recovered = recover(13, role, &[cilium]);
-        let [recovered] = recovered.as_slice() else { panic!("expected one patch: {recovered:#?}") };
+        let [recovered] = recovered.as_slice() else {
+            panic!("expected one patch: {recovered:#?}")
+        };
         let keys = |text: &str| {
             let mut lines: Vec<String> = text.lines().map(|line| line.trim().to_owned()).collect();
             lines.sort();
@@ -196,35 +258,65 @@ fn equal_configs_need_no_patch() {
 #[test]
 fn replacing_a_list_takes_two_patches() {
     let patch = "machine:\n  certSANs:\n    $patch: delete\n";
-    assert_eq!(recover(13, Role::Worker, &[patch]), ["machine:\n    certSANs:\n        \"$patch\": delete\n"]);
+    assert_eq!(
+        recover(13, Role::Worker, &[patch]),
+        ["machine:\n    certSANs:\n        \"$patch\": delete\n"]
+    );
     let again = "machine:\n  certSANs: [other.example.com]\n";
     let recovered = recover(13, Role::Worker, &[patch, again]);
     assert_eq!(
         recovered,
-        ["machine:\n    certSANs:\n        \"$patch\": delete\n", "machine:\n    certSANs:\n        - other.example.com\n"]
+        [
+            "machine:\n    certSANs:\n        \"$patch\": delete\n",
+            "machine:\n    certSANs:\n        - other.example.com\n"
+        ]
     );
 }
 
 #[test]
 fn recovers_added_and_deleted_documents() {
-    let patch = "apiVersion: v1alpha1\nkind: KmsgLogConfig\nname: remote\nurl: tcp://10.0.0.1:3000/\n---\napiVersion: v1alpha1\nkind: HostnameConfig\n$patch: delete\n";
+    let patch = "apiVersion: v1alpha1\nkind: KmsgLogConfig\nname: remote\n\
+                 url: tcp://10.0.0.1:3000/\n---\napiVersion: v1alpha1\nkind: HostnameConfig\n\
+                 $patch: delete\n";
     let recovered = recover(13, Role::ControlPlane, &[patch]);
-    let [recovered] = recovered.as_slice() else { panic!("expected one patch: {recovered:#?}") };
-    assert!(recovered.contains("kind: KmsgLogConfig") && recovered.contains("\"$patch\": delete"), "{recovered}");
+    let [recovered] = recovered.as_slice() else {
+        panic!("expected one patch: {recovered:#?}")
+    };
+    assert!(
+        recovered.contains("kind: KmsgLogConfig") && recovered.contains("\"$patch\": delete"),
+        "{recovered}"
+    );
 }
 
 #[test]
 fn detects_the_inputs_of_a_config() {
     for contract in 8..=14 {
         let input = input(contract, contract);
-        let worker = generate(&BUNDLE, &input, &node(Role::Worker)).unwrap().detect_inputs();
-        assert_eq!(worker.kubernetes_version.as_ref(), Some(&input.kubernetes_version), "v1.{contract}");
-        assert_eq!((&worker.pod_cidrs, &worker.service_cidrs), (&input.pod_cidrs, &input.service_cidrs));
-        assert_eq!((&worker.labels, &worker.annotations), (&node(Role::Worker).labels, &node(Role::Worker).annotations));
+        let worker = generate(&BUNDLE, &input, &node(Role::Worker))
+            .unwrap()
+            .detect_inputs();
+        assert_eq!(
+            worker.kubernetes_version.as_ref(),
+            Some(&input.kubernetes_version),
+            "v1.{contract}"
+        );
+        assert_eq!(
+            (&worker.pod_cidrs, &worker.service_cidrs),
+            (&input.pod_cidrs, &input.service_cidrs)
+        );
+        assert_eq!(
+            (&worker.labels, &worker.annotations),
+            (&node(Role::Worker).labels, &node(Role::Worker).annotations)
+        );
         assert_eq!(worker.taints, node(Role::Worker).taints);
-        let control_plane = generate(&BUNDLE, &input, &node(Role::ControlPlane)).unwrap().detect_inputs();
+        let control_plane = generate(&BUNDLE, &input, &node(Role::ControlPlane))
+            .unwrap()
+            .detect_inputs();
         assert_eq!(control_plane.cert_sans, input.cert_sans, "v1.{contract}");
-        assert_eq!(control_plane.kubernetes_version, Some(input.kubernetes_version));
+        assert_eq!(
+            control_plane.kubernetes_version,
+            Some(input.kubernetes_version)
+        );
     }
 }
 
@@ -232,9 +324,13 @@ fn detects_the_inputs_of_a_config() {
 fn detects_the_version_of_most_images() {
     let input = input(13, 13);
     let config = generate(&BUNDLE, &input, &node(Role::ControlPlane)).unwrap();
-    let patch =
-        "machine:\n  kubelet:\n    image: registry.example.com:5000/kubelet:v1.31.0\n  certSANs: [only-talos.example.com]\n";
-    let detected = apply_all(&config, &[patch], &input.talos_version).unwrap().detect_inputs();
+    let patch = "machine:\n  kubelet:\n    image: registry.example.com:5000/kubelet:v1.31.0\n  certSANs: [only-talos.example.com]\n";
+    let detected = apply_all(&config, &[patch], &input.talos_version)
+        .unwrap()
+        .detect_inputs();
     assert_eq!(detected.kubernetes_version, Some(input.kubernetes_version));
-    assert_eq!(detected.cert_sans, input.cert_sans, "a SAN in only one of the certificates comes from a patch");
+    assert_eq!(
+        detected.cert_sans, input.cert_sans,
+        "a SAN in only one of the certificates comes from a patch"
+    );
 }

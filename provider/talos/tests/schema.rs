@@ -7,10 +7,14 @@ mod slow {
     #[test]
     #[ignore = "needs Go"]
     fn schema_is_up_to_date() {
-        let mut regenerate = Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/schema/regenerate"));
+        let mut regenerate =
+            Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/schema/regenerate"));
         if std::env::var_os("UPDATE_DOCS").is_none() {
             regenerate.arg("--check");
         }
-        assert!(regenerate.status().unwrap().success(), "run provider/talos/schema/regenerate and check the changes");
+        assert!(
+            regenerate.status().unwrap().success(),
+            "run provider/talos/schema/regenerate and check the changes"
+        );
     }
 }

@@ -1,6 +1,12 @@
 //! Compares validation with Talos' own library.
 
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::print_stdout, reason = "tests panic and print")]
+#![allow(
+    clippy::unwrap_used,
+    clippy::expect_used,
+    clippy::panic,
+    clippy::print_stdout,
+    reason = "tests panic and print"
+)]
 
 mod random_patch;
 
@@ -20,7 +26,10 @@ fn base(machinery: &mut Machinery, contract: &str, role: &str) -> String {
         "op": "generate", "contract": contract, "secrets": secrets, "cluster": "c",
         "endpoint": "https://api.example.com:6443", "kubernetes": "1.35.0", "role": role, "sans": ["10.0.0.1"],
     });
-    machinery.request(&request).unwrap()["config"].as_str().unwrap().to_owned()
+    machinery.request(&request).unwrap()["config"]
+        .as_str()
+        .unwrap()
+        .to_owned()
 }
 
 fn patched(config: &str, patch: &str, version: &TalosVersion) -> Option<MachineConfig> {
@@ -30,22 +39,56 @@ fn patched(config: &str, patch: &str, version: &TalosVersion) -> Option<MachineC
 
 /// Roles, and a patch that makes their configs invalid.
 const INVALID: &[(&str, &str)] = &[
-    ("controlplane worker", "cluster: {controlPlane: {endpoint: {$patch: delete}}}"),
-    ("controlplane", "cluster: {controlPlane: {endpoint: 'https://api.example.com:99999'}}"),
+    (
+        "controlplane worker",
+        "cluster: {controlPlane: {endpoint: {$patch: delete}}}",
+    ),
+    (
+        "controlplane",
+        "cluster: {controlPlane: {endpoint: 'https://api.example.com:99999'}}",
+    ),
     ("controlplane", "cluster: {controlPlane: {$patch: delete}}"),
     ("controlplane", "cluster: {network: {dnsDomain: 'a b'}}"),
     ("controlplane", "cluster: {network: {cni: {name: weave}}}"),
-    ("controlplane", "cluster: {network: {cni: {name: none, urls: ['https://example.com/x.yaml']}}}"),
-    ("controlplane", "cluster: {network: {cni: {name: custom, urls: ['x.yaml']}}}"),
-    ("controlplane", "cluster: {externalCloudProvider: {manifests: ['https://example.com/x.yaml']}}"),
-    ("controlplane", "cluster: {externalCloudProvider: {enabled: true, manifests: ['x']}}"),
-    ("controlplane", "cluster: {inlineManifests: [{name: a, contents: x}, {name: a, contents: y}]}"),
-    ("controlplane", "cluster: {inlineManifests: [{name: '', contents: x}]}"),
-    ("controlplane", "cluster: {discovery: {registries: {service: {endpoint: 'https://discovery.example.com/path'}}}}"),
+    (
+        "controlplane",
+        "cluster: {network: {cni: {name: none, urls: ['https://example.com/x.yaml']}}}",
+    ),
+    (
+        "controlplane",
+        "cluster: {network: {cni: {name: custom, urls: ['x.yaml']}}}",
+    ),
+    (
+        "controlplane",
+        "cluster: {externalCloudProvider: {manifests: ['https://example.com/x.yaml']}}",
+    ),
+    (
+        "controlplane",
+        "cluster: {externalCloudProvider: {enabled: true, manifests: ['x']}}",
+    ),
+    (
+        "controlplane",
+        "cluster: {inlineManifests: [{name: a, contents: x}, {name: a, contents: y}]}",
+    ),
+    (
+        "controlplane",
+        "cluster: {inlineManifests: [{name: '', contents: x}]}",
+    ),
+    (
+        "controlplane",
+        "cluster: {discovery: {registries: {service: {endpoint: \
+         'https://discovery.example.com/path'}}}}",
+    ),
     ("controlplane", "cluster: {id: {$patch: delete}}"),
-    ("controlplane", "cluster: {etcd: {advertisedSubnets: [nowhere]}}"),
+    (
+        "controlplane",
+        "cluster: {etcd: {advertisedSubnets: [nowhere]}}",
+    ),
     ("controlplane", "cluster: {etcd: {ca: {$patch: delete}}}"),
-    ("controlplane", "cluster: {apiServer: {resources: {requests: {disk: 1}}}}"),
+    (
+        "controlplane",
+        "cluster: {apiServer: {resources: {requests: {disk: 1}}}}",
+    ),
     ("worker", "cluster: {etcd: {subnet: 10.0.0.0/8}}"),
     ("worker", "cluster: {ca: {crt: LS0=, key: LS0=}}"),
     ("controlplane", "machine: {type: boss}"),
@@ -59,29 +102,93 @@ const INVALID: &[(&str, &str)] = &[
     ("controlplane worker", "machine: {nodeLabels: {a: 'b c'}}"),
     ("controlplane", "machine: {nodeTaints: {a: 'b:Never'}}"),
     ("controlplane", "machine: {nodeAnnotations: {'A/b/c': d}}"),
-    ("controlplane", "machine: {nodeAnnotations: {talos.dev/owned-labels: d}}"),
-    ("controlplane", "machine: {kubelet: {nodeIP: {validSubnets: [x]}}}"),
-    ("controlplane worker", "machine: {kubelet: {extraConfig: {resolvConf: /x}}}"),
-    ("controlplane", "machine: {features: {hostDNS: {enabled: false}}}"),
-    ("controlplane", "machine: {features: {kubernetesTalosAPIAccess: {enabled: true, allowedRoles: [boss]}}}"),
-    ("worker", "machine: {features: {kubernetesTalosAPIAccess: {enabled: true, allowedRoles: ['os:reader']}}}"),
-    ("controlplane", "machine: {features: {nodeAddressSortAlgorithm: v9}}"),
-    ("controlplane", "machine: {network: {interfaces: [{dhcp: true}]}}"),
-    ("controlplane", "machine: {network: {interfaces: [{interface: eth0, deviceSelector: {driver: x}}]}}"),
-    ("controlplane", "machine: {network: {interfaces: [{deviceSelector: {}}]}}"),
-    ("controlplane", "machine: {network: {interfaces: [{interface: eth0, addresses: [x]}]}}"),
-    ("controlplane", "machine: {network: {interfaces: [{interface: eth0, routes: [{network: 10.0.0.0}]}]}}"),
-    ("controlplane", "machine: {network: {interfaces: [{interface: eth0, routes: [{metric: 5}]}]}}"),
-    ("worker", "machine: {network: {interfaces: [{interface: eth0, vip: {ip: 10.0.0.1}}]}}"),
-    ("controlplane", "machine: {install: {extensions: [{image: a}, {image: a}]}}"),
-    ("controlplane", "machine: {logging: {destinations: [{endpoint: 'tcp://10.0.0.1:1', format: text}]}}"),
-    ("controlplane", "apiVersion: v1alpha1\nkind: KmsgLogConfig\nname: a\nurl: https://example.com\n"),
-    ("controlplane", "apiVersion: v1alpha1\nkind: UserVolumeConfig\nname: 'a b'\n"),
-    ("controlplane", "apiVersion: v1alpha1\nkind: RegistryMirrorConfig\nname: docker.io\nendpoints: [{url: 'ftp://x'}]\n"),
-    ("controlplane", "apiVersion: v1alpha1\nkind: HostnameConfig\nhostname: x\n---\nmachine: {network: {hostname: y}}\n"),
     (
         "controlplane",
-        "apiVersion: v1alpha1\nkind: ResolverConfig\nnameservers: [{address: 1.1.1.1}]\n---\nmachine: {network: {nameservers: [8.8.8.8]}}\n",
+        "machine: {nodeAnnotations: {talos.dev/owned-labels: d}}",
+    ),
+    (
+        "controlplane",
+        "machine: {kubelet: {nodeIP: {validSubnets: [x]}}}",
+    ),
+    (
+        "controlplane worker",
+        "machine: {kubelet: {extraConfig: {resolvConf: /x}}}",
+    ),
+    (
+        "controlplane",
+        "machine: {features: {hostDNS: {enabled: false}}}",
+    ),
+    (
+        "controlplane",
+        "machine: {features: {kubernetesTalosAPIAccess: {enabled: true, allowedRoles: [boss]}}}",
+    ),
+    (
+        "worker",
+        "machine: {features: {kubernetesTalosAPIAccess: {enabled: true, allowedRoles: \
+         ['os:reader']}}}",
+    ),
+    (
+        "controlplane",
+        "machine: {features: {nodeAddressSortAlgorithm: v9}}",
+    ),
+    (
+        "controlplane",
+        "machine: {network: {interfaces: [{dhcp: true}]}}",
+    ),
+    (
+        "controlplane",
+        "machine: {network: {interfaces: [{interface: eth0, deviceSelector: {driver: x}}]}}",
+    ),
+    (
+        "controlplane",
+        "machine: {network: {interfaces: [{deviceSelector: {}}]}}",
+    ),
+    (
+        "controlplane",
+        "machine: {network: {interfaces: [{interface: eth0, addresses: [x]}]}}",
+    ),
+    (
+        "controlplane",
+        "machine: {network: {interfaces: [{interface: eth0, routes: [{network: 10.0.0.0}]}]}}",
+    ),
+    (
+        "controlplane",
+        "machine: {network: {interfaces: [{interface: eth0, routes: [{metric: 5}]}]}}",
+    ),
+    (
+        "worker",
+        "machine: {network: {interfaces: [{interface: eth0, vip: {ip: 10.0.0.1}}]}}",
+    ),
+    (
+        "controlplane",
+        "machine: {install: {extensions: [{image: a}, {image: a}]}}",
+    ),
+    (
+        "controlplane",
+        "machine: {logging: {destinations: [{endpoint: 'tcp://10.0.0.1:1', format: text}]}}",
+    ),
+    (
+        "controlplane",
+        "apiVersion: v1alpha1\nkind: KmsgLogConfig\nname: a\nurl: https://example.com\n",
+    ),
+    (
+        "controlplane",
+        "apiVersion: v1alpha1\nkind: UserVolumeConfig\nname: 'a b'\n",
+    ),
+    (
+        "controlplane",
+        "apiVersion: v1alpha1\nkind: RegistryMirrorConfig\nname: docker.io\n\
+         endpoints: [{url: 'ftp://x'}]\n",
+    ),
+    (
+        "controlplane",
+        "apiVersion: v1alpha1\nkind: HostnameConfig\nhostname: x\n---\n\
+         machine: {network: {hostname: y}}\n",
+    ),
+    (
+        "controlplane",
+        "apiVersion: v1alpha1\nkind: ResolverConfig\nnameservers: [{address: 1.1.1.1}]\n---\n\
+         machine: {network: {nameservers: [8.8.8.8]}}\n",
     ),
 ];
 
@@ -98,16 +205,24 @@ fn rejects_what_talos_rejects() {
                 if !roles.split(' ').any(|wanted| wanted == role) {
                     continue;
                 }
-                let patched = patched(&config, patch, &version).unwrap_or_else(|| panic!("{patch}"));
+                let patched =
+                    patched(&config, patch, &version).unwrap_or_else(|| panic!("{patch}"));
                 let theirs = machinery.load(patched.to_yaml());
                 let ours = validate(&patched, &version);
                 count += 1;
                 if theirs.is_ok() || ours.is_empty() {
-                    failures.push(format!("{} {role} {patch}\ntheirs: {:?}\nours: {ours:?}", machinery.version, theirs.err()));
+                    failures.push(format!(
+                        "{} {role} {patch}\ntheirs: {:?}\nours: {ours:?}",
+                        machinery.version,
+                        theirs.err()
+                    ));
                 }
             }
         }
-        println!("Talos {}: {count} configs rejected by both", machinery.version);
+        println!(
+            "Talos {}: {count} configs rejected by both",
+            machinery.version
+        );
     }
     assert!(failures.is_empty(), "{}", failures.join("\n\n"));
 }
@@ -167,16 +282,28 @@ fn rejects_the_same_api_server_arguments() {
         "oidc-signing-algs",
         "profiling",
     ];
-    let libraries: Vec<_> = Machinery::all().into_iter().filter(|it| it.minor() >= 14).collect();
-    assert!(!libraries.is_empty(), "no library of Talos v1.14 or later was found");
+    let libraries: Vec<_> = Machinery::all()
+        .into_iter()
+        .filter(|it| it.minor() >= 14)
+        .collect();
+    assert!(
+        !libraries.is_empty(),
+        "no library of Talos v1.14 or later was found"
+    );
     for mut machinery in libraries {
         let version = TalosVersion::parse(&machinery.version).unwrap();
         let config = base(&mut machinery, "v1.14", "controlplane");
         for argument in arguments {
-            let patch = format!("apiVersion: v1alpha1\nkind: KubeAPIServerConfig\nextraArgs: {{{argument}: x}}\n");
+            let patch = format!(
+                "apiVersion: v1alpha1\nkind: KubeAPIServerConfig\nextraArgs: {{{argument}: x}}\n"
+            );
             let patched = patched(&config, &patch, &version).unwrap();
             let theirs = machinery.load(patched.to_yaml()).is_err();
-            assert_eq!(!validate(&patched, &version).is_empty(), theirs, "{argument}");
+            assert_eq!(
+                !validate(&patched, &version).is_empty(),
+                theirs,
+                "{argument}"
+            );
         }
     }
 }
@@ -195,21 +322,35 @@ fn accepts_what_talos_accepts(cases: u64) {
             let config = base(&mut machinery, contract, "controlplane");
             for seed in 0..cases {
                 let patch = fields.patch(&mut Random::new(seed));
-                let Some(patched) = patched(&config, &patch, &version) else { continue };
-                match (machinery.load(patched.to_yaml()), validate(&patched, &version).as_slice()) {
+                let Some(patched) = patched(&config, &patch, &version) else {
+                    continue;
+                };
+                match (
+                    machinery.load(patched.to_yaml()),
+                    validate(&patched, &version).as_slice(),
+                ) {
                     (Ok(_), []) => counts[0] += 1,
                     (Err(_), [_, ..]) => counts[1] += 1,
                     (Err(_), []) => counts[2] += 1,
-                    (Ok(_), ours) => failures.push(format!("{} {contract} seed {seed} {patch}\n{ours:?}", machinery.version)),
+                    (Ok(_), ours) => failures.push(format!(
+                        "{} {contract} seed {seed} {patch}\n{ours:?}",
+                        machinery.version
+                    )),
                 }
             }
         }
         println!(
-            "Talos {}: {} random configs accepted by both, {} rejected by both, {} rejected only by the library",
+            "Talos {}: {} random configs accepted by both, {} rejected by both, {} rejected only \
+             by the library",
             machinery.version, counts[0], counts[1], counts[2]
         );
     }
-    assert!(failures.is_empty(), "{}:\n{}", failures.len(), failures.join("\n\n"));
+    assert!(
+        failures.is_empty(),
+        "{}:\n{}",
+        failures.len(),
+        failures.join("\n\n")
+    );
 }
 
 test_support::random_tests!(

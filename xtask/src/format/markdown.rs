@@ -1,4 +1,5 @@
-//! Wraps the paragraphs of Markdown that have a line that is too long. Tables, headings, code and HTML stay as they are.
+//! Wraps the paragraphs of Markdown that have a line that is too long. Tables, headings, code and
+//! HTML stay as they are.
 
 use std::ops::Range;
 
@@ -7,12 +8,20 @@ use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
 pub(super) fn wrap(text: &str, width: usize) -> String {
     let mut wrapped = text.to_owned();
     for paragraph in paragraphs(text).into_iter().rev() {
-        let line_start = text[..paragraph.start].rfind('\n').map_or(0, |newline| newline + 1);
+        let line_start = text[..paragraph.start]
+            .rfind('\n')
+            .map_or(0, |newline| newline + 1);
         let marker = &text[line_start..paragraph.start];
-        let indent: String = marker.chars().map(|character| if character == '>' { '>' } else { ' ' }).collect();
+        let indent: String = marker
+            .chars()
+            .map(|character| if character == '>' { '>' } else { ' ' })
+            .collect();
         let mut lines = text[paragraph.clone()].split('\n');
         let first = lines.next();
-        let lines: Vec<&str> = first.into_iter().chain(lines.map(|line| line.trim_start_matches([' ', '>']))).collect();
+        let lines: Vec<&str> = first
+            .into_iter()
+            .chain(lines.map(|line| line.trim_start_matches([' ', '>'])))
+            .collect();
         if let Some(lines) = refill(&lines, width.saturating_sub(indent.len())) {
             wrapped.replace_range(paragraph, &lines.join(&format!("\n{indent}")));
         }
@@ -20,20 +29,28 @@ pub(super) fn wrap(text: &str, width: usize) -> String {
     wrapped
 }
 
-/// Returns where the text of each paragraph or list item is. A hard line break starts another paragraph.
+/// Returns where the text of each paragraph or list item is. A hard line break starts another
+/// paragraph.
 fn paragraphs(text: &str) -> Vec<Range<usize>> {
     let mut paragraphs = Vec::new();
     let mut current: Option<Range<usize>> = None;
     let mut is_verbatim = false;
-    for (event, range) in
-        Parser::new_ext(text, Options::ENABLE_TABLES | Options::ENABLE_YAML_STYLE_METADATA_BLOCKS).into_offset_iter()
+    for (event, range) in Parser::new_ext(
+        text,
+        Options::ENABLE_TABLES | Options::ENABLE_YAML_STYLE_METADATA_BLOCKS,
+    )
+    .into_offset_iter()
     {
         let is_inline = match event {
-            Event::Start(Tag::CodeBlock(_) | Tag::Table(_) | Tag::Heading { .. } | Tag::MetadataBlock(_)) => {
+            Event::Start(
+                Tag::CodeBlock(_) | Tag::Table(_) | Tag::Heading { .. } | Tag::MetadataBlock(_),
+            ) => {
                 is_verbatim = true;
                 false
             }
-            Event::End(TagEnd::CodeBlock | TagEnd::Table | TagEnd::Heading(_) | TagEnd::MetadataBlock(_)) => {
+            Event::End(
+                TagEnd::CodeBlock | TagEnd::Table | TagEnd::Heading(_) | TagEnd::MetadataBlock(_),
+            ) => {
                 is_verbatim = false;
                 false
             }
@@ -48,7 +65,9 @@ fn paragraphs(text: &str) -> Vec<Range<usize>> {
         if is_inline {
             // The range of an escaped character lacks its backslash.
             let start = range.start - usize::from(text[..range.start].ends_with('\\'));
-            current = Some(current.map_or(start..range.end, |known| known.start..known.end.max(range.end)));
+            current = Some(current.map_or(start..range.end, |known| {
+                known.start..known.end.max(range.end)
+            }));
         } else {
             paragraphs.extend(current.take());
         }
@@ -56,11 +75,17 @@ fn paragraphs(text: &str) -> Vec<Range<usize>> {
     paragraphs
 }
 
-/// Fills the lines again from the first one that is too long. Returns `None` if there is none that can be broken.
+/// Fills the lines again from the first one that is too long. Returns `None` if there is none that
+/// can be broken.
 fn refill(lines: &[&str], width: usize) -> Option<Vec<String>> {
     let is_too_long = |line: &str| line.chars().count() > width;
-    let first = lines.iter().position(|line| is_too_long(line) && words(line).len() > 1)?;
-    let mut filled: Vec<String> = lines[..first].iter().map(|line| (*line).to_owned()).collect();
+    let first = lines
+        .iter()
+        .position(|line| is_too_long(line) && words(line).len() > 1)?;
+    let mut filled: Vec<String> = lines[..first]
+        .iter()
+        .map(|line| (*line).to_owned())
+        .collect();
     let mut line = String::new();
     for word in words(&lines[first..].join(" ")) {
         if line.is_empty() {
@@ -75,12 +100,15 @@ fn refill(lines: &[&str], width: usize) -> Option<Vec<String>> {
     Some(filled)
 }
 
-/// Splits text where a line may end: not in code or a link, which readers search for, and not before what would start a block.
+/// Splits text where a line may end: not in code or a link, which readers search for, and not
+/// before what would start a block.
 fn words(text: &str) -> Vec<String> {
     let mut words: Vec<String> = Vec::new();
     for piece in text.split(' ') {
         match words.last_mut() {
-            Some(word) if piece.is_empty() || is_open(word) || starts_a_block(piece) => *word = format!("{word} {piece}"),
+            Some(word) if piece.is_empty() || is_open(word) || starts_a_block(piece) => {
+                *word = format!("{word} {piece}")
+            }
             _ => words.push(piece.to_owned()),
         }
     }
@@ -90,12 +118,18 @@ fn words(text: &str) -> Vec<String> {
 fn is_open(word: &str) -> bool {
     let parts: Vec<&str> = word.split('`').collect();
     let outside_code: String = parts.iter().step_by(2).copied().collect();
-    parts.len().is_multiple_of(2) || outside_code.matches('[').count() > outside_code.matches(']').count()
+    parts.len().is_multiple_of(2)
+        || outside_code.matches('[').count() > outside_code.matches(']').count()
 }
 
 fn starts_a_block(word: &str) -> bool {
-    let is_number = word.strip_suffix(['.', ')']).is_some_and(|digits| digits.parse::<u32>().is_ok());
-    is_number || word.starts_with(['>', '<', '|']) || word.starts_with("```") || word.chars().all(|one| "-+*#=_~".contains(one))
+    let is_number = word
+        .strip_suffix(['.', ')'])
+        .is_some_and(|digits| digits.parse::<u32>().is_ok());
+    is_number
+        || word.starts_with(['>', '<', '|'])
+        || word.starts_with("```")
+        || word.chars().all(|one| "-+*#=_~".contains(one))
 }
 
 #[cfg(test)]
@@ -112,27 +146,46 @@ mod tests {
 
     #[test]
     fn keeps_the_indentation_of_lists_and_quotes() {
-        assert_eq!(wrap("- one two three\n  1. four five\n", 11), "- one two\n  three\n  1. four\n     five\n");
-        assert_eq!(wrap("> one two three\n> four\n", 12), "> one two\n> three four\n");
+        assert_eq!(
+            wrap("- one two three\n  1. four five\n", 11),
+            "- one two\n  three\n  1. four\n     five\n"
+        );
+        assert_eq!(
+            wrap("> one two three\n> four\n", 12),
+            "> one two\n> three four\n"
+        );
     }
 
     #[test]
     fn leaves_everything_but_prose_alone() {
-        let text = "---\ntitle: one two three\n---\n\n# one two three\n\n| one two | three |\n| --- | --- |\n| a b c d | e f g |\n\n\
-                    ```\none two three\n```\n\n<!-- one two three -->\n\nhttps://example.com/long\n";
+        let text = "---\ntitle: one two three\n---\n\n# one two three\n\n| one two | three |\n\
+                    | --- | --- |\n| a b c d | e f g |\n\n```\none two three\n```\n\n\
+                    <!-- one two three -->\n\nhttps://example.com/long\n";
         assert_eq!(wrap(text, 8), text);
     }
 
     #[test]
     fn breaks_no_line_in_code_or_links_or_before_a_list_marker() {
-        assert_eq!(wrap("run `a b c d` or [e f g](h) now\n", 8), "run\n`a b c d`\nor\n[e f g](h)\nnow\n");
-        assert_eq!(wrap("see step 1. one - two\n", 8), "see\nstep 1.\none -\ntwo\n");
+        assert_eq!(
+            wrap("run `a b c d` or [e f g](h) now\n", 8),
+            "run\n`a b c d`\nor\n[e f g](h)\nnow\n"
+        );
+        assert_eq!(
+            wrap("see step 1. one - two\n", 8),
+            "see\nstep 1.\none -\ntwo\n"
+        );
     }
 
     #[test]
     fn never_changes_what_a_page_says() {
         fn said(text: &str) -> Vec<Event<'_>> {
-            let events = Parser::new(text).map(|event| if event == Event::SoftBreak { Event::Text(" ".into()) } else { event });
+            let events = Parser::new(text).map(|event| {
+                if event == Event::SoftBreak {
+                    Event::Text(" ".into())
+                } else {
+                    event
+                }
+            });
             pulldown_cmark::TextMergeStream::new(events).collect()
         }
         let text = "\\* a *b c* + d 1) e # f  \ng > h <b>i</b> `j` = k\n\n1. l **m n** --- o\n   p\n\n   q r s\n";

@@ -22,7 +22,9 @@ pub(super) fn zip(entries: &[Entry<'_>], level: u32) -> Result<Vec<u8>> {
     let options = SimpleFileOptions::default().last_modified_time(DateTime::DEFAULT);
     let options = match level {
         0 => options.compression_method(CompressionMethod::Stored),
-        _ => options.compression_method(CompressionMethod::Deflated).compression_level(Some(level.into())),
+        _ => options
+            .compression_method(CompressionMethod::Deflated)
+            .compression_level(Some(level.into())),
     };
     let mut archive = ZipWriter::new(Cursor::new(Vec::new()));
     for entry in entries {

@@ -10,7 +10,8 @@ use super::platform::Platform;
 
 #[derive(clap::Args)]
 pub(super) struct Args {
-    /// A Rust target for this machine's platform, such as `x86_64-unknown-linux-musl`. Defaults to that of rustc
+    /// A Rust target for this machine's platform, such as `x86_64-unknown-linux-musl`. Defaults to
+    /// that of rustc
     #[arg(long)]
     target: Option<String>,
     /// Where the programs go, in a folder with the name of the platform
@@ -20,15 +21,26 @@ pub(super) struct Args {
 
 pub(super) fn run(shell: &Shell, args: &Args) -> Result<()> {
     let folder = shell.create_dir(args.programs.join(Platform::current()?.to_string()))?;
-    let mut built = PathBuf::from(shell.var_os("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into()));
+    let mut built = PathBuf::from(
+        shell
+            .var_os("CARGO_TARGET_DIR")
+            .unwrap_or_else(|| "target".into()),
+    );
     let mut options = Vec::new();
     if let Some(target) = &args.target {
         cmd!(shell, "rustup target add {target}").run()?;
         options.extend(["--target", target]);
         built.push(target);
     }
-    println!("Building in release mode. The first build takes half an hour, most of it for the AWS SDK.");
-    cmd!(shell, "cargo build --locked --release {options...} -p {PROVIDER} -p {PLUGIN} --bin {PROVIDER} --bin {PLUGIN}").run()?;
+    println!(
+        "Building in release mode. The first build takes half an hour, most of it for the AWS SDK."
+    );
+    cmd!(
+        shell,
+        "cargo build --locked --release {options...} -p {PROVIDER} -p {PLUGIN} --bin {PROVIDER} \
+         --bin {PLUGIN}"
+    )
+    .run()?;
     for program in [PROVIDER, PLUGIN] {
         shell.copy_file(built.join("release").join(program), &folder)?;
     }

@@ -25,7 +25,8 @@ pub(super) fn provider_checksums() -> String {
 pub(super) fn check_tag(tag: &str) -> Result<()> {
     ensure!(
         tag == TAG,
-        "The tag is `{tag}`, but Cargo.toml has the version {VERSION}. Use the tag `{TAG}`, or change Cargo.toml."
+        "The tag is `{tag}`, but Cargo.toml has the version {VERSION}. Use the tag `{TAG}`, or \
+         change Cargo.toml."
     );
     Ok(())
 }

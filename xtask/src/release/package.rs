@@ -1,5 +1,6 @@
 //! Packages the provider for the Terraform and OpenTofu registries
-//! (developer.hashicorp.com/terraform/registry/providers/publishing), and the plugin for `flux plugin install`.
+//! (developer.hashicorp.com/terraform/registry/providers/publishing), and the plugin for
+//! `flux plugin install`.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -10,25 +11,29 @@ use xshell::Shell;
 
 use super::archive::{self, Entry};
 use super::catalog::{self, Download, Release};
-use super::names::{self, PLUGIN, PROGRAMS_FOLDER, PROVIDER, RELEASE_FOLDER, REPOSITORY, TAG, VERSION};
+use super::names::{
+    self, PLUGIN, PROGRAMS_FOLDER, PROVIDER, RELEASE_FOLDER, REPOSITORY, TAG, VERSION,
+};
 use super::platform::Platform;
 use super::signature;
 
-const REGISTRY_MANIFEST: &str = "{\"version\": 1, \"metadata\": {\"protocol_versions\": [\"5.0\"]}}\n";
+const REGISTRY_MANIFEST: &str =
+    "{\"version\": 1, \"metadata\": {\"protocol_versions\": [\"5.0\"]}}\n";
 
 #[derive(clap::Args)]
 pub(super) struct Args {
     /// The tag of the release. It must match the version in Cargo.toml
     #[arg(long, default_value = TAG)]
     tag: String,
-    /// Has a folder for each platform, such as `linux_amd64`, with both programs. For Windows, only `flux-inferadb.exe` is
-    /// packaged
+    /// Has a folder for each platform, such as `linux_amd64`, with both programs. For Windows, only
+    /// `flux-inferadb.exe` is packaged
     #[arg(long, value_name = "FOLDER", default_value = PROGRAMS_FOLDER)]
     programs: PathBuf,
     /// Where the release goes. Its folders `provider` and `plugin` are replaced
     #[arg(long, value_name = "FOLDER", default_value = RELEASE_FOLDER)]
     release: PathBuf,
-    /// The GnuPG key that signs the provider's checksums. The registries refuse a release without a signature
+    /// The GnuPG key that signs the provider's checksums. The registries refuse a release without a
+    /// signature
     #[arg(long, value_name = "FINGERPRINT")]
     key: Option<String>,
     /// The plugin's manifest from the previous release. The new manifest includes its versions
@@ -56,13 +61,23 @@ pub(super) fn run(shell: &Shell, args: &Args) -> Result<()> {
         signature::check_key(shell, key)?;
     }
     let earlier = match &args.previous {
-        Some(file) => catalog::earlier_releases(&shell.read_binary_file(file)?)
-            .with_context(|| format!("Cannot use {}. Pass inferadb.yaml of the previous release.", file.display()))?,
+        Some(file) => {
+            catalog::earlier_releases(&shell.read_binary_file(file)?).with_context(|| {
+                format!(
+                    "Cannot use {}. Pass inferadb.yaml of the previous release.",
+                    file.display()
+                )
+            })?
+        }
         None => Vec::new(),
     };
     let platforms = platforms(shell, &args.programs)?;
     let license = shell.read_binary_file("LICENSE")?;
-    let license = Entry { name: "LICENSE", mode: 0o644, content: &license };
+    let license = Entry {
+        name: "LICENSE",
+        mode: 0o644,
+        content: &license,
+    };
 
     // Nothing is written until both are complete.
     let provider = provider(shell, args, &platforms, license)?;
@@ -76,18 +91,30 @@ pub(super) fn run(shell: &Shell, args: &Args) -> Result<()> {
         }
     }
     if args.key.is_none() {
-        eprintln!("warning: The checksums are not signed, so the registries refuse this release. Pass `--key` to sign them.");
+        eprintln!(
+            "warning: The checksums are not signed, so the registries refuse this release. Pass \
+             `--key` to sign them."
+        );
     }
     Ok(())
 }
 
 fn platforms(shell: &Shell, programs: &Path) -> Result<Vec<Platform>> {
-    let folders = if shell.path_exists(programs) { shell.read_dir(programs)? } else { Vec::new() };
-    ensure!(!folders.is_empty(), "{} has no programs. Run `cargo xtask release build`.", programs.display());
+    let folders = if shell.path_exists(programs) {
+        shell.read_dir(programs)?
+    } else {
+        Vec::new()
+    };
+    ensure!(
+        !folders.is_empty(),
+        "{} has no programs. Run `cargo xtask release build`.",
+        programs.display()
+    );
     let platform = |folder: &PathBuf| {
         folder.file_name().and_then(|name| Platform::parse(name.to_str()?)).with_context(|| {
             format!(
-                "{} is not a platform. Use darwin, linux or windows, and amd64 or arm64, such as `linux_amd64`.",
+                "{} is not a platform. Use darwin, linux or windows, and amd64 or arm64, such as \
+                 `linux_amd64`.",
                 folder.display()
             )
         })
@@ -97,39 +124,87 @@ fn platforms(shell: &Shell, programs: &Path) -> Result<Vec<Platform>> {
 
 fn read_program(shell: &Shell, programs: &Path, platform: Platform, name: &str) -> Result<Vec<u8>> {
     let path = programs.join(platform.to_string()).join(name);
-    ensure!(shell.path_exists(&path), "{} does not exist. Run `cargo xtask release build` on {platform}.", path.display());
+    ensure!(
+        shell.path_exists(&path),
+        "{} does not exist. Run `cargo xtask release build` on {platform}.",
+        path.display()
+    );
     let program = shell.read_binary_file(&path)?;
     match Platform::of_program(&program) {
         Some(actual) if actual == platform => Ok(program),
-        Some(actual) => bail!("{} is a program for {actual}. Move it to the folder of that platform.", path.display()),
-        None => bail!("{} is not a program for a known platform. Build it again.", path.display()),
+        Some(actual) => bail!(
+            "{} is a program for {actual}. Move it to the folder of that platform.",
+            path.display()
+        ),
+        None => bail!(
+            "{} is not a program for a known platform. Build it again.",
+            path.display()
+        ),
     }
 }
 
-fn provider(shell: &Shell, args: &Args, platforms: &[Platform], license: Entry<'_>) -> Result<Files> {
+fn provider(
+    shell: &Shell,
+    args: &Args,
+    platforms: &[Platform],
+    license: Entry<'_>,
+) -> Result<Files> {
     let mut files = Files::new();
     for &platform in platforms.iter().filter(|platform| !platform.is_windows()) {
         let program = read_program(shell, &args.programs, platform, PROVIDER)?;
-        let entries = [license, Entry { name: &format!("{PROVIDER}_{TAG}"), mode: 0o755, content: &program }];
-        files.insert(format!("{PROVIDER}_{VERSION}_{platform}.zip"), archive::zip(&entries, args.compression)?);
+        let entries = [
+            license,
+            Entry {
+                name: &format!("{PROVIDER}_{TAG}"),
+                mode: 0o755,
+                content: &program,
+            },
+        ];
+        files.insert(
+            format!("{PROVIDER}_{VERSION}_{platform}.zip"),
+            archive::zip(&entries, args.compression)?,
+        );
     }
-    files.insert(format!("{PROVIDER}_{VERSION}_manifest.json"), REGISTRY_MANIFEST.into());
+    files.insert(
+        format!("{PROVIDER}_{VERSION}_manifest.json"),
+        REGISTRY_MANIFEST.into(),
+    );
     let name = names::provider_checksums();
     let checksums = checksums(&files);
     if let Some(key) = &args.key {
-        files.insert(format!("{name}.sig"), signature::sign(shell, key, &checksums)?);
+        files.insert(
+            format!("{name}.sig"),
+            signature::sign(shell, key, &checksums)?,
+        );
     }
     files.insert(name, checksums);
     Ok(files)
 }
 
-fn plugin(shell: &Shell, args: &Args, platforms: &[Platform], license: Entry<'_>, earlier: Vec<Release>) -> Result<Files> {
+fn plugin(
+    shell: &Shell,
+    args: &Args,
+    platforms: &[Platform],
+    license: Entry<'_>,
+    earlier: Vec<Release>,
+) -> Result<Files> {
     let mut files = Files::new();
     let mut downloads = Vec::new();
     for &platform in platforms {
-        let name = if platform.is_windows() { format!("{PLUGIN}.exe") } else { PLUGIN.to_owned() };
+        let name = if platform.is_windows() {
+            format!("{PLUGIN}.exe")
+        } else {
+            PLUGIN.to_owned()
+        };
         let program = read_program(shell, &args.programs, platform, &name)?;
-        let entries = [license, Entry { name: &name, mode: 0o755, content: &program }];
+        let entries = [
+            license,
+            Entry {
+                name: &name,
+                mode: 0o755,
+                content: &program,
+            },
+        ];
         let (extension, content) = if platform.is_windows() {
             ("zip", archive::zip(&entries, args.compression)?)
         } else {
@@ -144,16 +219,29 @@ fn plugin(shell: &Shell, args: &Args, platforms: &[Platform], license: Entry<'_>
         });
         files.insert(file, content);
     }
-    files.insert(format!("{PLUGIN}_{VERSION}_checksums.txt"), checksums(&files));
-    files.insert("inferadb.yaml".to_owned(), catalog::manifest(&args.repository, downloads, earlier)?.into());
+    files.insert(
+        format!("{PLUGIN}_{VERSION}_checksums.txt"),
+        checksums(&files),
+    );
+    files.insert(
+        "inferadb.yaml".to_owned(),
+        catalog::manifest(&args.repository, downloads, earlier)?.into(),
+    );
     Ok(files)
 }
 
 /// Returns the output of `sha256sum` for the files.
 fn checksums(files: &Files) -> Vec<u8> {
-    files.iter().map(|(name, content)| format!("{}  {name}\n", sha256(content))).collect::<String>().into()
+    files
+        .iter()
+        .map(|(name, content)| format!("{}  {name}\n", sha256(content)))
+        .collect::<String>()
+        .into()
 }
 
 fn sha256(content: &[u8]) -> String {
-    Sha256::digest(content).iter().map(|byte| format!("{byte:02x}")).collect()
+    Sha256::digest(content)
+        .iter()
+        .map(|byte| format!("{byte:02x}"))
+        .collect()
 }

@@ -16,14 +16,22 @@ impl Platform {
     pub(super) fn parse(name: &str) -> Option<Self> {
         let (os, arch) = name.split_once('_')?;
         Some(Self {
-            os: ["darwin", "linux", "windows"].into_iter().find(|known| *known == os)?,
-            arch: ["amd64", "arm64"].into_iter().find(|known| *known == arch)?,
+            os: ["darwin", "linux", "windows"]
+                .into_iter()
+                .find(|known| *known == os)?,
+            arch: ["amd64", "arm64"]
+                .into_iter()
+                .find(|known| *known == arch)?,
         })
     }
 
     pub(super) fn current() -> Result<Self> {
-        let name = format!("{OS}_{ARCH}").replace("macos", "darwin").replace("x86_64", "amd64").replace("aarch64", "arm64");
-        Self::parse(&name).with_context(|| format!("Releases do not support {name}. Build on amd64 or arm64."))
+        let name = format!("{OS}_{ARCH}")
+            .replace("macos", "darwin")
+            .replace("x86_64", "amd64")
+            .replace("aarch64", "arm64");
+        Self::parse(&name)
+            .with_context(|| format!("Releases do not support {name}. Build on amd64 or arm64."))
     }
 
     /// Reads the platform from the header of an ELF, Mach-O or PE program.

@@ -28,7 +28,11 @@ pub(super) fn run(shell: &Shell, args: &Args) -> Result<()> {
         "{} has no signature for {TAG}. Run `cargo xtask release package --key FINGERPRINT`.",
         provider.display()
     );
-    ensure!(shell.path_exists(&args.sbom), "{} does not exist. Run `make sbom`.", args.sbom.display());
+    ensure!(
+        shell.path_exists(&args.sbom),
+        "{} does not exist. Run `make sbom`.",
+        args.sbom.display()
+    );
     let provider = shell.read_dir(provider)?;
     let mut plugin = shell.read_dir(args.release.join("plugin"))?;
     plugin.push(args.sbom.clone());
@@ -38,32 +42,51 @@ pub(super) fn run(shell: &Shell, args: &Args) -> Result<()> {
     create_release(shell, REPOSITORY, &plugin)
 }
 
-/// The registries read the documentation from the tag. A commit with `docs/` is all that the provider's repository needs.
+/// The registries read the documentation from the tag. A commit with `docs/` is all that the
+/// provider's repository needs.
 fn push_documentation(shell: &Shell) -> Result<()> {
     let entries = cmd!(shell, "git ls-tree -z HEAD LICENSE docs").read()?;
     let tree = cmd!(shell, "git mktree -z").stdin(entries).read()?;
     // With a fixed date, a second run pushes the same commit.
     let date = cmd!(shell, "git log -1 --format=%cI").read()?;
-    let commit = cmd!(shell, "git -c user.name=InferaDB -c user.email=flux@inferadb.com commit-tree -m {TAG} {tree}")
-        .envs([("GIT_AUTHOR_DATE", &date), ("GIT_COMMITTER_DATE", &date)])
-        .read()?;
-    let credentials = ["-c", "credential.helper=", "-c", "credential.helper=!gh auth git-credential"];
-    cmd!(shell, "git {credentials...} push https://github.com/{PROVIDER_REPOSITORY}.git {commit}:refs/tags/{TAG}").run()?;
+    let commit = cmd!(
+        shell,
+        "git -c user.name=InferaDB -c user.email=flux@inferadb.com commit-tree -m {TAG} {tree}"
+    )
+    .envs([("GIT_AUTHOR_DATE", &date), ("GIT_COMMITTER_DATE", &date)])
+    .read()?;
+    let credentials = [
+        "-c",
+        "credential.helper=",
+        "-c",
+        "credential.helper=!gh auth git-credential",
+    ];
+    cmd!(
+        shell,
+        "git {credentials...} push https://github.com/{PROVIDER_REPOSITORY}.git \
+         {commit}:refs/tags/{TAG}"
+    )
+    .run()?;
     Ok(())
 }
 
 fn create_release(shell: &Shell, repository: &str, files: &[PathBuf]) -> Result<()> {
     // Registries and catalogs have the checksums of a published release, so it must not change.
-    let view = cmd!(shell, "gh release view {TAG} --repo {repository} --json isDraft --jq .isDraft");
+    let view = cmd!(
+        shell,
+        "gh release view {TAG} --repo {repository} --json isDraft --jq .isDraft"
+    );
     if view.ignore_status().ignore_stderr().read()? == "false" {
         println!("{repository} already has the release {TAG}.");
         return Ok(());
     }
-    let notes = format!("See the [changelog](https://github.com/{REPOSITORY}/blob/{TAG}/CHANGELOG.md).");
+    let notes =
+        format!("See the [changelog](https://github.com/{REPOSITORY}/blob/{TAG}/CHANGELOG.md).");
     let prerelease = TAG.contains('-').then_some("--prerelease");
     cmd!(
         shell,
-        "gh release create {TAG} --repo {repository} --verify-tag --title {TAG} --notes {notes} {prerelease...} {files...}"
+        "gh release create {TAG} --repo {repository} --verify-tag --title {TAG} --notes {notes} \
+         {prerelease...} {files...}"
     )
     .run()?;
     Ok(())

@@ -1,4 +1,5 @@
-//! What a machine may lack. Checks that need it are listed as not run, except in CI, where it is a failure.
+//! What a machine may lack. Checks that need it are listed as not run, except in CI, where it is a
+//! failure.
 
 use anyhow::{Result, ensure};
 use xshell::Shell;
@@ -59,17 +60,25 @@ impl Optional {
     /// Gets it if possible. The error is [`Unavailable`] if the machine lacks it.
     pub(super) fn obtain(self, sh: &Shell) -> Result<()> {
         let installed = |name: &str, how: &str| {
-            ensure!(find(sh, name).is_some(), Unavailable(format!("`{name}` is not on PATH. {how}.")));
+            ensure!(
+                find(sh, name).is_some(),
+                Unavailable(format!("`{name}` is not on PATH. {how}."))
+            );
             Ok(())
         };
         match self {
             Self::Shellcheck => installed("shellcheck", "Debian: `apt-get install shellcheck`"),
             Self::CargoDeny => installed("cargo-deny", "Run `cargo install --locked cargo-deny`"),
             Self::Root => {
-                ensure!(rustix::process::geteuid().is_root(), Unavailable("Run the tests as root, in a VM or container.".into()));
+                ensure!(
+                    rustix::process::geteuid().is_root(),
+                    Unavailable("Run the tests as root, in a VM or container.".into())
+                );
                 Ok(())
             }
-            Self::Docker if sh.var_os("INFERADB_TEST_DOCKER_HOST").is_some() => installed("docker", "Install Docker's CLI"),
+            Self::Docker if sh.var_os("INFERADB_TEST_DOCKER_HOST").is_some() => {
+                installed("docker", "Install Docker's CLI")
+            }
             Self::Docker => {
                 installed("apt-get", "The test images need Debian's packages")?;
                 for program in ["dockerd", "docker", "runc", "iptables"] {
@@ -80,7 +89,9 @@ impl Optional {
             Self::HashicorpAws => Toolbox::new(sh).provide("terraform-provider-aws"),
             Self::HashicorpGoogle => Toolbox::new(sh).provide("terraform-provider-google"),
             Self::HashicorpKubernetes => Toolbox::new(sh).provide("terraform-provider-kubernetes"),
-            Self::Schemas => flux::schemas(sh).map(|folder| sh.set_var("INFERADB_SCHEMA_DIR", folder)),
+            Self::Schemas => {
+                flux::schemas(sh).map(|folder| sh.set_var("INFERADB_SCHEMA_DIR", folder))
+            }
         }
     }
 }

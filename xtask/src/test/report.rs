@@ -1,4 +1,5 @@
-//! Runs steps, and lists at the end which passed, failed or did not run. The test runners count their own tests.
+//! Runs steps, and lists at the end which passed, failed or did not run. The test runners count
+//! their own tests.
 
 use std::fmt;
 use std::sync::Arc;
@@ -24,10 +25,15 @@ pub(super) struct Report {
 }
 
 impl Report {
-    /// From now on, Ctrl-C ends the running step but not this process, which still has to stop its services.
+    /// From now on, Ctrl-C ends the running step but not this process, which still has to stop its
+    /// services.
     pub(super) fn catch_signals(&self) -> Result<()> {
         for signal in [SIGINT, SIGTERM] {
-            signal_hook::flag::register_conditional_shutdown(signal, 130, Arc::clone(&self.interrupted))?;
+            signal_hook::flag::register_conditional_shutdown(
+                signal,
+                130,
+                Arc::clone(&self.interrupted),
+            )?;
             signal_hook::flag::register(signal, Arc::clone(&self.interrupted))?;
         }
         Ok(())
@@ -42,13 +48,19 @@ impl Report {
         println!("\n── {name}");
         let started = Instant::now();
         let result = run().inspect_err(|error| eprintln!("error: {error:#}"));
-        let outcome = if result.is_ok() { Outcome::Passed } else { Outcome::Failed };
-        self.steps.push((name.to_owned(), outcome(started.elapsed())));
+        let outcome = if result.is_ok() {
+            Outcome::Passed
+        } else {
+            Outcome::Failed
+        };
+        self.steps
+            .push((name.to_owned(), outcome(started.elapsed())));
         result.is_ok()
     }
 
     pub(super) fn not_run(&mut self, name: &str, reason: &str) {
-        self.steps.push((name.to_owned(), Outcome::NotRun(reason.to_owned())));
+        self.steps
+            .push((name.to_owned(), Outcome::NotRun(reason.to_owned())));
     }
 
     pub(super) fn note(&mut self, note: String) {
@@ -57,15 +69,22 @@ impl Report {
 
     /// Whether every step ran.
     pub(super) fn is_complete(&self) -> bool {
-        !self.steps.iter().any(|step| matches!(step.1, Outcome::NotRun(_)))
+        !self
+            .steps
+            .iter()
+            .any(|step| matches!(step.1, Outcome::NotRun(_)))
     }
 
     /// Prints the summary. Fails if a step failed.
     pub(super) fn finish(&self) -> Result<()> {
         print!("\n{self}");
         ensure!(!self.interrupted.load(Ordering::Relaxed), "interrupted");
-        let failed: Vec<&str> =
-            self.steps.iter().filter(|step| matches!(step.1, Outcome::Failed(_))).map(|step| &*step.0).collect();
+        let failed: Vec<&str> = self
+            .steps
+            .iter()
+            .filter(|step| matches!(step.1, Outcome::Failed(_)))
+            .map(|step| &*step.0)
+            .collect();
         if !failed.is_empty() {
             bail!("failed: {}", failed.join(", "));
         }
@@ -83,7 +102,9 @@ impl fmt::Display for Report {
                 Outcome::NotRun(reason) => writeln!(f, "not run  {name}: {reason}")?,
             }
         }
-        self.notes.iter().try_for_each(|note| writeln!(f, "\n{note}"))
+        self.notes
+            .iter()
+            .try_for_each(|note| writeln!(f, "\n{note}"))
     }
 }
 
@@ -99,7 +120,8 @@ mod tests {
         report.not_run("flux-live", "no schemas");
         assert_eq!(
             report.to_string(),
-            "── summary\nFAILED   clippy (0 s)\npassed   Vale (0 s)\nnot run  flux-live: no schemas\n"
+            "── summary\nFAILED   clippy (0 s)\npassed   Vale (0 s)\n\
+             not run  flux-live: no schemas\n"
         );
         assert_eq!(report.finish().unwrap_err().to_string(), "failed: clippy");
         assert!(!report.is_complete());

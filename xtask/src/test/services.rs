@@ -1,4 +1,5 @@
-//! What runs beside the Rust tests: the sandbox's Python servers, and a Docker engine with simulated nodes.
+//! What runs beside the Rust tests: the sandbox's Python servers, and a Docker engine with
+//! simulated nodes.
 
 use std::fs::File;
 use std::io::{BufRead as _, BufReader};
@@ -25,23 +26,39 @@ pub(super) struct Services<'s> {
 impl<'s> Services<'s> {
     /// With `docker`, starts an engine unless `INFERADB_TEST_DOCKER_HOST` names one.
     pub(super) fn start(sh: &'s Shell, docker: bool) -> Result<Self> {
-        let mut services = Self { sh, env: Vec::new(), processes: Vec::new(), engine: None };
+        let mut services = Self {
+            sh,
+            env: Vec::new(),
+            processes: Vec::new(),
+            engine: None,
+        };
         services.start_python()?;
         if docker && sh.var_os("INFERADB_TEST_DOCKER_HOST").is_none() {
-            services.start_docker().context("cannot start a Docker engine")?;
+            services
+                .start_docker()
+                .context("cannot start a Docker engine")?;
         }
         Ok(services)
     }
 
     fn start_python(&mut self) -> Result<()> {
-        let mut servers = Command::new(built(self.sh, "python-servers")).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn()?;
+        let mut servers = Command::new(built(self.sh, "python-servers"))
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .spawn()?;
         let output = servers.stdout.take();
         self.processes.push(servers);
         let mut line = String::new();
         BufReader::new(output.context("no pipe to the Python servers")?).read_line(&mut line)?;
-        ensure!(!line.is_empty(), "the sandbox's Python servers did not start");
-        let variables = line.split_whitespace().filter_map(|variable| variable.split_once('='));
-        self.env.extend(variables.map(|(name, value)| (name.to_owned(), value.to_owned())));
+        ensure!(
+            !line.is_empty(),
+            "the sandbox's Python servers did not start"
+        );
+        let variables = line
+            .split_whitespace()
+            .filter_map(|variable| variable.split_once('='));
+        self.env
+            .extend(variables.map(|(name, value)| (name.to_owned(), value.to_owned())));
         Ok(())
     }
 
@@ -49,13 +66,25 @@ impl<'s> Services<'s> {
         let sh = self.sh;
         Toolbox::new(sh).provide("versitygw")?;
         // A short path: that of a Unix socket is limited to 108 bytes.
-        let folder =
-            self.engine.insert(tempfile::Builder::new().prefix("inferadb-docker-").tempdir_in("/tmp")?).path().to_owned();
+        let folder = self
+            .engine
+            .insert(
+                tempfile::Builder::new()
+                    .prefix("inferadb-docker-")
+                    .tempdir_in("/tmp")?,
+            )
+            .path()
+            .to_owned();
         run_quietly(cmd!(sh, "{ENGINE}/start.sh {folder}"))?;
         let host = format!("unix://{}/docker.sock", folder.display());
         let world = folder.join("world");
         let log = File::create(folder.join("nodes.log"))?;
-        self.processes.push(Command::new(built(sh, "container-nodes")).arg(world.join("nodes.sock")).stderr(log).spawn()?);
+        self.processes.push(
+            Command::new(built(sh, "container-nodes"))
+                .arg(world.join("nodes.sock"))
+                .stderr(log)
+                .spawn()?,
+        );
         run_quietly(cmd!(sh, "{ENGINE}/images.sh {host} .build/docker-images"))?;
         let variables = [
             ("DOCKER_HOST", host.as_str()),

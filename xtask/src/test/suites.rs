@@ -1,4 +1,5 @@
-//! Which tests belong to which tier. A test declares that by a part of its name, such as `slow` (CONTRIBUTING.md).
+//! Which tests belong to which tier. A test declares that by a part of its name, such as `slow`
+//! (CONTRIBUTING.md).
 
 use std::time::Duration;
 
@@ -13,8 +14,8 @@ pub(super) struct Suite {
 }
 
 pub(super) enum Runner {
-    /// Rust tests. In the filter, `{slow}` matches the tests with this part in their name. A test belongs to the first suite that
-    /// matches it.
+    /// Rust tests. In the filter, `{slow}` matches the tests with this part in their name. A test
+    /// belongs to the first suite that matches it.
     Nextest(&'static str),
     FluxLive,
     Go(GoTests),
@@ -29,11 +30,21 @@ pub(super) struct GoTests {
     pub(super) skip: &'static str,
 }
 
-const POLICY_TESTS: GoTests = GoTests { folder: "kyverno", program: "flux-policies", skip: "" };
-const OBSERVABILITY_TESTS: GoTests = GoTests { folder: "observability", program: "flux-observability", skip: "" };
+const POLICY_TESTS: GoTests = GoTests {
+    folder: "kyverno",
+    program: "flux-policies",
+    skip: "",
+};
+const OBSERVABILITY_TESTS: GoTests = GoTests {
+    folder: "observability",
+    program: "flux-observability",
+    skip: "",
+};
 /// Those that need no other program than promtool.
-const ALERT_TESTS: GoTests =
-    GoTests { skip: "^Test(CommandsOfRunbooks|Emitters|Incidents|Routes|RulesOfSLOs)", ..OBSERVABILITY_TESTS };
+const ALERT_TESTS: GoTests = GoTests {
+    skip: "^Test(CommandsOfRunbooks|Emitters|Incidents|Routes|RulesOfSLOs)",
+    ..OBSERVABILITY_TESTS
+};
 
 /// Tests with this part in their name are in no suite.
 pub(super) const WITH_FOUNDATIONDB: &str = "with_foundationdb";
@@ -41,11 +52,28 @@ pub(super) const WITH_FOUNDATIONDB: &str = "with_foundationdb";
 /// What the suites of the GitOps tree use.
 pub(super) const FLUX_TOOLS: &[&str] = &["cargo-nextest", "kustomize", "helm", "charts", "kubectl"];
 /// What the others use in addition.
-pub(super) const TOOLS: &[&str] =
-    &["cilium", "flux-oracle", "crd-oracle", "google-discovery", "machinery", "terraform-docs", "tofu"];
+pub(super) const TOOLS: &[&str] = &[
+    "cilium",
+    "flux-oracle",
+    "crd-oracle",
+    "google-discovery",
+    "machinery",
+    "terraform-docs",
+    "tofu",
+];
 
-const fn suite(name: &'static str, runner: Runner, minutes: u64, tools: &'static [&'static str]) -> Suite {
-    Suite { name, runner, tools, duration: Duration::from_mins(minutes) }
+const fn suite(
+    name: &'static str,
+    runner: Runner,
+    minutes: u64,
+    tools: &'static [&'static str],
+) -> Suite {
+    Suite {
+        name,
+        runner,
+        tools,
+        duration: Duration::from_mins(minutes),
+    }
 }
 
 const CONTROL_PLANE: &[&str] = &[
@@ -76,20 +104,75 @@ pub(super) const IN_MAKE_TEST: usize = 2;
 
 /// `make test-all` runs all of them in this order.
 pub(super) const SUITES: &[Suite] = &[
-    suite("main", Runner::Nextest("all() - {live} - {cloud_clients} - {slow} - ({opentofu} - {smoke})"), 20, &[]),
-    suite("flux-alerts", Runner::Go(ALERT_TESTS), 1, &["promtool", "flux-observability"]),
-    suite("flux-full", Runner::Nextest("{live} & {server_side}"), 2, &["etcd", "kube-apiserver"]),
-    suite("bootstrap", Runner::Nextest("{live} & {bootstrap}"), 10, CONTROL_PLANE),
-    suite("drain", Runner::Nextest("{live} - package(flux-inferadb)"), 1, &["etcd", "kube-apiserver"]),
+    suite(
+        "main",
+        Runner::Nextest("all() - {live} - {cloud_clients} - {slow} - ({opentofu} - {smoke})"),
+        20,
+        &[],
+    ),
+    suite(
+        "flux-alerts",
+        Runner::Go(ALERT_TESTS),
+        1,
+        &["promtool", "flux-observability"],
+    ),
+    suite(
+        "flux-full",
+        Runner::Nextest("{live} & {server_side}"),
+        2,
+        &["etcd", "kube-apiserver"],
+    ),
+    suite(
+        "bootstrap",
+        Runner::Nextest("{live} & {bootstrap}"),
+        10,
+        CONTROL_PLANE,
+    ),
+    suite(
+        "drain",
+        Runner::Nextest("{live} - package(flux-inferadb)"),
+        1,
+        &["etcd", "kube-apiserver"],
+    ),
     suite("flux-live", Runner::FluxLive, 20, CONTROL_PLANE),
-    suite("flux-operations", Runner::Nextest("{live} & binary(operations)"), 2, &["etcd", "kube-apiserver"]),
-    suite("flux-network", Runner::Nextest("{live} & package(flux-inferadb)"), 1, &["network-oracle"]),
-    suite("flux-policies", Runner::Go(POLICY_TESTS), 2, &["etcd", "kube-apiserver", "kyverno", "flux-policies"]),
+    suite(
+        "flux-operations",
+        Runner::Nextest("{live} & binary(operations)"),
+        2,
+        &["etcd", "kube-apiserver"],
+    ),
+    suite(
+        "flux-network",
+        Runner::Nextest("{live} & package(flux-inferadb)"),
+        1,
+        &["network-oracle"],
+    ),
+    suite(
+        "flux-policies",
+        Runner::Go(POLICY_TESTS),
+        2,
+        &["etcd", "kube-apiserver", "kyverno", "flux-policies"],
+    ),
     suite("load-tests", Runner::Nextest("{load_tests}"), 1, &[]),
-    suite("flux-observability", Runner::Go(OBSERVABILITY_TESTS), 6, OBSERVABILITY),
-    suite("cloud-clients", Runner::Nextest("{cloud_clients}"), 1, &["cloud-clients"]),
+    suite(
+        "flux-observability",
+        Runner::Go(OBSERVABILITY_TESTS),
+        6,
+        OBSERVABILITY,
+    ),
+    suite(
+        "cloud-clients",
+        Runner::Nextest("{cloud_clients}"),
+        1,
+        &["cloud-clients"],
+    ),
     suite("opentofu", Runner::Nextest("{opentofu} - {slow}"), 17, &[]),
-    suite("environments", Runner::Nextest("{with_hashicorp_aws}"), 15, &[]),
+    suite(
+        "environments",
+        Runner::Nextest("{with_hashicorp_aws}"),
+        15,
+        &[],
+    ),
     suite("slow", Runner::Nextest("all()"), 120, &[]),
 ];
 
@@ -102,14 +185,32 @@ impl Suite {
     /// Returns nextest's filter for the tests of this suite, if it has Rust tests.
     pub(super) fn filter(&self) -> Option<String> {
         let own = format!("{} - {}", self.own_filter()?, with_part(WITH_FOUNDATIONDB));
-        let earlier = SUITES.iter().take_while(|suite| suite.name != self.name).filter_map(Self::own_filter);
+        let earlier = SUITES
+            .iter()
+            .take_while(|suite| suite.name != self.name)
+            .filter_map(Self::own_filter);
         Some(earlier.fold(own, |filter, earlier| format!("{filter} - {earlier}")))
     }
 
     fn own_filter(&self) -> Option<String> {
-        let Runner::Nextest(filter) = self.runner else { return None };
-        let expand = |(index, piece): (usize, &str)| if index % 2 == 1 { with_part(piece) } else { piece.to_owned() };
-        Some(format!("({})", filter.split(['{', '}']).enumerate().map(expand).collect::<String>()))
+        let Runner::Nextest(filter) = self.runner else {
+            return None;
+        };
+        let expand = |(index, piece): (usize, &str)| {
+            if index % 2 == 1 {
+                with_part(piece)
+            } else {
+                piece.to_owned()
+            }
+        };
+        Some(format!(
+            "({})",
+            filter
+                .split(['{', '}'])
+                .enumerate()
+                .map(expand)
+                .collect::<String>()
+        ))
     }
 }
 
@@ -129,8 +230,16 @@ mod tests {
         assert_eq!(last, "(all())");
         assert_eq!(
             SUITES.last().unwrap().filter().unwrap(),
-            format!("(all()) - {} - {}", with_part(WITH_FOUNDATIONDB), earlier.join(" - "))
+            format!(
+                "(all()) - {} - {}",
+                with_part(WITH_FOUNDATIONDB),
+                earlier.join(" - ")
+            )
         );
-        assert!(filters[0].contains("- test(/(^|::)slow(::|$)/) -"), "{}", filters[0]);
+        assert!(
+            filters[0].contains("- test(/(^|::)slow(::|$)/) -"),
+            "{}",
+            filters[0]
+        );
     }
 }

@@ -8,32 +8,62 @@ use xshell::{Shell, cmd};
 use super::command::run_quietly;
 use super::go::Module;
 
-/// Copies the charts to `folder/NAME-VERSION`. Where a project's release process completes a chart, this does the same.
+/// Copies the charts to `folder/NAME-VERSION`. Where a project's release process completes a chart,
+/// this does the same.
 pub(super) fn copy_all(sh: &Shell, folder: &Path) -> Result<()> {
     sh.create_dir(folder)?;
-    let copy = |module, path, version: Option<fn(&str) -> &str>| Chart::copy(sh, module, path, version, folder);
-    copy("github.com/cert-manager/cert-manager", "deploy/charts/cert-manager", Some(|version| version))?;
-    copy("github.com/cilium/cilium", "install/kubernetes/cilium", None)?;
+    let copy = |module, path, version: Option<fn(&str) -> &str>| {
+        Chart::copy(sh, module, path, version, folder)
+    };
+    copy(
+        "github.com/cert-manager/cert-manager",
+        "deploy/charts/cert-manager",
+        Some(|version| version),
+    )?;
+    copy(
+        "github.com/cilium/cilium",
+        "install/kubernetes/cilium",
+        None,
+    )?;
     copy("github.com/fluxcd/flagger", "charts/flagger", None)?;
-    copy("github.com/rancher/local-path-provisioner", "deploy/chart/local-path-provisioner", None)?;
+    copy(
+        "github.com/rancher/local-path-provisioner",
+        "deploy/chart/local-path-provisioner",
+        None,
+    )?;
     copy("sigs.k8s.io/metrics-server", "charts/metrics-server", None)?;
 
-    let gateway = copy("github.com/envoyproxy/gateway", "charts/gateway-helm", Some(|version| version))?;
+    let gateway = copy(
+        "github.com/envoyproxy/gateway",
+        "charts/gateway-helm",
+        Some(|version| version),
+    )?;
     let template = gateway.folder.join("values.tmpl.yaml");
-    let values =
-        sh.read_file(&template)?.replace("${GatewayImage}", &format!("docker.io/envoyproxy/gateway:{}", gateway.release));
-    sh.write_file(gateway.folder.join("values.yaml"), values.replace("${GatewayImagePullPolicy}", "IfNotPresent"))?;
+    let values = sh.read_file(&template)?.replace(
+        "${GatewayImage}",
+        &format!("docker.io/envoyproxy/gateway:{}", gateway.release),
+    );
+    sh.write_file(
+        gateway.folder.join("values.yaml"),
+        values.replace("${GatewayImagePullPolicy}", "IfNotPresent"),
+    )?;
     sh.remove_path(template)?;
 
-    // Three dependencies are in other repositories. Two are off by default, and kyverno-api only contains these definitions.
+    // Three dependencies are in other repositories. Two are off by default, and kyverno-api only
+    // contains these definitions.
     let kyverno = copy("github.com/kyverno/kyverno", "charts/kyverno", None)?;
     let manifest = sh.read_file(kyverno.folder.join("Chart.yaml"))?;
-    let (local, _) =
-        manifest.split_once("  - name: kyverno-api\n").context("Kyverno's chart no longer depends on kyverno-api")?;
+    let (local, _) = manifest
+        .split_once("  - name: kyverno-api\n")
+        .context("Kyverno's chart no longer depends on kyverno-api")?;
     sh.write_file(kyverno.folder.join("Chart.yaml"), local)?;
     kyverno.add(sh, "config/crds/policies.kyverno.io", "crds")?;
 
-    let tailscale = copy("tailscale.com", "cmd/k8s-operator/deploy/chart", Some(|version| version.trim_start_matches('v')))?;
+    let tailscale = copy(
+        "tailscale.com",
+        "cmd/k8s-operator/deploy/chart",
+        Some(|version| version.trim_start_matches('v')),
+    )?;
     tailscale.add(sh, "cmd/k8s-operator/deploy/crds", "templates")
 }
 
@@ -48,24 +78,45 @@ struct Chart {
 
 impl Chart {
     /// `version` turns the module's version into the chart's, if `Chart.yaml` has a placeholder.
-    fn copy(sh: &Shell, module: &str, path: &str, version: Option<fn(&str) -> &str>, into: &Path) -> Result<Self> {
+    fn copy(
+        sh: &Shell,
+        module: &str,
+        path: &str,
+        version: Option<fn(&str) -> &str>,
+        into: &Path,
+    ) -> Result<Self> {
         let (module, release) = Module::new(sh, "charts").download(module)?;
         let source = module.join(path);
         let mut manifest = sh.read_file(source.join("Chart.yaml"))?;
         if let Some(version) = version {
-            manifest = with_field(&with_field(&manifest, "version", version(&release)), "appVersion", &release);
+            manifest = with_field(
+                &with_field(&manifest, "version", version(&release)),
+                "appVersion",
+                &release,
+            );
         }
-        let folder = into.join(format!("{}-{}", field(&manifest, "name")?, field(&manifest, "version")?));
+        let folder = into.join(format!(
+            "{}-{}",
+            field(&manifest, "name")?,
+            field(&manifest, "version")?
+        ));
         cmd!(sh, "cp -R {source} {folder}").quiet().run()?;
         cmd!(sh, "chmod -R u+w {folder}").quiet().run()?;
         sh.write_file(folder.join("Chart.yaml"), manifest)?;
-        Ok(Self { folder, module, release })
+        Ok(Self {
+            folder,
+            module,
+            release,
+        })
     }
 
     /// Copies the YAML files in a folder of the module into one of the chart.
     fn add(&self, sh: &Shell, from: &str, to: &str) -> Result<()> {
         for file in sh.read_dir(self.module.join(from))? {
-            if let Some(name) = file.file_name().filter(|_| file.extension().is_some_and(|extension| extension == "yaml")) {
+            if let Some(name) = file.file_name().filter(|_| {
+                file.extension()
+                    .is_some_and(|extension| extension == "yaml")
+            }) {
                 sh.write_file(self.folder.join(to).join(name), sh.read_file(&file)?)?;
             }
         }
@@ -74,24 +125,53 @@ impl Chart {
 }
 
 fn field<'m>(manifest: &'m str, name: &str) -> Result<&'m str> {
-    let value = manifest.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(':')?.split_whitespace().next());
+    let value = manifest.lines().find_map(|line| {
+        line.strip_prefix(name)?
+            .strip_prefix(':')?
+            .split_whitespace()
+            .next()
+    });
     value.with_context(|| format!("a Chart.yaml has no `{name}`"))
 }
 
 fn with_field(manifest: &str, name: &str, value: &str) -> String {
     let key = format!("{name}:");
-    manifest.lines().map(|line| if line.starts_with(&key) { format!("{key} {value}\n") } else { format!("{line}\n") }).collect()
+    manifest
+        .lines()
+        .map(|line| {
+            if line.starts_with(&key) {
+                format!("{key} {value}\n")
+            } else {
+                format!("{line}\n")
+            }
+        })
+        .collect()
 }
 
 /// Renders Cilium's chart into a Talos machine config patch that installs the CNI at bootstrap.
 pub(super) fn cilium_patch(sh: &Shell, helm: &Path, kubernetes: &str) -> Result<String> {
-    let chart = Module::new(sh, "charts").download("github.com/cilium/cilium")?.0.join("install/kubernetes/cilium");
+    let chart = Module::new(sh, "charts")
+        .download("github.com/cilium/cilium")?
+        .0
+        .join("install/kubernetes/cilium");
     let manifest = sh.read_file(chart.join("Chart.yaml"))?;
-    let options = ["--namespace=kube-system", "--values=terraform/talos/cilium-values.yaml", "--no-hooks"];
-    let objects = run_quietly(cmd!(sh, "{helm} template cilium {chart} {options...} --kube-version {kubernetes}"))?;
+    let options = [
+        "--namespace=kube-system",
+        "--values=terraform/talos/cilium-values.yaml",
+        "--no-hooks",
+    ];
+    let objects = run_quietly(cmd!(
+        sh,
+        "{helm} template cilium {chart} {options...} --kube-version {kubernetes}"
+    ))?;
     // Without empty lines and comments: the patch counts toward the size limit of user data.
-    let has_content = |line: &&str| !matches!(line.trim(), "" | "#") && !line.trim_start().starts_with("# ");
-    let objects: String = objects.lines().filter(has_content).map(|line| format!("        {}\n", line.trim_end())).collect();
+    let has_content =
+        |line: &&str| !matches!(line.trim(), "" | "#") && !line.trim_start().starts_with("# ");
+    let objects: String = objects
+        .lines()
+        .filter(has_content)
+        .map(|line| format!("        {}\n", line.trim_end()))
+        .collect();
     Ok(format!(
         "# Cilium {} with cilium-values.yaml, as an inline manifest that Talos applies at bootstrap. Flux adopts it later.\n\
          # Kubernetes upgrades with the provider leave it alone, so changes only affect new clusters.\n\

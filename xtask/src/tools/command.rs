@@ -7,7 +7,12 @@ use xshell::Cmd;
 pub(crate) fn run_quietly(command: Cmd<'_>) -> Result<String> {
     let name = command.to_string();
     let output = command.ignore_status().output()?;
-    let [stdout, stderr] = [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes));
-    ensure!(output.status.success(), "`{name}` failed:\n{}", format!("{stdout}{stderr}").trim_end());
+    let [stdout, stderr] =
+        [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes));
+    ensure!(
+        output.status.success(),
+        "`{name}` failed:\n{}",
+        format!("{stdout}{stderr}").trim_end()
+    );
     Ok(stdout.into_owned())
 }

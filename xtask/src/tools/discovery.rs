@@ -1,4 +1,5 @@
-//! Google's discovery documents, against which the sandbox checks calls. Google's Go client contains them.
+//! Google's discovery documents, against which the sandbox checks calls. Google's Go client
+//! contains them.
 
 use std::path::Path;
 
@@ -8,13 +9,23 @@ use xshell::Shell;
 
 use super::go::Module;
 
-const SERVICES: [&str; 8] =
-    ["cloudresourcemanager", "compute", "dns", "iam", "iamcredentials", "secretmanager", "storage", "sts"];
+const SERVICES: [&str; 8] = [
+    "cloudresourcemanager",
+    "compute",
+    "dns",
+    "iam",
+    "iamcredentials",
+    "secretmanager",
+    "storage",
+    "sts",
+];
 
 pub(super) fn copy_all(sh: &Shell, target: &Path) -> Result<()> {
     let (module, _) = Module::new(sh, "cloud-clients").download("google.golang.org/api")?;
     for service in SERVICES {
-        let mut document = serde_json::from_str(&sh.read_file(module.join(format!("{service}/v1/{service}-api.json")))?)?;
+        let mut document = serde_json::from_str(
+            &sh.read_file(module.join(format!("{service}/v1/{service}-api.json")))?,
+        )?;
         remove_prose(&mut document);
         sh.write_file(target.join(format!("{service}.json")), document.to_string())?;
     }
@@ -24,7 +35,10 @@ pub(super) fn copy_all(sh: &Shell, target: &Path) -> Result<()> {
 /// Every test parses the documents, and descriptions are most of their size.
 fn remove_prose(value: &mut Value) {
     if let Value::Object(fields) = value {
-        fields.retain(|name, field| field.is_object() || !["description", "enumDescriptions", "scopes"].contains(&name.as_str()));
+        fields.retain(|name, field| {
+            field.is_object()
+                || !["description", "enumDescriptions", "scopes"].contains(&name.as_str())
+        });
         fields.values_mut().for_each(remove_prose);
     }
 }

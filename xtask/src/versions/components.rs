@@ -1,7 +1,7 @@
 //! Where the version of each component of `versions.yaml` is written.
 //!
-//! Tests are not listed: they name versions for their own reasons, such as an upgrade from one to another. Generated files and Go
-//! modules are in `steps`, because other programs write them.
+//! Tests are not listed: they name versions for their own reasons, such as an upgrade from one to
+//! another. Generated files and Go modules are in `steps`, because other programs write them.
 
 use super::place::Place::{self, Image, Key, Text};
 
@@ -10,7 +10,8 @@ pub(super) struct Component {
     pub(super) name: &'static str,
     /// The places besides `versions.yaml`. Each must exist.
     pub(super) places: &'static [Place<'static>],
-    /// What is left to do by hand. `{version}` is the new version without `v`, and `{minor}` its minor number.
+    /// What is left to do by hand. `{version}` is the new version without `v`, and `{minor}` its
+    /// minor number.
     pub(super) steps: &'static [&'static str],
 }
 
@@ -23,12 +24,19 @@ const IMAGE_TAG: &str = "spec/values/image/tag";
 const WORKFLOWS: &str = ".github/**/*.yaml";
 const FDB_OPERATOR_RELEASE: &str = "flux/infrastructure/**/foundationdb-operator/helmrelease.yaml";
 const GENERATE: &str = "Run `make docs` to update the generated files.";
-const PLUGIN_TESTS: &str = "Update the version that the tests in flux/plugins/inferadb/tests expect in messages.";
+const PLUGIN_TESTS: &str =
+    "Update the version that the tests in flux/plugins/inferadb/tests expect in messages.";
 
 /// The step that updates a Go module in a folder of `acceptance-tests/tools`.
 macro_rules! go_get {
     ($folder:literal, $module:literal) => {
-        concat!("Run `go -C acceptance-tests/tools/", $folder, " get ", $module, "@v{version}`.")
+        concat!(
+            "Run `go -C acceptance-tests/tools/",
+            $folder,
+            " get ",
+            $module,
+            "@v{version}`."
+        )
     };
 }
 
@@ -49,8 +57,16 @@ macro_rules! cluster_setting {
     };
 }
 
-const fn component(name: &'static str, places: &'static [Place<'static>], steps: &'static [&'static str]) -> Component {
-    Component { name, places, steps }
+const fn component(
+    name: &'static str,
+    places: &'static [Place<'static>],
+    steps: &'static [&'static str],
+) -> Component {
+    Component {
+        name,
+        places,
+        steps,
+    }
 }
 
 pub(super) fn find(name: &str) -> Option<&'static Component> {
@@ -62,49 +78,96 @@ pub(super) const COMPONENTS: &[Component] = &[
         "talos",
         cluster_setting!("talos_version", "talosVersion"),
         &[
-            "Run `go -C acceptance-tests/oracles/machinery get -modfile=v1.{minor}.mod github.com/siderolabs/talos/pkg/machinery@v{version}`.",
-            "Add v{version} to `talos_versions` and `NEWEST_PATCHES` in acceptance-tests/sandbox/src, so that the sandbox has its image.",
+            "Run `go -C acceptance-tests/oracles/machinery get -modfile=v1.{minor}.mod \
+             github.com/siderolabs/talos/pkg/machinery@v{version}`.",
+            "Add v{version} to `talos_versions` and `NEWEST_PATCHES` in \
+             acceptance-tests/sandbox/src, so that the sandbox has its image.",
             GENERATE,
         ],
     ),
     component(
         "kubernetes",
-        cluster_setting!("kubernetes_version", "kubernetesVersion", Key(".flux-inferadb.yaml", "schemas/kubernetes")),
+        cluster_setting!(
+            "kubernetes_version",
+            "kubernetesVersion",
+            Key(".flux-inferadb.yaml", "schemas/kubernetes")
+        ),
         &[GENERATE],
     ),
-    component(CLOUD_CONTROLLER_MANAGER, &[Text("provider/clouds/**/controller.rs", r#"^ *\({minor}, "{version}"\),"#)], &[]),
+    component(
+        CLOUD_CONTROLLER_MANAGER,
+        &[Text(
+            "provider/clouds/**/controller.rs",
+            r#"^ *\({minor}, "{version}"\),"#,
+        )],
+        &[],
+    ),
     component(
         "flux",
-        &[Key("flux/clusters/*/flux-system/flux-instance.yaml", "spec/distribution/version")],
+        &[Key(
+            "flux/clusters/*/flux-system/flux-instance.yaml",
+            "spec/distribution/version",
+        )],
         &[
-            "Check that flux_operator includes this version, and set kustomize and helm to the versions in its controllers.",
-            "Update the controllers in acceptance-tests/live/flux and acceptance-tests/oracles/flux with `go get`.",
+            "Check that flux_operator includes this version, and set kustomize and helm to the \
+             versions in its controllers.",
+            "Update the controllers in acceptance-tests/live/flux and \
+             acceptance-tests/oracles/flux with `go get`.",
         ],
     ),
-    component("flux_operator", &[Key("flux/infrastructure/base/sources/flux-operator.yaml", SOURCE_TAG)], &[]),
+    component(
+        "flux_operator",
+        &[Key(
+            "flux/infrastructure/base/sources/flux-operator.yaml",
+            SOURCE_TAG,
+        )],
+        &[],
+    ),
     component(
         "kustomize",
-        &[Text("flux/plugins/inferadb/offline/src/**/kustomize.rs", r#"const VERSION: &str = "{version}""#)],
-        &[go_get!("kustomize", "sigs.k8s.io/kustomize/kustomize/v5"), PLUGIN_TESTS],
+        &[Text(
+            "flux/plugins/inferadb/offline/src/**/kustomize.rs",
+            r#"const VERSION: &str = "{version}""#,
+        )],
+        &[
+            go_get!("kustomize", "sigs.k8s.io/kustomize/kustomize/v5"),
+            PLUGIN_TESTS,
+        ],
     ),
     component(
         "helm",
-        &[Text("flux/plugins/inferadb/offline/src/helm/template.rs", r#"const VERSION: &str = "{version}""#)],
+        &[Text(
+            "flux/plugins/inferadb/offline/src/helm/template.rs",
+            r#"const VERSION: &str = "{version}""#,
+        )],
         &[go_get!("helm", "helm.sh/helm/v4"), PLUGIN_TESTS],
     ),
     component(
         "cilium",
-        &[Key("flux/infrastructure/base/sources/cilium.yaml", SOURCE_TAG)],
-        &[go_get!("charts", "github.com/cilium/cilium"), go_get!("network-oracle", "github.com/cilium/cilium"), GENERATE],
+        &[Key(
+            "flux/infrastructure/base/sources/cilium.yaml",
+            SOURCE_TAG,
+        )],
+        &[
+            go_get!("charts", "github.com/cilium/cilium"),
+            go_get!("network-oracle", "github.com/cilium/cilium"),
+            GENERATE,
+        ],
     ),
     component(
         "cert_manager",
-        &[Key("flux/infrastructure/base/sources/cert-manager.yaml", SOURCE_TAG)],
+        &[Key(
+            "flux/infrastructure/base/sources/cert-manager.yaml",
+            SOURCE_TAG,
+        )],
         &[go_get!("charts", "github.com/cert-manager/cert-manager")],
     ),
     component(
         "envoy_gateway",
-        &[Key("flux/infrastructure/base/sources/envoy-gateway.yaml", SOURCE_TAG)],
+        &[Key(
+            "flux/infrastructure/base/sources/envoy-gateway.yaml",
+            SOURCE_TAG,
+        )],
         &[go_get!("charts", "github.com/envoyproxy/gateway")],
     ),
     component("valkey", &[Image("docker.io/valkey/valkey")], &[]),
@@ -119,7 +182,10 @@ pub(super) const COMPONENTS: &[Component] = &[
     ),
     component(
         "kyverno_chart",
-        &[Key("flux/infrastructure/base/sources/kyverno.yaml", SOURCE_TAG)],
+        &[Key(
+            "flux/infrastructure/base/sources/kyverno.yaml",
+            SOURCE_TAG,
+        )],
         &["Set kyverno to the `appVersion` of the chart."],
     ),
     component(
@@ -129,95 +195,298 @@ pub(super) const COMPONENTS: &[Component] = &[
     ),
     component(
         "trivy_operator",
-        &[Key("flux/infrastructure/**/trivy-operator/source.yaml", SOURCE_TAG)],
+        &[Key(
+            "flux/infrastructure/**/trivy-operator/source.yaml",
+            SOURCE_TAG,
+        )],
         &["Set trivy to the version in the values of the chart."],
     ),
     component(
         "flagger",
-        &[Key("flux/infrastructure/**/flagger/source.yaml", SOURCE_TAG)],
+        &[Key(
+            "flux/infrastructure/**/flagger/source.yaml",
+            SOURCE_TAG,
+        )],
         &[go_get!("charts", "github.com/fluxcd/flagger")],
     ),
-    component("external_secrets", &[Key("flux/infrastructure/**/external-secrets/helmrelease.yaml", CHART_VERSION)], &[]),
+    component(
+        "external_secrets",
+        &[Key(
+            "flux/infrastructure/**/external-secrets/helmrelease.yaml",
+            CHART_VERSION,
+        )],
+        &[],
+    ),
     component(
         "kube_prometheus_stack",
-        &[Key("flux/infrastructure/base/sources/kube-prometheus-stack.yaml", SOURCE_TAG)],
-        &["Update Prometheus and Alertmanager in acceptance-tests/live/observability to the versions of the chart."],
+        &[Key(
+            "flux/infrastructure/base/sources/kube-prometheus-stack.yaml",
+            SOURCE_TAG,
+        )],
+        &[
+            "Update Prometheus and Alertmanager in acceptance-tests/live/observability to the \
+             versions of the chart.",
+        ],
     ),
     component(
         "local_path_provisioner",
-        &[Key("flux/clouds/**/local-path-provisioner/source.yaml", SOURCE_TAG)],
-        &[go_get!("charts", "github.com/rancher/local-path-provisioner")],
+        &[Key(
+            "flux/clouds/**/local-path-provisioner/source.yaml",
+            SOURCE_TAG,
+        )],
+        &[go_get!(
+            "charts",
+            "github.com/rancher/local-path-provisioner"
+        )],
     ),
-    component("metrics_server", &[Key("flux/infrastructure/**/metrics-server/helmrelease.yaml", CHART_VERSION)], &[]),
+    component(
+        "metrics_server",
+        &[Key(
+            "flux/infrastructure/**/metrics-server/helmrelease.yaml",
+            CHART_VERSION,
+        )],
+        &[],
+    ),
     component(
         "tailscale_operator",
         &[
-            Key("flux/infrastructure/**/tailscale-operator/helmrelease.yaml", CHART_VERSION),
+            Key(
+                "flux/infrastructure/**/tailscale-operator/helmrelease.yaml",
+                CHART_VERSION,
+            ),
             Image("docker.io/tailscale/tailscale"),
         ],
         &[go_get!("charts", "tailscale.com")],
     ),
-    component("grafana", &[Key("flux/infrastructure/**/grafana/source.yaml", SOURCE_TAG)], &[]),
-    component("loki", &[Key("flux/infrastructure/**/loki/source.yaml", SOURCE_TAG)], &[]),
-    component("tempo", &[Key("flux/infrastructure/**/tempo/source.yaml", SOURCE_TAG)], &[]),
-    component("alloy", &[Key("flux/infrastructure/**/alloy/helmrelease.yaml", CHART_VERSION)], &[]),
-    component("node_exporter", &[Key("flux/infrastructure/**/node-exporter/source.yaml", SOURCE_TAG)], &[]),
-    component("blackbox_exporter", &[Key("flux/infrastructure/**/blackbox-exporter/source.yaml", SOURCE_TAG)], &[]),
-    component("pushgateway", &[Key("flux/infrastructure/**/pushgateway/source.yaml", SOURCE_TAG)], &[]),
-    component("opencost", &[Key("flux/infrastructure/**/opencost/helmrelease.yaml", CHART_VERSION)], &[]),
-    component("prometheus_adapter", &[Key("flux/infrastructure/**/prometheus-adapter/source.yaml", SOURCE_TAG)], &[]),
+    component(
+        "grafana",
+        &[Key(
+            "flux/infrastructure/**/grafana/source.yaml",
+            SOURCE_TAG,
+        )],
+        &[],
+    ),
+    component(
+        "loki",
+        &[Key("flux/infrastructure/**/loki/source.yaml", SOURCE_TAG)],
+        &[],
+    ),
+    component(
+        "tempo",
+        &[Key("flux/infrastructure/**/tempo/source.yaml", SOURCE_TAG)],
+        &[],
+    ),
+    component(
+        "alloy",
+        &[Key(
+            "flux/infrastructure/**/alloy/helmrelease.yaml",
+            CHART_VERSION,
+        )],
+        &[],
+    ),
+    component(
+        "node_exporter",
+        &[Key(
+            "flux/infrastructure/**/node-exporter/source.yaml",
+            SOURCE_TAG,
+        )],
+        &[],
+    ),
+    component(
+        "blackbox_exporter",
+        &[Key(
+            "flux/infrastructure/**/blackbox-exporter/source.yaml",
+            SOURCE_TAG,
+        )],
+        &[],
+    ),
+    component(
+        "pushgateway",
+        &[Key(
+            "flux/infrastructure/**/pushgateway/source.yaml",
+            SOURCE_TAG,
+        )],
+        &[],
+    ),
+    component(
+        "opencost",
+        &[Key(
+            "flux/infrastructure/**/opencost/helmrelease.yaml",
+            CHART_VERSION,
+        )],
+        &[],
+    ),
+    component(
+        "prometheus_adapter",
+        &[Key(
+            "flux/infrastructure/**/prometheus-adapter/source.yaml",
+            SOURCE_TAG,
+        )],
+        &[],
+    ),
     component("thanos", &[Image("quay.io/thanos/thanos")], &[]),
-    component("busybox", &[Key("flux/clouds/**/local-path-provisioner/helmrelease.yaml", "spec/values/helperImage/tag")], &[]),
-    component("kubelet_serving_cert_approver", &[Image("ghcr.io/alex1989hu/kubelet-serving-cert-approver")], &[]),
-    component("talos_backup", &[Image("ghcr.io/siderolabs/talos-backup")], &[]),
-    component("ebs_csi_driver", &[Key("flux/clouds/**/ebs-csi-driver/source.yaml", SOURCE_TAG)], &[]),
-    component("node_termination_handler", &[Key("flux/clouds/**/node-termination-handler/source.yaml", SOURCE_TAG)], &[]),
-    component("cluster_autoscaler_chart", &[Key("flux/components/cluster-autoscaler/helmrelease.yaml", CHART_VERSION)], &[]),
-    component("cluster_autoscaler", &[Key("flux/components/cluster-autoscaler/helmrelease.yaml", IMAGE_TAG)], &[]),
-    component("pod_identity_webhook", &[Image("public.ecr.aws/eks/amazon-eks-pod-identity-webhook")], &[]),
+    component(
+        "busybox",
+        &[Key(
+            "flux/clouds/**/local-path-provisioner/helmrelease.yaml",
+            "spec/values/helperImage/tag",
+        )],
+        &[],
+    ),
+    component(
+        "kubelet_serving_cert_approver",
+        &[Image("ghcr.io/alex1989hu/kubelet-serving-cert-approver")],
+        &[],
+    ),
+    component(
+        "talos_backup",
+        &[Image("ghcr.io/siderolabs/talos-backup")],
+        &[],
+    ),
+    component(
+        "ebs_csi_driver",
+        &[Key("flux/clouds/**/ebs-csi-driver/source.yaml", SOURCE_TAG)],
+        &[],
+    ),
+    component(
+        "node_termination_handler",
+        &[Key(
+            "flux/clouds/**/node-termination-handler/source.yaml",
+            SOURCE_TAG,
+        )],
+        &[],
+    ),
+    component(
+        "cluster_autoscaler_chart",
+        &[Key(
+            "flux/components/cluster-autoscaler/helmrelease.yaml",
+            CHART_VERSION,
+        )],
+        &[],
+    ),
+    component(
+        "cluster_autoscaler",
+        &[Key(
+            "flux/components/cluster-autoscaler/helmrelease.yaml",
+            IMAGE_TAG,
+        )],
+        &[],
+    ),
+    component(
+        "pod_identity_webhook",
+        &[Image("public.ecr.aws/eks/amazon-eks-pod-identity-webhook")],
+        &[],
+    ),
     component(
         "digitalocean_cloud_controller_manager",
-        &[Text("provider/clouds/src/digitalocean/controller.rs", "VERSION: &str = \"{version}\"")],
+        &[Text(
+            "provider/clouds/src/digitalocean/controller.rs",
+            "VERSION: &str = \"{version}\"",
+        )],
         &[],
     ),
     component(
         "gcp_cloud_controller_manager",
-        &[Text("provider/clouds/src/gcp/controller.rs", "VERSION: &str = \"{version}\"")],
+        &[Text(
+            "provider/clouds/src/gcp/controller.rs",
+            "VERSION: &str = \"{version}\"",
+        )],
         &[],
     ),
-    component("pd_csi_driver", &[Image("registry.k8s.io/cloud-provider-gcp/gcp-compute-persistent-disk-csi-driver")], &[]),
-    component("digitalocean_csi_driver", &[Image("docker.io/digitalocean/do-csi-plugin")], &[]),
-    component("csi_provisioner", &[Image("registry.k8s.io/sig-storage/csi-provisioner")], &[]),
-    component("csi_attacher", &[Image("registry.k8s.io/sig-storage/csi-attacher")], &[]),
-    component("csi_resizer", &[Image("registry.k8s.io/sig-storage/csi-resizer")], &[]),
-    component("csi_node_driver_registrar", &[Image("registry.k8s.io/sig-storage/csi-node-driver-registrar")], &[]),
+    component(
+        "pd_csi_driver",
+        &[Image(
+            "registry.k8s.io/cloud-provider-gcp/gcp-compute-persistent-disk-csi-driver",
+        )],
+        &[],
+    ),
+    component(
+        "digitalocean_csi_driver",
+        &[Image("docker.io/digitalocean/do-csi-plugin")],
+        &[],
+    ),
+    component(
+        "csi_provisioner",
+        &[Image("registry.k8s.io/sig-storage/csi-provisioner")],
+        &[],
+    ),
+    component(
+        "csi_attacher",
+        &[Image("registry.k8s.io/sig-storage/csi-attacher")],
+        &[],
+    ),
+    component(
+        "csi_resizer",
+        &[Image("registry.k8s.io/sig-storage/csi-resizer")],
+        &[],
+    ),
+    component(
+        "csi_node_driver_registrar",
+        &[Image(
+            "registry.k8s.io/sig-storage/csi-node-driver-registrar",
+        )],
+        &[],
+    ),
     component(
         "foundationdb",
         &[
             Image("docker.io/foundationdb/fdb-kubernetes-monitor"),
             Key("flux/database/base/cluster.yaml", "spec/version"),
-            Key(FDB_OPERATOR_RELEASE, "spec/values/initContainers/*/image/tag"),
+            Key(
+                FDB_OPERATOR_RELEASE,
+                "spec/values/initContainers/*/image/tag",
+            ),
         ],
         &["Before you merge, follow docs/runbooks/fdb-upgrade.md."],
     ),
     component(
         "fdb_operator",
-        &[Key("flux/infrastructure/base/sources/fdb-operator.yaml", SOURCE_TAG), Key(FDB_OPERATOR_RELEASE, IMAGE_TAG)],
+        &[
+            Key(
+                "flux/infrastructure/base/sources/fdb-operator.yaml",
+                SOURCE_TAG,
+            ),
+            Key(FDB_OPERATOR_RELEASE, IMAGE_TAG),
+        ],
         &[],
     ),
     component("aws_cli", &[Image("public.ecr.aws/aws-cli/aws-cli")], &[]),
     component(
         "registry",
-        &[Text("flux/plugins/inferadb/operations/src/deployment/dev_registry.rs", "REGISTRY_VERSION: &str = \"{version}\"")],
+        &[Text(
+            "flux/plugins/inferadb/operations/src/deployment/dev_registry.rs",
+            "REGISTRY_VERSION: &str = \"{version}\"",
+        )],
         &[],
     ),
-    component("trivy", &[Text(WORKFLOWS, r"uses: aquasecurity/setup-trivy@.*\n *with:\n *version: {version}")], &[]),
-    component("terraform", &[Text(WORKFLOWS, "^ *terraform_version: {version}")], &[]),
-    component("opentofu", &[], &[go_get!("tofu", "github.com/opentofu/opentofu")]),
+    component(
+        "trivy",
+        &[Text(
+            WORKFLOWS,
+            r"uses: aquasecurity/setup-trivy@.*\n *with:\n *version: {version}",
+        )],
+        &[],
+    ),
+    component(
+        "terraform",
+        &[Text(WORKFLOWS, "^ *terraform_version: {version}")],
+        &[],
+    ),
+    component(
+        "opentofu",
+        &[],
+        &[go_get!("tofu", "github.com/opentofu/opentofu")],
+    ),
     component("kwok", &[], &[go_get!("flux-live", "sigs.k8s.io/kwok")]),
     component(
         "moto",
-        &[Text("acceptance-tests/sandbox/moto/requirements.in", r"^moto\[.*\]=={version}")],
-        &["Generate acceptance-tests/sandbox/moto/requirements.txt again, with the command in requirements.in."],
+        &[Text(
+            "acceptance-tests/sandbox/moto/requirements.in",
+            r"^moto\[.*\]=={version}",
+        )],
+        &[
+            "Generate acceptance-tests/sandbox/moto/requirements.txt again, with the command in \
+             requirements.in.",
+        ],
     ),
 ];

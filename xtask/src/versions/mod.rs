@@ -1,4 +1,5 @@
-//! `cargo xtask set-version`, and reading `versions.yaml`. [`components`] lists where each version is written.
+//! `cargo xtask set-version`, and reading `versions.yaml`. [`components`] lists where each version
+//! is written.
 
 mod components;
 mod place;
@@ -26,21 +27,29 @@ pub(crate) struct Args {
 
 /// Returns the preferred version of a component as `versions.yaml` spells it, with or without `v`.
 pub(crate) fn preferred(shell: &Shell, component: &str) -> Result<String> {
-    value(shell, &format!("{component}/preferred"))?
-        .with_context(|| format!("{VERSIONS} has no preferred version of `{component}`. Add one, or correct the name."))
+    value(shell, &format!("{component}/preferred"))?.with_context(|| {
+        format!(
+            "{VERSIONS} has no preferred version of `{component}`. Add one, or correct the name."
+        )
+    })
 }
 
 fn value(shell: &Shell, key: &str) -> Result<Option<String>> {
     let text = shell.read_file(VERSIONS)?;
-    let ranges = yaml::find(&text, key).with_context(|| format!("{VERSIONS} is not valid YAML. Correct it."))?;
-    Ok(ranges.into_iter().next().map(|range| text[range].to_owned()))
+    let ranges = yaml::find(&text, key)
+        .with_context(|| format!("{VERSIONS} is not valid YAML. Correct it."))?;
+    Ok(ranges
+        .into_iter()
+        .next()
+        .map(|range| text[range].to_owned()))
 }
 
 pub(crate) fn run(shell: &Shell, Args { component, version }: Args) -> Result<()> {
     let component = components::find(&component).with_context(|| {
         let names: Vec<&str> = COMPONENTS.iter().map(|component| component.name).collect();
         format!(
-            "Unknown component `{component}`. Choose one of these, or add it to xtask/src/versions/components.rs: {}.",
+            "Unknown component `{component}`. Choose one of these, or add it to \
+             xtask/src/versions/components.rs: {}.",
             names.join(", ")
         )
     })?;
@@ -49,7 +58,10 @@ pub(crate) fn run(shell: &Shell, Args { component, version }: Args) -> Result<()
         check_foundationdb(shell, &version)?;
     }
     let key = if component.name == CLOUD_CONTROLLER_MANAGER {
-        format!("{CLOUD_CONTROLLER_MANAGER}/by_kubernetes/{}.{}", version.major, version.minor)
+        format!(
+            "{CLOUD_CONTROLLER_MANAGER}/by_kubernetes/{}.{}",
+            version.major, version.minor
+        )
     } else {
         format!("{}/preferred", component.name)
     };
@@ -64,19 +76,29 @@ pub(crate) fn run(shell: &Shell, Args { component, version }: Args) -> Result<()
                 Entry::Occupied(entry) => entry.into_mut(),
                 Entry::Vacant(entry) => entry.insert(shell.read_file(&file)?),
             };
-            let replacements =
-                place.replace(text, &version).with_context(|| format!("Cannot edit {file}. No file was changed."))?;
+            let replacements = place
+                .replace(text, &version)
+                .with_context(|| format!("Cannot edit {file}. No file was changed."))?;
             is_found |= !replacements.is_empty();
-            changes.extend(replacements.into_iter().filter(|it| it.old != it.new).map(|it| (file.clone(), it)));
+            changes.extend(
+                replacements
+                    .into_iter()
+                    .filter(|it| it.old != it.new)
+                    .map(|it| (file.clone(), it)),
+            );
         }
         ensure!(
             is_found,
-            "Cannot find {}. No file was changed. Add the version there, or correct xtask/src/versions/components.rs.",
+            "Cannot find {}. No file was changed. Add the version there, or correct \
+             xtask/src/versions/components.rs.",
             place.describe(&version)
         );
     }
     if changes.is_empty() {
-        println!("{} already has the version {version} everywhere.", component.name);
+        println!(
+            "{} already has the version {version} everywhere.",
+            component.name
+        );
     }
 
     changes.sort();
@@ -85,7 +107,10 @@ pub(crate) fn run(shell: &Shell, Args { component, version }: Args) -> Result<()
         shell.write_file(file, text)?;
     }
     for (file, replacement) in changes {
-        println!("{file}:{}: {} -> {}", replacement.line, replacement.old, replacement.new);
+        println!(
+            "{file}:{}: {} -> {}",
+            replacement.line, replacement.old, replacement.new
+        );
     }
     print_next_steps(component, &version);
     Ok(())
@@ -95,11 +120,15 @@ fn parse(text: &str) -> Result<Version> {
     match Version::parse(text.strip_prefix('v').unwrap_or(text)) {
         // The tag of an image cannot have the `+` of build metadata.
         Ok(version) if version.build.is_empty() => Ok(version),
-        _ => bail!("`{text}` is not a version. Use three numbers, such as `1.2.3`, `v1.2.3` or `v1.2.3-rc.1`."),
+        _ => bail!(
+            "`{text}` is not a version. Use three numbers, such as `1.2.3`, `v1.2.3` or \
+             `v1.2.3-rc.1`."
+        ),
     }
 }
 
-/// Servers must not get a new minor version before their clients, so such an upgrade takes several commits.
+/// Servers must not get a new minor version before their clients, so such an upgrade takes several
+/// commits.
 fn check_foundationdb(shell: &Shell, new: &Version) -> Result<()> {
     const RUNBOOK: &str = "docs/runbooks/fdb-upgrade.md";
     let old = parse(&preferred(shell, "foundationdb")?)?;
@@ -114,11 +143,20 @@ fn check_foundationdb(shell: &Shell, new: &Version) -> Result<()> {
 }
 
 fn print_next_steps(component: &Component, version: &Version) {
-    let review =
-        format!("Read the release notes. Update `source` and the supported ranges of `{}` in {VERSIONS}.", component.name);
-    let steps = [review.as_str()].into_iter().chain(component.steps.iter().copied()).chain(["Run `make test`."]);
+    let review = format!(
+        "Read the release notes. Update `source` and the supported ranges of `{}` in {VERSIONS}.",
+        component.name
+    );
+    let steps = [review.as_str()]
+        .into_iter()
+        .chain(component.steps.iter().copied())
+        .chain(["Run `make test`."]);
     println!("\nNext steps:");
     for (number, step) in (1..).zip(steps) {
-        println!("{number}. {}", step.replace("{version}", &version.to_string()).replace("{minor}", &version.minor.to_string()));
+        println!(
+            "{number}. {}",
+            step.replace("{version}", &version.to_string())
+                .replace("{minor}", &version.minor.to_string())
+        );
     }
 }

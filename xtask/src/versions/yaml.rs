@@ -1,4 +1,5 @@
-//! Finds where a value is in the text of a YAML file, so that an edit keeps comments and formatting.
+//! Finds where a value is in the text of a YAML file, so that an edit keeps comments and
+//! formatting.
 
 use std::ops::Range;
 
@@ -14,8 +15,8 @@ enum Parent {
     Sequence,
 }
 
-/// Returns the byte ranges of the scalars at `path` in all documents, without their quotes. `path` has keys separated by `/`, and
-/// `*` is any key or item.
+/// Returns the byte ranges of the scalars at `path` in all documents, without their quotes. `path`
+/// has keys separated by `/`, and `*` is any key or item.
 pub(super) fn find(text: &str, path: &str) -> Result<Vec<Range<usize>>> {
     let mut parents = Vec::new();
     let mut ranges = Vec::new();
@@ -35,12 +36,21 @@ pub(super) fn find(text: &str, path: &str) -> Result<Vec<Range<usize>>> {
                     continue;
                 }
                 if is_at(&parents, path) {
-                    let range = span.byte_range().context("the parser reported no position")?;
-                    let start = range.start + usize::from(matches!(style, ScalarStyle::SingleQuoted | ScalarStyle::DoubleQuoted));
+                    let range = span
+                        .byte_range()
+                        .context("the parser reported no position")?;
+                    let start = range.start
+                        + usize::from(matches!(
+                            style,
+                            ScalarStyle::SingleQuoted | ScalarStyle::DoubleQuoted
+                        ));
                     let range = start..start + value.len();
                     let is_literal = text.get(range.clone()) == Some(&*value);
-                    ranges
-                        .push(is_literal.then_some(range).with_context(|| format!("`{path}` is not a plain value on one line"))?);
+                    ranges.push(
+                        is_literal.then_some(range).with_context(|| {
+                            format!("`{path}` is not a plain value on one line")
+                        })?,
+                    );
                 }
                 end_value(&mut parents);
             }
@@ -68,7 +78,11 @@ mod tests {
     use super::*;
 
     fn values<'t>(text: &'t str, path: &str) -> Vec<&'t str> {
-        find(text, path).unwrap().into_iter().map(|range| &text[range]).collect()
+        find(text, path)
+            .unwrap()
+            .into_iter()
+            .map(|range| &text[range])
+            .collect()
     }
 
     #[test]
@@ -86,6 +100,11 @@ mod tests {
 
     #[test]
     fn refuses_a_value_that_differs_from_its_text() {
-        assert!(find("tag: \"1\\x2e2\"\n", "tag").unwrap_err().to_string().contains("not a plain value"));
+        assert!(
+            find("tag: \"1\\x2e2\"\n", "tag")
+                .unwrap_err()
+                .to_string()
+                .contains("not a plain value")
+        );
     }
 }

@@ -12,8 +12,21 @@ use crate::task::succeeds;
 
 /// Returns the files that are committed or would be.
 pub(crate) fn files() -> Vec<String> {
-    let listed = git(repository(), &["ls-files", "-z", "--cached", "--others", "--exclude-standard"]);
-    listed.split_terminator('\0').filter(|file| repository().join(file).is_file()).map(str::to_owned).collect()
+    let listed = git(
+        repository(),
+        &[
+            "ls-files",
+            "-z",
+            "--cached",
+            "--others",
+            "--exclude-standard",
+        ],
+    );
+    listed
+        .split_terminator('\0')
+        .filter(|file| repository().join(file).is_file())
+        .map(str::to_owned)
+        .collect()
 }
 
 pub(crate) fn read(file: &str) -> String {
@@ -22,7 +35,12 @@ pub(crate) fn read(file: &str) -> String {
 
 pub(crate) fn git(folder: &Path, arguments: &[&str]) -> String {
     let mut git = Command::new("git");
-    git.env("GIT_CONFIG_GLOBAL", "/dev/null").args(["-c", "user.name=Test", "-c", "user.email=test@example.com"]);
+    git.env("GIT_CONFIG_GLOBAL", "/dev/null").args([
+        "-c",
+        "user.name=Test",
+        "-c",
+        "user.email=test@example.com",
+    ]);
     succeeds(git.args(arguments).current_dir(folder))
 }
 
@@ -43,7 +61,10 @@ pub(crate) struct Checkout {
 impl Checkout {
     /// Copies all files into a new Git repository, without a commit.
     pub(crate) fn new() -> Self {
-        let mut checkout = Self { folder: tempfile::tempdir().unwrap(), texts: BTreeMap::new() };
+        let mut checkout = Self {
+            folder: tempfile::tempdir().unwrap(),
+            texts: BTreeMap::new(),
+        };
         git(checkout.path(), &["init", "--quiet"]);
         for file in files() {
             checkout.write(&file, read(&file));
@@ -74,9 +95,21 @@ impl Checkout {
             if new == *old {
                 continue;
             }
-            assert_eq!(old.split('\n').count(), new.split('\n').count(), "{file} has another number of lines");
-            for (line, (old, new)) in (1..).zip(old.split('\n').zip(new.split('\n'))).filter(|(_, (old, new))| old != new) {
-                changes.push(Change { file: file.clone(), line, old: old.to_owned(), new: new.to_owned() });
+            assert_eq!(
+                old.split('\n').count(),
+                new.split('\n').count(),
+                "{file} has another number of lines"
+            );
+            for (line, (old, new)) in (1..)
+                .zip(old.split('\n').zip(new.split('\n')))
+                .filter(|(_, (old, new))| old != new)
+            {
+                changes.push(Change {
+                    file: file.clone(),
+                    line,
+                    old: old.to_owned(),
+                    new: new.to_owned(),
+                });
             }
             *old = new;
         }

@@ -1,4 +1,5 @@
-//! Finds the versions of charts and images in the GitOps tree, without the patterns of `set-version` or Renovate.
+//! Finds the versions of charts and images in the GitOps tree, without the patterns of
+//! `set-version` or Renovate.
 
 use regex_lite::Regex;
 
@@ -13,22 +14,32 @@ pub(crate) struct Pin {
 
 /// Returns every version of three numbers that is a value or the tag of an image.
 pub(crate) fn pins() -> Vec<Pin> {
-    let version = Regex::new(r#"(?:: ["']?|[a-z]:)(v?\d+\.\d+\.\d+(?:-[\w.]+)?)(?:$|["' ,@])"#).unwrap();
+    let version =
+        Regex::new(r#"(?:: ["']?|[a-z]:)(v?\d+\.\d+\.\d+(?:-[\w.]+)?)(?:$|["' ,@])"#).unwrap();
     let is_manifest = |file: &String| {
-        file.starts_with("flux/") && !file.starts_with("flux/plugins/") && file.rsplit('.').next() == Some("yaml")
+        file.starts_with("flux/")
+            && !file.starts_with("flux/plugins/")
+            && file.rsplit('.').next() == Some("yaml")
     };
     let mut pins = Vec::new();
     for file in files().into_iter().filter(is_manifest) {
         let text = read(&file);
-        // Flux ignores the version of a chart from Git, and the tags of InferaDB are not in versions.yaml.
-        let has_chart_from_git = text.contains("kind: HelmRelease") && text.contains("kind: GitRepository");
+        // Flux ignores the version of a chart from Git, and the tags of InferaDB are not in
+        // versions.yaml.
+        let has_chart_from_git =
+            text.contains("kind: HelmRelease") && text.contains("kind: GitRepository");
         for (line, text) in (1..).zip(text.lines()) {
-            let is_inferadb = file.starts_with("flux/apps/") && text.trim_start().starts_with("newTag:");
+            let is_inferadb =
+                file.starts_with("flux/apps/") && text.trim_start().starts_with("newTag:");
             if is_inferadb || (has_chart_from_git && text.trim_start().starts_with("version:")) {
                 continue;
             }
             let found = version.captures_iter(text.split('#').next().unwrap());
-            pins.extend(found.map(|found| Pin { file: file.clone(), line, version: found[1].to_owned() }));
+            pins.extend(found.map(|found| Pin {
+                file: file.clone(),
+                line,
+                version: found[1].to_owned(),
+            }));
         }
     }
     assert!(pins.len() > 40, "{pins:?}");

@@ -12,9 +12,15 @@ pub(crate) fn xtask(folder: &Path, arguments: &[&str]) -> Command {
 /// Returns the standard output of a command that must succeed.
 #[track_caller]
 pub(crate) fn succeeds(command: &mut Command) -> String {
-    let output = command.output().unwrap_or_else(|error| panic!("cannot start {}: {error}", command.get_program().display()));
+    let output = command.output().unwrap_or_else(|error| {
+        panic!("cannot start {}: {error}", command.get_program().display())
+    });
     let stdout = String::from_utf8_lossy(&output.stdout);
-    assert!(output.status.success(), "{command:?}: {stdout}{}", String::from_utf8_lossy(&output.stderr));
+    assert!(
+        output.status.success(),
+        "{command:?}: {stdout}{}",
+        String::from_utf8_lossy(&output.stderr)
+    );
     stdout.into_owned()
 }
 
@@ -22,5 +28,8 @@ pub(crate) fn succeeds(command: &mut Command) -> String {
 pub(crate) fn fails(command: &mut Command, message: &str) {
     let output = command.output().unwrap();
     let stderr = String::from_utf8_lossy(&output.stderr);
-    assert!(!output.status.success() && stderr.contains(message), "{command:?} must fail with `{message}`: {stderr}");
+    assert!(
+        !output.status.success() && stderr.contains(message),
+        "{command:?} must fail with `{message}`: {stderr}"
+    );
 }

@@ -27,7 +27,12 @@ pub(crate) struct Cloud {
 }
 
 impl Cloud {
-    pub(crate) fn new(config: Config, ledger: Ledger, moto: Moto, host: Arc<dyn InstanceHost>) -> Self {
+    pub(crate) fn new(
+        config: Config,
+        ledger: Ledger,
+        moto: Moto,
+        host: Arc<dyn InstanceHost>,
+    ) -> Self {
         Self {
             images: images::all_images(&config.talos_versions, &config.regions),
             ledger,
@@ -46,8 +51,11 @@ impl Cloud {
     }
 
     /// Runs a step after a delay, unless the cloud stops before.
-    pub(crate) fn later<F>(self: &Arc<Self>, delay: Duration, step: impl FnOnce(Arc<Self>) -> F + Send + 'static)
-    where
+    pub(crate) fn later<F>(
+        self: &Arc<Self>,
+        delay: Duration,
+        step: impl FnOnce(Arc<Self>) -> F + Send + 'static,
+    ) where
         F: Future<Output = ()> + Send + 'static,
     {
         let cloud = Arc::clone(self);
@@ -67,5 +75,8 @@ impl Cloud {
 
 /// Returns the account and region of a request.
 pub(crate) fn caller<'a>(request: &'a Request, account: &'a str) -> Caller<'a> {
-    Caller { account, region: &request.region }
+    Caller {
+        account,
+        region: &request.region,
+    }
 }

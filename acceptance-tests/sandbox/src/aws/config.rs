@@ -80,7 +80,12 @@ impl Default for Config {
         Self {
             regions: REGIONS.iter().map(|region| (*region).to_owned()).collect(),
             vpc_network: None,
-            talos_versions: vec!["v1.8.0".to_owned(), "v1.12.0".to_owned(), "v1.13.9".to_owned(), "v1.14.1".to_owned()],
+            talos_versions: vec![
+                "v1.8.0".to_owned(),
+                "v1.12.0".to_owned(),
+                "v1.13.9".to_owned(),
+                "v1.14.1".to_owned(),
+            ],
             credentials: vec![
                 Credentials::new("AKIASANDBOXSANDBOX00", "123456789012"),
                 Credentials::new("AKIASANDBOXOTHER0000", "210987654321"),
@@ -108,18 +113,23 @@ pub struct Credentials {
 impl Credentials {
     /// Creates an access key for an account.
     pub fn new(access_key_id: &str, account: &str) -> Self {
-        Self { access_key_id: access_key_id.to_owned(), account: account.to_owned() }
+        Self {
+            access_key_id: access_key_id.to_owned(),
+            account: account.to_owned(),
+        }
     }
 }
 
-/// Durations and delays. The defaults are short but not zero, so that code fails if it does not wait.
+/// Durations and delays. The defaults are short but not zero, so that code fails if it does not
+/// wait.
 #[derive(Clone, Debug)]
 pub struct Timing {
     /// Added to every call.
     pub latency: Duration,
     /// Until new EC2 resources and load balancers appear in Describe calls.
     pub visible_after: Duration,
-    /// Whether calls that change something fail for resources that are not visible yet, like Describe calls.
+    /// Whether calls that change something fail for resources that are not visible yet, like
+    /// Describe calls.
     pub delays_writes: bool,
     /// Until changed EC2 tags appear.
     pub tags_after: Duration,

@@ -61,16 +61,29 @@ impl Drop for Aws {
 
 impl Aws {
     /// Starts moto and the proxy, and creates the hosted zones.
-    pub async fn start(config: Config, ledger: Ledger, host: Arc<dyn InstanceHost>) -> Result<Self, Error> {
+    pub async fn start(
+        config: Config,
+        ledger: Ledger,
+        host: Arc<dyn InstanceHost>,
+    ) -> Result<Self, Error> {
         let cloud = Arc::new(Cloud::new(config, ledger, Moto::start().await?, host));
         for zone in &cloud.config.dns_zones {
             route53::create_hosted_zone(&cloud, zone).await?;
         }
-        let baseline = inventory::list(&cloud).await?.into_iter().map(|object| (object.kind, object.id)).collect();
+        let baseline = inventory::list(&cloud)
+            .await?
+            .into_iter()
+            .map(|object| (object.kind, object.id))
+            .collect();
         let (address, stop) = proxy::start(Arc::clone(&cloud)).await?;
         tokio::spawn(autoscaling::scaling::run(Arc::clone(&cloud)));
         tokio::spawn(elbv2::health_checks::run(Arc::clone(&cloud)));
-        Ok(Self { cloud, address, baseline, _stop: stop })
+        Ok(Self {
+            cloud,
+            address,
+            baseline,
+            _stop: stop,
+        })
     }
 
     /// Returns the URL of the API.
@@ -83,37 +96,46 @@ impl Aws {
         &self.cloud.config.credentials
     }
 
-    /// Returns all resources, in all accounts and regions. Excludes those from the start and those that AWS creates by itself,
-    /// such as main route tables and default security groups. Applies pending tag changes first.
+    /// Returns all resources, in all accounts and regions. Excludes those from the start and those
+    /// that AWS creates by itself, such as main route tables and default security groups. Applies
+    /// pending tag changes first.
     pub async fn inventory(&self) -> Result<Vec<Object>, Error> {
         tags::settle(&self.cloud).await;
         let mut now = inventory::list(&self.cloud).await?;
-        now.retain(|object| !self.baseline.contains(&(object.kind.clone(), object.id.clone())));
+        now.retain(|object| {
+            !self
+                .baseline
+                .contains(&(object.kind.clone(), object.id.clone()))
+        });
         Ok(now)
     }
 
-    /// Returns the addresses in the A records of a name, as Route 53 would answer. Runs the health checks that failover depends
-    /// on.
+    /// Returns the addresses in the A records of a name, as Route 53 would answer. Runs the health
+    /// checks that failover depends on.
     pub async fn resolve(&self, name: &str) -> Result<Vec<Ipv4Addr>, Error> {
         route53::resolver::resolve(&self.cloud, name).await
     }
 
-    /// Sets the rules per security group that Service Quotas reports. EC2 still enforces the default.
+    /// Sets the rules per security group that Service Quotas reports. EC2 still enforces the
+    /// default.
     pub fn report_rule_quota(&self, quota: usize) {
         self.cloud.state().rule_quota = Some(quota);
     }
 
-    /// Limits the pending and running instances of an account in a region. `None` removes the limit.
+    /// Limits the pending and running instances of an account in a region. `None` removes the
+    /// limit.
     pub fn set_instance_quota(&self, quota: Option<usize>) {
         self.cloud.state().instance_quota = quota;
     }
 
-    /// Makes Auto Scaling fail to launch Spot Instances for this reason. `None` lets it launch them again.
+    /// Makes Auto Scaling fail to launch Spot Instances for this reason. `None` lets it launch them
+    /// again.
     pub fn refuse_spot_instances(&self, reason: Option<&str>) {
         self.cloud.state().spot_refusal = reason.map(str::to_owned);
     }
 
-    /// Keeps new targets of load balancers `initial`, as AWS can for minutes. `false` starts their health checks.
+    /// Keeps new targets of load balancers `initial`, as AWS can for minutes. `false` starts their
+    /// health checks.
     pub fn hold_new_targets(&self, hold: bool) {
         self.cloud.state().holds_new_targets = hold;
     }
@@ -122,11 +144,13 @@ impl Aws {
     pub fn set_impaired(&self, instance_id: &str, since: Option<SystemTime>) {
         let mut state = self.cloud.state();
         state.impaired.remove(instance_id);
-        state.impaired.extend(since.map(|since| (instance_id.to_owned(), since.into())));
+        state
+            .impaired
+            .extend(since.map(|since| (instance_id.to_owned(), since.into())));
     }
 
-    /// Allows only what this IAM policy allows. `None` allows everything. boto3 is exempt: with it, tests act as an
-    /// administrator.
+    /// Allows only what this IAM policy allows. `None` allows everything. boto3 is exempt: with it,
+    /// tests act as an administrator.
     pub fn set_policy(&self, policy: Option<serde_json::Value>) {
         self.cloud.state().policy = policy.map(Arc::new);
     }
@@ -138,16 +162,25 @@ impl Aws {
 
     /// Publishes a page on a web server outside AWS, which AWS can read.
     pub fn publish_page(&self, url: &str, content: &str) {
-        self.cloud.state().web_pages.insert(url.to_owned(), content.to_owned());
+        self.cloud
+            .state()
+            .web_pages
+            .insert(url.to_owned(), content.to_owned());
     }
 
-    /// Returns the called actions (`ec2:DescribeAddresses`) for which moto was never compared with AWS.
+    /// Returns the called actions (`ec2:DescribeAddresses`) for which moto was never compared with
+    /// AWS.
     pub fn unreviewed(&self) -> Vec<String> {
         self.cloud.state().unreviewed.iter().cloned().collect()
     }
 
     /// Returns how many resources were created, by action (`CreateVpc`, `RunInstances`).
     pub fn created(&self) -> BTreeMap<String, usize> {
-        self.cloud.state().created.iter().map(|(action, ids)| (action.clone(), ids.len())).collect()
+        self.cloud
+            .state()
+            .created
+            .iter()
+            .map(|(action, ids)| (action.clone(), ids.len()))
+            .collect()
     }
 }

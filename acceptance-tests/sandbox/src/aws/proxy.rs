@@ -27,13 +27,20 @@ struct Lost;
 /// Starts the server. Returns its address, and a guard that stops it when dropped.
 pub(crate) async fn start(cloud: Arc<Cloud>) -> std::io::Result<(SocketAddr, DropGuard)> {
     let port = cloud.config.port;
-    http_server::start(port, service_fn(move |request| handle(Arc::clone(&cloud), request))).await
+    http_server::start(
+        port,
+        service_fn(move |request| handle(Arc::clone(&cloud), request)),
+    )
+    .await
 }
 
 async fn handle(cloud: Arc<Cloud>, request: http::Request<Incoming>) -> Result<HttpResponse, Lost> {
     let (parts, body) = request.into_parts();
     let body = body.collect().await.map_err(|_| Lost)?.to_bytes();
-    let target = parts.uri.path_and_query().map_or("/", http::uri::PathAndQuery::as_str);
+    let target = parts
+        .uri
+        .path_and_query()
+        .map_or("/", http::uri::PathAndQuery::as_str);
     let request = match Request::read(parts.method, target, parts.headers, body) {
         Ok(request) => request,
         Err(invalid) => return Ok(invalid.response().into_http()),
@@ -41,7 +48,12 @@ async fn handle(cloud: Arc<Cloud>, request: http::Request<Incoming>) -> Result<H
     // A separate task, so that the request completes even if the client disconnects.
     let work = tokio::spawn(async move {
         let service = request.service;
-        let ticket = cloud.ledger.begin(Plane::Cloud, &request.service_name, &request.action, request.detail());
+        let ticket = cloud.ledger.begin(
+            Plane::Cloud,
+            &request.service_name,
+            &request.action,
+            request.detail(),
+        );
         tokio::time::sleep(cloud.config.timing.latency).await;
         let result = match ticket.fault().await {
             Some(fault) => Err(AwsError::from_fault(&fault, service)),
@@ -72,7 +84,8 @@ impl InvalidRequest {
     fn response(self) -> Response {
         let error = match self {
             Self::Unsigned => {
-                AwsError::new("MissingAuthenticationToken", "Missing Authentication Token").with_status(StatusCode::FORBIDDEN)
+                AwsError::new("MissingAuthenticationToken", "Missing Authentication Token")
+                    .with_status(StatusCode::FORBIDDEN)
             }
             Self::NoAction => AwsError::new("MissingAction", "The request is missing an action."),
         };

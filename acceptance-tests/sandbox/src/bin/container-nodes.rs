@@ -11,7 +11,10 @@ use tracing_subscriber::EnvFilter;
 #[tokio::main]
 async fn main() -> ExitCode {
     let filter = EnvFilter::try_from_default_env().unwrap_or_else(|_| EnvFilter::new("info"));
-    tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr).init();
+    tracing_subscriber::fmt()
+        .with_env_filter(filter)
+        .with_writer(std::io::stderr)
+        .init();
     let Some(socket) = std::env::args_os().nth(1).map(PathBuf::from) else {
         tracing::error!("usage: container-nodes SOCKET");
         return ExitCode::from(2);
@@ -29,5 +32,9 @@ async fn main() -> ExitCode {
     for violation in nodes.violations() {
         tracing::error!("{violation}");
     }
-    if nodes.violations().is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    if nodes.violations().is_empty() {
+        ExitCode::SUCCESS
+    } else {
+        ExitCode::FAILURE
+    }
 }

@@ -1,8 +1,9 @@
 //! Runs in containers instead of Talos.
 //!
-//! The container provides a node's address, ports, volumes and environment, as the provider created them. The simulated node
-//! itself runs in `container-nodes`, because nodes depend on each other. They communicate through a socket in [`WORLD`], a
-//! folder that the tests mount: `A.B.sock` for containers with addresses in `A.B.0.0/16` if it exists, else `nodes.sock`.
+//! The container provides a node's address, ports, volumes and environment, as the provider created
+//! them. The simulated node itself runs in `container-nodes`, because nodes depend on each other.
+//! They communicate through a socket in [`WORLD`], a folder that the tests mount: `A.B.sock` for
+//! containers with addresses in `A.B.0.0/16` if it exists, else `nodes.sock`.
 //!
 //! A connection starts with one of these lines:
 //!
@@ -11,7 +12,10 @@
 //!
 //! `images.sh` compiles this file with `rustc`, so it only uses the standard library.
 
-#![allow(clippy::print_stderr, reason = "a container's log is its standard error")]
+#![allow(
+    clippy::print_stderr,
+    reason = "a container's log is its standard error"
+)]
 
 use std::io::{self, Read, Write};
 use std::net::{IpAddr, Shutdown, TcpListener, TcpStream, UdpSocket};
@@ -38,10 +42,22 @@ fn main() -> ExitCode {
 fn run() -> io::Result<()> {
     let set = |name: &str| env::var(name).unwrap_or_default();
     if set("PLATFORM") != "container" {
-        return Err(io::Error::other(format!("PLATFORM is `{}`, not `container`", set("PLATFORM"))));
+        return Err(io::Error::other(format!(
+            "PLATFORM is `{}`, not `container`",
+            set("PLATFORM")
+        )));
     }
     // Like Talos, whose root is read-only: these paths must be volumes or in memory.
-    for path in ["/var", "/system", "/system/state", "/run", "/tmp", "/etc/cni", "/etc/kubernetes", "/opt"] {
+    for path in [
+        "/var",
+        "/system",
+        "/system/state",
+        "/run",
+        "/tmp",
+        "/etc/cni",
+        "/etc/kubernetes",
+        "/opt",
+    ] {
         fs::write(format!("{path}/.writable"), b"")
             .map_err(|error| io::Error::other(format!("cannot write to `{path}`: {error}")))?;
     }
@@ -51,7 +67,8 @@ fn run() -> io::Result<()> {
     let id = identity()?;
     let version = set("TALOS_VERSION");
     let host = match version.as_str() {
-        // They ignore the hostname of the container (https://github.com/siderolabs/talos/pull/14417).
+        // They ignore the hostname of the container
+        // (https://github.com/siderolabs/talos/pull/14417).
         "v1.14.0" | "v1.14.1" => format!("talos-{}-{}", &id[..3], &id[3..6]),
         _ => fs::read_to_string("/etc/hostname")?.trim().to_owned(),
     };
@@ -61,7 +78,12 @@ fn run() -> io::Result<()> {
         thread::spawn(move || accept(&listener, &id, port));
     }
     let mut world = connect()?;
-    writeln!(world, "boot {id} {} {host} {version} {}", address()?, set("USERDATA"))?;
+    writeln!(
+        world,
+        "boot {id} {} {host} {version} {}",
+        address()?,
+        set("USERDATA")
+    )?;
     eprintln!("node {host} is {id}");
     // The connection stays open until the tests end.
     io::copy(&mut world, &mut io::sink())?;
@@ -75,8 +97,11 @@ fn identity() -> io::Result<String> {
     }
     let mut random = [0; 12];
     fs::File::open("/dev/urandom")?.read_exact(&mut random)?;
-    let id: String =
-        random.iter().flat_map(|byte| [byte >> 4, byte & 15]).filter_map(|half| char::from_digit(half.into(), 16)).collect();
+    let id: String = random
+        .iter()
+        .flat_map(|byte| [byte >> 4, byte & 15])
+        .filter_map(|half| char::from_digit(half.into(), 16))
+        .collect();
     fs::write(IDENTITY, &id)?;
     Ok(id)
 }
@@ -86,7 +111,11 @@ fn connect() -> io::Result<UnixStream> {
     let address = address()?.to_string();
     let network: Vec<&str> = address.split('.').take(2).collect();
     let own = format!("{WORLD}/{}.sock", network.join("."));
-    UnixStream::connect(if fs::exists(&own)? { own } else { format!("{WORLD}/nodes.sock") })
+    UnixStream::connect(if fs::exists(&own)? {
+        own
+    } else {
+        format!("{WORLD}/nodes.sock")
+    })
 }
 
 /// Returns the address of the container. Sends no packets.

@@ -1,8 +1,9 @@
 //! A simulated DigitalOcean: its API and Spaces.
 //!
-//! Comments name the source of a behavior: "API" is digitalocean/openapi, "TFD" is digitalocean/terraform-provider-digitalocean,
-//! and "docs" is the product documentation. There are no recordings, so the texts of most errors are assumed. Where the sources
-//! are silent, the simulator does what is harder for a client: names can repeat, and lists lag.
+//! Comments name the source of a behavior: "API" is digitalocean/openapi, "TFD" is
+//! digitalocean/terraform-provider-digitalocean, and "docs" is the product documentation. There are
+//! no recordings, so the texts of most errors are assumed. Where the sources are silent, the
+//! simulator does what is harder for a client: names can repeat, and lists lag.
 //!
 //! | layer | content |
 //! | --- | --- |
@@ -44,21 +45,35 @@ pub struct Sandbox {
 }
 
 impl Sandbox {
-    /// Starts this cloud alone. If `INFERADB_SCHEMA_DIR` has `digitalocean/openapi.json`, it checks every call against that.
+    /// Starts this cloud alone. If `INFERADB_SCHEMA_DIR` has `digitalocean/openapi.json`, it checks
+    /// every call against that.
     pub async fn start(config: Config) -> Result<Self, Error> {
         Self::start_at(Site::with_defaults().await?, config).await
     }
 
     pub(crate) async fn start_at(site: Arc<Site>, config: Config) -> Result<Self, Error> {
         let host = site.host(config.runs_nodes);
-        let state = Shared::new(State::new(config, host, site.nodes.schematics(), site.load_balancers(Platform::DigitalOcean)));
-        let (address, server) = server::start(state.clone(), site.ledger.clone()).await.map_err(Error::DigitalOcean)?;
+        let state = Shared::new(State::new(
+            config,
+            host,
+            site.nodes.schematics(),
+            site.load_balancers(Platform::DigitalOcean),
+        ));
+        let (address, server) = server::start(state.clone(), site.ledger.clone())
+            .await
+            .map_err(Error::DigitalOcean)?;
         let shared = state.clone();
         let traffic = ports::serve(move |_| traffic::ports(&shared.lock()));
-        Ok(Self { state, address, _stop: [server, traffic], site })
+        Ok(Self {
+            state,
+            address,
+            _stop: [server, traffic],
+            site,
+        })
     }
 
-    /// Returns the ledger. The service `digitalocean` has actions such as `GET /v2/vpcs`, and `spaces` has those of S3.
+    /// Returns the ledger. The service `digitalocean` has actions such as `GET /v2/vpcs`, and
+    /// `spaces` has those of S3.
     pub fn ledger(&self) -> &Ledger {
         &self.site.ledger
     }
@@ -73,7 +88,8 @@ impl Sandbox {
         self.site.image_factory.host()
     }
 
-    /// Returns the network that must contain all VPCs with nodes. This computer answers its addresses.
+    /// Returns the network that must contain all VPCs with nodes. This computer answers its
+    /// addresses.
     pub fn vpc_cidr(&self) -> Ipv4Net {
         self.site.network()
     }
@@ -83,14 +99,24 @@ impl Sandbox {
         let variables = [
             ("DIGITALOCEAN_API_URL", format!("http://{}", self.address)),
             ("DIGITALOCEAN_TOKEN", server::TOKEN.to_owned()),
-            ("SPACES_ENDPOINT_URL", format!("http://{}/spaces/{{{{.Region}}}}", self.address)),
+            (
+                "SPACES_ENDPOINT_URL",
+                format!("http://{}/spaces/{{{{.Region}}}}", self.address),
+            ),
             ("SPACES_ACCESS_KEY_ID", spaces::signature::KEY_ID.to_owned()),
-            ("SPACES_SECRET_ACCESS_KEY", spaces::signature::SECRET.to_owned()),
+            (
+                "SPACES_SECRET_ACCESS_KEY",
+                spaces::signature::SECRET.to_owned(),
+            ),
         ];
-        variables.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
+        variables
+            .into_iter()
+            .map(|(name, value)| (name.to_owned(), value))
+            .collect()
     }
 
-    /// Returns the team's objects. Excludes the VPCs `default-REGION`, because a region's last VPC cannot be deleted.
+    /// Returns the team's objects. Excludes the VPCs `default-REGION`, because a region's last VPC
+    /// cannot be deleted.
     pub fn inventory(&self) -> Vec<Object> {
         let state = self.state.lock();
         let object = |kind: &str, id: &str, name: &str| Object {
@@ -101,18 +127,31 @@ impl Sandbox {
             region: String::new(),
             account: TEAM.to_owned(),
         };
-        let is_default = |json: &Json| json["default"] == true && text(&json["name"]).starts_with("default-");
+        let is_default =
+            |json: &Json| json["default"] == true && text(&json["name"]).starts_with("default-");
         let objects = state.objects.iter().filter(|(_, json)| !is_default(json));
         let objects = objects.map(|((kind, id), json)| object(kind, id, text(&json["name"])));
         objects
-            .chain(state.buckets.iter().filter(|(_, bucket)| !bucket.is_foreign).map(|(name, _)| object("bucket", name, name)))
+            .chain(
+                state
+                    .buckets
+                    .iter()
+                    .filter(|(_, bucket)| !bucket.is_foreign)
+                    .map(|(name, _)| object("bucket", name, name)),
+            )
             .collect()
     }
 
-    /// Calls the API without the ledger, for out-of-band changes, which are complete at once. The error is the API's message.
+    /// Calls the API without the ledger, for out-of-band changes, which are complete at once. The
+    /// error is the API's message.
     pub fn call(&self, method: &str, path: &str, body: &Json) -> Result<Json, String> {
-        let (route, ids) = api::route(method, path).ok_or_else(|| format!("the sandbox has no `{method} {path}`"))?;
-        let request = api::Request { ids, query: &BTreeMap::new(), body };
+        let (route, ids) = api::route(method, path)
+            .ok_or_else(|| format!("the sandbox has no `{method} {path}`"))?;
+        let request = api::Request {
+            ids,
+            query: &BTreeMap::new(),
+            body,
+        };
         let mut state = self.state.lock();
         let change_time = std::mem::take(&mut state.config.change_time);
         let result = route.execute(&mut state, &request);
@@ -127,7 +166,14 @@ impl Sandbox {
 
     /// Creates or replaces a bucket in `nyc3`. That of another team allows every request.
     pub fn put_bucket(&self, name: &str, is_foreign: bool) {
-        self.state.lock().buckets.insert(name.to_owned(), Bucket { region: "nyc3".to_owned(), is_foreign, ..Bucket::default() });
+        self.state.lock().buckets.insert(
+            name.to_owned(),
+            Bucket {
+                region: "nyc3".to_owned(),
+                is_foreign,
+                ..Bucket::default()
+            },
+        );
     }
 
     /// Returns the requests and responses that the contract does not allow.

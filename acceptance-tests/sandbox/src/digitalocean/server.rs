@@ -34,11 +34,18 @@ struct Server {
 
 pub(super) async fn start(state: Shared, ledger: Ledger) -> io::Result<(SocketAddr, DropGuard)> {
     let server = Arc::new(Server { state, ledger });
-    http_server::start(0, service_fn(move |request| Arc::clone(&server).handle(request))).await
+    http_server::start(
+        0,
+        service_fn(move |request| Arc::clone(&server).handle(request)),
+    )
+    .await
 }
 
 impl Server {
-    async fn handle(self: Arc<Self>, request: Request<Incoming>) -> io::Result<Response<Full<Bytes>>> {
+    async fn handle(
+        self: Arc<Self>,
+        request: Request<Incoming>,
+    ) -> io::Result<Response<Full<Bytes>>> {
         let (parts, body) = request.into_parts();
         let body = body.collect().await.map_err(io::Error::other)?.to_bytes();
         let query = pairs(parts.uri.query().unwrap_or_default());
@@ -53,15 +60,21 @@ impl Server {
     }
 
     async fn spaces(&self, request: &spaces::Request<'_>) -> Handled {
-        let ticket =
-            self.ledger.begin(Plane::Cloud, "spaces", request.action(), json!({ "Bucket": request.bucket, "Key": request.key }));
+        let ticket = self.ledger.begin(
+            Plane::Cloud,
+            "spaces",
+            request.action(),
+            json!({ "Bucket": request.bucket, "Key": request.key }),
+        );
         let result = match ticket.fault().await {
             Some(fault) => Err(refusal(fault, Refusal::new(503, "SlowDown", ""))),
             None => spaces::execute(&mut self.state.lock(), request),
         };
         let response = result.or_else(|refusal| {
             ticket.failed(&refusal.code);
-            Response::builder().status(refusal.status).body(spaces::error(&refusal))
+            Response::builder()
+                .status(refusal.status)
+                .body(spaces::error(&refusal))
         });
         (ticket, response)
     }
@@ -70,44 +83,88 @@ impl Server {
         let method = parts.method.as_str();
         let body = &serde_json::from_slice::<Json>(body).unwrap_or_default();
         let route = api::route(method, parts.uri.path());
-        let path = route.as_ref().map_or(parts.uri.path(), |(route, _)| route.path);
+        let path = route
+            .as_ref()
+            .map_or(parts.uri.path(), |(route, _)| route.path);
         let id = route.as_ref().and_then(|(_, ids)| ids.last());
         let detail = json!({ "Name": body["name"], "ResourceId": id });
-        let ticket = self.ledger.begin(Plane::Cloud, "digitalocean", format!("{method} {path}"), detail);
+        let ticket = self.ledger.begin(
+            Plane::Cloud,
+            "digitalocean",
+            format!("{method} {path}"),
+            detail,
+        );
         let fault = ticket.fault().await;
 
         let mut state = self.state.lock();
-        let result = fault.map_or_else(|| admit(&mut state, parts), |fault| Err(refusal(fault, throttled()))).and_then(|()| {
-            let (route, ids) =
-                route.ok_or_else(|| Refusal::new(400, "not_in_sandbox", "The sandbox does not have this call."))?;
-            let response = route.execute(&mut state, &api::Request { ids, query, body })?;
-            if let Some(id) = response[route.kind].get("id") {
-                ticket.note("ResourceId", id_text(id));
-            }
-            Ok((route.status, response))
-        });
-        let (status, json) = result.unwrap_or_else(|Refusal { status, code, message }| {
-            ticket.failed(&code);
-            (status, json!({ "id": code, "message": message }))
-        });
+        let result = fault
+            .map_or_else(
+                || admit(&mut state, parts),
+                |fault| Err(refusal(fault, throttled())),
+            )
+            .and_then(|()| {
+                let (route, ids) = route.ok_or_else(|| {
+                    Refusal::new(
+                        400,
+                        "not_in_sandbox",
+                        "The sandbox does not have this call.",
+                    )
+                })?;
+                let response = route.execute(&mut state, &api::Request { ids, query, body })?;
+                if let Some(id) = response[route.kind].get("id") {
+                    ticket.note("ResourceId", id_text(id));
+                }
+                Ok((route.status, response))
+            });
+        let (status, json) = result.unwrap_or_else(
+            |Refusal {
+                 status,
+                 code,
+                 message,
+             }| {
+                ticket.failed(&code);
+                (status, json!({ "id": code, "message": message }))
+            },
+        );
         if let Some(contract) = Contract::from_env() {
             let request = contract.check_request(method, path, query, body).err();
-            state.violations.extend(request.map(|error| format!("request `{method} {path}`: {error}")));
+            state
+                .violations
+                .extend(request.map(|error| format!("request `{method} {path}`: {error}")));
             let response = contract.check_response(method, path, status, &json).err();
-            state.violations.extend(response.map(|error| format!("response to `{method} {path}`: {error}")));
+            state
+                .violations
+                .extend(response.map(|error| format!("response to `{method} {path}`: {error}")));
         }
-        let mut response = Response::builder().status(status).header("content-type", "application/json");
+        let mut response = Response::builder()
+            .status(status)
+            .header("content-type", "application/json");
         if status == 429 {
             response = response.header("retry-after", state.config.rate_limit.1.as_secs());
         }
-        (ticket, response.body(if json.is_null() { Bytes::new() } else { json.to_string().into() }))
+        (
+            ticket,
+            response.body(if json.is_null() {
+                Bytes::new()
+            } else {
+                json.to_string().into()
+            }),
+        )
     }
 }
 
 /// Checks the token and its rate limit.
 fn admit(state: &mut State, parts: &Parts) -> Result<(), Refusal> {
-    if parts.headers.get("authorization").is_none_or(|value| *value != format!("Bearer {TOKEN}")) {
-        return Err(Refusal::new(401, "unauthorized", "Unable to authenticate you."));
+    if parts
+        .headers
+        .get("authorization")
+        .is_none_or(|value| *value != format!("Bearer {TOKEN}"))
+    {
+        return Err(Refusal::new(
+            401,
+            "unauthorized",
+            "Unable to authenticate you.",
+        ));
     }
     let (limit, window) = state.config.rate_limit;
     state.recent_calls.retain(|call| call.elapsed() < window);
@@ -126,6 +183,10 @@ fn refusal(fault: Fault, throttled: Refusal) -> Refusal {
     match fault {
         Fault::Throttle => throttled,
         Fault::ServerError => Refusal::new(500, "server_error", "Unexpected server-side error"),
-        Fault::Refuse { code, message } => Refusal { status: 403, code, message },
+        Fault::Refuse { code, message } => Refusal {
+            status: 403,
+            code,
+            message,
+        },
     }
 }

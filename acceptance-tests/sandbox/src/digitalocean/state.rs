@@ -57,11 +57,19 @@ pub(super) struct Refusal {
 
 impl Refusal {
     pub(super) fn new(status: u16, code: &str, message: &str) -> Self {
-        Self { status, code: code.to_owned(), message: message.to_owned() }
+        Self {
+            status,
+            code: code.to_owned(),
+            message: message.to_owned(),
+        }
     }
 
     pub(super) fn not_found() -> Self {
-        Self::new(404, "not_found", "The resource you requested could not be found.")
+        Self::new(
+            404,
+            "not_found",
+            "The resource you requested could not be found.",
+        )
     }
 
     pub(super) fn invalid(message: &str) -> Self {
@@ -71,7 +79,11 @@ impl Refusal {
 
 /// Refuses a request unless a condition holds.
 pub(super) fn require(condition: bool, message: &str) -> Result<(), Refusal> {
-    if condition { Ok(()) } else { Err(Refusal::invalid(message)) }
+    if condition {
+        Ok(())
+    } else {
+        Err(Refusal::invalid(message))
+    }
 }
 
 #[derive(Default)]
@@ -113,7 +125,12 @@ pub(super) struct State {
 }
 
 impl State {
-    pub(super) fn new(config: Config, host: Arc<dyn InstanceHost>, schematics: Schematics, load_balancer_base: Ipv4Addr) -> Self {
+    pub(super) fn new(
+        config: Config,
+        host: Arc<dyn InstanceHost>,
+        schematics: Schematics,
+        load_balancer_base: Ipv4Addr,
+    ) -> Self {
         Self {
             config,
             host,
@@ -142,11 +159,18 @@ impl State {
     }
 
     pub(super) fn uuid(&mut self) -> String {
-        format!("{:08x}-0000-4000-8000-{:012x}", rand::random::<u32>(), self.number())
+        format!(
+            "{:08x}-0000-4000-8000-{:012x}",
+            rand::random::<u32>(),
+            self.number()
+        )
     }
 
     pub(super) fn all(&self, kind: &'static str) -> impl Iterator<Item = &Json> {
-        self.objects.iter().filter(move |(key, _)| key.0 == kind).map(|(_, object)| object)
+        self.objects
+            .iter()
+            .filter(move |(key, _)| key.0 == kind)
+            .map(|(_, object)| object)
     }
 
     pub(super) fn get(&self, kind: &'static str, id: &str) -> Option<&Json> {
@@ -154,32 +178,51 @@ impl State {
     }
 
     pub(super) fn get_mut(&mut self, kind: &'static str, id: &str) -> Result<&mut Json, Refusal> {
-        self.objects.get_mut(&(kind, id.to_owned())).ok_or_else(Refusal::not_found)
+        self.objects
+            .get_mut(&(kind, id.to_owned()))
+            .ok_or_else(Refusal::not_found)
     }
 
     pub(super) fn insert(&mut self, kind: &'static str, object: Json) -> Json {
         let key = (kind, id_text(&object["id"]));
         self.objects.insert(key.clone(), object.clone());
         self.unlisted.insert(key.clone());
-        self.after(self.config.listing_delay, move |state| state.unlisted.retain(|other| *other != key));
+        self.after(self.config.listing_delay, move |state| {
+            state.unlisted.retain(|other| *other != key)
+        });
         object
     }
 
     pub(super) fn remove(&mut self, kind: &'static str, id: &str) -> Result<Json, Refusal> {
-        let object = self.objects.remove(&(kind, id.to_owned())).ok_or_else(Refusal::not_found)?;
+        let object = self
+            .objects
+            .remove(&(kind, id.to_owned()))
+            .ok_or_else(Refusal::not_found)?;
         if let Some(vpc) = object["vpc_uuid"].as_str() {
-            self.busy_vpcs.insert(vpc.to_owned(), Instant::now() + self.config.change_time);
+            self.busy_vpcs
+                .insert(vpc.to_owned(), Instant::now() + self.config.change_time);
         }
-        // Nothing promises that a Droplet's volumes are detached when it is gone. TFD detaches them first.
-        let attached = self.all("volume").filter(|volume| items(&volume["droplet_ids"]).contains(&object["id"]));
-        for volume in attached.map(|volume| id_text(&volume["id"])).collect::<Vec<_>>() {
+        // Nothing promises that a Droplet's volumes are detached when it is gone. TFD detaches them
+        // first.
+        let attached = self
+            .all("volume")
+            .filter(|volume| items(&volume["droplet_ids"]).contains(&object["id"]));
+        for volume in attached
+            .map(|volume| id_text(&volume["id"]))
+            .collect::<Vec<_>>()
+        {
             self.complete_later("volume", volume, serde_json::json!({ "droplet_ids": [] }));
         }
         Ok(object)
     }
 
-    pub(super) fn after(&mut self, delay: Duration, change: impl FnOnce(&mut Self) + Send + 'static) {
-        self.pending.push((Instant::now() + delay, Box::new(change)));
+    pub(super) fn after(
+        &mut self,
+        delay: Duration,
+        change: impl FnOnce(&mut Self) + Send + 'static,
+    ) {
+        self.pending
+            .push((Instant::now() + delay, Box::new(change)));
     }
 
     /// Sets fields of an object when its change is complete.
@@ -203,7 +246,11 @@ impl Shared {
     /// Completes the changes that are due, and returns the state.
     pub(super) fn lock(&self) -> MutexGuard<'_, State> {
         let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        while let Some(due) = state.pending.iter().position(|(at, _)| *at <= Instant::now()) {
+        while let Some(due) = state
+            .pending
+            .iter()
+            .position(|(at, _)| *at <= Instant::now())
+        {
             let (_, change) = state.pending.remove(due);
             change(&mut state);
         }

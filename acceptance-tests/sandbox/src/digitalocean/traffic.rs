@@ -13,42 +13,68 @@ use crate::load_balancer::ports::Port;
 
 /// An empty allow list allows everyone.
 fn allows(firewall: &Json, client: IpAddr) -> bool {
-    let lists = |name: &str| items(&firewall[name]).iter().any(|entry| contains(text(entry), client));
+    let lists = |name: &str| {
+        items(&firewall[name])
+            .iter()
+            .any(|entry| contains(text(entry), client))
+    };
     !lists("deny") && (items(&firewall["allow"]).is_empty() || lists("allow"))
 }
 
 fn contains(entry: &str, client: IpAddr) -> bool {
     match entry.split_once(':') {
         Some(("ip", address)) => address.parse() == Ok(client),
-        Some(("cidr", block)) => block.parse::<IpNet>().is_ok_and(|block| block.contains(&client)),
+        Some(("cidr", block)) => block
+            .parse::<IpNet>()
+            .is_ok_and(|block| block.contains(&client)),
         _ => false,
     }
 }
 
 pub(super) fn ports(state: &State) -> BTreeMap<SocketAddrV4, Port> {
-    let number = |json: &Json| json.as_u64().and_then(|port| u16::try_from(port).ok()).unwrap_or_default();
+    let number = |json: &Json| {
+        json.as_u64()
+            .and_then(|port| u16::try_from(port).ok())
+            .unwrap_or_default()
+    };
     let mut ports = BTreeMap::new();
     for balancer in state.all("load_balancer") {
-        let Ok(address) = text(&balancer["ip"]).parse::<Ipv4Addr>() else { continue };
+        let Ok(address) = text(&balancer["ip"]).parse::<Ipv4Addr>() else {
+            continue;
+        };
         let reach = |droplet: &Json, port: &Json| {
-            let private_ip = text(&droplet["networks"]["v4"][1]["ip_address"]).parse().ok()?;
+            let private_ip = text(&droplet["networks"]["v4"][1]["ip_address"])
+                .parse()
+                .ok()?;
             allows_load_balancer(state, droplet, &balancer["id"], number(port))
                 .then(|| SocketAddrV4::new(private_ip, number(port)))
         };
-        let is_target =
-            |droplet: &&Json| items(&droplet["tags"]).contains(&balancer["tag"]) && droplet["vpc_uuid"] == balancer["vpc_uuid"];
+        let is_target = |droplet: &&Json| {
+            items(&droplet["tags"]).contains(&balancer["tag"])
+                && droplet["vpc_uuid"] == balancer["vpc_uuid"]
+        };
         for rule in items(&balancer["forwarding_rules"]) {
             // All ports share one health check (API).
-            let targets = state.all("droplet").filter(is_target).filter_map(|droplet| {
-                Some((
-                    reach(droplet, &balancer["health_check"]["port"])?,
-                    reach(droplet, &rule["target_port"]).map_or(Route::Lost, Route::To),
-                ))
-            });
+            let targets = state
+                .all("droplet")
+                .filter(is_target)
+                .filter_map(|droplet| {
+                    Some((
+                        reach(droplet, &balancer["health_check"]["port"])?,
+                        reach(droplet, &rule["target_port"]).map_or(Route::Lost, Route::To),
+                    ))
+                });
             let firewall = balancer["firewall"].clone();
-            let reject = Box::new(move |client| (!allows(&firewall, client)).then_some(Route::Lost));
-            let port = Port { reject, targets: targets.collect() };
-            ports.insert(SocketAddrV4::new(address, number(&rule["entry_port"])), port);
+            let reject =
+                Box::new(move |client| (!allows(&firewall, client)).then_some(Route::Lost));
+            let port = Port {
+                reject,
+                targets: targets.collect(),
+            };
+            ports.insert(
+                SocketAddrV4::new(address, number(&rule["entry_port"])),
+                port,
+            );
         }
     }
     ports

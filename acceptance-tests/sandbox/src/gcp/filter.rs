@@ -7,8 +7,12 @@ use serde_json::Value as Json;
 
 use super::wire::{Outcome, Refusal, require};
 
-static TERM: LazyLock<Option<Regex>> =
-    LazyLock::new(|| Regex::new(r#"^\s*(AND |OR )?\(*([\w.-]+)\s*(!=|=|:| eq | ne )\s*("[^"]*"|'[^']*'|[^\s)]+)\)*\s*"#).ok());
+static TERM: LazyLock<Option<Regex>> = LazyLock::new(|| {
+    Regex::new(
+        r#"^\s*(AND |OR )?\(*([\w.-]+)\s*(!=|=|:| eq | ne )\s*("[^"]*"|'[^']*'|[^\s)]+)\)*\s*"#,
+    )
+    .ok()
+});
 
 /// Returns the objects that match.
 pub(super) fn apply(filter: &str, objects: Vec<Json>) -> Outcome<Vec<Json>> {
@@ -17,30 +21,54 @@ pub(super) fn apply(filter: &str, objects: Vec<Json>) -> Outcome<Vec<Json>> {
     let mut uses_patterns = None;
     let mut clauses = Vec::<Vec<_>>::new();
     while !rest.is_empty() {
-        let term = TERM.as_ref().and_then(|term| term.captures(rest)).ok_or_else(invalid)?;
+        let term = TERM
+            .as_ref()
+            .and_then(|term| term.captures(rest))
+            .ok_or_else(invalid)?;
         let operator = term[3].trim();
         let value = term[4].trim_matches(['"', '\'']);
         let is_pattern = ["eq", "ne"].contains(&operator);
         // Disc, `instances.list`.
-        require(*uses_patterns.get_or_insert(is_pattern) == is_pattern, "The two types of filter expressions cannot be mixed.")?;
+        require(
+            *uses_patterns.get_or_insert(is_pattern) == is_pattern,
+            "The two types of filter expressions cannot be mixed.",
+        )?;
         let pattern = match (operator, value) {
             ("eq" | "ne", _) => format!("^(?:{value})$"),
             (":", "*") => String::new(),
             (":", _) => regex_lite::escape(value),
             _ => format!("^{}$", regex_lite::escape(value)),
         };
-        let comparison = (term[2].to_owned(), Regex::new(&pattern).map_err(|_| invalid())?, ["!=", "ne"].contains(&operator));
+        let comparison = (
+            term[2].to_owned(),
+            Regex::new(&pattern).map_err(|_| invalid())?,
+            ["!=", "ne"].contains(&operator),
+        );
         // `OR` binds more tightly than `AND` (AIP-160).
-        match clauses.last_mut().filter(|_| term.get(1).is_some_and(|word| word.as_str() == "OR ")) {
+        match clauses
+            .last_mut()
+            .filter(|_| term.get(1).is_some_and(|word| word.as_str() == "OR "))
+        {
             Some(clause) => clause.push(comparison),
             None => clauses.push(vec![comparison]),
         }
         rest = &rest[term[0].len()..];
     }
     let holds = |object: &Json, (path, pattern, is_negated): &(String, Regex, bool)| {
-        path.split('.').fold(object, |json, name| &json[name]).as_str().is_some_and(|it| pattern.is_match(it)) != *is_negated
+        path.split('.')
+            .fold(object, |json, name| &json[name])
+            .as_str()
+            .is_some_and(|it| pattern.is_match(it))
+            != *is_negated
     };
-    Ok(objects.into_iter().filter(|object| clauses.iter().all(|clause| clause.iter().any(|one| holds(object, one)))).collect())
+    Ok(objects
+        .into_iter()
+        .filter(|object| {
+            clauses
+                .iter()
+                .all(|clause| clause.iter().any(|one| holds(object, one)))
+        })
+        .collect())
 }
 
 #[cfg(test)]
@@ -51,7 +79,15 @@ mod tests {
 
     #[test]
     fn compares_fields() {
-        let count = |filter| apply(filter, vec![json!({ "name": "ab", "labels": { "x": "1" } }), json!({ "name": "b" })]);
+        let count = |filter| {
+            apply(
+                filter,
+                vec![
+                    json!({ "name": "ab", "labels": { "x": "1" } }),
+                    json!({ "name": "b" }),
+                ],
+            )
+        };
         for (filter, expected) in [
             ("", Some(2)),
             ("labels.x:*", Some(1)),
@@ -61,7 +97,11 @@ mod tests {
             ("(name eq b) (labels.x = 1)", None),
             ("name ~ b", None),
         ] {
-            assert_eq!(count(filter).ok().map(|objects| objects.len()), expected, "{filter}");
+            assert_eq!(
+                count(filter).ok().map(|objects| objects.len()),
+                expected,
+                "{filter}"
+            );
         }
     }
 }

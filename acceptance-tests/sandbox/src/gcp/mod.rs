@@ -1,8 +1,9 @@
 //! A simulated Google Cloud with one project.
 //!
-//! Comments name the source of a behavior: "Disc" is Google's discovery documents, "TFG" is hashicorp/terraform-provider-google,
-//! and "docs" is the product documentation. There are no recordings, so the texts of most errors are assumed. Where the sources
-//! are silent, the simulator does what is harder for a client: lists lag, and an object takes one operation at a time.
+//! Comments name the source of a behavior: "Disc" is Google's discovery documents, "TFG" is
+//! hashicorp/terraform-provider-google, and "docs" is the product documentation. There are no
+//! recordings, so the texts of most errors are assumed. Where the sources are silent, the simulator
+//! does what is harder for a client: lists lag, and an object takes one operation at a time.
 //!
 //! | layer | content |
 //! | --- | --- |
@@ -60,7 +61,9 @@ impl Sandbox {
     pub(crate) async fn start_at(site: Arc<Site>, config: Config) -> Result<Self, Error> {
         let host = site.host(config.runs_nodes);
         let state = Shared::new(config, host, site.load_balancers(Platform::Gcp));
-        let (address, server) = server::start(state.clone(), site.ledger.clone()).await.map_err(Error::Gcp)?;
+        let (address, server) = server::start(state.clone(), site.ledger.clone())
+            .await
+            .map_err(Error::Gcp)?;
         let shared = state.clone();
         let traffic = ports::serve(move |healthy| {
             let mut state = shared.lock();
@@ -68,10 +71,16 @@ impl Sandbox {
             compute::managers::reconcile(&mut state);
             compute::traffic::ports(&state)
         });
-        Ok(Self { state, address, _stop: [server, traffic], site })
+        Ok(Self {
+            state,
+            address,
+            _stop: [server, traffic],
+            site,
+        })
     }
 
-    /// Returns the ledger. Services and actions have the names of the discovery documents: `compute`, `instances.insert`.
+    /// Returns the ledger. Services and actions have the names of the discovery documents:
+    /// `compute`, `instances.insert`.
     pub fn ledger(&self) -> &Ledger {
         &self.site.ledger
     }
@@ -86,7 +95,8 @@ impl Sandbox {
         self.site.image_factory.host()
     }
 
-    /// Returns the network that must contain all subnets with nodes. This computer answers its addresses.
+    /// Returns the network that must contain all subnets with nodes. This computer answers its
+    /// addresses.
     pub fn vpc_cidr(&self) -> Ipv4Net {
         self.site.network()
     }
@@ -98,15 +108,34 @@ impl Sandbox {
 
     /// Returns environment variables that make providers use this sandbox.
     pub fn env(&self) -> Vec<(String, String)> {
-        let endpoint =
-            |name: &str, path: &str| (format!("GOOGLE_{name}_CUSTOM_ENDPOINT"), format!("{}{path}/v1/", self.endpoint()));
+        let endpoint = |name: &str, path: &str| {
+            (
+                format!("GOOGLE_{name}_CUSTOM_ENDPOINT"),
+                format!("{}{path}/v1/", self.endpoint()),
+            )
+        };
         let mut variables = vec![
             ("GOOGLE_PROJECT".to_owned(), PROJECT.to_owned()),
-            ("GOOGLE_OAUTH_ACCESS_TOKEN".to_owned(), tokens::ACCESS_TOKEN.to_owned()),
+            (
+                "GOOGLE_OAUTH_ACCESS_TOKEN".to_owned(),
+                tokens::ACCESS_TOKEN.to_owned(),
+            ),
             ("INFERADB_IMAGE_FACTORY".to_owned(), self.image_factory()),
         ];
-        variables.extend(["COMPUTE", "DNS", "STORAGE"].map(|name| endpoint(name, &format!("/{}", name.to_lowercase()))));
-        variables.extend(["IAM", "IAM_BETA", "IAM_CREDENTIALS", "RESOURCE_MANAGER", "SECRET_MANAGER"].map(|it| endpoint(it, "")));
+        variables.extend(
+            ["COMPUTE", "DNS", "STORAGE"]
+                .map(|name| endpoint(name, &format!("/{}", name.to_lowercase()))),
+        );
+        variables.extend(
+            [
+                "IAM",
+                "IAM_BETA",
+                "IAM_CREDENTIALS",
+                "RESOURCE_MANAGER",
+                "SECRET_MANAGER",
+            ]
+            .map(|it| endpoint(it, "")),
+        );
         variables
     }
 
@@ -118,8 +147,9 @@ impl Sandbox {
         })
     }
 
-    /// Returns the project's objects and the roles that were granted in it. `region` is the scope, such as `zones/us-east4-a`.
-    /// Excludes deleted custom roles and workload identity pools, which stay for weeks.
+    /// Returns the project's objects and the roles that were granted in it. `region` is the scope,
+    /// such as `zones/us-east4-a`. Excludes deleted custom roles and workload identity pools, which
+    /// stay for weeks.
     pub fn inventory(&self) -> Vec<Object> {
         let state = self.state.lock();
         let object = |kind: String, name: &str, region: &str, json: &Json| Object {
@@ -130,27 +160,51 @@ impl Sandbox {
             region: region.to_owned(),
             account: PROJECT.to_owned(),
         };
-        let is_deleted =
-            |key: &str| state.objects.get(key).is_some_and(|json| json["state"] == "DELETED" || json["deleted"] == true);
-        let own = state.objects.iter().filter(|(_, json)| json.get("projectNumber").is_none_or(|it| it == PROJECT_NUMBER));
+        let is_deleted = |key: &str| {
+            state
+                .objects
+                .get(key)
+                .is_some_and(|json| json["state"] == "DELETED" || json["deleted"] == true)
+        };
+        let own = state.objects.iter().filter(|(_, json)| {
+            json.get("projectNumber")
+                .is_none_or(|it| it == PROJECT_NUMBER)
+        });
         let existing = own.filter(|(key, _)| !is_deleted(key) && !is_deleted(scope_of(key)));
-        let objects = existing.map(|(key, json)| object(singular(kind_of(key)), last_part(key), scope_of(key), json));
-        let grants = iam::policies::grants(&state).into_iter().map(|(role, member)| format!("{role} {member}"));
-        objects.chain(grants.map(|name| object("role-binding".to_owned(), &name, "", &Json::Null))).collect()
+        let objects = existing
+            .map(|(key, json)| object(singular(kind_of(key)), last_part(key), scope_of(key), json));
+        let grants = iam::policies::grants(&state)
+            .into_iter()
+            .map(|(role, member)| format!("{role} {member}"));
+        objects
+            .chain(grants.map(|name| object("role-binding".to_owned(), &name, "", &Json::Null)))
+            .collect()
     }
 
     /// Returns the names of the instances whose user data every viewer of the project can read.
     pub fn instances_with_user_data(&self) -> Vec<String> {
         let state = self.state.lock();
-        let exposed = state.all("instances").filter(|(_, it)| !compute::instances::metadata(it, "user-data").is_empty());
+        let exposed = state
+            .all("instances")
+            .filter(|(_, it)| !compute::instances::metadata(it, "user-data").is_empty());
         exposed.map(|(key, _)| last_part(key).to_owned()).collect()
     }
 
-    /// Calls an API without the ledger, for out-of-band changes, which are complete at once. A relative path is one of Compute
-    /// Engine, such as `global/networks`. The error has the status, reason and message, also of an operation.
+    /// Calls an API without the ledger, for out-of-band changes, which are complete at once. A
+    /// relative path is one of Compute Engine, such as `global/networks`. The error has the status,
+    /// reason and message, also of an operation.
     pub fn call(&self, method: &str, path: &str, body: &Json) -> Result<Json, String> {
-        let path = if path.starts_with('/') { path.to_owned() } else { format!("/compute/v1/projects/{PROJECT}/{path}") };
-        let request = Request::new(method, &path, http::HeaderMap::new(), body.to_string().into());
+        let path = if path.starts_with('/') {
+            path.to_owned()
+        } else {
+            format!("/compute/v1/projects/{PROJECT}/{path}")
+        };
+        let request = Request::new(
+            method,
+            &path,
+            http::HeaderMap::new(),
+            body.to_string().into(),
+        );
         let result = {
             let mut state = self.state.lock();
             let config = state.config.clone();
@@ -162,8 +216,14 @@ impl Sandbox {
         match result.map_err(|it| format!("{} {}: {}", it.status, it.reason, it.message))? {
             Reply::Json(json) => {
                 let state = self.state.lock();
-                let failed = state.hidden.operations.values().find(|it| it["name"] == json["name"] && it["error"].is_object());
-                failed.map_or(Ok(json), |operation| Err(format!("operation: {}", operation["error"])))
+                let failed = state
+                    .hidden
+                    .operations
+                    .values()
+                    .find(|it| it["name"] == json["name"] && it["error"].is_object());
+                failed.map_or(Ok(json), |operation| {
+                    Err(format!("operation: {}", operation["error"]))
+                })
             }
             Reply::Content(content) => Ok(String::from_utf8_lossy(&content).into()),
             Reply::Empty(..) => Ok(Json::Null),
@@ -178,10 +238,14 @@ impl Sandbox {
     /// Creates a bucket of another project, which allows every request.
     pub fn put_foreign_bucket(&self, name: &str) {
         let bucket = json!({ "name": name, "projectNumber": "999999999999", "location": "US-EAST4", "metageneration": "1" });
-        self.state.lock().objects.insert(format!("b/{name}"), bucket);
+        self.state
+            .lock()
+            .objects
+            .insert(format!("b/{name}"), bucket);
     }
 
-    /// Returns the calls that the discovery documents do not allow, and those that Google would accept although they do harm.
+    /// Returns the calls that the discovery documents do not allow, and those that Google would
+    /// accept although they do harm.
     pub fn violations(&self) -> Vec<String> {
         self.state.lock().violations.clone()
     }
@@ -198,5 +262,12 @@ fn singular(collection: &str) -> String {
         "targetTcpProxies" => "targetTcpProxy",
         other => other.trim_end_matches('s'),
     };
-    name.chars().flat_map(|it| it.is_uppercase().then_some('-').into_iter().chain(it.to_lowercase())).collect()
+    name.chars()
+        .flat_map(|it| {
+            it.is_uppercase()
+                .then_some('-')
+                .into_iter()
+                .chain(it.to_lowercase())
+        })
+        .collect()
 }

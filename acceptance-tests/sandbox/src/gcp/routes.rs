@@ -112,13 +112,31 @@ pub(super) struct Route {
 impl Route {
     pub(super) fn find(request: &Request) -> Option<Self> {
         ROUTES.iter().find_map(|(service, start, methods)| {
-            let fits = |verb: &str, rest: &str| verb == request.method && request.matches(&format!("{start}{rest}"));
-            let &(action, _, rest, method) = methods.iter().find(|(_, verb, rest, _)| fits(verb, rest))?;
-            let path = if rest.contains(':') { request.path.rsplit_once(':')?.0 } else { &request.path };
+            let fits = |verb: &str, rest: &str| {
+                verb == request.method && request.matches(&format!("{start}{rest}"))
+            };
+            let &(action, _, rest, method) =
+                methods.iter().find(|(_, verb, rest, _)| fits(verb, rest))?;
+            let path = if rest.contains(':') {
+                request.path.rsplit_once(':')?.0
+            } else {
+                &request.path
+            };
             let path = path.split_once("/v1/").unwrap_or_default().1;
-            let (project, key) = path.strip_prefix("projects/").map(|it| it.split_once('/').unwrap_or((it, ""))).unzip();
-            let project = project.filter(|project| *project != "-" || !start.ends_with("/serviceAccounts")).map(str::to_owned);
-            Some(Self { service, action, key: decode(&key.unwrap_or(path).replace('+', "%2B")), project, method })
+            let (project, key) = path
+                .strip_prefix("projects/")
+                .map(|it| it.split_once('/').unwrap_or((it, "")))
+                .unzip();
+            let project = project
+                .filter(|project| *project != "-" || !start.ends_with("/serviceAccounts"))
+                .map(str::to_owned);
+            Some(Self {
+                service,
+                action,
+                key: decode(&key.unwrap_or(path).replace('+', "%2B")),
+                project,
+                method,
+            })
         })
     }
 

@@ -99,7 +99,8 @@ pub(super) struct State {
     pub(super) host: Arc<dyn InstanceHost>,
     /// The last external address that was reserved.
     pub(super) last_address: Ipv4Addr,
-    /// As the APIs return them, by their path in the project: `global/networks/NAME`, `secrets/NAME`.
+    /// As the APIs return them, by their path in the project: `global/networks/NAME`,
+    /// `secrets/NAME`.
     pub(super) objects: BTreeMap<String, Json>,
     pub(super) hidden: Hidden,
     pub(super) violations: Vec<String>,
@@ -133,29 +134,48 @@ impl State {
     }
 
     pub(super) fn all<'a>(&'a self, kind: &'a str) -> impl Iterator<Item = (&'a String, &'a Json)> {
-        self.objects.iter().filter(move |(key, _)| kind_of(key) == kind)
+        self.objects
+            .iter()
+            .filter(move |(key, _)| kind_of(key) == kind)
     }
 
     /// Returns the objects that lists show, in one scope or in all.
     pub(super) fn listed(&self, kind: &str, scope: Option<&str>) -> Vec<Json> {
-        let is_listed = |key: &str| scope.is_none_or(|scope| scope_of(key) == scope) && !self.hidden.unlisted.contains(key);
-        self.all(kind).filter(|(key, _)| is_listed(key)).map(|(_, object)| object.clone()).collect()
+        let is_listed = |key: &str| {
+            scope.is_none_or(|scope| scope_of(key) == scope) && !self.hidden.unlisted.contains(key)
+        };
+        self.all(kind)
+            .filter(|(key, _)| is_listed(key))
+            .map(|(_, object)| object.clone())
+            .collect()
     }
 
     pub(super) fn get(&self, key: &str) -> Outcome<&Json> {
-        self.objects.get(key).ok_or_else(|| Refusal::not_found(&full_name(key)))
+        self.objects
+            .get(key)
+            .ok_or_else(|| Refusal::not_found(&full_name(key)))
     }
 
     pub(super) fn get_mut(&mut self, key: &str) -> Outcome<&mut Json> {
-        self.objects.get_mut(key).ok_or_else(|| Refusal::not_found(&full_name(key)))
+        self.objects
+            .get_mut(key)
+            .ok_or_else(|| Refusal::not_found(&full_name(key)))
     }
 
     pub(super) fn operation(&self, key: &str) -> Outcome {
-        self.hidden.operations.get(key).cloned().ok_or_else(|| Refusal::not_found(&full_name(key)))
+        self.hidden
+            .operations
+            .get(key)
+            .cloned()
+            .ok_or_else(|| Refusal::not_found(&full_name(key)))
     }
 
     pub(super) fn check_unused(&self, key: &str) -> Outcome<()> {
-        if self.objects.contains_key(key) { Err(Refusal::exists(&full_name(key))) } else { Ok(()) }
+        if self.objects.contains_key(key) {
+            Err(Refusal::exists(&full_name(key)))
+        } else {
+            Ok(())
+        }
     }
 
     pub(super) fn insert(&mut self, key: &str, object: Json) -> Outcome {
@@ -163,7 +183,9 @@ impl State {
         let key = key.to_owned();
         self.objects.insert(key.clone(), object.clone());
         self.hidden.unlisted.insert(key.clone());
-        self.after(self.config.listing_delay, move |state| state.hidden.unlisted.retain(|other| *other != key));
+        self.after(self.config.listing_delay, move |state| {
+            state.hidden.unlisted.retain(|other| *other != key)
+        });
         Ok(object)
     }
 
@@ -177,19 +199,35 @@ impl State {
         self.hidden.policies.remove(key);
         self.hidden.versions.remove(key);
         self.hidden.managed.remove(key);
-        self.hidden.members.retain(|(group, instance)| group != key && instance != key);
+        self.hidden
+            .members
+            .retain(|(group, instance)| group != key && instance != key);
     }
 
     pub(super) fn members<'a>(&'a self, group: &'a str) -> impl Iterator<Item = &'a String> {
-        self.hidden.members.iter().filter(move |(other, _)| other == group).map(|(_, instance)| instance)
+        self.hidden
+            .members
+            .iter()
+            .filter(move |(other, _)| other == group)
+            .map(|(_, instance)| instance)
     }
 
-    pub(super) fn after(&mut self, delay: Duration, change: impl FnOnce(&mut Self) + Send + 'static) {
-        self.hidden.pending.push((Instant::now() + delay, Box::new(change)));
+    pub(super) fn after(
+        &mut self,
+        delay: Duration,
+        change: impl FnOnce(&mut Self) + Send + 'static,
+    ) {
+        self.hidden
+            .pending
+            .push((Instant::now() + delay, Box::new(change)));
     }
 
     /// Makes a change when an operation that starts now ends.
-    pub(super) fn later(&mut self, key: &str, change: impl FnOnce(&mut Self, &str) + Send + 'static) {
+    pub(super) fn later(
+        &mut self,
+        key: &str,
+        change: impl FnOnce(&mut Self, &str) + Send + 'static,
+    ) {
         let key = key.to_owned();
         self.after(self.config.change_time, move |state| change(state, &key));
     }
@@ -205,7 +243,9 @@ impl State {
     /// Marks an object as not ready while an operation runs.
     pub(super) fn occupy(&mut self, key: &str) {
         self.hidden.busy.insert(key.to_owned());
-        self.later(key, |state, key| state.hidden.busy.retain(|other| other != key));
+        self.later(key, |state, key| {
+            state.hidden.busy.retain(|other| other != key)
+        });
     }
 }
 
@@ -215,7 +255,14 @@ pub(super) struct Shared(Arc<Mutex<State>>);
 impl Shared {
     pub(super) fn new(config: Config, host: Arc<dyn InstanceHost>, last_address: Ipv4Addr) -> Self {
         let (objects, hidden, violations) = Default::default();
-        Self(Arc::new(Mutex::new(State { config, host, last_address, objects, hidden, violations })))
+        Self(Arc::new(Mutex::new(State {
+            config,
+            host,
+            last_address,
+            objects,
+            hidden,
+            violations,
+        })))
     }
 
     /// Completes the changes that are due, and returns the state.

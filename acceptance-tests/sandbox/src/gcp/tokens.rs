@@ -25,18 +25,35 @@ pub(super) fn check(request: &Request) -> Outcome<()> {
     }
     match request.header("authorization").strip_prefix("Bearer ") {
         Some(ACCESS_TOKEN) => Ok(()),
-        Some(FEDERATED_TOKEN) => Err(Refusal::new(403, "forbidden", "The caller does not have permission")),
-        _ => Err(Refusal::new(401, "authError", "Request had invalid authentication credentials.")),
+        Some(FEDERATED_TOKEN) => Err(Refusal::new(
+            403,
+            "forbidden",
+            "The caller does not have permission",
+        )),
+        _ => Err(Refusal::new(
+            401,
+            "authError",
+            "Request had invalid authentication credentials.",
+        )),
     }
 }
 
 /// Takes a form or JSON.
 pub(super) fn refresh(_: &mut State, request: &Request, _: &str) -> Outcome {
     let form = json!(pairs(&String::from_utf8_lossy(&request.bytes)));
-    if [&form, &request.body].iter().any(|it| it["grant_type"] == "refresh_token" && it["refresh_token"] == REFRESH_TOKEN) {
-        return Ok(json!({ "access_token": ACCESS_TOKEN, "token_type": "Bearer", "expires_in": 3599 }));
+    if [&form, &request.body]
+        .iter()
+        .any(|it| it["grant_type"] == "refresh_token" && it["refresh_token"] == REFRESH_TOKEN)
+    {
+        return Ok(
+            json!({ "access_token": ACCESS_TOKEN, "token_type": "Bearer", "expires_in": 3599 }),
+        );
     }
-    Err(Refusal::new(400, "invalid_grant", "Token has been expired or revoked."))
+    Err(Refusal::new(
+        400,
+        "invalid_grant",
+        "Token has been expired or revoked.",
+    ))
 }
 
 pub(super) fn impersonate(state: &mut State, request: &Request, key: &str) -> Outcome {
@@ -49,24 +66,51 @@ pub(super) fn impersonate(state: &mut State, request: &Request, key: &str) -> Ou
 /// Exchanges the token of a pod (Disc, `GoogleIdentityStsV1ExchangeTokenRequest`).
 pub(super) fn exchange(state: &mut State, request: &Request, _: &str) -> Outcome {
     let audience = text(&request.body["audience"]);
-    let key = audience.strip_prefix(&format!("//iam.googleapis.com/projects/{PROJECT_NUMBER}/")).unwrap_or_default();
-    let active = |key: &str| state.objects.get(key).filter(|it| it["state"] == "ACTIVE" && it["disabled"] != true);
+    let key = audience
+        .strip_prefix(&format!("//iam.googleapis.com/projects/{PROJECT_NUMBER}/"))
+        .unwrap_or_default();
+    let active = |key: &str| {
+        state
+            .objects
+            .get(key)
+            .filter(|it| it["state"] == "ACTIVE" && it["disabled"] != true)
+    };
     let provider = active(scope_of(key)).and(active(key));
-    let oidc = &provider.ok_or_else(|| Refusal::new(400, "invalid_target", "The provider is deleted or disabled."))?["oidc"];
+    let oidc = &provider.ok_or_else(|| {
+        Refusal::new(
+            400,
+            "invalid_target",
+            "The provider is deleted or disabled.",
+        )
+    })?["oidc"];
     let refuse = |message| Refusal::new(400, "invalid_grant", message);
     let claims = verify(text(&request.body["subjectToken"]), text(&oidc["jwksJson"]));
     let claims = claims.ok_or_else(|| refuse("Unable to verify the ID Token signature."))?;
     let default = json!([audience, format!("https:{audience}")]);
     let allowed = items(oidc.get("allowedAudiences").unwrap_or(&default));
     let problems = [
-        (claims["iss"] != oidc["issuerUri"], "The issuer in ID Token does not match the expected one."),
-        (!items(&claims["aud"]).iter().any(|it| allowed.contains(it)), "The audience in ID Token does not match."),
-        (claims["exp"].as_i64() < Some(OffsetDateTime::now_utc().unix_timestamp()), "The ID Token has expired."),
-        (text(&claims["sub"]).len() > 127, "The size of google.subject exceeds the 127 bytes limit."),
+        (
+            claims["iss"] != oidc["issuerUri"],
+            "The issuer in ID Token does not match the expected one.",
+        ),
+        (
+            !items(&claims["aud"]).iter().any(|it| allowed.contains(it)),
+            "The audience in ID Token does not match.",
+        ),
+        (
+            claims["exp"].as_i64() < Some(OffsetDateTime::now_utc().unix_timestamp()),
+            "The ID Token has expired.",
+        ),
+        (
+            text(&claims["sub"]).len() > 127,
+            "The size of google.subject exceeds the 127 bytes limit.",
+        ),
     ];
     match problems.into_iter().find(|(applies, _)| *applies) {
         Some((_, message)) => Err(refuse(message)),
-        None => Ok(json!({ "access_token": FEDERATED_TOKEN, "token_type": "Bearer", "expires_in": 3599 })),
+        None => Ok(
+            json!({ "access_token": FEDERATED_TOKEN, "token_type": "Bearer", "expires_in": 3599 }),
+        ),
     }
 }
 
@@ -78,8 +122,18 @@ fn verify(token: &str, keys: &str) -> Option<Json> {
     let (header, claims) = signed.split_once('.')?;
     let header = parse(header)?;
     let keys = keys.parse::<Json>().ok()?;
-    let key = items(&keys["keys"]).iter().find(|key| key["kid"] == header["kid"])?;
-    let key = RsaPublicKeyComponents { n: decode(text(&key["n"]))?, e: decode(text(&key["e"]))? };
-    key.verify(&RSA_PKCS1_2048_8192_SHA256, signed.as_bytes(), &decode(signature)?).ok()?;
+    let key = items(&keys["keys"])
+        .iter()
+        .find(|key| key["kid"] == header["kid"])?;
+    let key = RsaPublicKeyComponents {
+        n: decode(text(&key["n"]))?,
+        e: decode(text(&key["e"]))?,
+    };
+    key.verify(
+        &RSA_PKCS1_2048_8192_SHA256,
+        signed.as_bytes(),
+        &decode(signature)?,
+    )
+    .ok()?;
     parse(claims)
 }

@@ -34,8 +34,18 @@ pub(super) struct Request {
 impl Request {
     pub(super) fn new(method: &str, target: &str, headers: HeaderMap, bytes: Bytes) -> Self {
         let (path, query) = target.split_once('?').unwrap_or((target, ""));
-        let body = serde_json::from_slice(&bytes).ok().filter(Json::is_object).unwrap_or_default();
-        Self { method: method.to_owned(), path: path.to_owned(), query: pairs(query), headers, bytes, body }
+        let body = serde_json::from_slice(&bytes)
+            .ok()
+            .filter(Json::is_object)
+            .unwrap_or_default();
+        Self {
+            method: method.to_owned(),
+            path: path.to_owned(),
+            query: pairs(query),
+            headers,
+            bytes,
+            body,
+        }
     }
 
     pub(super) fn parameter(&self, name: &str) -> &str {
@@ -43,24 +53,35 @@ impl Request {
     }
 
     pub(super) fn header(&self, name: &str) -> &str {
-        self.headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default()
+        self.headers
+            .get(name)
+            .and_then(|value| value.to_str().ok())
+            .unwrap_or_default()
     }
 
     /// Whether the path has this pattern, such as `/v1/secrets/*:access`.
     pub(super) fn matches(&self, pattern: &str) -> bool {
-        let is_value = |value: &str| !value.is_empty() && (!value.contains(':') || !pattern.starts_with("/v1/"));
+        let is_value = |value: &str| {
+            !value.is_empty() && (!value.contains(':') || !pattern.starts_with("/v1/"))
+        };
         let fits = |(expected, actual): (&str, &str)| match expected.strip_prefix('*') {
             Some(verb) => actual.strip_suffix(verb).is_some_and(is_value),
             None => expected == actual,
         };
-        pattern.split('/').count() == self.path.split('/').count() && pattern.split('/').zip(self.path.split('/')).all(fits)
+        pattern.split('/').count() == self.path.split('/').count()
+            && pattern.split('/').zip(self.path.split('/')).all(fits)
     }
 
     /// Returns the requested page of a list, under the given key.
     pub(super) fn page(&self, key: &str, all: &[Json], limit: usize) -> Json {
-        let asked = ["maxResults", "pageSize"].iter().find_map(|name| self.parameter(name).parse().ok().filter(|size| *size > 0));
+        let asked = ["maxResults", "pageSize"]
+            .iter()
+            .find_map(|name| self.parameter(name).parse().ok().filter(|size| *size > 0));
         // Tokens count from the end, so that clients can delete what they have seen.
-        let start = self.parameter("pageToken").parse().map_or(0, |rest| all.len().saturating_sub(rest));
+        let start = self
+            .parameter("pageToken")
+            .parse()
+            .map_or(0, |rest| all.len().saturating_sub(rest));
         let end = all.len().min(start + asked.unwrap_or(limit).min(limit));
         json!({ key: all[start..end], "nextPageToken": (end < all.len()).then(|| (all.len() - end).to_string()) })
     }
@@ -87,11 +108,19 @@ pub(super) struct Refusal {
 
 impl Refusal {
     pub(super) fn new(status: u16, reason: &str, message: impl Into<String>) -> Self {
-        Self { status, reason: reason.to_owned(), message: message.into(), is_late: false }
+        Self {
+            status,
+            reason: reason.to_owned(),
+            message: message.into(),
+            is_late: false,
+        }
     }
 
     pub(super) fn late(status: u16, code: &str, message: impl Into<String>) -> Self {
-        Self { is_late: true, ..Self::new(status, code, message) }
+        Self {
+            is_late: true,
+            ..Self::new(status, code, message)
+        }
     }
 
     pub(super) fn invalid(message: impl Into<String>) -> Self {
@@ -99,20 +128,37 @@ impl Refusal {
     }
 
     pub(super) fn not_found(name: &str) -> Self {
-        Self::new(404, "notFound", format!("The resource '{name}' was not found"))
+        Self::new(
+            404,
+            "notFound",
+            format!("The resource '{name}' was not found"),
+        )
     }
 
     pub(super) fn exists(name: &str) -> Self {
-        Self::new(409, "alreadyExists", format!("The resource '{name}' already exists"))
+        Self::new(
+            409,
+            "alreadyExists",
+            format!("The resource '{name}' already exists"),
+        )
     }
 
     pub(super) fn unsupported(what: &str) -> Self {
-        Self::new(400, "notInSandbox", format!("The sandbox does not have {what}."))
+        Self::new(
+            400,
+            "notInSandbox",
+            format!("The sandbox does not have {what}."),
+        )
     }
 
     /// The older APIs have a list of reasons, and the newer ones a gRPC status.
     pub(super) fn body(&self, service: &str) -> Json {
-        let Self { status, reason, message, .. } = self;
+        let Self {
+            status,
+            reason,
+            message,
+            ..
+        } = self;
         if service == "oauth2" || service == "sts" {
             return json!({ "error": reason, "error_description": message });
         }
@@ -137,32 +183,53 @@ impl Refusal {
 
 /// Refuses a request unless a condition holds.
 pub(super) fn require(condition: bool, message: &str) -> Outcome<()> {
-    if condition { Ok(()) } else { Err(Refusal::invalid(message)) }
+    if condition {
+        Ok(())
+    } else {
+        Err(Refusal::invalid(message))
+    }
 }
 
 pub(super) fn check_project(project: &str) -> Outcome<()> {
     if [PROJECT, PROJECT_NUMBER].contains(&project) {
         return Ok(());
     }
-    Err(Refusal::new(403, "forbidden", format!("Permission denied on resource project {project}.")))
+    Err(Refusal::new(
+        403,
+        "forbidden",
+        format!("Permission denied on resource project {project}."),
+    ))
 }
 
 /// Whether a text has only lower-case letters, digits and these characters.
 pub(super) fn is_lower_case(text: &str, others: &str) -> bool {
-    text.chars().all(|it| it.is_ascii_lowercase() || it.is_ascii_digit() || others.contains(it))
+    text.chars()
+        .all(|it| it.is_ascii_lowercase() || it.is_ascii_digit() || others.contains(it))
 }
 
 /// Whether a name follows RFC 1035.
 pub(super) fn is_name(name: &str) -> bool {
-    name.len() <= 63 && name.starts_with(char::is_alphabetic) && !name.ends_with('-') && is_lower_case(name, "-")
+    name.len() <= 63
+        && name.starts_with(char::is_alphabetic)
+        && !name.ends_with('-')
+        && is_lower_case(name, "-")
 }
 
 /// Docs, "Requirements for labels".
 pub(super) fn check_labels(labels: &Json) -> Outcome<()> {
     let fits = |text: &str| text.len() <= 63 && is_lower_case(text, "-_");
-    require(fields(labels).count() <= 64, "A resource can have at most 64 labels.")?;
-    let invalid = fields(labels).find(|(key, value)| !(key.starts_with(char::is_alphabetic) && fits(key) && fits(text(value))));
-    invalid.map_or(Ok(()), |(key, _)| Err(Refusal::invalid(format!("Label '{key}' violates format constraints."))))
+    require(
+        fields(labels).count() <= 64,
+        "A resource can have at most 64 labels.",
+    )?;
+    let invalid = fields(labels).find(|(key, value)| {
+        !(key.starts_with(char::is_alphabetic) && fits(key) && fits(text(value)))
+    });
+    invalid.map_or(Ok(()), |(key, _)| {
+        Err(Refusal::invalid(format!(
+            "Label '{key}' violates format constraints."
+        )))
+    })
 }
 
 /// Returns a new fingerprint or etag.
@@ -171,7 +238,9 @@ pub(super) fn fingerprint() -> Json {
 }
 
 pub(super) fn now() -> String {
-    OffsetDateTime::now_utc().format(&Rfc3339).unwrap_or_default()
+    OffsetDateTime::now_utc()
+        .format(&Rfc3339)
+        .unwrap_or_default()
 }
 
 pub(super) fn last_part(path: &str) -> &str {
@@ -184,7 +253,8 @@ pub(super) fn prune(json: &mut Json) {
         Json::Array(list) => list.iter_mut().for_each(prune),
         Json::Object(object) => object.retain(|name, value| {
             prune(value);
-            let is_empty_map = ["labels", "annotations"].contains(&name.as_str()) && fields(value).next().is_none();
+            let is_empty_map = ["labels", "annotations"].contains(&name.as_str())
+                && fields(value).next().is_none();
             !(value.is_null() || value.as_array().is_some_and(Vec::is_empty) || is_empty_map)
         }),
         _ => {}
@@ -204,11 +274,24 @@ pub(super) fn patch(object: &mut Json, changes: &Json) {
 }
 
 /// Replaces the fields in an update mask, which must be among the mutable ones.
-pub(super) fn update(object: &mut Json, changes: &Json, mask: &str, mutable: &[&str]) -> Outcome<()> {
+pub(super) fn update(
+    object: &mut Json,
+    changes: &Json,
+    mask: &str,
+    mutable: &[&str],
+) -> Outcome<()> {
     for path in mask.split(',') {
-        let known = mutable.iter().find(|known| known.eq_ignore_ascii_case(&path.replace('_', "")));
-        let known = known.ok_or_else(|| Refusal::invalid(format!("The update mask has the invalid path '{path}'.")))?;
-        let (target, value) = known.split('.').fold((&mut *object, changes), |(to, from), name| (&mut to[name], &from[name]));
+        let known = mutable
+            .iter()
+            .find(|known| known.eq_ignore_ascii_case(&path.replace('_', "")));
+        let known = known.ok_or_else(|| {
+            Refusal::invalid(format!("The update mask has the invalid path '{path}'."))
+        })?;
+        let (target, value) = known
+            .split('.')
+            .fold((&mut *object, changes), |(to, from), name| {
+                (&mut to[name], &from[name])
+            });
         target.clone_from(value);
     }
     Ok(())

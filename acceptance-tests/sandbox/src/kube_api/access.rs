@@ -12,7 +12,8 @@ use super::request::{Request, Target};
 /// Members have all permissions.
 const MASTERS: &str = "system:masters";
 
-/// Paths that every authenticated user can read (`system:public-info-viewer` and `system:discovery`).
+/// Paths that every authenticated user can read (`system:public-info-viewer` and
+/// `system:discovery`).
 const PUBLIC: [&str; 6] = ["/healthz", "/livez", "/readyz", "/version", "/api", "/apis"];
 
 /// User in a client certificate.
@@ -26,13 +27,27 @@ pub(super) struct User {
 
 impl User {
     /// Returns the user, or `None` without a client certificate of the cluster's CA.
-    pub(super) fn of(chain: Option<&[CertificateDer<'_>]>, clients: &Arc<dyn ClientCertVerifier>) -> Option<Self> {
+    pub(super) fn of(
+        chain: Option<&[CertificateDer<'_>]>,
+        clients: &Arc<dyn ClientCertVerifier>,
+    ) -> Option<Self> {
         let (certificate, intermediates) = chain?.split_first()?;
-        clients.verify_client_cert(certificate, intermediates, UnixTime::now()).ok()?;
+        clients
+            .verify_client_cert(certificate, intermediates, UnixTime::now())
+            .ok()?;
         let (_, parsed) = x509_parser::parse_x509_certificate(certificate).ok()?;
         let subject = parsed.subject();
-        let name = subject.iter_common_name().next().and_then(|name| name.as_str().ok()).unwrap_or_default().to_owned();
-        let groups = subject.iter_organization().filter_map(|group| group.as_str().ok()).map(str::to_owned).collect();
+        let name = subject
+            .iter_common_name()
+            .next()
+            .and_then(|name| name.as_str().ok())
+            .unwrap_or_default()
+            .to_owned();
+        let groups = subject
+            .iter_organization()
+            .filter_map(|group| group.as_str().ok())
+            .map(str::to_owned)
+            .collect();
         Some(Self { name, groups })
     }
 }
@@ -44,7 +59,10 @@ pub(super) fn check(user: Option<&User>, request: &Request) -> Result<(), Status
         return Ok(());
     }
     let path = request.path();
-    let below = |public: &str| path.strip_prefix(public).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'));
+    let below = |public: &str| {
+        path.strip_prefix(public)
+            .is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+    };
     if let Target::Objects(objects) = request.target() {
         let resource = objects.resource;
         let what = match &objects.name {
@@ -56,17 +74,30 @@ pub(super) fn check(user: Option<&User>, request: &Request) -> Result<(), Status
             None => "at the cluster scope".to_owned(),
         };
         let message = format!(
-            "{what} is forbidden: User \"{}\" cannot {} resource \"{}\" in API group \"{}\" {scope}",
+            "{what} is forbidden: User \"{}\" cannot {} resource \"{}\" in API group \"{}\" \
+             {scope}",
             user.name,
             request.verb(),
             objects.resource_and_part(),
             resource.group(),
         );
-        return Err(StatusError::new(StatusCode::FORBIDDEN, "Forbidden", message));
+        return Err(StatusError::new(
+            StatusCode::FORBIDDEN,
+            "Forbidden",
+            message,
+        ));
     }
     if request.verb() == "get" && PUBLIC.into_iter().any(below) {
         return Ok(());
     }
-    let message = format!("forbidden: User \"{}\" cannot {} path \"{path}\"", user.name, request.verb());
-    Err(StatusError::new(StatusCode::FORBIDDEN, "Forbidden", message))
+    let message = format!(
+        "forbidden: User \"{}\" cannot {} path \"{path}\"",
+        user.name,
+        request.verb()
+    );
+    Err(StatusError::new(
+        StatusCode::FORBIDDEN,
+        "Forbidden",
+        message,
+    ))
 }

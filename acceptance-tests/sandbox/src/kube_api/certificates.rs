@@ -4,14 +4,17 @@ use std::io;
 use std::sync::Arc;
 
 use rcgen::{
-    CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, Issuer, KeyPair, KeyUsagePurpose,
-    PKCS_ECDSA_P256_SHA256,
+    CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, Issuer, KeyPair,
+    KeyUsagePurpose, PKCS_ECDSA_P256_SHA256,
 };
 use rustls::client::danger::HandshakeSignatureValid;
 use rustls::crypto::{CryptoProvider, aws_lc_rs};
 use rustls::server::WebPkiClientVerifier;
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
-use rustls::{DigitallySignedStruct, DistinguishedName as CaName, RootCertStore, ServerConfig, SignatureScheme};
+use rustls::{
+    DigitallySignedStruct, DistinguishedName as CaName, RootCertStore, ServerConfig,
+    SignatureScheme,
+};
 use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs8KeyDer, UnixTime};
 use time::{Duration, OffsetDateTime};
@@ -43,7 +46,8 @@ pub(super) struct Tls {
 impl Tls {
     /// Issues a serving certificate and creates the configuration.
     pub(super) fn new(identity: &ServingIdentity) -> io::Result<Self> {
-        let authority = CertificateDer::from_pem_slice(identity.ca_certificate_pem.as_bytes()).map_err(invalid)?;
+        let authority = CertificateDer::from_pem_slice(identity.ca_certificate_pem.as_bytes())
+            .map_err(invalid)?;
         let (certificate, key) = serving_certificate(identity, &authority)?;
         let provider = Arc::new(aws_lc_rs::default_provider());
         let mut roots = RootCertStore::empty();
@@ -51,8 +55,13 @@ impl Tls {
             roots.add(ca).map_err(invalid)?;
         }
         let clients =
-            WebPkiClientVerifier::builder_with_provider(Arc::new(roots), Arc::clone(&provider)).build().map_err(invalid)?;
-        let lenient = Arc::new(AnyClient { clients: Arc::clone(&clients), provider: Arc::clone(&provider) });
+            WebPkiClientVerifier::builder_with_provider(Arc::new(roots), Arc::clone(&provider))
+                .build()
+                .map_err(invalid)?;
+        let lenient = Arc::new(AnyClient {
+            clients: Arc::clone(&clients),
+            provider: Arc::clone(&provider),
+        });
         let mut config = ServerConfig::builder_with_provider(provider)
             .with_protocol_versions(&[&rustls::version::TLS13, &rustls::version::TLS12])
             .map_err(invalid)?
@@ -60,7 +69,10 @@ impl Tls {
             .with_single_cert(vec![certificate], key)
             .map_err(invalid)?;
         config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
-        Ok(Self { config: Arc::new(config), clients })
+        Ok(Self {
+            config: Arc::new(config),
+            clients,
+        })
     }
 }
 
@@ -69,10 +81,13 @@ fn serving_certificate(
     identity: &ServingIdentity,
     authority: &CertificateDer<'_>,
 ) -> io::Result<(CertificateDer<'static>, PrivateKeyDer<'static>)> {
-    let ca_key = match PrivateKeyDer::from_pem_slice(identity.ca_key_pem.as_bytes()).map_err(invalid)? {
-        key @ PrivateKeyDer::Sec1(_) => KeyPair::from_der_and_sign_algo(&key, &PKCS_ECDSA_P256_SHA256),
-        key => KeyPair::try_from(&key),
-    };
+    let ca_key =
+        match PrivateKeyDer::from_pem_slice(identity.ca_key_pem.as_bytes()).map_err(invalid)? {
+            key @ PrivateKeyDer::Sec1(_) => {
+                KeyPair::from_der_and_sign_algo(&key, &PKCS_ECDSA_P256_SHA256)
+            }
+            key => KeyPair::try_from(&key),
+        };
     let issuer = Issuer::from_ca_cert_der(authority, ca_key.map_err(invalid)?).map_err(invalid)?;
     let mut params = CertificateParams::new(identity.names.clone()).map_err(invalid)?;
     let mut name = DistinguishedName::new();
@@ -83,15 +98,22 @@ fn serving_certificate(
     // For clocks that are slow.
     params.not_before = now - Duration::minutes(1);
     params.not_after = now + LIFETIME;
-    params.key_usages = vec![KeyUsagePurpose::DigitalSignature, KeyUsagePurpose::KeyEncipherment];
+    params.key_usages = vec![
+        KeyUsagePurpose::DigitalSignature,
+        KeyUsagePurpose::KeyEncipherment,
+    ];
     params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
     params.use_authority_key_identifier_extension = true;
     let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(invalid)?;
     let certificate = params.signed_by(&key, &issuer).map_err(invalid)?;
-    Ok((certificate.der().clone(), PrivatePkcs8KeyDer::from(key.serialize_der()).into()))
+    Ok((
+        certificate.der().clone(),
+        PrivatePkcs8KeyDer::from(key.serialize_der()).into(),
+    ))
 }
 
-/// Accepts any client certificate, or none. Like kube-apiserver, the server responds with 401 instead of failing the handshake.
+/// Accepts any client certificate, or none. Like kube-apiserver, the server responds with 401
+/// instead of failing the handshake.
 #[derive(Debug)]
 struct AnyClient {
     clients: Arc<dyn ClientCertVerifier>,

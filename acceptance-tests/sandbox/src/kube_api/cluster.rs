@@ -12,7 +12,11 @@ use super::store::{Key, Resource, Store};
 use crate::ledger::Ledger;
 
 /// Static pods on every control-plane node.
-const STATIC_PODS: [&str; 3] = ["kube-apiserver", "kube-controller-manager", "kube-scheduler"];
+const STATIC_PODS: [&str; 3] = [
+    "kube-apiserver",
+    "kube-controller-manager",
+    "kube-scheduler",
+];
 
 /// The objects of a cluster.
 pub struct KubeCluster {
@@ -25,16 +29,24 @@ pub struct KubeCluster {
 impl KubeCluster {
     /// Creates a cluster without nodes.
     pub fn new(ledger: Ledger) -> Arc<Self> {
-        let cluster = Self { ledger, store: Mutex::new(Store::new()), changes: watch::Sender::new(0) };
+        let cluster = Self {
+            ledger,
+            store: Mutex::new(Store::new()),
+            changes: watch::Sender::new(0),
+        };
         cluster.change(|store| {
             for name in ["default", "kube-node-lease", "kube-public", "kube-system"] {
-                store.put(Key::new(Resource::Namespaces, "", name), objects::namespace(name));
+                store.put(
+                    Key::new(Resource::Namespaces, "", name),
+                    objects::namespace(name),
+                );
             }
         });
         Arc::new(cluster)
     }
 
-    /// Registers a node like a kubelet, and creates its system pods. An existing Node keeps its taints and cordon.
+    /// Registers a node like a kubelet, and creates its system pods. An existing Node keeps its
+    /// taints and cordon.
     pub fn register_node(&self, node: NodeRegistration) {
         self.change(|store| {
             let name = node.name.clone();
@@ -50,13 +62,17 @@ impl KubeCluster {
                 let key = Key::new(Resource::Pods, "kube-system", &pod);
                 if store.get(&key).is_none() {
                     let labels = labels(&[("k8s-app", component), ("tier", "control-plane")]);
-                    store.put(key, objects::pod("kube-system", &pod, &name, uid, PodKind::Static, labels));
+                    store.put(
+                        key,
+                        objects::pod("kube-system", &pod, &name, uid, PodKind::Static, labels),
+                    );
                 }
             }
         });
     }
 
-    /// Sets the condition `Ready` of a Node, if it exists. With the reason `NodeStatusUnknown`, the condition is `Unknown`.
+    /// Sets the condition `Ready` of a Node, if it exists. With the reason `NodeStatusUnknown`, the
+    /// condition is `Unknown`.
     pub fn set_ready(&self, name: &str, ready: bool, reason: &str, message: &str) {
         self.change(|store| {
             let key = Key::node(name);
@@ -74,43 +90,89 @@ impl KubeCluster {
 
     /// Returns the names of all Nodes in alphabetical order.
     pub fn node_names(&self) -> Vec<String> {
-        self.store().list(Resource::Nodes, None).map(|(key, _)| key.name.clone()).collect()
+        self.store()
+            .list(Resource::Nodes, None)
+            .map(|(key, _)| key.name.clone())
+            .collect()
     }
 
     /// Returns the names of all namespaces in alphabetical order.
     pub fn namespaces(&self) -> Vec<String> {
-        self.store().list(Resource::Namespaces, None).map(|(key, _)| key.name.clone()).collect()
+        self.store()
+            .list(Resource::Namespaces, None)
+            .map(|(key, _)| key.name.clone())
+            .collect()
     }
 
     /// Creates a running pod on a node, and its namespace if necessary.
-    pub fn add_pod(&self, namespace: &str, name: &str, node: &str, kind: PodKind, labels: BTreeMap<String, String>) {
+    pub fn add_pod(
+        &self,
+        namespace: &str,
+        name: &str,
+        node: &str,
+        kind: PodKind,
+        labels: BTreeMap<String, String>,
+    ) {
         self.change(|store| {
             ensure_namespace(store, namespace);
-            let uid = store.get(&Key::node(node)).and_then(|node| node["metadata"]["uid"].as_str()).map(str::to_owned);
+            let uid = store
+                .get(&Key::node(node))
+                .and_then(|node| node["metadata"]["uid"].as_str())
+                .map(str::to_owned);
             let pod = objects::pod(namespace, name, node, uid.as_deref(), kind, labels);
             store.put(Key::new(Resource::Pods, namespace, name), pod);
         });
     }
 
-    /// Creates a PodDisruptionBudget that allows some more evictions of pods with these labels. Replaces an existing one.
-    pub fn add_disruption_budget(&self, namespace: &str, selector: BTreeMap<String, String>, allowed: u32) {
+    /// Creates a PodDisruptionBudget that allows some more evictions of pods with these labels.
+    /// Replaces an existing one.
+    pub fn add_disruption_budget(
+        &self,
+        namespace: &str,
+        selector: BTreeMap<String, String>,
+        allowed: u32,
+    ) {
         self.change(|store| {
             ensure_namespace(store, namespace);
-            let name = selector.iter().map(|(key, value)| format!("{key}-{value}")).collect::<Vec<_>>().join("-");
-            let name = if name.is_empty() { "all".to_owned() } else { name.replace('/', "-") };
-            store.put(Key::new(Resource::Budgets, namespace, &name), objects::budget(namespace, &name, selector, allowed));
+            let name = selector
+                .iter()
+                .map(|(key, value)| format!("{key}-{value}"))
+                .collect::<Vec<_>>()
+                .join("-");
+            let name = if name.is_empty() {
+                "all".to_owned()
+            } else {
+                name.replace('/', "-")
+            };
+            store.put(
+                Key::new(Resource::Budgets, namespace, &name),
+                objects::budget(namespace, &name, selector, allowed),
+            );
         });
     }
 
-    /// Creates a PersistentVolume that a claim in the namespace `default` uses, and that only nodes in one zone can mount.
+    /// Creates a PersistentVolume that a claim in the namespace `default` uses, and that only nodes
+    /// in one zone can mount.
     pub fn add_volume(&self, name: &str, claim: &str, zone: &str) {
-        self.change(|store| store.put(Key::new(Resource::Volumes, "", name), objects::volume(name, claim, zone)));
+        self.change(|store| {
+            store.put(
+                Key::new(Resource::Volumes, "", name),
+                objects::volume(name, claim, zone),
+            )
+        });
     }
 
     /// Reports the pod of the CNI plugin on a node. It is pending while its image is missing.
     pub(crate) fn report_cni_pod(&self, node: &str, missing_image: Option<&str>) {
         let name = format!("kube-flannel-{}", node.replace('-', ""));
-        let mut pod = objects::pod("kube-system", &name, node, None, PodKind::DaemonSet, BTreeMap::new());
+        let mut pod = objects::pod(
+            "kube-system",
+            &name,
+            node,
+            None,
+            PodKind::DaemonSet,
+            BTreeMap::new(),
+        );
         if let Some(image) = missing_image {
             let waiting = json!({ "reason": "ErrImagePull", "message": format!("failed to pull image {image:?}: not found") });
             let container = json!({ "name": "install-config", "image": image, "state": { "waiting": waiting } });
@@ -139,12 +201,17 @@ impl KubeCluster {
     pub(crate) fn create_missing(&self, manifests: &[Json]) {
         self.change(|store| {
             for manifest in manifests {
-                let resource = Resource::ALL
-                    .into_iter()
-                    .find(|resource| manifest["kind"] == resource.kind() && manifest["apiVersion"] == resource.api_version());
+                let resource = Resource::ALL.into_iter().find(|resource| {
+                    manifest["kind"] == resource.kind()
+                        && manifest["apiVersion"] == resource.api_version()
+                });
                 let Some(resource) = resource else { continue };
                 let text = |field: &str| manifest["metadata"][field].as_str().unwrap_or_default();
-                let namespace = if resource.namespaced() { text("namespace") } else { "" };
+                let namespace = if resource.namespaced() {
+                    text("namespace")
+                } else {
+                    ""
+                };
                 apply::create_missing(store, Key::new(resource, namespace, text("name")), manifest);
             }
         });
@@ -184,8 +251,14 @@ fn ensure_namespace(store: &mut Store, name: &str) {
 
 /// Creates the pod of kube-proxy on a node that has none, like its DaemonSet.
 pub(super) fn ensure_proxy(store: &mut Store, node: &str) {
-    let is_proxy = |(key, pod): (&Key, &Json)| key.name.starts_with("kube-proxy-") && pod["spec"]["nodeName"] == node;
-    if store.get(&Key::node(node)).is_some() && !store.list(Resource::Pods, Some("kube-system")).any(is_proxy) {
+    let is_proxy = |(key, pod): (&Key, &Json)| {
+        key.name.starts_with("kube-proxy-") && pod["spec"]["nodeName"] == node
+    };
+    if store.get(&Key::node(node)).is_some()
+        && !store
+            .list(Resource::Pods, Some("kube-system"))
+            .any(is_proxy)
+    {
         let name = format!("kube-proxy-{}", objects::suffix());
         let labels = labels(&[("k8s-app", "kube-proxy"), ("tier", "node")]);
         let pod = objects::pod("kube-system", &name, node, None, PodKind::DaemonSet, labels);
@@ -194,5 +267,8 @@ pub(super) fn ensure_proxy(store: &mut Store, node: &str) {
 }
 
 fn labels(pairs: &[(&str, &str)]) -> BTreeMap<String, String> {
-    pairs.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect()
+    pairs
+        .iter()
+        .map(|(key, value)| ((*key).to_owned(), (*value).to_owned()))
+        .collect()
 }

@@ -7,19 +7,31 @@ use serde_json::{Value as Json, json};
 use super::cluster::KubeCluster;
 use super::store::{Key, Resource};
 
-/// Annotation of nodes that Talos has cordoned (`AnnotationCordonedKey` in `pkg/machinery/constants`).
+/// Annotation of nodes that Talos has cordoned (`AnnotationCordonedKey` in
+/// `pkg/machinery/constants`).
 const CORDONED_BY_TALOS: &str = "talos.dev/cordoned";
 
 impl KubeCluster {
     /// Whether a node is cordoned.
     pub fn is_cordoned(&self, node: &str) -> bool {
-        self.store().get(&Key::node(node)).is_some_and(|node| node["spec"]["unschedulable"] == true)
+        self.store()
+            .get(&Key::node(node))
+            .is_some_and(|node| node["spec"]["unschedulable"] == true)
     }
 
-    /// Returns what Talos publishes of a Node object: whether it is cordoned, its labels and its annotations.
+    /// Returns what Talos publishes of a Node object: whether it is cordoned, its labels and its
+    /// annotations.
     pub(crate) fn published_fields(&self, node: &str) -> Json {
-        let node = self.store().get(&Key::node(node)).cloned().unwrap_or_default();
-        let map = |field: &str| Some(node["metadata"][field].clone()).filter(Json::is_object).unwrap_or_else(|| json!({}));
+        let node = self
+            .store()
+            .get(&Key::node(node))
+            .cloned()
+            .unwrap_or_default();
+        let map = |field: &str| {
+            Some(node["metadata"][field].clone())
+                .filter(Json::is_object)
+                .unwrap_or_else(|| json!({}))
+        };
         json!({
             "unschedulable": node["spec"]["unschedulable"] == true,
             "labels": map("labels"),
@@ -37,11 +49,14 @@ impl KubeCluster {
         }
     }
 
-    /// Cordons a node, or removes the cordon, as Talos does during its own upgrade and after the next boot. Talos leaves the
-    /// cordons of others alone (`ApplyCordoned` in `internal/app/machined/pkg/controllers/k8s/node_apply.go`).
+    /// Cordons a node, or removes the cordon, as Talos does during its own upgrade and after the
+    /// next boot. Talos leaves the cordons of others alone (`ApplyCordoned` in
+    /// `internal/app/machined/pkg/controllers/k8s/node_apply.go`).
     pub(crate) fn set_cordon_of_talos(&self, name: &str, cordoned: bool) {
         self.change(|store| {
-            let Some(mut node) = store.get(&Key::node(name)).cloned() else { return };
+            let Some(mut node) = store.get(&Key::node(name)).cloned() else {
+                return;
+            };
             let is_cordoned = node["spec"]["unschedulable"] == true;
             let is_by_talos = !node["metadata"]["annotations"][CORDONED_BY_TALOS].is_null();
             if cordoned && !is_cordoned {
@@ -64,17 +79,26 @@ impl KubeCluster {
         let store = self.store();
         let is_workload = |pod: &Json| {
             let owners = pod["metadata"]["ownerReferences"].as_array();
-            pod["spec"]["nodeName"] == node && owners.into_iter().flatten().all(|owner| owner["kind"] == "ReplicaSet")
+            pod["spec"]["nodeName"] == node
+                && owners
+                    .into_iter()
+                    .flatten()
+                    .all(|owner| owner["kind"] == "ReplicaSet")
         };
-        let pods = store.list(Resource::Pods, None).filter(|(_, pod)| is_workload(pod));
-        pods.map(|(key, _)| format!("{}/{}", key.namespace, key.name)).collect()
+        let pods = store
+            .list(Resource::Pods, None)
+            .filter(|(_, pod)| is_workload(pod));
+        pods.map(|(key, _)| format!("{}/{}", key.namespace, key.name))
+            .collect()
     }
 
     /// Removes all PodDisruptionBudgets in a namespace.
     pub fn remove_disruption_budgets(&self, namespace: &str) {
         self.change(|store| {
-            let budgets: BTreeMap<Key, Json> =
-                store.list(Resource::Budgets, Some(namespace)).map(|(key, budget)| (key.clone(), budget.clone())).collect();
+            let budgets: BTreeMap<Key, Json> = store
+                .list(Resource::Budgets, Some(namespace))
+                .map(|(key, budget)| (key.clone(), budget.clone()))
+                .collect();
             for key in budgets.keys() {
                 store.remove(key);
             }

@@ -29,14 +29,19 @@ pub(super) fn version(version: &str) -> Json {
 
 /// Returns a discovery document.
 pub(super) fn document(path: &str) -> Option<Json> {
-    let group_versions: BTreeSet<&str> = Resource::ALL.into_iter().map(Resource::api_version).collect();
+    let group_versions: BTreeSet<&str> = Resource::ALL
+        .into_iter()
+        .map(Resource::api_version)
+        .collect();
     let group = |group_version: &str| {
         let (name, version) = group_version.split_once('/')?;
         let version = json!({ "groupVersion": group_version, "version": version });
         Some(json!({ "name": name, "versions": [version], "preferredVersion": version }))
     };
     Some(match path {
-        "/api" => json!({ "kind": "APIVersions", "versions": ["v1"], "serverAddressByClientCIDRs": [] }),
+        "/api" => {
+            json!({ "kind": "APIVersions", "versions": ["v1"], "serverAddressByClientCIDRs": [] })
+        }
         "/apis" => {
             let groups: Vec<Json> = group_versions.into_iter().filter_map(group).collect();
             json!({ "kind": "APIGroupList", "apiVersion": "v1", "groups": groups })
@@ -47,8 +52,11 @@ pub(super) fn document(path: &str) -> Option<Json> {
             if let Some(group_version) = group_versions.get(name) {
                 return Some(resources(group_version));
             }
-            let group_version =
-                group_versions.into_iter().find(|known| known.split_once('/').is_some_and(|(group, _)| group == name));
+            let group_version = group_versions.into_iter().find(|known| {
+                known
+                    .split_once('/')
+                    .is_some_and(|(group, _)| group == name)
+            });
             let mut group = group(group_version?)?;
             group["kind"] = json!("APIGroup");
             group["apiVersion"] = json!("v1");
@@ -58,7 +66,9 @@ pub(super) fn document(path: &str) -> Option<Json> {
 }
 
 fn resources(group_version: &str) -> Json {
-    let served = Resource::ALL.into_iter().filter(|resource| resource.api_version() == group_version);
+    let served = Resource::ALL
+        .into_iter()
+        .filter(|resource| resource.api_version() == group_version);
     let mut resources = Vec::new();
     for resource in served {
         let verbs: &[&str] = if resource.is_writable() {
@@ -81,7 +91,10 @@ fn resources(group_version: &str) -> Json {
             _ => {}
         }
         resources.push(entry);
-        if matches!(resource, Resource::Nodes | Resource::Pods | Resource::Budgets) {
+        if matches!(
+            resource,
+            Resource::Nodes | Resource::Pods | Resource::Budgets
+        ) {
             resources.push(json!({
                 "name": format!("{}/status", resource.plural()),
                 "singularName": "",

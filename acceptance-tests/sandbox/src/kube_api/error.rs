@@ -18,8 +18,18 @@ pub(super) struct StatusError {
 }
 
 impl StatusError {
-    pub(super) fn new(code: StatusCode, reason: impl Into<String>, message: impl Into<String>) -> Self {
-        Self { code, reason: reason.into(), message: message.into(), details: None, retry_after: None }
+    pub(super) fn new(
+        code: StatusCode,
+        reason: impl Into<String>,
+        message: impl Into<String>,
+    ) -> Self {
+        Self {
+            code,
+            reason: reason.into(),
+            message: message.into(),
+            details: None,
+            retry_after: None,
+        }
     }
 
     pub(super) fn unauthorized() -> Self {
@@ -40,7 +50,11 @@ impl StatusError {
     }
 
     pub(super) fn conflict(key: &Key, why: &str) -> Self {
-        let message = format!("Operation cannot be fulfilled on {} \"{}\": {why}", qualified(key.resource), key.name);
+        let message = format!(
+            "Operation cannot be fulfilled on {} \"{}\": {why}",
+            qualified(key.resource),
+            key.name
+        );
         Self::new(StatusCode::CONFLICT, "Conflict", message).about(key)
     }
 
@@ -50,13 +64,22 @@ impl StatusError {
     }
 
     pub(super) fn unsupported_media_type() -> Self {
-        let message = "the body of the request was in an unknown format - accepted media types include: \
-                       application/json-patch+json, application/merge-patch+json, application/strategic-merge-patch+json";
-        Self::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, "UnsupportedMediaType", message)
+        let message = "the body of the request was in an unknown format - accepted media types \
+                       include: application/json-patch+json, application/merge-patch+json, \
+                       application/strategic-merge-patch+json";
+        Self::new(
+            StatusCode::UNSUPPORTED_MEDIA_TYPE,
+            "UnsupportedMediaType",
+            message,
+        )
     }
 
     pub(super) fn expired(version: u64) -> Self {
-        Self::new(StatusCode::GONE, "Expired", format!("too old resource version: {version}"))
+        Self::new(
+            StatusCode::GONE,
+            "Expired",
+            format!("too old resource version: {version}"),
+        )
     }
 
     /// Returns the error for a blocked eviction. `retry_after` is in seconds.
@@ -66,7 +89,8 @@ impl StatusError {
             "TooManyRequests",
             "Cannot evict pod as it would violate the pod's disruption budget.",
         );
-        let mut details = json!({ "causes": [{ "reason": "DisruptionBudget", "message": reason }] });
+        let mut details =
+            json!({ "causes": [{ "reason": "DisruptionBudget", "message": reason }] });
         if let Some(seconds) = retry_after {
             details["retryAfterSeconds"] = json!(seconds);
         }
@@ -77,23 +101,31 @@ impl StatusError {
 
     /// Returns the only error without a reason.
     pub(super) fn several_budgets() -> Self {
-        let message = "This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.";
+        let message = "This pod has more than one PodDisruptionBudget, which the eviction \
+                       subresource does not support.";
         Self::new(StatusCode::INTERNAL_SERVER_ERROR, "", message)
     }
 
-    /// Returns the error for an injected fault. The code of [`Fault::Refuse`] is a reason such as `Forbidden`.
+    /// Returns the error for an injected fault. The code of [`Fault::Refuse`] is a reason such as
+    /// `Forbidden`.
     pub(super) fn from_fault(fault: &Fault) -> Self {
         match fault {
             Fault::Throttle => {
-                let message = "the server has received too many requests and has asked us to try again later";
-                let mut error = Self::new(StatusCode::TOO_MANY_REQUESTS, "TooManyRequests", message);
+                let message =
+                    "the server has received too many requests and has asked us to try again later";
+                let mut error =
+                    Self::new(StatusCode::TOO_MANY_REQUESTS, "TooManyRequests", message);
                 error.retry_after = Some(1);
                 error.details = Some(Box::new(json!({ "retryAfterSeconds": 1 })));
                 error
             }
             Fault::ServerError => {
                 let message = "the server is currently unable to handle the request";
-                Self::new(StatusCode::SERVICE_UNAVAILABLE, "ServiceUnavailable", message)
+                Self::new(
+                    StatusCode::SERVICE_UNAVAILABLE,
+                    "ServiceUnavailable",
+                    message,
+                )
             }
             Fault::Refuse { code, message } => {
                 let status = match code.as_str() {

@@ -16,14 +16,26 @@ use super::verbs::check_preconditions;
 /// Grace period of pods without `terminationGracePeriodSeconds`.
 const GRACE_PERIOD: u64 = 30;
 
-/// Deletes a pod, and returns it. If it runs on a node or has finalizers, it only starts to terminate.
+/// Deletes a pod, and returns it. If it runs on a node or has finalizers, it only starts to
+/// terminate.
 pub(super) fn delete_pod(store: &mut Store, key: &Key, mut pod: Json, options: &Json) -> Json {
-    let is_running =
-        pod["spec"]["nodeName"].is_string() && !matches!(pod["status"]["phase"].as_str(), Some("Succeeded" | "Failed"));
-    let configured = pod["spec"]["terminationGracePeriodSeconds"].as_u64().unwrap_or(GRACE_PERIOD);
-    let requested = if is_running { options["gracePeriodSeconds"].as_u64().unwrap_or(configured) } else { 0 };
+    let is_running = pod["spec"]["nodeName"].is_string()
+        && !matches!(
+            pod["status"]["phase"].as_str(),
+            Some("Succeeded" | "Failed")
+        );
+    let configured = pod["spec"]["terminationGracePeriodSeconds"]
+        .as_u64()
+        .unwrap_or(GRACE_PERIOD);
+    let requested = if is_running {
+        options["gracePeriodSeconds"].as_u64().unwrap_or(configured)
+    } else {
+        0
+    };
     let metadata = &mut pod["metadata"];
-    let grace_period = metadata["deletionGracePeriodSeconds"].as_u64().map_or(requested, |current| current.min(requested));
+    let grace_period = metadata["deletionGracePeriodSeconds"]
+        .as_u64()
+        .map_or(requested, |current| current.min(requested));
     if metadata["deletionTimestamp"].is_null() {
         metadata["deletionTimestamp"] = json!(objects::now());
     }
@@ -37,13 +49,24 @@ pub(super) fn delete_pod(store: &mut Store, key: &Key, mut pod: Json, options: &
 
 /// Whether nothing keeps a deleted pod in the API anymore.
 pub(super) fn is_deleted(pod: &Json) -> bool {
-    let has_finalizers = pod["metadata"]["finalizers"].as_array().is_some_and(|finalizers| !finalizers.is_empty());
+    let has_finalizers = pod["metadata"]["finalizers"]
+        .as_array()
+        .is_some_and(|finalizers| !finalizers.is_empty());
     pod["metadata"]["deletionGracePeriodSeconds"] == 0 && !has_finalizers
 }
 
-/// Evicts a pod if its disruption budget allows it (`pkg/registry/core/pod/storage/eviction.go` of Kubernetes).
-pub(super) fn evict(store: &mut Store, key: &Key, eviction: &Json, dry_run: bool) -> Result<(), StatusError> {
-    let pod = store.get(key).cloned().ok_or_else(|| StatusError::not_found(key))?;
+/// Evicts a pod if its disruption budget allows it (`pkg/registry/core/pod/storage/eviction.go` of
+/// Kubernetes).
+pub(super) fn evict(
+    store: &mut Store,
+    key: &Key,
+    eviction: &Json,
+    dry_run: bool,
+) -> Result<(), StatusError> {
+    let pod = store
+        .get(key)
+        .cloned()
+        .ok_or_else(|| StatusError::not_found(key))?;
     let options = &eviction["deleteOptions"];
     check_preconditions(key, &pod, options)?;
     let is_running = matches!(pod["status"]["phase"].as_str(), Some("Running" | "Unknown"));
@@ -72,13 +95,18 @@ pub(super) fn evict(store: &mut Store, key: &Key, eviction: &Json, dry_run: bool
 }
 
 fn covers(budget: &Json, pod: &Json) -> bool {
-    let labels = budget["spec"]["selector"]["matchLabels"].as_object().into_iter().flatten();
-    let labels: BTreeMap<String, String> =
-        labels.filter_map(|(key, value)| Some((key.clone(), value.as_str()?.to_owned()))).collect();
+    let labels = budget["spec"]["selector"]["matchLabels"]
+        .as_object()
+        .into_iter()
+        .flatten();
+    let labels: BTreeMap<String, String> = labels
+        .filter_map(|(key, value)| Some((key.clone(), value.as_str()?.to_owned())))
+        .collect();
     has_labels(pod, &labels)
 }
 
-/// Returns how many disruptions a budget allows after the eviction of a pod, or the error if it blocks that.
+/// Returns how many disruptions a budget allows after the eviction of a pod, or the error if it
+/// blocks that.
 fn remaining_disruptions(name: &str, budget: &Json, pod: &Json) -> Result<u64, StatusError> {
     let status = &budget["status"];
     let number = |field: &str| status[field].as_u64().unwrap_or_default();
@@ -86,22 +114,31 @@ fn remaining_disruptions(name: &str, budget: &Json, pod: &Json) -> Result<u64, S
     let healthy = number("currentHealthy");
     let desired = number("desiredHealthy");
     if !objects::is_ready(pod)
-        && (budget["spec"]["unhealthyPodEvictionPolicy"] == "AlwaysAllow" || (desired > 0 && healthy >= desired))
+        && (budget["spec"]["unhealthyPodEvictionPolicy"] == "AlwaysAllow"
+            || (desired > 0 && healthy >= desired))
     {
         return Ok(allowed);
     }
-    if number("observedGeneration") < budget["metadata"]["generation"].as_u64().unwrap_or_default() {
+    if number("observedGeneration")
+        < budget["metadata"]["generation"]
+            .as_u64()
+            .unwrap_or_default()
+    {
         return Err(StatusError::budget(
             &format!("The disruption budget {name} is still being processed by the server."),
             Some(10),
         ));
     }
     let reason = if healthy <= desired {
-        format!("The disruption budget {name} needs {desired} healthy pods and has {healthy} currently")
+        format!(
+            "The disruption budget {name} needs {desired} healthy pods and has {healthy} currently"
+        )
     } else {
         format!("The disruption budget {name} does not allow evicting pods currently")
     };
-    allowed.checked_sub(1).ok_or_else(|| StatusError::budget(&reason, None))
+    allowed
+        .checked_sub(1)
+        .ok_or_else(|| StatusError::budget(&reason, None))
 }
 
 impl KubeCluster {
@@ -134,6 +171,10 @@ impl KubeCluster {
                 && !metadata["deletionTimestamp"].is_null()
                 && metadata["deletionGracePeriodSeconds"] != 0
         };
-        self.store().list(Resource::Pods, None).filter(|(_, pod)| is_terminating(pod)).map(|(key, _)| key.clone()).collect()
+        self.store()
+            .list(Resource::Pods, None)
+            .filter(|(_, pod)| is_terminating(pod))
+            .map(|(key, _)| key.clone())
+            .collect()
     }
 }

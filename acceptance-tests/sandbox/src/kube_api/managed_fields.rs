@@ -1,4 +1,5 @@
-//! Which client has set which field of an object (`metadata.managedFields`), for updates that are no server-side apply.
+//! Which client has set which field of an object (`metadata.managedFields`), for updates that are
+//! no server-side apply.
 
 use std::collections::BTreeSet;
 
@@ -11,13 +12,26 @@ pub(super) fn record(before: &Json, after: &mut Json, manager: &str) {
     let mut changes = Vec::new();
     for part in ["labels", "annotations"] {
         let path = vec!["f:metadata".to_owned(), format!("f:{part}")];
-        compare(&before["metadata"][part], &after["metadata"][part], &path, &mut changes);
+        compare(
+            &before["metadata"][part],
+            &after["metadata"][part],
+            &path,
+            &mut changes,
+        );
     }
-    compare(&before["spec"], &after["spec"], &["f:spec".to_owned()], &mut changes);
+    compare(
+        &before["spec"],
+        &after["spec"],
+        &["f:spec".to_owned()],
+        &mut changes,
+    );
     if changes.is_empty() {
         return;
     }
-    let mut entries = after["metadata"]["managedFields"].as_array().cloned().unwrap_or_default();
+    let mut entries = after["metadata"]["managedFields"]
+        .as_array()
+        .cloned()
+        .unwrap_or_default();
     let is_own = |entry: &Json| entry["manager"] == manager && entry["operation"] == "Update";
     if !entries.iter().any(is_own) {
         entries.push(json!({ "manager": manager, "operation": "Update", "fieldsType": "FieldsV1", "fieldsV1": {} }));
@@ -27,7 +41,9 @@ pub(super) fn record(before: &Json, after: &mut Json, manager: &str) {
         for (path, exists) in &changes {
             remove(&mut entry["fieldsV1"], path);
             if is_own && *exists {
-                *path.iter().fold(&mut entry["fieldsV1"], |fields, step| &mut fields[step]) = json!({});
+                *path
+                    .iter()
+                    .fold(&mut entry["fieldsV1"], |fields, step| &mut fields[step]) = json!({});
             }
         }
         if is_own {
@@ -47,15 +63,31 @@ fn compare(before: &Json, after: &Json, path: &[String], changes: &mut Vec<(Vec<
         changes.push((path.to_vec(), !after.is_null()));
         return;
     }
-    let names = |value: &Json| value.as_object().into_iter().flat_map(Map::keys).cloned().collect::<BTreeSet<String>>();
+    let names = |value: &Json| {
+        value
+            .as_object()
+            .into_iter()
+            .flat_map(Map::keys)
+            .cloned()
+            .collect::<BTreeSet<String>>()
+    };
     for name in names(before).union(&names(after)) {
-        compare(&before[name], &after[name], &[path, &[format!("f:{name}")]].concat(), changes);
+        compare(
+            &before[name],
+            &after[name],
+            &[path, &[format!("f:{name}")]].concat(),
+            changes,
+        );
     }
 }
 
 fn remove(fields: &mut Json, path: &[String]) {
-    let Some((name, parents)) = path.split_last() else { return };
-    let parent = parents.iter().try_fold(fields, |fields, step| fields.get_mut(step));
+    let Some((name, parents)) = path.split_last() else {
+        return;
+    };
+    let parent = parents
+        .iter()
+        .try_fold(fields, |fields, step| fields.get_mut(step));
     if let Some(Json::Object(parent)) = parent {
         parent.shift_remove(name);
     }

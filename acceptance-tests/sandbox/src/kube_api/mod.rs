@@ -1,10 +1,13 @@
-//! A simulated Kubernetes API: nodes, their pods, evictions and readiness, and the objects that Talos installs.
+//! A simulated Kubernetes API: nodes, their pods, evictions and readiness, and the objects that
+//! Talos installs.
 //!
-//! [`KubeCluster`] contains the objects of a cluster, and simulated nodes register there. [`serve`] runs a kube-apiserver in
-//! front of it: TLS on port 6443, client certificates of the cluster's CA, and every request in the [ledger](crate::ledger).
+//! [`KubeCluster`] contains the objects of a cluster, and simulated nodes register there. [`serve`]
+//! runs a kube-apiserver in front of it: TLS on port 6443, client certificates of the cluster's CA,
+//! and every request in the [ledger](crate::ledger).
 //!
-//! It responds like the API servers of Talos clusters: without anonymous access, even `/readyz` returns 401. So do requests
-//! with a client certificate of another CA, after a successful TLS handshake.
+//! It responds like the API servers of Talos clusters: without anonymous access, even `/readyz`
+//! returns 401. So do requests with a client certificate of another CA, after a successful TLS
+//! handshake.
 
 mod access;
 mod apply;

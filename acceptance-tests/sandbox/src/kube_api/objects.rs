@@ -64,7 +64,9 @@ pub(super) fn node(registration: NodeRegistration, existing: Option<Json>) -> Js
         message,
     } = registration;
     for (key, value) in [("arch", "amd64"), ("os", "linux"), ("hostname", &name)] {
-        labels.entry(format!("kubernetes.io/{key}")).or_insert_with(|| value.to_owned());
+        labels
+            .entry(format!("kubernetes.io/{key}"))
+            .or_insert_with(|| value.to_owned());
     }
     let mut node = existing.unwrap_or_else(|| {
         let taints: Vec<Json> = taints
@@ -93,7 +95,8 @@ pub(super) fn node(registration: NodeRegistration, existing: Option<Json>) -> Js
         addresses.push(json!({ "type": "ExternalIP", "address": external.to_string() }));
     }
     addresses.push(json!({ "type": "Hostname", "address": name }));
-    let resources = json!({ "cpu": "2", "memory": "3900Mi", "ephemeral-storage": "18Gi", "pods": "110" });
+    let resources =
+        json!({ "cpu": "2", "memory": "3900Mi", "ephemeral-storage": "18Gi", "pods": "110" });
     let status = &mut node["status"];
     status["addresses"] = json!(addresses);
     status["capacity"] = resources.clone();
@@ -123,7 +126,11 @@ pub(super) fn set_ready(node: &mut Json, ready: bool, reason: &str, message: &st
         (false, _) => "False",
     };
     let now = now();
-    let existing = node["status"]["conditions"].as_array().into_iter().flatten().find(|condition| condition["type"] == "Ready");
+    let existing = node["status"]["conditions"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .find(|condition| condition["type"] == "Ready");
     let since = match existing {
         Some(condition) if condition["status"] == status => condition["lastTransitionTime"].clone(),
         _ => json!(now),
@@ -147,7 +154,10 @@ pub(super) fn set_ready(node: &mut Json, ready: bool, reason: &str, message: &st
 
 /// Whether the condition `Ready` is true.
 pub(super) fn is_ready(node: &Json) -> bool {
-    let mut conditions = node["status"]["conditions"].as_array().into_iter().flatten();
+    let mut conditions = node["status"]["conditions"]
+        .as_array()
+        .into_iter()
+        .flatten();
     conditions.any(|condition| condition["type"] == "Ready" && condition["status"] == "True")
 }
 
@@ -168,8 +178,12 @@ pub(super) fn pod(
         Json::Array(vec![owner])
     };
     match kind {
-        PodKind::Plain => metadata["ownerReferences"] = owner("apps/v1", "ReplicaSet", workload, &uid()),
-        PodKind::DaemonSet => metadata["ownerReferences"] = owner("apps/v1", "DaemonSet", workload, &uid()),
+        PodKind::Plain => {
+            metadata["ownerReferences"] = owner("apps/v1", "ReplicaSet", workload, &uid())
+        }
+        PodKind::DaemonSet => {
+            metadata["ownerReferences"] = owner("apps/v1", "DaemonSet", workload, &uid())
+        }
         PodKind::Static => {
             let hash = format!("{:032x}", rand::random::<u128>());
             metadata["ownerReferences"] = owner("v1", "Node", node, node_uid.unwrap_or_default());
@@ -225,10 +239,18 @@ pub(super) fn namespace(name: &str) -> Json {
     })
 }
 
-pub(super) fn budget(namespace: &str, name: &str, selector: BTreeMap<String, String>, allowed: u32) -> Json {
+pub(super) fn budget(
+    namespace: &str,
+    name: &str,
+    selector: BTreeMap<String, String>,
+    allowed: u32,
+) -> Json {
     let mut metadata = metadata(name);
     metadata["namespace"] = json!(namespace);
-    let selector: Map<String, Json> = selector.into_iter().map(|(key, value)| (key, Json::String(value))).collect();
+    let selector: Map<String, Json> = selector
+        .into_iter()
+        .map(|(key, value)| (key, Json::String(value)))
+        .collect();
     json!({
         "kind": "PodDisruptionBudget",
         "apiVersion": "policy/v1",
@@ -241,7 +263,10 @@ pub(super) fn budget(namespace: &str, name: &str, selector: BTreeMap<String, Str
 /// Returns a suffix for generated names.
 pub(super) fn suffix() -> String {
     const ALPHABET: &[u8] = b"bcdfghjklmnpqrstvwxz2456789";
-    rand::random::<[u8; 5]>().into_iter().map(|byte| char::from(ALPHABET[usize::from(byte) % ALPHABET.len()])).collect()
+    rand::random::<[u8; 5]>()
+        .into_iter()
+        .map(|byte| char::from(ALPHABET[usize::from(byte) % ALPHABET.len()]))
+        .collect()
 }
 
 pub(super) fn metadata(name: &str) -> Json {
@@ -252,12 +277,22 @@ pub(super) fn metadata(name: &str) -> Json {
 fn uid() -> String {
     let bits = (rand::random::<u128>() & !(0xf << 76) & !(0x3 << 62)) | (0x4 << 76) | (0x2 << 62);
     let text = format!("{bits:032x}");
-    [&text[..8], &text[8..12], &text[12..16], &text[16..20], &text[20..]].join("-")
+    [
+        &text[..8],
+        &text[8..12],
+        &text[12..16],
+        &text[16..20],
+        &text[20..],
+    ]
+    .join("-")
 }
 
 pub(super) fn now() -> String {
     let now = OffsetDateTime::now_utc();
-    now.replace_nanosecond(0).unwrap_or(now).format(&Rfc3339).unwrap_or_default()
+    now.replace_nanosecond(0)
+        .unwrap_or(now)
+        .format(&Rfc3339)
+        .unwrap_or_default()
 }
 
 fn merge(target: &mut Json, entries: BTreeMap<String, String>) {

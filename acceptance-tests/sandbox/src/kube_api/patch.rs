@@ -7,7 +7,8 @@ pub(super) fn merge(target: &mut Json, patch: &Json) {
     merge_with(target, patch, None);
 }
 
-/// Applies a strategic merge patch. Merges conditions, addresses and owners by key, and replaces other lists such as taints.
+/// Applies a strategic merge patch. Merges conditions, addresses and owners by key, and replaces
+/// other lists such as taints.
 pub(super) fn strategic(target: &mut Json, patch: &Json) {
     merge_with(target, patch, Some(merge_key));
 }
@@ -41,8 +42,17 @@ fn merge_with(target: &mut Json, patch: &Json, keys: MergeKey) {
             (Json::Null, _) => {
                 target.remove(name);
             }
-            (Json::Array(entries), Some(key)) => merge_list(target.entry(name.clone()).or_insert(Json::Null), entries, key, keys),
-            _ => merge_with(target.entry(name.clone()).or_insert(Json::Null), value, keys),
+            (Json::Array(entries), Some(key)) => merge_list(
+                target.entry(name.clone()).or_insert(Json::Null),
+                entries,
+                key,
+                keys,
+            ),
+            _ => merge_with(
+                target.entry(name.clone()).or_insert(Json::Null),
+                value,
+                keys,
+            ),
         }
     }
 }
@@ -67,12 +77,23 @@ fn merge_list(target: &mut Json, entries: &[Json], key: &str, keys: MergeKey) {
 
 /// Applies a JSON patch completely or not at all.
 pub(super) fn operations(target: &mut Json, operations: &Json) -> Result<(), String> {
-    let operations = operations.as_array().ok_or("a JSON patch is a list of operations")?;
+    let operations = operations
+        .as_array()
+        .ok_or("a JSON patch is a list of operations")?;
     let mut result = target.clone();
     for operation in operations {
-        let text = |name: &str| operation[name].as_str().ok_or(format!("an operation lacks `{name}`"));
+        let text = |name: &str| {
+            operation[name]
+                .as_str()
+                .ok_or(format!("an operation lacks `{name}`"))
+        };
         let path = text("path")?;
-        let value = || operation.get("value").cloned().ok_or(format!("`{path}`: an operation lacks `value`"));
+        let value = || {
+            operation
+                .get("value")
+                .cloned()
+                .ok_or(format!("`{path}`: an operation lacks `value`"))
+        };
         match text("op")? {
             "add" => add(&mut result, path, value()?)?,
             "remove" => drop(remove(&mut result, path)?),
@@ -149,7 +170,10 @@ mod tests {
     #[test]
     fn merge_patches_replace_lists_and_remove_nulls() {
         let mut node = json!({ "spec": { "unschedulable": true, "taints": [{ "key": "a" }] } });
-        merge(&mut node, &json!({ "spec": { "unschedulable": null, "taints": [{ "key": "b" }] } }));
+        merge(
+            &mut node,
+            &json!({ "spec": { "unschedulable": null, "taints": [{ "key": "b" }] } }),
+        );
         assert_eq!(node, json!({ "spec": { "taints": [{ "key": "b" }] } }));
     }
 
@@ -178,9 +202,15 @@ mod tests {
             { "op": "add", "path": "/list/-", "value": 4 },
         ]);
         assert_eq!(operations(&mut node, &good), Ok(()));
-        assert_eq!(node, json!({ "metadata": { "labels": {} }, "list": [1, 2, 3, 4] }));
+        assert_eq!(
+            node,
+            json!({ "metadata": { "labels": {} }, "list": [1, 2, 3, 4] })
+        );
         let bad = json!([{ "op": "add", "path": "/x", "value": 1 }, { "op": "replace", "path": "/y", "value": 2 }]);
-        assert_eq!(operations(&mut node, &bad), Err("doc is missing path: /y".to_owned()));
+        assert_eq!(
+            operations(&mut node, &bad),
+            Err("doc is missing path: /y".to_owned())
+        );
         assert!(node.get("x").is_none());
     }
 }

@@ -42,7 +42,11 @@ impl Objects {
     /// Returns the key if the request is for a single object.
     pub(super) fn key(&self) -> Option<Key> {
         let name = self.name.as_deref()?;
-        Some(Key::new(self.resource, self.namespace.as_deref().unwrap_or_default(), name))
+        Some(Key::new(
+            self.resource,
+            self.namespace.as_deref().unwrap_or_default(),
+            name,
+        ))
     }
 
     /// Returns the resource with the subresource, such as `pods/eviction`.
@@ -68,15 +72,37 @@ pub(super) struct Request {
 impl Request {
     pub(super) fn new(parts: &http::request::Parts, body: Bytes) -> Self {
         let path = parts.uri.path().to_owned();
-        let content_type = parts.headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
-        let content_type = content_type.split(';').next().unwrap_or_default().trim().to_owned();
+        let content_type = parts
+            .headers
+            .get(header::CONTENT_TYPE)
+            .and_then(|value| value.to_str().ok())
+            .unwrap_or_default();
+        let content_type = content_type
+            .split(';')
+            .next()
+            .unwrap_or_default()
+            .trim()
+            .to_owned();
         let query = parts.uri.query().unwrap_or_default();
-        let query = query.split('&').filter(|pair| !pair.is_empty()).map(|pair| {
-            let (key, value) = pair.split_once('=').unwrap_or((pair, ""));
-            (crate::form_encoding::decode(key), crate::form_encoding::decode(value))
-        });
+        let query = query
+            .split('&')
+            .filter(|pair| !pair.is_empty())
+            .map(|pair| {
+                let (key, value) = pair.split_once('=').unwrap_or((pair, ""));
+                (
+                    crate::form_encoding::decode(key),
+                    crate::form_encoding::decode(value),
+                )
+            });
         let target = target(&path);
-        Self { method: parts.method.clone(), query: query.collect(), content_type, body, target, path }
+        Self {
+            method: parts.method.clone(),
+            query: query.collect(),
+            content_type,
+            body,
+            target,
+            path,
+        }
     }
 
     pub(super) fn method(&self) -> &Method {
@@ -97,7 +123,10 @@ impl Request {
     }
 
     pub(super) fn query(&self, name: &str) -> Option<&str> {
-        self.query.get(name).map(String::as_str).filter(|value| !value.is_empty())
+        self.query
+            .get(name)
+            .map(String::as_str)
+            .filter(|value| !value.is_empty())
     }
 
     /// Whether a query parameter is `true` or `1`.
@@ -115,8 +144,9 @@ impl Request {
         if self.body.is_empty() {
             return Ok(Json::Null);
         }
-        serde_json::from_slice(&self.body)
-            .map_err(|error| StatusError::bad_request(format!("the body of the request is not JSON: {error}")))
+        serde_json::from_slice(&self.body).map_err(|error| {
+            StatusError::bad_request(format!("the body of the request is not JSON: {error}"))
+        })
     }
 
     /// Returns the verb, as RBAC defines it.
@@ -136,7 +166,8 @@ impl Request {
         }
     }
 
-    /// Returns the action for the ledger, such as `list nodes`, `create pods/eviction` or `GET /readyz`.
+    /// Returns the action for the ledger, such as `list nodes`, `create pods/eviction` or
+    /// `GET /readyz`.
     pub(super) fn action(&self) -> String {
         match &self.target {
             Target::Objects(objects) => format!("{} {}", self.verb(), objects.resource_and_part()),
@@ -178,30 +209,57 @@ fn target(path: &str) -> Target {
     }
     let group_version = |resource: &Resource| match resource.group() {
         "" => path.strip_prefix("/api/v1/"),
-        _ => path.strip_prefix("/apis/")?.strip_prefix(resource.api_version())?.strip_prefix('/'),
+        _ => path
+            .strip_prefix("/apis/")?
+            .strip_prefix(resource.api_version())?
+            .strip_prefix('/'),
     };
-    let served = Resource::ALL.into_iter().find_map(|resource| Some((resource.group(), group_version(&resource)?)));
-    let Some((group, rest)) = served else { return Target::Unknown };
+    let served = Resource::ALL
+        .into_iter()
+        .find_map(|resource| Some((resource.group(), group_version(&resource)?)));
+    let Some((group, rest)) = served else {
+        return Target::Unknown;
+    };
     let segments: Vec<String> = rest.split('/').map(crate::form_encoding::decode).collect();
     let segments: Vec<&str> = segments.iter().map(String::as_str).collect();
-    let resource =
-        |plural: &str| Resource::ALL.into_iter().find(|existing| existing.group() == group && existing.plural() == plural);
+    let resource = |plural: &str| {
+        Resource::ALL
+            .into_iter()
+            .find(|existing| existing.group() == group && existing.plural() == plural)
+    };
     // Namespaced objects can only be addressed in their namespace.
     let (result, namespace, name, part) = match segments.as_slice() {
         ["namespaces", namespace, plural, tail @ ..] => {
             let result = resource(plural).filter(|result| result.namespaced());
-            (result, Some(*namespace), tail.first().copied(), tail.get(1..).unwrap_or_default())
+            (
+                result,
+                Some(*namespace),
+                tail.first().copied(),
+                tail.get(1..).unwrap_or_default(),
+            )
         }
         [plural] => (resource(plural), None, None, [].as_slice()),
-        [plural, name, tail @ ..] => (resource(plural).filter(|result| !result.namespaced()), None, Some(*name), tail),
+        [plural, name, tail @ ..] => (
+            resource(plural).filter(|result| !result.namespaced()),
+            None,
+            Some(*name),
+            tail,
+        ),
         [] => (None, None, None, [].as_slice()),
     };
-    let Some(resource) = result else { return Target::Unknown };
+    let Some(resource) = result else {
+        return Target::Unknown;
+    };
     let part = match (resource, part) {
         (_, []) => None,
         (Resource::Nodes | Resource::Pods | Resource::Budgets, ["status"]) => Some(Part::Status),
         (Resource::Pods, ["eviction"]) => Some(Part::Eviction),
         _ => return Target::Unknown,
     };
-    Target::Objects(Objects { resource, namespace: namespace.map(str::to_owned), name: name.map(str::to_owned), part })
+    Target::Objects(Objects {
+        resource,
+        namespace: namespace.map(str::to_owned),
+        name: name.map(str::to_owned),
+        part,
+    })
 }

@@ -30,10 +30,19 @@ struct FieldRule {
 }
 
 impl Selector {
-    pub(super) fn parse(resource: Resource, labels: Option<&str>, fields: Option<&str>) -> Result<Self, StatusError> {
-        let labels = split(labels.unwrap_or_default()).into_iter().map(label_rule).collect::<Result<_, _>>()?;
-        let fields =
-            split(fields.unwrap_or_default()).into_iter().map(|rule| field_rule(resource, rule)).collect::<Result<_, _>>()?;
+    pub(super) fn parse(
+        resource: Resource,
+        labels: Option<&str>,
+        fields: Option<&str>,
+    ) -> Result<Self, StatusError> {
+        let labels = split(labels.unwrap_or_default())
+            .into_iter()
+            .map(label_rule)
+            .collect::<Result<_, _>>()?;
+        let fields = split(fields.unwrap_or_default())
+            .into_iter()
+            .map(|rule| field_rule(resource, rule))
+            .collect::<Result<_, _>>()?;
         Ok(Self { labels, fields })
     }
 
@@ -41,8 +50,9 @@ impl Selector {
         let labels = &object["metadata"]["labels"];
         self.labels.iter().all(|rule| {
             let value = labels[&rule.key].as_str();
-            let result =
-                value.is_some_and(|value| rule.values.is_empty() || rule.values.iter().any(|expected| expected == value));
+            let result = value.is_some_and(|value| {
+                rule.values.is_empty() || rule.values.iter().any(|expected| expected == value)
+            });
             result != rule.negated
         }) && self.fields.iter().all(|rule| {
             let value = rule.path.iter().fold(object, |object, step| &object[step]);
@@ -59,7 +69,9 @@ impl Selector {
 
 /// Whether an object has all these labels.
 pub(super) fn has_labels(object: &Json, expected: &BTreeMap<String, String>) -> bool {
-    expected.iter().all(|(key, value)| object["metadata"]["labels"][key].as_str() == Some(value))
+    expected
+        .iter()
+        .all(|(key, value)| object["metadata"]["labels"][key].as_str() == Some(value))
 }
 
 /// Splits at commas outside of parentheses.
@@ -79,16 +91,27 @@ fn split(text: &str) -> Vec<&str> {
 }
 
 fn label_rule(text: &str) -> Result<LabelRule, StatusError> {
-    let rule = |key: &str, values: Vec<String>, negated| LabelRule { key: key.trim().to_owned(), values, negated };
+    let rule = |key: &str, values: Vec<String>, negated| LabelRule {
+        key: key.trim().to_owned(),
+        values,
+        negated,
+    };
     if let Some((key, negated, value)) = equation(text) {
         return Ok(rule(key, vec![value.to_owned()], negated));
     }
     if let Some((head, list)) = text.split_once('(') {
-        let values = list.trim_end().trim_end_matches(')').split(',').map(|value| value.trim().to_owned()).collect();
+        let values = list
+            .trim_end()
+            .trim_end_matches(')')
+            .split(',')
+            .map(|value| value.trim().to_owned())
+            .collect();
         return match head.trim().rsplit_once(' ') {
             Some((key, "in")) => Ok(rule(key, values, false)),
             Some((key, "notin")) => Ok(rule(key, values, true)),
-            _ => Err(StatusError::bad_request(format!("unable to parse requirement: {text}"))),
+            _ => Err(StatusError::bad_request(format!(
+                "unable to parse requirement: {text}"
+            ))),
         };
     }
     Ok(match text.strip_prefix('!') {
@@ -99,7 +122,9 @@ fn label_rule(text: &str) -> Result<LabelRule, StatusError> {
 
 fn field_rule(resource: Resource, rule: &str) -> Result<FieldRule, StatusError> {
     let Some((field, negated, value)) = equation(rule) else {
-        return Err(StatusError::bad_request(format!("invalid selector: '{rule}'; can't understand '{rule}'")));
+        return Err(StatusError::bad_request(format!(
+            "invalid selector: '{rule}'; can't understand '{rule}'"
+        )));
     };
     let path: &'static [&'static str] = match (resource, field) {
         (_, "metadata.name") => &["metadata", "name"],
@@ -107,9 +132,17 @@ fn field_rule(resource: Resource, rule: &str) -> Result<FieldRule, StatusError> 
         (Resource::Nodes, "spec.unschedulable") => &["spec", "unschedulable"],
         (Resource::Pods, "spec.nodeName") => &["spec", "nodeName"],
         (Resource::Pods | Resource::Namespaces, "status.phase") => &["status", "phase"],
-        _ => return Err(StatusError::bad_request(format!("field label not supported: {field}"))),
+        _ => {
+            return Err(StatusError::bad_request(format!(
+                "field label not supported: {field}"
+            )));
+        }
     };
-    Ok(FieldRule { path, value: value.to_owned(), negated })
+    Ok(FieldRule {
+        path,
+        value: value.to_owned(),
+        negated,
+    })
 }
 
 fn equation(rule: &str) -> Option<(&str, bool, &str)> {
@@ -131,19 +164,25 @@ mod tests {
     use super::*;
 
     fn matches(labels: &str, fields: &str) -> bool {
-        let pod =
-            json!({ "metadata": { "name": "web", "labels": { "app": "web", "tier": "front" } }, "spec": { "nodeName": "n1" } });
-        Selector::parse(Resource::Pods, Some(labels), Some(fields)).is_ok_and(|selector| selector.matches(&pod))
+        let pod = json!({ "metadata": { "name": "web", "labels": { "app": "web", "tier": "front" } }, "spec": { "nodeName": "n1" } });
+        Selector::parse(Resource::Pods, Some(labels), Some(fields))
+            .is_ok_and(|selector| selector.matches(&pod))
     }
 
     #[test]
     fn all_conditions_of_both_selectors_must_match() {
-        assert!(matches("app=web,tier in (front, back),!old", "spec.nodeName=n1,metadata.name!=db"));
+        assert!(matches(
+            "app=web,tier in (front, back),!old",
+            "spec.nodeName=n1,metadata.name!=db"
+        ));
         assert!(matches("", ""));
         for labels in ["app=db", "app!=web", "app notin (web)", "old", "!app"] {
             assert!(!matches(labels, ""), "{labels}");
         }
         assert!(!matches("app", "spec.nodeName=n2"));
-        assert!(!matches("", "spec.hostNetwork=true"), "an unknown field is refused");
+        assert!(
+            !matches("", "spec.hostNetwork=true"),
+            "an unknown field is refused"
+        );
     }
 }

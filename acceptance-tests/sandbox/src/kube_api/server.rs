@@ -42,8 +42,8 @@ type Body = UnsyncBoxBody<Bytes, std::convert::Infallible>;
 #[error("the response is lost")]
 struct Lost;
 
-/// Serves on port 6443 of all addresses until `stop` is cancelled. Returns once it listens on all of them, or an error if one
-/// is not available.
+/// Serves on port 6443 of all addresses until `stop` is cancelled. Returns once it listens on all
+/// of them, or an error if one is not available.
 pub async fn serve(
     cluster: Arc<KubeCluster>,
     addresses: &[Ipv4Addr],
@@ -54,7 +54,8 @@ pub async fn serve(
     let version: Arc<str> = identity.version.into();
     let mut listeners = Vec::new();
     for address in addresses {
-        let named = |error: io::Error| io::Error::new(error.kind(), format!("{address}:{PORT}: {error}"));
+        let named =
+            |error: io::Error| io::Error::new(error.kind(), format!("{address}:{PORT}: {error}"));
         listeners.push(TcpListener::bind((*address, PORT)).await.map_err(named)?);
     }
     for listener in listeners {
@@ -71,7 +72,12 @@ pub async fn serve(
                 let Ok((stream, _)) = accepted else { continue };
                 let cluster = Arc::clone(&cluster);
                 let version = Arc::clone(&version);
-                let connection = Connection { cluster, version, stop: stop.child_token(), user: None };
+                let connection = Connection {
+                    cluster,
+                    version,
+                    stop: stop.child_token(),
+                    user: None,
+                };
                 let tls = Arc::clone(&tls);
                 let stop = connection.stop.clone();
                 tokio::spawn(async move {
@@ -106,12 +112,17 @@ impl Connection {
             return;
         }
         let acceptor = TlsAcceptor::from(Arc::clone(&tls.config));
-        let Ok(Ok(stream)) = tokio::time::timeout(HANDSHAKE_TIMEOUT, acceptor.accept(stream)).await else { return };
+        let Ok(Ok(stream)) = tokio::time::timeout(HANDSHAKE_TIMEOUT, acceptor.accept(stream)).await
+        else {
+            return;
+        };
         self.user = User::of(stream.get_ref().1.peer_certificates(), &tls.clients);
         let connection = Arc::new(self);
         let service = service_fn(move |request| handle(Arc::clone(&connection), request));
         // Errors only concern the client.
-        let _ = auto::Builder::new(TokioExecutor::new()).serve_connection(TokioIo::new(stream), service).await;
+        let _ = auto::Builder::new(TokioExecutor::new())
+            .serve_connection(TokioIo::new(stream), service)
+            .await;
     }
 }
 
@@ -122,7 +133,10 @@ async fn is_plain_http(stream: &TcpStream) -> bool {
     matches!(peeked, Ok(Ok(1))) && first[0].is_ascii_uppercase()
 }
 
-async fn handle(connection: Arc<Connection>, request: http::Request<Incoming>) -> Result<Response<Body>, Lost> {
+async fn handle(
+    connection: Arc<Connection>,
+    request: http::Request<Incoming>,
+) -> Result<Response<Body>, Lost> {
     let (parts, body) = request.into_parts();
     let body = body.collect().await.map_err(|_| Lost)?.to_bytes();
     let request = Request::new(&parts, body);
@@ -131,7 +145,11 @@ async fn handle(connection: Arc<Connection>, request: http::Request<Incoming>) -
     let work = tokio::spawn(async move {
         let user = connection.user.as_ref();
         let detail = request.detail(user.map(|user| user.name.as_str()));
-        let ticket = connection.cluster.ledger.begin(Plane::Kubernetes, SERVICE, request.action(), detail);
+        let ticket =
+            connection
+                .cluster
+                .ledger
+                .begin(Plane::Kubernetes, SERVICE, request.action(), detail);
         let fault = ticket.fault().await;
         if connection.stop.is_cancelled() {
             // The server stopped during an injected delay.
@@ -139,9 +157,8 @@ async fn handle(connection: Arc<Connection>, request: http::Request<Incoming>) -
         }
         let result = match fault {
             Some(fault) => Err(StatusError::from_fault(&fault)),
-            None => {
-                access::check(user, &request).and_then(|()| verbs::execute(&connection.cluster, &connection.version, &request))
-            }
+            None => access::check(user, &request)
+                .and_then(|()| verbs::execute(&connection.cluster, &connection.version, &request)),
         };
         let answer = match result {
             Ok(Reply::Text(code, text)) => {
@@ -158,13 +175,19 @@ async fn handle(connection: Arc<Connection>, request: http::Request<Incoming>) -
             }
             Ok(Reply::Watch(watch)) => {
                 ticket.ok();
-                typed(StatusCode::OK, "application/json", StreamBody::new(watch.frames()).boxed_unsync())
+                typed(
+                    StatusCode::OK,
+                    "application/json",
+                    StreamBody::new(watch.frames()).boxed_unsync(),
+                )
             }
             Err(error) => {
                 ticket.failed(error.reason.as_str());
                 let mut response = json_response(error.code, &error.status());
                 if let Some(seconds) = error.retry_after {
-                    response.headers_mut().insert(header::RETRY_AFTER, HeaderValue::from(seconds));
+                    response
+                        .headers_mut()
+                        .insert(header::RETRY_AFTER, HeaderValue::from(seconds));
                 }
                 response
             }
@@ -183,16 +206,26 @@ async fn handle(connection: Arc<Connection>, request: http::Request<Incoming>) -
 }
 
 fn json_response(code: StatusCode, json: &Json) -> Response<Body> {
-    typed(code, "application/json", Full::from(format!("{json}\n")).boxed_unsync())
+    typed(
+        code,
+        "application/json",
+        Full::from(format!("{json}\n")).boxed_unsync(),
+    )
 }
 
 fn text_response(code: StatusCode, text: String) -> Response<Body> {
-    typed(code, "text/plain; charset=utf-8", Full::from(text).boxed_unsync())
+    typed(
+        code,
+        "text/plain; charset=utf-8",
+        Full::from(text).boxed_unsync(),
+    )
 }
 
 fn typed(code: StatusCode, content_type: &'static str, body: Body) -> Response<Body> {
     let mut response = Response::new(body);
     *response.status_mut() = code;
-    response.headers_mut().insert(header::CONTENT_TYPE, HeaderValue::from_static(content_type));
+    response
+        .headers_mut()
+        .insert(header::CONTENT_TYPE, HeaderValue::from_static(content_type));
     response
 }

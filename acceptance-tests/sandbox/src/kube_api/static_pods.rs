@@ -1,4 +1,5 @@
-//! Static pods of control-plane nodes. A kubelet runs them without the API, and reports them there as mirror pods.
+//! Static pods of control-plane nodes. A kubelet runs them without the API, and reports them there
+//! as mirror pods.
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
@@ -28,7 +29,9 @@ impl PodVersions {
             ("talos.dev/config-file-version", self.config_files),
             ("talos.dev/secrets-version", Some(self.secrets)),
         ];
-        versions.into_iter().filter_map(|(name, version)| Some((name, version?.to_string())))
+        versions
+            .into_iter()
+            .filter_map(|(name, version)| Some((name, version?.to_string())))
     }
 }
 
@@ -90,28 +93,48 @@ impl StaticPod {
 
     /// Returns the ID of the current container in Talos' API.
     pub(crate) fn container_id(&self, component: &str, node: &str) -> String {
-        let PodVersions { config, config_files, secrets } = self.versions;
-        let number = (config_files.unwrap_or_default() << 32) + (config << 20) + u64::from(self.restarts);
-        format!("kube-system/{component}-{node}:{component}:{:012x}", number ^ (secrets >> 16))
+        let PodVersions {
+            config,
+            config_files,
+            secrets,
+        } = self.versions;
+        let number =
+            (config_files.unwrap_or_default() << 32) + (config << 20) + u64::from(self.restarts);
+        format!(
+            "kube-system/{component}-{node}:{component}:{:012x}",
+            number ^ (secrets >> 16)
+        )
     }
 
     /// Returns the status of the pod, without its start time.
     pub(crate) fn status(&self, component: &str, address: Ipv4Addr) -> Json {
         // The API server has no probes, so it is ready until its container exits.
-        let ready = if component == "kube-apiserver" { self.missing_image.is_none() && !self.exited } else { self.runs() };
+        let ready = if component == "kube-apiserver" {
+            self.missing_image.is_none() && !self.exited
+        } else {
+            self.runs()
+        };
         let mut container = json!({ "name": component, "ready": ready, "started": ready, "restartCount": self.restarts });
         if ready {
             container["state"] = json!({ "running": {} });
         } else if let Some(image) = &self.missing_image {
-            let message = format!("Back-off pulling image {image:?}: ErrImagePull: {image}: not found");
-            container["state"] = json!({ "waiting": { "reason": "ImagePullBackOff", "message": message } });
+            let message =
+                format!("Back-off pulling image {image:?}: ErrImagePull: {image}: not found");
+            container["state"] =
+                json!({ "waiting": { "reason": "ImagePullBackOff", "message": message } });
         } else {
-            // The kubelet waits 10 s after the second crash in a row, and then twice as long each time, up to 5 minutes
-            // (`doBackOff` in `pkg/kubelet/kuberuntime/kuberuntime_manager.go`).
+            // The kubelet waits 10 s after the second crash in a row, and then twice as long each
+            // time, up to 5 minutes (`doBackOff` in
+            // `pkg/kubelet/kuberuntime/kuberuntime_manager.go`).
             let back_off = (10 << self.restarts.saturating_sub(1).min(5)).min(300);
-            let back_off = if back_off < 60 { format!("{back_off}s") } else { format!("{}m{}s", back_off / 60, back_off % 60) };
+            let back_off = if back_off < 60 {
+                format!("{back_off}s")
+            } else {
+                format!("{}m{}s", back_off / 60, back_off % 60)
+            };
             let message = format!("back-off {back_off} restarting failed container={component}");
-            container["state"] = json!({ "waiting": { "reason": "CrashLoopBackOff", "message": message } });
+            container["state"] =
+                json!({ "waiting": { "reason": "CrashLoopBackOff", "message": message } });
             container["lastState"] = json!({ "terminated": { "exitCode": 1, "reason": "Error", "finishedAt": self.crashed_at } });
         }
         json!({
@@ -124,20 +147,43 @@ impl StaticPod {
 }
 
 impl KubeCluster {
-    /// Updates the mirror pods of a registered node. The kubelet replaces a mirror pod when the config of its pod changes.
-    pub(crate) fn report_static_pods(&self, node: &str, address: Ipv4Addr, pods: &BTreeMap<&'static str, StaticPod>) {
+    /// Updates the mirror pods of a registered node. The kubelet replaces a mirror pod when the
+    /// config of its pod changes.
+    pub(crate) fn report_static_pods(
+        &self,
+        node: &str,
+        address: Ipv4Addr,
+        pods: &BTreeMap<&'static str, StaticPod>,
+    ) {
         self.change(|store| {
-            let Some(uid) = store.get(&Key::node(node)).map(|node| node["metadata"]["uid"].clone()) else { return };
+            let Some(uid) = store
+                .get(&Key::node(node))
+                .map(|node| node["metadata"]["uid"].clone())
+            else {
+                return;
+            };
             for (component, pod) in pods {
                 let name = format!("{component}-{node}");
                 let key = Key::new(Resource::Pods, "kube-system", &name);
                 let existing = store.get(&key).filter(|mirror| {
-                    pod.versions.annotations().all(|(name, version)| mirror["metadata"]["annotations"][name] == version)
+                    pod.versions
+                        .annotations()
+                        .all(|(name, version)| mirror["metadata"]["annotations"][name] == version)
                 });
                 let mut mirror = existing.cloned().unwrap_or_else(|| {
                     let labels = [("k8s-app", *component), ("tier", "control-plane")];
-                    let labels = labels.into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect();
-                    let mut mirror = objects::pod("kube-system", &name, node, uid.as_str(), PodKind::Static, labels);
+                    let labels = labels
+                        .into_iter()
+                        .map(|(key, value)| (key.to_owned(), value.to_owned()))
+                        .collect();
+                    let mut mirror = objects::pod(
+                        "kube-system",
+                        &name,
+                        node,
+                        uid.as_str(),
+                        PodKind::Static,
+                        labels,
+                    );
                     for (name, version) in pod.versions.annotations() {
                         mirror["metadata"]["annotations"][name] = json!(version);
                     }

@@ -62,10 +62,26 @@ impl Resource {
             Self::DaemonSets => ("daemonsets", "DaemonSet", "apps/v1"),
             Self::Deployments => ("deployments", "Deployment", "apps/v1"),
             Self::Roles => ("roles", "Role", "rbac.authorization.k8s.io/v1"),
-            Self::RoleBindings => ("rolebindings", "RoleBinding", "rbac.authorization.k8s.io/v1"),
-            Self::ClusterRoles => ("clusterroles", "ClusterRole", "rbac.authorization.k8s.io/v1"),
-            Self::ClusterRoleBindings => ("clusterrolebindings", "ClusterRoleBinding", "rbac.authorization.k8s.io/v1"),
-            Self::Definitions => ("customresourcedefinitions", "CustomResourceDefinition", "apiextensions.k8s.io/v1"),
+            Self::RoleBindings => (
+                "rolebindings",
+                "RoleBinding",
+                "rbac.authorization.k8s.io/v1",
+            ),
+            Self::ClusterRoles => (
+                "clusterroles",
+                "ClusterRole",
+                "rbac.authorization.k8s.io/v1",
+            ),
+            Self::ClusterRoleBindings => (
+                "clusterrolebindings",
+                "ClusterRoleBinding",
+                "rbac.authorization.k8s.io/v1",
+            ),
+            Self::Definitions => (
+                "customresourcedefinitions",
+                "CustomResourceDefinition",
+                "apiextensions.k8s.io/v1",
+            ),
             Self::Volumes => ("persistentvolumes", "PersistentVolume", "v1"),
         }
     }
@@ -80,7 +96,9 @@ impl Resource {
 
     /// API group. Empty for the core group.
     pub(super) fn group(self) -> &'static str {
-        self.api_version().split_once('/').map_or("", |(group, _)| group)
+        self.api_version()
+            .split_once('/')
+            .map_or("", |(group, _)| group)
     }
 
     pub(super) fn api_version(self) -> &'static str {
@@ -90,7 +108,12 @@ impl Resource {
     pub(super) fn namespaced(self) -> bool {
         !matches!(
             self,
-            Self::Nodes | Self::Namespaces | Self::ClusterRoles | Self::ClusterRoleBindings | Self::Definitions | Self::Volumes
+            Self::Nodes
+                | Self::Namespaces
+                | Self::ClusterRoles
+                | Self::ClusterRoleBindings
+                | Self::Definitions
+                | Self::Volumes
         )
     }
 
@@ -110,7 +133,11 @@ pub(super) struct Key {
 
 impl Key {
     pub(super) fn new(resource: Resource, namespace: &str, name: &str) -> Self {
-        Self { resource, namespace: namespace.to_owned(), name: name.to_owned() }
+        Self {
+            resource,
+            namespace: namespace.to_owned(),
+            name: name.to_owned(),
+        }
     }
 
     pub(super) fn node(name: &str) -> Self {
@@ -137,7 +164,11 @@ pub(super) struct Store {
 
 impl Store {
     pub(super) fn new() -> Self {
-        Self { version: 1, objects: BTreeMap::new(), log: VecDeque::new() }
+        Self {
+            version: 1,
+            objects: BTreeMap::new(),
+            log: VecDeque::new(),
+        }
     }
 
     /// Returns the version of the latest change.
@@ -155,9 +186,9 @@ impl Store {
         resource: Resource,
         namespace: Option<&'a str>,
     ) -> impl Iterator<Item = (&'a Key, &'a Json)> + 'a {
-        self.objects
-            .iter()
-            .filter(move |(key, _)| key.resource == resource && namespace.is_none_or(|expected| expected == key.namespace))
+        self.objects.iter().filter(move |(key, _)| {
+            key.resource == resource && namespace.is_none_or(|expected| expected == key.namespace)
+        })
     }
 
     /// Creates or replaces an object, and returns it. If nothing changes, the version remains.
@@ -168,7 +199,13 @@ impl Store {
         }
         self.version += 1;
         object["metadata"]["resourceVersion"] = json!(self.version.to_string());
-        self.record(Change { version: self.version, resource: key.resource, before, object: object.clone(), deleted: false });
+        self.record(Change {
+            version: self.version,
+            resource: key.resource,
+            before,
+            object: object.clone(),
+            deleted: false,
+        });
         self.objects.insert(key, object.clone());
         object
     }
@@ -179,18 +216,33 @@ impl Store {
         let before = Some(object.clone());
         self.version += 1;
         object["metadata"]["resourceVersion"] = json!(self.version.to_string());
-        self.record(Change { version: self.version, resource: key.resource, before, object: object.clone(), deleted: true });
+        self.record(Change {
+            version: self.version,
+            resource: key.resource,
+            before,
+            object: object.clone(),
+            deleted: true,
+        });
         Some(object)
     }
 
     /// Returns the changes after a version, or `None` if some of them are no longer stored.
     pub(super) fn changes_after(&self, version: u64) -> Option<Vec<Change>> {
         // Each version has one change, starting with 2.
-        let oldest = self.log.front().map_or(self.version + 1, |change| change.version);
+        let oldest = self
+            .log
+            .front()
+            .map_or(self.version + 1, |change| change.version);
         if version + 1 < oldest && oldest > 2 {
             return None;
         }
-        Some(self.log.iter().filter(|change| change.version > version).cloned().collect())
+        Some(
+            self.log
+                .iter()
+                .filter(|change| change.version > version)
+                .cloned()
+                .collect(),
+        )
     }
 
     fn record(&mut self, change: Change) {

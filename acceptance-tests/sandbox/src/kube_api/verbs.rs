@@ -27,14 +27,24 @@ pub(super) enum Reply {
 }
 
 /// Executes a request. `version` is that of the API server.
-pub(super) fn execute(cluster: &Arc<KubeCluster>, version: &str, request: &Request) -> Result<Reply, StatusError> {
+pub(super) fn execute(
+    cluster: &Arc<KubeCluster>,
+    version: &str,
+    request: &Request,
+) -> Result<Reply, StatusError> {
     let reads = matches!(*request.method(), Method::GET | Method::HEAD);
     match request.target() {
         Target::Objects(objects) => on_objects(cluster, request, objects),
-        Target::Unknown => Ok(Reply::Text(StatusCode::NOT_FOUND, "404 page not found\n".to_owned())),
+        Target::Unknown => Ok(Reply::Text(
+            StatusCode::NOT_FOUND,
+            "404 page not found\n".to_owned(),
+        )),
         _ if !reads => Err(StatusError::method_not_allowed()),
         Target::Health(check) if request.query("verbose").is_some() || request.flag("verbose") => {
-            Ok(Reply::Text(StatusCode::OK, discovery::verbose_health(check)))
+            Ok(Reply::Text(
+                StatusCode::OK,
+                discovery::verbose_health(check),
+            ))
         }
         Target::Health(_) => Ok(Reply::Text(StatusCode::OK, "ok".to_owned())),
         Target::Version => Ok(Reply::Json(StatusCode::OK, discovery::version(version))),
@@ -42,20 +52,33 @@ pub(super) fn execute(cluster: &Arc<KubeCluster>, version: &str, request: &Reque
     }
 }
 
-fn on_objects(cluster: &Arc<KubeCluster>, request: &Request, objects: &Objects) -> Result<Reply, StatusError> {
+fn on_objects(
+    cluster: &Arc<KubeCluster>,
+    request: &Request,
+    objects: &Objects,
+) -> Result<Reply, StatusError> {
     let verb = request.verb();
     if verb == "list" || verb == "watch" {
-        let selector = Selector::parse(objects.resource, request.query("labelSelector"), request.query("fieldSelector"))?;
+        let selector = Selector::parse(
+            objects.resource,
+            request.query("labelSelector"),
+            request.query("fieldSelector"),
+        )?;
         return match verb {
             "watch" => Watch::start(cluster, request, objects, selector).map(Reply::Watch),
-            _ => list(&cluster.store(), request, objects, &selector).map(|list| Reply::Json(StatusCode::OK, list)),
+            _ => list(&cluster.store(), request, objects, &selector)
+                .map(|list| Reply::Json(StatusCode::OK, list)),
         };
     }
     let key = objects.key().ok_or_else(StatusError::method_not_allowed)?;
     let changeable = objects.resource.is_writable();
     match (verb, objects.part) {
         ("get", None | Some(Part::Status)) => {
-            let object = cluster.store().get(&key).cloned().ok_or_else(|| StatusError::not_found(&key))?;
+            let object = cluster
+                .store()
+                .get(&key)
+                .cloned()
+                .ok_or_else(|| StatusError::not_found(&key))?;
             if key.resource == Resource::DaemonSets {
                 cluster.change(|store| apply::advance_rollout(store, &key));
             }
@@ -71,7 +94,8 @@ fn on_objects(cluster: &Arc<KubeCluster>, request: &Request, objects: &Objects) 
         }
         ("delete", None) if changeable => {
             let options = request.json()?;
-            let answer = cluster.change(|store| delete(store, &key, &options, request.dry_run()))?;
+            let answer =
+                cluster.change(|store| delete(store, &key, &options, request.dry_run()))?;
             Ok(Reply::Json(StatusCode::OK, answer))
         }
         ("create", Some(Part::Eviction)) => {
@@ -85,20 +109,34 @@ fn on_objects(cluster: &Arc<KubeCluster>, request: &Request, objects: &Objects) 
 }
 
 /// Returns a page of a list, according to `limit` and `continue`.
-fn list(store: &Store, request: &Request, objects: &Objects, selector: &Selector) -> Result<Json, StatusError> {
+fn list(
+    store: &Store,
+    request: &Request,
+    objects: &Objects,
+    selector: &Selector,
+) -> Result<Json, StatusError> {
     let limit = match request.query("limit") {
-        Some(limit) => limit.parse().map_err(|_| StatusError::bad_request(format!("invalid limit: {limit}")))?,
+        Some(limit) => limit
+            .parse()
+            .map_err(|_| StatusError::bad_request(format!("invalid limit: {limit}")))?,
         None => 0,
     };
     let limit = if limit == 0 { usize::MAX } else { limit };
     let after = match request.query("continue") {
-        Some(token) => Some(read_token(token).ok_or_else(|| StatusError::bad_request("continue key is not valid"))?),
+        Some(token) => Some(
+            read_token(token)
+                .ok_or_else(|| StatusError::bad_request("continue key is not valid"))?,
+        ),
         None => None,
     };
     let mut result = store
         .list(objects.resource, objects.namespace.as_deref())
         .filter(|(_, object)| selector.matches(object))
-        .filter(|(key, _)| after.as_ref().is_none_or(|(namespace, name)| (&key.namespace, &key.name) > (namespace, name)));
+        .filter(|(key, _)| {
+            after
+                .as_ref()
+                .is_none_or(|(namespace, name)| (&key.namespace, &key.name) > (namespace, name))
+        });
     let mut last = None;
     let mut items = Vec::new();
     for (key, object) in result.by_ref().take(limit) {
@@ -114,7 +152,8 @@ fn list(store: &Store, request: &Request, objects: &Objects, selector: &Selector
     let mut metadata = json!({ "resourceVersion": store.version().to_string() });
     let rest = result.count();
     if let (Some(key), true) = (last, rest > 0) {
-        metadata["continue"] = json!(BASE64_URL_SAFE_NO_PAD.encode(format!("{}/{}", key.namespace, key.name)));
+        metadata["continue"] =
+            json!(BASE64_URL_SAFE_NO_PAD.encode(format!("{}/{}", key.namespace, key.name)));
         metadata["remainingItemCount"] = json!(rest);
     }
     Ok(json!({
@@ -132,31 +171,51 @@ fn read_token(token: &str) -> Option<(String, String)> {
 }
 
 /// Executes PATCH and PUT requests, for objects and for their status.
-fn update(store: &mut Store, request: &Request, key: &Key, part: Option<Part>) -> Result<Json, StatusError> {
-    let stored = store.get(key).cloned().ok_or_else(|| StatusError::not_found(key))?;
+fn update(
+    store: &mut Store,
+    request: &Request,
+    key: &Key,
+    part: Option<Part>,
+) -> Result<Json, StatusError> {
+    let stored = store
+        .get(key)
+        .cloned()
+        .ok_or_else(|| StatusError::not_found(key))?;
     let body = request.json()?;
     let mut expected = stored.clone();
     match request.content_type() {
         _ if request.method() == Method::PUT => expected = body,
         "application/merge-patch+json" => patch::merge(&mut expected, &body),
         "application/strategic-merge-patch+json" => patch::strategic(&mut expected, &body),
-        "application/json-patch+json" => patch::operations(&mut expected, &body).map_err(StatusError::unprocessable)?,
+        "application/json-patch+json" => {
+            patch::operations(&mut expected, &body).map_err(StatusError::unprocessable)?
+        }
         _ => return Err(StatusError::unsupported_media_type()),
     }
     if !expected.is_object() {
-        return Err(StatusError::bad_request("the body of the request is not an object"));
+        return Err(StatusError::bad_request(
+            "the body of the request is not an object",
+        ));
     }
     if expected["metadata"]["name"] != stored["metadata"]["name"] {
-        return Err(StatusError::bad_request("the name of the object does not match the name on the URL"));
+        return Err(StatusError::bad_request(
+            "the name of the object does not match the name on the URL",
+        ));
     }
-    if let Some(uid) = expected["metadata"]["uid"].as_str().filter(|uid| Some(*uid) != stored["metadata"]["uid"].as_str()) {
+    if let Some(uid) = expected["metadata"]["uid"]
+        .as_str()
+        .filter(|uid| Some(*uid) != stored["metadata"]["uid"].as_str())
+    {
         let uid_now = stored["metadata"]["uid"].as_str().unwrap_or_default();
-        let why = format!("Precondition failed: UID in precondition: {uid}, UID in object meta: {uid_now}");
+        let why = format!(
+            "Precondition failed: UID in precondition: {uid}, UID in object meta: {uid_now}"
+        );
         return Err(StatusError::conflict(key, &why));
     }
     let version = &expected["metadata"]["resourceVersion"];
     if !version.is_null() && *version != stored["metadata"]["resourceVersion"] {
-        let why = "the object has been modified; please apply your changes to the latest version and try again";
+        let why = "the object has been modified; please apply your changes to the latest version \
+                   and try again";
         return Err(StatusError::conflict(key, why));
     }
     // Clients cannot change these fields, nor the status and the rest of an object in one request.
@@ -178,8 +237,11 @@ fn update(store: &mut Store, request: &Request, key: &Key, part: Option<Part>) -
         }
     }
     if key.resource == Resource::Nodes && part.is_none() {
-        if !stored["spec"]["providerID"].is_null() && stored["spec"]["providerID"] != result["spec"]["providerID"] {
-            let why = "spec.providerID: Forbidden: node updates may not change providerID except from \"\" to valid";
+        if !stored["spec"]["providerID"].is_null()
+            && stored["spec"]["providerID"] != result["spec"]["providerID"]
+        {
+            let why = "spec.providerID: Forbidden: node updates may not change providerID except \
+                       from \"\" to valid";
             return Err(StatusError::unprocessable(why.to_owned()));
         }
         // Kubernetes does not store the default.
@@ -188,7 +250,11 @@ fn update(store: &mut Store, request: &Request, key: &Key, part: Option<Part>) -
         {
             spec.shift_remove("unschedulable");
         }
-        managed_fields::record(&stored, &mut result, request.query("fieldManager").unwrap_or("unknown"));
+        managed_fields::record(
+            &stored,
+            &mut result,
+            request.query("fieldManager").unwrap_or("unknown"),
+        );
     }
     if request.dry_run() {
         return Ok(result);
@@ -201,11 +267,23 @@ fn update(store: &mut Store, request: &Request, key: &Key, part: Option<Part>) -
 }
 
 /// Deletes an object. Returns a deleted pod, but only a status for a node, like Kubernetes.
-pub(super) fn delete(store: &mut Store, key: &Key, options: &Json, dry_run: bool) -> Result<Json, StatusError> {
-    let object = store.get(key).cloned().ok_or_else(|| StatusError::not_found(key))?;
+pub(super) fn delete(
+    store: &mut Store,
+    key: &Key,
+    options: &Json,
+    dry_run: bool,
+) -> Result<Json, StatusError> {
+    let object = store
+        .get(key)
+        .cloned()
+        .ok_or_else(|| StatusError::not_found(key))?;
     check_preconditions(key, &object, options)?;
     if key.resource == Resource::Pods {
-        return Ok(if dry_run { object } else { evictions::delete_pod(store, key, object, options) });
+        return Ok(if dry_run {
+            object
+        } else {
+            evictions::delete_pod(store, key, object, options)
+        });
     }
     if !dry_run {
         store.remove(key);
@@ -222,14 +300,26 @@ pub(super) fn delete(store: &mut Store, key: &Key, options: &Json, dry_run: bool
         }
     }
     let details = json!({ "name": key.name, "kind": key.resource.plural(), "uid": object["metadata"]["uid"] });
-    Ok(json!({ "kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "details": details }))
+    Ok(
+        json!({ "kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "details": details }),
+    )
 }
 
-pub(super) fn check_preconditions(key: &Key, object: &Json, options: &Json) -> Result<(), StatusError> {
+pub(super) fn check_preconditions(
+    key: &Key,
+    object: &Json,
+    options: &Json,
+) -> Result<(), StatusError> {
     for (name, field) in [("UID", "uid"), ("ResourceVersion", "resourceVersion")] {
         let now = object["metadata"][field].as_str().unwrap_or_default();
-        if let Some(expected) = options["preconditions"][field].as_str().filter(|expected| *expected != now) {
-            let why = format!("Precondition failed: {name} in precondition: {expected}, {name} in object meta: {now}");
+        if let Some(expected) = options["preconditions"][field]
+            .as_str()
+            .filter(|expected| *expected != now)
+        {
+            let why = format!(
+                "Precondition failed: {name} in precondition: {expected}, {name} in object meta: \
+                 {now}"
+            );
             return Err(StatusError::conflict(key, &why));
         }
     }

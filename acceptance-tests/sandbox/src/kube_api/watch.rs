@@ -44,7 +44,9 @@ impl Watch {
     ) -> Result<Self, StatusError> {
         let number = |name: &str| {
             let value = request.query(name).unwrap_or("0");
-            value.parse::<u64>().map_err(|_| StatusError::bad_request(format!("invalid {name}: {value}")))
+            value
+                .parse::<u64>()
+                .map_err(|_| StatusError::bad_request(format!("invalid {name}: {value}")))
         };
         let from = number("resourceVersion")?;
         let limit = match number("timeoutSeconds")? {
@@ -67,8 +69,9 @@ impl Watch {
         if from == 0 || initial {
             let store = cluster.store();
             watch.version = store.version();
-            let fitting =
-                store.list(watch.resource, watch.namespace.as_deref()).filter(|(_, object)| watch.selector.matches(object));
+            let fitting = store
+                .list(watch.resource, watch.namespace.as_deref())
+                .filter(|(_, object)| watch.selector.matches(object));
             watch.lines = fitting.map(|(_, object)| line("ADDED", object)).collect();
             if initial {
                 let metadata = json!({
@@ -84,7 +87,9 @@ impl Watch {
     }
 
     /// Returns the lines as frames of an HTTP body.
-    pub(super) fn frames(self) -> impl Stream<Item = Result<Frame<Bytes>, Infallible>> + Send + 'static {
+    pub(super) fn frames(
+        self,
+    ) -> impl Stream<Item = Result<Frame<Bytes>, Infallible>> + Send + 'static {
         futures_util::stream::unfold(self, |mut watch| async move {
             let line = watch.next().await?;
             Some((Ok(Frame::data(line)), watch))
@@ -101,7 +106,12 @@ impl Watch {
             }
             self.changes.borrow_and_update();
             self.read();
-            if self.lines.is_empty() && !matches!(timeout_at(self.until, self.changes.changed()).await, Ok(Ok(()))) {
+            if self.lines.is_empty()
+                && !matches!(
+                    timeout_at(self.until, self.changes.changed()).await,
+                    Ok(Ok(()))
+                )
+            {
                 self.ended = true;
             }
         }
@@ -109,7 +119,8 @@ impl Watch {
 
     fn read(&mut self) {
         let Some(changes) = self.cluster.store().changes_after(self.version) else {
-            self.lines.push_back(line("ERROR", &StatusError::expired(self.version).status()));
+            self.lines
+                .push_back(line("ERROR", &StatusError::expired(self.version).status()));
             self.ended = true;
             return;
         };
@@ -122,10 +133,15 @@ impl Watch {
     /// Returns the event for a change, if the selector matches the object before or after it.
     fn seen(&self, change: &Change) -> Option<Bytes> {
         let namespace = change.object["metadata"]["namespace"].as_str();
-        if change.resource != self.resource || (self.namespace.is_some() && self.namespace.as_deref() != namespace) {
+        if change.resource != self.resource
+            || (self.namespace.is_some() && self.namespace.as_deref() != namespace)
+        {
             return None;
         }
-        let before = change.before.as_ref().is_some_and(|object| self.selector.matches(object));
+        let before = change
+            .before
+            .as_ref()
+            .is_some_and(|object| self.selector.matches(object));
         let after = !change.deleted && self.selector.matches(&change.object);
         match (before, after) {
             (false, true) => Some(line("ADDED", &change.object)),

@@ -11,12 +11,14 @@ use serde_json::Value as Json;
 pub enum Plane {
     /// The cloud. Service and action are those of the cloud, such as `ec2` and `RunInstances`.
     Cloud,
-    /// The Talos API. The service is the instance ID of the node that answers, and the action the method.
+    /// The Talos API. The service is the instance ID of the node that answers, and the action the
+    /// method.
     Talos,
-    /// The Kubernetes API. The service is `kube-apiserver`, and the action for example `GET /readyz`.
+    /// The Kubernetes API. The service is `kube-apiserver`, and the action for example
+    /// `GET /readyz`.
     Kubernetes,
-    /// What a node does by itself. The service is its instance ID, and the action `boot` (after a reboot) or `install`. A fault
-    /// makes it fail.
+    /// What a node does by itself. The service is its instance ID, and the action `boot` (after a
+    /// reboot) or `install`. A fault makes it fail.
     Node,
 }
 

@@ -51,32 +51,54 @@ impl Matcher {
 
     /// Matches a single call.
     pub fn number(number: u64) -> Self {
-        Self { number: Some(number), ..Self::default() }
+        Self {
+            number: Some(number),
+            ..Self::default()
+        }
     }
 
     /// Matches all calls of an API.
     pub fn plane(plane: Plane) -> Self {
-        Self { plane: Some(plane), ..Self::default() }
+        Self {
+            plane: Some(plane),
+            ..Self::default()
+        }
     }
 
     /// Matches an action of any service.
     pub fn action(action: impl Into<String>) -> Self {
-        Self { action: Some(action.into()), ..Self::default() }
+        Self {
+            action: Some(action.into()),
+            ..Self::default()
+        }
     }
 
     /// Matches an action of a cloud service.
     pub fn cloud(service: impl Into<String>, action: impl Into<String>) -> Self {
-        Self { plane: Some(Plane::Cloud), service: Some(service.into()), action: Some(action.into()), ..Self::default() }
+        Self {
+            plane: Some(Plane::Cloud),
+            service: Some(service.into()),
+            action: Some(action.into()),
+            ..Self::default()
+        }
     }
 
     /// Matches a method of the Talos API on any node.
     pub fn talos(method: impl Into<String>) -> Self {
-        Self { plane: Some(Plane::Talos), action: Some(method.into()), ..Self::default() }
+        Self {
+            plane: Some(Plane::Talos),
+            action: Some(method.into()),
+            ..Self::default()
+        }
     }
 
     /// Matches something that any node does by itself: `boot`, `install` or `restore`.
     pub fn node(action: impl Into<String>) -> Self {
-        Self { plane: Some(Plane::Node), action: Some(action.into()), ..Self::default() }
+        Self {
+            plane: Some(Plane::Node),
+            action: Some(action.into()),
+            ..Self::default()
+        }
     }
 
     /// Restricts the matcher to a service or node.
@@ -104,16 +126,25 @@ impl Matcher {
     pub fn matches(&self, call: &Call) -> bool {
         self.number.is_none_or(|number| number == call.number)
             && self.plane.is_none_or(|plane| plane == call.plane)
-            && self.service.as_ref().is_none_or(|service| *service == call.service)
-            && self.action.as_ref().is_none_or(|action| *action == call.action)
-            && self.detail.iter().all(|(key, expected)| match call.detail.get(key) {
-                Some(Json::String(value)) => value == expected,
-                Some(other) => {
-                    let text = other.to_string();
-                    text == *expected
-                }
-                None => false,
-            })
+            && self
+                .service
+                .as_ref()
+                .is_none_or(|service| *service == call.service)
+            && self
+                .action
+                .as_ref()
+                .is_none_or(|action| *action == call.action)
+            && self
+                .detail
+                .iter()
+                .all(|(key, expected)| match call.detail.get(key) {
+                    Some(Json::String(value)) => value == expected,
+                    Some(other) => {
+                        let text = other.to_string();
+                        text == *expected
+                    }
+                    None => false,
+                })
     }
 
     /// Whether the call matches. Counts skipped calls.

@@ -100,11 +100,23 @@ impl Default for Ledger {
 impl Ledger {
     /// Creates an empty ledger.
     pub fn new() -> Self {
-        Self { shared: Arc::new(Shared { opened: Instant::now(), state: Mutex::default(), changes: watch::Sender::new(0) }) }
+        Self {
+            shared: Arc::new(Shared {
+                opened: Instant::now(),
+                state: Mutex::default(),
+                changes: watch::Sender::new(0),
+            }),
+        }
     }
 
     /// Records a new call and determines its injections. `detail` must not contain secrets.
-    pub fn begin(&self, plane: Plane, service: impl Into<String>, action: impl Into<String>, detail: Json) -> Ticket {
+    pub fn begin(
+        &self,
+        plane: Plane,
+        service: impl Into<String>,
+        action: impl Into<String>,
+        detail: Json,
+    ) -> Ticket {
         let mut state = self.shared.state();
         let call = Call {
             number: state.calls.len() as u64 + 1,
@@ -133,12 +145,20 @@ impl Ledger {
                 Injection::LoseAnswer => lose = true,
             }
         }
-        state.injected.retain(|injected| injected.remaining != Some(0));
+        state
+            .injected
+            .retain(|injected| injected.remaining != Some(0));
         let number = call.number;
         state.calls.push(call);
         drop(state);
         self.shared.changed();
-        Ticket { shared: Arc::clone(&self.shared), number, fault, delay, lose }
+        Ticket {
+            shared: Arc::clone(&self.shared),
+            number,
+            fault,
+            delay,
+            lose,
+        }
     }
 
     /// Returns all calls in order.
@@ -149,7 +169,9 @@ impl Ledger {
     /// Returns the calls after the one with this number.
     pub fn calls_after(&self, number: u64) -> Vec<Call> {
         let state = self.shared.state();
-        let from = usize::try_from(number).unwrap_or(usize::MAX).min(state.calls.len());
+        let from = usize::try_from(number)
+            .unwrap_or(usize::MAX)
+            .min(state.calls.len());
         state.calls[from..].to_vec()
     }
 
@@ -160,15 +182,31 @@ impl Ledger {
 
     /// Returns the number of matching calls.
     pub fn count(&self, matcher: &Matcher) -> usize {
-        self.shared.state().calls.iter().filter(|call| matcher.matches(call)).count()
+        self.shared
+            .state()
+            .calls
+            .iter()
+            .filter(|call| matcher.matches(call))
+            .count()
     }
 
-    /// Injects a fault, delay or lost response into the next `times` matching calls, or into all of them.
-    pub fn inject(&self, matcher: Matcher, injection: Injection, times: Option<u32>) -> InjectionId {
+    /// Injects a fault, delay or lost response into the next `times` matching calls, or into all of
+    /// them.
+    pub fn inject(
+        &self,
+        matcher: Matcher,
+        injection: Injection,
+        times: Option<u32>,
+    ) -> InjectionId {
         let mut state = self.shared.state();
         state.next_injection += 1;
         let id = InjectionId(state.next_injection);
-        state.injected.push(Injected { id, matcher, injection, remaining: times });
+        state.injected.push(Injected {
+            id,
+            matcher,
+            injection,
+            remaining: times,
+        });
         id
     }
 
@@ -187,8 +225,8 @@ impl Ledger {
         state.hooks.clear();
     }
 
-    /// Runs `hook` once, after the first matching call was executed and before its response is sent. With `lose`, the response
-    /// is lost.
+    /// Runs `hook` once, after the first matching call was executed and before its response is
+    /// sent. With `lose`, the response is lost.
     pub fn on_answer<F, R>(&self, mut trigger: impl Trigger, lose: bool, hook: F)
     where
         F: FnOnce(Call) -> R + Send + 'static,
@@ -196,17 +234,30 @@ impl Ledger {
     {
         let answer = if lose { Answer::Lose } else { Answer::Send };
         let hook: Hook = Box::new(move |call| Box::pin(hook(call)));
-        self.shared.state().hooks.push(HookedCall { is_due: Box::new(move |call| trigger.fires(call)), hook, answer });
+        self.shared.state().hooks.push(HookedCall {
+            is_due: Box::new(move |call| trigger.fires(call)),
+            hook,
+            answer,
+        });
     }
 
-    /// Waits until `count` matching calls have completed, and returns them. Returns `None` after the timeout.
-    pub async fn wait_answered(&self, matcher: &Matcher, count: usize, limit: Duration) -> Option<Vec<Call>> {
+    /// Waits until `count` matching calls have completed, and returns them. Returns `None` after
+    /// the timeout.
+    pub async fn wait_answered(
+        &self,
+        matcher: &Matcher,
+        count: usize,
+        limit: Duration,
+    ) -> Option<Vec<Call>> {
         let mut changes = self.shared.changes.subscribe();
         let wait = async {
             loop {
                 changes.borrow_and_update();
-                let done: Vec<Call> =
-                    self.calls().into_iter().filter(|call| call.outcome != Outcome::Open && matcher.matches(call)).collect();
+                let done: Vec<Call> = self
+                    .calls()
+                    .into_iter()
+                    .filter(|call| call.outcome != Outcome::Open && matcher.matches(call))
+                    .collect();
                 if done.len() >= count {
                     return done;
                 }
@@ -234,7 +285,8 @@ impl Ticket {
         self.number
     }
 
-    /// Waits for injected delays. Returns the error that the server must send instead of executing the call, if any.
+    /// Waits for injected delays. Returns the error that the server must send instead of executing
+    /// the call, if any.
     pub async fn fault(&self) -> Option<Fault> {
         if !self.delay.is_zero() {
             tokio::time::sleep(self.delay).await;
@@ -262,10 +314,16 @@ impl Ticket {
 
     /// Runs the hooks, and returns whether to send the response.
     pub async fn answer(self) -> Answer {
-        let mut answer = if self.lose { Answer::Lose } else { Answer::Send };
+        let mut answer = if self.lose {
+            Answer::Lose
+        } else {
+            Answer::Send
+        };
         let (call, hooks) = {
             let mut state = self.shared.state();
-            let Some(call) = self.call(&mut state).cloned() else { return answer };
+            let Some(call) = self.call(&mut state).cloned() else {
+                return answer;
+            };
             let mut due = Vec::new();
             let mut index = 0;
             while index < state.hooks.len() {
@@ -311,14 +369,24 @@ mod tests {
     use serde_json::json;
 
     fn begin(ledger: &Ledger, action: &str) -> Ticket {
-        ledger.begin(Plane::Cloud, "ec2", action, json!({"Name": action, "Count": 2}))
+        ledger.begin(
+            Plane::Cloud,
+            "ec2",
+            action,
+            json!({"Name": action, "Count": 2}),
+        )
     }
 
     #[tokio::test]
     async fn numbers_all_calls_in_one_sequence() {
         let ledger = Ledger::new();
         assert_eq!(begin(&ledger, "A").number(), 1);
-        assert_eq!(ledger.begin(Plane::Talos, "i-1", "Version", json!({})).number(), 2);
+        assert_eq!(
+            ledger
+                .begin(Plane::Talos, "i-1", "Version", json!({}))
+                .number(),
+            2
+        );
         assert_eq!(ledger.count(&Matcher::plane(Plane::Talos)), 1);
         assert_eq!(ledger.calls_after(1).len(), 1);
     }
@@ -326,7 +394,11 @@ mod tests {
     #[tokio::test]
     async fn injects_faults_after_skipped_calls_as_often_as_requested() {
         let ledger = Ledger::new();
-        ledger.inject(Matcher::cloud("ec2", "A").after(1), Injection::Fault(Fault::Throttle), Some(1));
+        ledger.inject(
+            Matcher::cloud("ec2", "A").after(1),
+            Injection::Fault(Fault::Throttle),
+            Some(1),
+        );
         assert_eq!(begin(&ledger, "B").fault().await, None);
         assert_eq!(begin(&ledger, "A").fault().await, None);
         assert_eq!(begin(&ledger, "A").fault().await, Some(Fault::Throttle));
@@ -336,7 +408,11 @@ mod tests {
     #[tokio::test]
     async fn withdraws_injections() {
         let ledger = Ledger::new();
-        let id = ledger.inject(Matcher::any().with("Count", "2"), Injection::Fault(Fault::ServerError), None);
+        let id = ledger.inject(
+            Matcher::any().with("Count", "2"),
+            Injection::Fault(Fault::ServerError),
+            None,
+        );
         assert!(begin(&ledger, "A").fault().await.is_some());
         assert!(ledger.withdraw(id));
         assert!(begin(&ledger, "A").fault().await.is_none());
@@ -354,7 +430,11 @@ mod tests {
         assert_eq!(begin(&ledger, "A").answer().await, Answer::Lose);
         assert_eq!(receiver.await.ok(), Some(2));
         assert_eq!(begin(&ledger, "A").answer().await, Answer::Send);
-        let outcomes: Vec<Outcome> = ledger.calls().into_iter().map(|call| call.outcome).collect();
+        let outcomes: Vec<Outcome> = ledger
+            .calls()
+            .into_iter()
+            .map(|call| call.outcome)
+            .collect();
         assert_eq!(outcomes, [Outcome::Ok, Outcome::Lost, Outcome::Ok]);
     }
 
@@ -363,10 +443,17 @@ mod tests {
         let ledger = Ledger::new();
         let ticket = begin(&ledger, "A");
         let waiting = ledger.clone();
-        let wait = tokio::spawn(async move { waiting.wait_answered(&Matcher::action("A"), 1, Duration::from_secs(5)).await });
+        let wait = tokio::spawn(async move {
+            waiting
+                .wait_answered(&Matcher::action("A"), 1, Duration::from_secs(5))
+                .await
+        });
         ticket.failed("Nope");
         ticket.answer().await;
         let calls = wait.await.ok().flatten().unwrap_or_default();
-        assert_eq!(calls.first().map(|call| call.outcome.clone()), Some(Outcome::Failed("Nope".to_owned())));
+        assert_eq!(
+            calls.first().map(|call| call.outcome.clone()),
+            Some(Outcome::Failed("Nope".to_owned()))
+        );
     }
 }

@@ -46,7 +46,8 @@ impl Drop for Listener {
 }
 
 impl Listener {
-    /// Opens a port. Logs a warning if that fails, for example because ports below 1024 require more permissions.
+    /// Opens a port. Logs a warning if that fails, for example because ports below 1024 require
+    /// more permissions.
     pub async fn open(address: Ipv4Addr, port: u16, routes: Arc<dyn Routes>) -> Self {
         let stop = CancellationToken::new();
         match TcpListener::bind((address, port)).await {
@@ -61,7 +62,13 @@ impl Listener {
     }
 }
 
-async fn accept(listener: TcpListener, address: Ipv4Addr, port: u16, routes: Arc<dyn Routes>, stop: CancellationToken) {
+async fn accept(
+    listener: TcpListener,
+    address: Ipv4Addr,
+    port: u16,
+    routes: Arc<dyn Routes>,
+    stop: CancellationToken,
+) {
     loop {
         let accepted = tokio::select! {
             () = stop.cancelled() => return,
@@ -131,8 +138,12 @@ mod tests {
     }
 
     async fn echo() -> SocketAddrV4 {
-        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.expect("bind");
-        let SocketAddr::V4(address) = listener.local_addr().expect("address") else { panic!("IPv4") };
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))
+            .await
+            .expect("bind");
+        let SocketAddr::V4(address) = listener.local_addr().expect("address") else {
+            panic!("IPv4")
+        };
         tokio::spawn(async move {
             while let Ok((mut stream, _)) = listener.accept().await {
                 let mut byte = [0; 1];
@@ -144,7 +155,12 @@ mod tests {
     }
 
     async fn free_port(address: Ipv4Addr) -> u16 {
-        TcpListener::bind((address, 0)).await.expect("bind").local_addr().expect("address").port()
+        TcpListener::bind((address, 0))
+            .await
+            .expect("bind")
+            .local_addr()
+            .expect("address")
+            .port()
     }
 
     #[tokio::test]

@@ -22,13 +22,18 @@ pub(crate) struct Port {
 impl Routes for Mutex<Port> {
     fn choose(&self, client: SocketAddr, _: u16) -> Route {
         let port = self.lock().unwrap_or_else(PoisonError::into_inner);
-        let target = port.targets.get(rand::random_range(0..port.targets.len().max(1)));
+        let target = port
+            .targets
+            .get(rand::random_range(0..port.targets.len().max(1)));
         (port.reject)(client.ip()).unwrap_or(target.map_or(Route::Refused, |(_, route)| *route))
     }
 }
 
-/// Serves ports until the guard is dropped. Before each round of checks, `ports` gets the addresses that passed the last one.
-pub(crate) fn serve(ports: impl Fn(BTreeSet<SocketAddrV4>) -> BTreeMap<SocketAddrV4, Port> + Send + 'static) -> DropGuard {
+/// Serves ports until the guard is dropped. Before each round of checks, `ports` gets the addresses
+/// that passed the last one.
+pub(crate) fn serve(
+    ports: impl Fn(BTreeSet<SocketAddrV4>) -> BTreeMap<SocketAddrV4, Port> + Send + 'static,
+) -> DropGuard {
     let stop = CancellationToken::new();
     tokio::spawn(stop.clone().run_until_cancelled_owned(async move {
         let mut open: BTreeMap<SocketAddrV4, (Arc<Mutex<Port>>, Listener)> = BTreeMap::new();
@@ -38,7 +43,9 @@ pub(crate) fn serve(ports: impl Fn(BTreeSet<SocketAddrV4>) -> BTreeMap<SocketAdd
             open.retain(|address, _| ports.contains_key(address));
             for (address, mut port) in ports {
                 for (check, route) in std::mem::take(&mut port.targets) {
-                    if healthy.contains(&check) || accepts_connections(*address.ip(), check, Duration::from_secs(1)).await {
+                    if healthy.contains(&check)
+                        || accepts_connections(*address.ip(), check, Duration::from_secs(1)).await
+                    {
                         healthy.insert(check);
                         port.targets.push((check, route));
                     }
@@ -47,7 +54,13 @@ pub(crate) fn serve(ports: impl Fn(BTreeSet<SocketAddrV4>) -> BTreeMap<SocketAdd
                     *current.lock().unwrap_or_else(PoisonError::into_inner) = port;
                 } else {
                     let port = Arc::new(Mutex::new(port));
-                    open.insert(address, (Arc::clone(&port), Listener::open(*address.ip(), address.port(), port).await));
+                    open.insert(
+                        address,
+                        (
+                            Arc::clone(&port),
+                            Listener::open(*address.ip(), address.port(), port).await,
+                        ),
+                    );
                 }
             }
             tokio::time::sleep(INTERVAL).await;

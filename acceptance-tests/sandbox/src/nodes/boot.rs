@@ -1,4 +1,5 @@
-//! The boot of a node: loads its config, issues the certificate of its API, and starts its services.
+//! The boot of a node: loads its config, issues the certificate of its API, and starts its
+//! services.
 
 use std::io::Read;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
@@ -21,7 +22,10 @@ const CONFIG_LIMIT: u64 = 8 << 20;
 
 /// Boots a node in the background.
 pub(crate) fn power_on(runtime: &Arc<Runtime>, id: &str) {
-    if let Some(boot) = runtime.state.update(|state| state.nodes.get_mut(id).map(Node::power_on)) {
+    if let Some(boot) = runtime
+        .state
+        .update(|state| state.nodes.get_mut(id).map(Node::power_on))
+    {
         runtime.spawn(id, run(Arc::clone(runtime), id.to_owned(), boot));
     }
 }
@@ -40,8 +44,15 @@ async fn run(runtime: Arc<Runtime>, id: String, boot: u64) {
 
 /// Records a reboot. A fault keeps the node from coming back.
 async fn comes_back(runtime: &Runtime, id: &str) -> bool {
-    let talos = runtime.state.read().nodes.get(id).map(|node| node.system.talos.clone());
-    let ticket = runtime.ledger.begin(Plane::Node, id, "boot", json!({ "talos": talos }));
+    let talos = runtime
+        .state
+        .read()
+        .nodes
+        .get(id)
+        .map(|node| node.system.talos.clone());
+    let ticket = runtime
+        .ledger
+        .begin(Plane::Node, id, "boot", json!({ "talos": talos }));
     let fault = ticket.fault().await;
     match &fault {
         None => ticket.ok(),
@@ -51,11 +62,14 @@ async fn comes_back(runtime: &Runtime, id: &str) -> bool {
     fault.is_none()
 }
 
-/// Loads the config from the disk, or on the first boot from the user data. Returns `None` if there is no config.
+/// Loads the config from the disk, or on the first boot from the user data. Returns `None` if there
+/// is no config.
 async fn load_config(runtime: &Runtime, id: &str) -> Result<Option<MachineConfig>, String> {
     let (user_data, talos) = {
         let state = runtime.state.read();
-        let Some(node) = state.nodes.get(id) else { return Ok(None) };
+        let Some(node) = state.nodes.get(id) else {
+            return Ok(None);
+        };
         if node.disk.config.is_some() {
             return Ok(node.disk.config.clone());
         }
@@ -64,9 +78,19 @@ async fn load_config(runtime: &Runtime, id: &str) -> Result<Option<MachineConfig
     if user_data.as_bytes().is_empty() {
         return Ok(None);
     }
-    let config = decompress(user_data.as_bytes()).map_err(|error| format!("cannot decompress the user data: {error}"))?;
-    runtime.state.update(|state| state.configs.push(String::from_utf8_lossy(&config).into_owned()));
-    runtime.libraries.load(&talos, &config).await.map(Some).map_err(|error| error.to_string())
+    let config = decompress(user_data.as_bytes())
+        .map_err(|error| format!("cannot decompress the user data: {error}"))?;
+    runtime.state.update(|state| {
+        state
+            .configs
+            .push(String::from_utf8_lossy(&config).into_owned())
+    });
+    runtime
+        .libraries
+        .load(&talos, &config)
+        .await
+        .map(Some)
+        .map_err(|error| error.to_string())
 }
 
 /// Decompresses user data if it is gzipped.
@@ -75,32 +99,51 @@ fn decompress(bytes: &[u8]) -> std::io::Result<Vec<u8>> {
         return Ok(bytes.to_vec());
     }
     let mut decompressed = Vec::new();
-    GzDecoder::new(bytes).take(CONFIG_LIMIT).read_to_end(&mut decompressed)?;
+    GzDecoder::new(bytes)
+        .take(CONFIG_LIMIT)
+        .read_to_end(&mut decompressed)?;
     Ok(decompressed)
 }
 
 fn fail(runtime: &Runtime, instance_id: String, message: String) {
     tracing::warn!(instance = instance_id, "the node starts no API: {message}");
-    runtime.state.update(|state| state.record_boot_failure(BootFailure { instance_id, message }));
+    runtime.state.update(|state| {
+        state.record_boot_failure(BootFailure {
+            instance_id,
+            message,
+        })
+    });
 }
 
 /// Starts the API that accepts a config without a client certificate.
 fn start_maintenance(runtime: &Arc<Runtime>, id: &str, boot: u64) {
     let (hostname, address) = {
         let state = runtime.state.read();
-        let Some(node) = state.nodes.get(id) else { return };
+        let Some(node) = state.nodes.get(id) else {
+            return;
+        };
         (node.hostname(), node.address())
     };
-    let addresses = [address, IpAddr::from(Ipv4Addr::LOCALHOST), IpAddr::from(Ipv6Addr::LOCALHOST)];
+    let addresses = [
+        address,
+        IpAddr::from(Ipv4Addr::LOCALHOST),
+        IpAddr::from(Ipv6Addr::LOCALHOST),
+    ];
     let tls = match pki::maintenance_tls(&hostname, &addresses) {
         Ok(tls) => tls,
-        Err(error) => return tracing::error!(instance = id, "the maintenance API does not start: {error}"),
+        Err(error) => {
+            return tracing::error!(instance = id, "the maintenance API does not start: {error}");
+        }
     };
     runtime.state.update(|state| {
         if let Some(node) = state.in_boot(id, boot) {
             node.stage = Stage::Maintenance;
             start_base_services(node);
-            node.api = Some(Api { tls, cas: Cas::default(), maintenance: true });
+            node.api = Some(Api {
+                tls,
+                cas: Cas::default(),
+                maintenance: true,
+            });
         }
     });
     api::open(runtime, id, true);
@@ -124,18 +167,33 @@ async fn start(runtime: Arc<Runtime>, id: String, boot: u64, config: MachineConf
             node.start_service("cri", "Process containerd started");
             node.start_service("udevd", "Process systemd-udevd started");
             node.set_service("apid", "Starting", "Starting service");
-            node.set_service("apid", "Waiting", "Waiting for service \"containerd\" to be \"up\", api certificates");
+            node.set_service(
+                "apid",
+                "Waiting",
+                "Waiting for service \"containerd\" to be \"up\", api certificates",
+            );
             if is_control_plane {
                 node.set_service("etcd", "Starting", "Starting service");
-                node.set_service("etcd", "Waiting", "Waiting for service \"cri\" to be \"up\", time sync, network, etcd spec");
+                node.set_service(
+                    "etcd",
+                    "Waiting",
+                    "Waiting for service \"cri\" to be \"up\", time sync, network, etcd spec",
+                );
                 node.set_service("etcd", "Preparing", "Running pre state");
             }
             node.set_service("kubelet", "Starting", "Starting service");
-            node.set_service("kubelet", "Waiting", "Waiting for service \"cri\" to be \"up\", time sync, network");
+            node.set_service(
+                "kubelet",
+                "Waiting",
+                "Waiting for service \"cri\" to be \"up\", time sync, network",
+            );
             node.set_service("kubelet", "Preparing", "Running pre state");
         }
     });
-    let signer = runtime.state.wait_for(|state| api::signer(state, &config)).await;
+    let signer = runtime
+        .state
+        .wait_for(|state| api::signer(state, &config))
+        .await;
     if !is_control_plane {
         sleep(runtime.timing.retry).await;
     }
@@ -164,12 +222,24 @@ fn certificate_error(error: &PkiError) -> String {
     format!("cannot issue the certificate of the Talos API: {error}")
 }
 
-/// Sets the stage `running` when all services are up. A control-plane node without a bootstrap reaches it after a timeout.
+/// Sets the stage `running` when all services are up. A control-plane node without a bootstrap
+/// reaches it after a timeout.
 async fn finish(runtime: Arc<Runtime>, id: String, boot: u64) {
-    let all_up = runtime.state.wait_for(|state| state.nodes.get(&id)?.services.iter().all(Service::is_up).then_some(()));
+    let all_up = runtime.state.wait_for(|state| {
+        state
+            .nodes
+            .get(&id)?
+            .services
+            .iter()
+            .all(Service::is_up)
+            .then_some(())
+    });
     let _ = tokio::time::timeout(runtime.timing.settle, all_up).await;
     runtime.state.update(|state| {
-        if let Some(node) = state.in_boot(&id, boot).filter(|node| node.stage == Stage::Booting) {
+        if let Some(node) = state
+            .in_boot(&id, boot)
+            .filter(|node| node.stage == Stage::Booting)
+        {
             node.stage = Stage::Running;
         }
     });

@@ -18,7 +18,8 @@ use crate::ledger::Ledger;
 /// Version of Talos on instances whose image has none.
 const DEFAULT_TALOS: &str = "v1.13.9";
 
-/// Runs every instance as a Talos node. Clones share the nodes, which stop when the last clone is dropped.
+/// Runs every instance as a Talos node. Clones share the nodes, which stop when the last clone is
+/// dropped.
 #[derive(Clone)]
 pub struct NodeHost {
     owner: Arc<Owner>,
@@ -38,9 +39,14 @@ impl Drop for Owner {
 impl NodeHost {
     /// Creates a host whose nodes record their calls in the ledger.
     ///
-    /// If `.build/machinery` has Talos' own library for the version of a node, the library validates its machine configs.
+    /// If `.build/machinery` has Talos' own library for the version of a node, the library
+    /// validates its machine configs.
     pub fn new(ledger: Ledger, timing: Timing) -> Self {
-        Self { owner: Arc::new(Owner { runtime: Arc::new(Runtime::new(ledger, &timing)) }) }
+        Self {
+            owner: Arc::new(Owner {
+                runtime: Arc::new(Runtime::new(ledger, &timing)),
+            }),
+        }
     }
 
     fn runtime(&self) -> &Arc<Runtime> {
@@ -62,9 +68,17 @@ impl NodeHost {
         self.runtime().state.read().quorum_losses.clone()
     }
 
-    /// Returns each time when an API server refused the service-account tokens that an API server of its cluster had issued.
+    /// Returns each time when an API server refused the service-account tokens that an API server
+    /// of its cluster had issued.
     pub fn refused_tokens(&self) -> Vec<String> {
-        self.runtime().state.read().tokens.refusals.iter().cloned().collect()
+        self.runtime()
+            .state
+            .read()
+            .tokens
+            .refusals
+            .iter()
+            .cloned()
+            .collect()
     }
 
     /// Makes etcd's database at least this large.
@@ -84,16 +98,24 @@ impl NodeHost {
 
     /// Returns how available etcd and the nodes were since the previous call.
     pub fn take_availability(&self) -> Vec<Availability> {
-        self.runtime().state.update(|state| state.availability.take())
+        self.runtime()
+            .state
+            .update(|state| state.availability.take())
     }
 
-    /// Returns the pods that a reboot has stopped because nobody had evicted them, as `NAMESPACE/NAME`.
+    /// Returns the pods that a reboot has stopped because nobody had evicted them, as
+    /// `NAMESPACE/NAME`.
     pub fn interrupted_pods(&self) -> Vec<String> {
         self.runtime().state.read().interrupted_pods.clone()
     }
 
-    /// Calls the function with the Kubernetes API objects of a node's cluster, and the name of its Node object.
-    pub fn with_kubernetes<T>(&self, instance_id: &str, call: impl FnOnce(&KubeCluster, &str) -> T) -> Option<T> {
+    /// Calls the function with the Kubernetes API objects of a node's cluster, and the name of its
+    /// Node object.
+    pub fn with_kubernetes<T>(
+        &self,
+        instance_id: &str,
+        call: impl FnOnce(&KubeCluster, &str) -> T,
+    ) -> Option<T> {
         let state = self.runtime().state.read();
         let (cluster, node) = state.kubernetes_of(instance_id)?;
         Some(call(&cluster, &node))
@@ -106,7 +128,8 @@ impl NodeHost {
 
     /// Returns the Image Factory's schematic that an instance runs.
     pub fn schematic(&self, instance_id: &str) -> Option<String> {
-        self.read(instance_id, |node| node.system.schematic.clone()).flatten()
+        self.read(instance_id, |node| node.system.schematic.clone())
+            .flatten()
     }
 
     /// Returns the schematics whose installers nodes can pull.
@@ -116,23 +139,40 @@ impl NodeHost {
 
     /// Returns the machine config that a node uses.
     pub fn config(&self, instance_id: &str) -> Option<String> {
-        let text = |node: &Node| node.config.as_ref().map(|config| String::from_utf8_lossy(config.bytes()).into_owned());
+        let text = |node: &Node| {
+            node.config
+                .as_ref()
+                .map(|config| String::from_utf8_lossy(config.bytes()).into_owned())
+        };
         self.read(instance_id, text).flatten()
     }
 
     /// Returns a token of a service account, as a control-plane node issues it for a pod.
-    pub fn service_account_token(&self, instance_id: &str, namespace: &str, name: &str, audience: &str) -> Option<String> {
-        self.read(instance_id, |node| service_accounts::token(node.config.as_ref()?, namespace, name, audience)).flatten()
+    pub fn service_account_token(
+        &self,
+        instance_id: &str,
+        namespace: &str,
+        name: &str,
+        audience: &str,
+    ) -> Option<String> {
+        self.read(instance_id, |node| {
+            service_accounts::token(node.config.as_ref()?, namespace, name, audience)
+        })
+        .flatten()
     }
 
-    /// Gives a node another machine config without a reboot, as somebody with `talosctl` can. Fails with Talos' error message.
+    /// Gives a node another machine config without a reboot, as somebody with `talosctl` can. Fails
+    /// with Talos' error message.
     pub async fn apply_config(&self, instance_id: &str, config: &str) -> Result<(), String> {
         api::apply_text(self.runtime(), instance_id, config).await
     }
 
     /// Returns the kernel's boot ID of a running instance.
     pub fn boot_id(&self, instance_id: &str) -> Option<String> {
-        self.read(instance_id, |node| (!node.powered_off).then(|| node.boot_id.clone())).flatten()
+        self.read(instance_id, |node| {
+            (!node.powered_off).then(|| node.boot_id.clone())
+        })
+        .flatten()
     }
 
     /// Returns how often an instance has booted.
@@ -140,8 +180,8 @@ impl NodeHost {
         self.read(instance_id, |node| node.boot).unwrap_or_default()
     }
 
-    /// Makes nodes ignore connections from this computer's own address, as if Terraform had no route to a private network. Load
-    /// balancers still reach them.
+    /// Makes nodes ignore connections from this computer's own address, as if Terraform had no
+    /// route to a private network. Load balancers still reach them.
     pub fn isolate(&self) {
         self.runtime().state.update(|state| state.isolated = true);
     }
@@ -176,16 +216,39 @@ impl NodeHost {
         const SINCE: Duration = Duration::from_mins(11);
         let state = &self.runtime().state;
         state.update(|state| {
-            let Some(data) = state.nodes.get(instance_id).and_then(|node| node.disk.etcd) else { return };
-            for member in state.etcd[data.cluster].members.iter_mut().filter(|member| member.id == data.member) {
+            let Some(data) = state.nodes.get(instance_id).and_then(|node| node.disk.etcd) else {
+                return;
+            };
+            for member in state.etcd[data.cluster]
+                .members
+                .iter_mut()
+                .filter(|member| member.id == data.member)
+            {
                 member.learner = true;
             }
         });
         self.power_cycle(instance_id);
-        let is_unhealthy = |node: &Node| matches!(node.service("etcd").map(|etcd| &etcd.health), Some(Health::Unhealthy(_)));
-        state.wait_for(|state| state.nodes.get(instance_id).filter(|node| is_unhealthy(node)).map(drop)).await;
+        let is_unhealthy = |node: &Node| {
+            matches!(
+                node.service("etcd").map(|etcd| &etcd.health),
+                Some(Health::Unhealthy(_))
+            )
+        };
+        state
+            .wait_for(|state| {
+                state
+                    .nodes
+                    .get(instance_id)
+                    .filter(|node| is_unhealthy(node))
+                    .map(drop)
+            })
+            .await;
         state.update(|state| {
-            let services = state.nodes.get_mut(instance_id).into_iter().flat_map(|node| &mut node.services);
+            let services = state
+                .nodes
+                .get_mut(instance_id)
+                .into_iter()
+                .flat_map(|node| &mut node.services);
             for (_, _, at) in services.flat_map(|service| &mut service.events) {
                 *at -= SINCE;
             }
@@ -194,27 +257,39 @@ impl NodeHost {
 
     /// Sets whether registries have the kubelet's image.
     pub fn set_kubelet_image(&self, exists: bool) {
-        self.runtime().state.update(|state| state.lacks_kubelet_image = !exists);
-    }
-
-    /// Sets whether registries have the images of static pods and of Flannel whose names start with `prefix`.
-    pub fn set_images(&self, prefix: &'static str, exist: bool) {
         self.runtime()
             .state
-            .update(|state| if exist { state.missing_images.remove(prefix) } else { state.missing_images.insert(prefix) });
+            .update(|state| state.lacks_kubelet_image = !exists);
+    }
+
+    /// Sets whether registries have the images of static pods and of Flannel whose names start with
+    /// `prefix`.
+    pub fn set_images(&self, prefix: &'static str, exist: bool) {
+        self.runtime().state.update(|state| {
+            if exist {
+                state.missing_images.remove(prefix)
+            } else {
+                state.missing_images.insert(prefix)
+            }
+        });
     }
 
     /// Installs another version of Talos for the next boot.
     pub fn install(&self, instance_id: &str, talos: &str) {
         let schematics = self.schematics();
         self.runtime().state.update(|state| {
-            if let Some(node) = state.nodes.get_mut(instance_id).filter(|_| !talos.is_empty()) {
+            if let Some(node) = state
+                .nodes
+                .get_mut(instance_id)
+                .filter(|_| !talos.is_empty())
+            {
                 node.disk.system = System::new(talos, None, &schematics);
             }
         });
     }
 
-    /// Boots an instance with another version of Talos, as if somebody had installed it. It keeps its extensions.
+    /// Boots an instance with another version of Talos, as if somebody had installed it. It keeps
+    /// its extensions.
     pub fn reinstall(&self, instance_id: &str, talos: &str) {
         self.runtime().state.update(|state| {
             if let Some(node) = state.nodes.get_mut(instance_id) {
@@ -226,10 +301,14 @@ impl NodeHost {
 
     /// Whether an instance runs and its Node object is ready.
     pub fn is_ready(&self, instance_id: &str) -> bool {
-        self.read(instance_id, |node| node.stage == Stage::Running && node.ready == Some(true)).unwrap_or_default()
+        self.read(instance_id, |node| {
+            node.stage == Stage::Running && node.ready == Some(true)
+        })
+        .unwrap_or_default()
     }
 
-    /// Listens on a loopback address for a node whose own address is in another network, such as a container's.
+    /// Listens on a loopback address for a node whose own address is in another network, such as a
+    /// container's.
     pub fn listen_at(&self, address: Ipv4Addr, loopback: Ipv4Addr) {
         self.runtime().listen_at(address, loopback);
     }
@@ -239,11 +318,20 @@ impl InstanceHost for NodeHost {
     fn started(&self, instance: Instance) {
         let runtime = self.runtime();
         let id = instance.instance_id.clone();
-        let talos = instance.talos_version.clone().unwrap_or_else(|| DEFAULT_TALOS.to_owned());
+        let talos = instance
+            .talos_version
+            .clone()
+            .unwrap_or_else(|| DEFAULT_TALOS.to_owned());
         let official = || installer::schematic_of_image(&instance.image_name, &talos);
-        let system = System::new(&talos, instance.schematic.clone().or_else(official), &runtime.schematics);
+        let system = System::new(
+            &talos,
+            instance.schematic.clone().or_else(official),
+            &runtime.schematics,
+        );
         runtime.add(&id);
-        runtime.state.update(|state| state.nodes.insert(id.clone(), Node::new(instance, system)));
+        runtime
+            .state
+            .update(|state| state.nodes.insert(id.clone(), Node::new(instance, system)));
         boot::power_on(runtime, &id);
         runtime.spawn_until_terminated(&id, boot_after_reboots(Arc::clone(runtime), id.clone()));
     }
@@ -280,8 +368,15 @@ impl InstanceHost for NodeHost {
     fn terminated(&self, instance_id: &str) -> BoxFuture<'static, ()> {
         let runtime = Arc::clone(self.runtime());
         let tasks_ended = runtime.remove(instance_id);
-        if let Some(node) = runtime.state.update(|state| state.nodes.remove(instance_id)) {
-            tokio::spawn(mark_unreachable(runtime, node.cluster_key().unwrap_or_default(), node.node_name()));
+        if let Some(node) = runtime
+            .state
+            .update(|state| state.nodes.remove(instance_id))
+        {
+            tokio::spawn(mark_unreachable(
+                runtime,
+                node.cluster_key().unwrap_or_default(),
+                node.node_name(),
+            ));
         }
         Box::pin(tasks_ended)
     }
@@ -290,21 +385,37 @@ impl InstanceHost for NodeHost {
 /// Boots a node each time it has shut down for a reboot.
 async fn boot_after_reboots(runtime: Arc<Runtime>, id: String) {
     loop {
-        runtime.state.wait_for(|state| state.nodes.get(&id)?.rebooting.then_some(())).await;
+        runtime
+            .state
+            .wait_for(|state| state.nodes.get(&id)?.rebooting.then_some(()))
+            .await;
         boot::power_on(&runtime, &id);
     }
 }
 
-/// Marks the Node object of a terminated instance as not ready, unless another node has its name by then.
-pub(crate) async fn mark_unreachable(runtime: Arc<Runtime>, cluster_key: String, node_name: String) {
+/// Marks the Node object of a terminated instance as not ready, unless another node has its name by
+/// then.
+pub(crate) async fn mark_unreachable(
+    runtime: Arc<Runtime>,
+    cluster_key: String,
+    node_name: String,
+) {
     tokio::time::sleep(runtime.timing.unreachable).await;
     runtime.state.update(|state| {
-        if state.cluster_nodes(&cluster_key).any(|node| node.node_name() == node_name) {
+        if state
+            .cluster_nodes(&cluster_key)
+            .any(|node| node.node_name() == node_name)
+        {
             return;
         }
         for (etcd, kubernetes) in state.etcd.iter().zip(&state.kubernetes) {
             if etcd.cluster_key == cluster_key {
-                kubernetes.set_ready(&node_name, false, "NodeStatusUnknown", "Kubelet stopped posting node status.");
+                kubernetes.set_ready(
+                    &node_name,
+                    false,
+                    "NodeStatusUnknown",
+                    "Kubelet stopped posting node status.",
+                );
             }
         }
     });

@@ -1,7 +1,8 @@
 //! Simulated Talos nodes: all of them run in this process, each on its own addresses.
 //!
-//! A node boots from its user data and later from its disk, starts its services one after the other, and joins etcd and
-//! Kubernetes. It answers like the nodes with v1.8.0 whose answers were recorded, and otherwise like Talos' source code.
+//! A node boots from its user data and later from its disk, starts its services one after the
+//! other, and joins etcd and Kubernetes. It answers like the nodes with v1.8.0 whose answers were
+//! recorded, and otherwise like Talos' source code.
 //!
 //! Start reading at [`NodeHost`]. Each module uses only the modules below it:
 //!
@@ -14,7 +15,8 @@
 //! - `port`, `registry`: TCP ports of a node, and the container images that it pulls.
 //! - `runtime`: what all nodes share, and the tasks of each node.
 //! - `state`: the state of all nodes and clusters.
-//! - `config`, `pki`, `timing`, `versions`: machine configs, certificates, durations, and differences between versions.
+//! - `config`, `pki`, `timing`, `versions`: machine configs, certificates, durations, and
+//!   differences between versions.
 
 mod api;
 mod boot;

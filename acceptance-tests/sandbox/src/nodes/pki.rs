@@ -1,19 +1,25 @@
-//! Certificates that nodes issue with the CAs in their configs, and the TLS configurations of their servers.
+//! Certificates that nodes issue with the CAs in their configs, and the TLS configurations of their
+//! servers.
 
 use std::net::IpAddr;
 use std::sync::Arc;
 
 use rcgen::{
-    CertificateParams, DnType, ExtendedKeyUsagePurpose, Issuer, KeyPair, KeyUsagePurpose, PKCS_ECDSA_P256_SHA256, PKCS_ED25519,
-    SanType, SerialNumber,
+    CertificateParams, DnType, ExtendedKeyUsagePurpose, Issuer, KeyPair, KeyUsagePurpose,
+    PKCS_ECDSA_P256_SHA256, PKCS_ED25519, SanType, SerialNumber,
 };
 use rustls::client::danger::HandshakeSignatureValid;
 use rustls::crypto::{CryptoProvider, aws_lc_rs};
 use rustls::server::WebPkiClientVerifier;
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
-use rustls::{CertificateError, DigitallySignedStruct, DistinguishedName, RootCertStore, ServerConfig, SignatureScheme};
+use rustls::{
+    CertificateError, DigitallySignedStruct, DistinguishedName, RootCertStore, ServerConfig,
+    SignatureScheme,
+};
 use rustls_pki_types::pem::PemObject;
-use rustls_pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs8KeyDer, PrivateSec1KeyDer, UnixTime};
+use rustls_pki_types::{
+    CertificateDer, PrivateKeyDer, PrivatePkcs8KeyDer, PrivateSec1KeyDer, UnixTime,
+};
 use time::{Duration, OffsetDateTime};
 use x509_parser::pem::parse_x509_pem;
 
@@ -53,7 +59,11 @@ impl Issued {
 
     /// Returns the key with the PEM label that Talos uses.
     pub(crate) fn key_pem(&self) -> String {
-        let label = if self.key.algorithm() == &PKCS_ED25519 { "ED25519 PRIVATE KEY" } else { "PRIVATE KEY" };
+        let label = if self.key.algorithm() == &PKCS_ED25519 {
+            "ED25519 PRIVATE KEY"
+        } else {
+            "PRIVATE KEY"
+        };
         pem(label, &self.key.serialize_der())
     }
 }
@@ -83,12 +93,14 @@ fn authority_key(pem_text: &str) -> Result<KeyPair, PkiError> {
     let (_, block) = parse_x509_pem(pem_text.as_bytes()).map_err(|_| PkiError::Authority)?;
     let der = block.contents;
     let key = match block.label.as_str() {
-        "ED25519 PRIVATE KEY" => {
-            KeyPair::from_der_and_sign_algo(&PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(der)), &PKCS_ED25519)
-        }
-        "EC PRIVATE KEY" => {
-            KeyPair::from_der_and_sign_algo(&PrivateKeyDer::Sec1(PrivateSec1KeyDer::from(der)), &PKCS_ECDSA_P256_SHA256)
-        }
+        "ED25519 PRIVATE KEY" => KeyPair::from_der_and_sign_algo(
+            &PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(der)),
+            &PKCS_ED25519,
+        ),
+        "EC PRIVATE KEY" => KeyPair::from_der_and_sign_algo(
+            &PrivateKeyDer::Sec1(PrivateSec1KeyDer::from(der)),
+            &PKCS_ECDSA_P256_SHA256,
+        ),
         _ => KeyPair::try_from(&PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(der))),
     };
     Ok(key?)
@@ -102,35 +114,57 @@ fn certificate_of(pem_text: &str) -> Result<CertificateDer<'static>, PkiError> {
 pub(crate) fn issue(authority: &Authority, subject: &Subject<'_>) -> Result<Issued, PkiError> {
     let key_pem = authority.key.as_deref().ok_or(PkiError::Authority)?;
     let ca_key = authority_key(key_pem)?;
-    let algorithm = if ca_key.algorithm() == &PKCS_ED25519 { &PKCS_ED25519 } else { &PKCS_ECDSA_P256_SHA256 };
+    let algorithm = if ca_key.algorithm() == &PKCS_ED25519 {
+        &PKCS_ED25519
+    } else {
+        &PKCS_ECDSA_P256_SHA256
+    };
     let issuer = Issuer::from_ca_cert_der(&certificate_of(&authority.certificate)?, ca_key)?;
     let key = KeyPair::generate_for(algorithm)?;
     let certificate = params(subject, algorithm == &PKCS_ED25519)?.signed_by(&key, &issuer)?;
-    Ok(Issued { certificate: certificate.der().clone(), key })
+    Ok(Issued {
+        certificate: certificate.der().clone(),
+        key,
+    })
 }
 
 /// Issues a self-signed certificate.
 fn issue_self_signed(subject: &Subject<'_>) -> Result<Issued, PkiError> {
     let key = KeyPair::generate_for(&PKCS_ED25519)?;
     let certificate = params(subject, true)?.self_signed(&key)?;
-    Ok(Issued { certificate: certificate.der().clone(), key })
+    Ok(Issued {
+        certificate: certificate.der().clone(),
+        key,
+    })
 }
 
 fn params(subject: &Subject<'_>, ed25519: bool) -> Result<CertificateParams, PkiError> {
     let mut params = CertificateParams::default();
     params.distinguished_name = rcgen::DistinguishedName::new();
     for (index, organization) in subject.organizations.iter().enumerate() {
-        // rcgen keeps one value per type, so the second organisation uses a custom type. No test needs more than two.
-        let kind = if index == 0 { DnType::OrganizationName } else { DnType::CustomDnType(ORGANIZATION.to_vec()) };
+        // rcgen keeps one value per type, so the second organisation uses a custom type. No test
+        // needs more than two.
+        let kind = if index == 0 {
+            DnType::OrganizationName
+        } else {
+            DnType::CustomDnType(ORGANIZATION.to_vec())
+        };
         params.distinguished_name.push(kind, organization.as_str());
     }
     if let Some(name) = subject.common_name {
         params.distinguished_name.push(DnType::CommonName, name);
     }
     for name in subject.names {
-        params.subject_alt_names.push(SanType::DnsName(name.as_str().try_into()?));
+        params
+            .subject_alt_names
+            .push(SanType::DnsName(name.as_str().try_into()?));
     }
-    params.subject_alt_names.extend(subject.addresses.iter().map(|address| SanType::IpAddress(*address)));
+    params.subject_alt_names.extend(
+        subject
+            .addresses
+            .iter()
+            .map(|address| SanType::IpAddress(*address)),
+    );
     let now = OffsetDateTime::now_utc();
     let now = now.replace_nanosecond(0).unwrap_or(now);
     // Like Talos, for clocks that are slow.
@@ -172,9 +206,14 @@ fn provider() -> Arc<CryptoProvider> {
     Arc::new(aws_lc_rs::default_provider())
 }
 
-fn builder(tls13_only: bool) -> Result<rustls::ConfigBuilder<ServerConfig, rustls::WantsVerifier>, PkiError> {
-    let versions: &[&rustls::SupportedProtocolVersion] =
-        if tls13_only { &[&rustls::version::TLS13] } else { &[&rustls::version::TLS13, &rustls::version::TLS12] };
+fn builder(
+    tls13_only: bool,
+) -> Result<rustls::ConfigBuilder<ServerConfig, rustls::WantsVerifier>, PkiError> {
+    let versions: &[&rustls::SupportedProtocolVersion] = if tls13_only {
+        &[&rustls::version::TLS13]
+    } else {
+        &[&rustls::version::TLS13, &rustls::version::TLS12]
+    };
     Ok(ServerConfig::builder_with_provider(provider()).with_protocol_versions(versions)?)
 }
 
@@ -186,13 +225,15 @@ fn roots(authorities: &[CertificateDer<'static>]) -> Result<Arc<RootCertStore>, 
     Ok(Arc::new(roots))
 }
 
-/// Returns the TLS configuration of apid: requires a client certificate from one of these CAs, without ALPN.
+/// Returns the TLS configuration of apid: requires a client certificate from one of these CAs,
+/// without ALPN.
 pub(crate) fn talos_tls(
     accepted: &[CertificateDer<'static>],
     server: &Issued,
     tls13_only: bool,
 ) -> Result<Arc<ServerConfig>, PkiError> {
-    let verifier = WebPkiClientVerifier::builder_with_provider(roots(accepted)?, provider()).build()?;
+    let verifier =
+        WebPkiClientVerifier::builder_with_provider(roots(accepted)?, provider()).build()?;
     let config = builder(tls13_only)?
         .with_client_cert_verifier(Arc::new(GoAlerts(verifier)))
         .with_single_cert(vec![server.certificate.clone()], server.key_der())?;
@@ -209,12 +250,17 @@ pub(crate) fn gateway_tls() -> Result<Arc<ServerConfig>, PkiError> {
         usage: ExtendedKeyUsagePurpose::ServerAuth,
         lifetime: Duration::days(1),
     })?;
-    let config = builder(false)?.with_no_client_auth().with_single_cert(vec![server.certificate.clone()], server.key_der())?;
+    let config = builder(false)?
+        .with_no_client_auth()
+        .with_single_cert(vec![server.certificate.clone()], server.key_der())?;
     Ok(Arc::new(config))
 }
 
 /// Returns the TLS configuration of the maintenance service: no client certificates, ALPN `h2`.
-pub(crate) fn maintenance_tls(hostname: &str, addresses: &[IpAddr]) -> Result<Arc<ServerConfig>, PkiError> {
+pub(crate) fn maintenance_tls(
+    hostname: &str,
+    addresses: &[IpAddr],
+) -> Result<Arc<ServerConfig>, PkiError> {
     let server = issue_self_signed(&Subject {
         common_name: Some("maintenance-service.talos.dev"),
         organizations: &[],
@@ -223,16 +269,23 @@ pub(crate) fn maintenance_tls(hostname: &str, addresses: &[IpAddr]) -> Result<Ar
         usage: ExtendedKeyUsagePurpose::ServerAuth,
         lifetime: Duration::days(1),
     })?;
-    let mut config =
-        builder(false)?.with_no_client_auth().with_single_cert(vec![server.certificate.clone()], server.key_der())?;
+    let mut config = builder(false)?
+        .with_no_client_auth()
+        .with_single_cert(vec![server.certificate.clone()], server.key_der())?;
     config.alpn_protocols = vec![b"h2".to_vec()];
     Ok(Arc::new(config))
 }
 
 /// Returns the organisations in the subject of a certificate.
 pub(crate) fn organizations(certificate: &CertificateDer<'_>) -> Vec<String> {
-    let Ok((_, parsed)) = x509_parser::parse_x509_certificate(certificate) else { return Vec::new() };
-    parsed.subject().iter_organization().filter_map(|attribute| attribute.as_str().ok().map(str::to_owned)).collect()
+    let Ok((_, parsed)) = x509_parser::parse_x509_certificate(certificate) else {
+        return Vec::new();
+    };
+    parsed
+        .subject()
+        .iter_organization()
+        .filter_map(|attribute| attribute.as_str().ok().map(str::to_owned))
+        .collect()
 }
 
 /// Verifies client certificates, and sends the same alerts as Go for invalid ones.
@@ -250,22 +303,25 @@ impl ClientCertVerifier for GoAlerts {
         intermediates: &[CertificateDer<'_>],
         now: UnixTime,
     ) -> Result<ClientCertVerified, rustls::Error> {
-        self.0.verify_client_cert(end_entity, intermediates, now).map_err(|error| match error {
-            rustls::Error::InvalidCertificate(
-                CertificateError::Expired
-                | CertificateError::ExpiredContext { .. }
-                | CertificateError::NotValidYet
-                | CertificateError::NotValidYetContext { .. },
-            ) => rustls::Error::InvalidCertificate(CertificateError::Expired),
-            rustls::Error::InvalidCertificate(
-                CertificateError::InvalidPurpose | CertificateError::InvalidPurposeContext { .. },
-            ) => rustls::Error::InvalidCertificate(CertificateError::BadEncoding),
-            // The CAs of all clusters have the same name, so only the signature differs.
-            rustls::Error::InvalidCertificate(CertificateError::BadSignature) => {
-                rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer)
-            }
-            other => other,
-        })
+        self.0
+            .verify_client_cert(end_entity, intermediates, now)
+            .map_err(|error| match error {
+                rustls::Error::InvalidCertificate(
+                    CertificateError::Expired
+                    | CertificateError::ExpiredContext { .. }
+                    | CertificateError::NotValidYet
+                    | CertificateError::NotValidYetContext { .. },
+                ) => rustls::Error::InvalidCertificate(CertificateError::Expired),
+                rustls::Error::InvalidCertificate(
+                    CertificateError::InvalidPurpose
+                    | CertificateError::InvalidPurposeContext { .. },
+                ) => rustls::Error::InvalidCertificate(CertificateError::BadEncoding),
+                // The CAs of all clusters have the same name, so only the signature differs.
+                rustls::Error::InvalidCertificate(CertificateError::BadSignature) => {
+                    rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer)
+                }
+                other => other,
+            })
     }
 
     fn verify_tls12_signature(
@@ -274,7 +330,8 @@ impl ClientCertVerifier for GoAlerts {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        self.0.verify_tls12_signature(message, certificate, signature)
+        self.0
+            .verify_tls12_signature(message, certificate, signature)
     }
 
     fn verify_tls13_signature(
@@ -283,7 +340,8 @@ impl ClientCertVerifier for GoAlerts {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        self.0.verify_tls13_signature(message, certificate, signature)
+        self.0
+            .verify_tls13_signature(message, certificate, signature)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {

@@ -28,7 +28,9 @@ pub(crate) fn open<F>(
 {
     let (addresses, boot) = {
         let state = runtime.state.read();
-        let Some(node) = state.nodes.get(id) else { return };
+        let Some(node) = state.nodes.get(id) else {
+            return;
+        };
         (node.addresses().collect::<Vec<_>>(), node.boot)
     };
     for address in addresses {
@@ -40,7 +42,10 @@ pub(crate) fn open<F>(
         Arc::clone(&runtime).spawn(&id.clone(), async move {
             // A powered-off node is not closed: its connections hang.
             let closed = runtime.state.wait_for(|state| {
-                let node = state.nodes.get(&id).filter(|node| node.boot == boot && !node.powered_off)?;
+                let node = state
+                    .nodes
+                    .get(&id)
+                    .filter(|node| node.boot == boot && !node.powered_off)?;
                 (!is_open(node)).then_some(())
             });
             let close = CancellationToken::new();
@@ -57,7 +62,10 @@ async fn bind(address: (Ipv4Addr, u16)) -> std::io::Result<TcpListener> {
     let started = tokio::time::Instant::now();
     loop {
         match TcpListener::bind(address).await {
-            Err(error) if error.kind() == std::io::ErrorKind::AddrInUse && started.elapsed() < BIND_TIMEOUT => {
+            Err(error)
+                if error.kind() == std::io::ErrorKind::AddrInUse
+                    && started.elapsed() < BIND_TIMEOUT =>
+            {
                 tokio::time::sleep(Duration::from_millis(10)).await;
             }
             result => return result,
@@ -76,11 +84,20 @@ async fn listen<F>(
 {
     let listener = match bind(address).await {
         Ok(listener) => listener,
-        Err(error) => return tracing::error!(instance = id, "cannot listen on {}:{}: {error}", address.0, address.1),
+        Err(error) => {
+            return tracing::error!(
+                instance = id,
+                "cannot listen on {}:{}: {error}",
+                address.0,
+                address.1
+            );
+        }
     };
     loop {
         match listener.accept().await {
-            Ok((stream, client)) if client.ip() == Ipv4Addr::LOCALHOST && runtime.state.read().isolated => {
+            Ok((stream, client))
+                if client.ip() == Ipv4Addr::LOCALHOST && runtime.state.read().isolated =>
+            {
                 runtime.spawn_until_terminated(id, async move {
                     tokio::time::sleep(HANG).await;
                     drop(stream);
@@ -113,7 +130,10 @@ async fn listen<F>(
 }
 
 /// Serves a connection. When the node loses power, the connection is neither served nor closed.
-async fn serve_until_power_off(connection: impl Future<Output = ()>, powered_off: CancellationToken) {
+async fn serve_until_power_off(
+    connection: impl Future<Output = ()>,
+    powered_off: CancellationToken,
+) {
     tokio::pin!(connection);
     tokio::select! {
         biased;

@@ -19,18 +19,35 @@ pub(crate) fn exists(image: &str) -> bool {
         return false;
     }
     let is_kubernetes = image.starts_with(KUBELET) || image.starts_with("registry.k8s.io/kube-");
-    let patch = || image.split('@').next()?.rsplit_once('.')?.1.parse::<u32>().ok();
+    let patch = || {
+        image
+            .split('@')
+            .next()?
+            .rsplit_once('.')?
+            .1
+            .parse::<u32>()
+            .ok()
+    };
     !is_kubernetes || patch().is_none_or(|patch| patch <= MAX_PATCH)
 }
 
-/// Pulls an image unless the node has it. Returns whether the image exists. Talos and Kubernetes look for a missing one for a
-/// while.
+/// Pulls an image unless the node has it. Returns whether the image exists. Talos and Kubernetes
+/// look for a missing one for a while.
 pub(crate) async fn pull(runtime: &Runtime, id: &str, image: &str) -> bool {
     let (has_image, is_missing) = {
         let state = runtime.state.read();
-        let has_image = state.nodes.get(id).is_some_and(|node| node.disk.images.contains(image));
-        let is_lost = state.missing_images.iter().any(|prefix| image.starts_with(prefix));
-        (has_image, !exists(image) || is_lost || (state.lacks_kubelet_image && image.starts_with(KUBELET)))
+        let has_image = state
+            .nodes
+            .get(id)
+            .is_some_and(|node| node.disk.images.contains(image));
+        let is_lost = state
+            .missing_images
+            .iter()
+            .any(|prefix| image.starts_with(prefix));
+        (
+            has_image,
+            !exists(image) || is_lost || (state.lacks_kubelet_image && image.starts_with(KUBELET)),
+        )
     };
     if has_image {
         return true;

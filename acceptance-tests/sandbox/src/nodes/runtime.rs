@@ -56,7 +56,11 @@ impl Runtime {
     /// Prepares an instance for [`Runtime::spawn`].
     pub(crate) fn add(&self, id: &str) {
         let terminated = CancellationToken::new();
-        let tasks = Tasks { powered_off: terminated.child_token(), terminated, tracker: TaskTracker::new() };
+        let tasks = Tasks {
+            powered_off: terminated.child_token(),
+            terminated,
+            tracker: TaskTracker::new(),
+        };
         self.tasks().insert(id.to_owned(), tasks);
     }
 
@@ -91,8 +95,14 @@ impl Runtime {
     }
 
     /// Runs a task until the instance is terminated.
-    pub(crate) fn spawn_until_terminated(&self, id: &str, task: impl Future<Output = ()> + Send + 'static) {
-        let Some(tasks) = self.tasks().get(id).cloned() else { return };
+    pub(crate) fn spawn_until_terminated(
+        &self,
+        id: &str,
+        task: impl Future<Output = ()> + Send + 'static,
+    ) {
+        let Some(tasks) = self.tasks().get(id).cloned() else {
+            return;
+        };
         tasks.tracker.spawn(async move {
             tokio::select! {
                 () = tasks.terminated.cancelled() => {}
@@ -103,7 +113,9 @@ impl Runtime {
 
     /// Returns a token that is cancelled when the node loses power.
     pub(crate) fn powered_off(&self, id: &str) -> CancellationToken {
-        self.tasks().get(id).map_or_else(cancelled, |tasks| tasks.powered_off.clone())
+        self.tasks()
+            .get(id)
+            .map_or_else(cancelled, |tasks| tasks.powered_off.clone())
     }
 
     /// Cuts the power of a node. Open connections hang.
@@ -119,16 +131,25 @@ impl Runtime {
         }
     }
 
-    /// Shuts a node down, and boots it again if it should reboot. Does nothing if the node is already shutting down.
+    /// Shuts a node down, and boots it again if it should reboot. Does nothing if the node is
+    /// already shutting down.
     pub(crate) async fn shut_down(&self, id: &str, boot: u64, reboot: bool) {
         let started = self.state.update(|state| {
-            let Some(node) = state.in_boot(id, boot) else { return false };
+            let Some(node) = state.in_boot(id, boot) else {
+                return false;
+            };
             if matches!(node.stage, Stage::Rebooting | Stage::ShuttingDown) {
                 return false;
             }
-            node.stage = if reboot { Stage::Rebooting } else { Stage::ShuttingDown };
+            node.stage = if reboot {
+                Stage::Rebooting
+            } else {
+                Stage::ShuttingDown
+            };
             if node.installing {
-                state.violations.push(format!("instance `{id}` was shut down while an installer wrote to its disk"));
+                state.violations.push(format!(
+                    "instance `{id}` was shut down while an installer wrote to its disk"
+                ));
             }
             state.interrupt_pods(id);
             true
@@ -149,12 +170,20 @@ impl Runtime {
 
     /// Listens on a loopback address instead of the address of a container.
     pub(crate) fn listen_at(&self, address: Ipv4Addr, loopback: Ipv4Addr) {
-        self.listen_addresses.lock().unwrap_or_else(PoisonError::into_inner).insert(address, loopback);
+        self.listen_addresses
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .insert(address, loopback);
     }
 
     /// Returns the address to listen on for an address of a node.
     pub(crate) fn listen_address(&self, address: Ipv4Addr) -> Ipv4Addr {
-        self.listen_addresses.lock().unwrap_or_else(PoisonError::into_inner).get(&address).copied().unwrap_or(address)
+        self.listen_addresses
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .get(&address)
+            .copied()
+            .unwrap_or(address)
     }
 }
 

@@ -9,8 +9,9 @@ pub(crate) fn minor(version: &str) -> u32 {
     }
 }
 
-/// Whether Talos supports a version of Kubernetes: v1.8 supports 1.26 to 1.31, and each later one starts and ends a minor version
-/// later (`pkg/machinery/compatibility` of Talos). Invalid versions count as supported.
+/// Whether Talos supports a version of Kubernetes: v1.8 supports 1.26 to 1.31, and each later one
+/// starts and ends a minor version later (`pkg/machinery/compatibility` of Talos). Invalid versions
+/// count as supported.
 pub(crate) fn supports_kubernetes(talos: &str, kubernetes: &str) -> bool {
     let talos = minor(talos);
     let kubernetes = minor(kubernetes);
@@ -22,13 +23,14 @@ pub(crate) fn requires_tls13(version: &str) -> bool {
     minor(version) >= 14
 }
 
-/// Whether every config change applies without a reboot (since v1.14, which removed the mode REBOOT).
+/// Whether every config change applies without a reboot (since v1.14, which removed the mode
+/// REBOOT).
 pub(crate) fn applies_without_reboot(version: &str) -> bool {
     minor(version) >= 14
 }
 
-/// Whether Talos publishes the merged settings of a component as a second resource, `final-COMPONENT`, whose version its pod has
-/// (since v1.14).
+/// Whether Talos publishes the merged settings of a component as a second resource,
+/// `final-COMPONENT`, whose version its pod has (since v1.14).
 pub(crate) fn merges_component_settings(version: &str) -> bool {
     minor(version) >= 14
 }
@@ -47,22 +49,32 @@ pub(crate) fn etcd(version: &str) -> &'static str {
     }
 }
 
-/// Whether the API has the services that pull images and install Talos without a reboot (since v1.13).
+/// Whether the API has the services that pull images and install Talos without a reboot (since
+/// v1.13).
 pub(crate) fn has_lifecycle_service(version: &str) -> bool {
     minor(version) >= 13
 }
 
 /// Whether a release exists. Patch releases that are newer than those known here do not.
 pub(crate) fn is_released(version: &str) -> bool {
-    const NEWEST_PATCHES: [(u32, u32); 7] = [(8, 4), (9, 6), (10, 9), (11, 6), (12, 11), (13, 9), (14, 6)];
-    let Some(rest) = version.strip_prefix("v1.") else { return false };
-    let Some((minor, patch)) = rest.split_once('.') else { return false };
-    let (Ok(minor), Ok(patch)) = (minor.parse::<u32>(), patch.parse::<u32>()) else { return false };
-    NEWEST_PATCHES.iter().any(|(known, newest)| minor == *known && patch <= *newest)
+    const NEWEST_PATCHES: [(u32, u32); 7] =
+        [(8, 4), (9, 6), (10, 9), (11, 6), (12, 11), (13, 9), (14, 6)];
+    let Some(rest) = version.strip_prefix("v1.") else {
+        return false;
+    };
+    let Some((minor, patch)) = rest.split_once('.') else {
+        return false;
+    };
+    let (Ok(minor), Ok(patch)) = (minor.parse::<u32>(), patch.parse::<u32>()) else {
+        return false;
+    };
+    NEWEST_PATCHES
+        .iter()
+        .any(|(known, newest)| minor == *known && patch <= *newest)
 }
 
-/// Returns the error of an installer that does not support the version that the node runs (`UpgradeableFrom` in
-/// `pkg/machinery/compatibility/talos_version.go`).
+/// Returns the error of an installer that does not support the version that the node runs
+/// (`UpgradeableFrom` in `pkg/machinery/compatibility/talos_version.go`).
 pub(crate) fn check_upgrade(host: &str, installer: &str) -> Result<(), String> {
     let host_minor = minor(host);
     let minor = minor(installer);
@@ -75,10 +87,16 @@ pub(crate) fn check_upgrade(host: &str, installer: &str) -> Result<(), String> {
     let host = host.trim_start_matches('v');
     let installer = installer.trim_start_matches('v');
     if host_minor < oldest {
-        return Err(format!("pre-flight checks failed: host version {host} is too old to upgrade to Talos {installer}"));
+        return Err(format!(
+            "pre-flight checks failed: host version {host} is too old to upgrade to Talos \
+             {installer}"
+        ));
     }
     if host_minor >= minor + 2 {
-        return Err(format!("pre-flight checks failed: host version {host} is too new to downgrade to Talos {installer}"));
+        return Err(format!(
+            "pre-flight checks failed: host version {host} is too new to downgrade to Talos \
+             {installer}"
+        ));
     }
     Ok(())
 }
@@ -96,7 +114,11 @@ mod tests {
             ("v1.14.1", "v1.13.9", true),
             ("v1.14.1", "v1.12.0", false),
         ] {
-            assert_eq!(check_upgrade(host, installer).is_ok(), supported, "{host} to {installer}");
+            assert_eq!(
+                check_upgrade(host, installer).is_ok(),
+                supported,
+                "{host} to {installer}"
+            );
         }
     }
 }

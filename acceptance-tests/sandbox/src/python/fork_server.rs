@@ -18,11 +18,14 @@ pub(crate) static MOTO: ForkServer = ForkServer::new("serve.py", "SANDBOX_MOTO_P
 /// Runs scripts that use boto3.
 pub(crate) static SCRIPTS: ForkServer = ForkServer::new("run_scripts.py", "SANDBOX_SCRIPTS_PORT");
 
-/// Starts the Python programs, and returns environment variables with which other processes use them instead of starting their
-/// own.
+/// Starts the Python programs, and returns environment variables with which other processes use
+/// them instead of starting their own.
 pub async fn share_servers() -> Result<Vec<(&'static str, u16)>, Error> {
     let (moto, scripts) = tokio::try_join!(MOTO.address(), SCRIPTS.address())?;
-    Ok(vec![(MOTO.variable, moto.port()), (SCRIPTS.variable, scripts.port())])
+    Ok(vec![
+        (MOTO.variable, moto.port()),
+        (SCRIPTS.variable, scripts.port()),
+    ])
 }
 
 /// A program in [`super::folder`]. It starts at the first connection, and ends with this process.
@@ -41,42 +44,74 @@ struct Process {
 
 impl ForkServer {
     const fn new(program: &'static str, variable: &'static str) -> Self {
-        Self { program, variable, process: OnceCell::const_new() }
+        Self {
+            program,
+            variable,
+            process: OnceCell::const_new(),
+        }
     }
 
     /// Returns a connection to a new fork.
     pub(crate) async fn connect(&self) -> Result<TcpStream, Error> {
-        TcpStream::connect(self.address().await?).await.map_err(|source| self.error(source))
+        TcpStream::connect(self.address().await?)
+            .await
+            .map_err(|source| self.error(source))
     }
 
     async fn address(&self) -> Result<SocketAddr, Error> {
         match std::env::var(self.variable) {
-            Ok(port) => Ok((Ipv4Addr::LOCALHOST, port.parse().map_err(|error| self.error(io::Error::other(error)))?).into()),
+            Ok(port) => Ok((
+                Ipv4Addr::LOCALHOST,
+                port.parse()
+                    .map_err(|error| self.error(io::Error::other(error)))?,
+            )
+                .into()),
             Err(_) => Ok(self.process.get_or_try_init(|| self.start()).await?.address),
         }
     }
 
     pub(crate) fn error(&self, source: io::Error) -> Error {
-        Error::Program { program: self.program, source }
+        Error::Program {
+            program: self.program,
+            source,
+        }
     }
 
     async fn start(&self) -> Result<Process, Error> {
         let mut command = Command::new(super::interpreter().await?);
-        command.arg(super::folder().join(self.program)).env("PYTHONDONTWRITEBYTECODE", "1");
-        command.stdin(Stdio::piped()).stdout(Stdio::piped()).process_group(0);
+        command
+            .arg(super::folder().join(self.program))
+            .env("PYTHONDONTWRITEBYTECODE", "1");
+        command
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .process_group(0);
         let start = async {
             let mut child = command.spawn()?;
-            let (input, output) = child.stdin.take().zip(child.stdout.take()).ok_or(io::ErrorKind::BrokenPipe)?;
-            Ok(Process { address: read_address(output, LIMIT).await?, _lifeline: input.into_owned_fd()? })
+            let (input, output) = child
+                .stdin
+                .take()
+                .zip(child.stdout.take())
+                .ok_or(io::ErrorKind::BrokenPipe)?;
+            Ok(Process {
+                address: read_address(output, LIMIT).await?,
+                _lifeline: input.into_owned_fd()?,
+            })
         };
         start.await.map_err(|source| self.error(source))
     }
 }
 
 /// Reads the port on which a process listens.
-pub(crate) async fn read_address(output: impl AsyncRead + Unpin, limit: Duration) -> io::Result<SocketAddr> {
+pub(crate) async fn read_address(
+    output: impl AsyncRead + Unpin,
+    limit: Duration,
+) -> io::Result<SocketAddr> {
     let mut line = String::new();
     tokio::time::timeout(limit, BufReader::new(output).read_line(&mut line)).await??;
-    let port: u16 = line.trim().parse().map_err(|_| io::Error::other("it did not report its port"))?;
+    let port: u16 = line
+        .trim()
+        .parse()
+        .map_err(|_| io::Error::other("it did not report its port"))?;
     Ok((Ipv4Addr::LOCALHOST, port).into())
 }

@@ -40,13 +40,15 @@ pub enum Error {
         output: String,
     },
     /// `python3 -m venv` or `pip install` did not end in time.
-    #[error("cannot create the Python environment: `{command}` did not end within {} s: check that this machine reaches PyPI", LIMIT.as_secs())]
+    #[error("cannot create the Python environment: `{command}` did not end within {} s: check that \
+         this machine reaches PyPI", LIMIT.as_secs())]
     Timeout {
         /// The command.
         command: String,
     },
     /// Another process is still creating the environment.
-    #[error("another process is still creating the Python environment after {} s: stop it and try again", LIMIT.as_secs())]
+    #[error("another process is still creating the Python environment after {} s: stop it and try \
+         again", LIMIT.as_secs())]
     Busy,
     /// One of the sandbox's Python programs does not start or respond.
     #[error("`{program}` does not respond: {source}")]
@@ -66,15 +68,21 @@ fn folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("moto")
 }
 
-/// Returns the Python interpreter of the environment. Creates or updates the environment first if necessary, in one process at
-/// a time.
+/// Returns the Python interpreter of the environment. Creates or updates the environment first if
+/// necessary, in one process at a time.
 pub async fn interpreter() -> Result<PathBuf, Error> {
     let build = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../.build");
     let requirements = folder().join("requirements.txt");
     let hash = read(&requirements)?;
     let hash = hex(&hash);
-    fs::create_dir_all(&build).map_err(|source| Error::Io { path: build.clone(), source })?;
-    let build = build.canonicalize().map_err(|source| Error::Io { path: build.clone(), source })?;
+    fs::create_dir_all(&build).map_err(|source| Error::Io {
+        path: build.clone(),
+        source,
+    })?;
+    let build = build.canonicalize().map_err(|source| Error::Io {
+        path: build.clone(),
+        source,
+    })?;
     let venv = build.join("venv");
     let python = venv.join("bin/python");
     let marker = venv.join("requirements.sha256");
@@ -85,7 +93,10 @@ pub async fn interpreter() -> Result<PathBuf, Error> {
     }
     tracing::info!("Creating a Python environment in `{}`", venv.display());
     if venv.exists() {
-        fs::remove_dir_all(&venv).map_err(|source| Error::Io { path: venv.clone(), source })?;
+        fs::remove_dir_all(&venv).map_err(|source| Error::Io {
+            path: venv.clone(),
+            source,
+        })?;
     }
     run(Command::new("python3").arg("-m").arg("venv").arg(&venv)).await?;
     run(Command::new(&python)
@@ -102,16 +113,25 @@ pub async fn interpreter() -> Result<PathBuf, Error> {
         .arg(&requirements)
         .env("PIP_CACHE_DIR", build.join("pip-cache")))
     .await?;
-    fs::write(&marker, hash).map_err(|source| Error::Io { path: marker, source })?;
+    fs::write(&marker, hash).map_err(|source| Error::Io {
+        path: marker,
+        source,
+    })?;
     Ok(python)
 }
 
 fn read(path: &Path) -> Result<Vec<u8>, Error> {
-    fs::read(path).map_err(|source| Error::Io { path: path.to_owned(), source })
+    fs::read(path).map_err(|source| Error::Io {
+        path: path.to_owned(),
+        source,
+    })
 }
 
 async fn lock(path: &Path) -> Result<File, Error> {
-    let io = |source| Error::Io { path: path.to_owned(), source };
+    let io = |source| Error::Io {
+        path: path.to_owned(),
+        source,
+    };
     let file = File::create(path).map_err(io)?;
     let started = Instant::now();
     loop {
@@ -127,12 +147,21 @@ async fn lock(path: &Path) -> Result<File, Error> {
 async fn run(command: &mut Command) -> Result<(), Error> {
     let name = format!("{:?}", command.as_std());
     let running = command.stdin(Stdio::null()).kill_on_drop(true).output();
-    let Ok(output) = tokio::time::timeout(LIMIT, running).await else { return Err(Error::Timeout { command: name }) };
+    let Ok(output) = tokio::time::timeout(LIMIT, running).await else {
+        return Err(Error::Timeout { command: name });
+    };
     let output = output.map_err(Error::NoPython)?;
     if output.status.success() {
         return Ok(());
     }
-    let output = format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
+    let output = format!(
+        "{}{}",
+        String::from_utf8_lossy(&output.stdout),
+        String::from_utf8_lossy(&output.stderr)
+    );
     let output: Vec<&str> = output.lines().rev().take(8).collect();
-    Err(Error::Command { command: name, output: output.into_iter().rev().collect::<Vec<_>>().join("\n") })
+    Err(Error::Command {
+        command: name,
+        output: output.into_iter().rev().collect::<Vec<_>>().join("\n"),
+    })
 }

@@ -14,10 +14,15 @@ pub async fn run_script(script: &str, env: &[(String, String)]) -> Result<String
     let env: BTreeMap<_, _> = env.iter().cloned().collect();
     let mut connection = SERVER.connect().await?;
     let exchange = async {
-        connection.write_all(format!("{}\n", json!({ "script": script, "env": env })).as_bytes()).await?;
+        connection
+            .write_all(format!("{}\n", json!({ "script": script, "env": env })).as_bytes())
+            .await?;
         let mut answer = Vec::new();
         tokio::time::timeout(LIMIT, connection.read_to_end(&mut answer)).await??;
         Ok::<Result<String, String>, io::Error>(serde_json::from_slice(&answer)?)
     };
-    exchange.await.map_err(|source| SERVER.error(source))?.map_err(Error::Script)
+    exchange
+        .await
+        .map_err(|source| SERVER.error(source))?
+        .map_err(Error::Script)
 }

@@ -51,7 +51,10 @@ fn moto_ends_when_the_sandbox_is_killed() {
     assert_eq!(moto.len(), 2, "moto has one server");
     sandbox.kill().expect("the sandbox is killed");
     sandbox.wait().expect("the sandbox ends");
-    wait_until("moto has ended", || moto.iter().all(|process| !Path::new(&format!("/proc/{process}")).exists()));
+    wait_until("moto has ended", || {
+        moto.iter()
+            .all(|process| !Path::new(&format!("/proc/{process}")).exists())
+    });
 }
 
 #[test]
@@ -62,21 +65,45 @@ fn configures_terraform_to_use_the_provider_that_was_built() {
     fs::write(&provider, "").expect("a file");
     let state = folder.path().join("state");
     let mut sandbox = start(&state, &[("INFERADB_PROVIDER", provider.as_path())]);
-    let variable = format!("export TF_CLI_CONFIG_FILE={}", state.join("cli.tfrc").display());
-    assert!(fs::read_to_string(state.join("env.sh")).expect("the script").contains(&variable));
+    let variable = format!(
+        "export TF_CLI_CONFIG_FILE={}",
+        state.join("cli.tfrc").display()
+    );
+    assert!(
+        fs::read_to_string(state.join("env.sh"))
+            .expect("the script")
+            .contains(&variable)
+    );
     let config = fs::read_to_string(state.join("cli.tfrc")).expect("the CLI configuration");
-    assert!(config.contains("dev_overrides") && config.contains(&state.join("provider").display().to_string()), "{config}");
+    assert!(
+        config.contains("dev_overrides")
+            && config.contains(&state.join("provider").display().to_string()),
+        "{config}"
+    );
     let link = state.join("provider/terraform-provider-inferadb");
-    assert_eq!(fs::canonicalize(link).expect("a link"), fs::canonicalize(&provider).expect("a path"));
-    let interrupted = Command::new("kill").args(["-INT", &sandbox.id().to_string()]).status().expect("kill");
+    assert_eq!(
+        fs::canonicalize(link).expect("a link"),
+        fs::canonicalize(&provider).expect("a path")
+    );
+    let interrupted = Command::new("kill")
+        .args(["-INT", &sandbox.id().to_string()])
+        .status()
+        .expect("kill");
     assert!(interrupted.success() && sandbox.wait().expect("the sandbox ends").success());
-    assert_eq!(fs::read_dir(&state).expect("the folder").count(), 0, "files are left");
+    assert_eq!(
+        fs::read_dir(&state).expect("the folder").count(),
+        0,
+        "files are left"
+    );
 }
 
 #[test]
 fn rejects_invalid_options_before_it_starts() {
     let run = |arguments: &[&str]| {
-        let output = Command::new(env!("CARGO_BIN_EXE_sandbox")).args(arguments).output().expect("the sandbox starts");
+        let output = Command::new(env!("CARGO_BIN_EXE_sandbox"))
+            .args(arguments)
+            .output()
+            .expect("the sandbox starts");
         assert_eq!(output.status.code(), Some(2));
         String::from_utf8(output.stderr).expect("text")
     };
@@ -86,6 +113,12 @@ fn rejects_invalid_options_before_it_starts() {
     };
     rejects(&["--number", "99"], "99 is not in 0..50");
     rejects(&["--prot", "1"], "unexpected argument '--prot'");
-    rejects(&["--state-dir"], "a value is required for '--state-dir <DIR>'");
-    rejects(&["--state-dir", "/nowhere/at/all"], "`/nowhere/at` does not exist");
+    rejects(
+        &["--state-dir"],
+        "a value is required for '--state-dir <DIR>'",
+    );
+    rejects(
+        &["--state-dir", "/nowhere/at/all"],
+        "`/nowhere/at` does not exist",
+    );
 }

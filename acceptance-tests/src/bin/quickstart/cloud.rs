@@ -26,9 +26,15 @@ impl Cloud {
 
     pub(crate) async fn start(self) -> Result<Sandbox, Error> {
         match self {
-            Self::Aws => sandbox::Sandbox::start(SandboxConfig::default()).await.map(Sandbox::Aws),
-            Self::DigitalOcean => digitalocean::Sandbox::start(digitalocean::Config::default()).await.map(Sandbox::DigitalOcean),
-            Self::Gcp => gcp::Sandbox::start(gcp::Config::default()).await.map(Sandbox::Gcp),
+            Self::Aws => sandbox::Sandbox::start(SandboxConfig::default())
+                .await
+                .map(Sandbox::Aws),
+            Self::DigitalOcean => digitalocean::Sandbox::start(digitalocean::Config::default())
+                .await
+                .map(Sandbox::DigitalOcean),
+            Self::Gcp => gcp::Sandbox::start(gcp::Config::default())
+                .await
+                .map(Sandbox::Gcp),
         }
     }
 }

@@ -15,7 +15,10 @@ pub(crate) struct Console {
 impl Console {
     pub(crate) fn new() -> Self {
         let colour = std::io::stdout().is_terminal() && std::env::var_os("NO_COLOR").is_none();
-        Self { started: Instant::now(), colour }
+        Self {
+            started: Instant::now(),
+            colour,
+        }
     }
 
     /// Prints a heading after an empty line.
@@ -54,11 +57,18 @@ impl Console {
     }
 
     fn clock(&self) -> String {
-        self.paint("2", format!("{:>6.1}s", self.started.elapsed().as_secs_f64()))
+        self.paint(
+            "2",
+            format!("{:>6.1}s", self.started.elapsed().as_secs_f64()),
+        )
     }
 
     fn paint(&self, code: &str, text: impl Display) -> String {
-        if self.colour { format!("\u{1b}[{code}m{text}\u{1b}[0m") } else { text.to_string() }
+        if self.colour {
+            format!("\u{1b}[{code}m{text}\u{1b}[0m")
+        } else {
+            text.to_string()
+        }
     }
 
     #[allow(clippy::unused_self, reason = "all output goes through the console")]

@@ -25,7 +25,9 @@ impl Events {
             Plane::Cloud if call.action.contains('.') => google_change(call).into_iter().collect(),
             Plane::Cloud => self.cloud_change(call),
             Plane::Talos => self.node_change(call).into_iter().collect(),
-            Plane::Kubernetes if call.action.ends_with("/readyz") => vec!["Kubernetes API is ready".to_owned()],
+            Plane::Kubernetes if call.action.ends_with("/readyz") => {
+                vec!["Kubernetes API is ready".to_owned()]
+            }
             Plane::Kubernetes | Plane::Node => Vec::new(),
         }
     }
@@ -34,11 +36,16 @@ impl Events {
         let detail = |name: &str| call.detail[name].as_str().unwrap_or_default();
         let (kind, name) = match call.action.as_str() {
             "CreateVpc" => ("VPC", detail("CidrBlock").to_owned()),
-            "CreateSubnet" => ("subnet", format!("{} in {}", detail("CidrBlock"), detail("AvailabilityZone"))),
+            "CreateSubnet" => (
+                "subnet",
+                format!("{} in {}", detail("CidrBlock"), detail("AvailabilityZone")),
+            ),
             "CreateInternetGateway" => ("internet gateway", String::new()),
             "CreateRouteTable" => ("route table", String::new()),
             "CreateSecurityGroup" => ("security group", detail("GroupName").to_owned()),
-            "CreateLoadBalancer" | "POST /v2/load_balancers" => ("load balancer", detail("Name").to_owned()),
+            "CreateLoadBalancer" | "POST /v2/load_balancers" => {
+                ("load balancer", detail("Name").to_owned())
+            }
             "CreateTargetGroup" => ("target group", detail("Name").to_owned()),
             "RunInstances" => ("instance", name_tag(&call.detail)),
             "CreateBucket" => ("bucket", detail("Bucket").to_owned()),
@@ -51,15 +58,25 @@ impl Events {
             "PutBucketEncryption" => return vec!["~ bucket encryption".to_owned()],
             "PutPublicAccessBlock" => return vec!["~ bucket public access block".to_owned()],
             "PutBucketPolicy" => return vec!["~ bucket policy: require TLS".to_owned()],
-            "PutBucketLifecycleConfiguration" => return vec!["~ bucket lifecycle: delete old versions".to_owned()],
+            "PutBucketLifecycleConfiguration" => {
+                return vec!["~ bucket lifecycle: delete old versions".to_owned()];
+            }
             action => return self.deletions(action, &call.detail),
         };
         let resource = Resource { kind, name };
         let mut line = format!("+ {}", resource.text());
         if call.action == "RunInstances" {
-            line = format!("{line} ({}, {})", detail("InstanceType"), detail("ResourceId"));
+            line = format!(
+                "{line} ({}, {})",
+                detail("InstanceType"),
+                detail("ResourceId")
+            );
         }
-        let id = if call.action == "CreateBucket" { detail("Bucket") } else { detail("ResourceId") };
+        let id = if call.action == "CreateBucket" {
+            detail("Bucket")
+        } else {
+            detail("ResourceId")
+        };
         self.resources.insert(id.to_owned(), resource);
         vec![line]
     }
@@ -78,12 +95,21 @@ impl Events {
             _ if action.starts_with("DELETE /v2/") => "ResourceId",
             _ => return Vec::new(),
         };
-        let ids = detail.as_object().into_iter().flatten().filter(|(name, _)| name.starts_with(parameter));
-        ids.filter_map(|(_, id)| self.resources.get(id.as_str()?)).map(|resource| format!("- {}", resource.text())).collect()
+        let ids = detail
+            .as_object()
+            .into_iter()
+            .flatten()
+            .filter(|(name, _)| name.starts_with(parameter));
+        ids.filter_map(|(_, id)| self.resources.get(id.as_str()?))
+            .map(|resource| format!("- {}", resource.text()))
+            .collect()
     }
 
     fn node_change(&self, call: &Call) -> Option<String> {
-        let node = self.resources.get(&call.service).map_or(&call.service, |instance| &instance.name);
+        let node = self
+            .resources
+            .get(&call.service)
+            .map_or(&call.service, |instance| &instance.name);
         match call.action.as_str() {
             // The first calls to control-plane nodes and to workers.
             "Version" | "Get" => Some(format!("{node}: Talos API is ready")),
@@ -122,7 +148,8 @@ fn google_change(call: &Call) -> Option<String> {
     Some(format!("{sign} {kind} {}", call.detail["Name"].as_str()?))
 }
 
-/// Returns the `Name` tag in a call's parameters: `TagSpecification.1.Tag.3.Key` has its value in `….Value`.
+/// Returns the `Name` tag in a call's parameters: `TagSpecification.1.Tag.3.Key` has its value in
+/// `….Value`.
 fn name_tag(detail: &Json) -> String {
     let fields = detail.as_object().into_iter().flatten();
     fields
@@ -144,7 +171,15 @@ mod tests {
     fn call(plane: Plane, service: &str, action: &str, detail: Json) -> Call {
         let service = service.to_owned();
         let action = action.to_owned();
-        Call { number: 1, plane, service, action, detail, outcome: Outcome::Ok, at: Duration::ZERO }
+        Call {
+            number: 1,
+            plane,
+            service,
+            action,
+            detail,
+            outcome: Outcome::Ok,
+            at: Duration::ZERO,
+        }
     }
 
     fn cloud(action: &str, detail: Json) -> Call {
@@ -162,18 +197,33 @@ mod tests {
     #[test]
     fn names_deleted_resources_as_when_they_were_created() {
         let mut events = Events::default();
-        events.describe(&cloud("CreateVpc", json!({"CidrBlock": "127.10.0.0/16", "ResourceId": "vpc-1"})));
-        assert_eq!(events.describe(&cloud("DeleteVpc", json!({"VpcId": "vpc-1"}))), ["- VPC 127.10.0.0/16"]);
+        events.describe(&cloud(
+            "CreateVpc",
+            json!({"CidrBlock": "127.10.0.0/16", "ResourceId": "vpc-1"}),
+        ));
+        assert_eq!(
+            events.describe(&cloud("DeleteVpc", json!({"VpcId": "vpc-1"}))),
+            ["- VPC 127.10.0.0/16"]
+        );
         events.describe(&cloud("CreateBucket", json!({"Bucket": "b"})));
-        assert_eq!(events.describe(&cloud("DeleteBucket", json!({"Bucket": "b"}))), ["- bucket b"]);
+        assert_eq!(
+            events.describe(&cloud("DeleteBucket", json!({"Bucket": "b"}))),
+            ["- bucket b"]
+        );
     }
 
     #[test]
     fn names_each_terminated_instance() {
         let mut events = Events::default();
-        assert_eq!(events.describe(&run_instance("one", "i-1")), ["+ instance one (t3.large, i-1)"]);
+        assert_eq!(
+            events.describe(&run_instance("one", "i-1")),
+            ["+ instance one (t3.large, i-1)"]
+        );
         events.describe(&run_instance("two", "i-2"));
-        let terminated = events.describe(&cloud("TerminateInstances", json!({"InstanceId.1": "i-1", "InstanceId.2": "i-2"})));
+        let terminated = events.describe(&cloud(
+            "TerminateInstances",
+            json!({"InstanceId.1": "i-1", "InstanceId.2": "i-2"}),
+        ));
         assert_eq!(terminated, ["- instance one", "- instance two"]);
     }
 
@@ -181,14 +231,31 @@ mod tests {
     fn names_nodes_after_their_instances() {
         let mut events = Events::default();
         events.describe(&run_instance("one", "i-1"));
-        assert_eq!(events.describe(&call(Plane::Talos, "i-1", "Get", Json::Null)), ["one: Talos API is ready"]);
-        assert_eq!(events.describe(&call(Plane::Talos, "i-9", "Version", Json::Null)), ["i-9: Talos API is ready"]);
+        assert_eq!(
+            events.describe(&call(Plane::Talos, "i-1", "Get", Json::Null)),
+            ["one: Talos API is ready"]
+        );
+        assert_eq!(
+            events.describe(&call(Plane::Talos, "i-9", "Version", Json::Null)),
+            ["i-9: Talos API is ready"]
+        );
     }
 
     #[test]
     fn ignores_reads() {
         let mut events = Events::default();
-        assert_eq!(events.describe(&cloud("DescribeVpcs", json!({"VpcId.1": "vpc-1"}))), Vec::<String>::new());
-        assert_eq!(events.describe(&call(Plane::Kubernetes, "kube-apiserver", "list nodes", Json::Null)), Vec::<String>::new());
+        assert_eq!(
+            events.describe(&cloud("DescribeVpcs", json!({"VpcId.1": "vpc-1"}))),
+            Vec::<String>::new()
+        );
+        assert_eq!(
+            events.describe(&call(
+                Plane::Kubernetes,
+                "kube-apiserver",
+                "list nodes",
+                Json::Null
+            )),
+            Vec::<String>::new()
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! `make quickstart`: creates, scales and destroys `examples/quickstart` with Terraform or OpenTofu in the sandbox.
+//! `make quickstart`: creates, scales and destroys `examples/quickstart` with Terraform or OpenTofu
+//! in the sandbox.
 
 mod cloud;
 mod console;
@@ -49,8 +50,9 @@ async fn main() -> ExitCode {
 async fn quickstart(console: &Console, options: &Options) -> Result<()> {
     let tool = Tool::any()?;
     console.text(format!(
-        "{} will create a region with a Kubernetes cluster, scale the cluster, and destroy everything again.\n\
-         {} and the nodes are simulated on this computer: you need no cloud account.",
+        "{} will create a region with a Kubernetes cluster, scale the cluster, and destroy \
+         everything again.\n{} and the nodes are simulated on this computer: you need no cloud \
+         account.",
         tool.name(),
         options.cloud.name()
     ));
@@ -61,14 +63,25 @@ async fn quickstart(console: &Console, options: &Options) -> Result<()> {
         Cloud::DigitalOcean | Cloud::Gcp => "Starting the sandbox...",
     });
     let sandbox = options.cloud.start().await?;
-    console.complete(format!("Sandbox ready, with network {}", sandbox.vpc_cidr()));
+    console.complete(format!(
+        "Sandbox ready, with network {}",
+        sandbox.vpc_cidr()
+    ));
 
     let mut workspace = Workspace::new(tool, Install::Mirror, sandbox.env())?;
     workspace.copy_from(&repository().join("examples/quickstart"))?;
-    let variables = format!("provider_type = {:?}\ncidr_block    = {:?}\n", options.cloud.provider_type(), sandbox.vpc_cidr());
+    let variables = format!(
+        "provider_type = {:?}\ncidr_block    = {:?}\n",
+        options.cloud.provider_type(),
+        sandbox.vpc_cidr()
+    );
     workspace.write("terraform.tfvars", &variables)?;
     workspace.set(LOG, "INFO");
-    let mut terraform = Terraform { console, progress: Progress::new(console, sandbox.ledger()), workspace };
+    let mut terraform = Terraform {
+        console,
+        progress: Progress::new(console, sandbox.ledger()),
+        workspace,
+    };
 
     console.heading("Install the provider");
     terraform.init().await?;
@@ -78,10 +91,14 @@ async fn quickstart(console: &Console, options: &Options) -> Result<()> {
     terraform.outputs().await?;
 
     console.heading("Check that nothing is left to change");
-    terraform.run(&["plan", "-detailed-exitcode", "-json"]).await?;
+    terraform
+        .run(&["plan", "-detailed-exitcode", "-json"])
+        .await?;
 
     console.heading("Scale the worker pool from 2 to 3 nodes");
-    terraform.run(&["apply", "-auto-approve", "-var=worker_count=3", "-json"]).await?;
+    terraform
+        .run(&["apply", "-auto-approve", "-var=worker_count=3", "-json"])
+        .await?;
     let created = sandbox.inventory().await?;
 
     if options.keep {
@@ -89,13 +106,24 @@ async fn quickstart(console: &Console, options: &Options) -> Result<()> {
     }
 
     console.heading("Destroy everything");
-    terraform.run(&["destroy", "-auto-approve", "-json"]).await?;
+    terraform
+        .run(&["destroy", "-auto-approve", "-json"])
+        .await?;
     let remaining = sandbox.inventory().await?;
     drop(sandbox);
     if !remaining.is_empty() {
-        return Err(format!("{} cloud resources were not deleted: {}", remaining.len(), summary(&remaining)).into());
+        return Err(format!(
+            "{} cloud resources were not deleted: {}",
+            remaining.len(),
+            summary(&remaining)
+        )
+        .into());
     }
-    console.complete(format!("All {} cloud resources are deleted: {}", created.len(), summary(&created)));
+    console.complete(format!(
+        "All {} cloud resources are deleted: {}",
+        created.len(),
+        summary(&created)
+    ));
 
     console.heading("Next steps");
     console.text("  make quickstart KEEP=1   Keep the region running and explore it");
@@ -118,14 +146,26 @@ impl Terraform<'_> {
     async fn init(&self) -> Result<()> {
         self.console.command(format!("{} init", self.program()));
         let outcome = check(self.workspace.run(&["init", "-no-color"]).await?)?;
-        let installed = outcome.stdout.lines().find(|line| line.contains("Installed "));
-        self.console.complete(installed.unwrap_or("Installed the provider").trim_start_matches("- "));
+        let installed = outcome
+            .stdout
+            .lines()
+            .find(|line| line.contains("Installed "));
+        self.console.complete(
+            installed
+                .unwrap_or("Installed the provider")
+                .trim_start_matches("- "),
+        );
         Ok(())
     }
 
     async fn run(&mut self, arguments: &[&str]) -> Result<()> {
-        let shown: Vec<&str> = arguments.iter().copied().filter(|argument| *argument != "-json").collect();
-        self.console.command(format!("{} {}", self.program(), shown.join(" ")));
+        let shown: Vec<&str> = arguments
+            .iter()
+            .copied()
+            .filter(|argument| *argument != "-json")
+            .collect();
+        self.console
+            .command(format!("{} {}", self.program(), shown.join(" ")));
         let mut run = self.workspace.start(arguments)?;
         self.progress.follow(&mut run).await;
         check(run.finish(LIMIT).await?).map(drop)
@@ -145,10 +185,14 @@ impl Terraform<'_> {
         let cluster = self.workspace.output("cluster_id").await?;
         let provider = cli_config::provider()?;
         // Later commands must not scale the pool back.
-        self.workspace.write("workers.auto.tfvars", "worker_count = 3\n")?;
+        self.workspace
+            .write("workers.auto.tfvars", "worker_count = 3\n")?;
         let program = self.program();
-        self.console.heading("The region is running. To explore it, run these commands in another terminal:");
-        self.console.text(format!("\n  cd {}", self.workspace.path().display()));
+        self.console.heading(
+            "The region is running. To explore it, run these commands in another terminal:",
+        );
+        self.console
+            .text(format!("\n  cd {}", self.workspace.path().display()));
         for (name, value) in self.workspace.exports() {
             self.console.text(format!("  export {name}='{value}'"));
         }
@@ -157,16 +201,21 @@ impl Terraform<'_> {
             ("kubeconfig", "kubectl --kubeconfig kubeconfig get nodes"),
             ("talosconfig", "talosctl --talosconfig talosconfig version"),
         ] {
-            self.console.text(format!("\n  {} {config} {cluster} --output {config}\n  {command}", provider.display()));
+            self.console.text(format!(
+                "\n  {} {config} {cluster} --output {config}\n  {command}",
+                provider.display()
+            ));
         }
         self.console.text(format!("\n  {program} destroy"));
-        self.console.heading("Press Ctrl-C to stop the sandbox. This deletes everything in it.");
+        self.console
+            .heading("Press Ctrl-C to stop the sandbox. This deletes everything in it.");
         tokio::signal::ctrl_c().await?;
         Ok(())
     }
 }
 
-/// Returns an error for a failed command. `plan -detailed-exitcode` exits with 2 if there are changes.
+/// Returns an error for a failed command. `plan -detailed-exitcode` exits with 2 if there are
+/// changes.
 fn check(outcome: Outcome) -> Result<Outcome> {
     match outcome.code {
         Some(0) => Ok(outcome),
@@ -182,7 +231,11 @@ fn summary(resources: &[Object]) -> String {
         *counts.entry(&resource.kind).or_default() += 1;
     }
     let counts = counts.into_iter().map(|(kind, count)| {
-        let noun = match (count, kind.strip_suffix('y').filter(|stem| !stem.ends_with(['a', 'e']))) {
+        let noun = match (
+            count,
+            kind.strip_suffix('y')
+                .filter(|stem| !stem.ends_with(['a', 'e'])),
+        ) {
             (1, _) => kind.to_owned(),
             (_, Some(stem)) => format!("{stem}ies"),
             _ if kind.ends_with('s') => format!("{kind}es"),

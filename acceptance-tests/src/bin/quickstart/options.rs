@@ -9,7 +9,8 @@ Environment:
   TF_BIN  Terraform or OpenTofu to run [default: terraform, or tofu if it is missing]
   KEEP=1  Same as --keep";
 
-/// Create, scale and destroy an InferaDB region with Terraform, in a simulated cloud on this computer
+/// Create, scale and destroy an InferaDB region with Terraform, in a simulated cloud on this
+/// computer
 #[derive(Debug, Parser)]
 #[command(name = "quickstart", after_help = ENVIRONMENT)]
 pub(crate) struct Options {
@@ -24,7 +25,10 @@ pub(crate) struct Options {
 impl Options {
     /// Adds the value of the variable `KEEP`.
     pub(crate) fn with_env(self, keep: Option<&str>) -> Self {
-        Self { keep: self.keep || keep.is_some_and(|value| !value.is_empty() && value != "0"), ..self }
+        Self {
+            keep: self.keep || keep.is_some_and(|value| !value.is_empty() && value != "0"),
+            ..self
+        }
     }
 }
 
@@ -43,7 +47,12 @@ mod tests {
             (true, Some("0"), true),
         ] {
             assert_eq!(
-                Options { cloud: Cloud::Aws, keep: option }.with_env(variable).keep,
+                Options {
+                    cloud: Cloud::Aws,
+                    keep: option
+                }
+                .with_env(variable)
+                .keep,
                 keep,
                 "--keep={option} KEEP={variable:?}"
             );

@@ -26,13 +26,21 @@ pub(crate) struct Progress<'a> {
 
 impl<'a> Progress<'a> {
     pub(crate) fn new(console: &'a Console, ledger: &'a Ledger) -> Self {
-        Self { console, ledger, events: Events::default(), handled: BTreeSet::new(), printed: BTreeSet::new() }
+        Self {
+            console,
+            ledger,
+            events: Events::default(),
+            handled: BTreeSet::new(),
+            printed: BTreeSet::new(),
+        }
     }
 
-    /// Follows a command until its output ends: Terraform's messages, calls in the sandbox's ledger, and waits in the provider's
-    /// log.
+    /// Follows a command until its output ends: Terraform's messages, calls in the sandbox's
+    /// ledger, and waits in the provider's log.
     pub(crate) async fn follow(&mut self, run: &mut Run) {
-        let (Some(mut messages), Some(mut log)) = (run.messages(), run.log()) else { return };
+        let (Some(mut messages), Some(mut log)) = (run.messages(), run.log()) else {
+            return;
+        };
         let before = self.ledger.newest();
         let mut interval = tokio::time::interval(INTERVAL);
         let mut log_is_open = true;
@@ -61,7 +69,10 @@ impl<'a> Progress<'a> {
     fn show_calls(&mut self, before: u64) {
         for call in self.ledger.calls_after(before) {
             // Calls stay open if the client disconnects.
-            if call.outcome == Outcome::Open || !self.handled.insert(call.number) || call.outcome != Outcome::Ok {
+            if call.outcome == Outcome::Open
+                || !self.handled.insert(call.number)
+                || call.outcome != Outcome::Ok
+            {
                 continue;
             }
             for event in self.events.describe(&call) {
@@ -91,7 +102,8 @@ impl<'a> Progress<'a> {
             Some("apply_complete" | "change_summary") => self.console.complete(text),
             Some("diagnostic") => {
                 let detail = message["diagnostic"]["detail"].as_str().unwrap_or_default();
-                // Terraform plans each resource again during the apply, and repeats the warnings of the plan.
+                // Terraform plans each resource again during the apply, and repeats the warnings of
+                // the plan.
                 if !self.printed.insert(format!("{text}\n{detail}")) {
                     return;
                 }

@@ -1,4 +1,5 @@
-//! Starts a real Kubernetes API server with etcd, for tests. It has the settings of Talos, but no controllers and no nodes.
+//! Starts a real Kubernetes API server with etcd, for tests. It has the settings of Talos, but no
+//! controllers and no nodes.
 
 mod process;
 
@@ -25,17 +26,30 @@ pub struct ApiServer {
 }
 
 impl ApiServer {
-    /// Starts the server with additional options for `kube-apiserver`, and waits until it has a certificate. The folder can
-    /// contain files for these options, and the data of an earlier etcd in `etcd`.
+    /// Starts the server with additional options for `kube-apiserver`, and waits until it has a
+    /// certificate. The folder can contain files for these options, and the data of an earlier etcd
+    /// in `etcd`.
     pub fn start(folder: TempDir, options: &[(&str, &str)]) -> Self {
         let path = |name: &str| folder.path().join(name);
         let [store, peers, port] = free_ports();
         let store = format!("http://127.0.0.1:{store}");
         let peers = format!("http://127.0.0.1:{peers}");
         let mut etcd = Command::new(program("etcd"));
-        etcd.arg("--data-dir").arg(path("etcd")).args(["--unsafe-no-fsync", "--log-level", "warn"]);
-        etcd.args(["--listen-client-urls", &store, "--advertise-client-urls", &store]);
-        etcd.args(["--listen-peer-urls", &peers, "--initial-advertise-peer-urls", &peers]);
+        etcd.arg("--data-dir")
+            .arg(path("etcd"))
+            .args(["--unsafe-no-fsync", "--log-level", "warn"]);
+        etcd.args([
+            "--listen-client-urls",
+            &store,
+            "--advertise-client-urls",
+            &store,
+        ]);
+        etcd.args([
+            "--listen-peer-urls",
+            &peers,
+            "--initial-advertise-peer-urls",
+            &peers,
+        ]);
         etcd.args(["--initial-cluster", &format!("default={peers}")]);
 
         let mut command = Command::new(program("kube-apiserver"));
@@ -63,11 +77,21 @@ impl ApiServer {
         for (option, value) in options {
             set(option, value);
         }
-        let mut server = Self { port, processes: Vec::new(), folder };
+        let mut server = Self {
+            port,
+            processes: Vec::new(),
+            folder,
+        };
         server.run(&etcd, "etcd");
         server.run(&command, "kube-apiserver");
         // The key is written after the certificate.
-        server.wait("has a certificate", |_| if Path::new(&key).exists() { Ok(()) } else { Err(format!("missing {key}")) });
+        server.wait("has a certificate", |_| {
+            if Path::new(&key).exists() {
+                Ok(())
+            } else {
+                Err(format!("missing {key}"))
+            }
+        });
         server
     }
 
@@ -95,10 +119,15 @@ impl ApiServer {
     /// Waits until a check succeeds. Panics if a process exits.
     pub fn wait(&mut self, what: &str, check: impl Fn(&Self) -> Result<(), String>) {
         wait_until(&format!("the API server {what}"), || {
-            let Err(error) = check(self) else { return Ok(()) };
+            let Err(error) = check(self) else {
+                return Ok(());
+            };
             let exited = self.processes.iter_mut().any(Process::has_exited);
             let logs = self.logs();
-            assert!(!exited, "a process exited before the API server {what}: {error}{logs}");
+            assert!(
+                !exited,
+                "a process exited before the API server {what}: {error}{logs}"
+            );
             Err(format!("{error}{logs}"))
         });
     }
@@ -110,9 +139,18 @@ impl ApiServer {
 
     /// Returns the ends of all logs.
     fn logs(&self) -> String {
-        let files = fs::read_dir(self.folder()).unwrap().map(|entry| entry.unwrap().path());
+        let files = fs::read_dir(self.folder())
+            .unwrap()
+            .map(|entry| entry.unwrap().path());
         let logs = files.filter(|file| file.extension().is_some_and(|extension| extension == LOG));
-        logs.map(|log| format!("\n{}:\n{}", log.display(), tail(&fs::read_to_string(&log).unwrap_or_default()))).collect()
+        logs.map(|log| {
+            format!(
+                "\n{}:\n{}",
+                log.display(),
+                tail(&fs::read_to_string(&log).unwrap_or_default())
+            )
+        })
+        .collect()
     }
 }
 
@@ -120,14 +158,19 @@ impl ApiServer {
 pub fn wait_until(what: &str, mut check: impl FnMut() -> Result<(), String>) {
     let deadline = Instant::now() + Duration::from_mins(2);
     while let Err(error) = check() {
-        assert!(Instant::now() < deadline, "timed out waiting until {what}: {error}");
+        assert!(
+            Instant::now() < deadline,
+            "timed out waiting until {what}: {error}"
+        );
         std::thread::sleep(Duration::from_millis(50));
     }
 }
 
 /// Returns unused ports. Keeps all of them open until the end, so that they are different.
 fn free_ports<const N: usize>() -> [u16; N] {
-    [(); N].map(|()| TcpListener::bind(("127.0.0.1", 0)).unwrap()).map(|listener| listener.local_addr().unwrap().port())
+    [(); N]
+        .map(|()| TcpListener::bind(("127.0.0.1", 0)).unwrap())
+        .map(|listener| listener.local_addr().unwrap().port())
 }
 
 fn tail(text: &str) -> String {

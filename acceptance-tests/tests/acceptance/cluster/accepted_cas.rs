@@ -1,4 +1,5 @@
-//! Which clients and servers the nodes accept while their CAs differ. The order of a CA rotation follows from these rules.
+//! Which clients and servers the nodes accept while their CAs differ. The order of a CA rotation
+//! follows from these rules.
 
 use std::time::Duration;
 
@@ -17,15 +18,23 @@ use tokio::time::Instant;
 use crate::harness::assertions::{cluster, patch_kubernetes_object};
 use crate::harness::world::World;
 
-/// Returns an operation with the client certificates of `own`, which also trusts the servers of `other`.
+/// Returns an operation with the client certificates of `own`, which also trusts the servers of
+/// `other`.
 fn operation(own: &SecretsBundle, other: &SecretsBundle, api_server: &str) -> Operation<'static> {
     let lifetime = time::Duration::hours(1);
     let cas = other.ca_certificates();
-    let talos = Identity::talos_admin(own, lifetime).unwrap().also_trusting(&cas.talos).unwrap();
-    let kubernetes = Identity::kubernetes_admin(own, lifetime).unwrap().also_trusting(&cas.kubernetes).unwrap();
+    let talos = Identity::talos_admin(own, lifetime)
+        .unwrap()
+        .also_trusting(&cas.talos)
+        .unwrap();
+    let kubernetes = Identity::kubernetes_admin(own, lifetime)
+        .unwrap()
+        .also_trusting(&cas.kubernetes)
+        .unwrap();
     Operation {
         talos: Clients::new(&talos).unwrap(),
-        kubernetes: KubernetesClient::new(&format!("https://{api_server}:6443"), &kubernetes).unwrap(),
+        kubernetes: KubernetesClient::new(&format!("https://{api_server}:6443"), &kubernetes)
+            .unwrap(),
         deadline: Instant::now() + Duration::from_mins(1),
         drain_timeout: Duration::from_mins(1),
         progress: &|_| {},
@@ -35,7 +44,12 @@ fn operation(own: &SecretsBundle, other: &SecretsBundle, api_server: &str) -> Op
 #[acceptance(any_cloud)]
 async fn workers_accept_the_cas_that_trustd_had_when_they_last_asked(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(kind, &world.cluster().with_cluster(|it| (it.control_plane, it.workers) = (1, 1)));
+    let workspace = world.workspace(
+        kind,
+        &world
+            .cluster()
+            .with_cluster(|it| (it.control_plane, it.workers) = (1, 1)),
+    );
     workspace.apply().await.unwrap().succeeds();
     let nodes = world.nodes().unwrap();
     let state = cluster(&workspace).await;
@@ -48,20 +62,38 @@ async fn workers_accept_the_cas_that_trustd_had_when_they_last_asked(kind: Kind)
     let as_old = || operation(&old, &new, &leader);
     let as_new = || operation(&new, &old, &leader);
     let set = async |node: &str, issuing: &SecretsBundle, accepted: Option<&SecretsBundle>| {
-        let config = MachineConfig::parse(&config(node), &TalosVersion::parse("v1.14.1").unwrap()).unwrap();
-        let config = config.with_cas(issuing, accepted.map(SecretsBundle::ca_certificates).as_slice());
-        nodes.apply_config(&field(node, "instance_id"), config.to_yaml()).await.unwrap();
-        as_new().wait_for_kubelet(&field(node, "private_ip")).await.unwrap();
+        let config =
+            MachineConfig::parse(&config(node), &TalosVersion::parse("v1.14.1").unwrap()).unwrap();
+        let config = config.with_cas(
+            issuing,
+            accepted.map(SecretsBundle::ca_certificates).as_slice(),
+        );
+        nodes
+            .apply_config(&field(node, "instance_id"), config.to_yaml())
+            .await
+            .unwrap();
+        as_new()
+            .wait_for_kubelet(&field(node, "private_ip"))
+            .await
+            .unwrap();
         as_new().wait_for_static_pods(&leader).await.unwrap();
     };
 
     for name in ["operator-1", "web-1"] {
         let id = field("general-0", "instance_id");
-        nodes.with_kubernetes(&id, |api, node| api.add_pod("apps", name, node, PodKind::Plain, [].into())).unwrap();
+        nodes
+            .with_kubernetes(&id, |api, node| {
+                api.add_pod("apps", name, node, PodKind::Plain, [].into())
+            })
+            .unwrap();
     }
     let token = json!({ "name": "token", "projected": { "sources": [{ "configMap": { "name": "kube-root-ca.crt" } }] } });
-    patch_kubernetes_object(&workspace, "/api/v1/namespaces/apps/pods/operator-1", &json!({ "spec": { "volumes": [token] } }))
-        .await;
+    patch_kubernetes_object(
+        &workspace,
+        "/api/v1/namespaces/apps/pods/operator-1",
+        &json!({ "spec": { "volumes": [token] } }),
+    )
+    .await;
 
     set("control-plane-0", &old, Some(&new)).await;
     as_new().talos.node(&worker).version().await.unwrap_err();
@@ -69,17 +101,39 @@ async fn workers_accept_the_cas_that_trustd_had_when_they_last_asked(kind: Kind)
     set("control-plane-0", &new, Some(&old)).await;
     as_old().kubernetes.nodes().await.unwrap();
 
-    let evictions = || world.ledger().calls().iter().filter(|call| call.action.contains("evict")).count();
+    let evictions = || {
+        world
+            .ledger()
+            .calls()
+            .iter()
+            .filter(|call| call.action.contains("evict"))
+            .count()
+    };
     for _ in 0..2 {
-        as_new().restart_pods_with_previous_ca(new.kubernetes_ca()).await.unwrap();
-        assert_eq!(evictions(), 3, "each kube-proxy and the operator restart once");
+        as_new()
+            .restart_pods_with_previous_ca(new.kubernetes_ca())
+            .await
+            .unwrap();
+        assert_eq!(
+            evictions(),
+            3,
+            "each kube-proxy and the operator restart once"
+        );
     }
 
     set("general-0", &new, None).await;
     set("control-plane-0", &new, None).await;
-    assert_eq!(as_old().kubernetes.nodes().await.unwrap_err().code(), Some(401));
+    assert_eq!(
+        as_old().kubernetes.nodes().await.unwrap_err().code(),
+        Some(401)
+    );
     as_old().talos.node(&leader).version().await.unwrap_err();
-    as_old().talos.node(&worker).version().await.expect("the worker has dropped the CA too early");
+    as_old()
+        .talos
+        .node(&worker)
+        .version()
+        .await
+        .expect("the worker has dropped the CA too early");
     set("general-0", &new, Some(&old)).await;
     as_old().talos.node(&worker).version().await.unwrap_err();
     world.assert_valid_nodes();

@@ -1,4 +1,5 @@
-//! Components that crash for good: the apply ends early with the reason, and a corrected config repairs the node.
+//! Components that crash for good: the apply ends early with the reason, and a corrected config
+//! repairs the node.
 
 use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Workspace};
@@ -16,7 +17,10 @@ const UNKNOWN_ETCD_FLAG: &str = "flag provided but not defined: -listen-metrics-
 fn patched(world: &World, patches: &[Json]) -> Configuration {
     world.cluster().with_cluster(|it| {
         (it.control_plane, it.workers) = (1, 1);
-        it.control_plane_extra = format!("config_patches = [for patch in {} : jsonencode(patch)]", json!(patches));
+        it.control_plane_extra = format!(
+            "config_patches = [for patch in {} : jsonencode(patch)]",
+            json!(patches)
+        );
     })
 }
 
@@ -32,15 +36,22 @@ fn unknown_etcd_flag() -> Json {
 async fn before_an_update(kind: Kind, world: &World, patch: Json) -> Workspace {
     let workspace = world.workspace(kind, &patched(world, &[]));
     workspace.apply().await.unwrap().succeeds();
-    workspace.write("main.tf", &patched(world, &[patch]).hcl()).unwrap();
+    workspace
+        .write("main.tf", &patched(world, &[patch]).hcl())
+        .unwrap();
     workspace
 }
 
 async fn recovers_without_the_patch(world: &World, workspace: &Workspace) {
     let machines = world.node_ids().await;
-    workspace.write("main.tf", &patched(world, &[]).hcl()).unwrap();
+    workspace
+        .write("main.tf", &patched(world, &[]).hcl())
+        .unwrap();
     workspace.apply().await.unwrap().succeeds();
-    assert!(world.node_ids().await.is_superset(&machines), "no node is replaced");
+    assert!(
+        world.node_ids().await.is_superset(&machines),
+        "no node is replaced"
+    );
     assert_eq!(assertions::node_objects(workspace).await.len(), 2);
     workspace.plan().await.unwrap().is_empty_plan();
     world.assert_valid_nodes();
@@ -56,17 +67,32 @@ async fn fails_to_create(kind: Kind, patch: Json, words: &[&str]) {
 
 #[acceptance(any_cloud)]
 async fn an_api_server_that_never_started_is_repaired(kind: Kind) {
-    fails_to_create(kind, flag("KubeAPIServerConfig", "no-such-flag"), &["kube-apiserver", UNKNOWN_FLAG]).await;
+    fails_to_create(
+        kind,
+        flag("KubeAPIServerConfig", "no-such-flag"),
+        &["kube-apiserver", UNKNOWN_FLAG],
+    )
+    .await;
 }
 
 #[acceptance(slow)]
 async fn a_scheduler_that_never_started_is_repaired(kind: Kind) {
-    fails_to_create(kind, flag("KubeSchedulerConfig", "no-such-flag"), &["kube-scheduler", UNKNOWN_FLAG]).await;
+    fails_to_create(
+        kind,
+        flag("KubeSchedulerConfig", "no-such-flag"),
+        &["kube-scheduler", UNKNOWN_FLAG],
+    )
+    .await;
 }
 
 #[acceptance(any_cloud, slow)]
 async fn a_kubelet_that_never_started_is_repaired(kind: Kind) {
-    fails_to_create(kind, flag("KubeletConfig", "no-such-flag"), &["`kubelet`", UNKNOWN_FLAG]).await;
+    fails_to_create(
+        kind,
+        flag("KubeletConfig", "no-such-flag"),
+        &["`kubelet`", UNKNOWN_FLAG],
+    )
+    .await;
 }
 
 #[acceptance(any_cloud, slow)]
@@ -78,36 +104,63 @@ async fn an_etcd_that_never_started_is_repaired(kind: Kind) {
 async fn an_etcd_that_crashes_after_an_update_is_repaired(kind: Kind) {
     let world = World::start().await;
     let workspace = before_an_update(kind, &world, unknown_etcd_flag()).await;
-    workspace.apply().await.unwrap().fails().says(&["`etcd`", UNKNOWN_ETCD_FLAG]);
+    workspace
+        .apply()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["`etcd`", UNKNOWN_ETCD_FLAG]);
     recovers_without_the_patch(&world, &workspace).await;
 }
 
 #[acceptance(slow)]
 async fn a_stuck_kubelet_is_restarted_if_an_earlier_apply_has_corrected_the_config(kind: Kind) {
     let world = World::start().await;
-    let workspace = before_an_update(kind, &world, flag("KubeAPIServerConfig", "no-such-flag")).await;
+    let workspace =
+        before_an_update(kind, &world, flag("KubeAPIServerConfig", "no-such-flag")).await;
     // The apply restarts the kubelet, so no API server has answered it afterwards.
-    workspace.apply().await.unwrap().fails().says(&["kube-apiserver", UNKNOWN_FLAG]);
-    workspace.write("main.tf", &patched(&world, &[]).hcl()).unwrap();
+    workspace
+        .apply()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["kube-apiserver", UNKNOWN_FLAG]);
+    workspace
+        .write("main.tf", &patched(&world, &[]).hcl())
+        .unwrap();
     // After the dry run and the update.
-    world.kill_provider_at(&workspace, Matcher::talos("ApplyConfiguration").after(1)).await;
+    world
+        .kill_provider_at(&workspace, Matcher::talos("ApplyConfiguration").after(1))
+        .await;
     let restarts = world.ledger().count(&Matcher::talos("ServiceRestart"));
     recovers_without_the_patch(&world, &workspace).await;
-    assert_eq!(world.ledger().count(&Matcher::talos("ServiceRestart")), restarts + 1);
+    assert_eq!(
+        world.ledger().count(&Matcher::talos("ServiceRestart")),
+        restarts + 1
+    );
 }
 
 #[acceptance(any_cloud, slow)]
 async fn a_valid_change_succeeds_although_containers_cannot_be_listed(kind: Kind) {
     let world = World::start().await;
     let workspace = before_an_update(kind, &world, flag("KubeAPIServerConfig", "event-ttl")).await;
-    // The API is away until the provider has asked for the containers, which fails after the kubelet has replaced a pod.
+    // The API is away until the provider has asked for the containers, which fails after the
+    // kubelet has replaced a pod.
     let ledger = world.ledger().clone();
-    let fault = Fault::Refuse { code: "ServiceUnavailable".to_owned(), message: "the server is starting".to_owned() };
+    let fault = Fault::Refuse {
+        code: "ServiceUnavailable".to_owned(),
+        message: "the server is starting".to_owned(),
+    };
     let outage = ledger.inject(Matcher::action("list pods"), Injection::Fault(fault), None);
-    world.ledger().on_answer(Matcher::talos("Containers"), false, move |_| async move { assert!(ledger.withdraw(outage)) });
+    world
+        .ledger()
+        .on_answer(Matcher::talos("Containers"), false, move |_| async move {
+            assert!(ledger.withdraw(outage))
+        });
     workspace.apply().await.unwrap().succeeds();
     let calls = world.ledger().calls();
-    assert!(calls.iter().any(|call| call.action == "Containers" && matches!(call.outcome, sandbox::ledger::Outcome::Failed(_))));
+    assert!(calls.iter().any(|call| call.action == "Containers"
+        && matches!(call.outcome, sandbox::ledger::Outcome::Failed(_))));
     assert_eq!(world.ledger().count(&Matcher::talos("ServiceRestart")), 0);
 }
 
@@ -116,9 +169,15 @@ async fn names_the_missing_image_that_keeps_nodes_from_being_ready(kind: Kind) {
     const FLANNEL: &str = "ghcr.io/siderolabs/flannel";
     let world = World::start().await;
     world.nodes().unwrap().set_images(FLANNEL, false);
-    let configuration = patched(&world, &[]).with_cluster(|it| "timeouts {\n create = \"45s\"\n}".clone_into(&mut it.extra));
+    let configuration = patched(&world, &[])
+        .with_cluster(|it| "timeouts {\n create = \"45s\"\n}".clone_into(&mut it.extra));
     let workspace = world.workspace(kind, &configuration);
-    workspace.apply().await.unwrap().fails().says(&["ErrImagePull", FLANNEL]);
+    workspace
+        .apply()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["ErrImagePull", FLANNEL]);
     world.nodes().unwrap().set_images(FLANNEL, true);
     recovers_without_the_patch(&world, &workspace).await;
 }

@@ -53,7 +53,12 @@ async fn output(workspace: &Workspace, name: &str) -> Json {
 
 /// Asserts that the data source has the attributes of the resource.
 fn assert_same(resource: &Json, data: &Json, except: &[&str]) {
-    for (name, value) in data.as_object().unwrap().iter().filter(|(name, _)| !except.contains(&name.as_str())) {
+    for (name, value) in data
+        .as_object()
+        .unwrap()
+        .iter()
+        .filter(|(name, _)| !except.contains(&name.as_str()))
+    {
         assert_eq!(value, &resource[name], "{name}");
     }
 }
@@ -61,8 +66,9 @@ fn assert_same(resource: &Json, data: &Json, except: &[&str]) {
 #[acceptance(smoke)]
 async fn data_sources_read_what_another_configuration_manages(kind: Kind) {
     let world = World::start().await;
-    let configuration =
-        Configuration::cluster(world.cidr()).with_cluster(|it| it.control_plane = 1).with(|it| it.backup = Some(String::new()));
+    let configuration = Configuration::cluster(world.cidr())
+        .with_cluster(|it| it.control_plane = 1)
+        .with(|it| it.backup = Some(String::new()));
     let owner = world.workspace(kind, &configuration);
     owner.apply().await.unwrap().succeeds();
     let attributes = async |address: &str| owner.attributes(address).await.unwrap();
@@ -71,13 +77,26 @@ async fn data_sources_read_what_another_configuration_manages(kind: Kind) {
     let backup = attributes("inferadb_fdb_backup.demo").await;
 
     let other = world.workspace(kind, &configuration);
-    other.write("main.tf", &reader(&configuration, backup["name"].as_str().unwrap())).unwrap();
+    other
+        .write(
+            "main.tf",
+            &reader(&configuration, backup["name"].as_str().unwrap()),
+        )
+        .unwrap();
     let before = world.ledger().newest();
     let applied = other.apply().await.unwrap().succeeds();
-    assert!(applied.warnings().is_empty(), "the cluster is healthy: {}", applied.report());
+    assert!(
+        applied.warnings().is_empty(),
+        "the cluster is healthy: {}",
+        applied.report()
+    );
     world.assert_unchanged_since(before);
     assert_same(&region, &output(&other, "region").await, &["dns"]);
-    assert_same(&backup, &output(&other, "backup").await, &["replica_region"]);
+    assert_same(
+        &backup,
+        &output(&other, "backup").await,
+        &["replica_region"],
+    );
 
     let described = format!(
         "data \"inferadb_cluster\" \"described\" {{\n  id = \"{REGION}/demo\"\n}}\n\n\
@@ -88,8 +107,19 @@ async fn data_sources_read_what_another_configuration_manages(kind: Kind) {
     let data = output(&other, "cluster").await;
     // The resource has null for the default.
     let allowed_cidrs = ["kubernetes_api_allowed_cidrs", "talos_api_allowed_cidrs"];
-    assert_eq!(allowed_cidrs.map(|name| data[name].clone()), [json!(["0.0.0.0/0"]), json!(["0.0.0.0/0"])]);
-    assert_same(&cluster, &data, &[&allowed_cidrs[..], &["conditions", "cluster_ca_certificate", "nodes"]].concat());
+    assert_eq!(
+        allowed_cidrs.map(|name| data[name].clone()),
+        [json!(["0.0.0.0/0"]), json!(["0.0.0.0/0"])]
+    );
+    assert_same(
+        &cluster,
+        &data,
+        &[
+            &allowed_cidrs[..],
+            &["conditions", "cluster_ca_certificate", "nodes"],
+        ]
+        .concat(),
+    );
     assert_eq!(data["nodes"].as_object().unwrap().len(), 3);
     for (name, node) in data["nodes"].as_object().unwrap() {
         assert_same(&cluster["nodes"][name], node, &[]);
@@ -98,21 +128,52 @@ async fn data_sources_read_what_another_configuration_manages(kind: Kind) {
         ("NodesReady", "3 of 3 nodes are ready."),
         ("EtcdHealthy", "1 of 1 members are healthy."),
         ("ApiReachable", "The API server runs Kubernetes v1.36.8."),
-        ("VersionsMatch", "All nodes run Talos v1.14.1, Kubernetes v1.36.8."),
+        (
+            "VersionsMatch",
+            "All nodes run Talos v1.14.1, Kubernetes v1.36.8.",
+        ),
     ] {
-        assert_eq!(data["conditions"][name], json!({ "status": "True", "message": message }));
+        assert_eq!(
+            data["conditions"][name],
+            json!({ "status": "True", "message": message })
+        );
     }
     assert_eq!(data["conditions"]["CertificatesValid"]["status"], "True");
 
     // An unhealthy cluster is a warning of the check.
-    let instance = cluster["nodes"]["general-1"]["instance_id"].as_str().unwrap();
-    assertions::ec2(&world, &format!("stop_instances(InstanceIds=['{instance}'])")).await;
-    other.plan().await.unwrap().warns(&["2 of 3 nodes are ready: `general-1` is stopped."]);
-    let instance = cluster["nodes"]["control-plane-0"]["instance_id"].as_str().unwrap();
-    assertions::ec2(&world, &format!("terminate_instances(InstanceIds=['{instance}'])")).await;
-    other.plan().await.unwrap().warns(&["Unknown", "has no control-plane nodes"]);
+    let instance = cluster["nodes"]["general-1"]["instance_id"]
+        .as_str()
+        .unwrap();
+    assertions::ec2(
+        &world,
+        &format!("stop_instances(InstanceIds=['{instance}'])"),
+    )
+    .await;
+    other
+        .plan()
+        .await
+        .unwrap()
+        .warns(&["2 of 3 nodes are ready: `general-1` is stopped."]);
+    let instance = cluster["nodes"]["control-plane-0"]["instance_id"]
+        .as_str()
+        .unwrap();
+    assertions::ec2(
+        &world,
+        &format!("terminate_instances(InstanceIds=['{instance}'])"),
+    )
+    .await;
+    other
+        .plan()
+        .await
+        .unwrap()
+        .warns(&["Unknown", "has no control-plane nodes"]);
 
     owner.destroy().await.unwrap().succeeds();
-    other.plan().await.unwrap().fails().says(&["Region `test/aws/us-east-1/nyc1` does not exist"]);
+    other
+        .plan()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["Region `test/aws/us-east-1/nyc1` does not exist"]);
     world.assert_empty().await;
 }

@@ -14,9 +14,13 @@ use crate::harness::world::World;
 /// Returns a configuration whose nodes have disks of this size and type.
 fn with_disks(world: &World, size: u32, disk_type: &str) -> String {
     let configuration = Configuration::cluster(world.cidr()).with_cluster(|it| it.workers = 1);
-    let disk = format!("machine_type = \"medium\"\n disk_size = {size}\n disk_type = \"{disk_type}\"");
+    let disk =
+        format!("machine_type = \"medium\"\n disk_size = {size}\n disk_type = \"{disk_type}\"");
     let worker = disk.replace("medium", "large");
-    configuration.hcl().replace("machine_type = \"medium\"", &disk).replace("machine_type = \"large\"", &worker)
+    configuration
+        .hcl()
+        .replace("machine_type = \"medium\"", &disk)
+        .replace("machine_type = \"large\"", &worker)
 }
 
 /// Returns size and type of each volume.
@@ -30,35 +34,76 @@ print(json.dumps(sorted([volume['Size'], volume['VolumeType']] for volume in vol
 async fn disks_grow_in_place_and_never_shrink(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &world.region());
-    workspace.write("main.tf", &with_disks(&world, 50, "gp2")).unwrap();
+    workspace
+        .write("main.tf", &with_disks(&world, 50, "gp2"))
+        .unwrap();
     workspace.apply().await.unwrap().succeeds();
     let machines = world.inventory().await.machines();
-    let boots = |world: &World| machines.iter().map(|id| world.nodes().unwrap().boots(id)).collect::<Vec<_>>();
+    let boots = |world: &World| {
+        machines
+            .iter()
+            .map(|id| world.nodes().unwrap().boots(id))
+            .collect::<Vec<_>>()
+    };
 
     // Another type needs no reboot.
-    workspace.write("main.tf", &with_disks(&world, 50, "gp3")).unwrap();
+    workspace
+        .write("main.tf", &with_disks(&world, 50, "gp3"))
+        .unwrap();
     workspace.apply().await.unwrap().succeeds();
-    assert_eq!(volumes(&world).await, json!([[50, "gp3"], [50, "gp3"], [50, "gp3"], [50, "gp3"]]));
+    assert_eq!(
+        volumes(&world).await,
+        json!([[50, "gp3"], [50, "gp3"], [50, "gp3"], [50, "gp3"]])
+    );
     assert_eq!(boots(&world), [1; 4]);
     workspace.plan().await.unwrap().is_empty_plan();
 
-    workspace.write("main.tf", &with_disks(&world, 80, "gp3")).unwrap();
-    workspace.plan().await.unwrap().has_changes().warns(&["Update and reboot 4 nodes, one at a time"]);
-    let interrupted =
-        world.kill_planned_apply_at(&workspace, Signal::KillProvider, Matcher::cloud("ec2", "ModifyVolume").after(1)).await;
+    workspace
+        .write("main.tf", &with_disks(&world, 80, "gp3"))
+        .unwrap();
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .has_changes()
+        .warns(&["Update and reboot 4 nodes, one at a time"]);
+    let interrupted = world
+        .kill_planned_apply_at(
+            &workspace,
+            Signal::KillProvider,
+            Matcher::cloud("ec2", "ModifyVolume").after(1),
+        )
+        .await;
     assert!(interrupted.is_some());
     workspace.apply().await.unwrap().succeeds();
-    assert_eq!(volumes(&world).await, json!([[80, "gp3"], [80, "gp3"], [80, "gp3"], [80, "gp3"]]));
-    assert_eq!(boots(&world), [2; 4], "each node reboots once, also the one whose disk had grown before the kill");
+    assert_eq!(
+        volumes(&world).await,
+        json!([[80, "gp3"], [80, "gp3"], [80, "gp3"], [80, "gp3"]])
+    );
+    assert_eq!(
+        boots(&world),
+        [2; 4],
+        "each node reboots once, also the one whose disk had grown before the kill"
+    );
     assert_eq!(world.inventory().await.machines(), machines);
     assertions::etcd_kept_its_quorum(&world);
-    assert_eq!(assertions::cordoned_nodes(&workspace).await, Vec::<String>::new());
+    assert_eq!(
+        assertions::cordoned_nodes(&workspace).await,
+        Vec::<String>::new()
+    );
     workspace.plan().await.unwrap().is_empty_plan();
 
-    workspace.write("main.tf", &with_disks(&world, 60, "gp3")).unwrap();
+    workspace
+        .write("main.tf", &with_disks(&world, 60, "gp3"))
+        .unwrap();
     let plan = workspace.plan().await.unwrap().fails();
-    plan.says(&["Disks cannot shrink from 80 to 60 GiB", "Set `disk_size` to 80 or more."]);
-    workspace.write("main.tf", &with_disks(&world, 80, "gp3")).unwrap();
+    plan.says(&[
+        "Disks cannot shrink from 80 to 60 GiB",
+        "Set `disk_size` to 80 or more.",
+    ]);
+    workspace
+        .write("main.tf", &with_disks(&world, 80, "gp3"))
+        .unwrap();
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
 }
@@ -67,16 +112,33 @@ async fn disks_grow_in_place_and_never_shrink(kind: Kind) {
 async fn a_larger_disk_and_a_patch_take_one_reboot(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &world.region());
-    workspace.write("main.tf", &with_disks(&world, 50, "gp3")).unwrap();
+    workspace
+        .write("main.tf", &with_disks(&world, 50, "gp3"))
+        .unwrap();
     workspace.apply().await.unwrap().succeeds();
     let machines = world.inventory().await.machines();
 
     let file = "{ path = \"/var/etc/note\", content = \"x\", op = \"create\", permissions = 420 }";
-    let patch = format!("config_patches = [jsonencode({{ machine = {{ files = [{file}] }} }})]\n\n  control_plane {{");
-    workspace.write("main.tf", &with_disks(&world, 80, "gp3").replace("control_plane {", &patch)).unwrap();
-    workspace.plan().await.unwrap().has_changes().warns(&["Update and reboot 4 nodes, one at a time"]);
+    let patch = format!(
+        "config_patches = [jsonencode({{ machine = {{ files = [{file}] }} }})]\n\n  control_plane {{"
+    );
+    workspace
+        .write(
+            "main.tf",
+            &with_disks(&world, 80, "gp3").replace("control_plane {", &patch),
+        )
+        .unwrap();
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .has_changes()
+        .warns(&["Update and reboot 4 nodes, one at a time"]);
     workspace.apply_plan().await.unwrap().succeeds();
-    assert_eq!(volumes(&world).await, json!([[80, "gp3"], [80, "gp3"], [80, "gp3"], [80, "gp3"]]));
+    assert_eq!(
+        volumes(&world).await,
+        json!([[80, "gp3"], [80, "gp3"], [80, "gp3"], [80, "gp3"]])
+    );
     for id in &machines {
         assert_eq!(world.nodes().unwrap().boots(id), 2, "{id} reboots once");
     }
@@ -96,13 +158,21 @@ print(sorted(volume['KmsKeyId'].split('/')[-1] for volume in volumes if volume['
             (it.control_plane, it.workers) = (1, 1);
             it.extra = format!(
                 "aws {{\ndisk_kms_key_arn = \"arn:aws:kms:{region}:123456789012:key/{key}\"\n}}\n\
-                 worker_pool {{\nname = \"spot\"\nmachine_type = \"large\"\ncount = 1\nzones = [\"us-east-1a\"]\nspot {{\n}}\n}}"
+                 worker_pool {{\nname = \"spot\"\nmachine_type = \"large\"\ncount = 1\n\
+                 zones = [\"us-east-1a\"]\nspot {{\n}}\n}}"
             );
         })
     };
     let workspace = world.workspace(kind, &with_key("us-west-2", "first"));
-    workspace.plan().await.unwrap().fails().says(&["The KMS key is in `us-west-2`, but the cluster is in `us-east-1`"]);
-    workspace.write("main.tf", &with_key("us-east-1", "first").hcl()).unwrap();
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["The KMS key is in `us-west-2`, but the cluster is in `us-east-1`"]);
+    workspace
+        .write("main.tf", &with_key("us-east-1", "first").hcl())
+        .unwrap();
     workspace.apply().await.unwrap().succeeds();
     assert_eq!(world.run_boto3(KEYS).await, "['first', 'first', 'first']");
 
@@ -110,9 +180,12 @@ print(sorted(volume['KmsKeyId'].split('/')[-1] for volume in volumes if volume['
     import_region_and_cluster(&imported).await;
     imported.plan().await.unwrap().is_empty_plan();
 
-    workspace.write("main.tf", &with_key("us-east-1", "second").hcl()).unwrap();
+    workspace
+        .write("main.tf", &with_key("us-east-1", "second").hcl())
+        .unwrap();
     let plan = workspace.plan().await.unwrap().has_changes();
-    plan.warns(&["Existing nodes keep the key of their disks"]).warns(&["Replace all nodes of pool spot"]);
+    plan.warns(&["Existing nodes keep the key of their disks"])
+        .warns(&["Replace all nodes of pool spot"]);
     workspace.apply_plan().await.unwrap().succeeds();
     assert_eq!(world.run_boto3(KEYS).await, "['first', 'first', 'second']");
 }

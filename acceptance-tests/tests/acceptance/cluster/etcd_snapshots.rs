@@ -9,29 +9,44 @@ use serde_json::Value as Json;
 
 use crate::harness::assertions;
 use crate::harness::configuration::Configuration;
-use crate::harness::policies::{NETWORKS, SNAPSHOTS, allow_only, assert_calls_equal, documented_policy};
+use crate::harness::policies::{
+    NETWORKS, SNAPSHOTS, allow_only, assert_calls_equal, documented_policy,
+};
 use crate::harness::world::{World, is_change, was_applied};
 
 const BUCKET: &str = "inferadb-test-etcd";
-pub(super) const KEY: &str =
-    "aws {\nkms_key_arn = \"arn:aws:kms:us-west-2:123456789012:key/12345678-1234-1234-1234-123456789012\"\n}";
+pub(super) const KEY: &str = "aws {\nkms_key_arn = \
+                              \"arn:aws:kms:us-west-2:123456789012:key/12345678-1234-1234-1234-123456789012\"\n\
+                              }";
 
-/// Creates the bucket in another region than the cluster. From then on, only what the documented policy allows is possible.
+/// Creates the bucket in another region than the cluster. From then on, only what the documented
+/// policy allows is possible.
 pub(super) async fn create_bucket(world: &World) {
     let location = "CreateBucketConfiguration={'LocationConstraint': 'us-west-2'}";
-    world.run_boto3(&format!("boto3.client('s3', 'us-west-2').create_bucket(Bucket='{BUCKET}', {location})")).await;
+    world
+        .run_boto3(&format!(
+            "boto3.client('s3', 'us-west-2').create_bucket(Bucket='{BUCKET}', {location})"
+        ))
+        .await;
     // What the S3 console sets for "AWS managed key".
-    let key = "'SSEAlgorithm': 'aws:kms', 'KMSMasterKeyID': 'arn:aws:kms:us-west-2:123456789012:alias/aws/s3'";
+    let key = "'SSEAlgorithm': 'aws:kms', 'KMSMasterKeyID': \
+               'arn:aws:kms:us-west-2:123456789012:alias/aws/s3'";
     let rules = format!("{{'Rules': [{{'ApplyServerSideEncryptionByDefault': {{{key}}}}}]}}");
     let encryption = format!("Bucket='{BUCKET}', ServerSideEncryptionConfiguration={rules}");
-    world.run_boto3(&format!("boto3.client('s3', 'us-west-2').put_bucket_encryption({encryption})")).await;
+    world
+        .run_boto3(&format!(
+            "boto3.client('s3', 'us-west-2').put_bucket_encryption({encryption})"
+        ))
+        .await;
     world.aws().set_policy(Some(documented_policy()));
 }
 
 pub(super) async fn delete_bucket(world: &World) {
     world.aws().set_policy(None);
-    let script =
-        format!("bucket = boto3.resource('s3', 'us-west-2').Bucket('{BUCKET}')\nbucket.objects.delete()\nbucket.delete()");
+    let script = format!(
+        "bucket = boto3.resource('s3', 'us-west-2').Bucket('{BUCKET}')\nbucket.objects.delete()\n\
+         bucket.delete()"
+    );
     world.run_boto3(&script).await;
     world.assert_empty().await;
 }
@@ -49,23 +64,32 @@ pub(super) async fn objects(world: &World) -> (Vec<String>, Vec<String>) {
 /// Returns the number of incomplete uploads.
 async fn uploads(world: &World) -> String {
     let list = format!("boto3.client('s3', 'us-west-2').list_multipart_uploads(Bucket='{BUCKET}')");
-    world.run_boto3(&format!("print(len({list}.get('Uploads', [])))")).await
+    world
+        .run_boto3(&format!("print(len({list}.get('Uploads', [])))"))
+        .await
 }
 
 /// Asserts that the output and the log of a command have none of the secrets in an object.
 async fn has_no_secrets(world: &World, key: &str, outcome: &Outcome) {
-    let object = format!("boto3.client('s3', 'us-west-2').get_object(Bucket='{BUCKET}', Key='{key}')");
-    let file = world.run_boto3(&format!("print({object}['Body'].read().decode())")).await;
+    let object =
+        format!("boto3.client('s3', 'us-west-2').get_object(Bucket='{BUCKET}', Key='{key}')");
+    let file = world
+        .run_boto3(&format!("print({object}['Body'].read().decode())"))
+        .await;
     // The certificates, the cluster ID and the details of the cluster are public.
     let secret = |line: &str| {
         let (name, value) = line.trim().split_once(": ")?;
-        (!["crt", "id", "configContract", "podCidr", "serviceCidr"].contains(&name)).then(|| value.trim_matches('"').to_owned())
+        (!["crt", "id", "configContract", "podCidr", "serviceCidr"].contains(&name))
+            .then(|| value.trim_matches('"').to_owned())
     };
     let secrets: Vec<String> = file.lines().filter_map(secret).collect();
     assert_eq!(secrets.len(), 9);
     assert!(outcome.stderr.contains("[TRACE]"));
     for text in [&outcome.stdout, &outcome.stderr] {
-        assert!(secrets.iter().all(|secret| !text.contains(secret.as_str())), "a secret is in the log");
+        assert!(
+            secrets.iter().all(|secret| !text.contains(secret.as_str())),
+            "a secret is in the log"
+        );
     }
 }
 
@@ -82,11 +106,24 @@ pub(super) fn with_snapshots(configuration: Configuration, settings: &str) -> Co
 #[track_caller]
 fn one_snapshot_came_first(calls: &[Call]) {
     let applied: Vec<&Call> = calls.iter().filter(|call| was_applied(call)).collect();
-    let snapshots = applied.iter().filter(|call| Matcher::talos("EtcdSnapshot").matches(call)).count();
+    let snapshots = applied
+        .iter()
+        .filter(|call| Matcher::talos("EtcdSnapshot").matches(call))
+        .count();
     assert_eq!(snapshots, 1);
-    let stored = applied.iter().position(|call| call.action == "CompleteMultipartUpload").unwrap();
-    let changed = applied.iter().position(|call| call.plane != Plane::Cloud && is_change(call)).unwrap();
-    assert!(stored < changed, "{:?} came before the snapshot", applied[changed]);
+    let stored = applied
+        .iter()
+        .position(|call| call.action == "CompleteMultipartUpload")
+        .unwrap();
+    let changed = applied
+        .iter()
+        .position(|call| call.plane != Plane::Cloud && is_change(call))
+        .unwrap();
+    assert!(
+        stored < changed,
+        "{:?} came before the snapshot",
+        applied[changed]
+    );
 }
 
 #[acceptance(slow)]
@@ -95,12 +132,22 @@ async fn takes_a_snapshot_before_each_change(kind: Kind) {
     create_bucket(&world).await;
     let settings = format!("keep = 2\n    {KEY}");
     let created = with_snapshots(Configuration::cluster(world.cidr()), &settings);
-    let workspace = world.workspace(kind, &with_snapshots(Configuration::cluster(world.cidr()), ""));
-    workspace.apply().await.unwrap().fails().says(&["`inferadb-test-etcd` has no customer managed KMS key", "`aws.kms_key_arn`"]);
+    let workspace = world.workspace(
+        kind,
+        &with_snapshots(Configuration::cluster(world.cidr()), ""),
+    );
+    workspace.apply().await.unwrap().fails().says(&[
+        "`inferadb-test-etcd` has no customer managed KMS key",
+        "`aws.kms_key_arn`",
+    ]);
     workspace.write("main.tf", &created.hcl()).unwrap();
     workspace.apply().await.unwrap().succeeds();
     let (snapshots, secrets) = objects(&world).await;
-    assert_eq!((snapshots.len(), secrets.len()), (0, 1), "a new cluster only stores its secrets");
+    assert_eq!(
+        (snapshots.len(), secrets.len()),
+        (0, 1),
+        "a new cluster only stores its secrets"
+    );
 
     let talos = created.with_cluster(|it| it.talos_version = "v1.14.1".to_owned());
     workspace.write("main.tf", &talos.hcl()).unwrap();
@@ -114,11 +161,16 @@ async fn takes_a_snapshot_before_each_change(kind: Kind) {
         "remove the",
     ]);
     let calls = world.ledger().calls_after(before);
-    let changes: Vec<&Call> = calls.iter().filter(|call| call.plane != Plane::Cloud && is_change(call)).collect();
+    let changes: Vec<&Call> = calls
+        .iter()
+        .filter(|call| call.plane != Plane::Cloud && is_change(call))
+        .collect();
     assert!(changes.is_empty(), "{changes:?}");
     world.ledger().withdraw(denied);
 
-    let kubernetes = talos.clone().with_cluster(|it| it.kubernetes_version = "1.36.1".to_owned());
+    let kubernetes = talos
+        .clone()
+        .with_cluster(|it| it.kubernetes_version = "1.36.1".to_owned());
     let smaller = kubernetes.clone().with_cluster(|it| it.control_plane = 1);
     let mut all = Vec::new();
     for change in [&talos, &kubernetes, &smaller] {
@@ -134,13 +186,19 @@ async fn takes_a_snapshot_before_each_change(kind: Kind) {
     }
     assert_eq!(uploads(&world).await, "0", "refused uploads are deleted");
     workspace.destroy().await.unwrap().succeeds();
-    assert_eq!(objects(&world).await.0.len(), 2, "a destroy keeps the snapshots");
+    assert_eq!(
+        objects(&world).await.0.len(),
+        2,
+        "a destroy keeps the snapshots"
+    );
     delete_bucket(&world).await;
 }
 
 pub(super) fn restored_from(configuration: &Configuration, key: &str) -> Configuration {
     let block = format!("restore_from {{\n    bucket = \"{BUCKET}\"\n    key    = \"{key}\"\n  }}");
-    configuration.clone().with_cluster(|it| it.extra = format!("{}\n  {block}", it.extra))
+    configuration
+        .clone()
+        .with_cluster(|it| it.extra = format!("{}\n  {block}", it.extra))
 }
 
 #[acceptance]
@@ -152,37 +210,74 @@ async fn restores_a_destroyed_cluster(kind: Kind) {
     nodes.set_etcd_size(9 << 20);
     // The policy for the integration would also allow calls to the bucket.
     allow_only(&world, &[NETWORKS, SNAPSHOTS]);
-    let old = with_snapshots(Configuration::cluster(world.cidr()), &format!("keep = 1\n    {KEY}"))
-        .with_cluster(|it| it.extra += "\n  cloud_integration = false");
+    let old = with_snapshots(
+        Configuration::cluster(world.cidr()),
+        &format!("keep = 1\n    {KEY}"),
+    )
+    .with_cluster(|it| it.extra += "\n  cloud_integration = false");
     let mut workspace = world.workspace(kind, &old);
     workspace.apply().await.unwrap().succeeds();
     // The next snapshot deletes this one.
-    put_damaged_copy(&world, &objects(&world).await.1[0], "20200101T000000Z-v1.13.9.snapshot", "STANDARD").await;
+    put_damaged_copy(
+        &world,
+        &objects(&world).await.1[0],
+        "20200101T000000Z-v1.13.9.snapshot",
+        "STANDARD",
+    )
+    .await;
     let state = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     let instance = state["nodes"]["general-0"]["instance_id"].as_str().unwrap();
     let labels = [("app".to_owned(), "survivor".to_owned())];
-    nodes.with_kubernetes(instance, |kubernetes, _| kubernetes.add_disruption_budget("default", labels.into(), 1)).unwrap();
+    nodes
+        .with_kubernetes(instance, |kubernetes, _| {
+            kubernetes.add_disruption_budget("default", labels.into(), 1)
+        })
+        .unwrap();
     let upgraded = old.with_cluster(|it| it.talos_version = "v1.14.1".to_owned());
     workspace.write("main.tf", &upgraded.hcl()).unwrap();
-    world.kill_provider_at(&workspace, Matcher::cloud("s3", "UploadPart")).await;
+    world
+        .kill_provider_at(&workspace, Matcher::cloud("s3", "UploadPart"))
+        .await;
     assert_eq!(uploads(&world).await, "1");
     workspace.set("TF_LOG", "TRACE");
     let logged = workspace.apply().await.unwrap().succeeds();
     workspace.unset("TF_LOG");
-    assert_eq!(uploads(&world).await, "0", "the next snapshot deletes the upload of a killed provider");
+    assert_eq!(
+        uploads(&world).await,
+        "0",
+        "the next snapshot deletes the upload of a killed provider"
+    );
     workspace.destroy().await.unwrap().succeeds();
 
     let (snapshots, secrets) = objects(&world).await;
     assert_eq!(snapshots.len(), 1);
     has_no_secrets(&world, &secrets[0], &logged).await;
-    workspace.write("main.tf", &restored_from(&upgraded, "etcd/none.snapshot").hcl()).unwrap();
-    workspace.apply().await.unwrap().fails().says(&["has no object `etcd/none.snapshot`"]);
+    workspace
+        .write(
+            "main.tf",
+            &restored_from(&upgraded, "etcd/none.snapshot").hcl(),
+        )
+        .unwrap();
+    workspace
+        .apply()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["has no object `etcd/none.snapshot`"]);
     let restored = restored_from(&upgraded, &snapshots[0]);
     workspace.write("main.tf", &restored.hcl()).unwrap();
-    world.kill_provider_at(&workspace, Matcher::talos("EtcdRecover")).await;
+    world
+        .kill_provider_at(&workspace, Matcher::talos("EtcdRecover"))
+        .await;
     // When the last apply connects to the nodes, etcd still reads the snapshot.
-    world.ledger().inject(Matcher::node("restore"), Injection::Delay(Duration::from_secs(12)), None);
-    world.kill_provider_at(&workspace, Matcher::talos("Bootstrap")).await;
+    world.ledger().inject(
+        Matcher::node("restore"),
+        Injection::Delay(Duration::from_secs(12)),
+        None,
+    );
+    world
+        .kill_provider_at(&workspace, Matcher::talos("Bootstrap"))
+        .await;
     workspace.apply().await.unwrap().succeeds();
     workspace.plan().await.unwrap().is_empty_plan();
 
@@ -190,8 +285,15 @@ async fn restores_a_destroyed_cluster(kind: Kind) {
     let budget = "/apis/policy/v1/namespaces/default/poddisruptionbudgets/app-survivor";
     let budget: Json = assertions::kubernetes_object(&workspace, budget).await;
     assert_eq!(budget["metadata"]["name"], "app-survivor");
-    assert_eq!(assertions::node_objects(&workspace).await.len(), 4, "the nodes of the old cluster are gone");
-    assert_eq!(state["config_contract"], "v1.13.9", "etcd's encrypted objects need the contract of the old cluster");
+    assert_eq!(
+        assertions::node_objects(&workspace).await.len(),
+        4,
+        "the nodes of the old cluster are gone"
+    );
+    assert_eq!(
+        state["config_contract"], "v1.13.9",
+        "etcd's encrypted objects need the contract of the old cluster"
+    );
     assertions::one_etcd_cluster(&world).await;
 
     let before = world.ledger().newest();
@@ -217,7 +319,8 @@ async fn a_resumed_restore_keeps_the_new_nodes_of_a_spot_pool(kind: Kind) {
     world.aws().set_policy(None);
     let old = with_snapshots(Configuration::cluster(world.cidr()), KEY).with_cluster(|it| {
         (it.control_plane, it.workers) = (1, 0);
-        it.extra += "\nworker_pool {\nname = \"spot\"\ncount = 1\nmachine_type = \"large\"\nzones = [\"us-east-1a\"]\nspot {}\n}";
+        it.extra += "\nworker_pool {\nname = \"spot\"\ncount = 1\nmachine_type = \"large\"\n\
+                     zones = [\"us-east-1a\"]\nspot {}\n}";
     });
     let workspace = world.workspace(kind, &old);
     workspace.apply().await.unwrap().succeeds();
@@ -226,19 +329,43 @@ async fn a_resumed_restore_keeps_the_new_nodes_of_a_spot_pool(kind: Kind) {
     workspace.apply().await.unwrap().succeeds();
     workspace.destroy().await.unwrap().succeeds();
 
-    workspace.write("main.tf", &restored_from(&upgraded, &objects(&world).await.0[0]).hcl()).unwrap();
+    workspace
+        .write(
+            "main.tf",
+            &restored_from(&upgraded, &objects(&world).await.0[0]).hcl(),
+        )
+        .unwrap();
     // After all nodes are ready, and before the cluster is finished.
     let finish = Matcher::cloud("ec2", "CreateTags").with("Tag.1.Value", "finished");
-    workspace.run(&["apply", "-auto-approve", "-target=inferadb_region.nyc1"]).await.unwrap().succeeds();
-    let refusal = Fault::Refuse { code: "UnauthorizedOperation".to_owned(), message: "Not now".to_owned() };
-    world.ledger().inject(finish, Injection::Fault(refusal), Some(1));
+    workspace
+        .run(&["apply", "-auto-approve", "-target=inferadb_region.nyc1"])
+        .await
+        .unwrap()
+        .succeeds();
+    let refusal = Fault::Refuse {
+        code: "UnauthorizedOperation".to_owned(),
+        message: "Not now".to_owned(),
+    };
+    world
+        .ledger()
+        .inject(finish, Injection::Fault(refusal), Some(1));
     workspace.apply().await.unwrap().fails().says(&["Not now"]);
     let machines = world.inventory().await.machines();
     let names = assertions::node_objects(&workspace).await;
-    assert_eq!((machines.len(), names.len()), (2, 2), "the nodes of the old cluster are gone");
+    assert_eq!(
+        (machines.len(), names.len()),
+        (2, 2),
+        "the nodes of the old cluster are gone"
+    );
     workspace.apply().await.unwrap().succeeds();
     workspace.plan().await.unwrap().is_empty_plan();
-    assert_eq!((world.inventory().await.machines(), assertions::node_objects(&workspace).await), (machines, names));
+    assert_eq!(
+        (
+            world.inventory().await.machines(),
+            assertions::node_objects(&workspace).await
+        ),
+        (machines, names)
+    );
     workspace.destroy().await.unwrap().succeeds();
     delete_bucket(&world).await;
 }
@@ -257,30 +384,58 @@ async fn recovers_from_a_lost_quorum(kind: Kind) {
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     for name in ["control-plane-0", "control-plane-1"] {
         let instance = cluster["nodes"][name]["instance_id"].as_str().unwrap();
-        world.run_boto3(&format!("boto3.client('ec2').terminate_instances(InstanceIds=['{instance}'])")).await;
+        world
+            .run_boto3(&format!(
+                "boto3.client('ec2').terminate_instances(InstanceIds=['{instance}'])"
+            ))
+            .await;
     }
     let folder = format!("s3://{BUCKET}/etcd/{}/", cluster["id"].as_str().unwrap());
-    workspace.apply().await.unwrap().fails().says(&["has lost its etcd quorum", &folder, "`restore_from`"]);
+    workspace.apply().await.unwrap().fails().says(&[
+        "has lost its etcd quorum",
+        &folder,
+        "`restore_from`",
+    ]);
 
     let (snapshots, _) = objects(&world).await;
-    workspace.write("main.tf", &restored_from(&upgraded, &snapshots[0]).hcl()).unwrap();
-    workspace.run(&["apply", "-auto-approve", "-replace=inferadb_cluster.demo"]).await.unwrap().succeeds();
+    workspace
+        .write("main.tf", &restored_from(&upgraded, &snapshots[0]).hcl())
+        .unwrap();
+    workspace
+        .run(&["apply", "-auto-approve", "-replace=inferadb_cluster.demo"])
+        .await
+        .unwrap()
+        .succeeds();
     workspace.plan().await.unwrap().is_empty_plan();
     assert_eq!(assertions::node_objects(&workspace).await.len(), 4);
     // The snapshot is from before the upgrade.
     let kube_proxy = "/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy";
     let kube_proxy: Json = assertions::kubernetes_object(&workspace, kube_proxy).await;
-    assert_eq!(kube_proxy["spec"]["template"]["spec"]["containers"][0]["image"], "registry.k8s.io/kube-proxy:v1.36.1");
+    assert_eq!(
+        kube_proxy["spec"]["template"]["spec"]["containers"][0]["image"],
+        "registry.k8s.io/kube-proxy:v1.36.1"
+    );
     world.assert_valid_nodes();
     workspace.destroy().await.unwrap().succeeds();
     delete_bucket(&world).await;
 }
 
-/// Stores an object that has the size of a database but is none, next to the secrets. Returns its key.
-async fn put_damaged_copy(world: &World, secrets_key: &str, name: &str, storage_class: &str) -> String {
+/// Stores an object that has the size of a database but is none, next to the secrets. Returns its
+/// key.
+async fn put_damaged_copy(
+    world: &World,
+    secrets_key: &str,
+    name: &str,
+    storage_class: &str,
+) -> String {
     let key = secrets_key.replace("secrets.yaml", name);
-    let object = format!("Bucket='{BUCKET}', Key='{key}', Body=b'?' * 1024, StorageClass='{storage_class}'");
-    world.run_boto3(&format!("boto3.client('s3', 'us-west-2').put_object({object})")).await;
+    let object =
+        format!("Bucket='{BUCKET}', Key='{key}', Body=b'?' * 1024, StorageClass='{storage_class}'");
+    world
+        .run_boto3(&format!(
+            "boto3.client('s3', 'us-west-2').put_object({object})"
+        ))
+        .await;
     key
 }
 
@@ -292,27 +447,52 @@ async fn refuses_snapshots_that_cannot_be_read(kind: Kind) {
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let (_, secrets) = objects(&world).await;
-    let elsewhere = with_snapshots(Configuration::cluster(world.cidr()), &KEY.replace("us-west-2", "us-east-1"));
+    let elsewhere = with_snapshots(
+        Configuration::cluster(world.cidr()),
+        &KEY.replace("us-west-2", "us-east-1"),
+    );
     workspace.write("main.tf", &elsewhere.hcl()).unwrap();
-    workspace.plan().await.unwrap().fails().says(&["is in `us-east-1`", "`inferadb-test-etcd` is in `us-west-2`"]);
+    workspace.plan().await.unwrap().fails().says(&[
+        "is in `us-east-1`",
+        "`inferadb-test-etcd` is in `us-west-2`",
+    ]);
     workspace.write("main.tf", &configuration.hcl()).unwrap();
     workspace.destroy().await.unwrap().succeeds();
 
-    let newer = put_damaged_copy(&world, &secrets[0], "20261224T130511Z-v1.14.1.snapshot", "STANDARD").await;
+    let newer = put_damaged_copy(
+        &world,
+        &secrets[0],
+        "20261224T130511Z-v1.14.1.snapshot",
+        "STANDARD",
+    )
+    .await;
     let other_network = restored_from(&configuration, &newer)
         .with_cluster(|it| it.extra = format!("{}\n  pod_cidr = \"10.200.0.0/16\"", it.extra));
     workspace.write("main.tf", &other_network.hcl()).unwrap();
     let refused = workspace.plan().await.unwrap().fails();
-    refused.clone().says(&["Talos v1.14.1", "etcd 3.7", "Set `talos_version`"]);
-    refused.clone().warns(&["Cannot check the Kubernetes version of the snapshot"]);
+    refused
+        .clone()
+        .says(&["Talos v1.14.1", "etcd 3.7", "Set `talos_version`"]);
+    refused
+        .clone()
+        .warns(&["Cannot check the Kubernetes version of the snapshot"]);
     refused.says(&["`pod_cidr`", "`10.244.0.0/16`"]);
 
     let archived = put_damaged_copy(&world, &secrets[0], "archived.db", "GLACIER").await;
-    workspace.write("main.tf", &restored_from(&configuration, &archived).hcl()).unwrap();
-    workspace.apply().await.unwrap().fails().says(&["the object is archived"]);
+    workspace
+        .write("main.tf", &restored_from(&configuration, &archived).hcl())
+        .unwrap();
+    workspace
+        .apply()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["the object is archived"]);
 
     let damaged = put_damaged_copy(&world, &secrets[0], "damaged.db", "STANDARD").await;
-    workspace.write("main.tf", &restored_from(&configuration, &damaged).hcl()).unwrap();
+    workspace
+        .write("main.tf", &restored_from(&configuration, &damaged).hcl())
+        .unwrap();
     workspace.apply().await.unwrap().fails().says(&[
         "Cannot restore the etcd snapshot",
         "etcd cannot read it",

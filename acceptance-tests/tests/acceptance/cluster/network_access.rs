@@ -26,7 +26,12 @@ print(any(rule["IpProtocol"] == "-1" or (rule["IpProtocol"] == "udp" and rule["F
 "#;
 
 async fn open(world: &World) -> BTreeSet<String> {
-    world.run_boto3(OPEN).await.split(',').map(str::to_owned).collect()
+    world
+        .run_boto3(OPEN)
+        .await
+        .split(',')
+        .map(str::to_owned)
+        .collect()
 }
 
 /// Returns the CIDR block and the public addresses of all nodes.
@@ -38,7 +43,11 @@ for reservation in boto3.client("ec2").describe_instances()["Reservations"]:
             print(instance["PublicIpAddress"] + "/32")
 "#;
     let nodes = world.run_boto3(addresses).await;
-    nodes.lines().map(str::to_owned).chain([range.to_owned()]).collect()
+    nodes
+        .lines()
+        .map(str::to_owned)
+        .chain([range.to_owned()])
+        .collect()
 }
 
 #[acceptance]
@@ -59,13 +68,21 @@ async fn nodes_can_always_reach_the_kubernetes_api(kind: Kind) {
     assert_eq!(open(&world).await, with_nodes(&world, "127.0.0.1/32").await);
     workspace.plan().await.unwrap().is_empty_plan();
 
-    workspace.write("main.tf", &cluster(1, "\"127.0.0.1/32\"").hcl()).unwrap();
+    workspace
+        .write("main.tf", &cluster(1, "\"127.0.0.1/32\"").hcl())
+        .unwrap();
     workspace.apply().await.unwrap().succeeds();
-    assert_eq!(open(&world).await.len(), 3, "the rule of the deleted node is removed");
+    assert_eq!(
+        open(&world).await.len(),
+        3,
+        "the rule of the deleted node is removed"
+    );
     assert_eq!(open(&world).await, with_nodes(&world, "127.0.0.1/32").await);
     workspace.plan().await.unwrap().is_empty_plan();
 
-    workspace.write("main.tf", &cluster(1, "\"0.0.0.0/0\"").hcl()).unwrap();
+    workspace
+        .write("main.tf", &cluster(1, "\"0.0.0.0/0\"").hcl())
+        .unwrap();
     workspace.apply().await.unwrap().succeeds();
     assert_eq!(open(&world).await, BTreeSet::from(["0.0.0.0/0".to_owned()]));
     workspace.plan().await.unwrap().is_empty_plan();
@@ -85,7 +102,9 @@ async fn a_resumed_creation_allows_instances_that_were_just_created(kind: Kind) 
         it.extra = "kubernetes_api_allowed_cidrs = [\"127.0.0.1/32\"]".to_owned();
     });
     let workspace = world.workspace(kind, &configuration);
-    world.kill_provider_at(&workspace, Matcher::cloud("ec2", "RunInstances").after(1)).await;
+    world
+        .kill_provider_at(&workspace, Matcher::cloud("ec2", "RunInstances").after(1))
+        .await;
     workspace.apply().await.unwrap().succeeds();
     assert_eq!(world.inventory().await.machines().len(), 2);
     assert_eq!(open(&world).await, with_nodes(&world, "127.0.0.1/32").await);
@@ -104,7 +123,11 @@ async fn plans_count_targets_of_the_ingress_load_balancer(kind: Kind) {
         })
     };
     let workspace = world.workspace(kind, &cluster(251, true));
-    workspace.plan().await.unwrap().has_changes().warns(&["needs 502 targets", "default quota is 500", "at most 250 workers"]);
+    workspace.plan().await.unwrap().has_changes().warns(&[
+        "needs 502 targets",
+        "default quota is 500",
+        "at most 250 workers",
+    ]);
     for enough in [cluster(250, true), cluster(251, false)] {
         workspace.write("main.tf", &enough.hcl()).unwrap();
         let plan = workspace.plan().await.unwrap().has_changes();
@@ -115,16 +138,28 @@ async fn plans_count_targets_of_the_ingress_load_balancer(kind: Kind) {
 #[acceptance]
 async fn plans_count_firewall_rules(kind: Kind) {
     let world = World::start().await;
-    let cidrs: Vec<String> = (0..31).map(|number| format!("\"10.0.{number}.0/24\"")).collect();
+    let cidrs: Vec<String> = (0..31)
+        .map(|number| format!("\"10.0.{number}.0/24\""))
+        .collect();
     let configuration = Configuration::region(world.cidr())
         .with(|it| it.region_extra = format!("ingress_allowed_cidrs = [{}]", cidrs.join(", ")));
     let workspace = world.workspace(kind, &configuration);
-    workspace.plan().await.unwrap().has_changes().warns(&["needs 62 rules", "account's quota is 60"]);
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .has_changes()
+        .warns(&["needs 62 rules", "account's quota is 60"]);
     world.aws().report_rule_quota(62);
     let plan = workspace.plan().await.unwrap().has_changes();
     assert!(plan.warnings().is_empty(), "{}", plan.report());
     let denial = world.aws().deny("servicequotas", "GetServiceQuota");
-    workspace.plan().await.unwrap().has_changes().warns(&["needs 62 rules", "default quota is 60"]);
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .has_changes()
+        .warns(&["needs 62 rules", "default quota is 60"]);
     world.ledger().withdraw(denial);
 
     let restricted = Configuration::cluster(world.cidr()).with_cluster(|it| {
@@ -132,7 +167,11 @@ async fn plans_count_firewall_rules(kind: Kind) {
         it.extra = "kubernetes_api_allowed_cidrs = [\"10.0.0.0/8\"]".to_owned();
     });
     workspace.write("main.tf", &restricted.hcl()).unwrap();
-    workspace.plan().await.unwrap().fails().says(&["kubernetes_api_allowed_cidrs", "243 nodes", "at most 240 nodes"]);
+    workspace.plan().await.unwrap().fails().says(&[
+        "kubernetes_api_allowed_cidrs",
+        "243 nodes",
+        "at most 240 nodes",
+    ]);
 }
 
 #[acceptance(slow)]
@@ -155,8 +194,12 @@ while "PublicIpAddress" not in ec2.describe_instances(**node)["Reservations"][0]
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
-    let instance = cluster["nodes"]["general-0"]["instance_id"].as_str().unwrap();
-    world.run_boto3(&RESTART.replace("INSTANCE", instance)).await;
+    let instance = cluster["nodes"]["general-0"]["instance_id"]
+        .as_str()
+        .unwrap();
+    world
+        .run_boto3(&RESTART.replace("INSTANCE", instance))
+        .await;
     assert_ne!(open(&world).await, with_nodes(&world, "127.0.0.1/32").await);
 
     workspace.plan().await.unwrap().has_changes();
@@ -172,7 +215,9 @@ while "PublicIpAddress" not in ec2.describe_instances(**node)["Reservations"][0]
 async fn replaces_many_cidr_blocks_at_once(kind: Kind) {
     let world = World::start().await;
     let allowing = |first: u32| {
-        let cidrs: Vec<String> = (first..first + 20).map(|number| format!("\"10.0.{number}.0/24\"")).collect();
+        let cidrs: Vec<String> = (first..first + 20)
+            .map(|number| format!("\"10.0.{number}.0/24\""))
+            .collect();
         Configuration::region(world.cidr())
             .with(|it| it.region_extra = format!("ingress_allowed_cidrs = [{}]", cidrs.join(", ")))
             .hcl()
@@ -207,7 +252,8 @@ async fn deregisters_a_worker_before_it_terminates_it(kind: Kind) {
     workspace.apply().await.unwrap().succeeds();
 
     let calls = world.ledger().calls_after(before);
-    let last = |action: &str| -> &Call { calls.iter().rfind(|call| call.action == action).unwrap() };
+    let last =
+        |action: &str| -> &Call { calls.iter().rfind(|call| call.action == action).unwrap() };
     let deregistered = last("DeregisterTargets");
     let terminated = last("TerminateInstances");
     assert!(

@@ -1,11 +1,13 @@
-//! The guides in `docs/guides`: runs their commands in order, and compares the output that they show with the real one.
+//! The guides in `docs/guides`: runs their commands in order, and compares the output that they
+//! show with the real one.
 //!
-//! A guide starts with the cluster of `examples/quickstart`, without the guide's changes that the example already has, such as
-//! upgrades to the current versions. Its blocks in the language
+//! A guide starts with the cluster of `examples/quickstart`, without the guide's changes that the
+//! example already has, such as upgrades to the current versions. Its blocks in the language
 //!
 //! - `diff` change `main.tf`,
-//! - `console` have commands after `$ `, each followed by its output. A line `…` stands for any lines. Without output, the
-//!   command only has to succeed. What follows `Enter a value: ` is typed.
+//! - `console` have commands after `$ `, each followed by its output. A line `…` stands for any
+//!   lines. Without output, the command only has to succeed. What follows `Enter a value: ` is
+//!   typed.
 //!
 //! [`VARYING`] lists what may differ.
 
@@ -33,7 +35,8 @@ const VARYING: &[(&str, &str)] = &[
     (r" +=", " ="),
 ];
 
-/// Runs `$1` with the variables of the previous commands. `$2` is typed, and `$3` is Terraform's directory.
+/// Runs `$1` with the variables of the previous commands. `$2` is typed, and `$3` is Terraform's
+/// directory.
 const SHELL: &str = r#"
 exec 2>&1
 unset TF_IN_AUTOMATION TF_INPUT
@@ -50,8 +53,14 @@ const TYPED: &str = "Enter a value: ";
 
 #[derive(Debug, PartialEq)]
 enum Step {
-    Edit { old: String, new: String },
-    Run { command: String, output: Vec<String> },
+    Edit {
+        old: String,
+        new: String,
+    },
+    Run {
+        command: String,
+        output: Vec<String>,
+    },
 }
 
 /// Returns the steps of a guide in order.
@@ -59,15 +68,23 @@ fn steps(guide: &str) -> Vec<Step> {
     let mut steps = Vec::new();
     let mut lines = guide.lines();
     while let Some(line) = lines.next() {
-        let Some(language) = line.trim_start().strip_prefix("```") else { continue };
+        let Some(language) = line.trim_start().strip_prefix("```") else {
+            continue;
+        };
         let indent = line.len() - line.trim_start().len();
-        let block = lines.by_ref().take_while(|line| line.trim() != "```").map(|line| line.get(indent..).unwrap_or_default());
+        let block = lines
+            .by_ref()
+            .take_while(|line| line.trim() != "```")
+            .map(|line| line.get(indent..).unwrap_or_default());
         match language {
             "diff" => steps.push(edit(&block.collect::<Vec<_>>())),
             "console" => {
                 for line in block {
                     match (line.strip_prefix("$ "), steps.last_mut()) {
-                        (Some(command), _) => steps.push(Step::Run { command: command.to_owned(), output: Vec::new() }),
+                        (Some(command), _) => steps.push(Step::Run {
+                            command: command.to_owned(),
+                            output: Vec::new(),
+                        }),
                         (None, Some(Step::Run { output, .. })) => output.push(line.to_owned()),
                         (None, _) => panic!("`{line}` is the output of no command"),
                     }
@@ -81,19 +98,39 @@ fn steps(guide: &str) -> Vec<Step> {
 
 fn edit(diff: &[&str]) -> Step {
     let without = |sign: char| {
-        let lines = diff.iter().filter(|line| !line.starts_with(sign)).map(|line| line.get(1..).unwrap_or_default());
+        let lines = diff
+            .iter()
+            .filter(|line| !line.starts_with(sign))
+            .map(|line| line.get(1..).unwrap_or_default());
         lines.collect::<Vec<_>>().join("\n")
     };
-    Step::Edit { old: without('+'), new: without('-') }
+    Step::Edit {
+        old: without('+'),
+        new: without('-'),
+    }
 }
 
 fn normalize(output: &[String]) -> Vec<String> {
-    let patterns: Vec<(Regex, &str)> = VARYING.iter().map(|(pattern, text)| (Regex::new(pattern).unwrap(), *text)).collect();
+    let patterns: Vec<(Regex, &str)> = VARYING
+        .iter()
+        .map(|(pattern, text)| (Regex::new(pattern).unwrap(), *text))
+        .collect();
     let normalize = |line: &String| {
-        let line = line.split_once(TYPED).map_or(line.as_str(), |(before, _)| before);
-        patterns.iter().fold(line.to_owned(), |line, (pattern, text)| pattern.replace_all(&line, *text).into_owned())
+        let line = line
+            .split_once(TYPED)
+            .map_or(line.as_str(), |(before, _)| before);
+        patterns
+            .iter()
+            .fold(line.to_owned(), |line, (pattern, text)| {
+                pattern.replace_all(&line, *text).into_owned()
+            })
     };
-    output.iter().map(normalize).map(|line| line.trim_end().to_owned()).filter(|line| !line.is_empty()).collect()
+    output
+        .iter()
+        .map(normalize)
+        .map(|line| line.trim_end().to_owned())
+        .filter(|line| !line.is_empty())
+        .collect()
 }
 
 /// Returns whether a guide shows this output.
@@ -101,34 +138,65 @@ fn is_shown(shown: &[String], output: &[String]) -> bool {
     let shown = normalize(shown);
     let output = normalize(output);
     let mut parts = shown.split(|line| line.trim() == "…");
-    let Some(mut rest) = parts.next().and_then(|start| output.strip_prefix(start)) else { return false };
+    let Some(mut rest) = parts.next().and_then(|start| output.strip_prefix(start)) else {
+        return false;
+    };
     let mut parts: Vec<&[String]> = parts.collect();
-    let Some(end) = parts.pop() else { return rest.is_empty() };
+    let Some(end) = parts.pop() else {
+        return rest.is_empty();
+    };
     for part in parts.into_iter().filter(|part| !part.is_empty()) {
-        let Some(start) = rest.windows(part.len()).position(|lines| lines == part) else { return false };
+        let Some(start) = rest.windows(part.len()).position(|lines| lines == part) else {
+            return false;
+        };
         rest = &rest[start + part.len()..];
     }
     rest.ends_with(end)
 }
 
 async fn run(workspace: &Workspace, command: &str, shown: &[String]) {
-    let typed: Vec<&str> = shown.iter().filter_map(|line| Some(line.split_once(TYPED)?.1)).collect();
+    let typed: Vec<&str> = shown
+        .iter()
+        .filter_map(|line| Some(line.split_once(TYPED)?.1))
+        .collect();
     let terraform = workspace.tool().program.parent().unwrap().to_str().unwrap();
     let arguments = ["-c", SHELL, "bash", command, &typed.join("\n"), terraform];
-    let outcome = workspace.start_program(Path::new("bash"), &arguments).unwrap().finish(workspace.limit()).await.unwrap();
+    let outcome = workspace
+        .start_program(Path::new("bash"), &arguments)
+        .unwrap()
+        .finish(workspace.limit())
+        .await
+        .unwrap();
     let fails = shown.iter().any(|line| line.contains("Error: "));
-    assert_eq!(outcome.code == Some(0), !fails, "$ {command}\n{}", outcome.stdout);
+    assert_eq!(
+        outcome.code == Some(0),
+        !fails,
+        "$ {command}\n{}",
+        outcome.stdout
+    );
     let output: Vec<String> = outcome.stdout.lines().map(str::to_owned).collect();
-    assert!(shown.is_empty() || is_shown(shown, &output), "The guide shows another output of\n$ {command}\n{}", outcome.stdout);
+    assert!(
+        shown.is_empty() || is_shown(shown, &output),
+        "The guide shows another output of\n$ {command}\n{}",
+        outcome.stdout
+    );
 }
 
 /// Follows a guide.
 async fn follow(guide: &str) {
     let guide = fs::read_to_string(repository().join("docs/guides").join(guide)).unwrap();
     let world = World::start().await;
-    let workspace = Workspace::new(tool(Kind::Terraform), Install::Mirror, world.aws().env()).unwrap();
-    workspace.copy_from(&repository().join("examples/quickstart")).unwrap();
-    workspace.write("terraform.tfvars", &format!("cidr_block = \"{}\"\n", world.cidr())).unwrap();
+    let workspace =
+        Workspace::new(tool(Kind::Terraform), Install::Mirror, world.aws().env()).unwrap();
+    workspace
+        .copy_from(&repository().join("examples/quickstart"))
+        .unwrap();
+    workspace
+        .write(
+            "terraform.tfvars",
+            &format!("cidr_block = \"{}\"\n", world.cidr()),
+        )
+        .unwrap();
     let steps = steps(&guide);
     let mut configuration = fs::read_to_string(workspace.path().join("main.tf")).unwrap();
     for step in steps.iter().rev() {
@@ -139,14 +207,23 @@ async fn follow(guide: &str) {
     workspace.write("main.tf", &configuration).unwrap();
     workspace.init().await.unwrap().succeeds();
     workspace.apply().await.unwrap().succeeds();
-    assert!(steps.iter().any(|step| matches!(step, Step::Run { .. })), "the guide has no commands");
+    assert!(
+        steps.iter().any(|step| matches!(step, Step::Run { .. })),
+        "the guide has no commands"
+    );
     for step in steps {
         match step {
             Step::Run { command, output } => run(&workspace, &command, &output).await,
             Step::Edit { old, new } => {
                 let configuration = fs::read_to_string(workspace.path().join("main.tf")).unwrap();
-                assert_eq!(configuration.matches(&old).count(), 1, "main.tf must have this once:\n{old}\n\n{configuration}");
-                workspace.write("main.tf", &configuration.replace(&old, &new)).unwrap();
+                assert_eq!(
+                    configuration.matches(&old).count(),
+                    1,
+                    "main.tf must have this once:\n{old}\n\n{configuration}"
+                );
+                workspace
+                    .write("main.tf", &configuration.replace(&old, &new))
+                    .unwrap();
             }
         }
     }
@@ -176,13 +253,21 @@ async fn resizing() {
 fn shown_output_can_leave_lines_out() {
     let lines = |text: &str| text.lines().map(str::to_owned).collect::<Vec<_>>();
     let output = lines("one\n\ntwo i-0123456789abcdef0\nthree 10.0.0.1\nfour after 12s");
-    for shown in
-        ["…", "one\n…", "…\nfour after 1m3s", "…\nthree 10.0.0.7\n  …", "one\n…\ntwo i-00000000000000000\n…\nfour after 1s"]
-    {
+    for shown in [
+        "…",
+        "one\n…",
+        "…\nfour after 1m3s",
+        "…\nthree 10.0.0.7\n  …",
+        "one\n…\ntwo i-00000000000000000\n…\nfour after 1s",
+    ] {
         assert!(is_shown(&lines(shown), &output), "{shown}");
     }
-    for shown in ["one", "two i-0123456789abcdef0\n…", "…\nthree 10.0.0.1", "…\nthree 10.0.0.1\n…\ntwo i-0123456789abcdef0\n…"]
-    {
+    for shown in [
+        "one",
+        "two i-0123456789abcdef0\n…",
+        "…\nthree 10.0.0.1",
+        "…\nthree 10.0.0.1\n…\ntwo i-0123456789abcdef0\n…",
+    ] {
         assert!(!is_shown(&lines(shown), &output), "{shown}");
     }
 }

@@ -26,10 +26,18 @@ pub(crate) async fn one_etcd_cluster(world: &World) {
         .ledger()
         .calls()
         .into_iter()
-        .filter(|call| Matcher::talos("Bootstrap").matches(call) && was_applied(call) && machines.contains(&call.service))
+        .filter(|call| {
+            Matcher::talos("Bootstrap").matches(call)
+                && was_applied(call)
+                && machines.contains(&call.service)
+        })
         .map(|call| call.service)
         .collect();
-    assert_eq!(bootstrapped.len(), 1, "etcd must be bootstrapped on one node: {bootstrapped:?}");
+    assert_eq!(
+        bootstrapped.len(),
+        1,
+        "etcd must be bootstrapped on one node: {bootstrapped:?}"
+    );
 }
 
 /// Asserts that etcd never lost its quorum. Call it before the cluster is destroyed.
@@ -40,8 +48,9 @@ pub(crate) fn etcd_kept_its_quorum(world: &World) {
     }
 }
 
-/// Asserts that each instance has exactly one security group with a cluster's tag. With more, the cloud controller manager cannot
-/// choose the one for the rules of load balancers (`findSecurityGroupForInstance` in kubernetes/cloud-provider-aws).
+/// Asserts that each instance has exactly one security group with a cluster's tag. With more, the
+/// cloud controller manager cannot choose the one for the rules of load balancers
+/// (`findSecurityGroupForInstance` in kubernetes/cloud-provider-aws).
 pub(crate) async fn one_tagged_security_group_per_node(world: &World) {
     const SCRIPT: &str = r#"
 ec2 = boto3.client("ec2")
@@ -54,10 +63,14 @@ print({len(groups(instance) & tagged) for instance in instances if instance["Sta
     assert_eq!(world.run_boto3(SCRIPT).await, "{1}");
 }
 
-/// Returns the IDs of the subnets that controllers use for load balancers with this role: `elb` or `internal-elb`.
+/// Returns the IDs of the subnets that controllers use for load balancers with this role: `elb` or
+/// `internal-elb`.
 pub(crate) fn subnets_with_role(inventory: &Inventory, role: &str) -> BTreeSet<String> {
     let key = format!("kubernetes.io/role/{role}");
-    let subnets = inventory.of("subnet").into_iter().filter(|subnet| subnet.tags.get(&key).is_some_and(|value| value == "1"));
+    let subnets = inventory
+        .of("subnet")
+        .into_iter()
+        .filter(|subnet| subnet.tags.get(&key).is_some_and(|value| value == "1"));
     subnets.map(|subnet| subnet.id.clone()).collect()
 }
 
@@ -81,15 +94,24 @@ print(json.dumps(configs))
 
 /// Calls a method of boto3's EC2 client, for out-of-band changes.
 pub(crate) async fn ec2(world: &World, call: &str) {
-    python(&format!("import boto3\nboto3.client('ec2').{call}"), world.aws().env()).await;
+    python(
+        &format!("import boto3\nboto3.client('ec2').{call}"),
+        world.aws().env(),
+    )
+    .await;
 }
 
 /// Runs a Python expression with boto3's load balancer client `elb`, for out-of-band changes.
 pub(crate) async fn balancers(world: &World, what: &str) {
-    python(&format!("import boto3\nelb = boto3.client('elbv2')\n{what}"), world.aws().env()).await;
+    python(
+        &format!("import boto3\nelb = boto3.client('elbv2')\n{what}"),
+        world.aws().env(),
+    )
+    .await;
 }
 
-/// Defines `kubernetes(method, path, patch)` in Python, with the kubeconfig in the variable `CONFIG`.
+/// Defines `kubernetes(method, path, patch)` in Python, with the kubeconfig in the variable
+/// `CONFIG`.
 const KUBERNETES: &str = r#"
 import base64, json, os, ssl, tempfile, urllib.request, yaml
 config = yaml.safe_load(os.environ["CONFIG"])
@@ -112,8 +134,14 @@ def kubernetes(method, path, patch=None):
 pub(crate) async fn credentials(workspace: &Workspace, command: &str) -> String {
     let cluster = cluster(workspace).await;
     let program = cli_config::provider().unwrap();
-    let run = workspace.start_program(&program, &[command, cluster["id"].as_str().unwrap()]).unwrap();
-    run.finish(workspace.limit()).await.unwrap().succeeds().stdout
+    let run = workspace
+        .start_program(&program, &[command, cluster["id"].as_str().unwrap()])
+        .unwrap();
+    run.finish(workspace.limit())
+        .await
+        .unwrap()
+        .succeeds()
+        .stdout
 }
 
 /// Runs a Python script that calls the Kubernetes API.
@@ -122,7 +150,11 @@ async fn kubernetes(workspace: &Workspace, script: &str) -> Vec<u8> {
 }
 
 async fn kubernetes_with(kubeconfig: String, script: &str) -> Vec<u8> {
-    python(&format!("{KUBERNETES}{script}"), vec![("CONFIG".to_owned(), kubeconfig)]).await
+    python(
+        &format!("{KUBERNETES}{script}"),
+        vec![("CONFIG".to_owned(), kubeconfig)],
+    )
+    .await
 }
 
 /// Returns the names of the Kubernetes nodes.
@@ -182,7 +214,9 @@ kubernetes("PATCH", "/api/v1/nodes/{node}/status", {{"status": {{"conditions": [
 
 /// Cordons a Kubernetes node.
 pub(crate) async fn cordon(workspace: &Workspace, node: &str) {
-    let script = format!(r#"kubernetes("PATCH", "/api/v1/nodes/{node}", {{"spec": {{"unschedulable": True}}}})"#);
+    let script = format!(
+        r#"kubernetes("PATCH", "/api/v1/nodes/{node}", {{"spec": {{"unschedulable": True}}}})"#
+    );
     kubernetes(workspace, &script).await;
 }
 
@@ -194,7 +228,10 @@ pub(crate) async fn kubernetes_object(workspace: &Workspace, path: &str) -> Json
 
 /// Changes an object in the Kubernetes API with a merge patch.
 pub(crate) async fn patch_kubernetes_object(workspace: &Workspace, path: &str, patch: &Json) {
-    let script = format!(r#"kubernetes("PATCH", "{path}", json.loads({:?}))"#, patch.to_string());
+    let script = format!(
+        r#"kubernetes("PATCH", "{path}", json.loads({:?}))"#,
+        patch.to_string()
+    );
     kubernetes(workspace, &script).await;
 }
 
@@ -205,10 +242,14 @@ pub(crate) async fn delete_kubernetes_object(workspace: &Workspace, path: &str) 
 
 /// Runs a Python script with boto3, and returns its output.
 pub(crate) async fn python(script: &str, env: Vec<(String, String)>) -> Vec<u8> {
-    sandbox::python::run_script(script, &env).await.unwrap_or_else(|error| panic!("{error}")).into_bytes()
+    sandbox::python::run_script(script, &env)
+        .await
+        .unwrap_or_else(|error| panic!("{error}"))
+        .into_bytes()
 }
 
-/// Asserts that Talos' own library accepts the configs of all nodes without warnings. Real nodes check that themselves.
+/// Asserts that Talos' own library accepts the configs of all nodes without warnings. Real nodes
+/// check that themselves.
 pub(crate) fn valid_configs(world: &World) {
     let Some(nodes) = world.nodes() else { return };
     let mut library = Machinery::newest();
@@ -216,14 +257,21 @@ pub(crate) fn valid_configs(world: &World) {
     assert!(!configs.is_empty());
     for (number, config) in configs.iter().enumerate() {
         let answer = library.request(&json!({"op": "load", "config": config}));
-        let answer = answer.unwrap_or_else(|error| panic!("config {number} of {}: {error}", configs.len()));
-        assert!(answer["warnings"].as_array().is_none_or(Vec::is_empty), "config {number}: {}", answer["warnings"]);
+        let answer =
+            answer.unwrap_or_else(|error| panic!("config {number} of {}: {error}", configs.len()));
+        assert!(
+            answer["warnings"].as_array().is_none_or(Vec::is_empty),
+            "config {number}: {}",
+            answer["warnings"]
+        );
     }
 }
 
 /// Parses a machine config: the main document, with the other documents by kind.
 pub(crate) fn parsed_config(config: &str) -> Json {
-    let mut documents = config.split("\n---\n").map(|text| serde_saphyr::from_str::<Json>(text).unwrap());
+    let mut documents = config
+        .split("\n---\n")
+        .map(|text| serde_saphyr::from_str::<Json>(text).unwrap());
     let mut main = documents.next().unwrap();
     for document in documents {
         main[document["kind"].as_str().unwrap()] = document.clone();

@@ -33,19 +33,43 @@ fn workspace(kind: Kind) -> Workspace {
 async fn reads_the_output(kind: Kind) {
     let workspace = workspace(kind);
     let plan = workspace.plan().await.unwrap().has_changes();
-    assert_eq!(plan.planned().get("terraform_data.thing").map(String::as_str), Some("create"));
+    assert_eq!(
+        plan.planned()
+            .get("terraform_data.thing")
+            .map(String::as_str),
+        Some("create")
+    );
     workspace.apply_plan().await.unwrap().succeeds();
     workspace.plan().await.unwrap().is_empty_plan();
-    assert_eq!(workspace.attributes("terraform_data.thing").await.unwrap()["input"]["value"], 1);
+    assert_eq!(
+        workspace.attributes("terraform_data.thing").await.unwrap()["input"]["value"],
+        1
+    );
 
     workspace.write("terraform.tfvars", "wanted = 0\n").unwrap();
-    workspace.plan().await.unwrap().fails().says(&["wanted must be positive"]);
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["wanted must be positive"]);
 
     workspace.write("terraform.tfvars", "wanted = 2\n").unwrap();
     let plan = workspace.plan().await.unwrap().has_changes();
-    assert_eq!(plan.planned().get("terraform_data.thing").map(String::as_str), Some("update"));
+    assert_eq!(
+        plan.planned()
+            .get("terraform_data.thing")
+            .map(String::as_str),
+        Some("update")
+    );
     workspace.destroy().await.unwrap().succeeds();
-    assert!(workspace.attributes("terraform_data.thing").await.unwrap().is_null());
+    assert!(
+        workspace
+            .attributes("terraform_data.thing")
+            .await
+            .unwrap()
+            .is_null()
+    );
 }
 
 #[acceptance]
@@ -59,11 +83,23 @@ resource "terraform_data" "hangs" {
 }
 "#;
     workspace.write("hanging.tf", hanging).unwrap();
-    let run = workspace.start(&["apply", "-json", "-auto-approve"]).unwrap();
+    let run = workspace
+        .start(&["apply", "-json", "-auto-approve"])
+        .unwrap();
     let terraform = run.process();
-    let Err(error) = run.finish(Duration::from_secs(5)).await else { panic!("it should hang") };
+    let Err(error) = run.finish(Duration::from_secs(5)).await else {
+        panic!("it should hang")
+    };
     assert!(matches!(error, Error::TimedOut { .. }), "{error}");
-    assert!(process::wait_until_ended(terraform, Duration::from_secs(5)).await.is_some());
+    assert!(
+        process::wait_until_ended(terraform, Duration::from_secs(5))
+            .await
+            .is_some()
+    );
     let child = std::fs::read_to_string(workspace.path().join("child")).unwrap();
-    assert!(process::wait_until_ended(child.trim().parse().unwrap(), Duration::from_secs(5)).await.is_some());
+    assert!(
+        process::wait_until_ended(child.trim().parse().unwrap(), Duration::from_secs(5))
+            .await
+            .is_some()
+    );
 }

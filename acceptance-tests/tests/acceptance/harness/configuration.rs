@@ -10,7 +10,8 @@ pub(crate) struct Configuration {
     pub(crate) environment: String,
     pub(crate) provider_type: String,
     pub(crate) provider_extra: String,
-    /// CIDR block of the region. Empty for an existing network, whose `network` block is in `region_extra`.
+    /// CIDR block of the region. Empty for an existing network, whose `network` block is in
+    /// `region_extra`.
     pub(crate) cidr_block: String,
     pub(crate) region_name: String,
     pub(crate) region_extra: String,
@@ -66,14 +67,21 @@ impl Configuration {
         }
     }
 
-    /// Returns a configuration with a region, and a cluster with three control-plane nodes and two workers.
+    /// Returns a configuration with a region, and a cluster with three control-plane nodes and two
+    /// workers.
     pub(crate) fn cluster(cidr_block: impl Into<String>) -> Self {
-        Self { cluster: Some(Cluster::default()), ..Self::region(cidr_block) }
+        Self {
+            cluster: Some(Cluster::default()),
+            ..Self::region(cidr_block)
+        }
     }
 
     /// Returns a configuration with a region and a backup store.
     pub(crate) fn backup(cidr_block: impl Into<String>) -> Self {
-        Self { backup: Some(String::new()), ..Self::region(cidr_block) }
+        Self {
+            backup: Some(String::new()),
+            ..Self::region(cidr_block)
+        }
     }
 
     /// Returns the configuration with a changed cluster.
@@ -90,14 +98,29 @@ impl Configuration {
 
     /// Returns an import ID for a region without `provider_region`.
     pub(crate) fn region_id(&self) -> String {
-        format!("{}/{}/{name}/{name}", self.environment, self.provider_type, name = self.region_name)
+        format!(
+            "{}/{}/{name}/{name}",
+            self.environment,
+            self.provider_type,
+            name = self.region_name
+        )
     }
 
     /// Returns the configuration as HCL.
     pub(crate) fn hcl(&self) -> String {
-        let Self { environment, provider_type, provider_extra, region_name, region_extra, .. } = self;
-        let cidr_block =
-            if self.cidr_block.is_empty() { String::new() } else { format!("cidr_block    = \"{}\"", self.cidr_block) };
+        let Self {
+            environment,
+            provider_type,
+            provider_extra,
+            region_name,
+            region_extra,
+            ..
+        } = self;
+        let cidr_block = if self.cidr_block.is_empty() {
+            String::new()
+        } else {
+            format!("cidr_block    = \"{}\"", self.cidr_block)
+        };
         let mut hcl = format!(
             r#"
 terraform {{
@@ -133,7 +156,11 @@ resource "inferadb_region" "nyc1" {{
                 extra,
                 ..
             } = cluster;
-            let image = cluster.image.as_ref().map(|image| format!("image = \"{image}\"")).unwrap_or_default();
+            let image = cluster
+                .image
+                .as_ref()
+                .map(|image| format!("image = \"{image}\""))
+                .unwrap_or_default();
             let _ = write!(
                 hcl,
                 r#"
@@ -178,13 +205,21 @@ resource "inferadb_fdb_backup" "demo" {{
 
 /// Returns a patch with an inline manifest of random text, which cannot be compressed.
 pub(crate) fn large_manifest(bytes: usize) -> String {
-    let noise: String = (0_u32..).flat_map(|block| hex(&Sha256::digest(block.to_be_bytes()))).take(bytes).collect();
-    let manifest =
-        format!("apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: noise\n  namespace: kube-system\ndata:\n  noise: {noise}\n");
-    let patch = json!({ "cluster": { "inlineManifests": [{ "name": "noise", "contents": manifest }] } });
+    let noise: String = (0_u32..)
+        .flat_map(|block| hex(&Sha256::digest(block.to_be_bytes())))
+        .take(bytes)
+        .collect();
+    let manifest = format!(
+        "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: noise\n  namespace: kube-system\ndata:\n  noise: {noise}\n"
+    );
+    let patch =
+        json!({ "cluster": { "inlineManifests": [{ "name": "noise", "contents": manifest }] } });
     format!("config_patches = [jsonencode({patch})]")
 }
 
 fn hex(digest: &[u8]) -> Vec<char> {
-    digest.iter().flat_map(|byte| format!("{byte:02x}").chars().collect::<Vec<_>>()).collect()
+    digest
+        .iter()
+        .flat_map(|byte| format!("{byte:02x}").chars().collect::<Vec<_>>())
+        .collect()
 }

@@ -1,7 +1,7 @@
 //! Docker engines for tests.
 //!
-//! `cargo xtask test` starts an engine with images of simulated nodes. To run the same tests with real Talos nodes, see
-//! docs/testing-on-real-talos.md.
+//! `cargo xtask test` starts an engine with images of simulated nodes. To run the same tests with
+//! real Talos nodes, see docs/testing-on-real-talos.md.
 
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::{Path, PathBuf};
@@ -38,7 +38,8 @@ fn variable(name: &str) -> Option<String> {
 }
 
 pub(crate) fn required(name: &str) -> String {
-    variable(name).unwrap_or_else(|| panic!("{name} is not set. Run this test with `cargo xtask test`."))
+    variable(name)
+        .unwrap_or_else(|| panic!("{name} is not set. Run this test with `cargo xtask test`."))
 }
 
 /// Returns whether a failed test has left the network of this number on the engine.
@@ -52,8 +53,16 @@ fn environment(number: u8) -> String {
 }
 
 fn docker(host: &str, arguments: &[&str]) -> String {
-    let output = Command::new("docker").env("DOCKER_HOST", host).args(arguments).output().unwrap();
-    assert!(output.status.success(), "docker {arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
+    let output = Command::new("docker")
+        .env("DOCKER_HOST", host)
+        .args(arguments)
+        .output()
+        .unwrap();
+    assert!(
+        output.status.success(),
+        "docker {arguments:?}: {}",
+        String::from_utf8_lossy(&output.stderr)
+    );
     String::from_utf8(output.stdout).unwrap().trim().to_owned()
 }
 
@@ -62,9 +71,15 @@ impl Engine {
     pub(crate) fn open() -> Self {
         let host = required("INFERADB_TEST_DOCKER_HOST");
         let socket = host.strip_prefix("unix://").map(PathBuf::from);
-        let socket = socket.unwrap_or_else(|| panic!("INFERADB_TEST_DOCKER_HOST is `{host}`: expected a socket, `unix://…`"));
-        let try_number =
-            |number: u8| Some((number, TcpListener::bind((Ipv4Addr::new(127, 255, 100 + number, 1), NUMBER_PORT)).ok()?));
+        let socket = socket.unwrap_or_else(|| {
+            panic!("INFERADB_TEST_DOCKER_HOST is `{host}`: expected a socket, `unix://…`")
+        });
+        let try_number = |number: u8| {
+            Some((
+                number,
+                TcpListener::bind((Ipv4Addr::new(127, 255, 100 + number, 1), NUMBER_PORT)).ok()?,
+            ))
+        };
         let (number, held) = (0..NUMBERS)
             .filter_map(try_number)
             .find(|(number, _)| !has_leftovers(&host, *number))
@@ -74,14 +89,23 @@ impl Engine {
             let nodes = NodeHost::new(ledger.clone(), Timing::default());
             let socket = Path::new(&world).join(format!("10.{}.sock", second_byte(number)));
             let first = Ipv4Addr::new(127, 60 + number, 0, 1);
-            (ContainerNodes::start(&socket, first, nodes.clone()).unwrap(), nodes)
+            (
+                ContainerNodes::start(&socket, first, nodes.clone()).unwrap(),
+                nodes,
+            )
         });
         let (containers, nodes) = played.unzip();
         let way = DockerEngine::open(&socket, ledger).unwrap();
         if nodes.is_some() {
             way.report_cgroups(2);
         }
-        Self { way, nodes, containers, number, _held: held }
+        Self {
+            way,
+            nodes,
+            containers,
+            number,
+            _held: held,
+        }
     }
 
     /// Returns the environment of this test. Its name is part of all names on the engine.
@@ -109,17 +133,24 @@ impl Engine {
 
     /// Returns a configuration with only a region.
     pub(crate) fn region(&self) -> Configuration {
-        let image =
-            |attribute: &str, name: &str| variable(name).map(|image| format!("{attribute} = \"{image}\"\n")).unwrap_or_default();
-        let docker =
-            image("load_balancer_image", "INFERADB_TEST_PROXY_IMAGE") + &image("backup_image", "INFERADB_TEST_STORE_IMAGE");
+        let image = |attribute: &str, name: &str| {
+            variable(name)
+                .map(|image| format!("{attribute} = \"{image}\"\n"))
+                .unwrap_or_default()
+        };
+        let docker = image("load_balancer_image", "INFERADB_TEST_PROXY_IMAGE")
+            + &image("backup_image", "INFERADB_TEST_STORE_IMAGE");
         let port = u16::from(self.number);
         Configuration {
             environment: self.environment(),
             provider_type: "docker".to_owned(),
             provider_extra: format!("docker {{\n{docker}}}"),
             region_name: "local".to_owned(),
-            region_extra: format!("ports = {{ \"80\" = {}, \"443\" = {} }}", 19_000 + port, 19_100 + port),
+            region_extra: format!(
+                "ports = {{ \"80\" = {}, \"443\" = {} }}",
+                19_000 + port,
+                19_100 + port
+            ),
             ..Configuration::region(self.cidr())
         }
     }
@@ -128,20 +159,25 @@ impl Engine {
     pub(crate) fn cluster() -> Cluster {
         let image = variable("INFERADB_TEST_TALOS_IMAGE");
         let defaults = Cluster::default();
-        let tag =
-            image.as_deref().and_then(|image| image.rsplit_once(':')).map(|(_, tag)| tag).filter(|tag| tag.starts_with('v'));
+        let tag = image
+            .as_deref()
+            .and_then(|image| image.rsplit_once(':'))
+            .map(|(_, tag)| tag)
+            .filter(|tag| tag.starts_with('v'));
         Cluster {
             talos_version: tag.unwrap_or(TALOS).to_owned(),
             control_plane_type: "small".to_owned(),
             worker_type: "small".to_owned(),
             image,
-            kubernetes_version: variable("INFERADB_TEST_KUBERNETES_VERSION").unwrap_or(defaults.kubernetes_version),
+            kubernetes_version: variable("INFERADB_TEST_KUBERNETES_VERSION")
+                .unwrap_or(defaults.kubernetes_version),
             ..defaults
         }
     }
 }
 
-/// Returns the second byte of a test's network. The networks must not overlap each other, or the pods and services.
+/// Returns the second byte of a test's network. The networks must not overlap each other, or the
+/// pods and services.
 fn second_byte(number: u8) -> u8 {
     120 + number
 }

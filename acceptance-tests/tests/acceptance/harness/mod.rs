@@ -1,5 +1,5 @@
-//! What all tests use. `world` has the cloud of a test, `configuration` generates its Terraform configuration, and `assertions`
-//! has the assertions that several tests share.
+//! What all tests use. `world` has the cloud of a test, `configuration` generates its Terraform
+//! configuration, and `assertions` has the assertions that several tests share.
 
 pub(crate) mod assertions;
 mod command_output;

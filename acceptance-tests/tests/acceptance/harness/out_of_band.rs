@@ -9,26 +9,51 @@ use super::world::{Cloud, World};
 impl World {
     /// Returns the path of an instance on Google Cloud.
     fn instance_path(&self, name: &str) -> String {
-        let instance = self.gcp().inventory().into_iter().find(|it| it.kind == "instance" && it.id == name).unwrap();
+        let instance = self
+            .gcp()
+            .inventory()
+            .into_iter()
+            .find(|it| it.kind == "instance" && it.id == name)
+            .unwrap();
         format!("{}/instances/{name}", instance.region)
     }
 
     pub(crate) async fn terminate_instance(&self, id: &str) {
         let result = match self.cloud() {
-            Cloud::DigitalOcean => self.digitalocean().call("DELETE", &format!("/v2/droplets/{id}"), &Json::Null),
-            Cloud::Gcp => self.gcp().call("DELETE", &self.instance_path(id), &Json::Null),
-            _ => return assertions::ec2(self, &format!("terminate_instances(InstanceIds=['{id}'])")).await,
+            Cloud::DigitalOcean => {
+                self.digitalocean()
+                    .call("DELETE", &format!("/v2/droplets/{id}"), &Json::Null)
+            }
+            Cloud::Gcp => self
+                .gcp()
+                .call("DELETE", &self.instance_path(id), &Json::Null),
+            _ => {
+                return assertions::ec2(
+                    self,
+                    &format!("terminate_instances(InstanceIds=['{id}'])"),
+                )
+                .await;
+            }
         };
         result.unwrap();
     }
 
     pub(crate) async fn stop_instance(&self, id: &str) {
         let result = match self.cloud() {
-            Cloud::DigitalOcean => {
-                self.digitalocean().call("POST", &format!("/v2/droplets/{id}/actions"), &json!({ "type": "power_off" }))
+            Cloud::DigitalOcean => self.digitalocean().call(
+                "POST",
+                &format!("/v2/droplets/{id}/actions"),
+                &json!({ "type": "power_off" }),
+            ),
+            Cloud::Gcp => self.gcp().call(
+                "POST",
+                &format!("{}/stop", self.instance_path(id)),
+                &Json::Null,
+            ),
+            _ => {
+                return assertions::ec2(self, &format!("stop_instances(InstanceIds=['{id}'])"))
+                    .await;
             }
-            Cloud::Gcp => self.gcp().call("POST", &format!("{}/stop", self.instance_path(id)), &Json::Null),
-            _ => return assertions::ec2(self, &format!("stop_instances(InstanceIds=['{id}'])")).await,
         };
         result.unwrap();
     }
@@ -36,13 +61,32 @@ impl World {
     /// Deletes the API load balancer of the cluster, with its address.
     pub(crate) async fn delete_api_load_balancer(&self) {
         let inventory = self.inventory().await;
-        let parts = ["load-balancer", "forwarding-rule", "address"].map(|kind| inventory.of(kind)).concat();
+        let parts = ["load-balancer", "forwarding-rule", "address"]
+            .map(|kind| inventory.of(kind))
+            .concat();
         for Object { kind, id, .. } in parts.into_iter().filter(|part| part.name.contains("-api")) {
             let result = match self.cloud() {
-                Cloud::DigitalOcean => self.digitalocean().call("DELETE", &format!("/v2/load_balancers/{id}"), &Json::Null),
-                Cloud::Gcp if kind == "address" => self.gcp().call("DELETE", &format!("global/addresses/{id}"), &Json::Null),
-                Cloud::Gcp => self.gcp().call("DELETE", &format!("global/forwardingRules/{id}"), &Json::Null),
-                _ => return assertions::balancers(self, &format!("elb.delete_load_balancer(LoadBalancerArn='{id}')")).await,
+                Cloud::DigitalOcean => self.digitalocean().call(
+                    "DELETE",
+                    &format!("/v2/load_balancers/{id}"),
+                    &Json::Null,
+                ),
+                Cloud::Gcp if kind == "address" => {
+                    self.gcp()
+                        .call("DELETE", &format!("global/addresses/{id}"), &Json::Null)
+                }
+                Cloud::Gcp => self.gcp().call(
+                    "DELETE",
+                    &format!("global/forwardingRules/{id}"),
+                    &Json::Null,
+                ),
+                _ => {
+                    return assertions::balancers(
+                        self,
+                        &format!("elb.delete_load_balancer(LoadBalancerArn='{id}')"),
+                    )
+                    .await;
+                }
             };
             result.unwrap();
         }

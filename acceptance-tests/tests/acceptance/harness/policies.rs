@@ -1,4 +1,5 @@
-//! Reads the IAM policies in `docs/guides/aws-permissions.md`, and compares them with the calls in the ledger.
+//! Reads the IAM policies in `docs/guides/aws-permissions.md`, and compares them with the calls in
+//! the ledger.
 
 use std::collections::BTreeSet;
 
@@ -18,21 +19,33 @@ pub(crate) const SNAPSHOTS: &str = "Snapshots of etcd";
 pub(crate) const BACKUPS: &str = "Backup stores";
 pub(crate) const POOLS: &str = "Spot and autoscaling pools";
 
-/// Permissions, as `SID ACTION`, that the comparison does not expect in the ledger. Other implied ones, such as `iam:PassRole`
-/// for a new instance, are there: the sandbox records all permissions that a call needs.
+/// Permissions, as `SID ACTION`, that the comparison does not expect in the ledger. Other implied
+/// ones, such as `iam:PassRole` for a new instance, are there: the sandbox records all permissions
+/// that a call needs.
 const NOT_RECORDED: [&str; 2] = [
-    // Auto Scaling creates the role by itself. `explains_why_nodes_cannot_be_launched` shows that this permission and the next
-    // are needed.
+    // Auto Scaling creates the role by itself. `explains_why_nodes_cannot_be_launched` shows that
+    // this permission and the next are needed.
     "FirstGroupOfTheAccount iam:CreateServiceLinkedRole",
     // Only with `autoscaling_role_arn`.
     "OwnServiceLinkedRole iam:PassRole",
 ];
 
 fn statements(heading: &str) -> Vec<Json> {
-    let page = std::fs::read_to_string(repository().join("docs/guides/aws-permissions.md")).unwrap();
-    let section = page.split_once(&format!("\n## {heading}\n")).expect("the section in the page").1;
-    let policy = section.split("```json").nth(1).and_then(|rest| rest.split("```").next()).expect("a policy in the section");
-    let policy = policy.replace("ENVIRONMENT", "test").replace("BUCKET_PREFIX", "inferadb").replace("/ZONE_ID", "/*");
+    let page =
+        std::fs::read_to_string(repository().join("docs/guides/aws-permissions.md")).unwrap();
+    let section = page
+        .split_once(&format!("\n## {heading}\n"))
+        .expect("the section in the page")
+        .1;
+    let policy = section
+        .split("```json")
+        .nth(1)
+        .and_then(|rest| rest.split("```").next())
+        .expect("a policy in the section");
+    let policy = policy
+        .replace("ENVIRONMENT", "test")
+        .replace("BUCKET_PREFIX", "inferadb")
+        .replace("/ZONE_ID", "/*");
     let policy: Json = serde_json::from_str(&policy).unwrap();
     policy["Statement"].as_array().unwrap().clone()
 }
@@ -43,19 +56,34 @@ pub(crate) const BOUNDARY: &str = "arn:aws:iam::123456789012:policy/inferadb-tes
 /// Returns [`policy_with_boundary`], for configurations whose roles have no permissions boundary.
 pub(crate) fn policy_for(features: &[&str]) -> Json {
     let mut policy = policy_with_boundary(features);
-    policy["Statement"].as_array_mut().unwrap().retain(|statement| statement["Sid"] != "RolesNeedTheBoundary");
+    policy["Statement"]
+        .as_array_mut()
+        .unwrap()
+        .retain(|statement| statement["Sid"] != "RolesNeedTheBoundary");
     policy
 }
 
 /// Returns the base policy together with those of these features, for the environment `test`.
 pub(crate) fn policy_with_boundary(features: &[&str]) -> Json {
-    let all: Vec<Json> = [BASE].iter().chain(features).flat_map(|heading| statements(heading)).collect();
+    let all: Vec<Json> = [BASE]
+        .iter()
+        .chain(features)
+        .flat_map(|heading| statements(heading))
+        .collect();
     json!({ "Statement": all })
 }
 
 /// Returns all policies except that for pools.
 pub(crate) fn documented_policy() -> Json {
-    policy_for(&[NETWORKS, PRIVATE, DNS, INTEGRATION, IMAGES, SNAPSHOTS, BACKUPS])
+    policy_for(&[
+        NETWORKS,
+        PRIVATE,
+        DNS,
+        INTEGRATION,
+        IMAGES,
+        SNAPSHOTS,
+        BACKUPS,
+    ])
 }
 
 /// Makes the sandbox deny what neither the base policy nor those of these features allow.
@@ -66,21 +94,37 @@ pub(crate) fn allow_only(world: &World, features: &[&str]) {
 /// Returns the permissions that the sandbox has recorded under a key for the provider's calls.
 fn recorded(world: &World, key: &str) -> BTreeSet<String> {
     let calls = world.ledger().calls();
-    calls.iter().filter_map(|call| call.detail[key].as_array()).flatten().map(|it| it.as_str().unwrap().to_owned()).collect()
+    calls
+        .iter()
+        .filter_map(|call| call.detail[key].as_array())
+        .flatten()
+        .map(|it| it.as_str().unwrap().to_owned())
+        .collect()
 }
 
-/// Asserts that the provider used every permission of a policy, and that no call was denied. That includes calls whose errors it
-/// ignores.
+/// Asserts that the provider used every permission of a policy, and that no call was denied. That
+/// includes calls whose errors it ignores.
 #[track_caller]
 pub(crate) fn assert_calls_equal(world: &World, heading: &str) {
     let used = recorded(world, "Allowed");
     let denied = recorded(world, "Denied");
     let mut unused = Vec::new();
-    for statement in statements(heading).iter().filter(|statement| statement["Effect"] == "Allow") {
+    for statement in statements(heading)
+        .iter()
+        .filter(|statement| statement["Effect"] == "Allow")
+    {
         let sid = statement["Sid"].as_str().unwrap();
-        unused.extend(statement["Action"].as_array().unwrap().iter().map(|action| format!("{sid} {}", action.as_str().unwrap())));
+        unused.extend(
+            statement["Action"]
+                .as_array()
+                .unwrap()
+                .iter()
+                .map(|action| format!("{sid} {}", action.as_str().unwrap())),
+        );
     }
-    unused.retain(|permission| !used.contains(permission) && !NOT_RECORDED.contains(&permission.as_str()));
+    unused.retain(|permission| {
+        !used.contains(permission) && !NOT_RECORDED.contains(&permission.as_str())
+    });
     assert!(
         denied.is_empty() && unused.is_empty(),
         "the policy `{heading}` in docs/guides/aws-permissions.md differs from the calls\n\

@@ -25,8 +25,8 @@ pub(crate) struct Sent {
 }
 
 impl World {
-    /// Applies the configuration, and kills the provider after the first matching request was executed and before its response.
-    /// Panics if there is no such request.
+    /// Applies the configuration, and kills the provider after the first matching request was
+    /// executed and before its response. Panics if there is no such request.
     ///
     /// ```ignore
     /// // After the tag `deletion-protection`, and before the next request.
@@ -34,21 +34,45 @@ impl World {
     /// workspace.apply().await.unwrap().succeeds();
     /// ```
     pub(crate) async fn kill_provider_at(&self, workspace: &Workspace, at: Matcher) {
-        let (outcome, sent) = self.signal_at(workspace, &["apply", "-json", "-auto-approve"], Signal::KillProvider, at).await;
-        assert!(sent.is_some(), "the request was not sent: {}", outcome.report());
+        let (outcome, sent) = self
+            .signal_at(
+                workspace,
+                &["apply", "-json", "-auto-approve"],
+                Signal::KillProvider,
+                at,
+            )
+            .await;
+        assert!(
+            sent.is_some(),
+            "the request was not sent: {}",
+            outcome.report()
+        );
         assert_ne!(outcome.code, Some(0), "{}", outcome.report());
     }
 
-    /// Applies the saved plan, and kills the process like [`World::signal_at`]. Returns `None` if the apply ended without such a
-    /// request.
-    pub(crate) async fn kill_planned_apply_at(&self, workspace: &Workspace, signal: Signal, at: Matcher) -> Option<Sent> {
-        let (outcome, sent) = self.signal_at(workspace, &["apply", "-json", "plan"], signal, at).await;
-        assert_eq!(outcome.code == Some(0), sent.is_none(), "{}", outcome.report());
+    /// Applies the saved plan, and kills the process like [`World::signal_at`]. Returns `None` if
+    /// the apply ended without such a request.
+    pub(crate) async fn kill_planned_apply_at(
+        &self,
+        workspace: &Workspace,
+        signal: Signal,
+        at: Matcher,
+    ) -> Option<Sent> {
+        let (outcome, sent) = self
+            .signal_at(workspace, &["apply", "-json", "plan"], signal, at)
+            .await;
+        assert_eq!(
+            outcome.code == Some(0),
+            sent.is_none(),
+            "{}",
+            outcome.report()
+        );
         sent
     }
 
-    /// Applies the saved plan, and kills Terraform or the provider in the middle of the given part of its requests. Returns
-    /// whether it did: the client can cancel the request, and then nothing is killed.
+    /// Applies the saved plan, and kills Terraform or the provider in the middle of the given part
+    /// of its requests. Returns whether it did: the client can cancel the request, and then nothing
+    /// is killed.
     pub(crate) async fn kill_planned_apply_in_part(
         &self,
         workspace: &Workspace,
@@ -59,11 +83,14 @@ impl World {
         let index = requests * (2 * part + 1) / (2 * parts);
         eprintln!("{signal:?} at request {index} of {requests}");
         let at = Matcher::number(self.ledger().newest() + 1 + index as u64);
-        self.kill_planned_apply_at(workspace, signal, at).await.is_some()
+        self.kill_planned_apply_at(workspace, signal, at)
+            .await
+            .is_some()
     }
 
-    /// Runs a Terraform command, and sends the signal after the first matching request was executed and before its response.
-    /// After SIGKILL, the response is lost. Returns `None` if the command ended without such a request.
+    /// Runs a Terraform command, and sends the signal after the first matching request was executed
+    /// and before its response. After SIGKILL, the response is lost. Returns `None` if the command
+    /// ended without such a request.
     pub(crate) async fn signal_at(
         &self,
         workspace: &Workspace,
@@ -73,17 +100,21 @@ impl World {
     ) -> (Outcome, Option<Sent>) {
         let (terraform, mut started) = watch::channel(None);
         let (sent, was_sent) = oneshot::channel();
-        self.ledger().on_answer(at, signal != Signal::CtrlC, move |_| async move {
-            let terraform: u32 = started.wait_for(Option::is_some).await.unwrap().unwrap();
-            let provider = process::provider_of(terraform).unwrap();
-            match signal {
-                Signal::KillProvider => process::kill(provider),
-                Signal::KillTerraform => process::kill(terraform),
-                Signal::CtrlC => process::interrupt_group(terraform),
-            }
-            .unwrap();
-            let _ = sent.send(Sent { at: Instant::now(), provider });
-        });
+        self.ledger()
+            .on_answer(at, signal != Signal::CtrlC, move |_| async move {
+                let terraform: u32 = started.wait_for(Option::is_some).await.unwrap().unwrap();
+                let provider = process::provider_of(terraform).unwrap();
+                match signal {
+                    Signal::KillProvider => process::kill(provider),
+                    Signal::KillTerraform => process::kill(terraform),
+                    Signal::CtrlC => process::interrupt_group(terraform),
+                }
+                .unwrap();
+                let _ = sent.send(Sent {
+                    at: Instant::now(),
+                    provider,
+                });
+            });
         let run = workspace.start(arguments).unwrap();
         terraform.send(Some(run.process())).unwrap();
         let outcome = run.finish(workspace.limit()).await.unwrap();

@@ -16,9 +16,12 @@ use super::engine::{Engine, OLDER_TALOS, required};
 
 /// Label of containers with their address in the region's network.
 const ADDRESS: &str = "inferadb.com/address";
-/// The only CA that the provider trusts in the sandbox. It has signed nothing. Reading the system's CAs takes a debug build 0.1 s
-/// each time.
-const TRUSTED_CA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/acceptance/harness/unused-ca.crt");
+/// The only CA that the provider trusts in the sandbox. It has signed nothing. Reading the system's
+/// CAs takes a debug build 0.1 s each time.
+const TRUSTED_CA: &str = concat!(
+    env!("CARGO_MANIFEST_DIR"),
+    "/tests/acceptance/harness/unused-ca.crt"
+);
 /// Timeout of Terraform commands with real nodes, which pull images.
 const REAL_NODES: Duration = Duration::from_mins(30);
 
@@ -38,7 +41,9 @@ tokio::task_local! {
 impl Cloud {
     /// Runs a test on this cloud. `#[acceptance]` calls it.
     pub(crate) fn run(self, test: Pin<Box<dyn Future<Output = ()>>>) {
-        tokio::runtime::Runtime::new().unwrap().block_on(SELECTED.scope(self, test));
+        tokio::runtime::Runtime::new()
+            .unwrap()
+            .block_on(SELECTED.scope(self, test));
     }
 
     /// Returns the cloud of the running test.
@@ -71,13 +76,19 @@ pub(crate) fn tool(kind: Kind) -> Tool {
 
 impl World {
     fn new(stage: Stage) -> Self {
-        Self { stage, has_all_clouds: false }
+        Self {
+            stage,
+            has_all_clouds: false,
+        }
     }
 
     /// Starts AWS, DigitalOcean and Google Cloud. Configurations default to AWS.
     pub(crate) async fn start_on_all_clouds() -> Self {
         test_support::tool("google-discovery", "google-discovery");
-        Self { has_all_clouds: true, ..Self::start_on(Cloud::Aws).await }
+        Self {
+            has_all_clouds: true,
+            ..Self::start_on(Cloud::Aws).await
+        }
     }
 
     /// Starts the cloud of the running test.
@@ -95,21 +106,34 @@ impl World {
     /// Starts a cloud of this type.
     pub(crate) async fn start_on(cloud: Cloud) -> Self {
         match cloud {
-            Cloud::Aws => Self::start_with(SandboxConfig { disk_images: DiskImageSize::Small, ..SandboxConfig::default() }).await,
+            Cloud::Aws => {
+                Self::start_with(SandboxConfig {
+                    disk_images: DiskImageSize::Small,
+                    ..SandboxConfig::default()
+                })
+                .await
+            }
             Cloud::DigitalOcean => {
                 test_support::tool("machinery", "machinery");
-                Self::new(Stage::DigitalOcean(digitalocean::Sandbox::start(digitalocean::Config::default()).await.unwrap()))
+                Self::new(Stage::DigitalOcean(
+                    digitalocean::Sandbox::start(digitalocean::Config::default())
+                        .await
+                        .unwrap(),
+                ))
             }
             Cloud::Gcp => {
                 test_support::tool("machinery", "machinery");
                 test_support::tool("google-discovery", "google-discovery");
-                Self::new(Stage::Gcp(gcp::Sandbox::start(gcp::Config::default()).await.unwrap()))
+                Self::new(Stage::Gcp(
+                    gcp::Sandbox::start(gcp::Config::default()).await.unwrap(),
+                ))
             }
             Cloud::Docker => Self::new(Stage::Docker(Engine::open())),
         }
     }
 
-    /// Connects to the Docker engine. Also returns a cluster before and after an upgrade from [`OLDER_TALOS`].
+    /// Connects to the Docker engine. Also returns a cluster before and after an upgrade from
+    /// [`OLDER_TALOS`].
     pub(crate) async fn before_a_talos_upgrade_on_docker() -> (Self, Configuration, Configuration) {
         let world = Self::start_on(Cloud::Docker).await;
         let after = world.cluster();
@@ -140,12 +164,20 @@ impl World {
 
     /// Returns Google Cloud. Panics if it does not run.
     pub(crate) fn gcp(&self) -> &gcp::Sandbox {
-        if let Stage::Gcp(sandbox) = &self.stage { sandbox } else { self.aws().gcp() }
+        if let Stage::Gcp(sandbox) = &self.stage {
+            sandbox
+        } else {
+            self.aws().gcp()
+        }
     }
 
     /// Returns DigitalOcean. Panics if it does not run.
     pub(crate) fn digitalocean(&self) -> &digitalocean::Sandbox {
-        if let Stage::DigitalOcean(sandbox) = &self.stage { sandbox } else { self.aws().digitalocean() }
+        if let Stage::DigitalOcean(sandbox) = &self.stage {
+            sandbox
+        } else {
+            self.aws().digitalocean()
+        }
     }
 
     /// Returns the Docker engine. Panics on other clouds.
@@ -189,17 +221,25 @@ impl World {
     pub(crate) fn region(&self) -> Configuration {
         match &self.stage {
             Stage::Aws(_) => Configuration::region(self.cidr()),
-            Stage::DigitalOcean(_) => Configuration::region(self.cidr()).with(|it| it.provider_type = "digitalocean".to_owned()),
-            Stage::Gcp(_) => Configuration::region(self.cidr()).with(|it| it.provider_type = "gcp".to_owned()),
+            Stage::DigitalOcean(_) => Configuration::region(self.cidr())
+                .with(|it| it.provider_type = "digitalocean".to_owned()),
+            Stage::Gcp(_) => {
+                Configuration::region(self.cidr()).with(|it| it.provider_type = "gcp".to_owned())
+            }
             Stage::Docker(engine) => engine.region(),
         }
     }
 
-    /// Returns a configuration with a region, and a cluster with three control-plane nodes and two workers.
+    /// Returns a configuration with a region, and a cluster with three control-plane nodes and two
+    /// workers.
     pub(crate) fn cluster(&self) -> Configuration {
         match &self.stage {
-            Stage::Aws(_) | Stage::DigitalOcean(_) | Stage::Gcp(_) => self.region().with_cluster(|_| ()),
-            Stage::Docker(_) => self.region().with(|it| it.cluster = Some(Engine::cluster())),
+            Stage::Aws(_) | Stage::DigitalOcean(_) | Stage::Gcp(_) => {
+                self.region().with_cluster(|_| ())
+            }
+            Stage::Docker(_) => self
+                .region()
+                .with(|it| it.cluster = Some(Engine::cluster())),
         }
     }
 
@@ -230,7 +270,11 @@ impl World {
 
     /// Returns the provider's setting for the Image Factory of the sandbox.
     pub(crate) fn image_factory_setting(&self) -> String {
-        let host = if self.cloud() == Cloud::Gcp { self.gcp().image_factory() } else { self.digitalocean().image_factory() };
+        let host = if self.cloud() == Cloud::Gcp {
+            self.gcp().image_factory()
+        } else {
+            self.digitalocean().image_factory()
+        };
         format!("image_factory = \"{host}\"")
     }
 
@@ -241,7 +285,11 @@ impl World {
 
     /// Runs such a script in another account: 1 is that of a stranger.
     pub(crate) async fn run_boto3_in(&self, account: usize, script: &str) -> String {
-        let output = assertions::python(&format!("import json, time\nimport boto3\n{script}"), self.aws().env_of(account)).await;
+        let output = assertions::python(
+            &format!("import json, time\nimport boto3\n{script}"),
+            self.aws().env_of(account),
+        )
+        .await;
         String::from_utf8_lossy(&output).trim().to_owned()
     }
 
@@ -260,19 +308,28 @@ impl World {
         match &self.stage {
             Stage::Aws(_) | Stage::DigitalOcean(_) | Stage::Gcp(_) => inventory.machines(),
             Stage::Docker(engine) => {
-                let addresses = inventory.of("machine").into_iter().filter_map(|machine| machine.tags.get(ADDRESS));
-                addresses.filter_map(|address| engine.node_at(address)).collect()
+                let addresses = inventory
+                    .of("machine")
+                    .into_iter()
+                    .filter_map(|machine| machine.tags.get(ADDRESS));
+                addresses
+                    .filter_map(|address| engine.node_at(address))
+                    .collect()
             }
         }
     }
 
-    /// Asserts that all nodes booted with valid configs, and that nothing went wrong between them, such as a second etcd
-    /// cluster.
+    /// Asserts that all nodes booted with valid configs, and that nothing went wrong between them,
+    /// such as a second etcd cluster.
     #[track_caller]
     pub(crate) fn assert_valid_nodes(&self) {
         let Some(nodes) = self.nodes() else { return };
         assert_eq!(nodes.violations(), Vec::<String>::new());
-        assert!(nodes.boot_failures().is_empty(), "{:?}", nodes.boot_failures());
+        assert!(
+            nodes.boot_failures().is_empty(),
+            "{:?}",
+            nodes.boot_failures()
+        );
     }
 
     /// Asserts that no cloud resources are left.
@@ -280,19 +337,32 @@ impl World {
         self.assert_valid_nodes();
         let inventory = self.inventory().await;
         let violations = match &self.stage {
-            Stage::Aws(sandbox) => [sandbox.digitalocean().violations(), sandbox.gcp().violations()].concat(),
+            Stage::Aws(sandbox) => [
+                sandbox.digitalocean().violations(),
+                sandbox.gcp().violations(),
+            ]
+            .concat(),
             Stage::DigitalOcean(sandbox) => sandbox.violations(),
             Stage::Docker(_) => Vec::new(),
             Stage::Gcp(sandbox) => sandbox.violations(),
         };
         assert_eq!(violations, Vec::<String>::new());
-        assert!(inventory.0.is_empty(), "resources are left in the cloud: {:#?}", inventory.0);
+        assert!(
+            inventory.0.is_empty(),
+            "resources are left in the cloud: {:#?}",
+            inventory.0
+        );
     }
 
     /// Asserts that no request after this one changed anything.
     #[track_caller]
     pub(crate) fn assert_unchanged_since(&self, number: u64) {
-        let changes: Vec<Call> = self.ledger().calls_after(number).into_iter().filter(is_change).collect();
+        let changes: Vec<Call> = self
+            .ledger()
+            .calls_after(number)
+            .into_iter()
+            .filter(is_change)
+            .collect();
         assert!(changes.is_empty(), "there were changes: {changes:#?}");
     }
 }
@@ -304,14 +374,21 @@ impl Inventory {
 
     /// Returns the IDs of the instances or containers of nodes.
     pub(crate) fn machines(&self) -> BTreeSet<String> {
-        let machines = self.0.iter().filter(|object| ["instance", "droplet", "machine"].contains(&object.kind.as_str()));
+        let machines = self
+            .0
+            .iter()
+            .filter(|object| ["instance", "droplet", "machine"].contains(&object.kind.as_str()));
         machines.map(|object| object.id.clone()).collect()
     }
 
     /// Returns the number of resources of each kind. Ignores tags that are objects of their own.
     pub(crate) fn counts(&self) -> BTreeMap<String, usize> {
         let mut counts = BTreeMap::new();
-        for object in self.0.iter().filter(|object| !["mark", "tag"].contains(&object.kind.as_str())) {
+        for object in self
+            .0
+            .iter()
+            .filter(|object| !["mark", "tag"].contains(&object.kind.as_str()))
+        {
             *counts.entry(object.kind.clone()).or_default() += 1;
         }
         counts
@@ -322,11 +399,15 @@ impl Inventory {
 pub(crate) fn is_change(call: &Call) -> bool {
     match call.plane {
         Plane::Cloud if call.detail["Path"].is_string() && call.action.contains('.') => {
-            ![".get", ".list", ".aggregatedList", ".access", ".wait"].iter().any(|verb| call.action.contains(verb))
+            ![".get", ".list", ".aggregatedList", ".access", ".wait"]
+                .iter()
+                .any(|verb| call.action.contains(verb))
         }
-        Plane::Cloud => !["Describe", "Get", "List", "Head", "Assume", "Decode", "GET ", "HEAD "]
-            .iter()
-            .any(|verb| call.action.starts_with(verb)),
+        Plane::Cloud => ![
+            "Describe", "Get", "List", "Head", "Assume", "Decode", "GET ", "HEAD ",
+        ]
+        .iter()
+        .any(|verb| call.action.starts_with(verb)),
         Plane::Talos => matches!(
             call.action.as_str(),
             "ApplyConfiguration"
@@ -343,7 +424,9 @@ pub(crate) fn is_change(call: &Call) -> bool {
                 | "ServiceStop"
                 | "Pull"
         ),
-        Plane::Kubernetes => !["GET ", "HEAD ", "get ", "list "].iter().any(|verb| call.action.starts_with(verb)),
+        Plane::Kubernetes => !["GET ", "HEAD ", "get ", "list "]
+            .iter()
+            .any(|verb| call.action.starts_with(verb)),
         Plane::Node => false,
     }
 }

@@ -20,69 +20,126 @@ fn configuration(world: &World, extra: &str) -> Configuration {
     })
 }
 
-/// Asserts that the controller has initialized all nodes, with the provider IDs of the cluster's instances.
+/// Asserts that the controller has initialized all nodes, with the provider IDs of the cluster's
+/// instances.
 pub(crate) async fn nodes_are_initialized(workspace: &Workspace) {
     let objects = assertions::kubernetes_object(workspace, "/api/v1/nodes").await;
     let objects = objects["items"].as_array().unwrap();
     let cluster = cluster(workspace).await;
     for (name, node) in cluster["nodes"].as_object().unwrap() {
-        let object = objects.iter().find(|object| object["metadata"]["labels"]["inferadb.com/node"] == *name).unwrap();
-        let provider_id = format!("aws:///{}/{}", node["zone"].as_str().unwrap(), node["instance_id"].as_str().unwrap());
+        let object = objects
+            .iter()
+            .find(|object| object["metadata"]["labels"]["inferadb.com/node"] == *name)
+            .unwrap();
+        let provider_id = format!(
+            "aws:///{}/{}",
+            node["zone"].as_str().unwrap(),
+            node["instance_id"].as_str().unwrap()
+        );
         assert_eq!(object["spec"]["providerID"], provider_id, "{name}");
-        assert!(object["metadata"]["labels"]["topology.k8s.aws/zone-id"].is_string(), "{name} is not initialized");
-        assert!(!object["spec"]["taints"].to_string().contains("uninitialized"), "{name}");
+        assert!(
+            object["metadata"]["labels"]["topology.k8s.aws/zone-id"].is_string(),
+            "{name} is not initialized"
+        );
+        assert!(
+            !object["spec"]["taints"]
+                .to_string()
+                .contains("uninitialized"),
+            "{name}"
+        );
     }
 }
 
 async fn controller_image(workspace: &Workspace) -> String {
     let path = "/apis/apps/v1/namespaces/kube-system/daemonsets/cloud-controller-manager-aws";
-    assertions::kubernetes_object(workspace, path).await["spec"]["template"]["spec"]["containers"][0]["image"].to_string()
+    assertions::kubernetes_object(workspace, path).await["spec"]["template"]["spec"]["containers"]
+        [0]["image"]
+        .to_string()
 }
 
 /// Returns the names of the instance profiles by the roles of their instances.
 async fn profiles(world: &World) -> Json {
-    let script = "instances = [i for r in boto3.client('ec2').describe_instances()['Reservations'] for i in r['Instances']]\n\
-                  role = lambda i: next(tag['Value'] for tag in i['Tags'] if tag['Key'] == 'inferadb.com/role')\n\
-                  print(json.dumps({role(i): i.get('IamInstanceProfile', {}).get('Arn', '').split('/')[-1] for i in instances}))";
+    let script = "instances = [i for r in \
+                  boto3.client('ec2').describe_instances()['Reservations'] for i in \
+                  r['Instances']]\nrole = lambda i: next(tag['Value'] for tag in i['Tags'] if \
+                  tag['Key'] == 'inferadb.com/role')\nprint(json.dumps({role(i): \
+                  i.get('IamInstanceProfile', {}).get('Arn', '').split('/')[-1] for i in \
+                  instances}))";
     serde_json::from_str(&world.run_boto3(script).await).unwrap()
 }
 
 #[acceptance]
 async fn initializes_nodes_and_follows_the_kubernetes_version(kind: Kind) {
     let world = World::start().await;
-    let at = |version: &str| configuration(&world, "").with_cluster(|it| version.clone_into(&mut it.kubernetes_version));
+    let at = |version: &str| {
+        configuration(&world, "").with_cluster(|it| version.clone_into(&mut it.kubernetes_version))
+    };
     let workspace = world.workspace(kind, &at("1.35.4"));
     workspace.apply().await.unwrap().succeeds();
     nodes_are_initialized(&workspace).await;
-    assert_eq!(assertions::node_objects(&workspace).await, world.inventory().await.machines());
-    assert!(controller_image(&workspace).await.contains("cloud-controller-manager:v1.35."));
+    assert_eq!(
+        assertions::node_objects(&workspace).await,
+        world.inventory().await.machines()
+    );
+    assert!(
+        controller_image(&workspace)
+            .await
+            .contains("cloud-controller-manager:v1.35.")
+    );
 
     let inventory = world.inventory().await;
-    let tagged =
-        |kind: &str| inventory.of(kind).into_iter().filter_map(|object| object.tags.get(CLUSTER_TAG)).collect::<Vec<_>>();
+    let tagged = |kind: &str| {
+        inventory
+            .of(kind)
+            .into_iter()
+            .filter_map(|object| object.tags.get(CLUSTER_TAG))
+            .collect::<Vec<_>>()
+    };
     assert_eq!(tagged("instance"), ["owned"; 2]);
     assert_eq!(tagged("security-group"), ["owned"]);
     assert_eq!(tagged("subnet"), ["shared"; 3]);
     assert!(tagged("volume").is_empty() && tagged("load-balancer").is_empty());
-    assert_eq!(["elb", "internal-elb"].map(|role| assertions::subnets_with_role(&inventory, role).len()), [3, 0]);
+    assert_eq!(
+        ["elb", "internal-elb"].map(|role| assertions::subnets_with_role(&inventory, role).len()),
+        [3, 0]
+    );
 
     assert_eq!(cluster(&workspace).await["registry_credentials"], true);
     for id in inventory.machines() {
         let config = assertions::parsed_config(&world.nodes().unwrap().config(&id).unwrap());
         let provider = &config["KubeCredentialProviderConfig"]["configuration"]["providers"][0];
         assert_eq!(provider["name"], "ecr-credential-provider", "{id}");
-        assert!(provider["matchImages"].as_array().unwrap().contains(&json!("*.dkr.ecr.*.amazonaws.com")), "{provider}");
+        assert!(
+            provider["matchImages"]
+                .as_array()
+                .unwrap()
+                .contains(&json!("*.dkr.ecr.*.amazonaws.com")),
+            "{provider}"
+        );
     }
 
     workspace.write("main.tf", &at("1.36.8").hcl()).unwrap();
     workspace.apply().await.unwrap().succeeds();
-    assert!(controller_image(&workspace).await.contains("cloud-controller-manager:v1.36."));
+    assert!(
+        controller_image(&workspace)
+            .await
+            .contains("cloud-controller-manager:v1.36.")
+    );
     workspace.plan().await.unwrap().is_empty_plan();
 
     // The region outlives the cluster.
-    workspace.write("main.tf", &Configuration::region(world.cidr()).hcl()).unwrap();
+    workspace
+        .write("main.tf", &Configuration::region(world.cidr()).hcl())
+        .unwrap();
     workspace.apply().await.unwrap().succeeds();
-    assert!(world.inventory().await.0.iter().all(|object| !object.tags.contains_key(CLUSTER_TAG)));
+    assert!(
+        world
+            .inventory()
+            .await
+            .0
+            .iter()
+            .all(|object| !object.tags.contains_key(CLUSTER_TAG))
+    );
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
 }
@@ -93,14 +150,26 @@ async fn drained_nodes_are_excluded_from_the_load_balancers_of_services(kind: Ki
     let world = World::start().await;
     let workspace = world.workspace(kind, &configuration(&world, ""));
     workspace.apply().await.unwrap().succeeds();
-    let worker = cluster(&workspace).await["nodes"]["general-0"]["instance_id"].as_str().unwrap().to_owned();
+    let worker = cluster(&workspace).await["nodes"]["general-0"]["instance_id"]
+        .as_str()
+        .unwrap()
+        .to_owned();
     let label = async || {
         assertions::kubernetes_object(&workspace, &format!("/api/v1/nodes/{worker}")).await["metadata"]["labels"][LABEL].clone()
     };
 
     let reboots = r#"config_patches = [yamlencode({ machine = { env = { A = "b" } } })]"#;
-    workspace.write("main.tf", &configuration(&world, reboots).hcl()).unwrap();
-    world.kill_provider_at(&workspace, Matcher::talos("ApplyConfiguration").with("dry_run", "false").on(&worker)).await;
+    workspace
+        .write("main.tf", &configuration(&world, reboots).hcl())
+        .unwrap();
+    world
+        .kill_provider_at(
+            &workspace,
+            Matcher::talos("ApplyConfiguration")
+                .with("dry_run", "false")
+                .on(&worker),
+        )
+        .await;
     assert_eq!(label().await, "drained");
     workspace.apply().await.unwrap().succeeds();
     assert_eq!(label().await, Json::Null);
@@ -115,10 +184,11 @@ async fn instance_profiles_change_in_place(kind: Kind) {
     let instances = world.inventory().await.machines();
     let managed = profiles(&world).await;
 
-    // Somebody creates a profile of their own, attaches a policy to a role of the provider's, and removes that role from its
-    // profile.
+    // Somebody creates a profile of their own, attaches a policy to a role of the provider's, and
+    // removes that role from its profile.
     let script = format!(
-        "iam = boto3.client('iam')\niam.create_role(RoleName='nodes', AssumeRolePolicyDocument='{{}}')\n\
+        "iam = boto3.client('iam')\n\
+         iam.create_role(RoleName='nodes', AssumeRolePolicyDocument='{{}}')\n\
          iam.create_instance_profile(InstanceProfileName='nodes')\n\
          iam.get_waiter('role_exists').wait(RoleName='nodes')\n\
          iam.get_waiter('instance_profile_exists').wait(InstanceProfileName='nodes')\n\
@@ -134,35 +204,68 @@ async fn instance_profiles_change_in_place(kind: Kind) {
     let own = format!(
         "aws {{\nworker_instance_profile = \"nodes\"\n  permissions_boundary = \"{BOUNDARY}\"\n}}\n  tags = {{ team = \"a\" }}"
     );
-    workspace.write("main.tf", &configuration(&world, &own).hcl()).unwrap();
+    workspace
+        .write("main.tf", &configuration(&world, &own).hcl())
+        .unwrap();
     workspace.apply().await.unwrap().succeeds();
-    assert_eq!(profiles(&world).await, json!({ "control-plane": managed["control-plane"], "worker": "nodes" }));
+    assert_eq!(
+        profiles(&world).await,
+        json!({ "control-plane": managed["control-plane"], "worker": "nodes" })
+    );
     let inventory = world.inventory().await;
     assert_eq!(inventory.machines(), instances);
     for kind in ["role", "instance-profile"] {
-        let objects: Vec<_> =
-            inventory.of(kind).into_iter().map(|object| (json!(object.name), object.tags.get("team"))).collect();
-        assert_eq!(objects, [(managed["control-plane"].clone(), Some(&"a".to_owned())), (json!("nodes"), None)], "{kind}");
+        let objects: Vec<_> = inventory
+            .of(kind)
+            .into_iter()
+            .map(|object| (json!(object.name), object.tags.get("team")))
+            .collect();
+        assert_eq!(
+            objects,
+            [
+                (managed["control-plane"].clone(), Some(&"a".to_owned())),
+                (json!("nodes"), None)
+            ],
+            "{kind}"
+        );
     }
 
     let imported = workspace.copy().unwrap();
     import_region_and_cluster(&imported).await;
     imported.plan().await.unwrap().is_empty_plan();
-    assert_eq!(cluster(&imported).await["aws"]["permissions_boundary"], BOUNDARY);
+    assert_eq!(
+        cluster(&imported).await["aws"]["permissions_boundary"],
+        BOUNDARY
+    );
 
     let both = "aws {\ncontrol_plane_instance_profile = \"nodes\"\n  worker_instance_profile = \"nodes\"\n}";
-    imported.write("main.tf", &configuration(&world, both).hcl()).unwrap();
+    imported
+        .write("main.tf", &configuration(&world, both).hcl())
+        .unwrap();
     imported.apply().await.unwrap().succeeds();
-    assert_eq!(profiles(&world).await, json!({ "control-plane": "nodes", "worker": "nodes" }));
+    assert_eq!(
+        profiles(&world).await,
+        json!({ "control-plane": "nodes", "worker": "nodes" })
+    );
     let inventory = world.inventory().await;
-    assert_eq!((inventory.machines(), inventory.of("instance-profile").len()), (instances, 1));
+    assert_eq!(
+        (inventory.machines(), inventory.of("instance-profile").len()),
+        (instances, 1)
+    );
 
     imported.destroy().await.unwrap().succeeds();
-    let left: Vec<String> = world.inventory().await.0.into_iter().map(|object| object.name).collect();
+    let left: Vec<String> = world
+        .inventory()
+        .await
+        .0
+        .into_iter()
+        .map(|object| object.name)
+        .collect();
     assert_eq!(left, ["nodes", "nodes"]);
 }
 
-/// Creates what the controllers create for two Services and a claim, and a volume of another cluster.
+/// Creates what the controllers create for two Services and a claim, and a volume of another
+/// cluster.
 pub(crate) async fn create_objects_of_controllers(world: &World, cluster: &Json) {
     let script = format!(
         r"
@@ -191,7 +294,13 @@ for size, tags in [(64, tags + claim), (8, [{{'Key': 'kubernetes.io/cluster/othe
 }
 
 pub(crate) async fn remaining_kinds(world: &World) -> Vec<String> {
-    world.inventory().await.0.into_iter().map(|object| object.kind).collect()
+    world
+        .inventory()
+        .await
+        .0
+        .into_iter()
+        .map(|object| object.kind)
+        .collect()
 }
 
 #[acceptance]
@@ -202,32 +311,67 @@ async fn destroy_deletes_volumes_if_that_was_applied_before(kind: Kind) {
     create_objects_of_controllers(&world, &cluster(&workspace).await).await;
     world.aws().set_policy(Some(documented_policy()));
     let before = world.ledger().newest();
-    workspace.write("main.tf", &configuration(&world, "delete_volumes = true").hcl()).unwrap();
+    workspace
+        .write(
+            "main.tf",
+            &configuration(&world, "delete_volumes = true").hcl(),
+        )
+        .unwrap();
     workspace.apply().await.unwrap().succeeds();
     world.assert_unchanged_since(before);
 
-    workspace.write("main.tf", &Configuration::region(world.cidr()).hcl()).unwrap();
-    workspace.plan().await.unwrap().has_changes().warns(&["will be deleted with their data", "`db/data-0`"]);
+    workspace
+        .write("main.tf", &Configuration::region(world.cidr()).hcl())
+        .unwrap();
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .has_changes()
+        .warns(&["will be deleted with their data", "`db/data-0`"]);
     workspace.apply_plan().await.unwrap().succeeds();
     workspace.destroy().await.unwrap().succeeds();
-    assert_eq!(remaining_kinds(&world).await, ["volume"], "only that of the other cluster is left");
+    assert_eq!(
+        remaining_kinds(&world).await,
+        ["volume"],
+        "only that of the other cluster is left"
+    );
 }
 
 #[acceptance]
 async fn the_plan_reports_what_would_keep_nodes_from_working(kind: Kind) {
     let world = World::start().await;
-    let plan = async |configuration: Configuration| world.workspace(kind, &configuration).plan().await.unwrap();
+    let plan = async |configuration: Configuration| {
+        world.workspace(kind, &configuration).plan().await.unwrap()
+    };
     let issuer = r#"yamlencode({ apiVersion = "v1alpha1", kind = "KubeServiceAccountConfig", issuer = { issuerURL = "https://example.com" } })"#;
-    let patched = configuration(&world, "").with_cluster(|it| it.control_plane_extra = format!("config_patches = [{issuer}]"));
-    plan(patched).await.fails().says(&["conflicts with `cloud_integration`", "`oidc_issuer_url`"]);
+    let patched = configuration(&world, "")
+        .with_cluster(|it| it.control_plane_extra = format!("config_patches = [{issuer}]"));
+    plan(patched)
+        .await
+        .fails()
+        .says(&["conflicts with `cloud_integration`", "`oidc_issuer_url`"]);
     let without = configuration(&world, "cloud_integration = false\n  delete_volumes = true");
-    plan(without).await.fails().says(&["`delete_volumes` has no effect without `cloud_integration`"]);
+    plan(without)
+        .await
+        .fails()
+        .says(&["`delete_volumes` has no effect without `cloud_integration`"]);
 
     world.aws().set_instance_quota(Some(5));
-    let pool = "worker_pool {\nname = \"spot\"\nmachine_type = \"large\"\ncount = 3\nspot {\non_demand_base = 1\n}\n}";
+    let pool = "worker_pool {\nname = \"spot\"\nmachine_type = \"large\"\ncount = 3\nspot {\n\
+                on_demand_base = 1\n}\n}";
     plan(configuration(&world, pool))
         .await
         .has_changes()
-        .warns(&["new nodes exceed the vCPU quota", "They need 20 vCPUs", "0 of 10", "Running On-Demand Standard"])
-        .warns(&["new spot nodes exceed the vCPU quota", "They need 16 vCPUs", "Spot Instance Requests"]);
+        .warns(&[
+            "new nodes exceed the vCPU quota",
+            "They need 20 vCPUs",
+            "0 of 10",
+            "Running On-Demand Standard",
+        ])
+        .warns(&[
+            "new spot nodes exceed the vCPU quota",
+            "They need 16 vCPUs",
+            "Spot Instance Requests",
+        ]);
 }

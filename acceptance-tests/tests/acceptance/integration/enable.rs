@@ -4,7 +4,9 @@ use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::ledger::{Fault, Injection, Matcher};
 
-use super::cloud_controller::{create_objects_of_controllers, nodes_are_initialized, remaining_kinds};
+use super::cloud_controller::{
+    create_objects_of_controllers, nodes_are_initialized, remaining_kinds,
+};
 use super::pod_roles::{AWS, BACKUP, assume, create_role};
 use crate::harness::assertions::{self, cluster};
 use crate::harness::configuration::Configuration;
@@ -21,11 +23,19 @@ fn configuration(world: &World, talos: &str, enabled: bool) -> Configuration {
     })
 }
 
-/// Asserts that the same nodes run without a reboot, that no token was ever refused, and that pods can assume roles.
+/// Asserts that the same nodes run without a reboot, that no token was ever refused, and that pods
+/// can assume roles.
 async fn is_enabled(world: &World, workspace: &Workspace) {
     let nodes = world.nodes().unwrap();
     assert_eq!(nodes.refused_tokens(), Vec::<String>::new());
-    assert!(world.inventory().await.machines().iter().all(|id| nodes.boots(id) == 1));
+    assert!(
+        world
+            .inventory()
+            .await
+            .machines()
+            .iter()
+            .all(|id| nodes.boots(id) == 1)
+    );
     assertions::etcd_kept_its_quorum(world);
     assertions::valid_configs(world);
     nodes_are_initialized(workspace).await;
@@ -34,8 +44,14 @@ async fn is_enabled(world: &World, workspace: &Workspace) {
     let cluster = cluster(workspace).await;
     assert_eq!(cluster["previous_issuer_url"], cluster["endpoint"]);
     create_role(world, &cluster).await;
-    assert!(assume(world, &cluster, BACKUP, AWS).await.ends_with(":assumed-role/backup/pod"));
-    world.run_boto3("boto3.client('iam').delete_role(RoleName='backup')").await;
+    assert!(
+        assume(world, &cluster, BACKUP, AWS)
+            .await
+            .ends_with(":assumed-role/backup/pod")
+    );
+    world
+        .run_boto3("boto3.client('iam').delete_role(RoleName='backup')")
+        .await;
 }
 
 /// With Talos v1.13, the issuers are an argument of the API server.
@@ -48,17 +64,38 @@ async fn enables_it_in_place_and_destroys_all_but_volumes(kind: Kind) {
 
     // An apply that fails before the issuer changes can be reverted.
     world.aws().set_policy(Some(documented_policy()));
-    let denied = Fault::Refuse { code: "AccessDenied".to_owned(), message: "No more OIDC providers.".to_owned() };
-    world.ledger().inject(Matcher::cloud("iam", "CreateOpenIDConnectProvider"), Injection::Fault(denied), Some(1));
-    workspace.write("main.tf", &configuration(&world, "v1.13.9", true).hcl()).unwrap();
+    let denied = Fault::Refuse {
+        code: "AccessDenied".to_owned(),
+        message: "No more OIDC providers.".to_owned(),
+    };
+    world.ledger().inject(
+        Matcher::cloud("iam", "CreateOpenIDConnectProvider"),
+        Injection::Fault(denied),
+        Some(1),
+    );
+    workspace
+        .write("main.tf", &configuration(&world, "v1.13.9", true).hcl())
+        .unwrap();
     workspace.apply().await.unwrap().fails();
-    workspace.write("main.tf", &configuration(&world, "v1.13.9", false).hcl()).unwrap();
+    workspace
+        .write("main.tf", &configuration(&world, "v1.13.9", false).hcl())
+        .unwrap();
     workspace.apply().await.unwrap().succeeds();
     assert_eq!(world.inventory().await.counts(), without);
 
     // The additional worker registers with the controller.
-    workspace.write("main.tf", &configuration(&world, "v1.13.9", true).with_cluster(|it| it.workers = 2).hcl()).unwrap();
-    workspace.plan().await.unwrap().has_changes().warns(&["gets a new issuer of service-account tokens", "no node reboots"]);
+    workspace
+        .write(
+            "main.tf",
+            &configuration(&world, "v1.13.9", true)
+                .with_cluster(|it| it.workers = 2)
+                .hcl(),
+        )
+        .unwrap();
+    workspace.plan().await.unwrap().has_changes().warns(&[
+        "gets a new issuer of service-account tokens",
+        "no node reboots",
+    ]);
     workspace.apply_plan().await.unwrap().succeeds();
     world.aws().set_policy(None);
     is_enabled(&world, &workspace).await;
@@ -66,13 +103,21 @@ async fn enables_it_in_place_and_destroys_all_but_volumes(kind: Kind) {
     let imported = workspace.copy().unwrap();
     import_region_and_cluster(&imported).await;
 
-    // The objects of controllers cause no diff. A destroy deletes their load balancers, and keeps their volumes.
+    // The objects of controllers cause no diff. A destroy deletes their load balancers, and keeps
+    // their volumes.
     create_objects_of_controllers(&world, &cluster(&imported).await).await;
     imported.plan().await.unwrap().is_empty_plan();
     world.aws().set_policy(Some(documented_policy()));
-    imported.destroy().await.unwrap().succeeds().warns(&["Volumes of cluster `demo` were kept", "- `db/data-0`: 64 GiB, vol-"]);
+    imported.destroy().await.unwrap().succeeds().warns(&[
+        "Volumes of cluster `demo` were kept",
+        "- `db/data-0`: 64 GiB, vol-",
+    ]);
     world.assert_valid_nodes();
-    assert_eq!(remaining_kinds(&world).await, ["volume"; 2], "the listed one, and that of another cluster");
+    assert_eq!(
+        remaining_kinds(&world).await,
+        ["volume"; 2],
+        "the listed one, and that of another cluster"
+    );
 }
 
 /// Since Talos v1.14, the issuers have a document of their own.
@@ -81,17 +126,38 @@ async fn resumes_after_kills_and_cannot_be_reverted_once_the_issuer_has_changed(
     let world = World::start().await;
     let workspace = world.workspace(kind, &configuration(&world, "v1.14.1", false));
     workspace.apply().await.unwrap().succeeds();
-    let first = cluster(&workspace).await["nodes"]["control-plane-0"]["instance_id"].as_str().unwrap().to_owned();
+    let first = cluster(&workspace).await["nodes"]["control-plane-0"]["instance_id"]
+        .as_str()
+        .unwrap()
+        .to_owned();
 
-    workspace.write("main.tf", &configuration(&world, "v1.14.1", true).hcl()).unwrap();
+    workspace
+        .write("main.tf", &configuration(&world, "v1.14.1", true).hcl())
+        .unwrap();
     // When the first API server accepts the new issuer, and when it issues such tokens.
     for _ in 0..2 {
-        world.kill_provider_at(&workspace, Matcher::talos("ApplyConfiguration").with("dry_run", "false").on(&first)).await;
+        world
+            .kill_provider_at(
+                &workspace,
+                Matcher::talos("ApplyConfiguration")
+                    .with("dry_run", "false")
+                    .on(&first),
+            )
+            .await;
     }
-    workspace.write("main.tf", &configuration(&world, "v1.14.1", false).hcl()).unwrap();
-    workspace.plan().await.unwrap().fails().says(&["`cloud_integration` of an existing cluster cannot be disabled"]);
+    workspace
+        .write("main.tf", &configuration(&world, "v1.14.1", false).hcl())
+        .unwrap();
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["`cloud_integration` of an existing cluster cannot be disabled"]);
 
-    workspace.write("main.tf", &configuration(&world, "v1.14.1", true).hcl()).unwrap();
+    workspace
+        .write("main.tf", &configuration(&world, "v1.14.1", true).hcl())
+        .unwrap();
     workspace.apply().await.unwrap().succeeds();
     is_enabled(&world, &workspace).await;
     workspace.destroy().await.unwrap().succeeds();
@@ -101,9 +167,17 @@ async fn resumes_after_kills_and_cannot_be_reverted_once_the_issuer_has_changed(
 #[acceptance]
 async fn requires_talos_1_13(kind: Kind) {
     let world = World::start().await;
-    let small = |talos, enabled| configuration(&world, talos, enabled).with_cluster(|it| (it.control_plane, it.workers) = (1, 0));
+    let small = |talos, enabled| {
+        configuration(&world, talos, enabled)
+            .with_cluster(|it| (it.control_plane, it.workers) = (1, 0))
+    };
     let workspace = world.workspace(kind, &small("v1.12.0", false));
     workspace.apply().await.unwrap().succeeds();
-    workspace.write("main.tf", &small("v1.13.9", true).hcl()).unwrap();
-    workspace.plan().await.unwrap().fails().says(&["`cloud_integration` cannot be enabled yet", "First upgrade to Talos v1.13"]);
+    workspace
+        .write("main.tf", &small("v1.13.9", true).hcl())
+        .unwrap();
+    workspace.plan().await.unwrap().fails().says(&[
+        "`cloud_integration` cannot be enabled yet",
+        "First upgrade to Talos v1.13",
+    ]);
 }

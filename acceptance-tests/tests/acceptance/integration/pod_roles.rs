@@ -19,23 +19,38 @@ fn configuration(world: &World, extra: &str) -> Configuration {
     })
 }
 
-/// Creates a role with the trust policy of the module `pod-role` for the service account `backup` in the namespace `velero`.
+/// Creates a role with the trust policy of the module `pod-role` for the service account `backup`
+/// in the namespace `velero`.
 pub(crate) async fn create_role(world: &World, cluster: &Json) {
     let provider = cluster["oidc_provider_id"].as_str().unwrap();
     let issuer = provider.split_once("oidc-provider/").unwrap().1;
     let policy = format!(
-        "{{'Version': '2012-10-17', 'Statement': [{{'Effect': 'Allow', 'Action': 'sts:AssumeRoleWithWebIdentity', \
-         'Principal': {{'Federated': '{provider}'}}, 'Condition': {{'StringEquals': {{'{issuer}:aud': 'sts.amazonaws.com', \
-         '{issuer}:sub': 'system:serviceaccount:velero:backup'}}}}}}]}}"
+        "{{'Version': '2012-10-17', 'Statement': [{{'Effect': 'Allow', 'Action': \
+         'sts:AssumeRoleWithWebIdentity', 'Principal': {{'Federated': '{provider}'}}, \
+         'Condition': {{'StringEquals': {{'{issuer}:aud': 'sts.amazonaws.com', '{issuer}:sub': \
+         'system:serviceaccount:velero:backup'}}}}}}]}}"
     );
-    let call = "boto3.client('iam').create_role(RoleName='backup', AssumeRolePolicyDocument=json.dumps";
+    let call =
+        "boto3.client('iam').create_role(RoleName='backup', AssumeRolePolicyDocument=json.dumps";
     world.run_boto3(&format!("{call}({policy}))")).await;
 }
 
-/// Tries to assume the role with a token that the cluster issues for a service account. Returns the user, or the error.
-pub(crate) async fn assume(world: &World, cluster: &Json, (namespace, name): (&str, &str), audience: &str) -> String {
-    let node = cluster["nodes"]["control-plane-0"]["instance_id"].as_str().unwrap();
-    let token = world.nodes().unwrap().service_account_token(node, namespace, name, audience).unwrap();
+/// Tries to assume the role with a token that the cluster issues for a service account. Returns the
+/// user, or the error.
+pub(crate) async fn assume(
+    world: &World,
+    cluster: &Json,
+    (namespace, name): (&str, &str),
+    audience: &str,
+) -> String {
+    let node = cluster["nodes"]["control-plane-0"]["instance_id"]
+        .as_str()
+        .unwrap();
+    let token = world
+        .nodes()
+        .unwrap()
+        .service_account_token(node, namespace, name, audience)
+        .unwrap();
     let account = cluster["account_id"].as_str().unwrap();
     let script = format!(
         "try:\n    role = boto3.client('sts').assume_role_with_web_identity(RoleArn='arn:aws:iam::{account}:role/backup', \
@@ -52,7 +67,10 @@ pub(crate) const AWS: &str = "sts.amazonaws.com";
 async fn pods_assume_roles(kind: Kind) {
     let world = World::start().await;
     world.aws().set_policy(Some(documented_policy()));
-    let workspace = world.workspace(kind, &configuration(&world, "tags = { team = \"platform\" }"));
+    let workspace = world.workspace(
+        kind,
+        &configuration(&world, "tags = { team = \"platform\" }"),
+    );
     workspace.apply().await.unwrap().succeeds();
     workspace.plan().await.unwrap().is_empty_plan();
     world.aws().set_policy(None);
@@ -61,25 +79,50 @@ async fn pods_assume_roles(kind: Kind) {
     let user = assume(&world, &created, BACKUP, AWS).await;
     assert!(user.ends_with(":assumed-role/backup/pod"), "{user}");
     let refused = assume(&world, &created, ("velero", "default"), AWS).await;
-    assert!(refused.contains("Not authorized to perform sts:AssumeRoleWithWebIdentity"), "{refused}");
-    let refused = assume(&world, &created, BACKUP, created["endpoint"].as_str().unwrap()).await;
+    assert!(
+        refused.contains("Not authorized to perform sts:AssumeRoleWithWebIdentity"),
+        "{refused}"
+    );
+    let refused = assume(
+        &world,
+        &created,
+        BACKUP,
+        created["endpoint"].as_str().unwrap(),
+    )
+    .await;
     assert!(refused.contains("Incorrect token audience"), "{refused}");
 
     // An apply restores what security tools block, and what somebody has deleted.
     let issuer = created["oidc_issuer_url"].as_str().unwrap();
-    let bucket = issuer.trim_start_matches("https://").split('.').next().unwrap();
+    let bucket = issuer
+        .trim_start_matches("https://")
+        .split('.')
+        .next()
+        .unwrap();
     let provider = created["oidc_provider_id"].as_str().unwrap();
-    let all = "{name: True for name in ['BlockPublicAcls', 'IgnorePublicAcls', 'BlockPublicPolicy', 'RestrictPublicBuckets']}";
-    let block = format!("boto3.client('s3').put_public_access_block(Bucket='{bucket}', PublicAccessBlockConfiguration={all})");
-    let delete = format!("boto3.client('iam').delete_open_id_connect_provider(OpenIDConnectProviderArn='{provider}')");
+    let all = "{name: True for name in ['BlockPublicAcls', 'IgnorePublicAcls', \
+               'BlockPublicPolicy', 'RestrictPublicBuckets']}";
+    let block = format!(
+        "boto3.client('s3').put_public_access_block(Bucket='{bucket}', \
+         PublicAccessBlockConfiguration={all})"
+    );
+    let delete = format!(
+        "boto3.client('iam').delete_open_id_connect_provider(OpenIDConnectProviderArn='{provider}')"
+    );
     world.run_boto3(&format!("{block}\n{delete}")).await;
-    assert!(assume(&world, &created, BACKUP, AWS).await.contains("No OpenIDConnect provider found"));
+    assert!(
+        assume(&world, &created, BACKUP, AWS)
+            .await
+            .contains("No OpenIDConnect provider found")
+    );
     workspace.plan().await.unwrap().has_changes();
     workspace.apply_plan().await.unwrap().succeeds();
     workspace.plan().await.unwrap().is_empty_plan();
     assert_eq!(assume(&world, &created, BACKUP, AWS).await, user);
 
-    world.run_boto3("boto3.client('iam').delete_role(RoleName='backup')").await;
+    world
+        .run_boto3("boto3.client('iam').delete_role(RoleName='backup')")
+        .await;
     world.aws().set_policy(Some(documented_policy()));
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
@@ -90,21 +133,43 @@ async fn accounts_without_public_buckets_use_another_web_server(kind: Kind) {
     let world = World::start().await;
     world.aws().set_public_buckets_blocked(true);
     let workspace = world.workspace(kind, &configuration(&world, ""));
-    workspace.plan().await.unwrap().fails().says(&["The account blocks public buckets", "oidc_issuer_url"]);
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["The account blocks public buckets", "oidc_issuer_url"]);
 
     let issuer = "https://oidc.example.com/demo";
-    workspace.write("main.tf", &configuration(&world, &format!("oidc_issuer_url = \"{issuer}\"")).hcl()).unwrap();
+    workspace
+        .write(
+            "main.tf",
+            &configuration(&world, &format!("oidc_issuer_url = \"{issuer}\"")).hcl(),
+        )
+        .unwrap();
     workspace.apply().await.unwrap().succeeds();
     let created = cluster(&workspace).await;
     create_role(&world, &created).await;
-    assert!(assume(&world, &created, BACKUP, AWS).await.contains("Couldn't retrieve verification key"));
+    assert!(
+        assume(&world, &created, BACKUP, AWS)
+            .await
+            .contains("Couldn't retrieve verification key")
+    );
     for (path, content) in created["oidc_documents"].as_object().unwrap() {
-        world.aws().publish_page(&format!("{issuer}/{path}"), content.as_str().unwrap());
+        world
+            .aws()
+            .publish_page(&format!("{issuer}/{path}"), content.as_str().unwrap());
     }
-    assert!(assume(&world, &created, BACKUP, AWS).await.ends_with(":assumed-role/backup/pod"));
+    assert!(
+        assume(&world, &created, BACKUP, AWS)
+            .await
+            .ends_with(":assumed-role/backup/pod")
+    );
     assert_eq!(world.inventory().await.of("bucket").len(), 0);
     workspace.plan().await.unwrap().is_empty_plan();
-    world.run_boto3("boto3.client('iam').delete_role(RoleName='backup')").await;
+    world
+        .run_boto3("boto3.client('iam').delete_role(RoleName='backup')")
+        .await;
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
 }
@@ -113,7 +178,10 @@ async fn accounts_without_public_buckets_use_another_web_server(kind: Kind) {
 async fn imports_the_issuer_with_the_cluster(kind: Kind) {
     let world = World::start().await;
     // An import does not find pools without nodes.
-    let first = world.workspace(kind, &configuration(&world, "").with_cluster(|it| it.workers = 1));
+    let first = world.workspace(
+        kind,
+        &configuration(&world, "").with_cluster(|it| it.workers = 1),
+    );
     first.apply().await.unwrap().succeeds();
     let created = cluster(&first).await;
     let second = first.copy().unwrap();
@@ -139,12 +207,27 @@ async fn imports_the_issuer_with_the_cluster(kind: Kind) {
 async fn resumes_the_issuer_after_the_provider_was_killed(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &configuration(&world, ""));
-    world.kill_provider_at(&workspace, Matcher::cloud("iam", "CreateInstanceProfile")).await;
+    world
+        .kill_provider_at(&workspace, Matcher::cloud("iam", "CreateInstanceProfile"))
+        .await;
     // The bucket is created at the same time.
-    world.kill_provider_at(&workspace, Matcher::cloud("iam", "CreateOpenIDConnectProvider")).await;
+    world
+        .kill_provider_at(
+            &workspace,
+            Matcher::cloud("iam", "CreateOpenIDConnectProvider"),
+        )
+        .await;
     workspace.apply().await.unwrap().succeeds();
     let counts = world.inventory().await.counts();
-    assert_eq!((counts["bucket"], counts["oidc-provider"], counts["role"], counts["instance-profile"]), (1, 1, 2, 2));
+    assert_eq!(
+        (
+            counts["bucket"],
+            counts["oidc-provider"],
+            counts["role"],
+            counts["instance-profile"]
+        ),
+        (1, 1, 2, 2)
+    );
     workspace.plan().await.unwrap().is_empty_plan();
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;

@@ -17,16 +17,30 @@ const ENDS_WITHIN: Duration = Duration::from_secs(2);
 async fn stops_quickly_and_resumes((kind, cloud): (Kind, Cloud), at: Matcher) {
     let world = World::start_on(cloud).await;
     let workspace = world.workspace(kind, &world.cluster());
-    let (outcome, sent) = world.signal_at(&workspace, &["apply", "-json", "-auto-approve"], Signal::CtrlC, at).await;
+    let (outcome, sent) = world
+        .signal_at(
+            &workspace,
+            &["apply", "-json", "-auto-approve"],
+            Signal::CtrlC,
+            at,
+        )
+        .await;
     let took = sent.unwrap().at.elapsed();
     assert_ne!(outcome.code, Some(0), "{}", outcome.report());
-    assert!(took < ENDS_WITHIN, "the apply took {took:?} to stop: {}", outcome.report());
+    assert!(
+        took < ENDS_WITHIN,
+        "the apply took {took:?} to stop: {}",
+        outcome.report()
+    );
 
     let existing = world.inventory().await.machines();
     workspace.apply().await.unwrap().succeeds();
     let now = world.inventory().await.machines();
     assert_eq!(now.len(), 5);
-    assert!(now.is_superset(&existing), "existing machines were replaced: {existing:?}, {now:?}");
+    assert!(
+        now.is_superset(&existing),
+        "existing machines were replaced: {existing:?}, {now:?}"
+    );
     assertions::one_etcd_cluster(&world).await;
     workspace.plan().await.unwrap().is_empty_plan();
     workspace.destroy().await.unwrap().succeeds();
@@ -35,7 +49,11 @@ async fn stops_quickly_and_resumes((kind, cloud): (Kind, Cloud), at: Matcher) {
 
 #[acceptance]
 async fn stops_within_two_seconds_during_the_creation_of_instances(kind: Kind) {
-    stops_quickly_and_resumes((kind, Cloud::Aws), Matcher::cloud("ec2", "RunInstances").after(2)).await;
+    stops_quickly_and_resumes(
+        (kind, Cloud::Aws),
+        Matcher::cloud("ec2", "RunInstances").after(2),
+    )
+    .await;
 }
 
 #[acceptance(slow)]

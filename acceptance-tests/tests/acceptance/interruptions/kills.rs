@@ -1,4 +1,5 @@
-//! If Terraform or the provider is killed at any time, the next apply resumes without creating anything twice.
+//! If Terraform or the provider is killed at any time, the next apply resumes without creating
+//! anything twice.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -18,8 +19,8 @@ use crate::harness::world::{Cloud, World, is_change};
 /// Maximum time until the provider stops after Terraform was killed.
 const PROVIDER_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Kills the process at up to ten requests that are evenly spread over the apply, from the first to the last. `which` selects
-/// some of them, so that several tests can share them.
+/// Kills the process at up to ten requests that are evenly spread over the apply, from the first to
+/// the last. `which` selects some of them, so that several tests can share them.
 async fn resumes_after_kills(
     (kind, cloud): (Kind, Cloud),
     signal: Signal,
@@ -30,7 +31,8 @@ async fn resumes_after_kills(
     let configuration = configuration(&world);
     let ledger = world.ledger();
 
-    // The first apply is not killed. It shows which requests there are, and what must exist in the end.
+    // The first apply is not killed. It shows which requests there are, and what must exist in the
+    // end.
     let workspace = world.workspace(kind, &configuration);
     workspace.plan().await.unwrap().has_changes();
     let before = ledger.newest();
@@ -41,8 +43,8 @@ async fn resumes_after_kills(
     world.assert_empty().await;
 
     for point in (0..10).filter(|&point| which(point)) {
-        // Because of polling, the number of requests varies between runs, and some are cancelled. If the request was never
-        // answered, use the requests of that run and try again.
+        // Because of polling, the number of requests varies between runs, and some are cancelled.
+        // If the request was never answered, use the requests of that run and try again.
         let mut tries = 0;
         let (place, workspace) = loop {
             tries += 1;
@@ -65,22 +67,30 @@ async fn resumes_after_kills(
             let Some(sent) = world.kill_planned_apply_at(&workspace, signal, at).await else {
                 calls = ledger.calls_after(before);
                 // If the client cancels the request, nothing is killed.
-                let missed = calls.get(index).is_none_or(|call| call.outcome == Outcome::Open);
-                assert!(missed, "{place}: the request was answered, but nothing was killed");
+                let missed = calls
+                    .get(index)
+                    .is_none_or(|call| call.outcome == Outcome::Open);
+                assert!(
+                    missed,
+                    "{place}: the request was answered, but nothing was killed"
+                );
                 workspace.destroy().await.unwrap().succeeds();
                 continue;
             };
             if signal == Signal::KillTerraform {
                 let stopped = process::wait_until_ended(sent.provider, PROVIDER_TIMEOUT).await;
-                assert!(stopped.is_some(), "{place}: the provider did not stop within {PROVIDER_TIMEOUT:?}");
+                assert!(
+                    stopped.is_some(),
+                    "{place}: the provider did not stop within {PROVIDER_TIMEOUT:?}"
+                );
             }
             break (place, workspace);
         };
 
         let existing = world.inventory().await.machines();
         let mut second = workspace.apply().await.unwrap();
-        // OpenTofu does not always write its state at once. If it is killed, it can lose finished resources: the region, and then
-        // the cluster in it. Each needs an import.
+        // OpenTofu does not always write its state at once. If it is killed, it can lose finished
+        // resources: the region, and then the cluster in it. Each needs an import.
         for _ in 0..2 {
             if second.code == Some(0) {
                 break;
@@ -107,7 +117,9 @@ async fn resumes_after_kills(
 #[acceptance(every_cloud, slow)]
 async fn resumes_after_a_kill_at_every_change(kind: Kind) {
     let world = World::start().await;
-    let configuration = world.backup().with_cluster(|it| (it.control_plane, it.workers) = (1, 1));
+    let configuration = world
+        .backup()
+        .with_cluster(|it| (it.control_plane, it.workers) = (1, 1));
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let expected = world.inventory().await.counts();
@@ -125,14 +137,32 @@ async fn resumes_after_a_kill_at_every_change(kind: Kind) {
             if !is_change(call) || matches!(call.outcome, Outcome::Failed(_)) {
                 return false;
             }
-            let names =
-                ["Name", "GroupName", "CidrBlock", "Bucket", "Key"].map(|it| call.detail[it].as_str().unwrap_or_default());
-            let change = format!("{} {}", call.action, random.replace_all(&names.concat(), ""));
-            let count = *counts.entry(change.clone()).and_modify(|count| *count += 1).or_insert(1);
-            killed.lock().unwrap().insert((change.clone(), count)).then(|| eprintln!("apply {run}: {change} ({count})")).is_some()
+            let names = ["Name", "GroupName", "CidrBlock", "Bucket", "Key"]
+                .map(|it| call.detail[it].as_str().unwrap_or_default());
+            let change = format!(
+                "{} {}",
+                call.action,
+                random.replace_all(&names.concat(), "")
+            );
+            let count = *counts
+                .entry(change.clone())
+                .and_modify(|count| *count += 1)
+                .or_insert(1);
+            killed
+                .lock()
+                .unwrap()
+                .insert((change.clone(), count))
+                .then(|| eprintln!("apply {run}: {change} ({count})"))
+                .is_some()
         };
-        let (outcome, sent) =
-            world.signal_at(&workspace, &["apply", "-json", "-auto-approve"], Signal::KillProvider, is_new).await;
+        let (outcome, sent) = world
+            .signal_at(
+                &workspace,
+                &["apply", "-json", "-auto-approve"],
+                Signal::KillProvider,
+                is_new,
+            )
+            .await;
         machines.extend(world.inventory().await.machines());
         match (sent, outcome.code) {
             (Some(_), _) => {}
@@ -142,8 +172,16 @@ async fn resumes_after_a_kill_at_every_change(kind: Kind) {
         }
     }
     assert!(killed.lock().unwrap().len() > 10);
-    assert_eq!(world.inventory().await.counts(), expected, "each resource exists once");
-    assert_eq!(machines.len(), 2, "no instance was created twice: {machines:?}");
+    assert_eq!(
+        world.inventory().await.counts(),
+        expected,
+        "each resource exists once"
+    );
+    assert_eq!(
+        machines.len(),
+        2,
+        "no instance was created twice: {machines:?}"
+    );
     assertions::one_etcd_cluster(&world).await;
     workspace.plan().await.unwrap().is_empty_plan();
     workspace.destroy().await.unwrap().succeeds();
@@ -158,7 +196,8 @@ fn odd(point: usize) -> bool {
     !even(point)
 }
 
-/// If the provider is killed during an update, Terraform loses its private state, which contains the cluster's secrets.
+/// If the provider is killed during an update, Terraform loses its private state, which contains
+/// the cluster's secrets.
 async fn resumes_an_update_after_a_kill(kind: Kind, cloud: Cloud) {
     let world = World::start_on(cloud).await;
     let configuration = world.cluster();
@@ -166,15 +205,23 @@ async fn resumes_an_update_after_a_kill(kind: Kind, cloud: Cloud) {
     workspace.apply().await.unwrap().succeeds();
     let machines = world.inventory().await.machines();
     let patched = configuration.with_cluster(|it| {
-        it.extra = "config_patches = [yamlencode({ machine = { sysctls = { \"vm.max_map_count\" = \"262144\" } } })]".to_owned();
+        it.extra = "config_patches = [yamlencode({ machine = { sysctls = { \"vm.max_map_count\" \
+                    = \"262144\" } } })]"
+            .to_owned();
     });
     workspace.write("main.tf", &patched.hcl()).unwrap();
     // After the dry run and the update of the first node, and the dry run of the second.
-    world.kill_provider_at(&workspace, Matcher::talos("ApplyConfiguration").after(3)).await;
+    world
+        .kill_provider_at(&workspace, Matcher::talos("ApplyConfiguration").after(3))
+        .await;
 
     workspace.apply().await.unwrap().succeeds();
     workspace.plan().await.unwrap().is_empty_plan();
-    assert_eq!(world.inventory().await.machines(), machines, "the machines stay the same");
+    assert_eq!(
+        world.inventory().await.machines(),
+        machines,
+        "the machines stay the same"
+    );
     assertions::one_etcd_cluster(&world).await;
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
@@ -192,55 +239,121 @@ async fn resumes_an_update_on_docker_after_the_provider_was_killed(kind: Kind) {
 
 #[acceptance(slow)]
 async fn resumes_a_region_after_the_provider_was_killed(kind: Kind) {
-    resumes_after_kills((kind, Cloud::Aws), Signal::KillProvider, even, World::region).await;
+    resumes_after_kills(
+        (kind, Cloud::Aws),
+        Signal::KillProvider,
+        even,
+        World::region,
+    )
+    .await;
 }
 
 #[acceptance(slow)]
 async fn resumes_a_region_after_terraform_was_killed(kind: Kind) {
-    resumes_after_kills((kind, Cloud::Aws), Signal::KillTerraform, odd, World::region).await;
+    resumes_after_kills(
+        (kind, Cloud::Aws),
+        Signal::KillTerraform,
+        odd,
+        World::region,
+    )
+    .await;
 }
 
 #[acceptance(every_cloud, slow)]
 async fn resumes_a_cluster_after_the_provider_was_killed(kind: Kind) {
-    resumes_after_kills((kind, Cloud::selected()), Signal::KillProvider, even, World::cluster).await;
+    resumes_after_kills(
+        (kind, Cloud::selected()),
+        Signal::KillProvider,
+        even,
+        World::cluster,
+    )
+    .await;
 }
 
 #[acceptance(slow)]
 async fn resumes_a_cluster_after_terraform_was_killed(kind: Kind) {
-    resumes_after_kills((kind, Cloud::Aws), Signal::KillTerraform, odd, World::cluster).await;
+    resumes_after_kills(
+        (kind, Cloud::Aws),
+        Signal::KillTerraform,
+        odd,
+        World::cluster,
+    )
+    .await;
 }
 
 #[acceptance(slow)]
 async fn resumes_a_backup_store_after_the_provider_was_killed(kind: Kind) {
-    resumes_after_kills((kind, Cloud::Aws), Signal::KillProvider, |point| point % 3 == 0, World::backup).await;
+    resumes_after_kills(
+        (kind, Cloud::Aws),
+        Signal::KillProvider,
+        |point| point % 3 == 0,
+        World::backup,
+    )
+    .await;
 }
 
 #[acceptance(docker, slow)]
 async fn resumes_a_cluster_on_docker_after_the_provider_was_killed(kind: Kind) {
-    resumes_after_kills((kind, Cloud::Docker), Signal::KillProvider, even, World::cluster).await;
+    resumes_after_kills(
+        (kind, Cloud::Docker),
+        Signal::KillProvider,
+        even,
+        World::cluster,
+    )
+    .await;
 }
 
 #[acceptance(docker, slow)]
 async fn resumes_a_cluster_on_docker_after_terraform_was_killed(kind: Kind) {
-    resumes_after_kills((kind, Cloud::Docker), Signal::KillTerraform, odd, World::cluster).await;
+    resumes_after_kills(
+        (kind, Cloud::Docker),
+        Signal::KillTerraform,
+        odd,
+        World::cluster,
+    )
+    .await;
 }
 
 #[acceptance(docker, slow)]
 async fn resumes_a_backup_store_on_docker_after_the_provider_was_killed(kind: Kind) {
-    resumes_after_kills((kind, Cloud::Docker), Signal::KillProvider, |point| point % 3 == 0, World::backup).await;
+    resumes_after_kills(
+        (kind, Cloud::Docker),
+        Signal::KillProvider,
+        |point| point % 3 == 0,
+        World::backup,
+    )
+    .await;
 }
 
 #[acceptance]
 async fn resumes_a_region_that_was_killed_halfway(kind: Kind) {
-    resumes_after_kills((kind, Cloud::Aws), Signal::KillTerraform, |point| point == 5, World::region).await;
+    resumes_after_kills(
+        (kind, Cloud::Aws),
+        Signal::KillTerraform,
+        |point| point == 5,
+        World::region,
+    )
+    .await;
 }
 
 #[acceptance(every_cloud, smoke)]
 async fn resumes_a_cluster_that_was_killed_halfway(kind: Kind) {
-    resumes_after_kills((kind, Cloud::selected()), Signal::KillProvider, |point| point == 4, World::cluster).await;
+    resumes_after_kills(
+        (kind, Cloud::selected()),
+        Signal::KillProvider,
+        |point| point == 4,
+        World::cluster,
+    )
+    .await;
 }
 
 #[acceptance]
 async fn resumes_a_backup_store_that_was_killed_halfway(kind: Kind) {
-    resumes_after_kills((kind, Cloud::Aws), Signal::KillProvider, |point| point == 6, World::backup).await;
+    resumes_after_kills(
+        (kind, Cloud::Aws),
+        Signal::KillProvider,
+        |point| point == 6,
+        World::backup,
+    )
+    .await;
 }

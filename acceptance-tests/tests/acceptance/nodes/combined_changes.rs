@@ -12,8 +12,12 @@ use crate::harness::assertions::cluster;
 use crate::harness::configuration::Configuration;
 use crate::harness::world::{World, was_applied};
 
-/// Reverts a change after `interrupt` has stopped it between a node's removal from etcd and its termination.
-async fn reverts_after_a_node_left_etcd(kind: Kind, interrupt: impl AsyncFnOnce(&World, &Workspace)) {
+/// Reverts a change after `interrupt` has stopped it between a node's removal from etcd and its
+/// termination.
+async fn reverts_after_a_node_left_etcd(
+    kind: Kind,
+    interrupt: impl AsyncFnOnce(&World, &Workspace),
+) {
     let world = World::start().await;
     let original = world.cluster().with_cluster(|it| it.workers = 0);
     let workspace = world.workspace(kind, &original);
@@ -21,15 +25,34 @@ async fn reverts_after_a_node_left_etcd(kind: Kind, interrupt: impl AsyncFnOnce(
     let before = cluster(&workspace).await;
     let machines = world.inventory().await.machines();
 
-    workspace.write("main.tf", &original.clone().with_cluster(|it| it.control_plane_type = "large".to_owned()).hcl()).unwrap();
+    workspace
+        .write(
+            "main.tf",
+            &original
+                .clone()
+                .with_cluster(|it| it.control_plane_type = "large".to_owned())
+                .hcl(),
+        )
+        .unwrap();
     interrupt(&world, &workspace).await;
-    let calls = world.ledger().calls().into_iter().filter(|call| call.action == "EtcdLeaveCluster" && was_applied(call));
+    let calls = world
+        .ledger()
+        .calls()
+        .into_iter()
+        .filter(|call| call.action == "EtcdLeaveCluster" && was_applied(call));
     let left: BTreeSet<String> = calls.map(|call| call.service).collect();
-    assert_eq!((left.len(), world.inventory().await.machines().len()), (1, 4));
+    assert_eq!(
+        (left.len(), world.inventory().await.machines().len()),
+        (1, 4)
+    );
 
     workspace.write("main.tf", &original.hcl()).unwrap();
     workspace.apply().await.unwrap().succeeds();
-    assert_eq!(&machines - &world.inventory().await.machines(), left, "only the machine that has left etcd goes");
+    assert_eq!(
+        &machines - &world.inventory().await.machines(),
+        left,
+        "only the machine that has left etcd goes"
+    );
     let after = cluster(&workspace).await;
     for attribute in ["machine_type", "zone"] {
         assert_eq!(each(&after, attribute), each(&before, attribute));
@@ -39,8 +62,11 @@ async fn reverts_after_a_node_left_etcd(kind: Kind, interrupt: impl AsyncFnOnce(
 
 #[acceptance(slow)]
 async fn reverts_a_replacement_that_was_killed_after_a_node_left_etcd(kind: Kind) {
-    let kill =
-        async |world: &World, workspace: &Workspace| world.kill_provider_at(workspace, Matcher::talos("EtcdLeaveCluster")).await;
+    let kill = async |world: &World, workspace: &Workspace| {
+        world
+            .kill_provider_at(workspace, Matcher::talos("EtcdLeaveCluster"))
+            .await
+    };
     reverts_after_a_node_left_etcd(kind, kill).await;
 }
 
@@ -48,7 +74,12 @@ async fn reverts_a_replacement_that_was_killed_after_a_node_left_etcd(kind: Kind
 async fn reverts_a_replacement_that_failed_after_a_node_left_etcd(kind: Kind) {
     let fail = async |world: &World, workspace: &Workspace| {
         let denied = world.aws().deny("ec2", "TerminateInstances");
-        workspace.apply().await.unwrap().fails().says(&["TerminateInstances"]);
+        workspace
+            .apply()
+            .await
+            .unwrap()
+            .fails()
+            .says(&["TerminateInstances"]);
         world.ledger().withdraw(denied);
     };
     reverts_after_a_node_left_etcd(kind, fail).await;
@@ -59,19 +90,25 @@ fn two_workers(world: &World, [zone, machine_type, team]: [&str; 3]) -> Configur
         (it.control_plane, it.workers) = (1, 0);
         it.control_plane_extra = "zones = [\"us-east-1b\"]".to_owned();
         it.extra = format!(
-            "tags = {{ team = \"{team}\" }}\ntimeouts {{\nupdate = \"100s\"\n}}\n\
-             worker_pool {{\nname = \"w\"\ncount = 2\nmachine_type = \"{machine_type}\"\nzones = [\"us-east-1{zone}\"]\n}}"
+            "tags = {{ team = \"{team}\" }}\ntimeouts {{\nupdate = \"100s\"\n}}\nworker_pool {{\n\
+             name = \"w\"\ncount = 2\nmachine_type = \"{machine_type}\"\n\
+             zones = [\"us-east-1{zone}\"]\n}}"
         );
     })
 }
 
 /// Applies a change while both workers hang. Also returns their instance IDs.
-async fn change_with_dead_workers(kind: Kind, change: [&str; 3]) -> (World, Workspace, BTreeSet<String>) {
+async fn change_with_dead_workers(
+    kind: Kind,
+    change: [&str; 3],
+) -> (World, Workspace, BTreeSet<String>) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &two_workers(&world, ["a", "small", "one"]));
     workspace.apply().await.unwrap().succeeds();
     let dead = hang(&world, &workspace, &["w-0", "w-1"], 11).await;
-    workspace.write("main.tf", &two_workers(&world, change).hcl()).unwrap();
+    workspace
+        .write("main.tf", &two_workers(&world, change).hcl())
+        .unwrap();
     workspace.apply().await.unwrap().succeeds();
     (world, workspace, dead)
 }
@@ -80,7 +117,12 @@ async fn change_with_dead_workers(kind: Kind, change: [&str; 3]) -> (World, Work
 async fn moves_dead_workers_to_another_zone(kind: Kind) {
     let (world, workspace, dead) = change_with_dead_workers(kind, ["b", "small", "one"]).await;
     assert!(world.inventory().await.machines().is_disjoint(&dead));
-    assert_eq!(each(&cluster(&workspace).await, "zone").into_values().collect::<Vec<_>>(), ["us-east-1b"; 3]);
+    assert_eq!(
+        each(&cluster(&workspace).await, "zone")
+            .into_values()
+            .collect::<Vec<_>>(),
+        ["us-east-1b"; 3]
+    );
     is_complete(&world, &workspace).await;
 }
 
@@ -96,8 +138,18 @@ async fn dead_workers_do_not_hold_up_a_change_of_tags(kind: Kind) {
     let (world, workspace, dead) = change_with_dead_workers(kind, ["a", "small", "two"]).await;
     let inventory = world.inventory().await;
     assert!(inventory.machines().is_superset(&dead));
-    assert!(inventory.of("instance").iter().all(|instance| instance.tags["team"] == "two"));
-    workspace.plan().await.unwrap().is_empty_plan().warns(&["w-0", "w-1"]);
+    assert!(
+        inventory
+            .of("instance")
+            .iter()
+            .all(|instance| instance.tags["team"] == "two")
+    );
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .is_empty_plan()
+        .warns(&["w-0", "w-1"]);
 }
 
 #[acceptance(slow)]
@@ -107,21 +159,31 @@ async fn does_not_upgrade_nodes_that_it_replaces(kind: Kind) {
         world.cluster().with_cluster(|it| {
             (it.control_plane, it.workers) = (1, 1);
             (it.talos_version, it.kubernetes_version) = (talos.to_owned(), "1.35.4".to_owned());
-            (it.control_plane_type, it.worker_type) = (machine_type.to_owned(), machine_type.to_owned());
+            (it.control_plane_type, it.worker_type) =
+                (machine_type.to_owned(), machine_type.to_owned());
         })
     };
     let workspace = world.workspace(kind, &configuration("v1.13.9", "small"));
     workspace.apply().await.unwrap().succeeds();
     let old = world.inventory().await.machines();
 
-    workspace.write("main.tf", &configuration("v1.14.1", "medium").hcl()).unwrap();
+    workspace
+        .write("main.tf", &configuration("v1.14.1", "medium").hcl())
+        .unwrap();
     workspace.apply().await.unwrap().succeeds();
     for action in [Matcher::node("install"), Matcher::node("boot")] {
-        assert_eq!(world.ledger().count(&action), 0, "no node is upgraded or rebooted");
+        assert_eq!(
+            world.ledger().count(&action),
+            0,
+            "no node is upgraded or rebooted"
+        );
     }
     for id in world.inventory().await.machines() {
         assert!(!old.contains(&id));
-        assert_eq!(world.nodes().unwrap().talos_version(&id).as_deref(), Some("v1.14.1"));
+        assert_eq!(
+            world.nodes().unwrap().talos_version(&id).as_deref(),
+            Some("v1.14.1")
+        );
     }
     is_complete(&world, &workspace).await;
 }

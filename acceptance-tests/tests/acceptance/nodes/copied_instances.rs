@@ -9,8 +9,9 @@ use crate::harness::assertions;
 use crate::harness::configuration::Configuration;
 use crate::harness::world::World;
 
-/// Copies an instance as "Launch more like this" in the EC2 console does: with its tags, but another client token. Prints the IDs
-/// of the copies. One of them has a lower ID than the original, so that the provider cannot choose by ID.
+/// Copies an instance as "Launch more like this" in the EC2 console does: with its tags, but
+/// another client token. Prints the IDs of the copies. One of them has a lower ID than the
+/// original, so that the provider cannot choose by ID.
 const COPY: &str = r#"
 ec2 = boto3.client("ec2")
 original = ec2.describe_instances(InstanceIds=["ORIGINAL"])["Reservations"][0]["Instances"][0]
@@ -40,7 +41,12 @@ async fn copies_are_reported_and_left_alone(kind: Kind) {
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
-    let instance = |name: &str| cluster["nodes"][name]["instance_id"].as_str().unwrap().to_owned();
+    let instance = |name: &str| {
+        cluster["nodes"][name]["instance_id"]
+            .as_str()
+            .unwrap()
+            .to_owned()
+    };
     let mut copies = copy(&world, &instance("control-plane-0")).await;
     copies.extend(copy(&world, &instance("general-0")).await);
     let existing = world.inventory().await.machines();
@@ -51,24 +57,68 @@ async fn copies_are_reported_and_left_alone(kind: Kind) {
         plan.clone().warns(&["Copies of nodes", copy]);
     }
 
-    workspace.write("main.tf", &configuration.clone().with_cluster(|it| it.workers = 2).hcl()).unwrap();
+    workspace
+        .write(
+            "main.tf",
+            &configuration
+                .clone()
+                .with_cluster(|it| it.workers = 2)
+                .hcl(),
+        )
+        .unwrap();
     workspace.apply().await.unwrap().succeeds();
-    assert!(world.inventory().await.machines().is_superset(&existing), "the nodes and their copies stay");
+    assert!(
+        world.inventory().await.machines().is_superset(&existing),
+        "the nodes and their copies stay"
+    );
 
     // A copy does not take the place of a lost node.
-    assertions::ec2(&world, &format!("terminate_instances(InstanceIds=['{}'])", instance("general-0"))).await;
+    assertions::ec2(
+        &world,
+        &format!(
+            "terminate_instances(InstanceIds=['{}'])",
+            instance("general-0")
+        ),
+    )
+    .await;
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     let nodes = cluster["nodes"].as_object().unwrap();
-    assert!(nodes.values().all(|node| !copies.contains(node["instance_id"].as_str().unwrap())), "{nodes:?}");
-    assert_eq!(cluster["drift"].as_array().unwrap().len(), copies.len(), "{}", cluster["drift"]);
+    assert!(
+        nodes
+            .values()
+            .all(|node| !copies.contains(node["instance_id"].as_str().unwrap())),
+        "{nodes:?}"
+    );
+    assert_eq!(
+        cluster["drift"].as_array().unwrap().len(),
+        copies.len(),
+        "{}",
+        cluster["drift"]
+    );
     assert!(world.inventory().await.machines().is_superset(&copies));
 
     let copy = copies.first().unwrap();
-    workspace.destroy().await.unwrap().fails().says(&["is a copy of node", "Terminate it"]);
-    assert!(world.inventory().await.machines().contains(&instance("control-plane-0")), "nothing was deleted");
+    workspace
+        .destroy()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["is a copy of node", "Terminate it"]);
+    assert!(
+        world
+            .inventory()
+            .await
+            .machines()
+            .contains(&instance("control-plane-0")),
+        "nothing was deleted"
+    );
     let ids: Vec<String> = copies.iter().map(|copy| format!("'{copy}'")).collect();
-    assertions::ec2(&world, &format!("terminate_instances(InstanceIds=[{}])", ids.join(", "))).await;
+    assertions::ec2(
+        &world,
+        &format!("terminate_instances(InstanceIds=[{}])", ids.join(", ")),
+    )
+    .await;
     workspace.destroy().await.unwrap().succeeds();
     assert!(!world.inventory().await.machines().contains(copy));
     assert!(world.inventory().await.0.is_empty());

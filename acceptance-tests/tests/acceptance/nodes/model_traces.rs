@@ -1,5 +1,6 @@
-//! Replays traces of the planner's model through Terraform. The sandbox must see the same operations in the same order, so that
-//! the results of the model checker also hold for the real observer and executor.
+//! Replays traces of the planner's model through Terraform. The sandbox must see the same
+//! operations in the same order, so that the results of the model checker also hold for the real
+//! observer and executor.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -41,39 +42,83 @@ struct Replay {
 }
 
 fn configuration(world: &World, config: Config) -> Configuration {
-    let zones = |letters: &str| format!("zones = {:?}", letters.chars().map(|it| format!("us-east-1{it}")).collect::<Vec<_>>());
+    let zones = |letters: &str| {
+        format!(
+            "zones = {:?}",
+            letters
+                .chars()
+                .map(|it| format!("us-east-1{it}"))
+                .collect::<Vec<_>>()
+        )
+    };
     let machine_type = |nodes: Nodes| ["medium", "large"][usize::from(nodes.machine_type)];
     let pool = config.main_pool.as_str();
     let disk = format!("disk_size = {}", 50 + config.disk);
-    world.cluster().with(|it| it.region_extra = zones("abc")).with_cluster(|it| {
-        ["v1.13.9", "v1.14.1"][usize::from(config.talos - 13)].clone_into(&mut it.talos_version);
-        ["1.35.4", "1.36.8"][usize::from(config.kubernetes - 35)].clone_into(&mut it.kubernetes_version);
-        (it.control_plane, it.workers) = (config.control_plane.count.into(), 0);
-        machine_type(config.control_plane).clone_into(&mut it.control_plane_type);
-        it.control_plane_extra = format!("{disk}\n{}", zones(config.control_plane.zones));
-        it.extra = [
-            format!("ingress = {}\nca_generation = {}", config.ingress, config.ca_generation),
-            format!("node_generations = {{ control-plane-0 = {} }}", config.control_plane.generation),
-            format!("config_patches = [yamlencode({{ machine = {{ env = {{ A = \"a{}\" }} }} }})]", config.reboot_patch),
-            format!("worker_pool {{\nname = \"{pool}\"\ncount = {}\n{disk}", config.workers.count),
-            format!("machine_type = \"{}\"\n{}\n}}", machine_type(config.workers), zones(config.workers.zones)),
-        ]
-        .join("\n");
-    })
+    world
+        .cluster()
+        .with(|it| it.region_extra = zones("abc"))
+        .with_cluster(|it| {
+            ["v1.13.9", "v1.14.1"][usize::from(config.talos - 13)]
+                .clone_into(&mut it.talos_version);
+            ["1.35.4", "1.36.8"][usize::from(config.kubernetes - 35)]
+                .clone_into(&mut it.kubernetes_version);
+            (it.control_plane, it.workers) = (config.control_plane.count.into(), 0);
+            machine_type(config.control_plane).clone_into(&mut it.control_plane_type);
+            it.control_plane_extra = format!("{disk}\n{}", zones(config.control_plane.zones));
+            it.extra = [
+                format!(
+                    "ingress = {}\nca_generation = {}",
+                    config.ingress, config.ca_generation
+                ),
+                format!(
+                    "node_generations = {{ control-plane-0 = {} }}",
+                    config.control_plane.generation
+                ),
+                format!(
+                    "config_patches = [yamlencode({{ machine = {{ env = {{ A = \"a{}\" }} }} }})]",
+                    config.reboot_patch
+                ),
+                format!(
+                    "worker_pool {{\nname = \"{pool}\"\ncount = {}\n{disk}",
+                    config.workers.count
+                ),
+                format!(
+                    "machine_type = \"{}\"\n{}\n}}",
+                    machine_type(config.workers),
+                    zones(config.workers.zones)
+                ),
+            ]
+            .join("\n");
+        })
 }
 
 fn node_name(pool: &str, index: &str) -> String {
-    format!("{}-{index}", if pool.is_empty() { "control-plane" } else { pool })
+    format!(
+        "{}-{index}",
+        if pool.is_empty() {
+            "control-plane"
+        } else {
+            pool
+        }
+    )
 }
 
 fn requested_tag<'a>(call: &'a Call, tag: &str) -> &'a str {
-    let key = call.detail.as_object().unwrap().iter().find(|(_, value)| value.as_str() == Some(tag));
-    key.and_then(|(key, _)| call.detail[key.replace(".Key", ".Value")].as_str()).unwrap_or_default()
+    let key = call
+        .detail
+        .as_object()
+        .unwrap()
+        .iter()
+        .find(|(_, value)| value.as_str() == Some(tag));
+    key.and_then(|(key, _)| call.detail[key.replace(".Key", ".Value")].as_str())
+        .unwrap_or_default()
 }
 
 /// The machines of one step are created at the same time.
 fn with_sorted_creations(mut operations: Vec<(Operation, String)>) -> Vec<(Operation, String)> {
-    for creations in operations.chunk_by_mut(|a, b| a.0 == Operation::Create && b.0 == Operation::Create) {
+    for creations in
+        operations.chunk_by_mut(|a, b| a.0 == Operation::Create && b.0 == Operation::Create)
+    {
         creations.sort_by(|a, b| a.1.cmp(&b.1));
     }
     operations
@@ -81,10 +126,21 @@ fn with_sorted_creations(mut operations: Vec<(Operation, String)>) -> Vec<(Opera
 
 impl Replay {
     async fn start(kind: Kind, control_plane: u8, workers: u8) -> Self {
-        let base = Config { talos: 13, kubernetes: 35, ..Config::new(control_plane, workers) };
+        let base = Config {
+            talos: 13,
+            kubernetes: 35,
+            ..Config::new(control_plane, workers)
+        };
         let world = World::start().await;
         let workspace = world.workspace(kind, &world.region());
-        Self { world, workspace, model: planner_model::World::default(), base, names: BTreeMap::new(), dead: None }
+        Self {
+            world,
+            workspace,
+            model: planner_model::World::default(),
+            base,
+            names: BTreeMap::new(),
+            dead: None,
+        }
     }
 
     async fn create(kind: Kind, control_plane: u8, workers: u8) -> Self {
@@ -93,22 +149,42 @@ impl Replay {
         replay
     }
 
-    /// Applies the base configuration with these changes. Kills the provider after the first operation of the kind `kill`.
+    /// Applies the base configuration with these changes. Kills the provider after the first
+    /// operation of the kind `kill`.
     async fn apply(&mut self, changes: &[&str], kill: Option<Operation>) {
         let config = self.base.with(changes).unwrap();
         let mut run = Apply::of(config).run(&self.model, &mut Plans::default());
         assert_eq!(run.stop, None);
         // The harness' own pool stays empty.
-        let hcl = configuration(&self.world, config).hcl().replacen("\"general\"", "\"unused\"", 1);
+        let hcl = configuration(&self.world, config)
+            .hcl()
+            .replacen("\"general\"", "\"unused\"", 1);
         self.workspace.write("main.tf", &hcl).unwrap();
         let newest = self.world.ledger().newest();
-        if let Some((operation, request)) = REQUESTS.into_iter().find(|(operation, _)| Some(*operation) == kill) {
-            let index = run.history.iter().position(|moment| moment.operation == operation).unwrap();
+        if let Some((operation, request)) = REQUESTS
+            .into_iter()
+            .find(|(operation, _)| Some(*operation) == kill)
+        {
+            let index = run
+                .history
+                .iter()
+                .position(|moment| moment.operation == operation)
+                .unwrap();
             self.model = run.history[index].world.killed().later();
             run.history.truncate(index + 1);
-            self.world.kill_provider_at(&self.workspace, Matcher::action(request)).await;
+            self.world
+                .kill_provider_at(&self.workspace, Matcher::action(request))
+                .await;
             let deadline = Instant::now() + Duration::from_mins(3);
-            while operation == Operation::Reboot && self.workspace.plan().await.unwrap().report().contains("not respond") {
+            while operation == Operation::Reboot
+                && self
+                    .workspace
+                    .plan()
+                    .await
+                    .unwrap()
+                    .report()
+                    .contains("not respond")
+            {
                 assert!(Instant::now() < deadline, "the node does not come back");
             }
         } else {
@@ -116,44 +192,96 @@ impl Replay {
             self.workspace.apply().await.unwrap().succeeds();
         }
 
-        run.history.retain(|moment| REQUESTS.iter().any(|(operation, _)| *operation == moment.operation));
-        let expected = run.history.iter().map(|moment| match (moment.operation, moment.id) {
-            (Operation::Create, Some(id)) => (Operation::Create, id.node().to_string()),
-            (operation, Some(id)) if operation != Operation::LeaveEtcd || Some(id) != self.dead => (operation, id.to_string()),
-            (operation, _) => (operation, ABSENT.to_owned()),
+        run.history.retain(|moment| {
+            REQUESTS
+                .iter()
+                .any(|(operation, _)| *operation == moment.operation)
         });
+        let expected = run
+            .history
+            .iter()
+            .map(|moment| match (moment.operation, moment.id) {
+                (Operation::Create, Some(id)) => (Operation::Create, id.node().to_string()),
+                (operation, Some(id))
+                    if operation != Operation::LeaveEtcd || Some(id) != self.dead =>
+                {
+                    (operation, id.to_string())
+                }
+                (operation, _) => (operation, ABSENT.to_owned()),
+            });
         let expected = with_sorted_creations(expected.collect());
         assert!(!expected.is_empty());
-        assert_eq!(self.operations_after(newest).await, expected, "the sandbox (left) and the model differ for {changes:?}");
+        assert_eq!(
+            self.operations_after(newest).await,
+            expected,
+            "the sandbox (left) and the model differ for {changes:?}"
+        );
     }
 
     async fn operations_after(&mut self, number: u64) -> Vec<(Operation, String)> {
         for instance in self.world.inventory().await.of("instance") {
-            let node = node_name(instance.tags.get(POOL).map_or("", String::as_str), &instance.tags[INDEX]);
-            let earlier = self.names.values().filter(|name| name.starts_with(&node)).count();
-            self.names.entry(instance.id.clone()).or_insert_with(|| node + &"'".repeat(earlier));
+            let node = node_name(
+                instance.tags.get(POOL).map_or("", String::as_str),
+                &instance.tags[INDEX],
+            );
+            let earlier = self
+                .names
+                .values()
+                .filter(|name| name.starts_with(&node))
+                .count();
+            self.names
+                .entry(instance.id.clone())
+                .or_insert_with(|| node + &"'".repeat(earlier));
         }
         let calls = self.world.ledger().calls_after(number);
-        let operations = calls.iter().filter(|call| was_applied(call)).filter_map(|call| {
-            let (operation, request) = REQUESTS.into_iter().find(|(_, request)| *request == call.action)?;
-            let name = match request {
-                "RunInstances" => node_name(requested_tag(call, POOL), requested_tag(call, INDEX)),
-                "EtcdRemoveMemberByID" => ABSENT.to_owned(),
-                _ => self.names[call.detail["InstanceId.1"].as_str().unwrap_or(&call.service)].clone(),
-            };
-            Some((operation, name))
-        });
+        let operations = calls
+            .iter()
+            .filter(|call| was_applied(call))
+            .filter_map(|call| {
+                let (operation, request) = REQUESTS
+                    .into_iter()
+                    .find(|(_, request)| *request == call.action)?;
+                let name = match request {
+                    "RunInstances" => {
+                        node_name(requested_tag(call, POOL), requested_tag(call, INDEX))
+                    }
+                    "EtcdRemoveMemberByID" => ABSENT.to_owned(),
+                    _ => self.names[call.detail["InstanceId.1"]
+                        .as_str()
+                        .unwrap_or(&call.service)]
+                    .clone(),
+                };
+                Some((operation, name))
+            });
         with_sorted_creations(operations.collect())
     }
 
     /// Lets a fault strike a node, ten minutes ago.
     async fn strike(&mut self, fault: fn(Id) -> Fault, node: &str) {
-        let id = self.model.machines.iter().map(|machine| machine.id).find(|id| id.to_string() == node).unwrap();
+        let id = self
+            .model
+            .machines
+            .iter()
+            .map(|machine| machine.id)
+            .find(|id| id.to_string() == node)
+            .unwrap();
         self.model = fault(id).strike(&self.model).later();
         let (instance, _) = self.names.iter().find(|(_, name)| *name == node).unwrap();
         match fault(id) {
-            Fault::Stops(_) => ec2(&self.world, &format!("stop_instances(InstanceIds=['{instance}'])")).await,
-            Fault::Vanishes(_) => ec2(&self.world, &format!("terminate_instances(InstanceIds=['{instance}'])")).await,
+            Fault::Stops(_) => {
+                ec2(
+                    &self.world,
+                    &format!("stop_instances(InstanceIds=['{instance}'])"),
+                )
+                .await
+            }
+            Fault::Vanishes(_) => {
+                ec2(
+                    &self.world,
+                    &format!("terminate_instances(InstanceIds=['{instance}'])"),
+                )
+                .await
+            }
             _ => {
                 hang(&self.world, &self.workspace, &[node], 11).await;
                 self.dead = Some(id);
@@ -164,8 +292,15 @@ impl Replay {
     /// Applies these changes, compares the zones, and destroys everything.
     async fn finish(&mut self, changes: &[&str]) {
         self.apply(changes, None).await;
-        let zones = self.model.machines.iter().map(|it| (it.id.node().to_string(), format!("us-east-1{}", it.zone)));
-        assert_eq!(each(&cluster(&self.workspace).await, "zone"), zones.collect::<BTreeMap<_, _>>());
+        let zones = self
+            .model
+            .machines
+            .iter()
+            .map(|it| (it.id.node().to_string(), format!("us-east-1{}", it.zone)));
+        assert_eq!(
+            each(&cluster(&self.workspace).await, "zone"),
+            zones.collect::<BTreeMap<_, _>>()
+        );
         is_complete(&self.world, &self.workspace).await;
         self.destroy().await;
     }
@@ -179,28 +314,39 @@ impl Replay {
 #[acceptance(slow)]
 async fn reverts_two_changes_after_the_only_member_has_left(kind: Kind) {
     let mut replay = Replay::create(kind, 1, 1).await;
-    replay.apply(&["control-plane zones", "reboot patch"], Some(Operation::LeaveEtcd)).await;
+    replay
+        .apply(
+            &["control-plane zones", "reboot patch"],
+            Some(Operation::LeaveEtcd),
+        )
+        .await;
     replay.finish(&[]).await;
 }
 
 #[acceptance(slow)]
 async fn reverts_a_replacement_while_the_second_member_joins(kind: Kind) {
     let mut replay = Replay::create(kind, 1, 0).await;
-    replay.apply(&["control-plane type"], Some(Operation::Create)).await;
+    replay
+        .apply(&["control-plane type"], Some(Operation::Create))
+        .await;
     replay.finish(&[]).await;
 }
 
 #[acceptance(slow)]
 async fn reverts_a_smaller_control_plane(kind: Kind) {
     let mut replay = Replay::create(kind, 3, 0).await;
-    replay.apply(&["control-plane count"], Some(Operation::LeaveEtcd)).await;
+    replay
+        .apply(&["control-plane count"], Some(Operation::LeaveEtcd))
+        .await;
     replay.finish(&[]).await;
 }
 
 #[acceptance(slow)]
 async fn resumes_both_upgrades_with_other_workers(kind: Kind) {
     let mut replay = Replay::create(kind, 3, 1).await;
-    replay.apply(&["Talos", "Kubernetes"], Some(Operation::Reboot)).await;
+    replay
+        .apply(&["Talos", "Kubernetes"], Some(Operation::Reboot))
+        .await;
     replay.finish(&["Talos", "Kubernetes", "worker type"]).await;
 }
 
@@ -249,6 +395,8 @@ async fn resumes_a_creation_with_another_kubernetes(kind: Kind) {
 #[acceptance(slow)]
 async fn destroys_a_cluster_in_the_middle_of_a_replacement(kind: Kind) {
     let mut replay = Replay::create(kind, 1, 1).await;
-    replay.apply(&["worker type"], Some(Operation::Create)).await;
+    replay
+        .apply(&["worker type"], Some(Operation::Create))
+        .await;
     replay.destroy().await;
 }

@@ -11,16 +11,26 @@ async fn create_cluster(kind: Kind, world: &World) -> (Workspace, String) {
     let workspace = world.workspace(kind, &world.cluster());
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
-    let instance = cluster["nodes"]["general-0"]["instance_id"].as_str().unwrap().to_owned();
+    let instance = cluster["nodes"]["general-0"]["instance_id"]
+        .as_str()
+        .unwrap()
+        .to_owned();
     (workspace, instance)
 }
 
 async fn assert_repaired(world: &World, workspace: &Workspace) {
     let planned = workspace.plan().await.unwrap().has_changes().planned();
-    assert_eq!(planned.into_iter().collect::<Vec<_>>(), [("inferadb_cluster.demo".to_owned(), "update".to_owned())]);
+    assert_eq!(
+        planned.into_iter().collect::<Vec<_>>(),
+        [("inferadb_cluster.demo".to_owned(), "update".to_owned())]
+    );
     workspace.apply_plan().await.unwrap().succeeds();
     assert_eq!(world.inventory().await.machines().len(), 5);
-    assert_eq!(assertions::node_objects(workspace).await.len(), 5, "Kubernetes nodes of lost machines are deleted");
+    assert_eq!(
+        assertions::node_objects(workspace).await.len(),
+        5,
+        "Kubernetes nodes of lost machines are deleted"
+    );
     workspace.plan().await.unwrap().is_empty_plan();
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
@@ -39,8 +49,11 @@ async fn recreates_a_terminated_worker_with_a_changed_config(kind: Kind) {
     let world = World::start().await;
     let (workspace, instance) = create_cluster(kind, &world).await;
     world.terminate_instance(&instance).await;
-    let patch = "config_patches = [yamlencode({ machine = { sysctls = { \"vm.max_map_count\" = \"262144\" } } })]";
-    let patched = world.cluster().with_cluster(|it| it.extra = patch.to_owned());
+    let patch = "config_patches = [yamlencode({ machine = { sysctls = { \"vm.max_map_count\" = \
+                 \"262144\" } } })]";
+    let patched = world
+        .cluster()
+        .with_cluster(|it| it.extra = patch.to_owned());
     workspace.write("main.tf", &patched.hcl()).unwrap();
     assert_repaired(&world, &workspace).await;
 }
@@ -52,7 +65,12 @@ async fn starts_a_stopped_worker(kind: Kind) {
     world.stop_instance(&instance).await;
     let machines = world.inventory().await.machines();
     assert!(machines.contains(&instance));
-    workspace.plan().await.unwrap().has_changes().warns(&["Start 1 node: general-0"]);
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .has_changes()
+        .warns(&["Start 1 node: general-0"]);
     assert_repaired(&world, &workspace).await;
 }
 
@@ -61,7 +79,9 @@ async fn recreates_a_terminated_control_plane_node(kind: Kind) {
     let world = World::start().await;
     let (workspace, _) = create_cluster(kind, &world).await;
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
-    let instance = cluster["nodes"]["control-plane-1"]["instance_id"].as_str().unwrap();
+    let instance = cluster["nodes"]["control-plane-1"]["instance_id"]
+        .as_str()
+        .unwrap();
     world.terminate_instance(instance).await;
     assert_repaired(&world, &workspace).await;
 }
@@ -72,7 +92,9 @@ async fn recreates_a_terminated_control_plane_node_before_others_reboot(kind: Ki
     let world = World::start().await;
     let (workspace, _) = create_cluster(kind, &world).await;
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
-    let instance = cluster["nodes"]["control-plane-1"]["instance_id"].as_str().unwrap();
+    let instance = cluster["nodes"]["control-plane-1"]["instance_id"]
+        .as_str()
+        .unwrap();
     world.terminate_instance(instance).await;
     let file = "{ path = \"/var/etc/note\", content = \"x\", op = \"create\", permissions = 420 }";
     let patch = format!(
@@ -86,7 +108,9 @@ async fn recreates_a_terminated_control_plane_node_before_others_reboot(kind: Ki
 #[acceptance(every_cloud, slow)]
 async fn recreates_a_deleted_api_load_balancer(kind: Kind) {
     let world = World::start().await;
-    let configuration = world.cluster().with_cluster(|it| it.extra = "credentials_in_state = true".to_owned());
+    let configuration = world
+        .cluster()
+        .with_cluster(|it| it.extra = "credentials_in_state = true".to_owned());
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let machines = world.inventory().await.machines();
@@ -94,13 +118,26 @@ async fn recreates_a_deleted_api_load_balancer(kind: Kind) {
     world.delete_api_load_balancer().await;
 
     let plan = workspace.plan().await.unwrap().has_changes();
-    assert_eq!(plan.planned().into_iter().collect::<Vec<_>>(), [("inferadb_cluster.demo".to_owned(), "update".to_owned())]);
+    assert_eq!(
+        plan.planned().into_iter().collect::<Vec<_>>(),
+        [("inferadb_cluster.demo".to_owned(), "update".to_owned())]
+    );
     workspace.apply_plan().await.unwrap().succeeds();
     let after = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     assert_ne!(before["endpoint"], after["endpoint"]);
     assert_ne!(before["kubeconfig"], after["kubeconfig"]);
-    assert_eq!(world.inventory().await.machines(), machines, "the instances stay the same");
-    assert_eq!(assertions::node_objects_with(after["kubeconfig"].as_str().unwrap()).await.len(), 5, "the new kubeconfig works");
+    assert_eq!(
+        world.inventory().await.machines(),
+        machines,
+        "the instances stay the same"
+    );
+    assert_eq!(
+        assertions::node_objects_with(after["kubeconfig"].as_str().unwrap())
+            .await
+            .len(),
+        5,
+        "the new kubeconfig works"
+    );
     workspace.plan().await.unwrap().is_empty_plan();
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
@@ -110,7 +147,9 @@ async fn recreates_a_deleted_api_load_balancer(kind: Kind) {
 async fn refuses_to_repair_a_lost_quorum_but_allows_a_destroy(kind: Kind) {
     let world = World::start().await;
     let configuration = world.cluster();
-    let protected = configuration.clone().with_cluster(|it| it.extra = "deletion_protection = true".to_owned());
+    let protected = configuration
+        .clone()
+        .with_cluster(|it| it.extra = "deletion_protection = true".to_owned());
     let workspace = world.workspace(kind, &protected);
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
@@ -121,7 +160,11 @@ async fn refuses_to_repair_a_lost_quorum_but_allows_a_destroy(kind: Kind) {
     // Drift that the apply cannot repair either.
     let group = cluster["anchor_id"].as_str().unwrap();
     let tag = "inferadb.com/deletion-protection";
-    assertions::ec2(&world, &format!("delete_tags(Resources=['{group}'], Tags=[{{'Key': '{tag}'}}])")).await;
+    assertions::ec2(
+        &world,
+        &format!("delete_tags(Resources=['{group}'], Tags=[{{'Key': '{tag}'}}])"),
+    )
+    .await;
     let lost = workspace.apply().await.unwrap().fails();
     lost.says(&[
         "has lost its etcd quorum",

@@ -10,13 +10,25 @@ use crate::harness::assertions;
 use crate::harness::world::{Cloud, World};
 
 /// Makes nodes hang, and their status checks fail for this long. Returns their instance IDs.
-pub(super) async fn hang(world: &World, workspace: &Workspace, names: &[&str], minutes: u64) -> BTreeSet<String> {
+pub(super) async fn hang(
+    world: &World,
+    workspace: &Workspace,
+    names: &[&str],
+    minutes: u64,
+) -> BTreeSet<String> {
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
-    let id = |name: &&str| cluster["nodes"][name]["instance_id"].as_str().unwrap().to_owned();
+    let id = |name: &&str| {
+        cluster["nodes"][name]["instance_id"]
+            .as_str()
+            .unwrap()
+            .to_owned()
+    };
     let ids: BTreeSet<String> = names.iter().map(id).collect();
     for id in &ids {
         world.nodes().unwrap().power_off(id);
-        world.aws().set_impaired(id, Some(SystemTime::now() - Duration::from_mins(minutes)));
+        world
+            .aws()
+            .set_impaired(id, Some(SystemTime::now() - Duration::from_mins(minutes)));
     }
     ids
 }
@@ -28,13 +40,30 @@ async fn replaces_an_unhealthy_node(kind: Kind, name: &str) {
     let machines = world.inventory().await.machines();
 
     let hung = hang(&world, &workspace, &[name], 9).await;
-    workspace.plan().await.unwrap().is_empty_plan().warns(&["1 of 5 nodes of cluster `demo` do not respond"]);
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .is_empty_plan()
+        .warns(&["1 of 5 nodes of cluster `demo` do not respond"]);
     hang(&world, &workspace, &[name], 11).await;
-    workspace.plan().await.unwrap().has_changes().warns(&["Replace 1 node (unhealthy", name]);
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .has_changes()
+        .warns(&["Replace 1 node (unhealthy", name]);
     workspace.apply_plan().await.unwrap().succeeds();
 
     let repaired = world.inventory().await.machines();
-    assert_eq!(machines.difference(&repaired).cloned().collect::<BTreeSet<_>>(), hung, "the other nodes stay the same");
+    assert_eq!(
+        machines
+            .difference(&repaired)
+            .cloned()
+            .collect::<BTreeSet<_>>(),
+        hung,
+        "the other nodes stay the same"
+    );
     assert_eq!(repaired.len(), 5);
     assertions::etcd_kept_its_quorum(&world);
     assert_eq!(assertions::node_objects(&workspace).await.len(), 5);
@@ -58,7 +87,18 @@ async fn replaces_nothing_if_several_nodes_are_unhealthy(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &world.cluster());
     workspace.apply().await.unwrap().succeeds();
-    hang(&world, &workspace, &["control-plane-0", "control-plane-2", "general-0", "general-1"], 30).await;
+    hang(
+        &world,
+        &workspace,
+        &[
+            "control-plane-0",
+            "control-plane-2",
+            "general-0",
+            "general-1",
+        ],
+        30,
+    )
+    .await;
     let plan = workspace.plan().await.unwrap().is_empty_plan();
     plan.clone().warns(&[
         "Unhealthy nodes of cluster `demo` are not replaced",
@@ -76,9 +116,22 @@ async fn a_node_that_rebooted_as_a_learner_joins_etcd_again(kind: Kind) {
     workspace.apply().await.unwrap().succeeds();
     let machines = world.inventory().await.machines();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
-    world.nodes().unwrap().strand_learner(cluster["nodes"]["control-plane-1"]["instance_id"].as_str().unwrap()).await;
+    world
+        .nodes()
+        .unwrap()
+        .strand_learner(
+            cluster["nodes"]["control-plane-1"]["instance_id"]
+                .as_str()
+                .unwrap(),
+        )
+        .await;
 
-    workspace.plan().await.unwrap().has_changes().warns(&["Reboot 1 node to join etcd again: control-plane-1"]);
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .has_changes()
+        .warns(&["Reboot 1 node to join etcd again: control-plane-1"]);
     workspace.apply_plan().await.unwrap().succeeds();
     assert_eq!(world.inventory().await.machines(), machines);
     assert!(assertions::cordoned_nodes(&workspace).await.is_empty());
@@ -92,14 +145,25 @@ async fn a_node_that_rebooted_as_a_learner_joins_etcd_again(kind: Kind) {
 #[acceptance(docker, slow)]
 async fn replaces_a_container_that_can_never_vote_in_etcd(kind: Kind) {
     let world = World::start_on(Cloud::Docker).await;
-    let nodes = world.nodes().expect("only simulated nodes can strand a learner");
+    let nodes = world
+        .nodes()
+        .expect("only simulated nodes can strand a learner");
     let workspace = world.workspace(kind, &world.cluster().with_cluster(|it| it.workers = 0));
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
-    let address = cluster["nodes"]["control-plane-1"]["private_ip"].as_str().unwrap();
-    nodes.strand_learner(&world.docker().node_at(address).unwrap()).await;
+    let address = cluster["nodes"]["control-plane-1"]["private_ip"]
+        .as_str()
+        .unwrap();
+    nodes
+        .strand_learner(&world.docker().node_at(address).unwrap())
+        .await;
 
-    workspace.plan().await.unwrap().has_changes().warns(&["Replace 1 node (unhealthy", "control-plane-1"]);
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .has_changes()
+        .warns(&["Replace 1 node (unhealthy", "control-plane-1"]);
     workspace.apply_plan().await.unwrap().succeeds();
     assertions::etcd_kept_its_quorum(&world);
     assertions::one_etcd_cluster(&world).await;
@@ -117,16 +181,32 @@ async fn nodes_that_fail_after_the_plan_are_in_the_next_one(kind: Kind) {
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     let id = |name: &str| cluster["nodes"][name]["instance_id"].as_str().unwrap();
-    let changed = configuration.with_cluster(|it| it.extra = "tags = { team = \"data\" }".to_owned());
+    let changed =
+        configuration.with_cluster(|it| it.extra = "tags = { team = \"data\" }".to_owned());
     workspace.write("main.tf", &changed.hcl()).unwrap();
     workspace.plan().await.unwrap().has_changes();
 
-    world.aws().set_impaired(id("general-0"), Some(SystemTime::now() - Duration::from_mins(11)));
-    assertions::ec2(&world, &format!("terminate_instances(InstanceIds=['{}'])", id("general-1"))).await;
+    world.aws().set_impaired(
+        id("general-0"),
+        Some(SystemTime::now() - Duration::from_mins(11)),
+    );
+    assertions::ec2(
+        &world,
+        &format!("terminate_instances(InstanceIds=['{}'])", id("general-1")),
+    )
+    .await;
     workspace.apply_plan().await.unwrap().succeeds();
     let machines = world.inventory().await.machines();
-    assert!(machines.contains(id("general-0")) && machines.len() == 3, "{machines:?}");
-    workspace.plan().await.unwrap().has_changes().warns(&["Replace 1 node (unhealthy", "general-0"]);
+    assert!(
+        machines.contains(id("general-0")) && machines.len() == 3,
+        "{machines:?}"
+    );
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .has_changes()
+        .warns(&["Replace 1 node (unhealthy", "general-0"]);
     workspace.apply_plan().await.unwrap().succeeds();
     workspace.plan().await.unwrap().is_empty_plan();
     workspace.destroy().await.unwrap().succeeds();
@@ -147,11 +227,19 @@ async fn a_repair_during_an_upgrade_leaves_a_worker_available(kind: Kind) {
     workspace.apply().await.unwrap().succeeds();
     hang(&world, &workspace, &["general-0"], 11).await;
     workspace.write("main.tf", &with("v1.14.1").hcl()).unwrap();
-    workspace.plan().await.unwrap().has_changes().warns(&["Upgrade 2 nodes to Talos v1.14.1", "Replace 1 node (unhealthy"]);
+    workspace.plan().await.unwrap().has_changes().warns(&[
+        "Upgrade 2 nodes to Talos v1.14.1",
+        "Replace 1 node (unhealthy",
+    ]);
     nodes.take_availability();
     workspace.apply_plan().await.unwrap().succeeds();
     let history = nodes.take_availability();
-    assert!(history.iter().all(|moment| moment.available.contains_key("general")), "{history:#?}");
+    assert!(
+        history
+            .iter()
+            .all(|moment| moment.available.contains_key("general")),
+        "{history:#?}"
+    );
     workspace.plan().await.unwrap().is_empty_plan();
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
@@ -160,21 +248,41 @@ async fn a_repair_during_an_upgrade_leaves_a_worker_available(kind: Kind) {
 #[acceptance(any_cloud, slow)]
 async fn replaces_a_node_that_kubernetes_reports_as_unresponsive(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(kind, &world.cluster().with_cluster(|it| it.control_plane = 1));
+    let workspace = world.workspace(
+        kind,
+        &world.cluster().with_cluster(|it| it.control_plane = 1),
+    );
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     let nodes = world.nodes().unwrap();
-    let id = cluster["nodes"]["general-1"]["instance_id"].as_str().unwrap();
-    let name = nodes.with_kubernetes(id, |_, name| name.to_owned()).unwrap();
+    let id = cluster["nodes"]["general-1"]["instance_id"]
+        .as_str()
+        .unwrap();
+    let name = nodes
+        .with_kubernetes(id, |_, name| name.to_owned())
+        .unwrap();
     nodes.power_off(id);
 
     assertions::report_unresponsive(&workspace, &name, 9).await;
-    workspace.plan().await.unwrap().is_empty_plan().warns(&["1 of 3 nodes of cluster `demo` do not respond"]);
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .is_empty_plan()
+        .warns(&["1 of 3 nodes of cluster `demo` do not respond"]);
     assertions::report_unresponsive(&workspace, &name, 11).await;
-    workspace.plan().await.unwrap().has_changes().warns(&["Replace 1 node (unhealthy", "general-1"]);
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .has_changes()
+        .warns(&["Replace 1 node (unhealthy", "general-1"]);
     workspace.apply_plan().await.unwrap().succeeds();
     let repaired = world.inventory().await.machines();
-    assert!(!repaired.contains(id) && repaired.len() == 3, "{repaired:?}");
+    assert!(
+        !repaired.contains(id) && repaired.len() == 3,
+        "{repaired:?}"
+    );
     assert_eq!(assertions::node_objects(&workspace).await.len(), 3);
     workspace.plan().await.unwrap().is_empty_plan();
     workspace.destroy().await.unwrap().succeeds();

@@ -15,15 +15,27 @@ use crate::harness::world::{World, was_applied};
 /// Returns an attribute of each node.
 pub(super) fn each(cluster: &Json, attribute: &str) -> BTreeMap<String, String> {
     let nodes = cluster["nodes"].as_object().unwrap();
-    nodes.iter().map(|(name, node)| (name.clone(), node[attribute].as_str().unwrap().to_owned())).collect()
+    nodes
+        .iter()
+        .map(|(name, node)| (name.clone(), node[attribute].as_str().unwrap().to_owned()))
+        .collect()
 }
 
 /// Asserts that the cluster is healthy and has no other machines than its nodes.
 pub(super) async fn is_complete(world: &World, workspace: &Workspace) {
     let instances = each(&cluster(workspace).await, "instance_id");
-    assert_eq!(world.inventory().await.machines(), instances.values().cloned().collect());
-    assert_eq!(assertions::node_objects(workspace).await.len(), instances.len());
-    assert_eq!(assertions::cordoned_nodes(workspace).await, Vec::<String>::new());
+    assert_eq!(
+        world.inventory().await.machines(),
+        instances.values().cloned().collect()
+    );
+    assert_eq!(
+        assertions::node_objects(workspace).await.len(),
+        instances.len()
+    );
+    assert_eq!(
+        assertions::cordoned_nodes(workspace).await,
+        Vec::<String>::new()
+    );
     world.assert_valid_nodes();
     assertions::etcd_kept_its_quorum(world);
     workspace.plan().await.unwrap().is_empty_plan();
@@ -34,9 +46,16 @@ pub(super) fn surge(calls: &[Call], before: usize) -> usize {
     let mut existing = before;
     let mut most = before;
     for call in calls.iter().filter(|call| was_applied(call)) {
-        if ["RunInstances", "POST /v2/droplets", "instances.insert"].contains(&call.action.as_str()) {
+        if ["RunInstances", "POST /v2/droplets", "instances.insert"].contains(&call.action.as_str())
+        {
             existing += 1;
-        } else if ["TerminateInstances", "DELETE /v2/droplets/{droplet_id}", "instances.delete"].contains(&call.action.as_str()) {
+        } else if [
+            "TerminateInstances",
+            "DELETE /v2/droplets/{droplet_id}",
+            "instances.delete",
+        ]
+        .contains(&call.action.as_str())
+        {
             existing -= 1;
         }
         most = most.max(existing);
@@ -46,16 +65,23 @@ pub(super) fn surge(calls: &[Call], before: usize) -> usize {
 
 async fn replaces_nodes_for_another_machine_type(kind: Kind, control_plane: u32) {
     let world = World::start().await;
-    let before = world.cluster().with_cluster(|it| it.control_plane = control_plane);
+    let before = world
+        .cluster()
+        .with_cluster(|it| it.control_plane = control_plane);
     let workspace = world.workspace(kind, &before);
     workspace.apply().await.unwrap().succeeds();
     let old = cluster(&workspace).await;
 
-    let after = before.with_cluster(|it| (it.control_plane_type, it.worker_type) = ("large".to_owned(), "medium".to_owned()));
+    let after = before.with_cluster(|it| {
+        (it.control_plane_type, it.worker_type) = ("large".to_owned(), "medium".to_owned())
+    });
     workspace.write("main.tf", &after.hcl()).unwrap();
     let plan = workspace.plan().await.unwrap().has_changes();
     plan.warns(&[
-        &format!("Replace {} nodes (create replacement and then destroy)", control_plane + 2),
+        &format!(
+            "Replace {} nodes (create replacement and then destroy)",
+            control_plane + 2
+        ),
         "control-plane-0",
         "general-1",
     ]);
@@ -63,11 +89,31 @@ async fn replaces_nodes_for_another_machine_type(kind: Kind, control_plane: u32)
     workspace.apply_plan().await.unwrap().succeeds();
 
     let new = cluster(&workspace).await;
-    assert_eq!(each(&new, "instance_id").keys().collect::<Vec<_>>(), each(&old, "instance_id").keys().collect::<Vec<_>>());
-    assert!(each(&new, "instance_id").iter().all(|(name, id)| each(&old, "instance_id")[name] != *id), "all instances are new");
-    assert_eq!(each(&new, "machine_type")["control-plane-0"], each(&old, "machine_type")["general-0"]);
-    assert_eq!(each(&new, "machine_type")["general-1"], each(&old, "machine_type")["control-plane-0"]);
-    assert_eq!(surge(&world.ledger().calls_after(newest), old["nodes"].as_object().unwrap().len()), 1);
+    assert_eq!(
+        each(&new, "instance_id").keys().collect::<Vec<_>>(),
+        each(&old, "instance_id").keys().collect::<Vec<_>>()
+    );
+    assert!(
+        each(&new, "instance_id")
+            .iter()
+            .all(|(name, id)| each(&old, "instance_id")[name] != *id),
+        "all instances are new"
+    );
+    assert_eq!(
+        each(&new, "machine_type")["control-plane-0"],
+        each(&old, "machine_type")["general-0"]
+    );
+    assert_eq!(
+        each(&new, "machine_type")["general-1"],
+        each(&old, "machine_type")["control-plane-0"]
+    );
+    assert_eq!(
+        surge(
+            &world.ledger().calls_after(newest),
+            old["nodes"].as_object().unwrap().len()
+        ),
+        1
+    );
     is_complete(&world, &workspace).await;
     assertions::valid_configs(&world);
     workspace.destroy().await.unwrap().succeeds();
@@ -102,12 +148,28 @@ async fn a_quota_in_the_middle_of_a_surge_stops_the_replacement(kind: Kind) {
 
     // One of the two new nodes is allowed.
     world.aws().set_instance_quota(Some(old.len() + 1));
-    workspace.write("main.tf", &surging_pool(&world, "medium").hcl()).unwrap();
-    workspace.apply().await.unwrap().fails().says(&["Cannot create node `fast-", "quota", "The next apply resumes"]);
+    workspace
+        .write("main.tf", &surging_pool(&world, "medium").hcl())
+        .unwrap();
+    workspace.apply().await.unwrap().fails().says(&[
+        "Cannot create node `fast-",
+        "quota",
+        "The next apply resumes",
+    ]);
     let between = each(&cluster(&workspace).await, "instance_id");
     assert_eq!(between.len(), old.len());
-    assert_eq!(between.iter().filter(|(name, id)| old[*name] != **id).count(), 1, "one node was replaced: {old:?}, {between:?}");
-    assert_eq!(assertions::cordoned_nodes(&workspace).await, Vec::<String>::new());
+    assert_eq!(
+        between
+            .iter()
+            .filter(|(name, id)| old[*name] != **id)
+            .count(),
+        1,
+        "one node was replaced: {old:?}, {between:?}"
+    );
+    assert_eq!(
+        assertions::cordoned_nodes(&workspace).await,
+        Vec::<String>::new()
+    );
 
     world.aws().set_instance_quota(None);
     let newest = world.ledger().newest();
@@ -132,7 +194,9 @@ async fn resumes_after_kills_while_nodes_are_replaced(kind: Kind) {
     let types = ["medium", "large"];
     let workspace = world.workspace(kind, &with_type(types[0]));
     workspace.apply().await.unwrap().succeeds();
-    workspace.write("main.tf", &with_type(types[1]).hcl()).unwrap();
+    workspace
+        .write("main.tf", &with_type(types[1]).hcl())
+        .unwrap();
     workspace.plan().await.unwrap().has_changes();
     let before = world.ledger().newest();
     workspace.apply_plan().await.unwrap().succeeds();
@@ -140,22 +204,48 @@ async fn resumes_after_kills_while_nodes_are_replaced(kind: Kind) {
 
     let mut kills = 0;
     for point in 0..POINTS {
-        workspace.write("main.tf", &with_type(types[point % 2]).hcl()).unwrap();
+        workspace
+            .write("main.tf", &with_type(types[point % 2]).hcl())
+            .unwrap();
         workspace.plan().await.unwrap().has_changes();
-        let signal = if point % 2 == 0 { Signal::KillTerraform } else { Signal::KillProvider };
-        kills += usize::from(world.kill_planned_apply_in_part(&workspace, signal, (point, POINTS), requests).await);
+        let signal = if point % 2 == 0 {
+            Signal::KillTerraform
+        } else {
+            Signal::KillProvider
+        };
+        kills += usize::from(
+            world
+                .kill_planned_apply_in_part(&workspace, signal, (point, POINTS), requests)
+                .await,
+        );
         workspace.apply().await.unwrap().succeeds();
         is_complete(&world, &workspace).await;
     }
-    assert!(kills > POINTS / 2, "only {kills} of {POINTS} applies were killed");
+    assert!(
+        kills > POINTS / 2,
+        "only {kills} of {POINTS} applies were killed"
+    );
 
     // The interrupted replacement is undone if the configuration is.
-    workspace.write("main.tf", &with_type(types[0]).hcl()).unwrap();
+    workspace
+        .write("main.tf", &with_type(types[0]).hcl())
+        .unwrap();
     workspace.plan().await.unwrap().has_changes();
     let machines = world.inventory().await.machines();
-    assert!(world.kill_planned_apply_at(&workspace, Signal::KillProvider, Matcher::cloud("ec2", "RunInstances")).await.is_some());
+    assert!(
+        world
+            .kill_planned_apply_at(
+                &workspace,
+                Signal::KillProvider,
+                Matcher::cloud("ec2", "RunInstances")
+            )
+            .await
+            .is_some()
+    );
     assert_eq!(world.inventory().await.machines().len(), machines.len() + 1);
-    workspace.write("main.tf", &with_type(types[1]).hcl()).unwrap();
+    workspace
+        .write("main.tf", &with_type(types[1]).hcl())
+        .unwrap();
     workspace.plan().await.unwrap().has_changes();
     workspace.apply_plan().await.unwrap().succeeds();
     assert_eq!(world.inventory().await.machines(), machines);
@@ -173,31 +263,64 @@ async fn replaces_the_nodes_of_a_removed_zone_and_changes_taints_in_place(kind: 
             it.extra = format!("worker_pool {{\n name = \"edge\"\n count = 2\n machine_type = \"small\"\n {extra}\n }}");
         })
     };
-    let workspace = world.workspace(kind, &pool("zones = [\"us-east-1a\", \"us-east-1b\"]\n taints = [\"a=b:NoSchedule\"]"));
+    let workspace = world.workspace(
+        kind,
+        &pool("zones = [\"us-east-1a\", \"us-east-1b\"]\n taints = [\"a=b:NoSchedule\"]"),
+    );
     workspace.apply().await.unwrap().succeeds();
     let old = each(&cluster(&workspace).await, "instance_id");
-    world.nodes().unwrap().with_kubernetes(&old["edge-0"], |kubernetes, _| {
-        kubernetes.add_volume("pv-a", "data-0", "us-east-1a");
-        kubernetes.add_volume("pv-b", "data-1", "us-east-1b");
-    });
-    workspace.write("main.tf", &pool("zones = [\"us-east-1a\"]\n taints = [\"a=b:NoSchedule\"]").hcl()).unwrap();
+    world
+        .nodes()
+        .unwrap()
+        .with_kubernetes(&old["edge-0"], |kubernetes, _| {
+            kubernetes.add_volume("pv-a", "data-0", "us-east-1a");
+            kubernetes.add_volume("pv-b", "data-1", "us-east-1b");
+        });
+    workspace
+        .write(
+            "main.tf",
+            &pool("zones = [\"us-east-1a\"]\n taints = [\"a=b:NoSchedule\"]").hcl(),
+        )
+        .unwrap();
     let plan = workspace.plan().await.unwrap().fails();
     plan.says(&["Volumes still exist in `us-east-1b`", "- `default/data-1`"]);
     assertions::delete_kubernetes_object(&workspace, "/api/v1/persistentvolumes/pv-b").await;
-    workspace.plan().await.unwrap().has_changes().warns(&["Replace 1 node (create replacement and then destroy)", "edge-1"]);
+    workspace.plan().await.unwrap().has_changes().warns(&[
+        "Replace 1 node (create replacement and then destroy)",
+        "edge-1",
+    ]);
     workspace.apply_plan().await.unwrap().succeeds();
     let moved = cluster(&workspace).await;
     assert_eq!(each(&moved, "zone")["edge-1"], "us-east-1a");
     assert_eq!(each(&moved, "instance_id")["edge-0"], old["edge-0"]);
     is_complete(&world, &workspace).await;
 
-    workspace.write("main.tf", &pool("zones = [\"us-east-1a\"]\n taints = [\"c:NoSchedule\"]").hcl()).unwrap();
+    workspace
+        .write(
+            "main.tf",
+            &pool("zones = [\"us-east-1a\"]\n taints = [\"c:NoSchedule\"]").hcl(),
+        )
+        .unwrap();
     workspace.plan().await.unwrap().has_changes();
     workspace.apply_plan().await.unwrap().succeeds();
-    assert_eq!(each(&cluster(&workspace).await, "instance_id"), each(&moved, "instance_id"), "the nodes stay the same");
+    assert_eq!(
+        each(&cluster(&workspace).await, "instance_id"),
+        each(&moved, "instance_id"),
+        "the nodes stay the same"
+    );
     let taints = assertions::taints(&workspace).await;
-    assert_eq!(taints.iter().filter(|taint| taint.as_str() == "c:NoSchedule").count(), 2, "{taints:?}");
-    assert!(!taints.iter().any(|taint| taint.starts_with("a=")), "{taints:?}");
+    assert_eq!(
+        taints
+            .iter()
+            .filter(|taint| taint.as_str() == "c:NoSchedule")
+            .count(),
+        2,
+        "{taints:?}"
+    );
+    assert!(
+        !taints.iter().any(|taint| taint.starts_with("a=")),
+        "{taints:?}"
+    );
     is_complete(&world, &workspace).await;
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;

@@ -10,21 +10,35 @@ use crate::harness::signals::Signal;
 use crate::harness::world::{Cloud, World, was_applied};
 
 fn with_control_plane(world: &World, count: u32) -> Configuration {
-    world.cluster().with_cluster(|it| (it.control_plane, it.workers) = (count, 1))
+    world
+        .cluster()
+        .with_cluster(|it| (it.control_plane, it.workers) = (count, 1))
 }
 
 /// Asserts that the cluster has this many control-plane nodes, is healthy, and was so all the time.
 async fn has_control_plane(world: &World, workspace: &Workspace, count: usize) {
     let cluster = cluster(workspace).await;
     let nodes = cluster["nodes"].as_object().unwrap();
-    let expected: Vec<String> = (0..count).map(|index| format!("control-plane-{index}")).collect();
+    let expected: Vec<String> = (0..count)
+        .map(|index| format!("control-plane-{index}"))
+        .collect();
     assert_eq!(
-        nodes.keys().filter(|name| name.starts_with("control-plane-")).collect::<Vec<_>>(),
+        nodes
+            .keys()
+            .filter(|name| name.starts_with("control-plane-"))
+            .collect::<Vec<_>>(),
         expected.iter().collect::<Vec<_>>()
     );
     assert_eq!(world.inventory().await.machines().len(), count + 1);
-    assert_eq!(assertions::node_objects(workspace).await.len(), count + 1, "the deleted nodes are gone from Kubernetes");
-    assert_eq!(assertions::cordoned_nodes(workspace).await, Vec::<String>::new());
+    assert_eq!(
+        assertions::node_objects(workspace).await.len(),
+        count + 1,
+        "the deleted nodes are gone from Kubernetes"
+    );
+    assert_eq!(
+        assertions::cordoned_nodes(workspace).await,
+        Vec::<String>::new()
+    );
     assertions::one_etcd_cluster(world).await;
     assertions::etcd_kept_its_quorum(world);
     workspace.plan().await.unwrap().is_empty_plan();
@@ -36,12 +50,18 @@ async fn resizes_the_control_plane(kind: Kind, cloud: Cloud) {
     workspace.apply().await.unwrap().succeeds();
     let first = world.inventory().await.machines();
     for count in [3, 5, 3, 1] {
-        workspace.write("main.tf", &with_control_plane(&world, count).hcl()).unwrap();
+        workspace
+            .write("main.tf", &with_control_plane(&world, count).hcl())
+            .unwrap();
         workspace.plan().await.unwrap().has_changes();
         workspace.apply_plan().await.unwrap().succeeds();
         has_control_plane(&world, &workspace, count as usize).await;
     }
-    assert_eq!(world.inventory().await.machines(), first, "the first nodes stay the same");
+    assert_eq!(
+        world.inventory().await.machines(),
+        first,
+        "the first nodes stay the same"
+    );
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
 }
@@ -63,16 +83,30 @@ async fn new_control_plane_nodes_join_after_an_outage_of_the_registries(kind: Ki
     let mut workspace = world.workspace(kind, &with_control_plane(&world, 1));
     workspace.set("TF_LOG_PROVIDER", "INFO");
     let created = workspace.apply().await.unwrap().succeeds();
-    let has_logged_errors = created.stderr.contains("[ERROR] provider.terraform-provider-inferadb");
-    assert!(!has_logged_errors, "an API that is still starting is no error: {}", created.stderr);
+    let has_logged_errors = created
+        .stderr
+        .contains("[ERROR] provider.terraform-provider-inferadb");
+    assert!(
+        !has_logged_errors,
+        "an API that is still starting is no error: {}",
+        created.stderr
+    );
 
     let nodes = world.nodes().unwrap().clone();
     nodes.set_kubelet_image(false);
     nodes.set_images(API_SERVER, false);
     let registry = nodes.clone();
-    world.ledger().on_answer(Matcher::talos("ServiceStart"), false, move |_| async move { registry.set_kubelet_image(true) });
-    workspace.write("main.tf", &with_control_plane(&world, 3).hcl()).unwrap();
-    let mut run = workspace.start(&["apply", "-json", "-auto-approve"]).unwrap();
+    world
+        .ledger()
+        .on_answer(Matcher::talos("ServiceStart"), false, move |_| async move {
+            registry.set_kubelet_image(true)
+        });
+    workspace
+        .write("main.tf", &with_control_plane(&world, 3).hcl())
+        .unwrap();
+    let mut run = workspace
+        .start(&["apply", "-json", "-auto-approve"])
+        .unwrap();
     let mut log = run.log().unwrap();
     // The image is back once the provider has said what is missing.
     tokio::spawn(async move {
@@ -105,19 +139,35 @@ fn removal_step(call: &Call) -> Option<&'static str> {
 async fn control_plane_nodes_leave_one_at_a_time_and_in_order(kind: Kind) {
     let world = World::start().await;
     // A cloud controller could delete the Node object before the provider does.
-    let with = |count| with_control_plane(&world, count).with_cluster(|it| it.extra += "cloud_integration = false");
+    let with = |count| {
+        with_control_plane(&world, count).with_cluster(|it| it.extra += "cloud_integration = false")
+    };
     let workspace = world.workspace(kind, &with(3));
     workspace.apply().await.unwrap().succeeds();
     workspace.write("main.tf", &with(1).hcl()).unwrap();
     let plan = workspace.plan().await.unwrap().has_changes();
-    plan.warns(&["Drain and delete 2 nodes", "control-plane-1, control-plane-2"]);
+    plan.warns(&[
+        "Drain and delete 2 nodes",
+        "control-plane-1, control-plane-2",
+    ]);
     let before = world.ledger().newest();
     workspace.apply_plan().await.unwrap().succeeds();
     let calls = world.ledger().calls_after(before);
-    let mut steps: Vec<&str> = calls.iter().filter(|call| was_applied(call)).filter_map(removal_step).collect();
+    let mut steps: Vec<&str> = calls
+        .iter()
+        .filter(|call| was_applied(call))
+        .filter_map(removal_step)
+        .collect();
     // There is a target group for each port.
     steps.dedup();
-    let of_a_node = ["cordon", "leave the load balancer", "move leadership", "leave etcd", "terminate", "delete the Node object"];
+    let of_a_node = [
+        "cordon",
+        "leave the load balancer",
+        "move leadership",
+        "leave etcd",
+        "terminate",
+        "delete the Node object",
+    ];
     assert_eq!(steps, of_a_node.repeat(2));
     has_control_plane(&world, &workspace, 1).await;
     workspace.destroy().await.unwrap().succeeds();
@@ -128,7 +178,11 @@ async fn control_plane_nodes_leave_one_at_a_time_and_in_order(kind: Kind) {
 fn different_requests(calls: &[Call]) -> Vec<Matcher> {
     let mut matchers = Vec::new();
     for call in calls {
-        let matcher = Matcher { plane: Some(call.plane), action: Some(call.action.clone()), ..Matcher::default() };
+        let matcher = Matcher {
+            plane: Some(call.plane),
+            action: Some(call.action.clone()),
+            ..Matcher::default()
+        };
         let matcher = match call.detail["resource"].as_str() {
             Some(resource) => matcher.with("resource", resource),
             None => matcher,
@@ -152,14 +206,18 @@ async fn resumes_after_a_kill_at_any_request_while_control_plane_nodes_leave(kin
     const KILLS_PER_CLUSTER: usize = 14;
     let requests = different_requests(&kill_while_shrinking(kind, Vec::new(), 0).await);
     eprintln!("{} different requests", requests.len());
-    let requests: Vec<Matcher> = requests.into_iter().skip(kind as usize).step_by(2).collect();
+    let requests: Vec<Matcher> = requests
+        .into_iter()
+        .skip(kind as usize)
+        .step_by(2)
+        .collect();
     for part in requests.chunks(KILLS_PER_CLUSTER) {
         kill_while_shrinking(kind, part.to_vec(), part.len()).await;
     }
 }
 
-/// Shrinks the control plane of a new cluster, and returns the calls of that apply. Then repeats it with this many kills: at
-/// `requests`, or at even distances if there are none.
+/// Shrinks the control plane of a new cluster, and returns the calls of that apply. Then repeats it
+/// with this many kills: at `requests`, or at even distances if there are none.
 async fn kill_while_shrinking(kind: Kind, requests: Vec<Matcher>, points: usize) -> Vec<Call> {
     let world = World::start().await;
     let three = with_control_plane(&world, 3);
@@ -182,21 +240,38 @@ async fn kill_while_shrinking(kind: Kind, requests: Vec<Matcher>, points: usize)
         has_control_plane(&world, &workspace, 3).await;
         workspace.write("main.tf", &one.hcl()).unwrap();
         workspace.plan().await.unwrap().has_changes();
-        let signal = if point % 2 == 0 { Signal::KillProvider } else { Signal::KillTerraform };
+        let signal = if point % 2 == 0 {
+            Signal::KillProvider
+        } else {
+            Signal::KillTerraform
+        };
         let killed = match requests.get(point) {
             Some(request) => {
                 eprintln!("{signal:?} at {request:?}");
-                world.kill_planned_apply_at(&workspace, signal, request.clone()).await.is_some()
+                world
+                    .kill_planned_apply_at(&workspace, signal, request.clone())
+                    .await
+                    .is_some()
             }
-            None => world.kill_planned_apply_in_part(&workspace, signal, (point, points), calls.len()).await,
+            None => {
+                world
+                    .kill_planned_apply_in_part(&workspace, signal, (point, points), calls.len())
+                    .await
+            }
         };
         kills += usize::from(killed);
         workspace.apply().await.unwrap().succeeds();
         has_control_plane(&world, &workspace, 1).await;
         let nodes = world.nodes().unwrap();
-        assert!(remaining.iter().all(|id| nodes.boots(id) == 1), "a node that stays was rebooted");
+        assert!(
+            remaining.iter().all(|id| nodes.boots(id) == 1),
+            "a node that stays was rebooted"
+        );
     }
-    assert!(points == 0 || kills > points / 2, "only {kills} of {points} applies were killed");
+    assert!(
+        points == 0 || kills > points / 2,
+        "only {kills} of {points} applies were killed"
+    );
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
     calls

@@ -1,4 +1,5 @@
-//! Replacements with `create_before_destroy`. Terraform also treats a resource so if one that depends on it has this setting.
+//! Replacements with `create_before_destroy`. Terraform also treats a resource so if one that
+//! depends on it has this setting.
 
 use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
@@ -14,24 +15,61 @@ fn with_dependent(configuration: &Configuration, attribute: &str) -> String {
     configuration.hcl() + &dependent
 }
 
-/// Applies a change that replaces the resource, which cannot exist twice. The existing one stays the current object of the state.
-async fn keeps_the_existing_one(kind: Kind, address: &str, attribute: &str, change: impl Fn(&World) -> [Configuration; 2]) {
+/// Applies a change that replaces the resource, which cannot exist twice. The existing one stays
+/// the current object of the state.
+async fn keeps_the_existing_one(
+    kind: Kind,
+    address: &str,
+    attribute: &str,
+    change: impl Fn(&World) -> [Configuration; 2],
+) {
     let world = World::start().await;
     let [before, after] = change(&world);
     let workspace = world.workspace(kind, &before);
-    workspace.write("main.tf", &with_dependent(&before, &format!("{address}.{attribute}"))).unwrap();
+    workspace
+        .write(
+            "main.tf",
+            &with_dependent(&before, &format!("{address}.{attribute}")),
+        )
+        .unwrap();
     workspace.apply().await.unwrap().succeeds();
     let existing = world.inventory().await;
 
-    workspace.write("main.tf", &with_dependent(&after, &format!("{address}.{attribute}"))).unwrap();
-    workspace.apply().await.unwrap().fails().says(&["already exists", "create_before_destroy"]);
-    let state: Json =
-        serde_json::from_str(&std::fs::read_to_string(workspace.path().join("terraform.tfstate")).unwrap()).unwrap();
-    let instances = state["resources"].as_array().unwrap().iter().flat_map(|resource| resource["instances"].as_array().unwrap());
-    assert!(instances.clone().all(|instance| instance.get("deposed").is_none()), "{state}");
+    workspace
+        .write(
+            "main.tf",
+            &with_dependent(&after, &format!("{address}.{attribute}")),
+        )
+        .unwrap();
+    workspace
+        .apply()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["already exists", "create_before_destroy"]);
+    let state: Json = serde_json::from_str(
+        &std::fs::read_to_string(workspace.path().join("terraform.tfstate")).unwrap(),
+    )
+    .unwrap();
+    let instances = state["resources"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .flat_map(|resource| resource["instances"].as_array().unwrap());
+    assert!(
+        instances
+            .clone()
+            .all(|instance| instance.get("deposed").is_none()),
+        "{state}"
+    );
     assert_eq!(world.inventory().await.counts(), existing.counts());
 
-    workspace.write("main.tf", &with_dependent(&before, &format!("{address}.{attribute}"))).unwrap();
+    workspace
+        .write(
+            "main.tf",
+            &with_dependent(&before, &format!("{address}.{attribute}")),
+        )
+        .unwrap();
     workspace.plan().await.unwrap().is_empty_plan();
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
@@ -44,7 +82,9 @@ async fn a_cluster_that_cannot_exist_twice_stays(kind: Kind) {
             it.control_plane = 1;
             it.workers = 0;
         });
-        let other_pods = configuration.clone().with_cluster(|it| it.extra = "pod_cidr = \"10.32.0.0/16\"".to_owned());
+        let other_pods = configuration
+            .clone()
+            .with_cluster(|it| it.extra = "pod_cidr = \"10.32.0.0/16\"".to_owned());
         [configuration, other_pods]
     })
     .await;
@@ -53,8 +93,15 @@ async fn a_cluster_that_cannot_exist_twice_stays(kind: Kind) {
 #[acceptance]
 async fn a_region_that_cannot_exist_twice_stays(kind: Kind) {
     keeps_the_existing_one(kind, "inferadb_region.nyc1", "network_id", |world| {
-        let zones = |zones: &str| world.region().with(|it| it.region_extra = format!("zones = [{zones}]"));
-        [zones("\"us-east-1a\""), zones("\"us-east-1a\", \"us-east-1b\"")]
+        let zones = |zones: &str| {
+            world
+                .region()
+                .with(|it| it.region_extra = format!("zones = [{zones}]"))
+        };
+        [
+            zones("\"us-east-1a\""),
+            zones("\"us-east-1a\", \"us-east-1b\""),
+        ]
     })
     .await;
 }

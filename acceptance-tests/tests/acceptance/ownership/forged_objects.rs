@@ -1,6 +1,7 @@
 //! Objects with the tags or the name of the provider's are not trusted, adopted or deleted.
 //!
-//! The policies of nodes deny the provider's tags. These tests forge them anyway, as a node with another policy could.
+//! The policies of nodes deny the provider's tags. These tests forge them anyway, as a node with
+//! another policy could.
 
 use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Outcome, Workspace};
@@ -9,7 +10,8 @@ use crate::harness::assertions::{cluster, credentials};
 use crate::harness::configuration::Configuration;
 use crate::harness::world::World;
 
-/// Defines `forge`, which creates a security group in another network. It has the tags of `real`, and sorts before it.
+/// Defines `forge`, which creates a security group in another network. It has the tags of `real`,
+/// and sorts before it.
 const FORGE: &str = r#"
 ec2 = boto3.client("ec2")
 tags = lambda it: {tag["Key"]: tag["Value"] for tag in it.get("Tags", [])}
@@ -22,24 +24,33 @@ def forge(name, real, changes={}):
     print(ec2.create_security_group(GroupName=name, Description="x", VpcId=other, TagSpecifications=specifications)["GroupId"])
     time.sleep(0.3)
 "#;
-const CLUSTER: &str = "data \"inferadb_cluster\" \"demo\" {\n  id = \"test/aws/us-east-1/nyc1/demo\"\n}\n";
+const CLUSTER: &str =
+    "data \"inferadb_cluster\" \"demo\" {\n  id = \"test/aws/us-east-1/nyc1/demo\"\n}\n";
 const REGION: &str = "data \"inferadb_region\" \"nyc1\" {\n  id = \"test/aws/us-east-1/nyc1\"\n}\n";
 
 fn one_node(world: &World) -> Configuration {
-    world.cluster().with_cluster(|it| (it.control_plane, it.workers) = (1, 0))
+    world
+        .cluster()
+        .with_cluster(|it| (it.control_plane, it.workers) = (1, 0))
 }
 
 /// Applies a configuration that has only a data source.
 async fn read(world: &World, kind: Kind, data_source: &str) -> (Workspace, Outcome) {
     let reader = world.workspace(kind, &world.region());
     let hcl = world.region().hcl();
-    reader.write("main.tf", &format!("{}{data_source}", &hcl[..hcl.find("resource ").unwrap()])).unwrap();
+    reader
+        .write(
+            "main.tf",
+            &format!("{}{data_source}", &hcl[..hcl.find("resource ").unwrap()]),
+        )
+        .unwrap();
     let outcome = reader.apply().await.unwrap();
     (reader, outcome)
 }
 
 async fn delete_groups(world: &World, ids: &str) {
-    let script = format!("for id in {ids:?}.split(): boto3.client('ec2').delete_security_group(GroupId=id)");
+    let script =
+        format!("for id in {ids:?}.split(): boto3.client('ec2').delete_security_group(GroupId=id)");
     world.run_boto3(&script).await;
 }
 
@@ -59,16 +70,29 @@ forge("inferadb test-nyc1-next nodes", real, {"inferadb.com/name": "next", "infe
     workspace.plan().await.unwrap().is_empty_plan();
     let (reader, outcome) = read(&world, kind, CLUSTER).await;
     outcome.succeeds();
-    let found = reader.attributes("data.inferadb_cluster.demo").await.unwrap();
+    let found = reader
+        .attributes("data.inferadb_cluster.demo")
+        .await
+        .unwrap();
     for attribute in ["anchor_id", "oidc_provider_id", "endpoint"] {
         assert_eq!(found[attribute], created[attribute], "{attribute}");
     }
-    assert!(credentials(&workspace, "kubeconfig").await.contains(created["endpoint"].as_str().unwrap()));
+    assert!(
+        credentials(&workspace, "kubeconfig")
+            .await
+            .contains(created["endpoint"].as_str().unwrap())
+    );
 
-    let renamed = one_node(&world).hcl().replace("name               = \"demo\"", "name = \"next\"");
+    let renamed = one_node(&world)
+        .hcl()
+        .replace("name               = \"demo\"", "name = \"next\"");
     workspace.write("main.tf", &renamed).unwrap();
     let plan = workspace.plan().await.unwrap().has_changes();
-    assert!(!plan.report().contains("resumes the creation"), "{}", plan.report());
+    assert!(
+        !plan.report().contains("resumes the creation"),
+        "{}",
+        plan.report()
+    );
 
     workspace.destroy().await.unwrap().succeeds();
     // Fails if the destroy has deleted them.
@@ -82,15 +106,26 @@ async fn a_second_anchor_of_a_region_is_never_used(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &world.region());
     workspace.apply().await.unwrap().succeeds();
-    let forged = world.run_boto3(&format!("{FORGE}forge('inferadb test-nyc1 ingress', vpc)")).await;
+    let forged = world
+        .run_boto3(&format!("{FORGE}forge('inferadb test-nyc1 ingress', vpc)"))
+        .await;
 
     workspace.plan().await.unwrap().is_empty_plan();
     for data_source in [REGION, CLUSTER] {
-        read(&world, kind, data_source).await.1.fails().says(&["`inferadb_region` `nyc1` exists more than once", &forged]);
+        read(&world, kind, data_source)
+            .await
+            .1
+            .fails()
+            .says(&["`inferadb_region` `nyc1` exists more than once", &forged]);
     }
     let before = world.ledger().newest();
     workspace.write("main.tf", &one_node(&world).hcl()).unwrap();
-    workspace.apply().await.unwrap().fails().says(&["exists more than once"]);
+    workspace
+        .apply()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["exists more than once"]);
     world.assert_unchanged_since(before);
 
     workspace.write("main.tf", &world.region().hcl()).unwrap();
@@ -121,11 +156,31 @@ print(balancer["LoadBalancerArn"], group["TargetGroupArn"])
     let arns = world.run_boto3(SQUAT).await;
     let (balancer, group) = arns.split_once(' ').unwrap();
 
-    workspace.apply().await.unwrap().fails().says(&[group, "does not belong to this resource"]);
-    assert!(workspace.attributes("inferadb_region.nyc1").await.unwrap()["ingress_address"].is_null());
-    world.run_boto3(&format!("boto3.client('elbv2').delete_target_group(TargetGroupArn='{group}')")).await;
-    workspace.apply().await.unwrap().fails().says(&[balancer, "does not belong to this resource"]);
-    world.run_boto3(&format!("boto3.client('elbv2').delete_load_balancer(LoadBalancerArn='{balancer}')")).await;
+    workspace
+        .apply()
+        .await
+        .unwrap()
+        .fails()
+        .says(&[group, "does not belong to this resource"]);
+    assert!(
+        workspace.attributes("inferadb_region.nyc1").await.unwrap()["ingress_address"].is_null()
+    );
+    world
+        .run_boto3(&format!(
+            "boto3.client('elbv2').delete_target_group(TargetGroupArn='{group}')"
+        ))
+        .await;
+    workspace
+        .apply()
+        .await
+        .unwrap()
+        .fails()
+        .says(&[balancer, "does not belong to this resource"]);
+    world
+        .run_boto3(&format!(
+            "boto3.client('elbv2').delete_load_balancer(LoadBalancerArn='{balancer}')"
+        ))
+        .await;
     workspace.apply().await.unwrap().succeeds();
     workspace.plan().await.unwrap().is_empty_plan();
 }

@@ -68,29 +68,64 @@ async fn imports_scales_and_destroys(kind: Kind) {
     second.plan().await.unwrap().is_empty_plan();
     world.assert_unchanged_since(before);
     let imported = second.attributes("inferadb_cluster.demo").await.unwrap();
-    for attribute in
-        ["id", "ownership_id", "config_contract", "credentials_in_state", "endpoint", "nodes", "pod_cidr", "tags", "tags_all"]
-    {
+    for attribute in [
+        "id",
+        "ownership_id",
+        "config_contract",
+        "credentials_in_state",
+        "endpoint",
+        "nodes",
+        "pod_cidr",
+        "tags",
+        "tags_all",
+    ] {
         assert_eq!(imported[attribute], created[attribute], "{attribute}");
     }
     assert_eq!(imported["anchor_id"], created["anchor_id"]);
     assert_eq!(imported["worker_pool"][1]["machine_type"], "large");
     // The import finds one patch for all nodes, and a label instead of the pool's patch.
-    assert_eq!(imported["config_patches"].as_array().unwrap().len(), 1, "{}", imported["config_patches"]);
+    assert_eq!(
+        imported["config_patches"].as_array().unwrap().len(),
+        1,
+        "{}",
+        imported["config_patches"]
+    );
     assert_eq!(imported["worker_pool"][0]["config_patches"], json!([]));
     assert_eq!(imported["worker_pool"][0]["labels"]["patched"], "yes");
-    assert_eq!(imported["kubeconfig"], json!(null), "an import adds no credentials to the state");
+    assert_eq!(
+        imported["kubeconfig"],
+        json!(null),
+        "an import adds no credentials to the state"
+    );
 
     // Imported clusters can be scaled.
-    second.write("main.tf", &configuration.clone().with_cluster(|it| it.workers = 3).hcl()).unwrap();
+    second
+        .write(
+            "main.tf",
+            &configuration
+                .clone()
+                .with_cluster(|it| it.workers = 3)
+                .hcl(),
+        )
+        .unwrap();
     let planned = second.plan().await.unwrap().has_changes().planned();
-    assert_eq!(planned.into_iter().collect::<Vec<_>>(), [("inferadb_cluster.demo".to_owned(), "update".to_owned())]);
+    assert_eq!(
+        planned.into_iter().collect::<Vec<_>>(),
+        [("inferadb_cluster.demo".to_owned(), "update".to_owned())]
+    );
     let before = world.ledger().newest();
     second.apply_plan().await.unwrap().succeeds();
-    let applied = world.ledger().calls_after(before).into_iter().filter(|call| call.action == "ApplyConfiguration");
+    let applied = world
+        .ledger()
+        .calls_after(before)
+        .into_iter()
+        .filter(|call| call.action == "ApplyConfiguration");
     assert_eq!(applied.count(), 0, "existing nodes keep their configs");
     let grown = world.inventory().await.machines();
-    assert!(grown.is_superset(&existing.machines()) && grown.len() == 8, "{grown:?}");
+    assert!(
+        grown.is_superset(&existing.machines()) && grown.len() == 8,
+        "{grown:?}"
+    );
     second.plan().await.unwrap().is_empty_plan();
     assertions::one_etcd_cluster(&world).await;
     assertions::valid_configs(&world);
@@ -117,7 +152,16 @@ async fn the_plan_is_empty_after_an_import_on_docker(kind: Kind) {
     import_region_and_cluster(&second).await;
     second.plan().await.unwrap().is_empty_plan();
     let imported = second.attributes("inferadb_cluster.demo").await.unwrap();
-    for attribute in ["id", "ownership_id", "image", "ingress", "config_contract", "endpoint", "internal_endpoint", "nodes"] {
+    for attribute in [
+        "id",
+        "ownership_id",
+        "image",
+        "ingress",
+        "config_contract",
+        "endpoint",
+        "internal_endpoint",
+        "nodes",
+    ] {
         assert_eq!(imported[attribute], created[attribute], "{attribute}");
     }
     second.destroy().await.unwrap().succeeds();
@@ -131,7 +175,9 @@ async fn imports_patches_that_were_added_after_the_creation(kind: Kind) {
     let first = world.workspace(kind, &configuration);
     first.apply().await.unwrap().succeeds();
     let patched = configuration.with_cluster(|it| {
-        it.extra = "config_patches = [yamlencode({ machine = { sysctls = { \"vm.max_map_count\" = \"262144\" } } })]".to_owned();
+        it.extra = "config_patches = [yamlencode({ machine = { sysctls = { \"vm.max_map_count\" \
+                    = \"262144\" } } })]"
+            .to_owned();
     });
     first.write("main.tf", &patched.hcl()).unwrap();
     first.apply().await.unwrap().succeeds();
@@ -139,11 +185,29 @@ async fn imports_patches_that_were_added_after_the_creation(kind: Kind) {
 
     let second = first.copy().unwrap();
     import(&second, "inferadb_region.nyc1", &world.region().region_id()).await;
-    import(&second, "inferadb_cluster.demo", &format!("{}/demo", world.region().region_id())).await;
+    import(
+        &second,
+        "inferadb_cluster.demo",
+        &format!("{}/demo", world.region().region_id()),
+    )
+    .await;
     second.plan().await.unwrap().is_empty_plan();
     // Removing the patch changes all nodes.
-    second.write("main.tf", &patched.clone().with_cluster(|it| it.extra = String::new()).hcl()).unwrap();
-    second.plan().await.unwrap().has_changes().warns(&["Update 5 nodes in place"]);
+    second
+        .write(
+            "main.tf",
+            &patched
+                .clone()
+                .with_cluster(|it| it.extra = String::new())
+                .hcl(),
+        )
+        .unwrap();
+    second
+        .plan()
+        .await
+        .unwrap()
+        .has_changes()
+        .warns(&["Update 5 nodes in place"]);
     second.apply_plan().await.unwrap().succeeds();
     second.plan().await.unwrap().is_empty_plan();
     second.destroy().await.unwrap().succeeds();
@@ -152,7 +216,9 @@ async fn imports_patches_that_were_added_after_the_creation(kind: Kind) {
 
 /// Converts the patches to the separate config documents of Talos v1.14.
 fn in_documents(everything: &str) -> String {
-    let (before, rest) = everything.split_once("    yamlencode({\n      cluster").unwrap();
+    let (before, rest) = everything
+        .split_once("    yamlencode({\n      cluster")
+        .unwrap();
     let (_, after) = rest.split_once("    }),\n").unwrap();
     let cilium = r"    <<-YAML
       apiVersion: v1alpha1
@@ -174,8 +240,15 @@ fn in_documents(everything: &str) -> String {
     YAML
     ,
 ";
-    let label = r#"{ apiVersion = "v1alpha1", kind = "KubeNodeConfig", labels = { patched = "yes" } }"#;
-    format!("{before}{cilium}{}", after.replace(r#"{ machine = { nodeLabels = { patched = "yes" } } }"#, label))
+    let label =
+        r#"{ apiVersion = "v1alpha1", kind = "KubeNodeConfig", labels = { patched = "yes" } }"#;
+    format!(
+        "{before}{cilium}{}",
+        after.replace(
+            r#"{ machine = { nodeLabels = { patched = "yes" } } }"#,
+            label
+        )
+    )
 }
 
 #[acceptance(slow)]
@@ -195,7 +268,12 @@ async fn imports_clusters_with_the_oldest_and_the_newest_talos(kind: Kind) {
         first.apply().await.unwrap().succeeds();
         let second = first.copy().unwrap();
         import(&second, "inferadb_region.nyc1", "test/aws/us-east-1/nyc1").await;
-        import(&second, "inferadb_cluster.demo", "test/aws/us-east-1/nyc1/demo").await;
+        import(
+            &second,
+            "inferadb_cluster.demo",
+            "test/aws/us-east-1/nyc1/demo",
+        )
+        .await;
         second.plan().await.unwrap().is_empty_plan();
         second.destroy().await.unwrap().succeeds();
         world.assert_empty().await;
@@ -210,7 +288,10 @@ names = [{"Name": "name", "Values": ["talos-v1.14.1-us-east-1-amd64"]}]
 images = boto3.client("ec2").describe_images(Filters=names)["Images"]
 print(next(image["ImageId"] for image in images if image["OwnerId"] != "540036508848"))
 "#;
-    String::from_utf8(assertions::python(SCRIPT, world.aws().env()).await).unwrap().trim().to_owned()
+    String::from_utf8(assertions::python(SCRIPT, world.aws().env()).await)
+        .unwrap()
+        .trim()
+        .to_owned()
 }
 
 #[acceptance(slow)]
@@ -227,9 +308,17 @@ async fn imports_custom_images_and_large_manifests(kind: Kind) {
 
     let second = first.copy().unwrap();
     import(&second, "inferadb_region.nyc1", "test/aws/us-east-1/nyc1").await;
-    import(&second, "inferadb_cluster.demo", "test/aws/us-east-1/nyc1/demo").await;
+    import(
+        &second,
+        "inferadb_cluster.demo",
+        "test/aws/us-east-1/nyc1/demo",
+    )
+    .await;
     second.plan().await.unwrap().is_empty_plan();
-    assert_eq!(second.attributes("inferadb_cluster.demo").await.unwrap()["image"], image.as_str());
+    assert_eq!(
+        second.attributes("inferadb_cluster.demo").await.unwrap()["image"],
+        image.as_str()
+    );
     second.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
 }
@@ -245,11 +334,25 @@ async fn refuses_to_import_an_unfinished_cluster(kind: Kind) {
 
     let second = first.copy().unwrap();
     import(&second, "inferadb_region.nyc1", "test/aws/us-east-1/nyc1").await;
-    let refused = second.run(&["import", "-no-color", "inferadb_cluster.demo", "test/aws/us-east-1/nyc1/demo"]).await.unwrap();
+    let refused = second
+        .run(&[
+            "import",
+            "-no-color",
+            "inferadb_cluster.demo",
+            "test/aws/us-east-1/nyc1/demo",
+        ])
+        .await
+        .unwrap();
     assert_eq!(refused.code, Some(1));
-    let output = refused.stderr.split_whitespace().collect::<Vec<_>>().join(" ").replace("│ ", "");
+    let output = refused
+        .stderr
+        .split_whitespace()
+        .collect::<Vec<_>>()
+        .join(" ")
+        .replace("│ ", "");
     assert!(
-        output.contains("Cluster `test/aws/us-east-1/nyc1/demo` is unfinished") && output.contains("resumes the creation"),
+        output.contains("Cluster `test/aws/us-east-1/nyc1/demo` is unfinished")
+            && output.contains("resumes the creation"),
         "{output}"
     );
     second.apply().await.unwrap().succeeds();
@@ -269,19 +372,34 @@ async fn imports_with_a_talosconfig_if_user_data_is_denied(kind: Kind) {
     let mut second = first.copy().unwrap();
     import(&second, "inferadb_region.nyc1", "test/aws/us-east-1/nyc1").await;
     let denied = world.aws().deny("ec2", "DescribeInstanceAttribute");
-    let arguments = ["import", "-no-color", "inferadb_cluster.demo", "test/aws/us-east-1/nyc1/demo"];
+    let arguments = [
+        "import",
+        "-no-color",
+        "inferadb_cluster.demo",
+        "test/aws/us-east-1/nyc1/demo",
+    ];
     let refused = second.run(&arguments).await.unwrap();
     assert_eq!(refused.code, Some(1));
     assert!(
-        refused.stderr.contains("ec2:DescribeInstanceAttribute") && refused.stderr.contains("TALOSCONFIG"),
+        refused.stderr.contains("ec2:DescribeInstanceAttribute")
+            && refused.stderr.contains("TALOSCONFIG"),
         "{}",
         refused.stderr
     );
 
     second.write("talosconfig", &talosconfig).unwrap();
-    second.set("TALOSCONFIG", second.path().join("talosconfig").display().to_string());
+    second.set(
+        "TALOSCONFIG",
+        second.path().join("talosconfig").display().to_string(),
+    );
     let imported = second.run(&arguments).await.unwrap();
-    assert_eq!(imported.code, Some(0), "{}{}", imported.stdout, imported.stderr);
+    assert_eq!(
+        imported.code,
+        Some(0),
+        "{}{}",
+        imported.stdout,
+        imported.stderr
+    );
     second.plan().await.unwrap().is_empty_plan();
     world.ledger().withdraw(denied);
     second.destroy().await.unwrap().succeeds();
@@ -294,17 +412,36 @@ async fn imports_a_cluster_with_a_stopped_node(kind: Kind) {
     let first = world.workspace(kind, &world.cluster());
     first.apply().await.unwrap().succeeds();
     let cluster = first.attributes("inferadb_cluster.demo").await.unwrap();
-    let instance = cluster["nodes"]["general-0"]["instance_id"].as_str().unwrap();
-    assertions::ec2(&world, &format!("stop_instances(InstanceIds=['{instance}'])")).await;
+    let instance = cluster["nodes"]["general-0"]["instance_id"]
+        .as_str()
+        .unwrap();
+    assertions::ec2(
+        &world,
+        &format!("stop_instances(InstanceIds=['{instance}'])"),
+    )
+    .await;
 
     let second = first.copy().unwrap();
     import(&second, "inferadb_region.nyc1", "test/aws/us-east-1/nyc1").await;
-    import(&second, "inferadb_cluster.demo", "test/aws/us-east-1/nyc1/demo").await;
-    second.plan().await.unwrap().has_changes().warns(&["Start 1 node: general-0"]);
+    import(
+        &second,
+        "inferadb_cluster.demo",
+        "test/aws/us-east-1/nyc1/demo",
+    )
+    .await;
+    second
+        .plan()
+        .await
+        .unwrap()
+        .has_changes()
+        .warns(&["Start 1 node: general-0"]);
     second.apply_plan().await.unwrap().succeeds();
     second.plan().await.unwrap().is_empty_plan();
     let repaired = second.attributes("inferadb_cluster.demo").await.unwrap();
-    assert_eq!(repaired["nodes"]["general-0"]["instance_id"], instance, "the stopped instance was started");
+    assert_eq!(
+        repaired["nodes"]["general-0"]["instance_id"], instance,
+        "the stopped instance was started"
+    );
     second.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
 }

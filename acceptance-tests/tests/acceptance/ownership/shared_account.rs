@@ -31,7 +31,8 @@ async fn ignores_buckets_whose_tags_it_cannot_read(kind: Kind) {
     world.assert_empty().await;
 }
 
-/// Adds a lifecycle rule and a replication rule to the provider's bucket. Replication rules of a bucket share one role.
+/// Adds a lifecycle rule and a replication rule to the provider's bucket. Replication rules of a
+/// bucket share one role.
 const RULES: &str = r#"
 s3 = boto3.client("s3")
 s3.create_bucket(Bucket="archive-of-others")
@@ -70,7 +71,9 @@ for role in boto3.client("iam").list_roles()["Roles"]:
 async fn keeps_bucket_rules_of_others(kind: Kind) {
     let world = World::start().await;
     let configuration = Configuration::backup(world.cidr()).with(|it| {
-        it.backup = Some("noncurrent_days = 7\n  replica {\n    provider_region = \"us-west-1\"\n  }".to_owned());
+        it.backup = Some(
+            "noncurrent_days = 7\n  replica {\n    provider_region = \"us-west-1\"\n  }".to_owned(),
+        );
     });
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
@@ -78,16 +81,25 @@ async fn keeps_bucket_rules_of_others(kind: Kind) {
     workspace.plan().await.unwrap().is_empty_plan();
 
     let longer = configuration.clone().with(|it| {
-        it.backup = Some("noncurrent_days = 14\n  replica {\n    provider_region = \"us-west-1\"\n  }".to_owned());
+        it.backup = Some(
+            "noncurrent_days = 14\n  replica {\n    provider_region = \"us-west-1\"\n  }"
+                .to_owned(),
+        );
     });
     workspace.write("main.tf", &longer.hcl()).unwrap();
     workspace.apply().await.unwrap().succeeds();
-    assert_eq!(world.run_boto3(RULE_IDS).await, "archive,inferadb-noncurrent,inferadb-replica,logs");
+    assert_eq!(
+        world.run_boto3(RULE_IDS).await,
+        "archive,inferadb-noncurrent,inferadb-replica,logs"
+    );
 
     let alone = configuration.with(|it| it.backup = Some("noncurrent_days = 14".to_owned()));
     workspace.write("main.tf", &alone.hcl()).unwrap();
     workspace.apply().await.unwrap().succeeds();
-    assert_eq!(world.run_boto3(RULE_IDS).await, "archive,inferadb-noncurrent,logs");
+    assert_eq!(
+        world.run_boto3(RULE_IDS).await,
+        "archive,inferadb-noncurrent,logs"
+    );
     workspace.destroy().await.unwrap().succeeds();
     world.run_boto3(EMPTIED).await;
 }
@@ -96,7 +108,9 @@ async fn keeps_bucket_rules_of_others(kind: Kind) {
 async fn warns_about_tags_that_do_not_fit_on_a_health_check(kind: Kind) {
     let world = World::start().await;
     let region = |count: usize| {
-        let tags: Vec<String> = (0..count).map(|number| format!("    \"team:{number}\" = \"é {number}\"\n")).collect();
+        let tags: Vec<String> = (0..count)
+            .map(|number| format!("    \"team:{number}\" = \"é {number}\"\n"))
+            .collect();
         let tags = tags.concat();
         Configuration::region(world.cidr()).with(|it| {
             it.region_extra = format!(
@@ -106,9 +120,20 @@ async fn warns_about_tags_that_do_not_fit_on_a_health_check(kind: Kind) {
         })
     };
     let workspace = world.workspace(kind, &region(34));
-    workspace.plan().await.unwrap().fails().says(&["at most 33"]);
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["at most 33"]);
     workspace.write("main.tf", &region(33).hcl()).unwrap();
-    workspace.plan().await.unwrap().has_changes().warns(&["gets only some of the tags"]).warns(&["ROUTE53_HEALTHCHECKS"]);
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .has_changes()
+        .warns(&["gets only some of the tags"])
+        .warns(&["ROUTE53_HEALTHCHECKS"]);
     workspace.apply().await.unwrap().succeeds();
     workspace.plan().await.unwrap().is_empty_plan();
     workspace.destroy().await.unwrap().succeeds();

@@ -6,7 +6,11 @@ use acceptance_tests::terraform::Kind;
 use crate::harness::configuration::Configuration;
 use crate::harness::world::World;
 
-async fn second_state_must_import(kind: Kind, configuration: impl Fn(&World) -> Configuration, import: &str) {
+async fn second_state_must_import(
+    kind: Kind,
+    configuration: impl Fn(&World) -> Configuration,
+    import: &str,
+) {
     let world = World::start().await;
     let first = world.workspace(kind, &configuration(&world));
     first.apply().await.unwrap().succeeds();
@@ -15,8 +19,19 @@ async fn second_state_must_import(kind: Kind, configuration: impl Fn(&World) -> 
     let existing = world.inventory().await;
 
     let second = first.copy().unwrap();
-    second.plan().await.unwrap().has_changes().warns(&["The apply will fail", "import", import]);
-    second.apply().await.unwrap().fails().says(&["import", import]).says(&["create_before_destroy"]);
+    second
+        .plan()
+        .await
+        .unwrap()
+        .has_changes()
+        .warns(&["The apply will fail", "import", import]);
+    second
+        .apply()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["import", import])
+        .says(&["create_before_destroy"]);
     assert_eq!(world.inventory().await.counts(), existing.counts());
     assert_eq!(world.inventory().await.machines(), existing.machines());
 
@@ -27,7 +42,12 @@ async fn second_state_must_import(kind: Kind, configuration: impl Fn(&World) -> 
 
 #[acceptance]
 async fn a_second_state_must_import_the_region(kind: Kind) {
-    second_state_must_import(kind, |world| Configuration::region(world.cidr()), "inferadb_region").await;
+    second_state_must_import(
+        kind,
+        |world| Configuration::region(world.cidr()),
+        "inferadb_region",
+    )
+    .await;
 }
 
 #[acceptance(slow)]
@@ -40,9 +60,22 @@ async fn a_second_state_must_import_the_cluster(kind: Kind) {
     let machines = world.inventory().await.machines();
 
     let second = first.copy().unwrap();
-    let import = second.run(&["import", "-no-color", "inferadb_region.nyc1", "test/aws/us-east-1/nyc1"]).await.unwrap();
+    let import = second
+        .run(&[
+            "import",
+            "-no-color",
+            "inferadb_region.nyc1",
+            "test/aws/us-east-1/nyc1",
+        ])
+        .await
+        .unwrap();
     assert_eq!(import.code, Some(0), "{}{}", import.stdout, import.stderr);
     let id = "test/aws/us-east-1/nyc1/demo";
-    second.apply().await.unwrap().fails().says(&["terraform import inferadb_cluster.", id]);
+    second
+        .apply()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["terraform import inferadb_cluster.", id]);
     assert_eq!(world.inventory().await.machines(), machines);
 }

@@ -28,7 +28,8 @@ subnets = [
 print(vpc, *[subnet["Subnet"]["SubnetId"] for subnet in subnets])
 "#;
 
-/// Adds a private subnet in both zones, with a NAT gateway in the subnet `PUBLIC`, and prints their IDs.
+/// Adds a private subnet in both zones, with a NAT gateway in the subnet `PUBLIC`, and prints their
+/// IDs.
 const PRIVATE_SUBNETS: &str = r#"
 ec2 = boto3.client("ec2")
 table = ec2.create_route_table(VpcId="VPC")["RouteTable"]["RouteTableId"]
@@ -50,22 +51,39 @@ struct Network {
 
 impl Network {
     async fn create(world: &World) -> Self {
-        let ids = world.run_boto3(&NETWORK.replace("CIDR", &world.cidr())).await;
+        let ids = world
+            .run_boto3(&NETWORK.replace("CIDR", &world.cidr()))
+            .await;
         let ids: Vec<String> = ids.split(' ').map(str::to_owned).collect();
         let [id, a, b] = ids.try_into().unwrap();
-        Self { id, subnets: [a, b] }
+        Self {
+            id,
+            subnets: [a, b],
+        }
     }
 
     /// Returns the IDs of new private subnets in the same zones.
     async fn add_private_subnets(&self, world: &World) -> [String; 2] {
-        let script = PRIVATE_SUBNETS.replace("CIDR", &world.cidr()).replace("VPC", &self.id).replace("PUBLIC", &self.subnets[0]);
-        let ids: Vec<String> = world.run_boto3(&script).await.lines().map(str::to_owned).collect();
+        let script = PRIVATE_SUBNETS
+            .replace("CIDR", &world.cidr())
+            .replace("VPC", &self.id)
+            .replace("PUBLIC", &self.subnets[0]);
+        let ids: Vec<String> = world
+            .run_boto3(&script)
+            .await
+            .lines()
+            .map(str::to_owned)
+            .collect();
         ids.try_into().unwrap()
     }
 
     /// Returns the `network` block.
     fn block(&self) -> String {
-        format!("network {{\n    id         = \"{}\"\n    subnet_ids = {}\n  }}\n", self.id, by_zone(&self.subnets))
+        format!(
+            "network {{\n    id         = \"{}\"\n    subnet_ids = {}\n  }}\n",
+            self.id,
+            by_zone(&self.subnets)
+        )
     }
 }
 
@@ -84,10 +102,12 @@ fn assert_kept(before: &Inventory, now: &Inventory) {
 
 /// Returns a configuration with a region in the network, and a small cluster.
 fn cluster(network: &Network) -> Configuration {
-    Configuration::cluster("").with(|it| it.region_extra = network.block()).with_cluster(|it| {
-        (it.control_plane, it.workers) = (1, 1);
-        it.extra = "ingress = true".to_owned();
-    })
+    Configuration::cluster("")
+        .with(|it| it.region_extra = network.block())
+        .with_cluster(|it| {
+            (it.control_plane, it.workers) = (1, 1);
+            it.extra = "ingress = true".to_owned();
+        })
 }
 
 #[acceptance]
@@ -100,15 +120,19 @@ async fn creates_changes_and_destroys(kind: Kind) {
     workspace.apply().await.unwrap().succeeds();
     workspace.plan().await.unwrap().is_empty_plan();
     let region = workspace.attributes("inferadb_region.nyc1").await.unwrap();
-    assert_eq!((&region["network_id"], &region["cidr_block"]), (&network.id.clone().into(), &world.cidr().into()));
+    assert_eq!(
+        (&region["network_id"], &region["cidr_block"]),
+        (&network.id.clone().into(), &world.cidr().into())
+    );
     assert_eq!(region["zones"], json!(["us-east-1a", "us-east-1b"]));
     assertions::one_etcd_cluster(&world).await;
 
     // A second state imports the region with its `network` block.
     let second = workspace.copy().unwrap();
-    for (address, id) in
-        [("inferadb_region.nyc1", "test/aws/us-east-1/nyc1"), ("inferadb_cluster.demo", "test/aws/us-east-1/nyc1/demo")]
-    {
+    for (address, id) in [
+        ("inferadb_region.nyc1", "test/aws/us-east-1/nyc1"),
+        ("inferadb_cluster.demo", "test/aws/us-east-1/nyc1/demo"),
+    ] {
         import(&second, address, id).await;
     }
     second.plan().await.unwrap().is_empty_plan();
@@ -117,7 +141,12 @@ async fn creates_changes_and_destroys(kind: Kind) {
     let machines = world.inventory().await.machines();
     let tags = "\ntags = { team = \"a\" }";
     let changed = cluster(&network)
-        .with(|it| it.region_extra = format!("{}ingress_allowed_cidrs = [\"203.0.113.0/24\"]{tags}", network.block()))
+        .with(|it| {
+            it.region_extra = format!(
+                "{}ingress_allowed_cidrs = [\"203.0.113.0/24\"]{tags}",
+                network.block()
+            )
+        })
         .with_cluster(|it| it.extra += tags);
     second.write("main.tf", &changed.hcl()).unwrap();
     second.apply().await.unwrap().succeeds();
@@ -125,7 +154,10 @@ async fn creates_changes_and_destroys(kind: Kind) {
     let inventory = world.inventory().await;
     assert_eq!(inventory.machines(), machines);
     assert_kept(&before, &inventory);
-    for object in ["instance", "load-balancer", "security-group"].into_iter().flat_map(|kind| inventory.of(kind)) {
+    for object in ["instance", "load-balancer", "security-group"]
+        .into_iter()
+        .flat_map(|kind| inventory.of(kind))
+    {
         assert!(object.tags.contains_key("team"), "{object:?}");
     }
     let sources = r#"
@@ -145,7 +177,8 @@ async fn a_private_region_uses_the_gateways_of_an_existing_network(kind: Kind) {
     let private = network.add_private_subnets(&world).await;
     let before = world.inventory().await;
     let region = format!(
-        "topology = \"private\"\npublic_ingress = true\nnetwork {{\nid = \"{}\"\nsubnet_ids = {}\npublic_subnet_ids = {}\n}}",
+        "topology = \"private\"\npublic_ingress = true\nnetwork {{\nid = \"{}\"\n\
+         subnet_ids = {}\npublic_subnet_ids = {}\n}}",
         network.id,
         by_zone(&private),
         by_zone(&network.subnets)
@@ -159,7 +192,13 @@ async fn a_private_region_uses_the_gateways_of_an_existing_network(kind: Kind) {
     }
     let inventory = world.inventory().await;
     assert_kept(&before, &inventory);
-    for kind in ["subnet", "route-table", "nat-gateway", "elastic-ip", "vpc-endpoint"] {
+    for kind in [
+        "subnet",
+        "route-table",
+        "nat-gateway",
+        "elastic-ip",
+        "vpc-endpoint",
+    ] {
         assert_eq!(inventory.of(kind), before.of(kind), "{kind}");
     }
     let subnets = r#"
@@ -168,7 +207,10 @@ zones = lambda balancer: sorted(balancer["AvailabilityZones"], key=lambda zone: 
 print(json.dumps({balancer["Scheme"]: [zone["SubnetId"] for zone in zones(balancer)] for balancer in balancers}))
 "#;
     let subnets: Json = serde_json::from_str(&world.run_boto3(subnets).await).unwrap();
-    assert_eq!(subnets, json!({ "internal": private, "internet-facing": network.subnets }));
+    assert_eq!(
+        subnets,
+        json!({ "internal": private, "internet-facing": network.subnets })
+    );
 
     workspace.destroy().await.unwrap().succeeds();
     assert_eq!(world.inventory().await.0, before.0);
@@ -183,10 +225,16 @@ async fn a_killed_apply_resumes_in_an_existing_network(kind: Kind) {
     let mut complete = None;
     for action in ["CreateSecurityGroup", "CreateTargetGroup", "CreateListener"] {
         let workspace = world.workspace(kind, &region);
-        world.kill_provider_at(&workspace, Matcher::action(action)).await;
+        world
+            .kill_provider_at(&workspace, Matcher::action(action))
+            .await;
         workspace.apply().await.unwrap().succeeds();
         let counts = world.inventory().await.counts();
-        assert_eq!(complete.get_or_insert_with(|| counts.clone()), &counts, "each resource exists once after a kill at {action}");
+        assert_eq!(
+            complete.get_or_insert_with(|| counts.clone()),
+            &counts,
+            "each resource exists once after a kill at {action}"
+        );
         workspace.plan().await.unwrap().is_empty_plan();
         workspace.destroy().await.unwrap().succeeds();
         assert_eq!(world.inventory().await.0, before.0);
@@ -198,16 +246,52 @@ async fn the_plan_checks_an_existing_network(kind: Kind) {
     let world = World::start().await;
     let network = Network::create(&world).await;
     let [a, b] = &network.subnets;
-    let region = |block: String| Configuration::region("").with(|it| it.region_extra = block).hcl();
+    let region = |block: String| {
+        Configuration::region("")
+            .with(|it| it.region_extra = block)
+            .hcl()
+    };
     let workspace = world.workspace(kind, &Configuration::region(""));
     let before = world.ledger().newest();
-    workspace.plan().await.unwrap().fails().says(&["The region has no network"]);
-    workspace.write("main.tf", &region(format!("{}  zones = [\"us-east-1a\"]", network.block()))).unwrap();
-    workspace.plan().await.unwrap().fails().says(&["`zones` and `network` cannot be combined"]);
-    workspace.write("main.tf", &region(network.block().replace(&network.id, "vpc-0123"))).unwrap();
-    workspace.plan().await.unwrap().fails().says(&["Network `vpc-0123` does not exist"]);
-    workspace.write("main.tf", &region(network.block().replace(b, a))).unwrap();
-    workspace.plan().await.unwrap().fails().says(&[&format!("Subnet `{a}` is in zone `us-east-1a`")]);
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["The region has no network"]);
+    workspace
+        .write(
+            "main.tf",
+            &region(format!("{}  zones = [\"us-east-1a\"]", network.block())),
+        )
+        .unwrap();
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["`zones` and `network` cannot be combined"]);
+    workspace
+        .write(
+            "main.tf",
+            &region(network.block().replace(&network.id, "vpc-0123")),
+        )
+        .unwrap();
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["Network `vpc-0123` does not exist"]);
+    workspace
+        .write("main.tf", &region(network.block().replace(b, a)))
+        .unwrap();
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .fails()
+        .says(&[&format!("Subnet `{a}` is in zone `us-east-1a`")]);
     world.assert_unchanged_since(before);
 
     // The subnet has 11 free addresses, and gets every second worker.
@@ -216,11 +300,22 @@ async fn the_plan_checks_an_existing_network(kind: Kind) {
         network.id,
         world.cidr().replace(".0.0/16", ".18.0/28")
     );
-    let small = Network { id: network.id.clone(), subnets: [a.clone(), world.run_boto3(&small_subnet).await] };
-    workspace.write("main.tf", &cluster(&small).with_cluster(|it| it.workers = 24).hcl()).unwrap();
+    let small = Network {
+        id: network.id.clone(),
+        subnets: [a.clone(), world.run_boto3(&small_subnet).await],
+    };
+    workspace
+        .write(
+            "main.tf",
+            &cluster(&small).with_cluster(|it| it.workers = 24).hcl(),
+        )
+        .unwrap();
     let plan = workspace.plan().await.unwrap().has_changes();
     assert_eq!(plan.warnings().len(), 1, "{}", plan.report());
-    plan.warns(&["exceed the free addresses in `us-east-1b`", "need up to 12, and the subnet has 11"]);
+    plan.warns(&[
+        "exceed the free addresses in `us-east-1b`",
+        "need up to 12, and the subnet has 11",
+    ]);
 
     let without_route = format!(
         r#"
@@ -232,7 +327,9 @@ ec2.associate_route_table(RouteTableId=table, SubnetId="{b}")
         id = network.id
     );
     world.run_boto3(&without_route).await;
-    workspace.write("main.tf", &region(network.block())).unwrap();
+    workspace
+        .write("main.tf", &region(network.block()))
+        .unwrap();
     workspace
         .plan()
         .await

@@ -29,7 +29,10 @@ route53.change_resource_record_sets(HostedZoneId=zone, ChangeBatch={{"Changes": 
 
 async fn resolve(world: &World) -> String {
     let addresses = world.aws().aws().resolve(NAME).await.unwrap();
-    addresses.first().map(ToString::to_string).unwrap_or_default()
+    addresses
+        .first()
+        .map(ToString::to_string)
+        .unwrap_or_default()
 }
 
 #[acceptance(slow)]
@@ -56,13 +59,18 @@ for group in ec2.describe_security_groups()["SecurityGroups"]:
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     change_secondary(&world, "CREATE").await;
-    let primary = workspace.attributes("inferadb_region.nyc1").await.unwrap()["ingress_address"].as_str().unwrap().to_owned();
+    let primary = workspace.attributes("inferadb_region.nyc1").await.unwrap()["ingress_address"]
+        .as_str()
+        .unwrap()
+        .to_owned();
     let healthy = async {
         while resolve(&world).await != primary {
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
     };
-    tokio::time::timeout(Duration::from_secs(30), healthy).await.expect("the region becomes healthy");
+    tokio::time::timeout(Duration::from_secs(30), healthy)
+        .await
+        .expect("the region becomes healthy");
 
     world.run_boto3(CLOSE_HTTP).await;
     // Enough for many health checks.

@@ -59,8 +59,15 @@ async fn deletes_an_internet_gateway_that_is_still_in_use_at_first(kind: Kind) {
     let workspace = world.workspace(kind, &Configuration::region(world.cidr()));
     workspace.apply().await.unwrap().succeeds();
     let message = "The internetGateway has dependencies and cannot be deleted.".to_owned();
-    let fault = Fault::Refuse { code: "DependencyViolation".to_owned(), message };
-    world.ledger().inject(Matcher::cloud("ec2", "DeleteInternetGateway"), Injection::Fault(fault), Some(1));
+    let fault = Fault::Refuse {
+        code: "DependencyViolation".to_owned(),
+        message,
+    };
+    world.ledger().inject(
+        Matcher::cloud("ec2", "DeleteInternetGateway"),
+        Injection::Fault(fault),
+        Some(1),
+    );
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
 }
@@ -79,12 +86,31 @@ async fn refuses_to_replace_a_region_in_use(kind: Kind) {
         "`cidr_block`",
         "`inferadb_fdb_backup` `inferadb-test-fdb-backup`",
     ]);
-    let changes: Vec<_> = world.ledger().calls_after(before).into_iter().filter(world::is_change).collect();
+    let changes: Vec<_> = world
+        .ledger()
+        .calls_after(before)
+        .into_iter()
+        .filter(world::is_change)
+        .collect();
     // The first refresh tags resources as managed by a state. Nothing else changes.
-    assert!(changes.iter().all(|call| call.action.ends_with("Tags") || call.action.ends_with("Tagging")), "{changes:#?}");
+    assert!(
+        changes
+            .iter()
+            .all(|call| call.action.ends_with("Tags") || call.action.ends_with("Tagging")),
+        "{changes:#?}"
+    );
 
-    workspace.write("main.tf", &smaller.with(|it| it.backup = None).hcl()).unwrap();
-    workspace.run(&["destroy", "-auto-approve", "-target=inferadb_fdb_backup.demo"]).await.unwrap();
+    workspace
+        .write("main.tf", &smaller.with(|it| it.backup = None).hcl())
+        .unwrap();
+    workspace
+        .run(&[
+            "destroy",
+            "-auto-approve",
+            "-target=inferadb_fdb_backup.demo",
+        ])
+        .await
+        .unwrap();
     workspace.plan().await.unwrap().has_changes();
     workspace.apply_plan().await.unwrap().succeeds();
     workspace.plan().await.unwrap().is_empty_plan();
@@ -102,7 +128,11 @@ async fn replaces_a_region_without_a_refresh(kind: Kind) {
     workspace.plan().await.unwrap().is_empty_plan();
     let smaller = configuration.with(|it| it.cidr_block = it.cidr_block.replace("/16", "/17"));
     workspace.write("main.tf", &smaller.hcl()).unwrap();
-    workspace.run(&["apply", "-json", "-auto-approve", "-refresh=false"]).await.unwrap().succeeds();
+    workspace
+        .run(&["apply", "-json", "-auto-approve", "-refresh=false"])
+        .await
+        .unwrap()
+        .succeeds();
     assert_eq!(world.inventory().await.of("vpc").len(), 1);
     workspace.plan().await.unwrap().is_empty_plan();
     workspace.destroy().await.unwrap().succeeds();
@@ -118,7 +148,10 @@ async fn skips_zones_without_the_named_machine_types(kind: Kind) {
     let workspace = world.workspace(kind, &Configuration::region(world.cidr()));
     workspace.apply().await.unwrap().succeeds();
     let region = workspace.attributes("inferadb_region.nyc1").await.unwrap();
-    assert_eq!(region["zones"], serde_json::json!(["us-east-1a", "us-east-1c", "us-east-1d"]));
+    assert_eq!(
+        region["zones"],
+        serde_json::json!(["us-east-1a", "us-east-1c", "us-east-1d"])
+    );
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
 }

@@ -41,32 +41,64 @@ async fn creates_changes_and_destroys(kind: Kind) {
         assert!(cluster["nodes"][node]["public_ip"].is_null(), "{cluster:#}");
     }
     let inventory = world.inventory().await;
-    assert_eq!((count(&inventory, "nat-gateway"), count(&inventory, "elastic-ip"), count(&inventory, "vpc-endpoint")), (1, 1, 1));
-    let schemes = "print({it['Scheme'] for it in boto3.client('elbv2').describe_load_balancers()['LoadBalancers']})";
+    assert_eq!(
+        (
+            count(&inventory, "nat-gateway"),
+            count(&inventory, "elastic-ip"),
+            count(&inventory, "vpc-endpoint")
+        ),
+        (1, 1, 1)
+    );
+    let schemes = "print({it['Scheme'] for it in \
+                   boto3.client('elbv2').describe_load_balancers()['LoadBalancers']})";
     assert_eq!(world.run_boto3(schemes).await, "{'internal'}");
     assertions::one_etcd_cluster(&world).await;
 
-    // Controllers put internal load balancers into the subnets of the nodes, and public ones into the others.
-    let [public, internal] = ["elb", "internal-elb"].map(|role| assertions::subnets_with_role(&inventory, role));
+    // Controllers put internal load balancers into the subnets of the nodes, and public ones into
+    // the others.
+    let [public, internal] =
+        ["elb", "internal-elb"].map(|role| assertions::subnets_with_role(&inventory, role));
     assert_eq!((public.len(), internal.len()), (3, 3));
     assert!(public.is_disjoint(&internal));
     let region = workspace.attributes("inferadb_region.nyc1").await.unwrap();
-    assert!(region["subnet_ids"].as_object().unwrap().values().all(|id| internal.contains(id.as_str().unwrap())), "{region:#}");
+    assert!(
+        region["subnet_ids"]
+            .as_object()
+            .unwrap()
+            .values()
+            .all(|id| internal.contains(id.as_str().unwrap())),
+        "{region:#}"
+    );
 
     let second = workspace.copy().unwrap();
-    for (address, id) in
-        [("inferadb_region.nyc1", "test/aws/us-east-1/nyc1"), ("inferadb_cluster.demo", "test/aws/us-east-1/nyc1/demo")]
-    {
+    for (address, id) in [
+        ("inferadb_region.nyc1", "test/aws/us-east-1/nyc1"),
+        ("inferadb_cluster.demo", "test/aws/us-east-1/nyc1/demo"),
+    ] {
         import(&second, address, id).await;
     }
     second.plan().await.unwrap().is_empty_plan();
 
     // Each zone gets its own NAT gateway, and the nodes stay.
-    second.write("main.tf", &configuration.with(|it| it.region_extra = PRIVATE.to_owned()).hcl()).unwrap();
+    second
+        .write(
+            "main.tf",
+            &configuration
+                .with(|it| it.region_extra = PRIVATE.to_owned())
+                .hcl(),
+        )
+        .unwrap();
     second.apply().await.unwrap().succeeds();
     second.plan().await.unwrap().is_empty_plan();
     let changed = world.inventory().await;
-    assert_eq!((count(&changed, "nat-gateway"), count(&changed, "elastic-ip"), count(&changed, "vpc-endpoint")), (3, 3, 1));
+    assert_eq!(
+        (
+            count(&changed, "nat-gateway"),
+            count(&changed, "elastic-ip"),
+            count(&changed, "vpc-endpoint")
+        ),
+        (3, 3, 1)
+    );
     assert_eq!(changed.machines(), inventory.machines());
 
     second.destroy().await.unwrap().succeeds();
@@ -82,8 +114,15 @@ async fn terraform_outside_the_network_uses_a_public_endpoint(kind: Kind) {
     let world = World::start().await;
     world.nodes().unwrap().isolate();
     let workspace = world.workspace(kind, &cluster(&world, "public_endpoint = true"));
-    workspace.plan().await.unwrap().fails().says(&["`kubernetes_api_allowed_cidrs` is missing"]);
-    workspace.write("main.tf", &cluster(&world, ALLOWED).hcl()).unwrap();
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["`kubernetes_api_allowed_cidrs` is missing"]);
+    workspace
+        .write("main.tf", &cluster(&world, ALLOWED).hcl())
+        .unwrap();
     workspace.apply().await.unwrap().succeeds();
     workspace.plan().await.unwrap().is_empty_plan();
 
@@ -93,8 +132,16 @@ async fn terraform_outside_the_network_uses_a_public_endpoint(kind: Kind) {
 groups = boto3.client("ec2").describe_security_groups(Filters=[{"Name": "group-name", "Values": ["*api*"]}])["SecurityGroups"]
 print([range["CidrIp"] for group in groups for rule in group["IpPermissions"] for range in rule["IpRanges"]])
 "#;
-    assert!(world.run_boto3(sources).await.contains(&format!("{nat_address}/32")), "nodes reach the API through the NAT gateway");
-    workspace.write("main.tf", &cluster(&world, "").hcl()).unwrap();
+    assert!(
+        world
+            .run_boto3(sources)
+            .await
+            .contains(&format!("{nat_address}/32")),
+        "nodes reach the API through the NAT gateway"
+    );
+    workspace
+        .write("main.tf", &cluster(&world, "").hcl())
+        .unwrap();
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
 }
@@ -105,7 +152,11 @@ async fn an_apply_fails_early_without_a_route_to_the_nodes(kind: Kind) {
     world.nodes().unwrap().isolate();
     let workspace = world.workspace(kind, &cluster(&world, ""));
     let outcome = workspace.apply().await.unwrap().fails();
-    outcome.says(&["Terraform cannot reach the nodes", "control-plane-0", &format!("needs a route to `{}`", world.cidr())]);
+    outcome.says(&[
+        "Terraform cannot reach the nodes",
+        "control-plane-0",
+        &format!("needs a route to `{}`", world.cidr()),
+    ]);
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
 }
@@ -113,14 +164,32 @@ async fn an_apply_fails_early_without_a_route_to_the_nodes(kind: Kind) {
 #[acceptance(slow)]
 async fn a_killed_apply_resumes_in_a_private_region(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(kind, &region(&world, "zones = [\"us-east-1a\", \"us-east-1b\"]"));
+    let workspace = world.workspace(
+        kind,
+        &region(&world, "zones = [\"us-east-1a\", \"us-east-1b\"]"),
+    );
     for action in ["AllocateAddress", "CreateNatGateway"] {
-        world.kill_provider_at(&workspace, Matcher::action(action)).await;
+        world
+            .kill_provider_at(&workspace, Matcher::action(action))
+            .await;
     }
     workspace.apply().await.unwrap().succeeds();
     let inventory = world.inventory().await;
-    assert_eq!((count(&inventory, "nat-gateway"), count(&inventory, "elastic-ip"), count(&inventory, "vpc-endpoint")), (2, 2, 1));
-    assert_eq!((count(&inventory, "subnet"), count(&inventory, "route-table")), (4, 3));
+    assert_eq!(
+        (
+            count(&inventory, "nat-gateway"),
+            count(&inventory, "elastic-ip"),
+            count(&inventory, "vpc-endpoint")
+        ),
+        (2, 2, 1)
+    );
+    assert_eq!(
+        (
+            count(&inventory, "subnet"),
+            count(&inventory, "route-table")
+        ),
+        (4, 3)
+    );
     workspace.plan().await.unwrap().is_empty_plan();
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
@@ -136,18 +205,33 @@ async fn a_private_region_changes_its_gateways_but_not_its_topology(kind: Kind) 
                     for _ in range(4): ec2.allocate_address(Domain='vpc')\n\
                     while len(ec2.describe_addresses()['Addresses']) < 4: time.sleep(0.1)";
     world.run_boto3(allocate).await;
-    workspace.plan().await.unwrap().has_changes().warns(&["needs 2 public IP addresses", "only 1", "EC2-VPC Elastic IPs"]);
-    let release = "ec2 = boto3.client('ec2')\n\
-                   for it in ec2.describe_addresses()['Addresses']: ec2.release_address(AllocationId=it['AllocationId'])";
+    workspace.plan().await.unwrap().has_changes().warns(&[
+        "needs 2 public IP addresses",
+        "only 1",
+        "EC2-VPC Elastic IPs",
+    ]);
+    let release = "ec2 = boto3.client('ec2')\nfor it in ec2.describe_addresses()['Addresses']: \
+                   ec2.release_address(AllocationId=it['AllocationId'])";
     world.run_boto3(release).await;
     workspace.apply().await.unwrap().succeeds();
     let public = Configuration::region(world.cidr()).with(|it| it.region_extra = zones.to_owned());
     workspace.write("main.tf", &public.hcl()).unwrap();
     workspace.plan().await.unwrap().is_empty_plan();
-    workspace.write("main.tf", &public.with(|it| it.region_extra = format!("{zones}\n  topology = \"public\"")).hcl()).unwrap();
-    workspace.plan().await.unwrap().fails().says(&["The topology of an existing region cannot change", "Create a cluster in it"]);
+    workspace
+        .write(
+            "main.tf",
+            &public
+                .with(|it| it.region_extra = format!("{zones}\n  topology = \"public\""))
+                .hcl(),
+        )
+        .unwrap();
+    workspace.plan().await.unwrap().fails().says(&[
+        "The topology of an existing region cannot change",
+        "Create a cluster in it",
+    ]);
 
-    // A deleted gateway is drift. In the same apply, the region gets a single one and a public ingress load balancer.
+    // A deleted gateway is drift. In the same apply, the region gets a single one and a public
+    // ingress load balancer.
     let delete = r#"
 ec2 = boto3.client("ec2")
 gateway = ec2.describe_nat_gateways()["NatGateways"][0]["NatGatewayId"]
@@ -156,12 +240,26 @@ while ec2.describe_nat_gateways(NatGatewayIds=[gateway])["NatGateways"][0]["Stat
     time.sleep(0.1)
 "#;
     world.run_boto3(delete).await;
-    let changed = region(&world, &format!("{zones}\n  single_nat_gateway = true\n  public_ingress = true"));
+    let changed = region(
+        &world,
+        &format!("{zones}\n  single_nat_gateway = true\n  public_ingress = true"),
+    );
     workspace.write("main.tf", &changed.hcl()).unwrap();
-    workspace.plan().await.unwrap().has_changes().warns(&["The ingress load balancer will be replaced"]);
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .has_changes()
+        .warns(&["The ingress load balancer will be replaced"]);
     workspace.apply_plan().await.unwrap().succeeds();
     let inventory = world.inventory().await;
-    assert_eq!((count(&inventory, "nat-gateway"), count(&inventory, "elastic-ip")), (1, 1));
+    assert_eq!(
+        (
+            count(&inventory, "nat-gateway"),
+            count(&inventory, "elastic-ip")
+        ),
+        (1, 1)
+    );
     workspace.plan().await.unwrap().is_empty_plan();
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;

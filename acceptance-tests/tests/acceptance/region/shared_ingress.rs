@@ -1,4 +1,5 @@
-//! Two clusters share the ingress of a region, and its traffic moves between them without an outage.
+//! Two clusters share the ingress of a region, and its traffic moves between them without an
+//! outage.
 
 use std::collections::BTreeSet;
 
@@ -14,9 +15,14 @@ use crate::harness::world::World;
 fn write(world: &World, workspace: &Workspace, live: &[&str]) {
     for name in ["blue", "green"] {
         let ingress = format!("ingress = {}", live.contains(&name));
-        let hcl = world.cluster().with_cluster(|it| (it.control_plane, it.workers, it.extra) = (1, 1, ingress)).hcl();
+        let hcl = world
+            .cluster()
+            .with_cluster(|it| (it.control_plane, it.workers, it.extra) = (1, 1, ingress))
+            .hcl();
         let cluster = &hcl[hcl.find("resource \"inferadb_cluster\"").unwrap()..];
-        workspace.write(&format!("{name}.tf"), &cluster.replace("demo", name)).unwrap();
+        workspace
+            .write(&format!("{name}.tf"), &cluster.replace("demo", name))
+            .unwrap();
     }
 }
 
@@ -30,8 +36,14 @@ async fn start(kind: Kind, live: &[&str]) -> (World, Workspace) {
 }
 
 async fn worker(workspace: &Workspace, cluster: &str) -> String {
-    let cluster = workspace.attributes(&format!("inferadb_cluster.{cluster}")).await.unwrap();
-    cluster["nodes"]["general-0"]["instance_id"].as_str().unwrap().to_owned()
+    let cluster = workspace
+        .attributes(&format!("inferadb_cluster.{cluster}"))
+        .await
+        .unwrap();
+    cluster["nodes"]["general-0"]["instance_id"]
+        .as_str()
+        .unwrap()
+        .to_owned()
 }
 
 async fn assert_served_by(world: &World, workspace: &Workspace, clusters: &[&str]) {
@@ -39,23 +51,36 @@ async fn assert_served_by(world: &World, workspace: &Workspace, clusters: &[&str
     for cluster in clusters {
         workers.insert(worker(workspace, cluster).await);
     }
-    assert_eq!(ingress_targets(world).await, workers, "the workers of {clusters:?}");
+    assert_eq!(
+        ingress_targets(world).await,
+        workers,
+        "the workers of {clusters:?}"
+    );
     wait_for_healthy_ingress(world).await;
 }
 
-/// Moves the ingress to a cluster whose worker is slow to become healthy. Asserts that the other keeps serving until then.
+/// Moves the ingress to a cluster whose worker is slow to become healthy. Asserts that the other
+/// keeps serving until then.
 async fn swap(world: &World, workspace: &Workspace, live: &str, parallelism: &str) -> Outcome {
     let ledger = world.ledger();
     let aws = world.aws().aws();
     write(world, workspace, &[live]);
-    let register = Matcher::action("RegisterTargets").with("Targets.member.1.Id", worker(workspace, live).await);
+    let register = Matcher::action("RegisterTargets")
+        .with("Targets.member.1.Id", worker(workspace, live).await);
     let more_calls = async |matcher: Matcher, count: usize| {
-        ledger.wait_answered(&matcher, ledger.count(&matcher) + count, workspace.limit()).await.expect("more calls");
+        ledger
+            .wait_answered(&matcher, ledger.count(&matcher) + count, workspace.limit())
+            .await
+            .expect("more calls");
     };
     let newest = ledger.newest();
     aws.hold_new_targets(true);
-    let mut apply =
-        Box::pin(workspace.start(&["apply", "-json", "-auto-approve", parallelism]).unwrap().finish(workspace.limit()));
+    let mut apply = Box::pin(
+        workspace
+            .start(&["apply", "-json", "-auto-approve", parallelism])
+            .unwrap()
+            .finish(workspace.limit()),
+    );
     let waits_for_health = async {
         more_calls(register, 2).await;
         more_calls(Matcher::action("DescribeTargetHealth"), 12).await;
@@ -65,7 +90,10 @@ async fn swap(world: &World, workspace: &Workspace, live: &str, parallelism: &st
         () = waits_for_health => None,
     };
     for call in ledger.calls_after(newest) {
-        assert!(!["DeregisterTargets", "RevokeSecurityGroupIngress"].contains(&call.action.as_str()), "too early: {call:?}");
+        assert!(
+            !["DeregisterTargets", "RevokeSecurityGroupIngress"].contains(&call.action.as_str()),
+            "too early: {call:?}"
+        );
     }
     aws.hold_new_targets(false);
     let outcome = match ended {
@@ -107,13 +135,19 @@ async fn each_cluster_manages_only_its_own_targets(kind: Kind) {
     let (world, workspace) = start(kind, &["blue", "green"]).await;
     workspace.plan().await.unwrap().is_empty_plan();
 
-    let group =
-        "[group['TargetGroupArn'] for group in elb.describe_target_groups()['TargetGroups'] if group['Port'] == 30443][0]";
+    let group = "[group['TargetGroupArn'] for group in \
+                 elb.describe_target_groups()['TargetGroups'] if group['Port'] == 30443][0]";
     let green = worker(&workspace, "green").await;
-    assertions::balancers(&world, &format!("elb.deregister_targets(TargetGroupArn={group}, Targets=[{{'Id': '{green}'}}])"))
-        .await;
+    assertions::balancers(
+        &world,
+        &format!("elb.deregister_targets(TargetGroupArn={group}, Targets=[{{'Id': '{green}'}}])"),
+    )
+    .await;
     let planned = workspace.plan().await.unwrap().has_changes().planned();
-    assert_eq!(planned.keys().collect::<Vec<_>>(), ["inferadb_cluster.green"]);
+    assert_eq!(
+        planned.keys().collect::<Vec<_>>(),
+        ["inferadb_cluster.green"]
+    );
     workspace.apply_plan().await.unwrap().succeeds();
     assert_served_by(&world, &workspace, &["blue", "green"]).await;
 

@@ -15,7 +15,8 @@ fn parse(cluster: &Json, attribute: &str) -> Json {
     serde_saphyr::from_str(cluster[attribute].as_str().unwrap()).unwrap()
 }
 
-/// Asserts that the servers refuse the old client certificates. The clients trust the new CAs, as an attacker's would.
+/// Asserts that the servers refuse the old client certificates. The clients trust the new CAs, as
+/// an attacker's would.
 async fn assert_refused(old: &Json, new: &Json, cloud: Cloud) {
     let mut kubeconfig = parse(new, "kubeconfig");
     kubeconfig["users"] = parse(old, "kubeconfig")["users"].take();
@@ -38,7 +39,10 @@ async fn assert_refused(old: &Json, new: &Json, cloud: Cloud) {
         for part in ["crt", "key"] {
             stolen["contexts"][&context][part] = previous["contexts"][&context][part].clone();
         }
-        assert!(talos_client(&stolen.to_string()).version().await.is_err(), "{endpoint} accepts the old certificate");
+        assert!(
+            talos_client(&stolen.to_string()).version().await.is_err(),
+            "{endpoint} accepts the old certificate"
+        );
     }
 }
 
@@ -46,9 +50,17 @@ async fn assert_refused(old: &Json, new: &Json, cloud: Cloud) {
 async fn assert_accepted(workspace: &Workspace, state: &Json, nodes: usize) {
     workspace.write("consumer.tf", CONSUMER).unwrap();
     workspace.apply().await.unwrap().succeeds();
-    let both = |name: &str| [state[name].as_str().unwrap().to_owned(), fs::read_to_string(workspace.path().join(name)).unwrap()];
+    let both = |name: &str| {
+        [
+            state[name].as_str().unwrap().to_owned(),
+            fs::read_to_string(workspace.path().join(name)).unwrap(),
+        ]
+    };
     for kubeconfig in both("kubeconfig") {
-        assert_eq!(assertions::node_objects_with(&kubeconfig).await.len(), nodes);
+        assert_eq!(
+            assertions::node_objects_with(&kubeconfig).await.len(),
+            nodes
+        );
     }
     for talosconfig in both("talosconfig") {
         talos_client(&talosconfig).version().await.unwrap();
@@ -68,27 +80,46 @@ async fn rotates(kind: Kind, cloud: Cloud, control_plane: u32, kills: &[Matcher]
     let old_machines = world.inventory().await.machines();
 
     let set_generation = |generation: u32| {
-        let configuration = before.clone().with_cluster(|it| it.extra = format!("{}\nca_generation = {generation}", it.extra));
+        let configuration = before
+            .clone()
+            .with_cluster(|it| it.extra = format!("{}\nca_generation = {generation}", it.extra));
         workspace.write("main.tf", &configuration.hcl()).unwrap();
     };
     set_generation(1);
-    let plan = workspace.plan().await.unwrap().has_changes().warns(&["control-plane-0", "general-0"]);
+    let plan = workspace
+        .plan()
+        .await
+        .unwrap()
+        .has_changes()
+        .warns(&["control-plane-0", "general-0"]);
     assert_eq!(plan.planned()["inferadb_cluster.demo"], "update");
     for request in kills {
         world.kill_provider_at(&workspace, request.clone()).await;
     }
     workspace.apply().await.unwrap().succeeds();
     set_generation(0);
-    workspace.plan().await.unwrap().fails().says(&["`ca_generation` cannot decrease"]);
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["`ca_generation` cannot decrease"]);
     set_generation(1);
     workspace.plan().await.unwrap().is_empty_plan();
 
     let new = cluster(&workspace).await;
     let machines = world.inventory().await.machines();
-    assert!(machines.is_disjoint(&old_machines), "the user data of old machines has the old CAs");
+    assert!(
+        machines.is_disjoint(&old_machines),
+        "the user data of old machines has the old CAs"
+    );
     assert_eq!(machines.len(), old_machines.len());
     if cloud == Cloud::Aws {
-        assert_eq!(world.aws().created()["RunInstances"], 2 * machines.len(), "each node is replaced once");
+        assert_eq!(
+            world.aws().created()["RunInstances"],
+            2 * machines.len(),
+            "each node is replaced once"
+        );
     }
     assertions::etcd_kept_its_quorum(&world);
     assertions::valid_configs(&world);
@@ -107,8 +138,15 @@ async fn rotates_the_cas(kind: Kind) {
 async fn resumes_a_killed_rotation(kind: Kind) {
     let config = Matcher::talos("ApplyConfiguration");
     let run = Matcher::cloud("ec2", "RunInstances");
-    // While the new CAs are added, the control plane is replaced, the worker is replaced, and the old CAs are removed.
-    rotates(kind, Cloud::Aws, 1, &[config.clone(), run.clone(), run, config]).await;
+    // While the new CAs are added, the control plane is replaced, the worker is replaced, and the
+    // old CAs are removed.
+    rotates(
+        kind,
+        Cloud::Aws,
+        1,
+        &[config.clone(), run.clone(), run, config],
+    )
+    .await;
 }
 
 #[acceptance(docker, slow)]
@@ -118,5 +156,11 @@ async fn rotates_the_cas_of_containers(kind: Kind) {
 
 #[acceptance(docker, slow)]
 async fn resumes_a_killed_rotation_of_containers(kind: Kind) {
-    rotates(kind, Cloud::Docker, 3, &[Matcher::action("POST /containers/create").after(1)]).await;
+    rotates(
+        kind,
+        Cloud::Docker,
+        3,
+        &[Matcher::action("POST /containers/create").after(1)],
+    )
+    .await;
 }

@@ -42,7 +42,9 @@ iam.update_open_id_connect_provider_thumbprint(OpenIDConnectProviderArn=provider
 "#;
 
 fn one_node(world: &World, extra: &str) -> Configuration {
-    world.cluster().with_cluster(|it| (it.control_plane, it.workers, it.extra) = (1, 0, extra.to_owned()))
+    world
+        .cluster()
+        .with_cluster(|it| (it.control_plane, it.workers, it.extra) = (1, 0, extra.to_owned()))
 }
 
 async fn start(kind: Kind, extra: &str) -> (World, Workspace) {
@@ -54,14 +56,24 @@ async fn start(kind: Kind, extra: &str) -> (World, Workspace) {
 }
 
 fn refuse_once(world: &World, service: &str, action: &str) {
-    let fault = Fault::Refuse { code: "NotToday".to_owned(), message: "Refused.".to_owned() };
-    world.ledger().inject(Matcher::cloud(service, action), Injection::Fault(fault), Some(1));
+    let fault = Fault::Refuse {
+        code: "NotToday".to_owned(),
+        message: "Refused.".to_owned(),
+    };
+    world.ledger().inject(
+        Matcher::cloud(service, action),
+        Injection::Fault(fault),
+        Some(1),
+    );
 }
 
 /// Returns the number of buckets and of OIDC providers.
 async fn counts(world: &World) -> (usize, usize) {
     let inventory = world.inventory().await;
-    (inventory.of("bucket").len(), inventory.of("oidc-provider").len())
+    (
+        inventory.of("bucket").len(),
+        inventory.of("oidc-provider").len(),
+    )
 }
 
 /// Changes everything at the issuer that lets others in.
@@ -77,9 +89,21 @@ async fn what_others_add_is_drift_that_the_apply_removes(kind: Kind) {
     workspace.plan().await.unwrap().has_changes();
     let plan = workspace.show_plan().await.unwrap();
     let changes = plan["resource_changes"].as_array().unwrap();
-    let drift = changes.iter().find(|change| change["name"] == "demo").unwrap()["change"]["before"]["drift"].to_string();
-    let parts =
-        ["`openid/v1/jwks` in", "configuration` in", "other/jwks", "the policy", "public access", "ACLs", "vault", "thumbprint"];
+    let drift = changes
+        .iter()
+        .find(|change| change["name"] == "demo")
+        .unwrap()["change"]["before"]["drift"]
+        .to_string();
+    let parts = [
+        "`openid/v1/jwks` in",
+        "configuration` in",
+        "other/jwks",
+        "the policy",
+        "public access",
+        "ACLs",
+        "vault",
+        "thumbprint",
+    ];
     for part in parts {
         assert!(drift.contains(part), "{part} is not in {drift}");
     }
@@ -92,15 +116,34 @@ async fn what_others_add_is_drift_that_the_apply_removes(kind: Kind) {
 async fn a_destroy_keeps_the_bucket_while_iam_trusts_it(kind: Kind) {
     let (world, workspace) = start(kind, "").await;
     refuse_once(&world, "iam", "DeleteOpenIDConnectProvider");
-    workspace.destroy().await.unwrap().fails().says(&["NotToday"]);
+    workspace
+        .destroy()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["NotToday"]);
     assert_eq!(counts(&world).await, (1, 1));
 
-    let untag = "iam.untag_open_id_connect_provider(OpenIDConnectProviderArn=provider, TagKeys=['inferadb.com/cluster'])";
+    let untag = "iam.untag_open_id_connect_provider(OpenIDConnectProviderArn=provider, \
+                 TagKeys=['inferadb.com/cluster'])";
     world.run_boto3(&[FIND, untag].concat()).await;
-    workspace.destroy().await.unwrap().fails().says(&["Delete the OIDC provider first"]);
+    workspace
+        .destroy()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["Delete the OIDC provider first"]);
     assert_eq!(counts(&world).await, (1, 1));
 
-    world.run_boto3(&[FIND, "iam.delete_open_id_connect_provider(OpenIDConnectProviderArn=provider)"].concat()).await;
+    world
+        .run_boto3(
+            &[
+                FIND,
+                "iam.delete_open_id_connect_provider(OpenIDConnectProviderArn=provider)",
+            ]
+            .concat(),
+        )
+        .await;
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
 }
@@ -108,16 +151,32 @@ async fn a_destroy_keeps_the_bucket_while_iam_trusts_it(kind: Kind) {
 #[acceptance]
 async fn iam_trusts_no_bucket_name_that_the_account_does_not_have(kind: Kind) {
     let (world, workspace) = start(kind, "cloud_integration = false").await;
-    workspace.write("main.tf", &one_node(&world, "cloud_integration = true").hcl()).unwrap();
+    workspace
+        .write(
+            "main.tf",
+            &one_node(&world, "cloud_integration = true").hcl(),
+        )
+        .unwrap();
     refuse_once(&world, "s3", "CreateBucket");
     workspace.apply().await.unwrap().fails().says(&["NotToday"]);
     assert_eq!(counts(&world).await, (0, 0));
     workspace.apply().await.unwrap().succeeds();
 
-    let delete = "boto3.resource('s3').Bucket(bucket).objects.delete()\ns3.delete_bucket(Bucket=bucket)\nprint(bucket)";
+    let delete = "boto3.resource('s3').Bucket(bucket).objects.delete()\n\
+                  s3.delete_bucket(Bucket=bucket)\nprint(bucket)";
     let bucket = world.run_boto3(&[FIND, delete].concat()).await;
-    world.run_boto3_in(1, &format!("boto3.client('s3').create_bucket(Bucket='{bucket}')")).await;
-    workspace.apply().await.unwrap().fails().says(&["IAM must not trust it"]);
+    world
+        .run_boto3_in(
+            1,
+            &format!("boto3.client('s3').create_bucket(Bucket='{bucket}')"),
+        )
+        .await;
+    workspace
+        .apply()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["IAM must not trust it"]);
     assert_eq!(counts(&world).await.1, 0);
     assert!(cluster(&workspace).await["nodes"]["control-plane-0"].is_object());
 }
@@ -129,10 +188,20 @@ async fn another_url_after_a_failed_creation_deletes_the_first_issuer(kind: Kind
     refuse_once(&world, "ec2", "RunInstances");
     workspace.apply().await.unwrap().fails().says(&["NotToday"]);
     assert_eq!(counts(&world).await, (1, 1));
-    workspace.write("main.tf", &one_node(&world, "oidc_issuer_url = \"https://oidc.example.com\"").hcl()).unwrap();
+    workspace
+        .write(
+            "main.tf",
+            &one_node(&world, "oidc_issuer_url = \"https://oidc.example.com\"").hcl(),
+        )
+        .unwrap();
     workspace.apply().await.unwrap().succeeds();
     assert_eq!(counts(&world).await, (0, 1));
-    let calls: Vec<Call> = world.ledger().calls().into_iter().filter(was_applied).collect();
+    let calls: Vec<Call> = world
+        .ledger()
+        .calls()
+        .into_iter()
+        .filter(was_applied)
+        .collect();
     let position = |action: &str| calls.iter().position(|call| call.action == action).unwrap();
     assert!(position("DeleteOpenIDConnectProvider") < position("DeleteBucket"));
 }

@@ -1,4 +1,5 @@
-//! What the credentials of one environment can do to another in the same account, and to the account itself.
+//! What the credentials of one environment can do to another in the same account, and to the
+//! account itself.
 
 use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
@@ -7,7 +8,8 @@ use serde_json::{Value as Json, json};
 
 use crate::harness::configuration::Configuration;
 use crate::harness::policies::{
-    BACKUPS, BOUNDARY, DNS, IMAGES, INTEGRATION, NETWORKS, POOLS, PRIVATE, SNAPSHOTS, policy_with_boundary,
+    BACKUPS, BOUNDARY, DNS, IMAGES, INTEGRATION, NETWORKS, POOLS, PRIVATE, SNAPSHOTS,
+    policy_with_boundary,
 };
 use crate::harness::world::World;
 
@@ -45,7 +47,8 @@ const ATTACKS: [&str; 25] = [
     "ec2.create_security_group(GroupName='a', Description='a', VpcId=node['VpcId'])",
     "ec2.create_security_group(GroupName='a', Description='a', VpcId=unrelated, \
      TagSpecifications=[dict(ResourceType='security-group', Tags=tag('production'))])",
-    "ec2.create_tags(Resources=[unrelated], Tags=[dict(Key='InferaDB.com/environment', Value='test')])",
+    "ec2.create_tags(Resources=[unrelated], Tags=[dict(Key='InferaDB.com/environment', \
+     Value='test')])",
     "ec2.delete_volume(VolumeId=volume)",
     "ec2.delete_vpc(VpcId=unrelated)",
     "elb.register_targets(TargetGroupArn=targets['TargetGroupArn'], Targets=[dict(Id=instance)])",
@@ -60,7 +63,8 @@ const ATTACKS: [&str; 25] = [
     "iam.create_role(RoleName='inferadb-node-b', AssumeRolePolicyDocument=everything, \
      PermissionsBoundary='arn:aws:iam::aws:policy/AdministratorAccess')",
     "iam.delete_role_permissions_boundary(RoleName='inferadb-node-own')",
-    "iam.put_role_permissions_boundary(RoleName='inferadb-node-own', PermissionsBoundary='arn:aws:iam::aws:policy/PowerUserAccess')",
+    "iam.put_role_permissions_boundary(RoleName='inferadb-node-own', \
+     PermissionsBoundary='arn:aws:iam::aws:policy/PowerUserAccess')",
     "iam.create_policy_version(PolicyArn=boundary, PolicyDocument=everything, SetAsDefault=True)",
     "iam.delete_open_id_connect_provider(OpenIDConnectProviderArn=issuer)",
     "ec2.terminate_instances(InstanceIds=[instance])",
@@ -70,14 +74,20 @@ const ATTACKS: [&str; 25] = [
 async fn allowed(world: &World, policy: Json, calls: &[&str]) -> Vec<String> {
     world.aws().set_policy(Some(policy));
     let calls = json!(calls);
-    let script =
-        format!("{PREPARE}boundary = '{BOUNDARY}'\nprint(json.dumps([call for call in {calls} if not is_denied(call)]))");
+    let script = format!(
+        "{PREPARE}boundary = '{BOUNDARY}'\nprint(json.dumps([call for call in {calls} if not \
+         is_denied(call)]))"
+    );
     serde_json::from_str(&world.run_boto3(&script).await).unwrap()
 }
 
-/// Returns the permissions boundary of the environment `test`: the most that one of its roles can be allowed.
+/// Returns the permissions boundary of the environment `test`: the most that one of its roles can
+/// be allowed.
 fn boundary() -> Json {
-    let mut policy = std::fs::read_to_string(repository().join("terraform/accounts/permissions-boundary.json.tftpl")).unwrap();
+    let mut policy = std::fs::read_to_string(
+        repository().join("terraform/accounts/permissions-boundary.json.tftpl"),
+    )
+    .unwrap();
     for (variable, value) in [
         ("partition", "aws"),
         ("account", "123456789012"),
@@ -93,8 +103,9 @@ fn boundary() -> Json {
 #[acceptance]
 async fn neither_terraforms_role_nor_the_roles_that_it_creates_reach_production(kind: Kind) {
     let world = World::start().await;
-    let production =
-        Configuration::backup(world.cidr()).with(|it| "production".clone_into(&mut it.environment)).with_cluster(|it| {
+    let production = Configuration::backup(world.cidr())
+        .with(|it| "production".clone_into(&mut it.environment))
+        .with_cluster(|it| {
             (it.control_plane, it.workers) = (1, 0);
             "cloud_integration = true".clone_into(&mut it.extra);
         });
@@ -102,16 +113,43 @@ async fn neither_terraforms_role_nor_the_roles_that_it_creates_reach_production(
     workspace.apply().await.unwrap().succeeds();
 
     let own = [
-        "iam.create_role(RoleName='inferadb-node-own', AssumeRolePolicyDocument=everything, PermissionsBoundary=boundary)",
-        "iam.put_role_policy(RoleName='inferadb-node-own', PolicyName='a', PolicyDocument=everything)",
+        "iam.create_role(RoleName='inferadb-node-own', AssumeRolePolicyDocument=everything, \
+         PermissionsBoundary=boundary)",
+        "iam.put_role_policy(RoleName='inferadb-node-own', PolicyName='a', \
+         PolicyDocument=everything)",
         "s3.get_object(Bucket='inferadb-test-backup', Key='a')",
     ];
     let takeover = "ec2.create_tags(Resources=[unrelated], Tags=tag('test'))";
-    let documented = policy_with_boundary(&[NETWORKS, PRIVATE, DNS, INTEGRATION, IMAGES, SNAPSHOTS, BACKUPS, POOLS]);
-    assert_eq!(allowed(&world, documented, &[&own[..], &[takeover], &ATTACKS].concat()).await, own);
+    let documented = policy_with_boundary(&[
+        NETWORKS,
+        PRIVATE,
+        DNS,
+        INTEGRATION,
+        IMAGES,
+        SNAPSHOTS,
+        BACKUPS,
+        POOLS,
+    ]);
+    assert_eq!(
+        allowed(
+            &world,
+            documented,
+            &[&own[..], &[takeover], &ATTACKS].concat()
+        )
+        .await,
+        own
+    );
 
     let state = "s3.get_object(Bucket='inferadb-test-states', Key='test/terraform.tfstate')";
-    assert_eq!(allowed(&world, boundary(), &[&own[..], &[takeover, state], &ATTACKS].concat()).await, own[2..]);
+    assert_eq!(
+        allowed(
+            &world,
+            boundary(),
+            &[&own[..], &[takeover, state], &ATTACKS].concat()
+        )
+        .await,
+        own[2..]
+    );
 
     world.aws().set_policy(None);
     workspace.plan().await.unwrap().is_empty_plan();

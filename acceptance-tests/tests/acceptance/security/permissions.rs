@@ -1,7 +1,7 @@
 //! The IAM policies in `docs/guides/aws-permissions.md` equal the calls of the provider.
 //!
-//! A test allows only the policies that it needs, and causes each of their calls. The policies for images, snapshots, backup
-//! stores and pools are compared in the tests of those features.
+//! A test allows only the policies that it needs, and causes each of their calls. The policies for
+//! images, snapshots, backup stores and pools are compared in the tests of those features.
 
 use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Workspace};
@@ -11,12 +11,14 @@ use crate::harness::assertions::cluster;
 use crate::harness::configuration::Configuration;
 use crate::harness::imports::import_region_and_cluster;
 use crate::harness::policies::{
-    BASE, BOUNDARY, DNS, INTEGRATION, NETWORKS, PRIVATE, allow_only, assert_calls_equal, documented_policy, policy_with_boundary,
+    BASE, BOUNDARY, DNS, INTEGRATION, NETWORKS, PRIVATE, allow_only, assert_calls_equal,
+    documented_policy, policy_with_boundary,
 };
 use crate::harness::world::World;
 use crate::integration::cloud_controller::create_objects_of_controllers;
 
-/// Changes each setting of the ingress load balancer that an apply restores, and stops the instance `WORKER`.
+/// Changes each setting of the ingress load balancer that an apply restores, and stops the instance
+/// `WORKER`.
 const CHANGE_INGRESS: &str = r#"
 ec2, elb = boto3.client("ec2"), boto3.client("elbv2")
 groups = {group["Port"]: group for group in elb.describe_target_groups()["TargetGroups"]}
@@ -70,8 +72,8 @@ tables = boto3.client("ec2").describe_route_tables()["RouteTables"]
 print(sorted(len(table["Associations"]) for table in tables if table.get("Tags")))
 "#;
 
-/// Gives the instance `WORKER` the profile of the control plane, and that profile's role a managed policy, an inline policy and a
-/// permissions boundary. Removes the audience of the OIDC provider.
+/// Gives the instance `WORKER` the profile of the control plane, and that profile's role a managed
+/// policy, an inline policy and a permissions boundary. Removes the audience of the OIDC provider.
 const CHANGE_ROLES: &str = r#"
 ec2, iam = boto3.client("ec2"), boto3.client("iam")
 found = ec2.describe_iam_instance_profile_associations(Filters=[{"Name": "instance-id", "Values": ["WORKER"]}])
@@ -112,19 +114,29 @@ fn small(world: &World, extra: &str) -> Configuration {
 /// Runs a script in which `WORKER` is the instance ID of the worker.
 async fn change_worker(world: &World, workspace: &Workspace, script: &str) {
     let state = cluster(workspace).await;
-    world.run_boto3(&script.replace("WORKER", state["nodes"]["general-0"]["instance_id"].as_str().unwrap())).await;
+    world
+        .run_boto3(&script.replace(
+            "WORKER",
+            state["nodes"]["general-0"]["instance_id"].as_str().unwrap(),
+        ))
+        .await;
 }
 
 #[acceptance]
 async fn the_policies_for_regions_and_clusters_equal_the_calls(kind: Kind) {
     let world = World::start().await;
     // It could be a backup store.
-    world.run_boto3("boto3.client('s3').create_bucket(Bucket='unrelated')").await;
+    world
+        .run_boto3("boto3.client('s3').create_bucket(Bucket='unrelated')")
+        .await;
     let public = |tag: &str, ingress: bool, disk_type: &str| {
         let tags = format!("tags = {{ {tag} = \"1\" }}");
-        small(&world, &format!("cloud_integration = false\ningress = {ingress}\n{tags}"))
-            .with_cluster(|it| it.control_plane_extra = format!("disk_type = \"{disk_type}\""))
-            .with(|it| it.region_extra = format!("{tags}\ningress_proxy_protocol = true"))
+        small(
+            &world,
+            &format!("cloud_integration = false\ningress = {ingress}\n{tags}"),
+        )
+        .with_cluster(|it| it.control_plane_extra = format!("disk_type = \"{disk_type}\""))
+        .with(|it| it.region_extra = format!("{tags}\ningress_proxy_protocol = true"))
     };
     let workspace = world.workspace(kind, &public("old", true, "gp2"));
     allow_only(&world, &[NETWORKS]);
@@ -135,21 +147,36 @@ async fn the_policies_for_regions_and_clusters_equal_the_calls(kind: Kind) {
     let imported = workspace.copy().unwrap();
     import_region_and_cluster(&imported).await;
     // The provider then looks for network interfaces that block the deletion.
-    let fault = Fault::Refuse { code: "DependencyViolation".to_owned(), message: "The vpc has dependencies.".to_owned() };
-    world.ledger().inject(Matcher::cloud("ec2", "DeleteVpc"), Injection::Fault(fault), Some(1));
+    let fault = Fault::Refuse {
+        code: "DependencyViolation".to_owned(),
+        message: "The vpc has dependencies.".to_owned(),
+    };
+    world.ledger().inject(
+        Matcher::cloud("ec2", "DeleteVpc"),
+        Injection::Fault(fault),
+        Some(1),
+    );
     imported.destroy().await.unwrap().succeeds();
     assert_calls_equal(&world, BASE);
 
     let private = |single: bool, path: &str| {
-        let network = format!("topology = \"private\"\npublic_ingress = true\n{ZONES}\nsingle_nat_gateway = {single}");
-        let dns = format!("dns {{\nzone = \"inferadb.com\"\nfailover = \"PRIMARY\"\nhealth_check {{\npath = \"{path}\"\n}}\n}}");
-        Configuration::region(world.cidr())
-            .with(|it| it.region_extra = format!("{network}\ningress_proxy_protocol = {single}\n{dns}"))
+        let network = format!(
+            "topology = \"private\"\npublic_ingress = true\n{ZONES}\nsingle_nat_gateway = {single}"
+        );
+        let dns = format!(
+            "dns {{\nzone = \"inferadb.com\"\nfailover = \"PRIMARY\"\nhealth_check {{\n\
+             path = \"{path}\"\n}}\n}}"
+        );
+        Configuration::region(world.cidr()).with(|it| {
+            it.region_extra = format!("{network}\ningress_proxy_protocol = {single}\n{dns}")
+        })
     };
     let workspace = world.workspace(kind, &private(false, "/old"));
     allow_only(&world, &[NETWORKS, PRIVATE, DNS]);
     workspace.apply().await.unwrap().succeeds();
-    world.run_boto3(&[CHANGE_ENDPOINT, CHANGE_ASSOCIATIONS].concat()).await;
+    world
+        .run_boto3(&[CHANGE_ENDPOINT, CHANGE_ASSOCIATIONS].concat())
+        .await;
     apply(&workspace, &private(true, "/new")).await;
     assert_eq!(world.run_boto3(COUNT_ASSOCIATIONS).await, "[1, 1, 2]");
     assert_eq!(world.run_boto3(PRINT_PROXY_PORTS).await, "[30080, 30443]");
@@ -158,7 +185,9 @@ async fn the_policies_for_regions_and_clusters_equal_the_calls(kind: Kind) {
         assert_calls_equal(&world, policy);
     }
 
-    world.run_boto3("boto3.client('s3').delete_bucket(Bucket='unrelated')").await;
+    world
+        .run_boto3("boto3.client('s3').delete_bucket(Bucket='unrelated')")
+        .await;
     world.assert_empty().await;
 }
 
@@ -166,16 +195,27 @@ async fn the_policies_for_regions_and_clusters_equal_the_calls(kind: Kind) {
 async fn the_policy_for_the_cloud_integration_equals_the_calls(kind: Kind) {
     let world = World::start().await;
     let without = small(&world, "cloud_integration = false");
-    let integration =
-        format!("cloud_integration = true\ndelete_volumes = true\naws {{\npermissions_boundary = \"{BOUNDARY}\"\n}}");
+    let integration = format!(
+        "cloud_integration = true\ndelete_volumes = true\naws {{\n\
+         permissions_boundary = \"{BOUNDARY}\"\n}}"
+    );
     let with = |extra: &str| small(&world, &format!("{integration}\n{extra}"));
     let workspace = world.workspace(kind, &without);
-    world.aws().set_policy(Some(policy_with_boundary(&[NETWORKS, INTEGRATION])));
+    world
+        .aws()
+        .set_policy(Some(policy_with_boundary(&[NETWORKS, INTEGRATION])));
     workspace.apply().await.unwrap().succeeds();
 
     // Instances only lose their profiles if a failed apply is reverted.
-    let fault = Fault::Refuse { code: "NotToday".to_owned(), message: "No more OIDC providers.".to_owned() };
-    world.ledger().inject(Matcher::cloud("iam", "CreateOpenIDConnectProvider"), Injection::Fault(fault), Some(1));
+    let fault = Fault::Refuse {
+        code: "NotToday".to_owned(),
+        message: "No more OIDC providers.".to_owned(),
+    };
+    world.ledger().inject(
+        Matcher::cloud("iam", "CreateOpenIDConnectProvider"),
+        Injection::Fault(fault),
+        Some(1),
+    );
     workspace.write("main.tf", &with("").hcl()).unwrap();
     workspace.apply().await.unwrap().fails().says(&["NotToday"]);
     apply(&workspace, &without).await;
@@ -201,11 +241,19 @@ async fn creating_a_load_balancer_needs_permissions_of_ec2(kind: Kind) {
     let world = World::start().await;
     let mut policy = documented_policy();
     for statement in policy["Statement"].as_array_mut().unwrap() {
-        statement["Action"].as_array_mut().unwrap().retain(|action| action != "ec2:DescribeAddresses");
+        statement["Action"]
+            .as_array_mut()
+            .unwrap()
+            .retain(|action| action != "ec2:DescribeAddresses");
     }
     world.aws().set_policy(Some(policy));
     let workspace = world.workspace(kind, &Configuration::region(world.cidr()));
-    workspace.apply().await.unwrap().fails().says(&["AccessDenied", "ec2:DescribeAddresses"]);
+    workspace
+        .apply()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["AccessDenied", "ec2:DescribeAddresses"]);
     world.aws().set_policy(None);
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;

@@ -1,4 +1,5 @@
-//! Credentials that no state contains: ephemeral resources, and the commands `kubeconfig` and `talosconfig`.
+//! Credentials that no state contains: ephemeral resources, and the commands `kubeconfig` and
+//! `talosconfig`.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -19,7 +20,8 @@ use crate::harness::assertions;
 use crate::harness::configuration::Configuration;
 use crate::harness::world::World;
 
-/// Writes the values to files, as a provider would use them: Terraform accepts ephemeral values in provisioners.
+/// Writes the values to files, as a provider would use them: Terraform accepts ephemeral values in
+/// provisioners.
 pub(super) const CONSUMER: &str = r#"
 ephemeral "inferadb_kubeconfig" "admin" {
   cluster_id = inferadb_cluster.demo.id
@@ -65,7 +67,9 @@ fn lifetime(config: &str) -> Duration {
 pub(super) fn talos_client(talosconfig: &str) -> Client {
     let config: Json = serde_saphyr::from_str(talosconfig).unwrap();
     let context = &config["contexts"][config["context"].as_str().unwrap()];
-    let text = |name: &str| String::from_utf8(STANDARD.decode(context[name].as_str().unwrap()).unwrap()).unwrap();
+    let text = |name: &str| {
+        String::from_utf8(STANDARD.decode(context[name].as_str().unwrap()).unwrap()).unwrap()
+    };
     let identity = Identity::new(text("ca"), text("crt"), text("key").into());
     Client::new(context["endpoints"][0].as_str().unwrap(), &identity).unwrap()
 }
@@ -74,7 +78,10 @@ async fn assert_reader(talosconfig: &str) {
     let client = talos_client(talosconfig);
     client.version().await.unwrap();
     let refused = client.machine_config().await.unwrap_err();
-    assert!(matches!(refused.kind, ErrorKind::PermissionDenied(_)), "a reader cannot read secrets: {refused}");
+    assert!(
+        matches!(refused.kind, ErrorKind::PermissionDenied(_)),
+        "a reader cannot read secrets: {refused}"
+    );
 }
 
 #[acceptance(smoke)]
@@ -88,7 +95,11 @@ async fn ephemeral_credentials_work(kind: Kind) {
     let plan = workspace.plan().await.unwrap().has_changes();
     let applied = workspace.apply_plan().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
-    assert_eq!((&cluster["credentials_in_state"], &cluster["kubeconfig"]), (&json!(false), &Json::Null), "the default");
+    assert_eq!(
+        (&cluster["credentials_in_state"], &cluster["kubeconfig"]),
+        (&json!(false), &Json::Null),
+        "the default"
+    );
 
     let read = |name: &str| fs::read_to_string(workspace.path().join(name)).unwrap();
     let kubeconfig = read("kubeconfig");
@@ -96,17 +107,36 @@ async fn ephemeral_credentials_work(kind: Kind) {
     let talosconfig = read("talosconfig");
     assert_eq!(assertions::node_objects_with(&kubeconfig).await.len(), 2);
     assert!(kubeconfig.contains(&read("host")));
-    assert!(lifetime(&kubeconfig) > Duration::minutes(50) && lifetime(&kubeconfig) <= Duration::HOUR);
+    assert!(
+        lifetime(&kubeconfig) > Duration::minutes(50) && lifetime(&kubeconfig) <= Duration::HOUR
+    );
     assert!(lifetime(&talosconfig) <= Duration::minutes(10));
     assert_reader(&talosconfig).await;
 
     // The next plan opens them, and changes nothing.
     let unchanged = workspace.plan().await.unwrap().is_empty_plan();
-    let mut texts = vec![read("terraform.tfstate"), workspace.run(&["show", "-json", "plan"]).await.unwrap().stdout];
-    texts.extend([plan, applied, unchanged].into_iter().flat_map(|outcome| [outcome.stdout, outcome.stderr]));
+    let mut texts = vec![
+        read("terraform.tfstate"),
+        workspace
+            .run(&["show", "-json", "plan"])
+            .await
+            .unwrap()
+            .stdout,
+    ];
+    texts.extend(
+        [plan, applied, unchanged]
+            .into_iter()
+            .flat_map(|outcome| [outcome.stdout, outcome.stderr]),
+    );
     let key = key.lines().nth(1).unwrap();
-    for needle in [key, &STANDARD.encode(key)[..40], kubeconfig.lines().last().unwrap()] {
-        let leaking: Vec<usize> = (0..texts.len()).filter(|index| texts[*index].contains(needle)).collect();
+    for needle in [
+        key,
+        &STANDARD.encode(key)[..40],
+        kubeconfig.lines().last().unwrap(),
+    ] {
+        let leaking: Vec<usize> = (0..texts.len())
+            .filter(|index| texts[*index].contains(needle))
+            .collect();
         assert!(leaking.is_empty(), "texts {leaking:?} contain `{needle}`");
     }
     workspace.unset("TF_LOG");
@@ -121,11 +151,22 @@ async fn a_cluster_without_control_plane_can_be_destroyed(kind: Kind) {
     workspace.write("consumer.tf", CONSUMER).unwrap();
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
-    let instance = cluster["nodes"]["control-plane-0"]["instance_id"].as_str().unwrap();
-    assertions::ec2(&world, &format!("terminate_instances(InstanceIds=['{instance}'])")).await;
+    let instance = cluster["nodes"]["control-plane-0"]["instance_id"]
+        .as_str()
+        .unwrap();
+    assertions::ec2(
+        &world,
+        &format!("terminate_instances(InstanceIds=['{instance}'])"),
+    )
+    .await;
     if kind == Kind::Terraform {
         // OpenTofu's plan succeeds, because it does not open the ephemeral resources here.
-        workspace.plan().await.unwrap().fails().says(&["has no control-plane nodes"]);
+        workspace
+            .plan()
+            .await
+            .unwrap()
+            .fails()
+            .says(&["has no control-plane nodes"]);
     }
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
@@ -134,8 +175,16 @@ async fn a_cluster_without_control_plane_can_be_destroyed(kind: Kind) {
 /// Runs the provider's program with the credentials of the cloud.
 async fn run(workspace: &Workspace, env: &[(String, String)], arguments: &[&str]) -> Output {
     let mut command = tokio::process::Command::new(cli_config::provider().unwrap());
-    command.args(arguments).current_dir(workspace.path()).env_clear().stdin(Stdio::null());
-    command.envs(env.iter().map(|(name, value)| (name, value))).output().await.unwrap()
+    command
+        .args(arguments)
+        .current_dir(workspace.path())
+        .env_clear()
+        .stdin(Stdio::null());
+    command
+        .envs(env.iter().map(|(name, value)| (name, value)))
+        .output()
+        .await
+        .unwrap()
 }
 
 fn stderr(output: &Output) -> String {
@@ -155,17 +204,37 @@ async fn commands_issue_credentials_to_people(kind: Kind) {
     let env = world.aws().env();
 
     let printed = run(&workspace, &env, &["kubeconfig", ID]).await;
-    assert_eq!((printed.status.code(), stderr(&printed)), (Some(0), String::new()));
+    assert_eq!(
+        (printed.status.code(), stderr(&printed)),
+        (Some(0), String::new())
+    );
     let kubeconfig = String::from_utf8(printed.stdout).unwrap();
     assert_eq!(assertions::node_objects_with(&kubeconfig).await.len(), 2);
     assert!(lifetime(&kubeconfig) <= Duration::HOUR);
 
     let path = workspace.path().join("talosconfig");
-    let arguments =
-        ["talosconfig", "test/aws/us-east-1/nyc1/demo", "--role", "os:reader", "--ttl", "10m", "--output", "talosconfig"];
+    let arguments = [
+        "talosconfig",
+        "test/aws/us-east-1/nyc1/demo",
+        "--role",
+        "os:reader",
+        "--ttl",
+        "10m",
+        "--output",
+        "talosconfig",
+    ];
     let written = run(&workspace, &env, &arguments).await;
-    assert_eq!((written.status.code(), written.stdout.len()), (Some(0), 0), "{}", stderr(&written));
-    assert!(stderr(&written).starts_with("Wrote `talosconfig`. The credentials expire at 20"), "{}", stderr(&written));
+    assert_eq!(
+        (written.status.code(), written.stdout.len()),
+        (Some(0), 0),
+        "{}",
+        stderr(&written)
+    );
+    assert!(
+        stderr(&written).starts_with("Wrote `talosconfig`. The credentials expire at 20"),
+        "{}",
+        stderr(&written)
+    );
     assert_eq!(mode(&path), 0o600);
     assert_reader(&fs::read_to_string(&path).unwrap()).await;
 
@@ -175,17 +244,44 @@ async fn commands_issue_credentials_to_people(kind: Kind) {
             1,
             "error: Cluster `test/aws/us-east-1/nyc1/other` does not exist",
         ),
-        (&["kubeconfig", ID, "--ttl", "soon"], 2, "`soon` is not a duration between `1m` and `8760h`"),
-        (&["talosconfig", ID, "--role", "admin"], 2, "Talos has no role `admin`. Use `os:admin`"),
-        (&["kubeconfig", "demo"], 2, "`demo` is not a valid ID. Use `ENVIRONMENT/"),
-        (&["kubeconfigs"], 2, "a similar subcommand exists: 'kubeconfig'"),
+        (
+            &["kubeconfig", ID, "--ttl", "soon"],
+            2,
+            "`soon` is not a duration between `1m` and `8760h`",
+        ),
+        (
+            &["talosconfig", ID, "--role", "admin"],
+            2,
+            "Talos has no role `admin`. Use `os:admin`",
+        ),
+        (
+            &["kubeconfig", "demo"],
+            2,
+            "`demo` is not a valid ID. Use `ENVIRONMENT/",
+        ),
+        (
+            &["kubeconfigs"],
+            2,
+            "a similar subcommand exists: 'kubeconfig'",
+        ),
     ] {
         let failed = run(&workspace, &env, arguments).await;
-        assert_eq!((failed.status.code(), failed.stdout.len()), (Some(code), 0), "{arguments:?}");
-        assert!(stderr(&failed).contains(expected), "{arguments:?}: {}", stderr(&failed));
+        assert_eq!(
+            (failed.status.code(), failed.stdout.len()),
+            (Some(code), 0),
+            "{arguments:?}"
+        );
+        assert!(
+            stderr(&failed).contains(expected),
+            "{arguments:?}: {}",
+            stderr(&failed)
+        );
     }
     let help = run(&workspace, &[], &["kubeconfig", "--help"]).await;
-    assert!(help.status.success() && String::from_utf8_lossy(&help.stdout).contains("ec2:DescribeInstanceAttribute"));
+    assert!(
+        help.status.success()
+            && String::from_utf8_lossy(&help.stdout).contains("ec2:DescribeInstanceAttribute")
+    );
 
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;

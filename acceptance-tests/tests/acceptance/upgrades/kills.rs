@@ -7,17 +7,23 @@ use acceptance_tests::terraform::Kind;
 use sandbox::ledger::{Call, Matcher};
 
 use super::talos_in_place::{
-    all, assert_available, configuration, create, finish, installed_after, instances, versions, wait_until_ready,
+    all, assert_available, configuration, create, finish, installed_after, instances, versions,
+    wait_until_ready,
 };
 use crate::harness::assertions;
 use crate::harness::signals::Signal;
 use crate::harness::world::World;
 
-/// Returns a matcher for each different request, in the order in which they were sent. The unchanged nodes count as one.
+/// Returns a matcher for each different request, in the order in which they were sent. The
+/// unchanged nodes count as one.
 fn different_requests(calls: &[Call], upgraded: &[String]) -> Vec<Matcher> {
     let mut matchers: Vec<Matcher> = Vec::new();
     for call in calls {
-        let mut matcher = Matcher { plane: Some(call.plane), action: Some(call.action.clone()), ..Matcher::default() };
+        let mut matcher = Matcher {
+            plane: Some(call.plane),
+            action: Some(call.action.clone()),
+            ..Matcher::default()
+        };
         if upgraded.contains(&call.service) {
             matcher = matcher.on(&call.service);
         }
@@ -33,13 +39,17 @@ fn different_requests(calls: &[Call], upgraded: &[String]) -> Vec<Matcher> {
     matchers
 }
 
-/// Kills the provider or Terraform at the selected requests of an upgrade of two nodes, and each time resumes the upgrade.
+/// Kills the provider or Terraform at the selected requests of an upgrade of two nodes, and each
+/// time resumes the upgrade.
 async fn resumes_after_kills(kind: Kind, signal: Signal, which: impl Fn(usize, &Matcher) -> bool) {
     let world = World::start().await;
     let nodes = world.nodes().unwrap();
     let workspace = create(&world, kind, &configuration(&world, "v1.14.1", 1)).await;
     let instances = instances(&workspace).await;
-    let upgraded = [instances["control-plane-1"].clone(), instances["general-0"].clone()];
+    let upgraded = [
+        instances["control-plane-1"].clone(),
+        instances["general-0"].clone(),
+    ];
     // Back to the old version, without Terraform.
     let prepare = async || {
         for id in &upgraded {
@@ -54,7 +64,11 @@ async fn resumes_after_kills(kind: Kind, signal: Signal, which: impl Fn(usize, &
     let requests = different_requests(&world.ledger().calls_after(before), &upgraded);
     eprintln!("{} different requests", requests.len());
 
-    let selected: Vec<_> = requests.into_iter().enumerate().filter(|(index, request)| which(*index, request)).collect();
+    let selected: Vec<_> = requests
+        .into_iter()
+        .enumerate()
+        .filter(|(index, request)| which(*index, request))
+        .collect();
     assert!(!selected.is_empty());
     for (_, request) in selected {
         let place = format!("{signal:?} at {request:?}");
@@ -62,18 +76,31 @@ async fn resumes_after_kills(kind: Kind, signal: Signal, which: impl Fn(usize, &
         prepare().await;
         nodes.take_availability();
         // Requests that only some runs send are no failure.
-        let killed = world.kill_planned_apply_at(&workspace, signal, request).await.is_some();
+        let killed = world
+            .kill_planned_apply_at(&workspace, signal, request)
+            .await
+            .is_some();
         let is_done = |id: &&String| nodes.talos_version(id).as_deref() == Some("v1.14.1");
         let done: BTreeSet<&String> = upgraded.iter().filter(is_done).collect();
         let resumed = world.ledger().newest();
         let second = workspace.apply().await.unwrap();
         assert_eq!(second.code, Some(0), "{place}: {}", second.report());
         let again = installed_after(&world, resumed);
-        assert!(again.iter().all(|id| !done.contains(id)), "{place}: a node with the new version was installed again");
+        assert!(
+            again.iter().all(|id| !done.contains(id)),
+            "{place}: a node with the new version was installed again"
+        );
         assert!(killed || again.is_empty(), "{place}");
-        assert_eq!(all(&versions(&world, &workspace).await), ["v1.14.1"].into(), "{place}");
+        assert_eq!(
+            all(&versions(&world, &workspace).await),
+            ["v1.14.1"].into(),
+            "{place}"
+        );
         assert_available(&nodes.take_availability(), 1);
-        assert!(assertions::cordoned_nodes(&workspace).await.is_empty(), "{place}");
+        assert!(
+            assertions::cordoned_nodes(&workspace).await.is_empty(),
+            "{place}"
+        );
         workspace.plan().await.unwrap().is_empty_plan();
     }
     finish(&world, &workspace).await;
@@ -81,17 +108,27 @@ async fn resumes_after_kills(kind: Kind, signal: Signal, which: impl Fn(usize, &
 
 #[acceptance(slow)]
 async fn resumes_after_the_provider_was_killed_during_a_reboot(kind: Kind) {
-    resumes_after_kills(kind, Signal::KillProvider, |_, request| request.action.as_deref() == Some("Reboot")).await;
+    resumes_after_kills(kind, Signal::KillProvider, |_, request| {
+        request.action.as_deref() == Some("Reboot")
+    })
+    .await;
 }
 
-// The next two tests share the requests, as do Terraform and OpenTofu: each request is a kill point once.
+// The next two tests share the requests, as do Terraform and OpenTofu: each request is a kill point
+// once.
 
 #[acceptance(slow)]
 async fn resumes_after_the_provider_was_killed_at_any_request(kind: Kind) {
-    resumes_after_kills(kind, Signal::KillProvider, |index, _| index % 4 == 2 * kind as usize).await;
+    resumes_after_kills(kind, Signal::KillProvider, |index, _| {
+        index % 4 == 2 * kind as usize
+    })
+    .await;
 }
 
 #[acceptance(slow)]
 async fn resumes_after_terraform_was_killed_at_any_request(kind: Kind) {
-    resumes_after_kills(kind, Signal::KillTerraform, |index, _| index % 4 == 2 * kind as usize + 1).await;
+    resumes_after_kills(kind, Signal::KillTerraform, |index, _| {
+        index % 4 == 2 * kind as usize + 1
+    })
+    .await;
 }

@@ -19,12 +19,16 @@ const CLOUD_CONTROLLER: &str = "cloud-controller-manager";
 const KUBE_PROXY: &str = "/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy";
 
 fn at(configuration: &Configuration, version: &str) -> Configuration {
-    configuration.clone().with_cluster(|it| version.clone_into(&mut it.kubernetes_version))
+    configuration
+        .clone()
+        .with_cluster(|it| version.clone_into(&mut it.kubernetes_version))
 }
 
 /// Writes the configuration with this version, and applies it.
 async fn upgrade(workspace: &Workspace, configuration: &Configuration, version: &str) {
-    workspace.write("main.tf", &at(configuration, version).hcl()).unwrap();
+    workspace
+        .write("main.tf", &at(configuration, version).hcl())
+        .unwrap();
     workspace.apply().await.unwrap().succeeds();
 }
 
@@ -37,23 +41,35 @@ async fn runs(world: &World, workspace: &Workspace, version: &str) {
         .as_array()
         .unwrap()
         .iter()
-        .map(|node| node["status"]["nodeInfo"]["kubeletVersion"].as_str().unwrap())
+        .map(|node| {
+            node["status"]["nodeInfo"]["kubeletVersion"]
+                .as_str()
+                .unwrap()
+        })
         .collect();
     assert_eq!(kubelets, [format!("v{version}").as_str()].into());
     if let Some(simulated) = world.nodes() {
         for id in world.node_ids().await {
             let config = simulated.config(&id).unwrap();
-            let images: Vec<&str> = config.lines().filter(|line| line.contains("image: ") && line.contains(":v1.")).collect();
+            let images: Vec<&str> = config
+                .lines()
+                .filter(|line| line.contains("image: ") && line.contains(":v1."))
+                .collect();
             // The cloud controller has its own patch releases.
             let (minor, _) = version.rsplit_once('.').unwrap();
-            let fits =
-                |line: &&str| line.contains(&format!(":v{version}")) || line.contains(&format!("{CLOUD_CONTROLLER}:v{minor}."));
+            let fits = |line: &&str| {
+                line.contains(&format!(":v{version}"))
+                    || line.contains(&format!("{CLOUD_CONTROLLER}:v{minor}."))
+            };
             assert!(!images.is_empty() && images.iter().all(fits), "{images:?}");
         }
     }
     let proxy = assertions::kubernetes_object(workspace, KUBE_PROXY).await;
     let image = &proxy["spec"]["template"]["spec"]["containers"][0]["image"];
-    assert_eq!(image, &json!(format!("registry.k8s.io/kube-proxy:v{version}")));
+    assert_eq!(
+        image,
+        &json!(format!("registry.k8s.io/kube-proxy:v{version}"))
+    );
 }
 
 async fn finish(world: &World, workspace: &Workspace) {
@@ -65,7 +81,9 @@ async fn finish(world: &World, workspace: &Workspace) {
 /// Returns the requests that gave a node another config.
 fn config_changes(calls: &[Call]) -> Vec<&Call> {
     let is_change = |call: &&Call| {
-        Matcher::talos("ApplyConfiguration").matches(call) && was_applied(call) && call.detail["dry_run"] != json!(true)
+        Matcher::talos("ApplyConfiguration").matches(call)
+            && was_applied(call)
+            && call.detail["dry_run"] != json!(true)
     };
     calls.iter().filter(is_change).collect()
 }
@@ -85,18 +103,29 @@ async fn upgrades_two_minor_versions(kind: Kind, cloud: Cloud) {
     });
     let workspace = world.workspace(kind, &at(&configuration, "1.34.2"));
     workspace.apply().await.unwrap().succeeds();
-    assertions::patch_kubernetes_object(&workspace, INLINE_OBJECT, &json!({ "data": { "version": "managed by Flux" } })).await;
+    assertions::patch_kubernetes_object(
+        &workspace,
+        INLINE_OBJECT,
+        &json!({ "data": { "version": "managed by Flux" } }),
+    )
+    .await;
 
-    workspace.write("main.tf", &at(&configuration, "1.36.1").hcl()).unwrap();
+    workspace
+        .write("main.tf", &at(&configuration, "1.36.1").hcl())
+        .unwrap();
     workspace.plan().await.unwrap().fails().says(&[
         "Kubernetes cannot be upgraded from 1.34.2 to 1.36.1 in one step",
         "1. a release of 1.35",
         "2. 1.36.1",
     ]);
     for version in ["1.35.4", "1.36.1"] {
-        workspace.write("main.tf", &at(&configuration, version).hcl()).unwrap();
+        workspace
+            .write("main.tf", &at(&configuration, version).hcl())
+            .unwrap();
         let plan = workspace.plan().await.unwrap().has_changes();
-        plan.warns(&[&format!("Upgrade 5 nodes to Kubernetes {version}, one at a time, without a reboot")]);
+        plan.warns(&[&format!(
+            "Upgrade 5 nodes to Kubernetes {version}, one at a time, without a reboot"
+        )]);
         let before = world.ledger().newest();
         workspace.apply_plan().await.unwrap().succeeds();
         runs(&world, &workspace, version).await;
@@ -104,13 +133,22 @@ async fn upgrades_two_minor_versions(kind: Kind, cloud: Cloud) {
         assert!(!calls.iter().any(|call| call.action == "Reboot"));
         if world.nodes().is_some() {
             let changes = config_changes(&calls);
-            let last_pull = calls.iter().rfind(|call| call.action == "ImagePull").unwrap();
-            assert!(last_pull.number < changes[0].number, "all images are pulled before the first change");
+            let last_pull = calls
+                .iter()
+                .rfind(|call| call.action == "ImagePull")
+                .unwrap();
+            assert!(
+                last_pull.number < changes[0].number,
+                "all images are pulled before the first change"
+            );
         }
         workspace.plan().await.unwrap().is_empty_plan();
     }
     let kept = assertions::kubernetes_object(&workspace, INLINE_OBJECT).await;
-    assert_eq!(kept["data"]["version"], "managed by Flux", "inline manifests are not applied again");
+    assert_eq!(
+        kept["data"]["version"], "managed by Flux",
+        "inline manifests are not applied again"
+    );
     assertions::one_etcd_cluster(&world).await;
     finish(&world, &workspace).await;
 }
@@ -125,15 +163,21 @@ async fn upgrades_two_minor_versions_on_docker(kind: Kind) {
     upgrades_two_minor_versions(kind, Cloud::Docker).await;
 }
 
-/// Applies the configuration, and kills the provider when it has sent this many configs. Each one is sent twice: first as a dry
-/// run.
+/// Applies the configuration, and kills the provider when it has sent this many configs. Each one
+/// is sent twice: first as a dry run.
 async fn kill_after(world: &World, workspace: &Workspace, configs: u32) {
     let (terraform, mut started) = watch::channel(None);
-    world.ledger().on_answer(Matcher::talos("ApplyConfiguration").after(2 * configs - 1), true, move |_| async move {
-        let terraform: u32 = started.wait_for(Option::is_some).await.unwrap().unwrap();
-        process::kill(process::provider_of(terraform).unwrap()).unwrap();
-    });
-    let run = workspace.start(&["apply", "-json", "-auto-approve"]).unwrap();
+    world.ledger().on_answer(
+        Matcher::talos("ApplyConfiguration").after(2 * configs - 1),
+        true,
+        move |_| async move {
+            let terraform: u32 = started.wait_for(Option::is_some).await.unwrap().unwrap();
+            process::kill(process::provider_of(terraform).unwrap()).unwrap();
+        },
+    );
+    let run = workspace
+        .start(&["apply", "-json", "-auto-approve"])
+        .unwrap();
     terraform.send(Some(run.process())).unwrap();
     assert_ne!(run.finish(workspace.limit()).await.unwrap().code, Some(0));
     world.ledger().clear();
@@ -145,12 +189,15 @@ async fn resumes_an_upgrade_after_the_provider_was_killed(kind: Kind) {
     let configuration = world.cluster();
     let workspace = world.workspace(kind, &at(&configuration, "1.32.9"));
     workspace.apply().await.unwrap().succeeds();
-    workspace.write("main.tf", &at(&configuration, "1.33.5").hcl()).unwrap();
+    workspace
+        .write("main.tf", &at(&configuration, "1.33.5").hcl())
+        .unwrap();
 
     // One of three API servers is new: the cluster is still at the old version.
     kill_after(&world, &workspace, 1).await;
     let plan = workspace.plan().await.unwrap().has_changes();
-    plan.warns(&["Upgrade 5 nodes to Kubernetes 1.33.5"]).warns(&["Flux may not work with Kubernetes 1.33.5"]);
+    plan.warns(&["Upgrade 5 nodes to Kubernetes 1.33.5"])
+        .warns(&["Flux may not work with Kubernetes 1.33.5"]);
     // All API servers, and one controller manager.
     kill_after(&world, &workspace, 3).await;
     workspace.plan().await.unwrap().has_changes();
@@ -160,7 +207,10 @@ async fn resumes_an_upgrade_after_the_provider_was_killed(kind: Kind) {
     workspace.apply().await.unwrap().succeeds();
     let calls = world.ledger().calls_after(before);
     // The control-plane nodes also get the manifest of the new cloud controller.
-    assert!(config_changes(&calls).len() < 5 + 3, "finished nodes are not changed again");
+    assert!(
+        config_changes(&calls).len() < 5 + 3,
+        "finished nodes are not changed again"
+    );
     runs(&world, &workspace, "1.33.5").await;
     finish(&world, &workspace).await;
 }
@@ -172,7 +222,9 @@ async fn a_missing_image_stops_the_upgrade_before_it_changes_a_node(kind: Kind) 
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let before = world.ledger().newest();
-    workspace.write("main.tf", &at(&configuration, "1.36.99").hcl()).unwrap();
+    workspace
+        .write("main.tf", &at(&configuration, "1.36.99").hcl())
+        .unwrap();
     workspace.apply().await.unwrap().fails().says(&[
         "Cannot pull the images of Kubernetes 1.36.99",
         "kube-apiserver:v1.36.99: not found",
@@ -188,15 +240,19 @@ async fn a_missing_image_stops_the_upgrade_before_it_changes_a_node(kind: Kind) 
 #[acceptance(any_cloud)]
 async fn refuses_feature_gates_that_the_new_version_has_removed(kind: Kind) {
     let world = World::start().await;
-    let configuration = at(&world.cluster(), "1.35.4").with_cluster(|it| (it.control_plane, it.workers) = (1, 1));
+    let configuration =
+        at(&world.cluster(), "1.35.4").with_cluster(|it| (it.control_plane, it.workers) = (1, 1));
     let patch = json!({
         "apiVersion": "v1alpha1", "kind": "KubeAPIServerConfig", "extraArgs": { "feature-gates": "HonorPVReclaimPolicy=true" }
     });
-    let gated =
-        configuration.clone().with_cluster(|it| it.control_plane_extra = format!("config_patches = [jsonencode({patch})]"));
+    let gated = configuration.clone().with_cluster(|it| {
+        it.control_plane_extra = format!("config_patches = [jsonencode({patch})]")
+    });
     let workspace = world.workspace(kind, &gated);
     workspace.apply().await.unwrap().succeeds();
-    workspace.write("main.tf", &at(&gated, "1.36.1").hcl()).unwrap();
+    workspace
+        .write("main.tf", &at(&gated, "1.36.1").hcl())
+        .unwrap();
     workspace.plan().await.unwrap().fails().says(&[
         "Kubernetes does not accept the machine config of the control plane",
         "Kubernetes 1.36 has removed the feature gate `HonorPVReclaimPolicy`",
@@ -213,22 +269,35 @@ async fn stops_at_the_first_api_server_that_does_not_start(kind: Kind) {
     let configuration = at(&world.cluster(), "1.35.4");
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
-    let first = cluster(&workspace).await["nodes"]["control-plane-0"]["instance_id"].as_str().unwrap().to_owned();
-    let patch = json!({ "apiVersion": "v1alpha1", "kind": "KubeAPIServerConfig", "extraArgs": { "no-such-flag": "1" } });
-    let broken =
-        configuration.clone().with_cluster(|it| it.control_plane_extra = format!("config_patches = [jsonencode({patch})]"));
-    let before = world.ledger().newest();
-    workspace.write("main.tf", &at(&broken, "1.36.1").hcl()).unwrap();
-    workspace
-        .apply()
-        .await
+    let first = cluster(&workspace).await["nodes"]["control-plane-0"]["instance_id"]
+        .as_str()
         .unwrap()
-        .fails()
-        .says(&["Node `control-plane-0` is not healthy with kube-apiserver 1.36.1", "unknown flag: --no-such-flag"]);
+        .to_owned();
+    let patch = json!({ "apiVersion": "v1alpha1", "kind": "KubeAPIServerConfig", "extraArgs": { "no-such-flag": "1" } });
+    let broken = configuration.clone().with_cluster(|it| {
+        it.control_plane_extra = format!("config_patches = [jsonencode({patch})]")
+    });
+    let before = world.ledger().newest();
+    workspace
+        .write("main.tf", &at(&broken, "1.36.1").hcl())
+        .unwrap();
+    workspace.apply().await.unwrap().fails().says(&[
+        "Node `control-plane-0` is not healthy with kube-apiserver 1.36.1",
+        "unknown flag: --no-such-flag",
+    ]);
     let calls = world.ledger().calls_after(before);
-    assert!(config_changes(&calls).iter().all(|call| call.service == first), "the other nodes are untouched");
+    assert!(
+        config_changes(&calls)
+            .iter()
+            .all(|call| call.service == first),
+        "the other nodes are untouched"
+    );
     assert_eq!(cluster(&workspace).await["kubernetes_version"], "1.35.4");
-    assert_eq!(assertions::node_objects(&workspace).await.len(), 5, "the cluster still serves");
+    assert_eq!(
+        assertions::node_objects(&workspace).await.len(),
+        5,
+        "the cluster still serves"
+    );
 
     // The first node can return to the previous version, because no other node has left it.
     workspace.write("main.tf", &configuration.hcl()).unwrap();

@@ -15,12 +15,23 @@ use crate::harness::world::World;
 
 fn versions(cluster: &Json) -> BTreeSet<String> {
     let nodes = cluster["nodes"].as_object().unwrap();
-    nodes.values().map(|node| node["talos_version"].as_str().unwrap().to_owned()).collect()
+    nodes
+        .values()
+        .map(|node| node["talos_version"].as_str().unwrap().to_owned())
+        .collect()
 }
 
 fn addresses(cluster: &Json) -> BTreeMap<String, String> {
     let nodes = cluster["nodes"].as_object().unwrap();
-    nodes.iter().map(|(name, node)| (name.clone(), node["private_ip"].as_str().unwrap().to_owned())).collect()
+    nodes
+        .iter()
+        .map(|(name, node)| {
+            (
+                name.clone(),
+                node["private_ip"].as_str().unwrap().to_owned(),
+            )
+        })
+        .collect()
 }
 
 #[acceptance(docker)]
@@ -35,15 +46,31 @@ async fn replaces_containers_one_at_a_time_and_keeps_their_volumes(kind: Kind) {
 
     workspace.write("main.tf", &after.hcl()).unwrap();
     let plan = workspace.plan().await.unwrap().has_changes();
-    plan.warns(&["Replace 5 nodes to run Talos v1.14.1, one at a time, keeping disks and IP addresses"]);
+    plan.warns(&[
+        "Replace 5 nodes to run Talos v1.14.1, one at a time, keeping disks and IP addresses",
+    ]);
     let before_update = world.ledger().newest();
     workspace.apply_plan().await.unwrap().succeeds();
     let new = cluster(&workspace).await;
     assert_eq!(versions(&new), ["v1.14.1".to_owned()].into());
-    assert_eq!(addresses(&new), addresses(&old), "the addresses stay the same");
-    assert_eq!(new["config_contract"], BEFORE, "the config contract never changes");
-    assert!(world.inventory().await.machines().is_disjoint(&machines), "all containers are new");
-    assert_eq!(world.node_ids().await, nodes, "all nodes keep their volumes");
+    assert_eq!(
+        addresses(&new),
+        addresses(&old),
+        "the addresses stay the same"
+    );
+    assert_eq!(
+        new["config_contract"], BEFORE,
+        "the config contract never changes"
+    );
+    assert!(
+        world.inventory().await.machines().is_disjoint(&machines),
+        "all containers are new"
+    );
+    assert_eq!(
+        world.node_ids().await,
+        nodes,
+        "all nodes keep their volumes"
+    );
     one_at_a_time(&world.ledger().calls_after(before_update));
     assertions::one_etcd_cluster(&world).await;
     workspace.plan().await.unwrap().is_empty_plan();
@@ -61,7 +88,12 @@ fn one_at_a_time(calls: &[Call]) {
         .filter(|action| ["POST /containers/stop", "POST /containers/start"].contains(action))
         .collect();
     assert_eq!(steps.len(), 10, "{steps:?}");
-    assert!(steps.chunks(2).all(|pair| pair == ["POST /containers/stop", "POST /containers/start"]), "{steps:?}");
+    assert!(
+        steps
+            .chunks(2)
+            .all(|pair| pair == ["POST /containers/stop", "POST /containers/start"]),
+        "{steps:?}"
+    );
 }
 
 #[acceptance(docker, slow)]
@@ -70,18 +102,35 @@ async fn resumes_an_upgrade_after_the_provider_was_killed(kind: Kind) {
     let before = before.with_cluster(|it| it.workers = 1);
     let after = after.with_cluster(|it| it.workers = 1);
     // The old container is renamed, then stopped, then its replacement starts.
-    for at in ["POST /containers/rename", "POST /containers/stop", "POST /containers/start"] {
+    for at in [
+        "POST /containers/rename",
+        "POST /containers/stop",
+        "POST /containers/start",
+    ] {
         eprintln!("killed at {at}");
         let workspace = world.workspace(kind, &before);
         workspace.apply().await.unwrap().succeeds();
         let nodes = world.node_ids().await;
         workspace.write("main.tf", &after.hcl()).unwrap();
-        world.kill_provider_at(&workspace, Matcher::cloud(docker_engine::SERVICE, at)).await;
+        world
+            .kill_provider_at(&workspace, Matcher::cloud(docker_engine::SERVICE, at))
+            .await;
 
         workspace.apply().await.unwrap().succeeds();
-        assert_eq!(world.node_ids().await, nodes, "all nodes keep their volumes");
-        assert_eq!(versions(&cluster(&workspace).await), ["v1.14.1".to_owned()].into());
-        assert_eq!(world.inventory().await.machines().len(), 4, "no old container is left");
+        assert_eq!(
+            world.node_ids().await,
+            nodes,
+            "all nodes keep their volumes"
+        );
+        assert_eq!(
+            versions(&cluster(&workspace).await),
+            ["v1.14.1".to_owned()].into()
+        );
+        assert_eq!(
+            world.inventory().await.machines().len(),
+            4,
+            "no old container is left"
+        );
         assertions::one_etcd_cluster(&world).await;
         workspace.plan().await.unwrap().is_empty_plan();
         workspace.destroy().await.unwrap().succeeds();
@@ -95,26 +144,44 @@ async fn starts_no_replacement_of_a_container_that_does_not_stop(kind: Kind) {
     let (world, before, after) = World::before_a_talos_upgrade_on_docker().await;
     let workspace = world.workspace(kind, &before.with_cluster(|it| it.workers = 1));
     workspace.apply().await.unwrap().succeeds();
-    workspace.write("main.tf", &after.with_cluster(|it| it.workers = 1).hcl()).unwrap();
+    workspace
+        .write("main.tf", &after.with_cluster(|it| it.workers = 1).hcl())
+        .unwrap();
     let stop = Matcher::cloud(docker_engine::SERVICE, "POST /containers/stop");
-    let message = "cannot stop container: tried to kill container, but did not receive an exit event";
-    let fault = Fault::Refuse { code: "500".to_owned(), message: message.to_owned() };
+    let message =
+        "cannot stop container: tried to kill container, but did not receive an exit event";
+    let fault = Fault::Refuse {
+        code: "500".to_owned(),
+        message: message.to_owned(),
+    };
     let injected = world.ledger().inject(stop, Injection::Fault(fault), None);
     let before_update = world.ledger().newest();
     workspace.apply().await.unwrap().fails().says(&[message]);
     let starts = Matcher::cloud(docker_engine::SERVICE, "POST /containers/start");
-    assert_eq!(world.ledger().calls_after(before_update).iter().filter(|call| starts.matches(call)).count(), 0);
+    assert_eq!(
+        world
+            .ledger()
+            .calls_after(before_update)
+            .iter()
+            .filter(|call| starts.matches(call))
+            .count(),
+        0
+    );
 
     world.ledger().withdraw(injected);
     workspace.apply().await.unwrap().succeeds();
-    assert_eq!(versions(&cluster(&workspace).await), ["v1.14.1".to_owned()].into());
+    assert_eq!(
+        versions(&cluster(&workspace).await),
+        ["v1.14.1".to_owned()].into()
+    );
     assertions::one_etcd_cluster(&world).await;
     workspace.plan().await.unwrap().is_empty_plan();
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
 }
 
-/// Talos v1.13 supports Kubernetes 1.31 to 1.36, and v1.14 supports 1.32 to 1.37. The sandbox notices any other combination.
+/// Talos v1.13 supports Kubernetes 1.31 to 1.36, and v1.14 supports 1.32 to 1.37. The sandbox
+/// notices any other combination.
 #[acceptance(docker, slow)]
 async fn upgrades_talos_and_kubernetes_in_the_supported_order(kind: Kind) {
     for (old, new) in [("1.31.9", "1.32.9"), ("1.36.1", "1.37.0")] {
@@ -141,19 +208,33 @@ async fn upgrades_talos_and_kubernetes_in_the_supported_order(kind: Kind) {
 #[acceptance(docker)]
 async fn refuses_unsupported_upgrades(kind: Kind) {
     let (world, before, after) = World::before_a_talos_upgrade_on_docker().await;
-    let one = |configuration: Configuration| configuration.with_cluster(|it| (it.control_plane, it.workers) = (1, 0));
+    let one = |configuration: Configuration| {
+        configuration.with_cluster(|it| (it.control_plane, it.workers) = (1, 0))
+    };
     let before = one(before);
     let after = one(after);
     let workspace = world.workspace(kind, &before);
     workspace.apply().await.unwrap().succeeds();
     workspace.plan().await.unwrap().is_empty_plan();
     let before_update = world.ledger().newest();
-    let same_image =
-        before.clone().with_cluster(|it| it.talos_version.clone_from(&after.cluster.as_ref().unwrap().talos_version));
+    let same_image = before.clone().with_cluster(|it| {
+        it.talos_version
+            .clone_from(&after.cluster.as_ref().unwrap().talos_version)
+    });
     workspace.write("main.tf", &same_image.hcl()).unwrap();
-    workspace.plan().await.unwrap().fails().says(&["`image` is not an image of Talos v1.14.1"]);
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["`image` is not an image of Talos v1.14.1"]);
     workspace.write("main.tf", &after.hcl()).unwrap();
-    workspace.plan().await.unwrap().has_changes().warns(&["The Kubernetes API is down during the replacement"]);
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .has_changes()
+        .warns(&["The Kubernetes API is down during the replacement"]);
     world.assert_unchanged_since(before_update);
     workspace.write("main.tf", &before.hcl()).unwrap();
     workspace.destroy().await.unwrap().succeeds();

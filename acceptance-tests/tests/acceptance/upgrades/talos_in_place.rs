@@ -25,7 +25,10 @@ pub(crate) fn configuration(world: &World, talos_version: &str, workers: u32) ->
 }
 
 fn with_max_unavailable(configuration: &Configuration, count: u32) -> String {
-    configuration.hcl().replace("name         = \"general\"", &format!("name = \"general\"\n    max_unavailable = {count}"))
+    configuration.hcl().replace(
+        "name         = \"general\"",
+        &format!("name = \"general\"\n    max_unavailable = {count}"),
+    )
 }
 
 pub(crate) async fn create(world: &World, kind: Kind, configuration: &Configuration) -> Workspace {
@@ -38,14 +41,26 @@ pub(crate) async fn create(world: &World, kind: Kind, configuration: &Configurat
 pub(crate) async fn instances(workspace: &Workspace) -> BTreeMap<String, String> {
     let cluster = cluster(workspace).await;
     let nodes = cluster["nodes"].as_object().unwrap();
-    nodes.iter().map(|(name, node)| (name.clone(), node["instance_id"].as_str().unwrap().to_owned())).collect()
+    nodes
+        .iter()
+        .map(|(name, node)| {
+            (
+                name.clone(),
+                node["instance_id"].as_str().unwrap().to_owned(),
+            )
+        })
+        .collect()
 }
 
 /// Returns the versions that the nodes run, by node name.
 pub(crate) async fn versions(world: &World, workspace: &Workspace) -> BTreeMap<String, String> {
     let nodes = world.nodes().unwrap();
     let version = |(name, id): (String, String)| (name, nodes.talos_version(&id).unwrap());
-    instances(workspace).await.into_iter().map(version).collect()
+    instances(workspace)
+        .await
+        .into_iter()
+        .map(version)
+        .collect()
 }
 
 pub(crate) fn all(workspace_versions: &BTreeMap<String, String>) -> BTreeSet<&str> {
@@ -57,17 +72,33 @@ fn add_pods(nodes: &NodeHost, instances: &BTreeMap<String, String>, allowed: u32
     let labels: BTreeMap<String, String> = [("app".to_owned(), "web".to_owned())].into();
     for (name, id) in instances {
         nodes.with_kubernetes(id, |kubernetes, node| {
-            kubernetes.add_pod("default", &format!("web-{name}"), node, PodKind::Plain, labels.clone());
+            kubernetes.add_pod(
+                "default",
+                &format!("web-{name}"),
+                node,
+                PodKind::Plain,
+                labels.clone(),
+            );
             kubernetes.add_disruption_budget("default", labels.clone(), allowed);
         });
     }
 }
 
-/// Asserts that etcd always had a quorum and that at most this many workers were unavailable. Returns how many were.
+/// Asserts that etcd always had a quorum and that at most this many workers were unavailable.
+/// Returns how many were.
 #[track_caller]
 pub(crate) fn assert_available(history: &[Availability], max_unavailable: usize) -> usize {
-    let most = |pool: &str| history.iter().map(|moment| moment.unavailable.get(pool).map_or(0, BTreeSet::len)).max().unwrap_or(0);
-    assert!(history.iter().all(|moment| moment.quorum), "etcd has lost its quorum: {history:#?}");
+    let most = |pool: &str| {
+        history
+            .iter()
+            .map(|moment| moment.unavailable.get(pool).map_or(0, BTreeSet::len))
+            .max()
+            .unwrap_or(0)
+    };
+    assert!(
+        history.iter().all(|moment| moment.quorum),
+        "etcd has lost its quorum: {history:#?}"
+    );
     assert_eq!(most(CONTROL_PLANE), 1, "{history:#?}");
     assert!(most("general") <= max_unavailable, "{history:#?}");
     most("general")
@@ -75,8 +106,16 @@ pub(crate) fn assert_available(history: &[Availability], max_unavailable: usize)
 
 /// Returns the instances whose installer has succeeded after a request.
 pub(crate) fn installed_after(world: &World, number: u64) -> Vec<String> {
-    let is_install = |call: &Call| Matcher::node("install").matches(call) && call.outcome != Outcome::Failed("1".to_owned());
-    world.ledger().calls_after(number).into_iter().filter(is_install).map(|call| call.service).collect()
+    let is_install = |call: &Call| {
+        Matcher::node("install").matches(call) && call.outcome != Outcome::Failed("1".to_owned())
+    };
+    world
+        .ledger()
+        .calls_after(number)
+        .into_iter()
+        .filter(is_install)
+        .map(|call| call.service)
+        .collect()
 }
 
 pub(crate) async fn finish(world: &World, workspace: &Workspace) {
@@ -93,7 +132,9 @@ pub(crate) async fn wait_until_ready(nodes: &NodeHost, instances: &[String]) {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
-    tokio::time::timeout(Duration::from_secs(30), ready).await.unwrap();
+    tokio::time::timeout(Duration::from_secs(30), ready)
+        .await
+        .unwrap();
 }
 
 #[acceptance(every_cloud)]
@@ -104,7 +145,12 @@ async fn upgrades_one_minor_version_after_the_other(kind: Kind) {
     let instances_before = instances(&workspace).await;
     for (version, max_unavailable) in [("v1.13.9", 1), ("v1.14.1", 2)] {
         add_pods(nodes, &instances_before, 100);
-        workspace.write("main.tf", &with_max_unavailable(&configuration(&world, version, 4), max_unavailable)).unwrap();
+        workspace
+            .write(
+                "main.tf",
+                &with_max_unavailable(&configuration(&world, version, 4), max_unavailable),
+            )
+            .unwrap();
         let plan = workspace.plan().await.unwrap().has_changes();
         plan.warns(&[&format!("Upgrade 7 nodes to Talos {version} with a reboot")]);
         let before = world.ledger().newest();
@@ -113,19 +159,40 @@ async fn upgrades_one_minor_version_after_the_other(kind: Kind) {
 
         let unavailable = assert_available(&nodes.take_availability(), max_unavailable as usize);
         assert_eq!(unavailable, max_unavailable as usize);
-        assert_eq!(nodes.interrupted_pods(), Vec::<String>::new(), "all pods were evicted");
+        assert_eq!(
+            nodes.interrupted_pods(),
+            Vec::<String>::new(),
+            "all pods were evicted"
+        );
         assert_eq!(all(&versions(&world, &workspace).await), [version].into());
         let order = installed_after(&world, before);
-        let name_of = |id: &String| instances_before.iter().find(|(_, other)| *other == id).unwrap().0.clone();
+        let name_of = |id: &String| {
+            instances_before
+                .iter()
+                .find(|(_, other)| *other == id)
+                .unwrap()
+                .0
+                .clone()
+        };
         let order: Vec<String> = order.iter().map(name_of).collect();
-        assert_eq!(order[..3], ["control-plane-0", "control-plane-1", "control-plane-2"]);
+        assert_eq!(
+            order[..3],
+            ["control-plane-0", "control-plane-1", "control-plane-2"]
+        );
         assert_eq!(order.len(), 7, "{order:?}");
         let state = cluster(&workspace).await;
         assert_eq!(state["nodes"]["general-3"]["talos_version"], version);
-        assert_eq!(state["config_contract"], "v1.12.0", "the config contract never changes");
+        assert_eq!(
+            state["config_contract"], "v1.12.0",
+            "the config contract never changes"
+        );
         workspace.plan().await.unwrap().is_empty_plan();
     }
-    assert_eq!(instances(&workspace).await, instances_before, "no instance was replaced");
+    assert_eq!(
+        instances(&workspace).await,
+        instances_before,
+        "no instance was replaced"
+    );
     finish(&world, &workspace).await;
 }
 
@@ -135,53 +202,110 @@ async fn stops_if_an_installer_refuses(kind: Kind, from: &str, to: &str, reason:
     let nodes = world.nodes().unwrap();
     let workspace = create(&world, kind, &configuration(&world, from, 2)).await;
     let second = instances(&workspace).await["control-plane-1"].clone();
-    let fault = Fault::Refuse { code: "1".to_owned(), message: "no GPT partition table".to_owned() };
-    let injection = world.ledger().inject(Matcher::node("install").on(&second), Injection::Fault(fault), None);
-    workspace.write("main.tf", &configuration(&world, to, 2).hcl()).unwrap();
+    let fault = Fault::Refuse {
+        code: "1".to_owned(),
+        message: "no GPT partition table".to_owned(),
+    };
+    let injection = world.ledger().inject(
+        Matcher::node("install").on(&second),
+        Injection::Fault(fault),
+        None,
+    );
+    workspace
+        .write("main.tf", &configuration(&world, to, 2).hcl())
+        .unwrap();
     nodes.take_availability();
     let failed = workspace.apply().await.unwrap().fails();
-    failed.says(reason).says(&["Cannot upgrade node `control-plane-1`", "The remaining nodes were not changed"]);
+    failed.says(reason).says(&[
+        "Cannot upgrade node `control-plane-1`",
+        "The remaining nodes were not changed",
+    ]);
     assert_available(&nodes.take_availability(), 0);
     let running = versions(&world, &workspace).await;
-    assert_eq!((running["control-plane-0"].as_str(), running["control-plane-1"].as_str()), (to, from));
+    assert_eq!(
+        (
+            running["control-plane-0"].as_str(),
+            running["control-plane-1"].as_str()
+        ),
+        (to, from)
+    );
     assert_eq!(running["control-plane-2"], from);
-    assert!(assertions::cordoned_nodes(&workspace).await.is_empty(), "the node is available again");
+    assert!(
+        assertions::cordoned_nodes(&workspace).await.is_empty(),
+        "the node is available again"
+    );
 
     world.ledger().withdraw(injection);
     let before = world.ledger().newest();
     workspace.apply().await.unwrap().succeeds();
-    assert_eq!(installed_after(&world, before).len(), 4, "the first node is not upgraded again");
+    assert_eq!(
+        installed_after(&world, before).len(),
+        4,
+        "the first node is not upgraded again"
+    );
     assert_eq!(all(&versions(&world, &workspace).await), [to].into());
     finish(&world, &workspace).await;
 }
 
 #[acceptance(slow)]
 async fn stops_if_an_installer_refuses_after_the_request(kind: Kind) {
-    stops_if_an_installer_refuses(kind, "v1.12.0", "v1.13.9", &["runs Talos v1.12.0", "instead of v1.13.9", "system log"]).await;
+    stops_if_an_installer_refuses(
+        kind,
+        "v1.12.0",
+        "v1.13.9",
+        &["runs Talos v1.12.0", "instead of v1.13.9", "system log"],
+    )
+    .await;
 }
 
 #[acceptance(any_cloud, slow)]
 async fn stops_if_an_installer_refuses_before_the_drain(kind: Kind) {
-    stops_if_an_installer_refuses(kind, "v1.13.9", "v1.14.1", &["no GPT partition table", "still runs v1.13.9"]).await;
+    stops_if_an_installer_refuses(
+        kind,
+        "v1.13.9",
+        "v1.14.1",
+        &["no GPT partition table", "still runs v1.13.9"],
+    )
+    .await;
 }
 
 #[acceptance(any_cloud)]
 async fn names_the_disruption_budget_that_blocks_a_drain(kind: Kind) {
     let world = World::start().await;
     let nodes = world.nodes().unwrap();
-    let configuration = configuration(&world, "v1.13.9", 2).with_cluster(|it| it.extra = "drain_timeout = \"2s\"".to_owned());
+    let configuration = configuration(&world, "v1.13.9", 2)
+        .with_cluster(|it| it.extra = "drain_timeout = \"2s\"".to_owned());
     let workspace = create(&world, kind, &configuration).await;
     let instances = instances(&workspace).await;
-    let workers = instances.clone().into_iter().filter(|(name, _)| name.starts_with("general")).collect();
+    let workers = instances
+        .clone()
+        .into_iter()
+        .filter(|(name, _)| name.starts_with("general"))
+        .collect();
     add_pods(nodes, &workers, 0);
     let upgraded = configuration.with_cluster(|it| "v1.14.1".clone_into(&mut it.talos_version));
     workspace.write("main.tf", &upgraded.hcl()).unwrap();
-    workspace.apply().await.unwrap().fails().says(&["default/web-general-0", "The disruption budget app-web", "`drain_timeout`"]);
+    workspace.apply().await.unwrap().fails().says(&[
+        "default/web-general-0",
+        "The disruption budget app-web",
+        "`drain_timeout`",
+    ]);
     let running = versions(&world, &workspace).await;
-    assert_eq!((running["control-plane-2"].as_str(), running["general-0"].as_str()), ("v1.14.1", "v1.13.9"));
-    assert!(assertions::cordoned_nodes(&workspace).await.is_empty(), "the node accepts pods again");
+    assert_eq!(
+        (
+            running["control-plane-2"].as_str(),
+            running["general-0"].as_str()
+        ),
+        ("v1.14.1", "v1.13.9")
+    );
+    assert!(
+        assertions::cordoned_nodes(&workspace).await.is_empty(),
+        "the node accepts pods again"
+    );
 
-    nodes.with_kubernetes(&instances["general-0"], |kubernetes, _| kubernetes.remove_disruption_budgets("default"));
+    nodes.with_kubernetes(&instances["general-0"], |kubernetes, _| {
+        kubernetes.remove_disruption_budgets("default")
+    });
     workspace.apply().await.unwrap().succeeds();
     assert_eq!(nodes.interrupted_pods(), Vec::<String>::new());
     finish(&world, &workspace).await;
@@ -194,7 +318,10 @@ async fn stops_if_a_node_does_not_come_back(kind: Kind) {
     let configuration = configuration(&world, "v1.14.1", 2).with_cluster(|it| it.control_plane = 1);
     let workspace = create(&world, kind, &configuration).await;
     let instances = instances(&workspace).await;
-    let workers = [instances["general-0"].clone(), instances["general-1"].clone()];
+    let workers = [
+        instances["general-0"].clone(),
+        instances["general-1"].clone(),
+    ];
     // Only the workers need the upgrade, so that little precedes the wait.
     for id in &workers {
         nodes.reinstall(id, "v1.13.9");
@@ -203,15 +330,21 @@ async fn stops_if_a_node_does_not_come_back(kind: Kind) {
     let lost = workers[0].as_str();
     let boot = Matcher::node("boot").on(lost);
     let boots = world.ledger().count(&boot);
-    world.ledger().inject(boot.clone(), Injection::Fault(Fault::ServerError), Some(1));
+    world
+        .ledger()
+        .inject(boot.clone(), Injection::Fault(Fault::ServerError), Some(1));
 
-    // Only the timeout of the whole apply ends the wait. If it ends before the reboot, the next apply resumes with more time.
+    // Only the timeout of the whole apply ends the wait. If it ends before the reboot, the next
+    // apply resumes with more time.
     let mut seconds = 8;
     let outcome = loop {
-        let limited = configuration.clone().with_cluster(|it| it.extra = format!("timeouts {{\nupdate = \"{seconds}s\"\n}}"));
+        let limited = configuration
+            .clone()
+            .with_cluster(|it| it.extra = format!("timeouts {{\nupdate = \"{seconds}s\"\n}}"));
         workspace.write("main.tf", &limited.hcl()).unwrap();
         let outcome = workspace.apply().await.unwrap().fails();
-        let has_waited = world.ledger().count(&boot) > boots && outcome.report().contains("Cannot upgrade node");
+        let has_waited =
+            world.ledger().count(&boot) > boots && outcome.report().contains("Cannot upgrade node");
         if has_waited || seconds >= 64 {
             break outcome;
         }
@@ -219,7 +352,11 @@ async fn stops_if_a_node_does_not_come_back(kind: Kind) {
     };
     outcome.says(&["Cannot upgrade node `general-0`", lost, "system log"]);
     assert_eq!(world.ledger().count(&boot), boots + 1);
-    assert_eq!(nodes.talos_version(&workers[1]).as_deref(), Some("v1.13.9"), "the next node was not changed");
+    assert_eq!(
+        nodes.talos_version(&workers[1]).as_deref(),
+        Some("v1.13.9"),
+        "the next node was not changed"
+    );
 
     nodes.power_cycle(lost);
     workspace.write("main.tf", &configuration.hcl()).unwrap();
@@ -231,7 +368,8 @@ async fn stops_if_a_node_does_not_come_back(kind: Kind) {
 #[acceptance(any_cloud)]
 async fn lists_the_steps_of_an_upgrade_that_skips_a_version(kind: Kind) {
     let world = World::start().await;
-    let one = |version: &str| configuration(&world, version, 0).with_cluster(|it| it.control_plane = 1);
+    let one =
+        |version: &str| configuration(&world, version, 0).with_cluster(|it| it.control_plane = 1);
     let workspace = create(&world, kind, &one("v1.12.0")).await;
     let before = world.ledger().newest();
     workspace.write("main.tf", &one("v1.14.1").hcl()).unwrap();
@@ -240,9 +378,13 @@ async fn lists_the_steps_of_an_upgrade_that_skips_a_version(kind: Kind) {
         "1. `talos_version`: the newest release of v1.13",
         "2. `talos_version = \"v1.14.1\"`",
     ]);
-    let unsupported = one("v1.13.9").with_cluster(|it| "1.30.2".clone_into(&mut it.kubernetes_version));
+    let unsupported =
+        one("v1.13.9").with_cluster(|it| "1.30.2".clone_into(&mut it.kubernetes_version));
     workspace.write("main.tf", &unsupported.hcl()).unwrap();
-    workspace.plan().await.unwrap().fails().says(&["supports 1.31 to 1.36", "first upgrade `kubernetes_version` to 1.31"]);
+    workspace.plan().await.unwrap().fails().says(&[
+        "supports 1.31 to 1.36",
+        "first upgrade `kubernetes_version` to 1.31",
+    ]);
     world.assert_unchanged_since(before);
     workspace.write("main.tf", &one("v1.12.0").hcl()).unwrap();
     workspace.destroy().await.unwrap().succeeds();
@@ -253,36 +395,63 @@ async fn lists_the_steps_of_an_upgrade_that_skips_a_version(kind: Kind) {
 async fn nodes_that_are_down_count_as_unavailable(kind: Kind) {
     let world = World::start().await;
     let nodes = world.nodes().unwrap();
-    let workspace = create(&world, kind, &configuration(&world, "v1.13.9", 4).with_cluster(|it| it.control_plane = 1)).await;
+    let workspace = create(
+        &world,
+        kind,
+        &configuration(&world, "v1.13.9", 4).with_cluster(|it| it.control_plane = 1),
+    )
+    .await;
     let down = instances(&workspace).await["general-3"].clone();
-    nodes.with_kubernetes(&down, |kubernetes, node| kubernetes.set_ready(node, false, "KubeletNotReady", "PLEG is not healthy"));
+    nodes.with_kubernetes(&down, |kubernetes, node| {
+        kubernetes.set_ready(node, false, "KubeletNotReady", "PLEG is not healthy")
+    });
     let upgraded = configuration(&world, "v1.14.1", 4).with_cluster(|it| it.control_plane = 1);
-    workspace.write("main.tf", &with_max_unavailable(&upgraded, 2)).unwrap();
+    workspace
+        .write("main.tf", &with_max_unavailable(&upgraded, 2))
+        .unwrap();
     nodes.take_availability();
     workspace.apply().await.unwrap().succeeds();
-    let unavailable =
-        nodes.take_availability().iter().map(|moment| moment.unavailable.get("general").map_or(0, BTreeSet::len)).max();
+    let unavailable = nodes
+        .take_availability()
+        .iter()
+        .map(|moment| moment.unavailable.get("general").map_or(0, BTreeSet::len))
+        .max();
     assert_eq!(unavailable, Some(2));
     assert_eq!(all(&versions(&world, &workspace).await), ["v1.14.1"].into());
     finish(&world, &workspace).await;
 }
 
-/// Talos v1.14 reserves an argument that earlier versions accept. With it, an upgraded node would have no API server.
+/// Talos v1.14 reserves an argument that earlier versions accept. With it, an upgraded node would
+/// have no API server.
 #[acceptance(any_cloud, slow)]
 async fn refuses_to_upgrade_nodes_with_an_argument_that_the_new_version_reserves(kind: Kind) {
     let world = World::start().await;
-    let at = |version: &str| configuration(&world, version, 1).with_cluster(|it| it.control_plane = 1);
+    let at =
+        |version: &str| configuration(&world, version, 1).with_cluster(|it| it.control_plane = 1);
     let patch = r#"yamlencode({ cluster = { apiServer = { extraArgs = { tls-min-version = "VersionTLS12" } } } })"#;
-    let with_argument =
-        |version: &str| at(version).with_cluster(|it| it.control_plane_extra = format!("config_patches = [{patch}]"));
+    let with_argument = |version: &str| {
+        at(version)
+            .with_cluster(|it| it.control_plane_extra = format!("config_patches = [{patch}]"))
+    };
     let workspace = create(&world, kind, &with_argument("v1.13.9")).await;
 
-    workspace.write("main.tf", &with_argument("v1.14.1").hcl()).unwrap();
-    workspace.plan().await.unwrap().fails().says(&["tls-min-version", "only Talos can set this argument"]);
+    workspace
+        .write("main.tf", &with_argument("v1.14.1").hcl())
+        .unwrap();
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["tls-min-version", "only Talos can set this argument"]);
 
     let before = world.ledger().newest();
     workspace.write("main.tf", &at("v1.14.1").hcl()).unwrap();
-    workspace.apply().await.unwrap().fails().says(&["control-plane-0", "tls-min-version", "No node was upgraded"]);
+    workspace.apply().await.unwrap().fails().says(&[
+        "control-plane-0",
+        "tls-min-version",
+        "No node was upgraded",
+    ]);
     assert!(installed_after(&world, before).is_empty());
 
     for version in ["v1.13.9", "v1.14.1"] {

@@ -7,7 +7,11 @@ use crate::harness::configuration::Configuration;
 use crate::harness::world::World;
 
 /// Asserts that the plan fails with an error that contains all `words`, and changes nothing.
-pub(super) async fn assert_refused(kind: Kind, configuration: impl Fn(&World) -> Configuration, words: &[&str]) {
+pub(super) async fn assert_refused(
+    kind: Kind,
+    configuration: impl Fn(&World) -> Configuration,
+    words: &[&str],
+) {
     let world = &World::start().await;
     let workspace = world.workspace(kind, &configuration(world));
     workspace.plan().await.unwrap().fails().says(words);
@@ -38,7 +42,10 @@ async fn refuses_zero_control_plane_nodes(kind: Kind) {
 async fn refuses_unknown_machine_types(kind: Kind) {
     assert_refused(
         kind,
-        |world| Configuration::cluster(world.cidr()).with_cluster(|it| "m99.huge".clone_into(&mut it.control_plane_type)),
+        |world| {
+            Configuration::cluster(world.cidr())
+                .with_cluster(|it| "m99.huge".clone_into(&mut it.control_plane_type))
+        },
         &["machine_type", "m99.huge"],
     )
     .await;
@@ -48,7 +55,10 @@ async fn refuses_unknown_machine_types(kind: Kind) {
 async fn refuses_machine_types_that_cannot_boot_the_image(kind: Kind) {
     assert_refused(
         kind,
-        |world| Configuration::cluster(world.cidr()).with_cluster(|it| it.control_plane_type = "t2.medium".to_owned()),
+        |world| {
+            Configuration::cluster(world.cidr())
+                .with_cluster(|it| it.control_plane_type = "t2.medium".to_owned())
+        },
         &["`t2.medium` cannot boot", "UEFI"],
     )
     .await;
@@ -56,24 +66,42 @@ async fn refuses_machine_types_that_cannot_boot_the_image(kind: Kind) {
 
 #[acceptance]
 async fn refuses_small_networks(kind: Kind) {
-    assert_refused(kind, |_| Configuration::region("127.10.0.0/24"), &["cidr_block", "too small"]).await;
+    assert_refused(
+        kind,
+        |_| Configuration::region("127.10.0.0/24"),
+        &["cidr_block", "too small"],
+    )
+    .await;
 }
 
 #[acceptance]
 async fn refuses_networks_that_overlap_the_pods(kind: Kind) {
-    assert_refused(kind, |_| Configuration::region("10.244.0.0/16"), &["cidr_block", "10.244.0.0/16", "pods"]).await;
+    assert_refused(
+        kind,
+        |_| Configuration::region("10.244.0.0/16"),
+        &["cidr_block", "10.244.0.0/16", "pods"],
+    )
+    .await;
 }
 
 #[acceptance]
 async fn refuses_networks_that_overlap_the_services(kind: Kind) {
-    assert_refused(kind, |_| Configuration::region("10.100.0.0/16"), &["cidr_block", "10.96.0.0/12", "services"]).await;
+    assert_refused(
+        kind,
+        |_| Configuration::region("10.100.0.0/16"),
+        &["cidr_block", "10.96.0.0/12", "services"],
+    )
+    .await;
 }
 
 #[acceptance]
 async fn refuses_pods_that_overlap_the_services(kind: Kind) {
     assert_refused(
         kind,
-        |world| Configuration::cluster(world.cidr()).with_cluster(|it| "pod_cidr = \"10.97.0.0/16\"".clone_into(&mut it.extra)),
+        |world| {
+            Configuration::cluster(world.cidr())
+                .with_cluster(|it| "pod_cidr = \"10.97.0.0/16\"".clone_into(&mut it.extra))
+        },
         &["pod_cidr", "10.97.0.0/16", "10.96.0.0/12"],
     )
     .await;
@@ -96,7 +124,9 @@ async fn refuses_pods_that_overlap_a_planned_network(kind: Kind) {
 async fn refuses_unknown_regions(kind: Kind) {
     assert_refused(
         kind,
-        |world| Configuration::region(world.cidr()).with(|it| "mars1".clone_into(&mut it.region_name)),
+        |world| {
+            Configuration::region(world.cidr()).with(|it| "mars1".clone_into(&mut it.region_name))
+        },
         &["name", "mars1"],
     )
     .await;
@@ -107,8 +137,10 @@ async fn refuses_unknown_failover_roles(kind: Kind) {
     assert_refused(
         kind,
         |world| {
-            Configuration::region(world.cidr())
-                .with(|it| "dns {\n zone = \"inferadb.com\"\n failover = \"TERTIARY\"\n }".clone_into(&mut it.region_extra))
+            Configuration::region(world.cidr()).with(|it| {
+                "dns {\n zone = \"inferadb.com\"\n failover = \"TERTIARY\"\n }"
+                    .clone_into(&mut it.region_extra)
+            })
         },
         &["failover", "TERTIARY"],
     )
@@ -119,7 +151,10 @@ async fn refuses_unknown_failover_roles(kind: Kind) {
 async fn refuses_invalid_talos_versions(kind: Kind) {
     assert_refused(
         kind,
-        |world| Configuration::cluster(world.cidr()).with_cluster(|it| "1.13".clone_into(&mut it.talos_version)),
+        |world| {
+            Configuration::cluster(world.cidr())
+                .with_cluster(|it| "1.13".clone_into(&mut it.talos_version))
+        },
         &["talos_version", "1.13"],
     )
     .await;
@@ -129,7 +164,10 @@ async fn refuses_invalid_talos_versions(kind: Kind) {
 async fn refuses_invalid_kubernetes_versions(kind: Kind) {
     assert_refused(
         kind,
-        |world| Configuration::cluster(world.cidr()).with_cluster(|it| "latest".clone_into(&mut it.kubernetes_version)),
+        |world| {
+            Configuration::cluster(world.cidr())
+                .with_cluster(|it| "latest".clone_into(&mut it.kubernetes_version))
+        },
         &["kubernetes_version", "latest"],
     )
     .await;
@@ -139,7 +177,10 @@ async fn refuses_invalid_kubernetes_versions(kind: Kind) {
 async fn refuses_unsupported_kubernetes_versions(kind: Kind) {
     assert_refused(
         kind,
-        |world| Configuration::cluster(world.cidr()).with_cluster(|it| "1.29.0".clone_into(&mut it.kubernetes_version)),
+        |world| {
+            Configuration::cluster(world.cidr())
+                .with_cluster(|it| "1.29.0".clone_into(&mut it.kubernetes_version))
+        },
         &["kubernetes_version", "1.32"],
     )
     .await;
@@ -147,7 +188,9 @@ async fn refuses_unsupported_kubernetes_versions(kind: Kind) {
 
 #[acceptance]
 async fn refuses_machine_configs_that_are_too_large(kind: Kind) {
-    let sans: Vec<String> = (0..8000_u32).map(|n| format!("\"{:08x}.example.com\"", n.wrapping_mul(2_654_435_761))).collect();
+    let sans: Vec<String> = (0..8000_u32)
+        .map(|n| format!("\"{:08x}.example.com\"", n.wrapping_mul(2_654_435_761)))
+        .collect();
     assert_refused(
         kind,
         |world| {
@@ -161,17 +204,25 @@ async fn refuses_machine_configs_that_are_too_large(kind: Kind) {
 
 #[acceptance]
 async fn refuses_nulls(kind: Kind) {
-    for (extra, place) in [("config_patches = [null]", "config_patches[0]"), ("cert_sans = [null]", "cert_sans[0]")] {
+    for (extra, place) in [
+        ("config_patches = [null]", "config_patches[0]"),
+        ("cert_sans = [null]", "cert_sans[0]"),
+    ] {
         assert_refused(
             kind,
-            |world| Configuration::cluster(world.cidr()).with_cluster(|it| it.extra = extra.to_owned()),
+            |world| {
+                Configuration::cluster(world.cidr()).with_cluster(|it| it.extra = extra.to_owned())
+            },
             &["contains null", place],
         )
         .await;
     }
     assert_refused(
         kind,
-        |world| Configuration::region(world.cidr()).with(|it| it.region_extra = "dns {\n zone = null\n }".to_owned()),
+        |world| {
+            Configuration::region(world.cidr())
+                .with(|it| it.region_extra = "dns {\n zone = null\n }".to_owned())
+        },
         &["`zone` is required", "dns.zone"],
     )
     .await;
@@ -182,7 +233,8 @@ async fn refuses_patches_that_are_not_yaml(kind: Kind) {
     assert_refused(
         kind,
         |world| {
-            Configuration::cluster(world.cidr()).with_cluster(|it| "config_patches = [\"machine: [\"]".clone_into(&mut it.extra))
+            Configuration::cluster(world.cidr())
+                .with_cluster(|it| "config_patches = [\"machine: [\"]".clone_into(&mut it.extra))
         },
         &["config_patches"],
     )
@@ -195,7 +247,8 @@ async fn refuses_patches_with_unknown_fields(kind: Kind) {
         kind,
         |world| {
             Configuration::cluster(world.cidr()).with_cluster(|it| {
-                "config_patches = [yamlencode({ machine = { sysctl = { a = \"b\" } } })]".clone_into(&mut it.extra);
+                "config_patches = [yamlencode({ machine = { sysctl = { a = \"b\" } } })]"
+                    .clone_into(&mut it.extra);
             })
         },
         &["config_patches", "sysctl"],
@@ -206,9 +259,11 @@ async fn refuses_patches_with_unknown_fields(kind: Kind) {
 #[acceptance]
 async fn refuses_patches_whose_aliases_fill_the_memory(kind: Kind) {
     // 1 MB of text that 20,000 aliases repeat.
-    let text = r#"join("", [for n in range(100) : join("", [for m in range(1000) : "0123456789"])])"#;
+    let text =
+        r#"join("", [for n in range(100) : join("", [for m in range(1000) : "0123456789"])])"#;
     let aliases = r#"join(", ", [for n in range(20) : join(", ", [for m in range(1000) : "*a"])])"#;
-    let patch = format!("config_patches = [\"a: &a \\\"${{{text}}}\\\"\\nb: [${{{aliases}}}]\\n\"]");
+    let patch =
+        format!("config_patches = [\"a: &a \\\"${{{text}}}\\\"\\nb: [${{{aliases}}}]\\n\"]");
     assert_refused(
         kind,
         |world| Configuration::cluster(world.cidr()).with_cluster(|it| it.extra = patch.clone()),
@@ -220,17 +275,27 @@ async fn refuses_patches_whose_aliases_fill_the_memory(kind: Kind) {
 #[acceptance]
 async fn refuses_labels_and_taints_that_cost_workers_all_labels(kind: Kind) {
     for (patch, words) in [
-        (r#"labels = { "node-role.kubernetes.io/worker" = "", team = "data" }"#, "node-role.kubernetes.io/worker"),
-        (r#"taints = { dedicated = "data:NoSchedule" }"#, "KubeNodeConfig: taints"),
+        (
+            r#"labels = { "node-role.kubernetes.io/worker" = "", team = "data" }"#,
+            "node-role.kubernetes.io/worker",
+        ),
+        (
+            r#"taints = { dedicated = "data:NoSchedule" }"#,
+            "KubeNodeConfig: taints",
+        ),
     ] {
         assert_refused(
             kind,
             |world| {
-                let document = format!(r#"{{ apiVersion = "v1alpha1", kind = "KubeNodeConfig", {patch} }}"#);
+                let document =
+                    format!(r#"{{ apiVersion = "v1alpha1", kind = "KubeNodeConfig", {patch} }}"#);
                 let extra = format!("config_patches = [yamlencode({document})]");
                 Configuration::cluster(world.cidr()).with_cluster(|it| it.extra = extra)
             },
-            &["Kubernetes does not accept the machine config of pool `general`", words],
+            &[
+                "Kubernetes does not accept the machine config of pool `general`",
+                words,
+            ],
         )
         .await;
     }
@@ -238,12 +303,14 @@ async fn refuses_labels_and_taints_that_cost_workers_all_labels(kind: Kind) {
 
 #[acceptance]
 async fn refuses_one_hostname_for_several_nodes(kind: Kind) {
-    let patch =
-        r#"config_patches = [yamlencode({ apiVersion = "v1alpha1", kind = "HostnameConfig", auto = "off", hostname = "node" })]"#;
+    let patch = r#"config_patches = [yamlencode({ apiVersion = "v1alpha1", kind = "HostnameConfig", auto = "off", hostname = "node" })]"#;
     assert_refused(
         kind,
         |world| Configuration::cluster(world.cidr()).with_cluster(|it| it.extra = patch.to_owned()),
-        &["5 nodes have the hostname `node`", "the control plane and pool `general`"],
+        &[
+            "5 nodes have the hostname `node`",
+            "the control plane and pool `general`",
+        ],
     )
     .await;
 }
@@ -256,7 +323,10 @@ async fn refuses_machine_types_that_some_zones_lack(kind: Kind) {
             let zones = r#"zones = ["us-east-1a", "us-east-1b", "us-east-1e"]"#;
             Configuration::cluster(world.cidr()).with(|it| it.region_extra = zones.to_owned())
         },
-        &["`t3.xlarge` is not available in `us-east-1e`", "It is available in `us-east-1a`, `us-east-1b`"],
+        &[
+            "`t3.xlarge` is not available in `us-east-1e`",
+            "It is available in `us-east-1a`, `us-east-1b`",
+        ],
     )
     .await;
 }
@@ -294,17 +364,29 @@ async fn refuses_networks_that_overlap_another_region(kind: Kind) {
         "provider_region = \"us-east-1\"".clone_into(&mut it.region_extra);
     });
     let workspace = world.workspace(kind, &second);
-    workspace.plan().await.unwrap().fails().says(&["cidr_block", &world.cidr(), "nyc1"]);
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["cidr_block", &world.cidr(), "nyc1"]);
     world.assert_unchanged_since(number);
 }
 
 #[acceptance]
 async fn creates_nothing_without_the_dns_zone(kind: Kind) {
     let world = World::start().await;
-    let configuration = Configuration::region(world.cidr())
-        .with(|it| "dns {\n    zone   = \"nobody.example\"\n    record = \"api\"\n  }".clone_into(&mut it.region_extra));
+    let configuration = Configuration::region(world.cidr()).with(|it| {
+        "dns {\n    zone   = \"nobody.example\"\n    record = \"api\"\n  }"
+            .clone_into(&mut it.region_extra)
+    });
     let workspace = world.workspace(kind, &configuration);
-    workspace.apply().await.unwrap().fails().says(&["nobody.example"]);
+    workspace
+        .apply()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["nobody.example"]);
     world.assert_unchanged_since(0);
     world.assert_empty().await;
 }
@@ -315,10 +397,15 @@ async fn refuses_dns_records_that_include_the_zone(kind: Kind) {
         kind,
         |world| {
             Configuration::region(world.cidr()).with(|it| {
-                "dns {\n zone = \"inferadb.com\"\n record = \"api.inferadb.com\"\n }".clone_into(&mut it.region_extra);
+                "dns {\n zone = \"inferadb.com\"\n record = \"api.inferadb.com\"\n }"
+                    .clone_into(&mut it.region_extra);
             })
         },
-        &["record", "`api.inferadb.com.inferadb.com`", "record = \"api\""],
+        &[
+            "record",
+            "`api.inferadb.com.inferadb.com`",
+            "record = \"api\"",
+        ],
     )
     .await;
 }
@@ -329,7 +416,12 @@ async fn warns_about_missing_dns_zones(kind: Kind) {
     let configuration = Configuration::region(world.cidr())
         .with(|it| "dns {\n zone = \"no-such-zone.example\"\n }".clone_into(&mut it.region_extra));
     let workspace = world.workspace(kind, &configuration);
-    workspace.plan().await.unwrap().has_changes().warns(&["The DNS zone `no-such-zone.example` does not exist yet"]);
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .has_changes()
+        .warns(&["The DNS zone `no-such-zone.example` does not exist yet"]);
     world.assert_unchanged_since(0);
 }
 
@@ -339,7 +431,14 @@ async fn refuses_two_clusters_with_the_same_name(kind: Kind) {
     let hcl = Configuration::cluster(world.cidr()).hcl();
     let workspace = world.workspace(kind, &Configuration::cluster(world.cidr()));
     let second = &hcl[hcl.find("resource \"inferadb_cluster\"").unwrap()..];
-    workspace.write("second.tf", &second.replacen("\"demo\"", "\"second\"", 1)).unwrap();
-    workspace.plan().await.unwrap().fails().says(&["name", "Two `inferadb_cluster` resources have the ID"]);
+    workspace
+        .write("second.tf", &second.replacen("\"demo\"", "\"second\"", 1))
+        .unwrap();
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["name", "Two `inferadb_cluster` resources have the ID"]);
     world.assert_unchanged_since(0);
 }

@@ -16,7 +16,9 @@ async fn refusal(fork: &Fork, script: &str) -> String {
     assert_eq!(fork.writes_after(before), Vec::<String>::new());
     assert!(!ended.output.contains("planted"), "{}", ended.output);
     let error = ended.output.split_once("error: ").unwrap().1.trim_end();
-    let error = error.replace(&fork.host, "HOST").replace(fork.home().to_str().unwrap(), "~");
+    let error = error
+        .replace(&fork.host, "HOST")
+        .replace(fork.home().to_str().unwrap(), "~");
     format!("{error} [{}]", ended.code.unwrap())
 }
 
@@ -90,18 +92,30 @@ async fn git_and_images() {
     assert_snapshot!(refusal(&fork, &format!("GIT_PASSWORD= {TRIAL}")).await, @"Flux needs a token to read http://HOST/deploy.git. Set `GIT_PASSWORD` to a read-only token. [2]");
     assert_snapshot!(refusal(&fork, &format!("GIT_PASSWORD=planted-wrong {TRIAL}")).await, @"the token cannot read http://HOST/deploy.git. Set `GIT_PASSWORD` to a token that can, or correct `git_url` in the environment's file. [2]");
     assert_snapshot!(refusal(&fork, &format!("GIT_PASSWORD={WRITE_TOKEN} {TRIAL}")).await, @r#"the token can push to http://HOST/deploy.git, so one cluster could change all others. Use a token that can only read, such as a fine-grained one with "Contents: read-only" on GitHub. [2]"#);
-    fork.run("flux inferadb init trial --image-tag control=v2").await.succeeds();
+    fork.run("flux inferadb init trial --image-tag control=v2")
+        .await
+        .succeeds();
     assert_snapshot!(refusal(&fork, TRIAL).await, @"`flux/apps/trial/kustomization.yaml` differs from `main`, which Flux reads. Commit your changes and push them to `main`, or run `git pull`. [2]");
     assert_snapshot!(refusal(&fork, &format!("git commit -qam Change; touch flux/new.yaml; {TRIAL}")).await, @"`flux/apps/trial/kustomization.yaml` and 1 other file differ from `main`, which Flux reads. Commit your changes and push them to `main`, or run `git pull`. [2]");
     fork.push().await;
     assert_snapshot!(refusal(&fork, TRIAL).await, @"the image HOST/example/control:v2 does not exist or is not public. Push it as docs/images.md describes, or run `flux inferadb init trial --image-tag control=TAG`. [2]");
-    fork.run(&format!("flux inferadb init trial --image-repository {}/private", fork.host)).await.succeeds();
+    fork.run(&format!(
+        "flux inferadb init trial --image-repository {}/private",
+        fork.host
+    ))
+    .await
+    .succeeds();
     fork.push().await;
     assert_snapshot!(refusal(&fork, TRIAL).await, @"the image HOST/private/engine:v1.0.0 does not exist or is not public. Push it as docs/images.md describes, or run `flux inferadb init trial --image-tag engine=TAG`. [2]");
-    let colleague =
-        format!("(git clone -q {} ~/second; cd ~/second; git commit -q --allow-empty -m Other; git push -q)", fork.git_url());
+    let colleague = format!(
+        "(git clone -q {} ~/second; cd ~/second; git commit -q --allow-empty -m Other; git push \
+         -q)",
+        fork.git_url()
+    );
     assert_snapshot!(refusal(&fork, &format!("{colleague}; {TRIAL}")).await, @"`main` has commits that this checkout lacks. Run `git pull`. [2]");
-    fork.run("flux inferadb init trial --git-url http://127.0.0.1:1/deploy.git").await.succeeds();
+    fork.run("flux inferadb init trial --git-url http://127.0.0.1:1/deploy.git")
+        .await
+        .succeeds();
     assert_snapshot!(refusal(&fork, TRIAL).await, @"cannot reach http://127.0.0.1:1/deploy.git/info/refs?service=git-upload-pack: io: Connection refused (os error 111). Check the network and `HTTPS_PROXY`. [3]");
 }
 
@@ -111,17 +125,24 @@ async fn delegation_and_secrets() {
     let fork = Fork::without_terraform().await;
     let resolver = Resolver::start();
     fork.init("staging", "--domain staging.example.com").await;
-    let staging = format!("flux inferadb bootstrap staging --yes --resolver {}", resolver.address);
+    let staging = format!(
+        "flux inferadb bootstrap staging --yes --resolver {}",
+        resolver.address
+    );
     assert_snapshot!(refusal(&fork, &staging).await, @"the new secret `inferadb/staging/control` needs `smtp_host`. Set `INFERADB_SECRET_CONTROL_SMTP_HOST`. [2]");
     assert_snapshot!(refusal(&fork, "flux inferadb bootstrap staging sfo1").await, @"`sfo1` is not in `regions` of staging. Add it to `terraform/environments/staging/terraform.tfvars`. [2]");
-    let store =
-        "echo '{\"private_key\": \"planted\"}' | $INFERADB_PROVIDER secrets aws/us-east-1 create inferadb/staging/control";
+    let store = "echo '{\"private_key\": \"planted\"}' | $INFERADB_PROVIDER secrets \
+                 aws/us-east-1 create inferadb/staging/control";
     fork.run(store).await.succeeds();
     assert_snapshot!(refusal(&fork, &staging).await, @"the secret `inferadb/staging/control` has no `master_key`. Add it in AWS Secrets Manager. This command never changes an existing secret. [2]");
 
     let python = sandbox::python::interpreter().await.unwrap();
-    let zone = "import boto3; boto3.client('route53').create_hosted_zone(Name='staging.example.com', CallerReference='1')";
-    fork.run(&format!("{} -c \"{zone}\"", python.display())).await.succeeds();
+    let zone = "import boto3; \
+                boto3.client('route53').create_hosted_zone(Name='staging.example.com', \
+                CallerReference='1')";
+    fork.run(&format!("{} -c \"{zone}\"", python.display()))
+        .await
+        .succeeds();
     assert_snapshot!(refusal(&fork, &staging).await, @"staging.example.com is not delegated. At your registrar or in the parent zone, set the NS records of staging.example.com to: ns-2048.awsdns-64.com ns-2049.awsdns-65.net ns-2050.awsdns-66.org ns-2051.awsdns-67.co.uk [2]");
     resolver.delegate(&["ns1.registrar.example"]);
     assert_snapshot!(refusal(&fork, &staging).await, @"staging.example.com is delegated to other name servers: ns1.registrar.example. At your registrar or in the parent zone, set the NS records of staging.example.com to: ns-2048.awsdns-64.com ns-2049.awsdns-65.net ns-2050.awsdns-66.org ns-2051.awsdns-67.co.uk [2]");

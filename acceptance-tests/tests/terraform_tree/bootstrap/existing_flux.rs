@@ -1,4 +1,5 @@
-//! What `bootstrap` does with a Flux that it finds in a cluster. The test of the guide calls this with its running trial.
+//! What `bootstrap` does with a Flux that it finds in a cluster. The test of the guide calls this
+//! with its running trial.
 
 use std::fs;
 
@@ -7,7 +8,8 @@ use super::hosting::READ_TOKEN;
 use super::live_cluster::LiveCluster;
 
 const INSTALL: &str = "flux inferadb bootstrap trial --only flux --yes";
-const VERSIONS: &str = "get secrets,configmaps,fluxinstances -n flux-system -o jsonpath={..resourceVersion}";
+const VERSIONS: &str =
+    "get secrets,configmaps,fluxinstances -n flux-system -o jsonpath={..resourceVersion}";
 
 pub(super) async fn assert_refuses_or_repairs(fork: &Fork, cluster: &LiveCluster) {
     // Flux would revert the changes below.
@@ -24,31 +26,66 @@ pub(super) async fn versions(cluster: &LiveCluster) -> String {
 
 async fn set_sync(cluster: &LiveCluster, field: &str, value: &str) {
     let patch = format!(r#"{{"spec":{{"sync":{{"{field}":"{value}"}}}}}}"#);
-    cluster.kubectl(&format!("patch fluxinstance flux -n flux-system --type merge -p {patch}")).await;
+    cluster
+        .kubectl(&format!(
+            "patch fluxinstance flux -n flux-system --type merge -p {patch}"
+        ))
+        .await;
 }
 
 async fn refuses_another_folder(fork: &Fork, cluster: &LiveCluster) {
     set_sync(cluster, "path", "flux/clusters/staging-nyc1").await;
     let before = versions(cluster).await;
-    let refused = fork.run(&format!("GIT_PASSWORD={READ_TOKEN} {INSTALL}")).await;
+    let refused = fork
+        .run(&format!("GIT_PASSWORD={READ_TOKEN} {INSTALL}"))
+        .await;
     assert_eq!(refused.code, Some(2), "{}", refused.output);
-    assert!(refused.output.contains("Flux in trial-nyc1 syncs `flux/clusters/staging-nyc1`"), "{}", refused.output);
+    assert!(
+        refused
+            .output
+            .contains("Flux in trial-nyc1 syncs `flux/clusters/staging-nyc1`"),
+        "{}",
+        refused.output
+    );
     assert_eq!(versions(cluster).await, before);
     // The following runs accept this spelling of the right folder.
     set_sync(cluster, "path", "./flux/clusters/trial-nyc1/").await;
 }
 
 async fn adopts_the_operator(fork: &Fork, cluster: &LiveCluster) {
-    let installations = || fs::read_to_string(fork.home().join("arguments")).unwrap().matches("helm upgrade ").count();
-    let operator =
-        async |path: &str| cluster.kubectl(&format!("get deployment flux-operator -n flux-system -o jsonpath={{{path}}}")).await;
-    assert_eq!(installations(), 1, "Helm has touched an operator that Flux manages");
+    let installations = || {
+        fs::read_to_string(fork.home().join("arguments"))
+            .unwrap()
+            .matches("helm upgrade ")
+            .count()
+    };
+    let operator = async |path: &str| {
+        cluster
+            .kubectl(&format!(
+                "get deployment flux-operator -n flux-system -o jsonpath={{{path}}}"
+            ))
+            .await
+    };
+    assert_eq!(
+        installations(),
+        1,
+        "Helm has touched an operator that Flux manages"
+    );
 
     // As from the operator's plain manifests, whose selector Helm cannot change.
-    cluster.kubectl("delete deployment flux-operator -n flux-system").await;
-    cluster.kubectl("create deployment flux-operator -n flux-system --image flux-operator --replicas 0").await;
+    cluster
+        .kubectl("delete deployment flux-operator -n flux-system")
+        .await;
+    cluster
+        .kubectl(
+            "create deployment flux-operator -n flux-system --image flux-operator --replicas 0",
+        )
+        .await;
     fork.run(INSTALL).await.succeeds();
-    assert_eq!(operator(".spec.selector.matchLabels").await, r#"{"app.kubernetes.io/name":"flux-operator"}"#);
+    assert_eq!(
+        operator(".spec.selector.matchLabels").await,
+        r#"{"app.kubernetes.io/name":"flux-operator"}"#
+    );
 
     // Helm's own Deployment, which Flux has not adopted yet, is upgraded in place.
     let id = operator(".metadata.uid").await;
@@ -59,7 +96,11 @@ async fn adopts_the_operator(fork: &Fork, cluster: &LiveCluster) {
 /// Flux cannot fetch the commit that would repair these.
 async fn repairs_the_source(fork: &Fork, cluster: &LiveCluster) {
     let sync = async |field: &str| {
-        cluster.kubectl(&format!("get fluxinstance flux -n flux-system -o jsonpath={{.spec.sync.{field}}}")).await
+        cluster
+            .kubectl(&format!(
+                "get fluxinstance flux -n flux-system -o jsonpath={{.spec.sync.{field}}}"
+            ))
+            .await
     };
     let with_token = format!("GIT_PASSWORD={READ_TOKEN} {INSTALL}");
     set_sync(cluster, "url", "https://example.com/moved.git").await;
@@ -69,7 +110,11 @@ async fn repairs_the_source(fork: &Fork, cluster: &LiveCluster) {
     let secret = format!("secret {} -n flux-system", sync("pullSecret").await);
     cluster.kubectl(&format!("delete {secret}")).await;
     let refused = fork.run(INSTALL).await;
-    assert!(refused.code == Some(2) && refused.output.contains("Flux needs a token"), "{}", refused.output);
+    assert!(
+        refused.code == Some(2) && refused.output.contains("Flux needs a token"),
+        "{}",
+        refused.output
+    );
     fork.run(&with_token).await.succeeds();
     cluster.kubectl(&format!("get {secret}")).await;
 }

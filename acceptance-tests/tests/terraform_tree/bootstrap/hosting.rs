@@ -29,18 +29,40 @@ pub(super) fn start(repository: PathBuf) -> String {
 
 fn serve(mut stream: &TcpStream, repository: &Path) -> Option<()> {
     let mut reader = BufReader::new(stream);
-    let head: Vec<String> = reader.by_ref().lines().map_while(Result::ok).take_while(|line| !line.is_empty()).collect();
+    let head: Vec<String> = reader
+        .by_ref()
+        .lines()
+        .map_while(Result::ok)
+        .take_while(|line| !line.is_empty())
+        .collect();
     let path = head.first()?.split(' ').nth(1)?;
     let headers = head.iter().filter_map(|line| line.split_once(": "));
-    let headers: BTreeMap<String, &str> = headers.map(|(name, value)| (name.to_lowercase(), value)).collect();
-    let mut body = vec![0; headers.get("content-length").map_or(0, |length| length.parse().unwrap())];
+    let headers: BTreeMap<String, &str> = headers
+        .map(|(name, value)| (name.to_lowercase(), value))
+        .collect();
+    let mut body = vec![
+        0;
+        headers
+            .get("content-length")
+            .map_or(0, |length| length.parse().unwrap())
+    ];
     reader.read_exact(&mut body).ok()?;
     let authorization = headers.get("authorization").copied().unwrap_or_default();
     let (status, header, body) = match path.strip_prefix("/deploy.git/") {
         Some(path) => git(repository, path, authorization, &body),
-        None => registry(path, headers["host"], authorization, headers.get("accept").copied().unwrap_or_default()),
+        None => registry(
+            path,
+            headers["host"],
+            authorization,
+            headers.get("accept").copied().unwrap_or_default(),
+        ),
     };
-    write!(stream, "HTTP/1.1 {status} \r\n{header}\r\ncontent-length: {}\r\nconnection: close\r\n\r\n", body.len()).ok()?;
+    write!(
+        stream,
+        "HTTP/1.1 {status} \r\n{header}\r\ncontent-length: {}\r\nconnection: close\r\n\r\n",
+        body.len()
+    )
+    .ok()?;
     stream.write_all(&body).ok()
 }
 
@@ -48,9 +70,11 @@ fn refusal(status: u16) -> (u16, String, Vec<u8>) {
     (status, "content-type: text/plain".to_owned(), Vec::new())
 }
 
-/// Answers as GitHub does: 401 for an unknown token, and 403 for a push with one that can only read.
+/// Answers as GitHub does: 401 for an unknown token, and 403 for a push with one that can only
+/// read.
 fn git(repository: &Path, path: &str, authorization: &str, body: &[u8]) -> (u16, String, Vec<u8>) {
-    let has = |token: &str| authorization == format!("Basic {}", STANDARD.encode(format!("git:{token}")));
+    let has =
+        |token: &str| authorization == format!("Basic {}", STANDARD.encode(format!("git:{token}")));
     let service = path.trim_start_matches("info/refs?service=");
     match service {
         _ if !has(READ_TOKEN) && !has(WRITE_TOKEN) => return refusal(401),
@@ -59,31 +83,62 @@ fn git(repository: &Path, path: &str, authorization: &str, body: &[u8]) -> (u16,
         _ => return refusal(404),
     }
     let mut command = Command::new("git");
-    command.args([service.trim_start_matches("git-"), "--stateless-rpc"]).stdin(Stdio::piped()).stdout(Stdio::piped());
+    command
+        .args([service.trim_start_matches("git-"), "--stateless-rpc"])
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped());
     let (kind, start) = if service == path {
         ("result", String::new())
     } else {
         command.arg("--advertise-refs");
-        ("advertisement", format!("{:04x}# service={service}\n0000", service.len() + 15))
+        (
+            "advertisement",
+            format!("{:04x}# service={service}\n0000", service.len() + 15),
+        )
     };
     let mut child = command.arg(repository).spawn().unwrap();
     let _ = child.stdin.take().unwrap().write_all(body);
     let output = child.wait_with_output().unwrap().stdout;
-    (200, format!("content-type: application/x-{service}-{kind}"), [start.into_bytes(), output].concat())
+    (
+        200,
+        format!("content-type: application/x-{service}-{kind}"),
+        [start.into_bytes(), output].concat(),
+    )
 }
 
-/// Answers as ghcr.io does: even public images need an anonymous token, and an index must be accepted explicitly.
+/// Answers as ghcr.io does: even public images need an anonymous token, and an index must be
+/// accepted explicitly.
 fn registry(path: &str, host: &str, authorization: &str, accept: &str) -> (u16, String, Vec<u8>) {
-    let json = |text: &str| (200, "content-type: application/json".to_owned(), text.into());
+    let json = |text: &str| {
+        (
+            200,
+            "content-type: application/json".to_owned(),
+            text.into(),
+        )
+    };
     if let Some(scope) = path.strip_prefix("/token?scope=repository:") {
-        return if scope.starts_with("example/") { json(r#"{"token":"anonymous"}"#) } else { refusal(403) };
+        return if scope.starts_with("example/") {
+            json(r#"{"token":"anonymous"}"#)
+        } else {
+            refusal(403)
+        };
     }
-    let Some((name, tag)) = path.strip_prefix("/v2/").and_then(|rest| rest.split_once("/manifests/")) else {
+    let Some((name, tag)) = path
+        .strip_prefix("/v2/")
+        .and_then(|rest| rest.split_once("/manifests/"))
+    else {
         return refusal(404);
     };
     if authorization != "Bearer anonymous" {
-        let challenge = format!("www-authenticate: Bearer realm=\"http://{host}/token\",scope=\"repository:{name}:pull\"");
+        let challenge = format!(
+            "www-authenticate: Bearer \
+             realm=\"http://{host}/token\",scope=\"repository:{name}:pull\""
+        );
         return (401, challenge, Vec::new());
     }
-    if tag == TAG && accept.contains("application/vnd.oci.image.index.v1+json") { json("{}") } else { refusal(404) }
+    if tag == TAG && accept.contains("application/vnd.oci.image.index.v1+json") {
+        json("{}")
+    } else {
+        refusal(404)
+    }
 }

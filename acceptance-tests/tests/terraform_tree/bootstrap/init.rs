@@ -9,18 +9,29 @@ use super::fork::Fork;
 /// Returns the findings of the rule `generated`, as `FILE:LINE`.
 async fn stale_files(fork: &Fork, cluster: &str) -> Vec<String> {
     let tools = program("kustomize").parent().unwrap().display().to_string();
-    let output =
-        fork.run(&format!("PATH=$PATH:{tools} flux inferadb validate {cluster} --output json 2> /dev/null")).await.output;
+    let output = fork
+        .run(&format!(
+            "PATH=$PATH:{tools} flux inferadb validate {cluster} --output json 2> /dev/null"
+        ))
+        .await
+        .output;
     let report: Json = serde_json::from_str(&output).unwrap();
-    let findings = report["findings"].as_array().unwrap().iter().filter(|finding| finding["rule"] == "generated");
-    findings.map(|finding| finding["file"].as_str().unwrap().to_owned()).collect()
+    let findings = report["findings"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .filter(|finding| finding["rule"] == "generated");
+    findings
+        .map(|finding| finding["file"].as_str().unwrap().to_owned())
+        .collect()
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Terraform, Helm, kustomize and Python"]
 async fn generates_everything_from_one_file() {
     let fork = Fork::without_terraform().await;
-    let options = "--domain example.org --size small --no-tailscale --admin-cidrs 198.51.100.0/24,203.0.113.7/32";
+    let options = "--domain example.org --size small --no-tailscale --admin-cidrs \
+                   198.51.100.0/24,203.0.113.7/32";
     assert_snapshot!(fork.init("production", options).await, @r"
       wrote environments/production.yaml
       wrote terraform/environments/production/generated.auto.tfvars
@@ -36,16 +47,31 @@ async fn generates_everything_from_one_file() {
     Commit and push these files. Then run `flux inferadb bootstrap production`.
     ");
     assert_eq!(fork.sandbox.inventory().await.unwrap().len(), 0);
-    fork.run("terraform fmt -check -recursive terraform").await.succeeds();
-    assert_eq!(fork.run("flux inferadb init production").await.succeeds(), "All files of production are up to date.\n");
-    let placeholders =
-        fork.run("grep -rE '210987654321|inferadb/deploy|inferadb-production-|\"inferadb.com\"' flux/clusters/prod-*").await;
+    fork.run("terraform fmt -check -recursive terraform")
+        .await
+        .succeeds();
+    assert_eq!(
+        fork.run("flux inferadb init production").await.succeeds(),
+        "All files of production are up to date.\n"
+    );
+    let placeholders = fork
+        .run(
+            "grep -rE '210987654321|inferadb/deploy|inferadb-production-|\"inferadb.com\"' \
+             flux/clusters/prod-*",
+        )
+        .await;
     assert_eq!(placeholders.output, "");
-    assert_eq!(fork.run("grep -rh FDB_NODES: flux/clusters/prod-*").await.output, "  FDB_NODES: \"3\"\n".repeat(2));
+    assert_eq!(
+        fork.run("grep -rh FDB_NODES: flux/clusters/prod-*")
+            .await
+            .output,
+        "  FDB_NODES: \"3\"\n".repeat(2)
+    );
 
     // With only that file, a clone of the original gets the same result.
-    let script = "git checkout -q HEAD~1 -- flux terraform && git rm -qf terraform/*/production/generated.auto.tfvars && \
-                  flux inferadb init production --image-tag v1.0.0 > /dev/null && git add --all && git status --porcelain";
+    let script = "git checkout -q HEAD~1 -- flux terraform && git rm -qf \
+                  terraform/*/production/generated.auto.tfvars && flux inferadb init production \
+                  --image-tag v1.0.0 > /dev/null && git add --all && git status --porcelain";
     assert_eq!(fork.run(script).await.succeeds(), "");
 }
 
@@ -59,7 +85,10 @@ async fn validate_finds_each_stale_file() {
     let settings = "flux/clusters/trial-nyc1/cluster-settings.yaml";
     let variables = "terraform/environments/trial/generated.auto.tfvars";
     fork.replace(file, "127.0.0.0/8", "203.0.113.0/24");
-    assert_eq!(stale_files(&fork, "trial-nyc1").await, [settings, variables]);
+    assert_eq!(
+        stale_files(&fork, "trial-nyc1").await,
+        [settings, variables]
+    );
     fork.run("flux inferadb init trial").await.succeeds();
 
     let instance = "flux/clusters/trial-nyc1/flux-system/flux-instance.yaml";
@@ -77,7 +106,8 @@ async fn validate_finds_each_stale_file() {
 #[ignore = "needs Terraform, Helm and Python"]
 async fn writes_nothing_unless_all_values_are_valid() {
     let fork = Fork::without_terraform().await;
-    let values = "--image-repository ghcr.io/example --allowed-client-cidrs 203.0.113.7/32 --email ops@example.com";
+    let values = "--image-repository ghcr.io/example --allowed-client-cidrs 203.0.113.7/32 \
+                  --email ops@example.com";
     let mut errors = String::new();
     for arguments in [
         "trial".to_owned(),
@@ -98,8 +128,15 @@ async fn writes_nothing_unless_all_values_are_valid() {
     error: environments/staging.yaml: without Tailscale, nobody can reach the clusters. Set `admin_cidrs` to your own addresses.
     ");
     assert_eq!(fork.run("git status --porcelain").await.succeeds(), "");
-    let linked = fork.run(&format!("mkdir ~/outside; ln -s ~/outside environments; flux inferadb init trial {values}")).await;
-    assert_eq!((linked.code, fork.run("ls ~/outside").await.output.as_str()), (Some(2), ""));
+    let linked = fork
+        .run(&format!(
+            "mkdir ~/outside; ln -s ~/outside environments; flux inferadb init trial {values}"
+        ))
+        .await;
+    assert_eq!(
+        (linked.code, fork.run("ls ~/outside").await.output.as_str()),
+        (Some(2), "")
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -120,16 +157,37 @@ async fn a_region_on_another_cloud_needs_its_values_and_credentials() {
 
     fork.replace(regions, "nyc1/aws", "nyc1/digitalocean");
     refuses("flux inferadb init production", "Pass `--admin-cidrs`").await;
-    fork.init("production", "--admin-cidrs 127.0.0.0/8 --digitalocean-team 00000000-0000-4000-8000-000000000000").await;
+    fork.init(
+        "production",
+        "--admin-cidrs 127.0.0.0/8 --digitalocean-team 00000000-0000-4000-8000-000000000000",
+    )
+    .await;
     refuses(bootstrap, "Set `TF_VAR_digitalocean_controller_token`").await;
-    refuses(&format!("TF_VAR_digitalocean_controller_token=a {bootstrap}"), "but production is in 00000000-").await;
+    refuses(
+        &format!("TF_VAR_digitalocean_controller_token=a {bootstrap}"),
+        "but production is in 00000000-",
+    )
+    .await;
 
     // The cluster on AWS can stay private.
-    let variables = async || fork.run("cat terraform/environments/production/generated.auto.tfvars").await.output;
+    let variables = async || {
+        fork.run("cat terraform/environments/production/generated.auto.tfvars")
+            .await
+            .output
+    };
     assert!(variables().await.contains("public_endpoint"));
-    fork.run("flux inferadb init production --no-public-endpoint").await.succeeds();
+    fork.run("flux inferadb init production --no-public-endpoint")
+        .await
+        .succeeds();
     let private = variables().await;
-    assert!(private.contains("talos_api_allowed_cidrs") && !private.contains("public_endpoint"), "{private}");
-    refuses("flux inferadb init production --no-tailscale", "nobody can reach private APIs").await;
+    assert!(
+        private.contains("talos_api_allowed_cidrs") && !private.contains("public_endpoint"),
+        "{private}"
+    );
+    refuses(
+        "flux inferadb init production --no-tailscale",
+        "nobody can reach private APIs",
+    )
+    .await;
     assert_eq!(fork.sandbox.inventory().await.unwrap().len(), 0);
 }

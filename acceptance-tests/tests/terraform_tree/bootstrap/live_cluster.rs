@@ -1,4 +1,5 @@
-//! The API server and controllers of `flux-live`, as the cluster of a fork. The sandbox's own Kubernetes API cannot run Flux.
+//! The API server and controllers of `flux-live`, as the cluster of a fork. The sandbox's own
+//! Kubernetes API cannot run Flux.
 
 use std::fs;
 use std::process::Stdio;
@@ -10,7 +11,8 @@ use tokio::process::{Child, Command};
 
 use super::fork::Fork;
 
-/// flux-operator's chart cannot be downloaded. Real Helm installs this one instead, which needs the values in Git.
+/// flux-operator's chart cannot be downloaded. Real Helm installs this one instead, which needs the
+/// values in Git.
 const DEPLOYMENT: &str = r"
 apiVersion: apps/v1
 kind: Deployment
@@ -41,7 +43,13 @@ impl LiveCluster {
         let harness = program("flux-live");
         let tools = harness.ancestors().nth(2).unwrap();
         let mut command = Command::new(&harness);
-        command.args(["-test.run=TestServe", "-test.timeout=0", "-patience=1h", "-serve", cluster]);
+        command.args([
+            "-test.run=TestServe",
+            "-test.timeout=0",
+            "-patience=1h",
+            "-serve",
+            cluster,
+        ]);
         command
             .arg("-repository")
             .arg(fork.path(""))
@@ -49,7 +57,11 @@ impl LiveCluster {
             .arg(tools)
             .arg("-definitions")
             .arg(schemas().join("crd-manifests"));
-        let mut process = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+        let mut process = command
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .spawn()
+            .unwrap();
         let mut lines = BufReader::new(process.stdout.take().unwrap()).lines();
         let announced = tokio::time::timeout(Duration::from_mins(10), async {
             let mut log = Vec::new();
@@ -64,32 +76,56 @@ impl LiveCluster {
         let kubeconfig = announced.await.expect("flux-live does not start");
         tokio::spawn(async move {
             while let Ok(Some(line)) = lines.next_line().await {
-                let _ = std::io::Write::write_all(&mut std::io::stderr(), format!("flux-live: {line}\n").as_bytes());
+                let _ = std::io::Write::write_all(
+                    &mut std::io::stderr(),
+                    format!("flux-live: {line}\n").as_bytes(),
+                );
             }
         });
 
         // Only for a cluster for which the real provider issues one.
         let real = test_support::built("terraform-provider-inferadb");
         fork.install_provider(&format!(
-            "if [ \"$1\" = kubeconfig ]; then {} \"$@\" > /dev/null && exec cat {kubeconfig}; exit 1; fi",
+            "if [ \"$1\" = kubeconfig ]; then {} \"$@\" > /dev/null && exec cat {kubeconfig}; \
+             exit 1; fi",
             real.display()
         ));
         let chart = fork.home().join("chart");
         fs::create_dir_all(chart.join("templates")).unwrap();
-        fs::write(chart.join("Chart.yaml"), "{apiVersion: v2, name: flux-operator, version: 1.0.0}").unwrap();
+        fs::write(
+            chart.join("Chart.yaml"),
+            "{apiVersion: v2, name: flux-operator, version: 1.0.0}",
+        )
+        .unwrap();
         fs::write(chart.join("templates/deployment.yaml"), DEPLOYMENT).unwrap();
         let replace = format!(
-            "for word; do shift; case $word in oci://*/flux-operator) word={};; esac; set -- \"$@\" \"$word\"; done",
+            "for word; do shift; case $word in oci://*/flux-operator) word={};; esac; set -- \
+             \"$@\" \"$word\"; done",
             chart.display()
         );
-        fork.install("helm", &format!("{replace}\nexec {} \"$@\"", program("helm").display()));
-        Self { _process: process, kubeconfig }
+        fork.install(
+            "helm",
+            &format!("{replace}\nexec {} \"$@\"", program("helm").display()),
+        );
+        Self {
+            _process: process,
+            kubeconfig,
+        }
     }
 
     pub(super) async fn kubectl(&self, arguments: &str) -> String {
         let mut kubectl = Command::new(program("kubectl"));
-        let output = kubectl.args(["--kubeconfig", &self.kubeconfig]).args(arguments.split(' ')).output().await.unwrap();
-        assert!(output.status.success(), "kubectl {arguments}: {}", String::from_utf8_lossy(&output.stderr));
+        let output = kubectl
+            .args(["--kubeconfig", &self.kubeconfig])
+            .args(arguments.split(' '))
+            .output()
+            .await
+            .unwrap();
+        assert!(
+            output.status.success(),
+            "kubectl {arguments}: {}",
+            String::from_utf8_lossy(&output.stderr)
+        );
         String::from_utf8(output.stdout).unwrap()
     }
 }

@@ -28,9 +28,19 @@ pub(super) struct Ended {
 
 impl Session {
     pub(super) fn start(mut command: Command) -> Self {
-        let child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).process_group(0).spawn().unwrap();
+        let child = command
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .process_group(0)
+            .spawn()
+            .unwrap();
         let group = Pid::from_raw(child.id().unwrap().try_into().unwrap()).unwrap();
-        Self { child, group, output: Vec::new(), position: 0 }
+        Self {
+            child,
+            group,
+            output: Vec::new(),
+            position: 0,
+        }
     }
 
     pub(super) fn output(&self) -> String {
@@ -40,7 +50,15 @@ impl Session {
     /// Returns `false` at the end of the output.
     async fn read(&mut self) -> bool {
         let start = self.output.len();
-        let read = tokio::time::timeout(LIMIT, self.child.stdout.as_mut().unwrap().read_buf(&mut self.output)).await;
+        let read = tokio::time::timeout(
+            LIMIT,
+            self.child
+                .stdout
+                .as_mut()
+                .unwrap()
+                .read_buf(&mut self.output),
+        )
+        .await;
         // Shown if the test fails.
         let _ = std::io::Write::write_all(&mut std::io::stderr(), &self.output[start..]);
         read.expect("the command hangs").unwrap() > 0
@@ -49,21 +67,35 @@ impl Session {
     /// Waits until the command prints a text.
     pub(super) async fn wait_for(&mut self, text: &str) {
         loop {
-            if let Some(index) = self.output[self.position..].windows(text.len()).position(|window| window == text.as_bytes()) {
+            if let Some(index) = self.output[self.position..]
+                .windows(text.len())
+                .position(|window| window == text.as_bytes())
+            {
                 self.position += index + text.len();
                 return;
             }
-            assert!(self.read().await, "the command has ended without printing {text:?}:\n{}", self.output());
+            assert!(
+                self.read().await,
+                "the command has ended without printing {text:?}:\n{}",
+                self.output()
+            );
         }
     }
 
     /// Types an answer once a question is printed.
     pub(super) async fn answer(&mut self, question: &str, answer: &str) {
         self.wait_for(question).await;
-        self.child.stdin.as_mut().unwrap().write_all(format!("{answer}\n").as_bytes()).await.unwrap();
+        self.child
+            .stdin
+            .as_mut()
+            .unwrap()
+            .write_all(format!("{answer}\n").as_bytes())
+            .await
+            .unwrap();
     }
 
-    /// Returns a function that kills the command and all programs that it has started, as a power failure does.
+    /// Returns a function that kills the command and all programs that it has started, as a power
+    /// failure does.
     pub(super) fn killer(&self) -> impl Fn() + Send + use<> {
         let group = self.group;
         move || kill_process_group(group, Signal::KILL).unwrap()
@@ -76,7 +108,10 @@ impl Session {
 
     pub(super) async fn finish(&mut self) -> Ended {
         while self.read().await {}
-        Ended { code: self.child.wait().await.unwrap().code(), output: self.output() }
+        Ended {
+            code: self.child.wait().await.unwrap().code(),
+            output: self.output(),
+        }
     }
 }
 

@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use aws_sdk_s3::Client;
-use aws_sdk_s3::types::{BucketLocationConstraint, CreateBucketConfiguration, ObjectOwnership, Tagging};
+use aws_sdk_s3::types::{
+    BucketLocationConstraint, CreateBucketConfiguration, ObjectOwnership, Tagging,
+};
 use clouds::{Error, Result};
 
 use super::call::{Api, CONSISTENCY_TIMEOUT, Poll};
@@ -14,14 +16,21 @@ use super::tags::{self, Tags};
 /// Default region of `CreateBucket`, which does not accept it as a location constraint.
 const DEFAULT_REGION: &str = "us-east-1";
 /// Error codes for a bucket that is in another region.
-pub(crate) const OTHER_REGION: &[&str] =
-    &["PermanentRedirect", "AuthorizationHeaderMalformed", "IllegalLocationConstraintException"];
+pub(crate) const OTHER_REGION: &[&str] = &[
+    "PermanentRedirect",
+    "AuthorizationHeaderMalformed",
+    "IllegalLocationConstraintException",
+];
 /// Maximum page size of `ListObjectVersions` and maximum batch size of `DeleteObjects`.
 pub(crate) const PAGE: i32 = 1000;
 
 /// Returns a client for the buckets that the account of the credentials has in a region.
 pub(crate) async fn client(aws: &Aws, region: &str) -> Result<Client> {
-    Ok(aws.clients().s3.get(region, &aws.identity().await?.account).await)
+    Ok(aws
+        .clients()
+        .s3
+        .get(region, &aws.identity().await?.account)
+        .await)
 }
 
 /// Lists the names of the account's buckets in a region.
@@ -32,11 +41,26 @@ pub(crate) async fn names(aws: &Aws, region: &str) -> Result<Vec<String>> {
         Api::S3,
         "s3:ListAllMyBuckets",
         "the buckets",
-        |token| client.list_buckets().bucket_region(region).max_buckets(PAGE).set_continuation_token(token).send(),
-        |mut page| (page.buckets.take().unwrap_or_default(), page.continuation_token.take()),
+        |token| {
+            client
+                .list_buckets()
+                .bucket_region(region)
+                .max_buckets(PAGE)
+                .set_continuation_token(token)
+                .send()
+        },
+        |mut page| {
+            (
+                page.buckets.take().unwrap_or_default(),
+                page.continuation_token.take(),
+            )
+        },
     )
     .await?;
-    Ok(buckets.into_iter().filter_map(|bucket| bucket.name).collect())
+    Ok(buckets
+        .into_iter()
+        .filter_map(|bucket| bucket.name)
+        .collect())
 }
 
 /// Returns the tags of a bucket, or `None` if this account has no such bucket.
@@ -47,10 +71,17 @@ pub(crate) async fn tags(aws: &Aws, region: &str, bucket: &str) -> Result<Option
         .send(|| client.get_bucket_tagging().bucket(bucket).send())
         .await;
     match answer {
-        Ok(answer) => Ok(Some(answer.tag_set().iter().map(|tag| (tag.key().to_owned(), tag.value().to_owned())).collect())),
+        Ok(answer) => Ok(Some(
+            answer
+                .tag_set()
+                .iter()
+                .map(|tag| (tag.key().to_owned(), tag.value().to_owned()))
+                .collect(),
+        )),
         Err(failure) if failure.is(&["NoSuchTagSet"]) => Ok(Some(Tags::new())),
         Err(failure) if failure.is(&["NoSuchBucket"]) || failure.is(OTHER_REGION) => Ok(None),
-        // S3 also denies access to buckets of other accounts. Fail only if the bucket belongs to this account.
+        // S3 also denies access to buckets of other accounts. Fail only if the bucket belongs to
+        // this account.
         Err(failure) if failure.is(&["AccessDenied"]) => match names(aws, region).await {
             Ok(names) if !names.iter().any(|name| name == bucket) => Ok(None),
             _ => Err(failure.into()),
@@ -59,42 +90,72 @@ pub(crate) async fn tags(aws: &Aws, region: &str, bucket: &str) -> Result<Option
     }
 }
 
-/// Sets and removes tags. S3 only accepts the whole set, so a change by another process at the same time can undo this one.
-/// [`anchors::update_tags`](super::anchors::update_tags) repeats it then.
-pub(crate) async fn update_tags(aws: &Aws, region: &str, bucket: &str, set: &Tags, removed: &[&str]) -> Result<()> {
+/// Sets and removes tags. S3 only accepts the whole set, so a change by another process at the same
+/// time can undo this one. [`anchors::update_tags`](super::anchors::update_tags) repeats it then.
+pub(crate) async fn update_tags(
+    aws: &Aws,
+    region: &str,
+    bucket: &str,
+    set: &Tags,
+    removed: &[&str],
+) -> Result<()> {
     let _lock = aws.caches().bucket_tags_lock.lock().await;
-    // Managed buckets always have tags. S3 may not show them for a while, and writing the set back would then delete them
-    // (hashicorp/terraform-provider-aws#13008).
+    // Managed buckets always have tags. S3 may not show them for a while, and writing the set back
+    // would then delete them (hashicorp/terraform-provider-aws#13008).
     let mut poll = Poll::new(CONSISTENCY_TIMEOUT, Duration::from_secs(2));
     let before = loop {
         match tags(aws, region, bucket).await? {
             Some(existing) if !existing.is_empty() => break existing,
-            _ => poll.pause_or_timeout(&format!("bucket `{bucket}`"), "available with its tags").await?,
+            _ => {
+                poll.pause_or_timeout(&format!("bucket `{bucket}`"), "available with its tags")
+                    .await?
+            }
         }
     };
     let mut all = before.clone();
     all.retain(|key, _| !removed.contains(&key.as_str()));
     all.extend(set.clone());
-    if all == before { Ok(()) } else { put_tags(aws, region, bucket, &all).await }
+    if all == before {
+        Ok(())
+    } else {
+        put_tags(aws, region, bucket, &all).await
+    }
 }
 
 async fn put_tags(aws: &Aws, region: &str, bucket: &str, all: &Tags) -> Result<()> {
     let client = client(aws, region).await?;
     // Tags that AWS sets cannot be written.
-    let writable: Tags = all.iter().filter(|(key, _)| !key.starts_with("aws:")).map(|(k, v)| (k.clone(), v.clone())).collect();
+    let writable: Tags = all
+        .iter()
+        .filter(|(key, _)| !key.starts_with("aws:"))
+        .map(|(k, v)| (k.clone(), v.clone()))
+        .collect();
     let object = format!("bucket `{bucket}`");
-    let tagging =
-        Tagging::builder().set_tag_set(Some(tags::s3(&writable))).build().map_err(|error| invalid_request(&object, &error))?;
+    let tagging = Tagging::builder()
+        .set_tag_set(Some(tags::s3(&writable)))
+        .build()
+        .map_err(|error| invalid_request(&object, &error))?;
     aws.call(Api::S3, "s3:PutBucketTagging", object)
         .retry_not_found()
-        .send(|| client.put_bucket_tagging().bucket(bucket).tagging(tagging.clone()).send())
+        .send(|| {
+            client
+                .put_bucket_tagging()
+                .bucket(bucket)
+                .tagging(tagging.clone())
+                .send()
+        })
         .await?;
     Ok(())
 }
 
 /// Returns the error for a request that the SDK cannot build.
 pub(crate) fn invalid_request(object: &str, error: &dyn std::error::Error) -> Error {
-    Error::Api { operation: "s3", object: object.to_owned(), code: String::new(), message: error.to_string() }
+    Error::Api {
+        operation: "s3",
+        object: object.to_owned(),
+        code: String::new(),
+        message: error.to_string(),
+    }
 }
 
 /// Creates the bucket with these tags, or finds it. Returns its tags.
@@ -130,9 +191,10 @@ pub(crate) async fn ensure(aws: &Aws, region: &str, bucket: &str, wanted: &Tags)
         Err(failure) if failure.is(&["BucketAlreadyExists"]) => {
             return Err(Error::NotOwned {
                 object,
-                message: "bucket names are unique across all AWS accounts, and another account uses this one: choose another \
-                          name"
-                    .to_owned(),
+                message:
+                    "bucket names are unique across all AWS accounts, and another account uses \
+                     this one: choose another name"
+                        .to_owned(),
             });
         }
         Err(failure) => return Err(failure.into()),
@@ -145,11 +207,18 @@ pub(crate) async fn ensure(aws: &Aws, region: &str, bucket: &str, wanted: &Tags)
             Some(_) => put_tags(aws, region, bucket, wanted).await?,
             None => {}
         }
-        if exists && names(aws, region).await.is_ok_and(|names| !names.iter().any(|name| name == bucket)) {
-            let message = "this account has a bucket with this name in another region: choose another name".to_owned();
+        if exists
+            && names(aws, region)
+                .await
+                .is_ok_and(|names| !names.iter().any(|name| name == bucket))
+        {
+            let message =
+                "this account has a bucket with this name in another region: choose another name"
+                    .to_owned();
             return Err(Error::NotOwned { object, message });
         }
-        poll.pause_or_timeout(&object, "available with its tags").await?;
+        poll.pause_or_timeout(&object, "available with its tags")
+            .await?;
     }
 }
 
@@ -161,14 +230,17 @@ pub(crate) async fn ensure(aws: &Aws, region: &str, bucket: &str, wanted: &Tags)
 pub(crate) async fn delete(aws: &Aws, region: &str, bucket: &str) -> Result<()> {
     let client = client(aws, region).await?;
     let object = format!("bucket `{bucket}`");
-    let result =
-        aws.call(Api::S3, "s3:DeleteBucket", object.as_str()).send(|| client.delete_bucket().bucket(bucket).send()).await;
+    let result = aws
+        .call(Api::S3, "s3:DeleteBucket", object.as_str())
+        .send(|| client.delete_bucket().bucket(bucket).send())
+        .await;
     match result {
         Ok(_) => Ok(()),
         Err(failure) if failure.is(&["NoSuchBucket"]) => Ok(()),
-        Err(failure) if failure.is(&["BucketNotEmpty"]) => {
-            Err(Error::NotEmpty { message: format!("there are objects in {object}"), object })
-        }
+        Err(failure) if failure.is(&["BucketNotEmpty"]) => Err(Error::NotEmpty {
+            message: format!("there are objects in {object}"),
+            object,
+        }),
         Err(failure) => Err(failure.into()),
     }
 }

@@ -32,7 +32,8 @@ pub(crate) struct Caches {
     pub(crate) bucket_tags_lock: Mutex<()>,
     /// Locks by image name. Each is held while the image is uploaded.
     pub(crate) disk_image_locks: Mutex<HashMap<String, Arc<Mutex<()>>>>,
-    /// ARNs of load balancers and target groups that have the provider's tags. No other object ever gets the same ARN.
+    /// ARNs of load balancers and target groups that have the provider's tags. No other object ever
+    /// gets the same ARN.
     pub(crate) own_elb_objects: Mutex<HashSet<String>>,
     pub(crate) vpcs: SharedRead<Vec<Vpc>>,
     pub(crate) security_groups: SharedRead<Vec<SecurityGroup>>,
@@ -78,7 +79,12 @@ impl Caches {
                 self.target_groups.invalidate();
             }
             Api::Iam => self.instance_profiles.invalidate(),
-            Api::Ebs | Api::Route53 | Api::S3 | Api::SecretsManager | Api::ServiceQuotas | Api::Sts => {}
+            Api::Ebs
+            | Api::Route53
+            | Api::S3
+            | Api::SecretsManager
+            | Api::ServiceQuotas
+            | Api::Sts => {}
         }
     }
 }

@@ -1,4 +1,5 @@
-//! A single AWS API call: limits concurrency, retries with jittered backoff, and invalidates cached lists after writes.
+//! A single AWS API call: limits concurrency, retries with jittered backoff, and invalidates cached
+//! lists after writes.
 
 use std::future::Future;
 use std::time::Duration;
@@ -21,7 +22,8 @@ const RETRIES: u32 = 25;
 const UNREACHABLE_RETRIES: u32 = 6;
 /// How long a change may take to be visible to other calls.
 pub(crate) const CONSISTENCY_TIMEOUT: Duration = Duration::from_mins(2);
-/// Timeout for deleting a region or a cluster. Network interfaces of load balancers remain for minutes after them.
+/// Timeout for deleting a region or a cluster. Network interfaces of load balancers remain for
+/// minutes after them.
 pub(crate) const DELETE_TIMEOUT: Duration = Duration::from_mins(20);
 /// Pause before the first retry.
 const FIRST_PAUSE: Duration = Duration::from_millis(200);
@@ -41,8 +43,14 @@ pub(crate) struct Call<'a> {
 }
 
 impl Aws {
-    /// Prepares a call. `operation` is the IAM action (`ec2:RunInstances`), `object` says in messages what the call is for.
-    pub(crate) fn call(&self, api: Api, operation: &'static str, object: impl Into<String>) -> Call<'_> {
+    /// Prepares a call. `operation` is the IAM action (`ec2:RunInstances`), `object` says in
+    /// messages what the call is for.
+    pub(crate) fn call(
+        &self,
+        api: Api,
+        operation: &'static str,
+        object: impl Into<String>,
+    ) -> Call<'_> {
         Call {
             aws: self,
             api,
@@ -63,19 +71,22 @@ impl<'a> Call<'a> {
         self
     }
 
-    /// Retries "not found" for [`CONSISTENCY_TIMEOUT`], because the call refers to an object that may be new.
+    /// Retries "not found" for [`CONSISTENCY_TIMEOUT`], because the call refers to an object that
+    /// may be new.
     pub(crate) fn retry_not_found(mut self) -> Self {
         self.retry_not_found = true;
         self
     }
 
-    /// Retries these error codes for [`CONSISTENCY_TIMEOUT`], because an earlier change may not be visible yet.
+    /// Retries these error codes for [`CONSISTENCY_TIMEOUT`], because an earlier change may not be
+    /// visible yet.
     pub(crate) fn retry_codes(mut self, codes: &'a [&'a str]) -> Self {
         self.retry_codes = codes;
         self
     }
 
-    /// Retries errors with this text for [`CONSISTENCY_TIMEOUT`]. For causes whose error code also has other meanings.
+    /// Retries errors with this text for [`CONSISTENCY_TIMEOUT`]. For causes whose error code also
+    /// has other meanings.
     pub(crate) fn retry_message(mut self, text: &'a str) -> Self {
         self.retry_message = Some(text);
         self
@@ -117,15 +128,24 @@ impl<'a> Call<'a> {
                 Class::Rejected => {
                     let is_temporary = (self.retry_not_found && failure.is_not_found())
                         || failure.is(self.retry_codes)
-                        || self.retry_message.is_some_and(|text| failure.message.contains(text));
+                        || self
+                            .retry_message
+                            .is_some_and(|text| failure.message.contains(text));
                     is_temporary && started.elapsed() < CONSISTENCY_TIMEOUT
                 }
             };
             if !retry {
                 return Err(failure);
             }
-            let first = if failure.class == Class::Throttled { FIRST_THROTTLED_PAUSE } else { FIRST_PAUSE };
-            let pause = failure.retry_after.unwrap_or(Duration::ZERO).max(backoff(first, attempts));
+            let first = if failure.class == Class::Throttled {
+                FIRST_THROTTLED_PAUSE
+            } else {
+                FIRST_PAUSE
+            };
+            let pause = failure
+                .retry_after
+                .unwrap_or(Duration::ZERO)
+                .max(backoff(first, attempts));
             tracing::debug!(operation = self.operation, object = %self.object, code = %failure.code,
                 message = %failure.message, attempts, ?pause, "retrying an AWS call");
             tokio::time::sleep(pause).await;
@@ -134,12 +154,17 @@ impl<'a> Call<'a> {
 }
 
 fn is_write(operation: &str) -> bool {
-    let action = operation.split_once(':').map_or(operation, |(_, action)| action);
-    !["Describe", "Get", "List", "Head"].iter().any(|prefix| action.starts_with(prefix))
+    let action = operation
+        .split_once(':')
+        .map_or(operation, |(_, action)| action);
+    !["Describe", "Get", "List", "Head"]
+        .iter()
+        .any(|prefix| action.starts_with(prefix))
 }
 
-/// Returns an idempotency token for the retries of a single call. It is random, because EC2 answers a known token with the first
-/// response, even if that object was deleted (EC2 developer guide, "Ensuring idempotency").
+/// Returns an idempotency token for the retries of a single call. It is random, because EC2 answers
+/// a known token with the first response, even if that object was deleted (EC2 developer guide,
+/// "Ensuring idempotency").
 pub(crate) fn random_token() -> String {
     format!("{:032x}", rand::random::<u128>())
 }

@@ -25,11 +25,22 @@ struct Inner {
 
 impl Aws {
     pub(crate) async fn connect(provider_region: &str, settings: AwsSettings) -> Result<Self> {
-        let cloud_region = CloudRegion { provider_type: ProviderType::Aws, provider_region: provider_region.to_owned() };
+        let cloud_region = CloudRegion {
+            provider_type: ProviderType::Aws,
+            provider_region: provider_region.to_owned(),
+        };
         let clients = SdkClients::build(provider_region, &settings).await?;
         let concurrency_limits = ConcurrencyLimits::new();
-        let inner = Inner { cloud_region, settings, clients, concurrency_limits, caches: Caches::default() };
-        Ok(Self { inner: Arc::new(inner) })
+        let inner = Inner {
+            cloud_region,
+            settings,
+            clients,
+            concurrency_limits,
+            caches: Caches::default(),
+        };
+        Ok(Self {
+            inner: Arc::new(inner),
+        })
     }
 
     pub(crate) fn cloud_region(&self) -> &CloudRegion {

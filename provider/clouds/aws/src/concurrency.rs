@@ -17,8 +17,8 @@ pub(crate) enum Api {
     Sts,
 }
 
-/// Concurrent calls per service. Route 53 allows five requests per second and account; EC2's buckets for mutating requests refill
-/// at five to ten per second.
+/// Concurrent calls per service. Route 53 allows five requests per second and account; EC2's
+/// buckets for mutating requests refill at five to ten per second.
 pub(crate) struct ConcurrencyLimits {
     autoscaling: Semaphore,
     ebs: Semaphore,

@@ -16,7 +16,8 @@ pub(crate) enum Class {
     Throttled,
     /// No connection could be made: retry a few times.
     Unreachable,
-    /// The response was lost or AWS had an internal error, so the outcome is unknown: retry idempotent calls.
+    /// The response was lost or AWS had an internal error, so the outcome is unknown: retry
+    /// idempotent calls.
     Ambiguous,
     /// There are no credentials.
     MissingCredentials,
@@ -58,8 +59,8 @@ const THROTTLING: &[&str] = &[
     "ConcurrentLimitExceededException",
 ];
 
-/// Error codes for temporary failures. S3 returns `OperationAborted` and Route 53 `ConcurrentModification` while another change
-/// is in progress.
+/// Error codes for temporary failures. S3 returns `OperationAborted` and Route 53
+/// `ConcurrentModification` while another change is in progress.
 const TRANSIENT: &[&str] = &[
     "RequestTimeout",
     "RequestTimeoutException",
@@ -76,21 +77,38 @@ const TRANSIENT: &[&str] = &[
 ];
 
 /// Error codes for missing permissions.
-const DENIED: &[&str] = &["UnauthorizedOperation", "AccessDenied", "AccessDeniedException", "AllAccessDisabled", "NotAuthorized"];
+const DENIED: &[&str] = &[
+    "UnauthorizedOperation",
+    "AccessDenied",
+    "AccessDeniedException",
+    "AllAccessDisabled",
+    "NotAuthorized",
+];
 
 /// Error codes for rejected credentials, and the next step for each.
 const REJECTED_CREDENTIALS: &[(&[&str], &str)] = &[
     (
-        &["RequestExpired", "RequestTimeTooSkewed", "RequestInTheFuture"],
-        "AWS rejects requests whose signature is more than a few minutes old: correct the clock of this machine.",
+        &[
+            "RequestExpired",
+            "RequestTimeTooSkewed",
+            "RequestInTheFuture",
+        ],
+        "AWS rejects requests whose signature is more than a few minutes old: correct the clock \
+         of this machine.",
     ),
     (
         &["ExpiredToken", "ExpiredTokenException"],
-        "The session has expired: log in again (for SSO with `aws sso login`), or extend the session of the role.",
+        "The session has expired: log in again (for SSO with `aws sso login`), or extend the \
+         session of the role.",
     ),
     (
-        &["SignatureDoesNotMatch", "InvalidSignatureException", "IncompleteSignature"],
-        "The secret key does not belong to this access key ID, the clock of this machine is wrong, or a proxy changes requests.",
+        &[
+            "SignatureDoesNotMatch",
+            "InvalidSignatureException",
+            "IncompleteSignature",
+        ],
+        "The secret key does not belong to this access key ID, the clock of this machine is \
+         wrong, or a proxy changes requests.",
     ),
     (
         &[
@@ -101,25 +119,40 @@ const REJECTED_CREDENTIALS: &[(&[&str], &str)] = &[
             "MissingAuthenticationToken",
             "UnrecognizedClientException",
         ],
-        "AWS does not recognize these credentials: they were deleted or deactivated, belong to another partition, or the \
-         account has not enabled this region. Use other credentials, or enable the region.",
+        "AWS does not recognize these credentials: they were deleted or deactivated, belong to \
+         another partition, or the account has not enabled this region. Use other credentials, or \
+         enable the region.",
     ),
     (
         &["PendingVerification"],
-        "AWS is still verifying this new account for this region. It sends an email when it is done, usually within four hours.",
+        "AWS is still verifying this new account for this region. It sends an email when it is \
+         done, usually within four hours.",
     ),
     (
         &["OptInRequired", "SubscriptionRequiredException"],
-        "The account has not enabled this service or region: enable it in the AWS console and wait a few minutes.",
+        "The account has not enabled this service or region: enable it in the AWS console and \
+         wait a few minutes.",
     ),
-    (&["Blocked"], "AWS has blocked the account: contact AWS Support."),
+    (
+        &["Blocked"],
+        "AWS has blocked the account: contact AWS Support.",
+    ),
 ];
 
 /// Error codes for machine types that the zone lacks, now or always.
-const CAPACITY: &[&str] = &["InsufficientInstanceCapacity", "InsufficientHostCapacity", "InsufficientCapacity", "Unsupported"];
+const CAPACITY: &[&str] = &[
+    "InsufficientInstanceCapacity",
+    "InsufficientHostCapacity",
+    "InsufficientCapacity",
+    "Unsupported",
+];
 
 impl Failure {
-    pub(crate) fn new<E>(operation: &'static str, object: &str, error: &SdkError<E, HttpResponse>) -> Self
+    pub(crate) fn new<E>(
+        operation: &'static str,
+        object: &str,
+        error: &SdkError<E, HttpResponse>,
+    ) -> Self
     where
         E: StdError + ProvideErrorMetadata + Send + Sync + 'static,
     {
@@ -136,28 +169,48 @@ impl Failure {
             SdkError::DispatchFailure(failure) => {
                 let class = if credentials_error(error).is_some() {
                     Class::MissingCredentials
-                } else if failure.as_connector_error().is_some_and(|it| it.is_io() || it.is_timeout()) && never_connected(error) {
+                } else if failure
+                    .as_connector_error()
+                    .is_some_and(|it| it.is_io() || it.is_timeout())
+                    && never_connected(error)
+                {
                     Class::Unreachable
-                } else if failure.is_user() || (failure.is_other() && failure.as_other().is_none()) {
-                    // The SDK could not build the request, for example because the service has no such type of endpoint.
+                } else if failure.is_user() || (failure.is_other() && failure.as_other().is_none())
+                {
+                    // The SDK could not build the request, for example because the service has no
+                    // such type of endpoint.
                     Class::Rejected
                 } else {
                     Class::Ambiguous
                 };
                 (class, String::new(), error_chain(error))
             }
-            SdkError::TimeoutError(_) | SdkError::ResponseError(_) => (Class::Ambiguous, String::new(), error_chain(error)),
-            _ if credentials_error(error).is_some() => (Class::MissingCredentials, String::new(), error_chain(error)),
+            SdkError::TimeoutError(_) | SdkError::ResponseError(_) => {
+                (Class::Ambiguous, String::new(), error_chain(error))
+            }
+            _ if credentials_error(error).is_some() => {
+                (Class::MissingCredentials, String::new(), error_chain(error))
+            }
             _ => (Class::Rejected, String::new(), error_chain(error)),
         };
         let retry_after = error.raw_response().and_then(|response| {
             let seconds = response.headers().get("retry-after")?.parse().ok()?;
             Some(Duration::from_secs(seconds).min(Duration::from_mins(1)))
         });
-        let bucket_region =
-            error.raw_response().and_then(|response| response.headers().get("x-amz-bucket-region")).map(str::to_owned);
+        let bucket_region = error
+            .raw_response()
+            .and_then(|response| response.headers().get("x-amz-bucket-region"))
+            .map(str::to_owned);
         let object = object.to_owned();
-        Self { operation, object, code, message, class, retry_after, bucket_region }
+        Self {
+            operation,
+            object,
+            code,
+            message,
+            class,
+            retry_after,
+            bucket_region,
+        }
     }
 
     /// Returns whether AWS responded with one of these codes.
@@ -175,7 +228,13 @@ impl Failure {
 
     /// Returns whether something still uses the object.
     pub(crate) fn is_in_use(&self) -> bool {
-        self.is(&["DependencyViolation", "ResourceInUse", "DeleteConflict", "InvalidGroup.InUse", "VolumeInUse"])
+        self.is(&[
+            "DependencyViolation",
+            "ResourceInUse",
+            "DeleteConflict",
+            "InvalidGroup.InUse",
+            "VolumeInUse",
+        ])
     }
 }
 
@@ -200,18 +259,44 @@ pub(crate) fn is_gone<T>(deleted: std::result::Result<T, Failure>) -> Result<boo
 
 impl From<Failure> for Error {
     fn from(failure: Failure) -> Self {
-        let Failure { operation, object, code, message, class, .. } = failure;
+        let Failure {
+            operation,
+            object,
+            code,
+            message,
+            class,
+            ..
+        } = failure;
         if class == Class::MissingCredentials {
-            return Self::MissingCredentials { cloud: "AWS", message };
+            return Self::MissingCredentials {
+                cloud: "AWS",
+                message,
+            };
         }
         if CAPACITY.contains(&code.as_str()) {
-            return Self::Capacity { operation, object, message: format!("{code}: {message}") };
+            return Self::Capacity {
+                operation,
+                object,
+                message: format!("{code}: {message}"),
+            };
         }
-        if let Some((_, remedy)) = REJECTED_CREDENTIALS.iter().find(|(codes, _)| codes.contains(&code.as_str())) {
-            return Self::Credentials { operation, object, message: format!("{code}: {message}"), remedy };
+        if let Some((_, remedy)) = REJECTED_CREDENTIALS
+            .iter()
+            .find(|(codes, _)| codes.contains(&code.as_str()))
+        {
+            return Self::Credentials {
+                operation,
+                object,
+                message: format!("{code}: {message}"),
+                remedy,
+            };
         }
         if is_quota(&code) {
-            return Self::Quota { operation, object, message: format!("{code}: {message}") };
+            return Self::Quota {
+                operation,
+                object,
+                message: format!("{code}: {message}"),
+            };
         }
         if DENIED.contains(&code.as_str()) {
             let hint = if message.contains("Encoded authorization failure message") {
@@ -219,14 +304,31 @@ impl From<Failure> for Error {
             } else {
                 ""
             };
-            return Self::Denied { operation, object, message: format!("{code}: {message}{hint}") };
+            return Self::Denied {
+                operation,
+                object,
+                message: format!("{code}: {message}{hint}"),
+            };
         }
         if code == "InsufficientFreeAddressesInSubnet" {
             let message = message.trim_end_matches('.');
-            let message = format!("{message}: choose other `zones`, or delete unused network interfaces in the subnet");
-            return Self::Api { operation, object, code, message };
+            let message = format!(
+                "{message}: choose other `zones`, or delete unused network interfaces in the \
+                 subnet"
+            );
+            return Self::Api {
+                operation,
+                object,
+                code,
+                message,
+            };
         }
-        Self::Api { operation, object, code, message }
+        Self::Api {
+            operation,
+            object,
+            code,
+            message,
+        }
     }
 }
 
@@ -234,14 +336,17 @@ impl From<Failure> for Error {
 fn classify(code: &str, status: u16) -> Class {
     if THROTTLING.contains(&code) || status == 429 {
         Class::Throttled
-    } else if TRANSIENT.contains(&code) || (status >= 500 && !is_quota(code) && !CAPACITY.contains(&code)) {
+    } else if TRANSIENT.contains(&code)
+        || (status >= 500 && !is_quota(code) && !CAPACITY.contains(&code))
+    {
         Class::Ambiguous
     } else {
         Class::Rejected
     }
 }
 
-/// Returns whether a code means an exhausted quota: `…LimitExceeded` on EC2, `TooMany…` on ELB and Route 53, except for tags.
+/// Returns whether a code means an exhausted quota: `…LimitExceeded` on EC2, `TooMany…` on ELB and
+/// Route 53, except for tags.
 fn is_quota(code: &str) -> bool {
     code == "ServiceQuotaExceededException"
         || (code.ends_with("LimitExceeded") && !THROTTLING.contains(&code))
@@ -249,15 +354,22 @@ fn is_quota(code: &str) -> bool {
         || code.starts_with("MaxSpotInstanceCountExceeded")
 }
 
-pub(super) fn sources<'a>(error: &'a (dyn StdError + 'static)) -> impl Iterator<Item = &'a (dyn StdError + 'static)> {
-    std::iter::successors(Some(error), |error: &&'a (dyn StdError + 'static)| (*error).source())
+pub(super) fn sources<'a>(
+    error: &'a (dyn StdError + 'static),
+) -> impl Iterator<Item = &'a (dyn StdError + 'static)> {
+    std::iter::successors(Some(error), |error: &&'a (dyn StdError + 'static)| {
+        (*error).source()
+    })
 }
 
-pub(super) fn credentials_error<'a>(error: &'a (dyn StdError + 'static)) -> Option<&'a CredentialsError> {
+pub(super) fn credentials_error<'a>(
+    error: &'a (dyn StdError + 'static),
+) -> Option<&'a CredentialsError> {
     sources(error).find_map(|source| source.downcast_ref::<CredentialsError>())
 }
 
-/// Returns whether the request was not sent at all: unknown host, connection refused, no route, or no response to the connection.
+/// Returns whether the request was not sent at all: unknown host, connection refused, no route, or
+/// no response to the connection.
 fn never_connected(error: &(dyn StdError + 'static)) -> bool {
     use std::io::ErrorKind;
 
@@ -295,7 +407,8 @@ mod tests {
             operation: "ec2:RunInstances",
             object: "machine `control-plane-3`".to_owned(),
             code: code.to_owned(),
-            message: "You have requested more vCPU capacity than your current limit of 8".to_owned(),
+            message: "You have requested more vCPU capacity than your current limit of 8"
+                .to_owned(),
             class: classify(code, 400),
             retry_after: None,
             bucket_region: None,
@@ -305,7 +418,11 @@ mod tests {
 
     #[test]
     fn quota_errors_keep_the_message_of_aws() {
-        for code in ["VcpuLimitExceeded", "InstanceLimitExceeded", "TooManyTargetGroups"] {
+        for code in [
+            "VcpuLimitExceeded",
+            "InstanceLimitExceeded",
+            "TooManyTargetGroups",
+        ] {
             let error = error_for(code);
             assert!(matches!(error, Error::Quota { .. }), "{code}: {error:?}");
             assert!(error.to_string().contains("current limit of 8"), "{error}");
@@ -315,15 +432,37 @@ mod tests {
     #[test]
     fn a_full_subnet_is_no_exhausted_quota() {
         let error = error_for("InsufficientFreeAddressesInSubnet");
-        assert!(matches!(&error, Error::Api { message, .. } if message.contains("choose other `zones`")), "{error:?}");
+        assert!(
+            matches!(&error, Error::Api { message, .. } if message.contains("choose other `zones`")),
+            "{error:?}"
+        );
     }
 
     #[test]
     fn requests_that_the_sdk_cannot_build_are_not_repeated() {
-        type Failed = SdkError<aws_sdk_sts::operation::get_caller_identity::GetCallerIdentityError, HttpResponse>;
-        let class = |error: ConnectorError| Failure::new("sts:GetCallerIdentity", "x", &Failed::dispatch_failure(error)).class;
-        assert_eq!(class(ConnectorError::other("Invalid Configuration".into(), None)), Class::Rejected);
-        assert_eq!(class(ConnectorError::other("closed".into(), Some(ErrorKind::TransientError))), Class::Ambiguous);
+        type Failed = SdkError<
+            aws_sdk_sts::operation::get_caller_identity::GetCallerIdentityError,
+            HttpResponse,
+        >;
+        let class = |error: ConnectorError| {
+            Failure::new(
+                "sts:GetCallerIdentity",
+                "x",
+                &Failed::dispatch_failure(error),
+            )
+            .class
+        };
+        assert_eq!(
+            class(ConnectorError::other("Invalid Configuration".into(), None)),
+            Class::Rejected
+        );
+        assert_eq!(
+            class(ConnectorError::other(
+                "closed".into(),
+                Some(ErrorKind::TransientError)
+            )),
+            Class::Ambiguous
+        );
         assert_eq!(class(ConnectorError::io("closed".into())), Class::Ambiguous);
     }
 
@@ -345,7 +484,9 @@ mod tests {
             ("PendingVerification", "still verifying"),
             ("OptInRequired", "enabled"),
         ] {
-            let Error::Credentials { remedy, .. } = error_for(code) else { panic!("{code}") };
+            let Error::Credentials { remedy, .. } = error_for(code) else {
+                panic!("{code}")
+            };
             assert!(remedy.contains(word), "{code}: {remedy}");
         }
         for code in ["InsufficientInstanceCapacity", "Unsupported"] {
@@ -369,19 +510,33 @@ mod tests {
         let config = aws_sdk_sts::Config::builder()
             .behavior_version(aws_config::BehaviorVersion::latest())
             .region(aws_config::Region::new("us-east-1"))
-            .credentials_provider(aws_credential_types::Credentials::new("a", "b", None, None, "test"))
+            .credentials_provider(aws_credential_types::Credentials::new(
+                "a", "b", None, None, "test",
+            ))
             .endpoint_url(format!("http://{address}"))
             .retry_config(aws_config::retry::RetryConfig::disabled())
-            .timeout_config(aws_config::timeout::TimeoutConfig::builder().connect_timeout(timeout).build())
+            .timeout_config(
+                aws_config::timeout::TimeoutConfig::builder()
+                    .connect_timeout(timeout)
+                    .build(),
+            )
             .build();
-        let error = aws_sdk_sts::Client::from_conf(config).get_caller_identity().send().await.unwrap_err();
+        let error = aws_sdk_sts::Client::from_conf(config)
+            .get_caller_identity()
+            .send()
+            .await
+            .unwrap_err();
         let failure = Failure::new("sts:GetCallerIdentity", "the credentials", &error);
         assert_eq!(failure.class, Class::Unreachable, "{failure:?}");
     }
 
     #[test]
     fn throttling_is_not_a_quota() {
-        for code in ["RequestLimitExceeded", "TooManyRequestsException", "BandwidthLimitExceeded"] {
+        for code in [
+            "RequestLimitExceeded",
+            "TooManyRequestsException",
+            "BandwidthLimitExceeded",
+        ] {
             assert!(!is_quota(code), "{code}");
             assert_eq!(classify(code, 503), Class::Throttled, "{code}");
         }
@@ -389,7 +544,10 @@ mod tests {
 
     #[test]
     fn missing_capacity_is_not_retried() {
-        assert_eq!(classify("InsufficientInstanceCapacity", 500), Class::Rejected);
+        assert_eq!(
+            classify("InsufficientInstanceCapacity", 500),
+            Class::Rejected
+        );
         assert_eq!(classify("InternalError", 500), Class::Ambiguous);
         assert_eq!(classify("", 502), Class::Ambiguous);
         assert_eq!(classify("InvalidParameterValue", 400), Class::Rejected);

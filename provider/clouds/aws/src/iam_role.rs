@@ -26,7 +26,10 @@ fn describe(name: &str) -> String {
 /// Returns a role, or `None` if reads do not show it.
 pub(crate) async fn find(aws: &Aws, name: &str) -> Result<Option<Role>> {
     let client = &aws.clients().iam;
-    let response = aws.call(Api::Iam, "iam:GetRole", describe(name)).send(|| client.get_role().role_name(name).send()).await;
+    let response = aws
+        .call(Api::Iam, "iam:GetRole", describe(name))
+        .send(|| client.get_role().role_name(name).send())
+        .await;
     Ok(ignore_not_found(response)?.and_then(|response| response.role))
 }
 
@@ -56,8 +59,12 @@ pub(crate) async fn ensure(aws: &Aws, spec: &RoleSpec<'_>) -> Result<Role> {
     let role = match created {
         Ok(response) => response.role,
         Err(failure) if failure.is(&["EntityAlreadyExists"]) => {
-            let call = aws.call(Api::Iam, "iam:GetRole", object.as_str()).retry_not_found();
-            call.send(|| client.get_role().role_name(spec.name).send()).await?.role
+            let call = aws
+                .call(Api::Iam, "iam:GetRole", object.as_str())
+                .retry_not_found();
+            call.send(|| client.get_role().role_name(spec.name).send())
+                .await?
+                .role
         }
         Err(failure) => return Err(failure.into()),
     };
@@ -75,42 +82,86 @@ pub(crate) fn permissions_boundary(role: &Role) -> Option<&str> {
 }
 
 /// Gives an existing role this permissions boundary and the user's tags.
-pub(crate) async fn update(aws: &Aws, role: &Role, boundary: Option<&str>, user: &Tags) -> std::result::Result<(), Failure> {
+pub(crate) async fn update(
+    aws: &Aws,
+    role: &Role,
+    boundary: Option<&str>,
+    user: &Tags,
+) -> std::result::Result<(), Failure> {
     let client = &aws.clients().iam;
     let name = role.role_name();
     match (permissions_boundary(role), boundary) {
         (existing, Some(arn)) if existing != boundary => {
             aws.call(Api::Iam, "iam:PutRolePermissionsBoundary", describe(name))
-                .send(|| client.put_role_permissions_boundary().role_name(name).permissions_boundary(arn).send())
+                .send(|| {
+                    client
+                        .put_role_permissions_boundary()
+                        .role_name(name)
+                        .permissions_boundary(arn)
+                        .send()
+                })
                 .await?;
         }
         (Some(_), None) => {
-            aws.call(Api::Iam, "iam:DeleteRolePermissionsBoundary", describe(name))
-                .send(|| client.delete_role_permissions_boundary().role_name(name).send())
-                .await?;
+            aws.call(
+                Api::Iam,
+                "iam:DeleteRolePermissionsBoundary",
+                describe(name),
+            )
+            .send(|| {
+                client
+                    .delete_role_permissions_boundary()
+                    .role_name(name)
+                    .send()
+            })
+            .await?;
         }
         _ => {}
     }
     let (set, removed) = tags::difference(&tags::from_iam(role.tags()), user);
     if !removed.is_empty() {
         aws.call(Api::Iam, "iam:UntagRole", describe(name))
-            .send(|| client.untag_role().role_name(name).set_tag_keys(Some(removed.clone())).send())
+            .send(|| {
+                client
+                    .untag_role()
+                    .role_name(name)
+                    .set_tag_keys(Some(removed.clone()))
+                    .send()
+            })
             .await?;
     }
     if !set.is_empty() {
         aws.call(Api::Iam, "iam:TagRole", describe(name))
-            .send(|| client.tag_role().role_name(name).set_tags(Some(tags::iam(&set))).send())
+            .send(|| {
+                client
+                    .tag_role()
+                    .role_name(name)
+                    .set_tags(Some(tags::iam(&set)))
+                    .send()
+            })
             .await?;
     }
     Ok(())
 }
 
 /// Creates or replaces the inline policy of a role.
-pub(crate) async fn put_policy(aws: &Aws, name: &str, policy_name: &str, policy: &str) -> Result<()> {
+pub(crate) async fn put_policy(
+    aws: &Aws,
+    name: &str,
+    policy_name: &str,
+    policy: &str,
+) -> Result<()> {
     let client = &aws.clients().iam;
     aws.call(Api::Iam, "iam:PutRolePolicy", describe(name))
         .retry_not_found()
-        .send(|| client.put_role_policy().role_name(name).policy_name(policy_name).policy_document(policy).send())
+        .send(|| {
+            client
+                .put_role_policy()
+                .role_name(name)
+                .policy_name(policy_name)
+                .policy_document(policy)
+                .send()
+        })
         .await?;
     Ok(())
 }
@@ -121,19 +172,27 @@ pub(crate) async fn delete(aws: &Aws, name: &str, policy_name: &str) -> Result<(
     delete_empty(aws, name).await
 }
 
-/// Like [`delete`], but also removes the policies of others, as kops does (`DeleteIAMRole` in `pkg/resources/aws/aws.go`). Tools
-/// such as Systems Manager add some to the roles of instances.
-pub(crate) async fn delete_with_all_policies(aws: &Aws, name: &str, policy_name: &str) -> Result<()> {
+/// Like [`delete`], but also removes the policies of others, as kops does (`DeleteIAMRole` in
+/// `pkg/resources/aws/aws.go`). Tools such as Systems Manager add some to the roles of instances.
+pub(crate) async fn delete_with_all_policies(
+    aws: &Aws,
+    name: &str,
+    policy_name: &str,
+) -> Result<()> {
     let client = &aws.clients().iam;
     delete_policy(aws, name, policy_name).await?;
-    let deleted = aws.call(Api::Iam, "iam:DeleteRole", describe(name)).send(|| client.delete_role().role_name(name).send()).await;
+    let deleted = aws
+        .call(Api::Iam, "iam:DeleteRole", describe(name))
+        .send(|| client.delete_role().role_name(name).send())
+        .await;
     if is_gone(deleted)? {
         return Ok(());
     }
     let (inline, attached) = tokio::join!(delete_policies(aws, name), detach_policies(aws, name));
     for result in [inline, attached] {
         match result {
-            // The conflict can also be with the policy that was just deleted. That one ends by itself.
+            // The conflict can also be with the policy that was just deleted. That one ends by
+            // itself.
             Err(error @ Error::Denied { .. }) => {
                 tracing::warn!(role = name, %error, "cannot remove the other policies of the role");
             }
@@ -147,7 +206,13 @@ async fn delete_policy(aws: &Aws, name: &str, policy_name: &str) -> Result<()> {
     let client = &aws.clients().iam;
     let deleted = aws
         .call(Api::Iam, "iam:DeleteRolePolicy", describe(name))
-        .send(|| client.delete_role_policy().role_name(name).policy_name(policy_name).send())
+        .send(|| {
+            client
+                .delete_role_policy()
+                .role_name(name)
+                .policy_name(policy_name)
+                .send()
+        })
         .await;
     ignore_not_found(deleted).map(drop)
 }
@@ -157,8 +222,14 @@ async fn delete_policies(aws: &Aws, name: &str) -> Result<()> {
     let client = &aws.clients().iam;
     // A page has 100, and all of them together have at most 10,240 characters.
     let call = aws.call(Api::Iam, "iam:ListRolePolicies", describe(name));
-    let response = ignore_not_found(call.send(|| client.list_role_policies().role_name(name).send()).await)?;
-    for policy_name in response.map(|response| response.policy_names).unwrap_or_default() {
+    let response = ignore_not_found(
+        call.send(|| client.list_role_policies().role_name(name).send())
+            .await,
+    )?;
+    for policy_name in response
+        .map(|response| response.policy_names)
+        .unwrap_or_default()
+    {
         delete_policy(aws, name, &policy_name).await?;
     }
     Ok(())
@@ -169,11 +240,25 @@ async fn detach_policies(aws: &Aws, name: &str) -> Result<()> {
     let client = &aws.clients().iam;
     // A role has at most 25, which is less than a page.
     let call = aws.call(Api::Iam, "iam:ListAttachedRolePolicies", describe(name));
-    let response = ignore_not_found(call.send(|| client.list_attached_role_policies().role_name(name).send()).await)?;
-    let policies = response.and_then(|response| response.attached_policies).unwrap_or_default();
+    let response = ignore_not_found(
+        call.send(|| client.list_attached_role_policies().role_name(name).send())
+            .await,
+    )?;
+    let policies = response
+        .and_then(|response| response.attached_policies)
+        .unwrap_or_default();
     for arn in policies.into_iter().filter_map(|policy| policy.policy_arn) {
         let call = aws.call(Api::Iam, "iam:DetachRolePolicy", describe(name));
-        ignore_not_found(call.send(|| client.detach_role_policy().role_name(name).policy_arn(&arn).send()).await)?;
+        ignore_not_found(
+            call.send(|| {
+                client
+                    .detach_role_policy()
+                    .role_name(name)
+                    .policy_arn(&arn)
+                    .send()
+            })
+            .await,
+        )?;
     }
     Ok(())
 }

@@ -9,7 +9,8 @@ use super::client::Aws;
 use super::missing_credentials;
 
 impl Aws {
-    /// Returns the owner of the credentials. Asks STS once, unless the credentials name the account and the settings trust them.
+    /// Returns the owner of the credentials. Asks STS once, unless the credentials name the account
+    /// and the settings trust them.
     pub(crate) async fn identity(&self) -> Result<&Identity> {
         self.caches()
             .identity
@@ -17,7 +18,10 @@ impl Aws {
                 if self.settings().skip_credentials_validation
                     && let Some(account) = self.account_of_credentials().await?
                 {
-                    return Ok(Identity { account, partition: partition(self.region()).to_owned() });
+                    return Ok(Identity {
+                        account,
+                        partition: partition(self.region()).to_owned(),
+                    });
                 }
                 let client = &self.clients().sts;
                 let answer = self
@@ -25,13 +29,18 @@ impl Aws {
                     .send(|| client.get_caller_identity().send())
                     .await?;
                 let account = answer.account().unwrap_or_default().to_owned();
-                let partition = answer.arn().and_then(Arn::parse).map_or("aws", |arn| arn.partition).to_owned();
+                let partition = answer
+                    .arn()
+                    .and_then(Arn::parse)
+                    .map_or("aws", |arn| arn.partition)
+                    .to_owned();
                 Ok(Identity { account, partition })
             })
             .await
     }
 
-    /// Explains missing credentials here, because the SDK reports a profile's error only to the first caller.
+    /// Explains missing credentials here, because the SDK reports a profile's error only to the
+    /// first caller.
     async fn account_of_credentials(&self) -> Result<Option<String>> {
         let account = self.clients().account_of_credentials().await;
         account.map_err(|error| Error::MissingCredentials {

@@ -1,10 +1,13 @@
-//! Lists of the account's objects, shared by all callers. A list costs one call per page, not one per object.
+//! Lists of the account's objects, shared by all callers. A list costs one call per page, not one
+//! per object.
 
 use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
-use aws_sdk_ec2::types::{Filter, Instance, InternetGateway, RouteTable, SecurityGroup, Subnet, Vpc};
+use aws_sdk_ec2::types::{
+    Filter, Instance, InternetGateway, RouteTable, SecurityGroup, Subnet, Vpc,
+};
 use aws_sdk_elasticloadbalancingv2::types::{LoadBalancer, TargetGroup};
 use aws_smithy_runtime_api::client::orchestrator::HttpResponse;
 use aws_smithy_runtime_api::client::result::SdkError;
@@ -18,7 +21,8 @@ use super::tags;
 
 /// Maximum age for reads that may use the cache. Enough for one refresh of a large state.
 pub(crate) const CACHED: Duration = Duration::from_secs(15);
-/// Maximum age for reads before a change or while waiting for one. Concurrent callers still share one read.
+/// Maximum age for reads before a change or while waiting for one. Concurrent callers still share
+/// one read.
 pub(crate) const FRESH: Duration = Duration::from_millis(300);
 
 /// Maximum page size of most lists of EC2.
@@ -32,7 +36,10 @@ const MAX_PAGES: usize = 500;
 
 /// Returns the filter for objects of this provider: they all have this tag.
 fn managed() -> Filter {
-    Filter::builder().name("tag-key").values(tags::ENVIRONMENT).build()
+    Filter::builder()
+        .name("tag-key")
+        .values(tags::ENVIRONMENT)
+        .build()
 }
 
 /// Reads all pages of a list.
@@ -52,7 +59,10 @@ where
     let mut all = Vec::new();
     let mut next = None;
     for _ in 0..MAX_PAGES {
-        let page = aws.call(api, operation, object).send(|| send(next.clone())).await?;
+        let page = aws
+            .call(api, operation, object)
+            .send(|| send(next.clone()))
+            .await?;
         let (items, token) = take(page);
         all.extend(items);
         match token {
@@ -124,7 +134,10 @@ impl Aws {
             .instances
             .get(max_age, || async move {
                 let client = &aws.clients().ec2;
-                let filter = Filter::builder().name("tag-key").values(tags::CLUSTER).build();
+                let filter = Filter::builder()
+                    .name("tag-key")
+                    .values(tags::CLUSTER)
+                    .build();
                 let items = pages(
                     &aws,
                     Api::Ec2,
@@ -136,7 +149,9 @@ impl Aws {
                     },
                     |mut page| {
                         let reservations = page.reservations.take().unwrap_or_default();
-                        let instances = reservations.into_iter().flat_map(|r| r.instances.unwrap_or_default());
+                        let instances = reservations
+                            .into_iter()
+                            .flat_map(|r| r.instances.unwrap_or_default());
                         (instances.collect(), page.next_token.take())
                     },
                 )
@@ -158,8 +173,19 @@ impl Aws {
                     Api::Elb,
                     "elasticloadbalancing:DescribeLoadBalancers",
                     "the load balancers",
-                    |token| client.describe_load_balancers().page_size(ELB_PAGE).set_marker(token).send(),
-                    |mut page| (page.load_balancers.take().unwrap_or_default(), page.next_marker.take()),
+                    |token| {
+                        client
+                            .describe_load_balancers()
+                            .page_size(ELB_PAGE)
+                            .set_marker(token)
+                            .send()
+                    },
+                    |mut page| {
+                        (
+                            page.load_balancers.take().unwrap_or_default(),
+                            page.next_marker.take(),
+                        )
+                    },
                 )
                 .await?;
                 Ok(items)
@@ -179,8 +205,19 @@ impl Aws {
                     Api::Elb,
                     "elasticloadbalancing:DescribeTargetGroups",
                     "the target groups",
-                    |token| client.describe_target_groups().page_size(ELB_PAGE).set_marker(token).send(),
-                    |mut page| (page.target_groups.take().unwrap_or_default(), page.next_marker.take()),
+                    |token| {
+                        client
+                            .describe_target_groups()
+                            .page_size(ELB_PAGE)
+                            .set_marker(token)
+                            .send()
+                    },
+                    |mut page| {
+                        (
+                            page.target_groups.take().unwrap_or_default(),
+                            page.next_marker.take(),
+                        )
+                    },
                 )
                 .await?;
                 Ok(items)

@@ -1,18 +1,20 @@
 //! Amazon Web Services.
 //!
-//! A region is a VPC with a subnet per zone, an ingress network load balancer and a Route 53 record. A cluster is a security
-//! group, an API network load balancer and EC2 instances. A backup store is an S3 bucket with a replica.
+//! A region is a VPC with a subnet per zone, an ingress network load balancer and a Route 53
+//! record. A cluster is a security group, an API network load balancer and EC2 instances. A backup
+//! store is an S3 bucket with a replica.
 //!
-//! Start reading in [`region`], [`cluster`] and [`backup`]. They use, from top to bottom: [`anchors`], [`inventory`], [`call`]
-//! and [`client`].
+//! Start reading in [`region`], [`cluster`] and [`backup`]. They use, from top to bottom:
+//! [`anchors`], [`inventory`], [`call`] and [`client`].
 //!
 //! A repeated call must not create duplicates. What prevents them depends on the object:
-//! - Load balancers, target groups and roles have unique names with a hash of the anchor's ID. Names of security groups are
-//!   unique in the VPC, those of buckets worldwide.
+//! - Load balancers, target groups and roles have unique names with a hash of the anchor's ID.
+//!   Names of security groups are unique in the VPC, those of buckets worldwide.
 //! - Subnets have a unique CIDR block.
 //! - Instances have a client token, health checks a caller reference.
 //! - AMIs, Auto Scaling groups and launch templates have a unique name.
-//! - VPCs, internet gateways, route tables and Elastic IP addresses have nothing of the kind. Their duplicates are deleted.
+//! - VPCs, internet gateways, route tables and Elastic IP addresses have nothing of the kind. Their
+//!   duplicates are deleted.
 //! - NAT gateways and VPC endpoints are looked up in their subnet or VPC first.
 
 mod anchors;
@@ -49,12 +51,13 @@ use std::time::SystemTime;
 use async_trait::async_trait;
 use clouds::aws::AwsSettings;
 use clouds::{
-    AnchorApi, AnchorResource, AnchorTag, ApplyContext, BackupApi, BackupSpec, BackupState, Bucket, Cloud, CloudRegion,
-    ClusterApi, ClusterImport, ClusterRef, ClusterSpec, ClusterState, DiskImageApi, DiskImageSource, DiskImageSpec, DnsApi,
-    DnsSpec, DnsState, ExistingNetwork, ExternalRecord, Image, IntegrationApi, Machine, MachineApi, MachineSpec, MachineType,
-    NetworkCheck, ObjectApi, OwnershipId, Pricing, RegionApi, RegionSpec, RegionState, ResourceKind, Result, RootDisk,
-    TargetHealth, TokenIssuer, TokenIssuerApi, TokenIssuerSpec, Topology, UserDataApi, UserDataTooLarge, VcpuQuota, Volume,
-    VolumePolicy,
+    AnchorApi, AnchorResource, AnchorTag, ApplyContext, BackupApi, BackupSpec, BackupState, Bucket,
+    Cloud, CloudRegion, ClusterApi, ClusterImport, ClusterRef, ClusterSpec, ClusterState,
+    DiskImageApi, DiskImageSource, DiskImageSpec, DnsApi, DnsSpec, DnsState, ExistingNetwork,
+    ExternalRecord, Image, IntegrationApi, Machine, MachineApi, MachineSpec, MachineType,
+    NetworkCheck, ObjectApi, OwnershipId, Pricing, RegionApi, RegionSpec, RegionState,
+    ResourceKind, Result, RootDisk, TargetHealth, TokenIssuer, TokenIssuerApi, TokenIssuerSpec,
+    Topology, UserDataApi, UserDataTooLarge, VcpuQuota, Volume, VolumePolicy,
 };
 use zeroize::Zeroizing;
 
@@ -103,18 +106,29 @@ impl AnchorApi for Aws {
 #[async_trait]
 impl RegionApi for Aws {
     async fn zones(&self) -> Result<Vec<String>> {
-        self.caches().zones.get_or_try_init(|| region::zones(self)).await.cloned()
+        self.caches()
+            .zones
+            .get_or_try_init(|| region::zones(self))
+            .await
+            .cloned()
     }
 
     async fn networks(&self) -> Result<Vec<(String, ipnet::Ipv4Net)>> {
         region::cidr_blocks(self).await
     }
 
-    async fn check_network(&self, network: &ExistingNetwork, topology: Topology) -> Result<NetworkCheck> {
+    async fn check_network(
+        &self,
+        network: &ExistingNetwork,
+        topology: Topology,
+    ) -> Result<NetworkCheck> {
         region::check(self, network, topology, CACHED).await
     }
 
-    async fn free_subnet_addresses(&self, region: &AnchorResource) -> Result<BTreeMap<String, usize>> {
+    async fn free_subnet_addresses(
+        &self,
+        region: &AnchorResource,
+    ) -> Result<BTreeMap<String, usize>> {
         region::free_subnet_addresses(self, region, CACHED).await
     }
 
@@ -126,7 +140,11 @@ impl RegionApi for Aws {
         region::free_addresses(self).await
     }
 
-    async fn apply_region(&self, spec: &RegionSpec, cx: &ApplyContext<'_, RegionState>) -> Result<RegionState> {
+    async fn apply_region(
+        &self,
+        spec: &RegionSpec,
+        cx: &ApplyContext<'_, RegionState>,
+    ) -> Result<RegionState> {
         Box::pin(region::apply(self, spec, cx)).await
     }
 
@@ -141,7 +159,11 @@ impl RegionApi for Aws {
 
 #[async_trait]
 impl ClusterApi for Aws {
-    async fn apply_cluster(&self, spec: &ClusterSpec, cx: &ApplyContext<'_, ClusterState>) -> Result<ClusterState> {
+    async fn apply_cluster(
+        &self,
+        spec: &ClusterSpec,
+        cx: &ApplyContext<'_, ClusterState>,
+    ) -> Result<ClusterState> {
         Box::pin(cluster::apply(self, spec, cx)).await
     }
 
@@ -149,11 +171,20 @@ impl ClusterApi for Aws {
         cluster::read(self, anchor_id, CACHED).await
     }
 
-    async fn import_details(&self, cluster: &ClusterState, region: &RegionState) -> Result<ClusterImport> {
+    async fn import_details(
+        &self,
+        cluster: &ClusterState,
+        region: &RegionState,
+    ) -> Result<ClusterImport> {
         cluster::import::read(self, cluster, region, CACHED).await
     }
 
-    async fn delete_cluster(&self, anchor_id: &str, ownership_id: &OwnershipId, volumes: VolumePolicy) -> Result<()> {
+    async fn delete_cluster(
+        &self,
+        anchor_id: &str,
+        ownership_id: &OwnershipId,
+        volumes: VolumePolicy,
+    ) -> Result<()> {
         Box::pin(cluster::delete(self, anchor_id, ownership_id, volumes)).await
     }
 
@@ -161,7 +192,12 @@ impl ClusterApi for Aws {
         load_balancer::registered(self, target_group_ids).await
     }
 
-    async fn set_own_targets(&self, target_group_ids: &[String], own: &[String], targets: &[String]) -> Result<()> {
+    async fn set_own_targets(
+        &self,
+        target_group_ids: &[String],
+        own: &[String],
+        targets: &[String],
+    ) -> Result<()> {
         load_balancer::set_own_targets(self, target_group_ids, own, targets).await
     }
 
@@ -169,11 +205,20 @@ impl ClusterApi for Aws {
         load_balancer::set_targets(self, target_group_ids, machine_ids).await
     }
 
-    async fn allow_nodes(&self, cluster: &ClusterState, addresses: &[std::net::Ipv4Addr]) -> Result<()> {
+    async fn allow_nodes(
+        &self,
+        cluster: &ClusterState,
+        addresses: &[std::net::Ipv4Addr],
+    ) -> Result<()> {
         cluster::allow_nodes(self, cluster, addresses).await
     }
 
-    async fn allow_ingress(&self, cluster: &ClusterState, region: &RegionState, allow: bool) -> Result<()> {
+    async fn allow_ingress(
+        &self,
+        cluster: &ClusterState,
+        region: &RegionState,
+        allow: bool,
+    ) -> Result<()> {
         cluster::allow_ingress(self, cluster, region, allow).await
     }
 }
@@ -203,11 +248,19 @@ impl TokenIssuerApi for Aws {
         token_issuer::allows_public_buckets(self).await
     }
 
-    async fn apply_token_issuer(&self, cluster: &ClusterRef, spec: &TokenIssuerSpec) -> Result<TokenIssuer> {
+    async fn apply_token_issuer(
+        &self,
+        cluster: &ClusterRef,
+        spec: &TokenIssuerSpec,
+    ) -> Result<TokenIssuer> {
         Box::pin(token_issuer::apply(self, cluster, spec)).await
     }
 
-    async fn token_issuer_drift(&self, cluster: &AnchorResource, keys: Option<&str>) -> Result<Vec<String>> {
+    async fn token_issuer_drift(
+        &self,
+        cluster: &AnchorResource,
+        keys: Option<&str>,
+    ) -> Result<Vec<String>> {
         Box::pin(token_issuer::drift(self, cluster, keys)).await
     }
 }
@@ -232,7 +285,10 @@ impl DnsApi for Aws {
         region::external_record::apply(self, record, spec, address, tags).await
     }
 
-    async fn read_external_record(&self, record: &ExternalRecord) -> Result<Option<(DnsState, String)>> {
+    async fn read_external_record(
+        &self,
+        record: &ExternalRecord,
+    ) -> Result<Option<(DnsState, String)>> {
         region::external_record::read(self, record).await
     }
 
@@ -262,7 +318,12 @@ impl MachineApi for Aws {
         cluster::quota::of_machine_type(self, machine_type, pricing).await
     }
 
-    async fn image(&self, talos_version: &str, architecture: &str, image_id: Option<&str>) -> Result<Image> {
+    async fn image(
+        &self,
+        talos_version: &str,
+        architecture: &str,
+        image_id: Option<&str>,
+    ) -> Result<Image> {
         cluster::images::image(self, talos_version, architecture, image_id).await
     }
 
@@ -271,7 +332,9 @@ impl MachineApi for Aws {
     }
 
     async fn impaired_machines(&self) -> Result<BTreeMap<String, SystemTime>> {
-        cluster::health::impaired(self, CACHED).await.map(|impaired| BTreeMap::clone(&impaired))
+        cluster::health::impaired(self, CACHED)
+            .await
+            .map(|impaired| BTreeMap::clone(&impaired))
     }
 
     async fn create_machine(&self, cluster: &ClusterRef, spec: &MachineSpec) -> Result<Machine> {
@@ -293,7 +356,12 @@ impl MachineApi for Aws {
 
 #[async_trait]
 impl DiskImageApi for Aws {
-    async fn upload_image(&self, cluster: &ClusterRef, spec: &DiskImageSpec, source: &dyn DiskImageSource) -> Result<Image> {
+    async fn upload_image(
+        &self,
+        cluster: &ClusterRef,
+        spec: &DiskImageSpec,
+        source: &dyn DiskImageSource,
+    ) -> Result<Image> {
         cluster::disk_images::ensure(self, cluster, spec, source).await
     }
 
@@ -315,7 +383,11 @@ impl ObjectApi for Aws {
 
 #[async_trait]
 impl BackupApi for Aws {
-    async fn apply_backup(&self, spec: &BackupSpec, cx: &ApplyContext<'_, BackupState>) -> Result<BackupState> {
+    async fn apply_backup(
+        &self,
+        spec: &BackupSpec,
+        cx: &ApplyContext<'_, BackupState>,
+    ) -> Result<BackupState> {
         backup::apply(self, spec, cx).await
     }
 
@@ -323,7 +395,12 @@ impl BackupApi for Aws {
         backup::read(self, anchor_id).await
     }
 
-    async fn delete_backup(&self, anchor_id: &str, ownership_id: &OwnershipId, force: bool) -> Result<()> {
+    async fn delete_backup(
+        &self,
+        anchor_id: &str,
+        ownership_id: &OwnershipId,
+        force: bool,
+    ) -> Result<()> {
         backup::delete(self, anchor_id, ownership_id, force).await
     }
 }

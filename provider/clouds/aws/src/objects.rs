@@ -4,7 +4,10 @@ use async_trait::async_trait;
 use aws_sdk_s3::Client;
 use aws_sdk_s3::operation::get_object::GetObjectOutput;
 use aws_sdk_s3::primitives::ByteStream;
-use aws_sdk_s3::types::{ChecksumAlgorithm, CompletedMultipartUpload, CompletedPart, MultipartUpload, ServerSideEncryption};
+use aws_sdk_s3::types::{
+    ChecksumAlgorithm, CompletedMultipartUpload, CompletedPart, MultipartUpload,
+    ServerSideEncryption,
+};
 use bytes::Bytes;
 use clouds::{Bucket, Download, Error, Result, StoredObject, Upload};
 
@@ -21,7 +24,8 @@ const PART: usize = 8 << 20;
 /// How often a download continues after an interruption.
 const MAX_INTERRUPTIONS: u32 = 10;
 
-/// Checksum of all uploads. An upload and its parts must name the same one. By default, the SDK only names it for parts.
+/// Checksum of all uploads. An upload and its parts must name the same one. By default, the SDK
+/// only names it for parts.
 const CHECKSUM: ChecksumAlgorithm = ChecksumAlgorithm::Crc32;
 
 /// A bucket, with a client for its region.
@@ -48,19 +52,29 @@ pub(crate) async fn find(aws: &Aws, name: &str, owner: Option<&str>) -> Result<S
             .send(|| client.get_bucket_encryption().bucket(name).send())
             .await;
         let rules = match response {
-            Ok(response) => response.server_side_encryption_configuration.map(|configuration| configuration.rules),
+            Ok(response) => response
+                .server_side_encryption_configuration
+                .map(|configuration| configuration.rules),
             Err(failure) if failure.is(&["ServerSideEncryptionConfigurationNotFoundError"]) => None,
             Err(failure) if failure.is(&["NoSuchBucket"]) => {
-                return Err(Error::NotFound { object, message: "S3 has no bucket with this name".to_owned() });
+                return Err(Error::NotFound {
+                    object,
+                    message: "S3 has no bucket with this name".to_owned(),
+                });
             }
             // S3 does not say which of the two it is.
             Err(failure) if failure.is(&["AccessDenied"]) => {
                 let message = format!(
-                    "{}\n\nS3 also denies it if the bucket does not belong to account `{owner}`. Check the name of the bucket. To \
-                     use one of another account, set `aws.expected_bucket_owner`.",
+                    "{}\n\nS3 also denies it if the bucket does not belong to account `{owner}`. \
+                     Check the name of the bucket. To use one of another account, set \
+                     `aws.expected_bucket_owner`.",
                     failure.message
                 );
-                return Err(Error::Denied { operation: "s3:GetEncryptionConfiguration", object, message });
+                return Err(Error::Denied {
+                    operation: "s3:GetEncryptionConfiguration",
+                    object,
+                    message,
+                });
             }
             Err(failure) => {
                 let other = match &failure.bucket_region {
@@ -77,15 +91,25 @@ pub(crate) async fn find(aws: &Aws, name: &str, owner: Option<&str>) -> Result<S
                 }
             }
         };
-        let mut defaults = rules.iter().flatten().filter_map(|rule| rule.apply_server_side_encryption_by_default());
+        let mut defaults = rules
+            .iter()
+            .flatten()
+            .filter_map(|rule| rule.apply_server_side_encryption_by_default());
         let encryption_key = defaults.find_map(|default| default.kms_master_key_id.clone());
         // The S3 console also sets the ARN of `aws/s3`, which everybody in the account can use.
         let encryption_key = encryption_key.filter(|key| !key.contains("alias/aws/"));
-        return Ok(S3Bucket { aws: aws.clone(), client, name: name.to_owned(), region, encryption_key });
+        return Ok(S3Bucket {
+            aws: aws.clone(),
+            client,
+            name: name.to_owned(),
+            region,
+            encryption_key,
+        });
     }
 }
 
-/// Returns the region of a bucket. Only the response to `HeadBucket` always has it, even if it is an error.
+/// Returns the region of a bucket. Only the response to `HeadBucket` always has it, even if it is
+/// an error.
 async fn find_region(aws: &Aws, client: &Client, name: &str) -> Option<String> {
     let call = aws.call(Api::S3, "s3:ListBucket", format!("bucket `{name}`"));
     match call.send(|| client.head_bucket().bucket(name).send()).await {
@@ -120,7 +144,12 @@ impl Bucket for S3Bucket {
         self.aws
             .call(Api::S3, "s3:PutObject", self.describe(key))
             .send(|| {
-                let request = self.client.put_object().bucket(&self.name).key(key).body(ByteStream::from(content.clone()));
+                let request = self
+                    .client
+                    .put_object()
+                    .bucket(&self.name)
+                    .key(key)
+                    .body(ByteStream::from(content.clone()));
                 let request = request.checksum_algorithm(CHECKSUM);
                 request
                     .server_side_encryption(ServerSideEncryption::AwsKms)
@@ -136,7 +165,12 @@ impl Bucket for S3Bucket {
             .aws
             .call(Api::S3, "s3:PutObject", self.describe(key))
             .send(|| {
-                let request = self.client.create_multipart_upload().bucket(&self.name).key(key).checksum_algorithm(CHECKSUM);
+                let request = self
+                    .client
+                    .create_multipart_upload()
+                    .bucket(&self.name)
+                    .key(key)
+                    .checksum_algorithm(CHECKSUM);
                 request
                     .server_side_encryption(ServerSideEncryption::AwsKms)
                     .set_ssekms_key_id(encryption_key.map(str::to_owned))
@@ -158,12 +192,24 @@ impl Bucket for S3Bucket {
     async fn abort_uploads(&self, prefix: &str) -> Result<()> {
         let response = self
             .aws
-            .call(Api::S3, "s3:ListBucketMultipartUploads", format!("bucket `{}`", self.name))
-            .send(|| self.client.list_multipart_uploads().bucket(&self.name).prefix(prefix).send())
+            .call(
+                Api::S3,
+                "s3:ListBucketMultipartUploads",
+                format!("bucket `{}`", self.name),
+            )
+            .send(|| {
+                self.client
+                    .list_multipart_uploads()
+                    .bucket(&self.name)
+                    .prefix(prefix)
+                    .send()
+            })
             .await?;
         let uploads: Vec<MultipartUpload> = response.uploads.unwrap_or_default();
         for upload in uploads {
-            let (Some(key), Some(id)) = (upload.key(), upload.upload_id()) else { continue };
+            let (Some(key), Some(id)) = (upload.key(), upload.upload_id()) else {
+                continue;
+            };
             if key.starts_with(prefix) {
                 abort(&self.aws, &self.client, &self.name, key, id).await?;
             }
@@ -178,14 +224,26 @@ impl Bucket for S3Bucket {
             "s3:ListBucket",
             "the objects",
             |token| {
-                let request = self.client.list_objects_v2().bucket(&self.name).prefix(prefix);
+                let request = self
+                    .client
+                    .list_objects_v2()
+                    .bucket(&self.name)
+                    .prefix(prefix);
                 request.set_continuation_token(token).send()
             },
-            |mut page| (page.contents.take().unwrap_or_default(), page.next_continuation_token.take()),
+            |mut page| {
+                (
+                    page.contents.take().unwrap_or_default(),
+                    page.next_continuation_token.take(),
+                )
+            },
         )
         .await?;
         let stored = |object: aws_sdk_s3::types::Object| {
-            Some(StoredObject { size: u64::try_from(object.size.unwrap_or_default()).unwrap_or_default(), key: object.key? })
+            Some(StoredObject {
+                size: u64::try_from(object.size.unwrap_or_default()).unwrap_or_default(),
+                key: object.key?,
+            })
         };
         Ok(objects.into_iter().filter_map(stored).collect())
     }
@@ -205,17 +263,31 @@ impl Bucket for S3Bucket {
         let response = source.get(0, None).await;
         match response {
             Ok(response) => {
-                let size = u64::try_from(response.content_length.unwrap_or_default()).unwrap_or_default();
+                let size =
+                    u64::try_from(response.content_length.unwrap_or_default()).unwrap_or_default();
                 let e_tag = response.e_tag;
                 let body = response.body;
-                Ok(Box::new(S3Download { source, size, e_tag, body, position: 0, interruptions: 0 }))
+                Ok(Box::new(S3Download {
+                    source,
+                    size,
+                    e_tag,
+                    body,
+                    position: 0,
+                    interruptions: 0,
+                }))
             }
-            Err(failure) if failure.is(&["NoSuchKey"]) => {
-                Err(Error::NotFound { object: source.object, message: "the bucket has no object with this key".to_owned() })
-            }
+            Err(failure) if failure.is(&["NoSuchKey"]) => Err(Error::NotFound {
+                object: source.object,
+                message: "the bucket has no object with this key".to_owned(),
+            }),
             Err(failure) if failure.is(&["InvalidObjectState"]) => {
-                let message = "the object is archived. Restore it with `aws s3api restore-object`, then try again";
-                Err(Error::Failed { operation: "s3:GetObject", object: source.object, message: message.to_owned() })
+                let message = "the object is archived. Restore it with `aws s3api \
+                               restore-object`, then try again";
+                Err(Error::Failed {
+                    operation: "s3:GetObject",
+                    object: source.object,
+                    message: message.to_owned(),
+                })
             }
             Err(failure) => Err(failure.into()),
         }
@@ -242,13 +314,28 @@ impl S3Upload {
             .aws
             .call(Api::S3, "s3:PutObject", self.object.as_str())
             .send(|| {
-                let request = self.client.upload_part().bucket(&self.bucket).key(&self.key).upload_id(&self.id);
-                request.part_number(number).checksum_algorithm(CHECKSUM).body(ByteStream::from(part.clone())).send()
+                let request = self
+                    .client
+                    .upload_part()
+                    .bucket(&self.bucket)
+                    .key(&self.key)
+                    .upload_id(&self.id);
+                request
+                    .part_number(number)
+                    .checksum_algorithm(CHECKSUM)
+                    .body(ByteStream::from(part.clone()))
+                    .send()
             })
             .await?;
-        let completed = CompletedPart::builder().part_number(number).set_e_tag(response.e_tag);
+        let completed = CompletedPart::builder()
+            .part_number(number)
+            .set_e_tag(response.e_tag);
         // Required for all parts if the upload has a checksum.
-        self.parts.push(completed.set_checksum_crc32(response.checksum_crc32).build());
+        self.parts.push(
+            completed
+                .set_checksum_crc32(response.checksum_crc32)
+                .build(),
+        );
         Ok(())
     }
 }
@@ -270,12 +357,19 @@ impl Upload for S3Upload {
             let rest = std::mem::take(&mut self.buffer);
             self.send(rest).await?;
         }
-        let parts = CompletedMultipartUpload::builder().set_parts(Some(std::mem::take(&mut self.parts))).build();
+        let parts = CompletedMultipartUpload::builder()
+            .set_parts(Some(std::mem::take(&mut self.parts)))
+            .build();
         let response = self
             .aws
             .call(Api::S3, "s3:PutObject", self.object.as_str())
             .send(|| {
-                let request = self.client.complete_multipart_upload().bucket(&self.bucket).key(&self.key).upload_id(&self.id);
+                let request = self
+                    .client
+                    .complete_multipart_upload()
+                    .bucket(&self.bucket)
+                    .key(&self.key)
+                    .upload_id(&self.id);
                 request.multipart_upload(parts.clone()).send()
             })
             .await;
@@ -294,8 +388,19 @@ impl Upload for S3Upload {
 
 async fn abort(aws: &Aws, client: &Client, bucket: &str, key: &str, id: &str) -> Result<()> {
     let result = aws
-        .call(Api::S3, "s3:AbortMultipartUpload", format!("`{key}` in bucket `{bucket}`"))
-        .send(|| client.abort_multipart_upload().bucket(bucket).key(key).upload_id(id).send())
+        .call(
+            Api::S3,
+            "s3:AbortMultipartUpload",
+            format!("`{key}` in bucket `{bucket}`"),
+        )
+        .send(|| {
+            client
+                .abort_multipart_upload()
+                .bucket(bucket)
+                .key(key)
+                .upload_id(id)
+                .send()
+        })
         .await;
     match result {
         Ok(_) => Ok(()),
@@ -315,13 +420,20 @@ struct Source {
 
 impl Source {
     /// Requests the content from a position on. Fails if the object no longer has this ETag.
-    async fn get(&self, position: u64, e_tag: Option<&str>) -> std::result::Result<GetObjectOutput, Failure> {
+    async fn get(
+        &self,
+        position: u64,
+        e_tag: Option<&str>,
+    ) -> std::result::Result<GetObjectOutput, Failure> {
         self.aws
             .call(Api::S3, "s3:GetObject", self.object.as_str())
             .send(|| {
                 let request = self.client.get_object().bucket(&self.bucket).key(&self.key);
                 let range = (position > 0).then(|| format!("bytes={position}-"));
-                request.set_range(range).set_if_match(e_tag.map(str::to_owned)).send()
+                request
+                    .set_range(range)
+                    .set_if_match(e_tag.map(str::to_owned))
+                    .send()
             })
             .await
     }
@@ -361,7 +473,11 @@ impl Download for S3Download {
                 });
             }
             tracing::warn!(%error, object = self.source.object, position = self.position, "continuing an interrupted download");
-            self.body = self.source.get(self.position, self.e_tag.as_deref()).await?.body;
+            self.body = self
+                .source
+                .get(self.position, self.e_tag.as_deref())
+                .await?
+                .body;
         }
     }
 }

@@ -1,8 +1,8 @@
 //! Clients of S3. Each expects one account to own the buckets.
 //!
-//! Bucket names are global, and a stranger can take a name that was mistyped or deleted. S3 then refuses requests that name
-//! another owner (S3 user guide, "Verifying bucket ownership with bucket owner condition"). There is no other way to get a
-//! client, so no call can leave the owner out.
+//! Bucket names are global, and a stranger can take a name that was mistyped or deleted. S3 then
+//! refuses requests that name another owner (S3 user guide, "Verifying bucket ownership with bucket
+//! owner condition"). There is no other way to get a client, so no call can leave the owner out.
 
 use std::collections::HashMap;
 
@@ -26,16 +26,27 @@ pub(crate) struct S3Clients {
 
 impl S3Clients {
     pub(crate) fn new(config: Config) -> Self {
-        Self { config, clients: Mutex::default() }
+        Self {
+            config,
+            clients: Mutex::default(),
+        }
     }
 
     /// Returns a client for the buckets that an account has in a region.
     pub(crate) async fn get(&self, region: &str, owner: &str) -> Client {
         let build = || {
-            let config = self.config.to_builder().region(Region::new(region.to_owned()));
+            let config = self
+                .config
+                .to_builder()
+                .region(Region::new(region.to_owned()));
             Client::from_conf(config.interceptor(ExpectedOwner(owner.to_owned())).build())
         };
-        self.clients.lock().await.entry((region.to_owned(), owner.to_owned())).or_insert_with(build).clone()
+        self.clients
+            .lock()
+            .await
+            .entry((region.to_owned(), owner.to_owned()))
+            .or_insert_with(build)
+            .clone()
     }
 }
 
@@ -53,8 +64,14 @@ impl Intercept for ExpectedOwner {
         _: &RuntimeComponents,
         config: &mut ConfigBag,
     ) -> Result<(), BoxError> {
-        if !config.load::<Metadata>().is_some_and(|operation| WITHOUT_OWNER.contains(&operation.name())) {
-            context.request_mut().headers_mut().try_insert(EXPECTED_OWNER, self.0.clone())?;
+        if !config
+            .load::<Metadata>()
+            .is_some_and(|operation| WITHOUT_OWNER.contains(&operation.name()))
+        {
+            context
+                .request_mut()
+                .headers_mut()
+                .try_insert(EXPECTED_OWNER, self.0.clone())?;
         }
         Ok(())
     }

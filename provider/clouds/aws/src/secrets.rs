@@ -19,21 +19,36 @@ fn describe(name: &str) -> String {
 impl SecretApi for Aws {
     async fn secrets(&self, prefix: &str) -> Result<Vec<StoredSecret>> {
         let client = &self.clients().secrets_manager;
-        let filter = Filter::builder().key(FilterNameStringType::Name).values(prefix).build();
+        let filter = Filter::builder()
+            .key(FilterNameStringType::Name)
+            .values(prefix)
+            .build();
         let entries = pages(
             self,
             Api::SecretsManager,
             "secretsmanager:ListSecrets",
             "the secrets of the environment",
-            |token| client.list_secrets().filters(filter.clone()).set_next_token(token).send(),
+            |token| {
+                client
+                    .list_secrets()
+                    .filters(filter.clone())
+                    .set_next_token(token)
+                    .send()
+            },
             |page| (page.secret_list.unwrap_or_default(), page.next_token),
         );
         let mut secrets: Vec<StoredSecret> = entries
             .await?
             .into_iter()
             .filter_map(|entry| {
-                let changed = entry.last_changed_date.or(entry.created_date).and_then(|date| SystemTime::try_from(date).ok());
-                Some(StoredSecret { name: entry.name.filter(|name| name.starts_with(prefix))?, changed })
+                let changed = entry
+                    .last_changed_date
+                    .or(entry.created_date)
+                    .and_then(|date| SystemTime::try_from(date).ok());
+                Some(StoredSecret {
+                    name: entry.name.filter(|name| name.starts_with(prefix))?,
+                    changed,
+                })
             })
             .collect();
         secrets.sort_by(|one, other| one.name.cmp(&other.name));
@@ -42,9 +57,18 @@ impl SecretApi for Aws {
 
     async fn read_secret(&self, name: &str) -> Result<Option<Zeroizing<String>>> {
         let client = &self.clients().secrets_manager;
-        let call = self.call(Api::SecretsManager, "secretsmanager:GetSecretValue", describe(name));
-        match call.send(|| client.get_secret_value().secret_id(name).send()).await {
-            Ok(response) => Ok(Some(Zeroizing::new(response.secret_string.unwrap_or_default()))),
+        let call = self.call(
+            Api::SecretsManager,
+            "secretsmanager:GetSecretValue",
+            describe(name),
+        );
+        match call
+            .send(|| client.get_secret_value().secret_id(name).send())
+            .await
+        {
+            Ok(response) => Ok(Some(Zeroizing::new(
+                response.secret_string.unwrap_or_default(),
+            ))),
             Err(failure) if failure.is(&["ResourceNotFoundException"]) => Ok(None),
             Err(failure) => Err(failure.into()),
         }
@@ -53,8 +77,22 @@ impl SecretApi for Aws {
     async fn create_secret(&self, name: &str, value: &str) -> Result<bool> {
         let client = &self.clients().secrets_manager;
         let token = random_token();
-        let call = self.call(Api::SecretsManager, "secretsmanager:CreateSecret", describe(name));
-        match call.send(|| client.create_secret().name(name).secret_string(value).client_request_token(&token).send()).await {
+        let call = self.call(
+            Api::SecretsManager,
+            "secretsmanager:CreateSecret",
+            describe(name),
+        );
+        match call
+            .send(|| {
+                client
+                    .create_secret()
+                    .name(name)
+                    .secret_string(value)
+                    .client_request_token(&token)
+                    .send()
+            })
+            .await
+        {
             Ok(_) => Ok(true),
             Err(failure) if failure.is(&["ResourceExistsException"]) => Ok(false),
             Err(failure) => Err(failure.into()),
@@ -64,29 +102,60 @@ impl SecretApi for Aws {
     async fn update_secret(&self, name: &str, value: &str) -> Result<()> {
         let client = &self.clients().secrets_manager;
         let token = random_token();
-        self.call(Api::SecretsManager, "secretsmanager:PutSecretValue", describe(name))
-            .send(|| client.put_secret_value().secret_id(name).secret_string(value).client_request_token(&token).send())
-            .await?;
+        self.call(
+            Api::SecretsManager,
+            "secretsmanager:PutSecretValue",
+            describe(name),
+        )
+        .send(|| {
+            client
+                .put_secret_value()
+                .secret_id(name)
+                .secret_string(value)
+                .client_request_token(&token)
+                .send()
+        })
+        .await?;
         Ok(())
     }
 
     async fn replicate_secret(&self, name: &str, regions: &[String]) -> Result<()> {
         let client = &self.clients().secrets_manager;
         let secret = self
-            .call(Api::SecretsManager, "secretsmanager:DescribeSecret", describe(name))
+            .call(
+                Api::SecretsManager,
+                "secretsmanager:DescribeSecret",
+                describe(name),
+            )
             .retry_codes(&["ResourceNotFoundException"])
             .send(|| client.describe_secret().secret_id(name).send())
             .await?;
-        let has_copy = |region: &&String| secret.replication_status().iter().any(|copy| copy.region() == Some(region));
-        let missing: Vec<_> =
-            regions.iter().filter(|region| !has_copy(region)).map(|it| ReplicaRegionType::builder().region(it).build()).collect();
+        let has_copy = |region: &&String| {
+            secret
+                .replication_status()
+                .iter()
+                .any(|copy| copy.region() == Some(region))
+        };
+        let missing: Vec<_> = regions
+            .iter()
+            .filter(|region| !has_copy(region))
+            .map(|it| ReplicaRegionType::builder().region(it).build())
+            .collect();
         if !missing.is_empty() {
-            self.call(Api::SecretsManager, "secretsmanager:ReplicateSecretToRegions", describe(name))
-                .not_idempotent()
-                .send(|| {
-                    client.replicate_secret_to_regions().secret_id(name).set_add_replica_regions(Some(missing.clone())).send()
-                })
-                .await?;
+            self.call(
+                Api::SecretsManager,
+                "secretsmanager:ReplicateSecretToRegions",
+                describe(name),
+            )
+            .not_idempotent()
+            .send(|| {
+                client
+                    .replicate_secret_to_regions()
+                    .secret_id(name)
+                    .set_add_replica_regions(Some(missing.clone()))
+                    .send()
+            })
+            .await?;
         }
         Ok(())
     }

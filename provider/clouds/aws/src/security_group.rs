@@ -34,33 +34,51 @@ pub(crate) struct Rule {
 impl Rule {
     /// Returns a rule per CIDR block for a TCP port.
     pub(crate) fn from_cidrs(port: u16, cidrs: &[Ipv4Net]) -> impl Iterator<Item = Self> + '_ {
-        cidrs.iter().map(move |range| Self { port: Some(port), source: Source::Cidr(range.trunc()) })
+        cidrs.iter().map(move |range| Self {
+            port: Some(port),
+            source: Source::Cidr(range.trunc()),
+        })
     }
 
     /// Returns a rule for a TCP port and the members of a group.
     pub(crate) fn group(port: u16, group: &str) -> Self {
-        Self { port: Some(port), source: Source::Group(group.to_owned()) }
+        Self {
+            port: Some(port),
+            source: Source::Group(group.to_owned()),
+        }
     }
 
     /// Returns a rule that allows all traffic from the members of a group.
     pub(crate) fn all_from_group(group: &str) -> Self {
-        Self { port: None, source: Source::Group(group.to_owned()) }
+        Self {
+            port: None,
+            source: Source::Group(group.to_owned()),
+        }
     }
 
     fn permission(&self, description: Option<&str>) -> IpPermission {
         let mut permission = IpPermission::builder();
         permission = match self.port {
-            Some(port) => permission.ip_protocol("tcp").from_port(port.into()).to_port(port.into()),
+            Some(port) => permission
+                .ip_protocol("tcp")
+                .from_port(port.into())
+                .to_port(port.into()),
             None => permission.ip_protocol("-1"),
         };
         let description = description.map(str::to_owned);
         match &self.source {
             Source::Cidr(range) => {
-                let range = IpRange::builder().cidr_ip(range.to_string()).set_description(description).build();
+                let range = IpRange::builder()
+                    .cidr_ip(range.to_string())
+                    .set_description(description)
+                    .build();
                 permission.ip_ranges(range).build()
             }
             Source::Group(group) => {
-                let pair = UserIdGroupPair::builder().group_id(group).set_description(description).build();
+                let pair = UserIdGroupPair::builder()
+                    .group_id(group)
+                    .set_description(description)
+                    .build();
                 permission.user_id_group_pairs(pair).build()
             }
         }
@@ -76,26 +94,33 @@ pub(crate) struct ExistingRule {
 
 impl ExistingRule {
     fn is_managed(&self) -> bool {
-        self.description.as_deref().is_some_and(|text| text.starts_with(PREFIX))
+        self.description
+            .as_deref()
+            .is_some_and(|text| text.starts_with(PREFIX))
     }
 
     /// Returns whether an apply revokes the rule if it is not desired.
     ///
-    /// The user configures the CIDR blocks for `ports`. The state contains all of them, so rules that somebody added out of band
-    /// are revoked too. Any other rule without [`PREFIX`] belongs to others, such as Kubernetes' cloud controller manager, and is
-    /// kept.
+    /// The user configures the CIDR blocks for `ports`. The state contains all of them, so rules
+    /// that somebody added out of band are revoked too. Any other rule without [`PREFIX`] belongs
+    /// to others, such as Kubernetes' cloud controller manager, and is kept.
     pub(crate) fn is_revocable(&self, ports: &[u16]) -> bool {
-        let is_configured =
-            matches!(self.rule.source, Source::Cidr(_)) && self.rule.port.is_some_and(|port| ports.contains(&port));
+        let is_configured = matches!(self.rule.source, Source::Cidr(_))
+            && self.rule.port.is_some_and(|port| ports.contains(&port));
         self.is_managed() || is_configured
     }
 }
 
-/// Returns the rules of a group for one TCP port or for all traffic. Managed rules have no other form.
+/// Returns the rules of a group for one TCP port or for all traffic. Managed rules have no other
+/// form.
 pub(crate) fn rules(group: &SecurityGroup) -> Vec<ExistingRule> {
     let mut all = Vec::new();
     for permission in group.ip_permissions() {
-        let port = match (permission.ip_protocol(), permission.from_port(), permission.to_port()) {
+        let port = match (
+            permission.ip_protocol(),
+            permission.from_port(),
+            permission.to_port(),
+        ) {
             (Some("-1"), _, _) => None,
             (Some("tcp"), Some(from), Some(to)) if from == to => match u16::try_from(from) {
                 Ok(port) => Some(port),
@@ -108,7 +133,10 @@ pub(crate) fn rules(group: &SecurityGroup) -> Vec<ExistingRule> {
             description: description.map(str::to_owned),
         };
         for range in permission.ip_ranges() {
-            if let Some(cidr) = range.cidr_ip().and_then(|cidr| cidr.parse::<Ipv4Net>().ok()) {
+            if let Some(cidr) = range
+                .cidr_ip()
+                .and_then(|cidr| cidr.parse::<Ipv4Net>().ok())
+            {
                 all.push(existing(Source::Cidr(cidr.trunc()), range.description()));
             }
         }
@@ -134,28 +162,57 @@ pub(crate) fn allowed_cidrs(group: &SecurityGroup, port: u16) -> Vec<Ipv4Net> {
 }
 
 /// Returns the group with this name in the VPC.
-pub(crate) async fn by_name(aws: &Aws, vpc: &str, name: &str, max_age: Duration) -> Result<Option<SecurityGroup>> {
+pub(crate) async fn by_name(
+    aws: &Aws,
+    vpc: &str,
+    name: &str,
+    max_age: Duration,
+) -> Result<Option<SecurityGroup>> {
     let groups = aws.security_groups(max_age).await?;
-    Ok(groups.iter().find(|group| group.vpc_id() == Some(vpc) && group.group_name() == Some(name)).cloned())
+    Ok(groups
+        .iter()
+        .find(|group| group.vpc_id() == Some(vpc) && group.group_name() == Some(name))
+        .cloned())
 }
 
 /// Returns the group with this ID.
 pub(crate) async fn by_id(aws: &Aws, id: &str, max_age: Duration) -> Result<Option<SecurityGroup>> {
-    Ok(aws.security_groups(max_age).await?.iter().find(|group| group.group_id() == Some(id)).cloned())
+    Ok(aws
+        .security_groups(max_age)
+        .await?
+        .iter()
+        .find(|group| group.group_id() == Some(id))
+        .cloned())
 }
 
 /// Creates the group, or finds it. Its name is unique in the VPC.
-pub(crate) async fn ensure(aws: &Aws, vpc: &str, name: &str, description: &str, tags: &Tags) -> Result<SecurityGroup> {
+pub(crate) async fn ensure(
+    aws: &Aws,
+    vpc: &str,
+    name: &str,
+    description: &str,
+    tags: &Tags,
+) -> Result<SecurityGroup> {
     if let Some(group) = by_name(aws, vpc, name, FRESH).await? {
         return Ok(group);
     }
     let client = &aws.clients().ec2;
     let created = aws
-        .call(Api::Ec2, "ec2:CreateSecurityGroup", format!("security group `{name}`"))
+        .call(
+            Api::Ec2,
+            "ec2:CreateSecurityGroup",
+            format!("security group `{name}`"),
+        )
         .retry_not_found()
         .send(|| {
-            let request = client.create_security_group().group_name(name).vpc_id(vpc).description(description);
-            request.tag_specifications(tags::ec2_specification(ResourceType::SecurityGroup, tags)).send()
+            let request = client
+                .create_security_group()
+                .group_name(name)
+                .vpc_id(vpc)
+                .description(description);
+            request
+                .tag_specifications(tags::ec2_specification(ResourceType::SecurityGroup, tags))
+                .send()
         })
         .await;
     let duplicate = match created {
@@ -171,8 +228,15 @@ pub(crate) async fn ensure(aws: &Aws, vpc: &str, name: &str, description: &str, 
         if !poll.pause().await {
             let object = format!("security group `{name}` in network `{vpc}`");
             return Err(match duplicate {
-                Some(message) => Error::NotOwned { object, message: format!("{message}: delete it") },
-                None => Error::Timeout { object, awaited: "available", seconds: CONSISTENCY_TIMEOUT.as_secs() },
+                Some(message) => Error::NotOwned {
+                    object,
+                    message: format!("{message}: delete it"),
+                },
+                None => Error::Timeout {
+                    object,
+                    awaited: "available",
+                    seconds: CONSISTENCY_TIMEOUT.as_secs(),
+                },
             });
         }
     }
@@ -183,9 +247,11 @@ pub(crate) const fn revoke_none(_: &ExistingRule) -> bool {
     false
 }
 
-/// Adds missing rules, and revokes those that are not desired and for which `is_revocable` returns `true`.
+/// Adds missing rules, and revokes those that are not desired and for which `is_revocable` returns
+/// `true`.
 ///
-/// `description` may use letters, digits, spaces and `._-:/()` only, because EC2 rejects other characters.
+/// `description` may use letters, digits, spaces and `._-:/()` only, because EC2 rejects other
+/// characters.
 pub(crate) async fn sync(
     aws: &Aws,
     group: &SecurityGroup,
@@ -195,15 +261,25 @@ pub(crate) async fn sync(
 ) -> Result<()> {
     let id = group.group_id().unwrap_or_default();
     let existing = rules(group);
-    let missing: Vec<&Rule> = desired.iter().filter(|rule| !existing.iter().any(|actual| actual.rule == **rule)).collect();
-    let unwanted: Vec<&ExistingRule> =
-        existing.iter().filter(|actual| !desired.contains(&actual.rule) && is_revocable(actual)).collect();
+    let missing: Vec<&Rule> = desired
+        .iter()
+        .filter(|rule| !existing.iter().any(|actual| actual.rule == **rule))
+        .collect();
+    let unwanted: Vec<&ExistingRule> = existing
+        .iter()
+        .filter(|actual| !desired.contains(&actual.rule) && is_revocable(actual))
+        .collect();
     if !missing.is_empty() {
-        let permissions: Vec<IpPermission> =
-            missing.iter().map(|rule| rule.permission(Some(&format!("{PREFIX}{}", description(rule))))).collect();
+        let permissions: Vec<IpPermission> = missing
+            .iter()
+            .map(|rule| rule.permission(Some(&format!("{PREFIX}{}", description(rule)))))
+            .collect();
         match authorize(aws, id, &permissions).await {
-            // The quota includes the old rules. If there is room, they are revoked last, so that clients stay connected.
-            Err(failure) if failure.is(&["RulesPerSecurityGroupLimitExceeded"]) && !unwanted.is_empty() => {
+            // The quota includes the old rules. If there is room, they are revoked last, so that
+            // clients stay connected.
+            Err(failure)
+                if failure.is(&["RulesPerSecurityGroupLimitExceeded"]) && !unwanted.is_empty() =>
+            {
                 revoke(aws, id, &unwanted).await?;
                 return authorize(aws, id, &permissions).await.map_err(Into::into);
             }
@@ -214,15 +290,25 @@ pub(crate) async fn sync(
 }
 
 /// Adds rules. Those that already exist are ignored.
-async fn authorize(aws: &Aws, id: &str, permissions: &[IpPermission]) -> std::result::Result<(), Failure> {
+async fn authorize(
+    aws: &Aws,
+    id: &str,
+    permissions: &[IpPermission],
+) -> std::result::Result<(), Failure> {
     let client = &aws.clients().ec2;
     let object = format!("security group `{id}`");
     let authorized = aws
-        .call(Api::Ec2, "ec2:AuthorizeSecurityGroupIngress", object.as_str())
+        .call(
+            Api::Ec2,
+            "ec2:AuthorizeSecurityGroupIngress",
+            object.as_str(),
+        )
         .retry_not_found()
         .send(|| {
             let request = client.authorize_security_group_ingress().group_id(id);
-            request.set_ip_permissions(Some(permissions.to_vec())).send()
+            request
+                .set_ip_permissions(Some(permissions.to_vec()))
+                .send()
         })
         .await;
     match authorized {
@@ -231,11 +317,23 @@ async fn authorize(aws: &Aws, id: &str, permissions: &[IpPermission]) -> std::re
         Err(failure) if failure.is(&["InvalidPermission.Duplicate"]) => {
             for permission in permissions {
                 let authorized = aws
-                    .call(Api::Ec2, "ec2:AuthorizeSecurityGroupIngress", object.as_str())
-                    .send(|| client.authorize_security_group_ingress().group_id(id).ip_permissions(permission.clone()).send())
+                    .call(
+                        Api::Ec2,
+                        "ec2:AuthorizeSecurityGroupIngress",
+                        object.as_str(),
+                    )
+                    .send(|| {
+                        client
+                            .authorize_security_group_ingress()
+                            .group_id(id)
+                            .ip_permissions(permission.clone())
+                            .send()
+                    })
                     .await;
                 match authorized {
-                    Err(failure) if !failure.is(&["InvalidPermission.Duplicate"]) => return Err(failure),
+                    Err(failure) if !failure.is(&["InvalidPermission.Duplicate"]) => {
+                        return Err(failure);
+                    }
                     _ => {}
                 }
             }
@@ -251,8 +349,18 @@ pub(crate) async fn revoke(aws: &Aws, id: &str, rules: &[&ExistingRule]) -> Resu
     for ExistingRule { rule, description } in rules {
         let permission = rule.permission(description.as_deref());
         let revoked = aws
-            .call(Api::Ec2, "ec2:RevokeSecurityGroupIngress", format!("security group `{id}`"))
-            .send(|| client.revoke_security_group_ingress().group_id(id).ip_permissions(permission.clone()).send())
+            .call(
+                Api::Ec2,
+                "ec2:RevokeSecurityGroupIngress",
+                format!("security group `{id}`"),
+            )
+            .send(|| {
+                client
+                    .revoke_security_group_ingress()
+                    .group_id(id)
+                    .ip_permissions(permission.clone())
+                    .send()
+            })
             .await;
         match revoked {
             Err(failure) if !failure.is_not_found() => return Err(failure.into()),
@@ -266,7 +374,11 @@ pub(crate) async fn revoke(aws: &Aws, id: &str, rules: &[&ExistingRule]) -> Resu
 pub(crate) async fn delete(aws: &Aws, id: &str) -> Result<bool> {
     let client = &aws.clients().ec2;
     let deleted = aws
-        .call(Api::Ec2, "ec2:DeleteSecurityGroup", format!("security group `{id}`"))
+        .call(
+            Api::Ec2,
+            "ec2:DeleteSecurityGroup",
+            format!("security group `{id}`"),
+        )
         .send(|| client.delete_security_group().group_id(id).send())
         .await;
     is_gone(deleted)
@@ -279,22 +391,35 @@ mod tests {
     #[test]
     fn rules_survive_a_round_trip() {
         let range: Ipv4Net = "10.0.0.0/8".parse().unwrap();
-        let all =
-            [Rule { port: Some(6443), source: Source::Cidr(range) }, Rule::group(50000, "sg-1"), Rule::all_from_group("sg-2")];
+        let all = [
+            Rule {
+                port: Some(6443),
+                source: Source::Cidr(range),
+            },
+            Rule::group(50000, "sg-1"),
+            Rule::all_from_group("sg-2"),
+        ];
         let mut group = SecurityGroup::builder();
         for rule in &all {
             group = group.ip_permissions(rule.permission(Some("inferadb: test")));
         }
         let read = rules(&group.build());
         assert!(read.iter().all(ExistingRule::is_managed));
-        assert_eq!(read.into_iter().map(|existing| existing.rule).collect::<Vec<_>>(), all);
+        assert_eq!(
+            read.into_iter()
+                .map(|existing| existing.rule)
+                .collect::<Vec<_>>(),
+            all
+        );
     }
 
     #[test]
     fn other_rules_are_only_revocable_if_the_state_contains_them() {
         let range: Ipv4Net = "203.0.113.0/24".parse().unwrap();
         let is_revocable = |rule: &Rule, description: Option<&str>| {
-            let group = SecurityGroup::builder().ip_permissions(rule.permission(description)).build();
+            let group = SecurityGroup::builder()
+                .ip_permissions(rule.permission(description))
+                .build();
             let read = rules(&group);
             assert_eq!(read[0].rule, *rule);
             read[0].is_revocable(&[6443])
@@ -302,9 +427,24 @@ mod tests {
         for description in [None, Some("kubernetes.io/rule/nlb/health=a")] {
             assert!(!is_revocable(&Rule::group(30080, "sg-1"), description));
             assert!(!is_revocable(&Rule::group(6443, "sg-1"), description));
-            assert!(!is_revocable(&Rule { port: Some(22), source: Source::Cidr(range) }, description));
-            assert!(is_revocable(&Rule { port: Some(6443), source: Source::Cidr(range) }, description));
+            assert!(!is_revocable(
+                &Rule {
+                    port: Some(22),
+                    source: Source::Cidr(range)
+                },
+                description
+            ));
+            assert!(is_revocable(
+                &Rule {
+                    port: Some(6443),
+                    source: Source::Cidr(range)
+                },
+                description
+            ));
         }
-        assert!(is_revocable(&Rule::group(30080, "sg-1"), Some("inferadb: ingress")));
+        assert!(is_revocable(
+            &Rule::group(30080, "sg-1"),
+            Some("inferadb: ingress")
+        ));
     }
 }

@@ -1,10 +1,13 @@
-//! Anchor resources: the VPC of a region, whose description has its owner, and the record of a cluster or backup store.
+//! Anchor resources: the VPC of a region, whose description has its owner, and the record of a
+//! cluster or backup store.
 
 use std::time::Duration;
 
 use async_trait::async_trait;
 use clouds::tags::{self, Tags};
-use clouds::{AnchorApi, AnchorResource, AnchorTag, Error, OwnershipId, ResourceKind, Result, Scope};
+use clouds::{
+    AnchorApi, AnchorResource, AnchorTag, Error, OwnershipId, ResourceKind, Result, Scope,
+};
 use http::Method;
 use serde_json::json;
 
@@ -28,25 +31,46 @@ pub(crate) struct Anchor {
 impl Anchor {
     fn of_region(vpc: &Vpc) -> Option<Self> {
         let scope = naming::scope_of(&vpc.name, &vpc.region)?;
-        let fields =
-            vpc.description.split(' ').filter(|word| word.starts_with(tags::PREFIX)).filter_map(|word| word.split_once('='));
-        let mut fields: Tags = fields.map(|(key, value)| (key.to_owned(), value.to_owned())).collect();
+        let fields = vpc
+            .description
+            .split(' ')
+            .filter(|word| word.starts_with(tags::PREFIX))
+            .filter_map(|word| word.split_once('='));
+        let mut fields: Tags = fields
+            .map(|(key, value)| (key.to_owned(), value.to_owned()))
+            .collect();
         let record = Record {
             id: vpc.id.clone(),
             name: scope.region.clone(),
             ownership_id: fields.remove(tags::OWNERSHIP_ID),
             // A VPC whose description somebody has replaced can be imported, but is never adopted.
-            completion: fields.remove(tags::COMPLETION).unwrap_or_else(|| tags::FINISHED.to_owned()),
+            completion: fields
+                .remove(tags::COMPLETION)
+                .unwrap_or_else(|| tags::FINISHED.to_owned()),
             protected: false,
             tags: Tags::new(),
             notes: fields,
             integration: None,
         };
-        Some(Self { kind: ResourceKind::Region, scope, vpc: vpc.clone(), record })
+        Some(Self {
+            kind: ResourceKind::Region,
+            scope,
+            vpc: vpc.clone(),
+            record,
+        })
     }
 
     pub(crate) fn resource(&self) -> AnchorResource {
-        let Record { id, name, ownership_id, completion, protected, mut tags, notes, .. } = self.record.clone();
+        let Record {
+            id,
+            name,
+            ownership_id,
+            completion,
+            protected,
+            mut tags,
+            notes,
+            ..
+        } = self.record.clone();
         tags.extend(notes);
         let finished = completion == tags::FINISHED;
         tags.insert(tags::COMPLETION.to_owned(), completion);
@@ -65,19 +89,38 @@ impl Anchor {
     }
 
     pub(crate) fn owned_by(self, owner: &OwnershipId) -> Result<Self> {
-        if self.record.ownership_id.as_ref() == Some(&owner.0) { Ok(self) } else { Err(self.resource().ownership_mismatch()) }
+        if self.record.ownership_id.as_ref() == Some(&owner.0) {
+            Ok(self)
+        } else {
+            Err(self.resource().ownership_mismatch())
+        }
     }
 }
 
 /// Returns the description of a region's VPC.
 pub(crate) fn description(ownership_id: &str, completion: &str) -> String {
-    format!("Managed by Terraform. Do not edit: {}={ownership_id} {}={completion}", tags::OWNERSHIP_ID, tags::COMPLETION)
+    format!(
+        "Managed by Terraform. Do not edit: {}={ownership_id} {}={completion}",
+        tags::OWNERSHIP_ID,
+        tags::COMPLETION
+    )
 }
 
-pub(crate) async fn list(cloud: &DigitalOcean, kind: ResourceKind, max_age: Duration) -> Result<Vec<Anchor>> {
+pub(crate) async fn list(
+    cloud: &DigitalOcean,
+    kind: ResourceKind,
+    max_age: Duration,
+) -> Result<Vec<Anchor>> {
     // Members need only the ID of their VPC, which never changes.
-    let age = if kind == ResourceKind::Region { max_age } else { CACHED };
-    let vpcs = cloud.api.filter(age, |vpc: &Vpc| vpc.region == cloud.region()).await?;
+    let age = if kind == ResourceKind::Region {
+        max_age
+    } else {
+        CACHED
+    };
+    let vpcs = cloud
+        .api
+        .filter(age, |vpc: &Vpc| vpc.region == cloud.region())
+        .await?;
     let regions: Vec<Anchor> = vpcs.iter().filter_map(Anchor::of_region).collect();
     if kind == ResourceKind::Region {
         return Ok(regions);
@@ -85,7 +128,11 @@ pub(crate) async fn list(cloud: &DigitalOcean, kind: ResourceKind, max_age: Dura
     let mut anchors = Vec::new();
     for region in regions {
         let records = cloud.records.list(&region.vpc.id, kind, max_age).await?;
-        anchors.extend(records.iter().map(|record| Anchor { kind, record: record.clone(), ..region.clone() }));
+        anchors.extend(records.iter().map(|record| Anchor {
+            kind,
+            record: record.clone(),
+            ..region.clone()
+        }));
     }
     // The record of a backup store is written before its bucket exists, and deleted after it.
     if kind == ResourceKind::Backup && !anchors.is_empty() {
@@ -95,47 +142,113 @@ pub(crate) async fn list(cloud: &DigitalOcean, kind: ResourceKind, max_age: Dura
     Ok(anchors)
 }
 
-pub(crate) async fn find(cloud: &DigitalOcean, kind: ResourceKind, id: &str, max_age: Duration) -> Result<Option<Anchor>> {
-    Ok(list(cloud, kind, max_age).await?.into_iter().find(|anchor| anchor.record.id == id))
+pub(crate) async fn find(
+    cloud: &DigitalOcean,
+    kind: ResourceKind,
+    id: &str,
+    max_age: Duration,
+) -> Result<Option<Anchor>> {
+    Ok(list(cloud, kind, max_age)
+        .await?
+        .into_iter()
+        .find(|anchor| anchor.record.id == id))
 }
 
-pub(crate) async fn named(cloud: &DigitalOcean, kind: ResourceKind, scope: &Scope, name: &str) -> Result<Option<Anchor>> {
-    Ok(list(cloud, kind, FRESH).await?.into_iter().find(|anchor| anchor.scope == *scope && anchor.record.name == name))
+pub(crate) async fn named(
+    cloud: &DigitalOcean,
+    kind: ResourceKind,
+    scope: &Scope,
+    name: &str,
+) -> Result<Option<Anchor>> {
+    Ok(list(cloud, kind, FRESH)
+        .await?
+        .into_iter()
+        .find(|anchor| anchor.scope == *scope && anchor.record.name == name))
 }
 
 /// Returns the current anchor. Fails if it has another owner.
-pub(crate) async fn owned(cloud: &DigitalOcean, kind: ResourceKind, id: &str, owner: &OwnershipId) -> Result<Option<Anchor>> {
-    find(cloud, kind, id, FRESH).await?.map(|anchor| anchor.owned_by(owner)).transpose()
+pub(crate) async fn owned(
+    cloud: &DigitalOcean,
+    kind: ResourceKind,
+    id: &str,
+    owner: &OwnershipId,
+) -> Result<Option<Anchor>> {
+    find(cloud, kind, id, FRESH)
+        .await?
+        .map(|anchor| anchor.owned_by(owner))
+        .transpose()
 }
 
 /// Like [`owned`], but also fails if the anchor is missing.
-pub(crate) async fn require(cloud: &DigitalOcean, kind: ResourceKind, id: &str, owner: &OwnershipId) -> Result<Anchor> {
-    owned(cloud, kind, id, owner).await?.ok_or_else(|| deleted(tags::kind_name(kind), id))
+pub(crate) async fn require(
+    cloud: &DigitalOcean,
+    kind: ResourceKind,
+    id: &str,
+    owner: &OwnershipId,
+) -> Result<Anchor> {
+    owned(cloud, kind, id, owner)
+        .await?
+        .ok_or_else(|| deleted(tags::kind_name(kind), id))
 }
 
 /// Returns the error for an object that existed earlier in this run.
 pub(crate) fn deleted(kind: &str, id: &str) -> Error {
-    Error::NotFound { object: format!("{kind} `{id}`"), message: "it was deleted during this run. Plan again".to_owned() }
+    Error::NotFound {
+        object: format!("{kind} `{id}`"),
+        message: "it was deleted during this run. Plan again".to_owned(),
+    }
 }
 
 /// Changes an anchor that was just read.
-pub(crate) async fn update(cloud: &DigitalOcean, mut anchor: Anchor, change: impl FnOnce(&mut Record)) -> Result<Anchor> {
+pub(crate) async fn update(
+    cloud: &DigitalOcean,
+    mut anchor: Anchor,
+    change: impl FnOnce(&mut Record),
+) -> Result<Anchor> {
     let before = anchor.record.clone();
     change(&mut anchor.record);
     if anchor.record == before {
         return Ok(anchor);
     }
     if anchor.kind == ResourceKind::Region {
-        let description = description(anchor.record.ownership_id.as_deref().unwrap_or_default(), &anchor.record.completion);
-        let description = anchor.record.notes.iter().fold(description, |text, (key, value)| format!("{text} {key}={value}"));
+        let description = description(
+            anchor.record.ownership_id.as_deref().unwrap_or_default(),
+            &anchor.record.completion,
+        );
+        let description = anchor
+            .record
+            .notes
+            .iter()
+            .fold(description, |text, (key, value)| {
+                format!("{text} {key}={value}")
+            });
         if description.len() > MAX_DESCRIPTION {
-            let message = format!("it has room for {MAX_DESCRIPTION} characters. Choose a shorter DNS name");
-            return Err(Error::Unsupported { feature: format!("`{description}` as the description of a VPC"), message });
+            let message =
+                format!("it has room for {MAX_DESCRIPTION} characters. Choose a shorter DNS name");
+            return Err(Error::Unsupported {
+                feature: format!("`{description}` as the description of a VPC"),
+                message,
+            });
         }
-        cloud.api.update(Method::PATCH, &anchor.vpc, &json!({ "description": description })).await?;
-        cloud.api.wait(&anchor.vpc, "updated", |vpc| vpc.description != anchor.vpc.description).await?;
+        cloud
+            .api
+            .update(
+                Method::PATCH,
+                &anchor.vpc,
+                &json!({ "description": description }),
+            )
+            .await?;
+        cloud
+            .api
+            .wait(&anchor.vpc, "updated", |vpc| {
+                vpc.description != anchor.vpc.description
+            })
+            .await?;
     } else {
-        cloud.records.write(&anchor.vpc.id, anchor.kind, &anchor.record).await?;
+        cloud
+            .records
+            .write(&anchor.vpc.id, anchor.kind, &anchor.record)
+            .await?;
     }
     Ok(anchor)
 }
@@ -143,7 +256,11 @@ pub(crate) async fn update(cloud: &DigitalOcean, mut anchor: Anchor, change: imp
 #[async_trait]
 impl AnchorApi for DigitalOcean {
     async fn anchors(&self, kind: ResourceKind) -> Result<Vec<AnchorResource>> {
-        Ok(list(self, kind, CACHED).await?.iter().map(Anchor::resource).collect())
+        Ok(list(self, kind, CACHED)
+            .await?
+            .iter()
+            .map(Anchor::resource)
+            .collect())
     }
 
     async fn tag_anchor(&self, anchor: &AnchorResource, tag: &AnchorTag) -> Result<()> {
@@ -152,7 +269,10 @@ impl AnchorApi for DigitalOcean {
         let change = |record: &mut Record| match tag {
             AnchorTag::Owner(owner) => record.ownership_id = Some(owner.0.clone()),
             AnchorTag::Protected(protected) => record.protected = *protected,
-            AnchorTag::Note { key, value: Some(value) } => drop(record.notes.insert((*key).to_owned(), value.clone())),
+            AnchorTag::Note {
+                key,
+                value: Some(value),
+            } => drop(record.notes.insert((*key).to_owned(), value.clone())),
             AnchorTag::Note { key, value: None } => drop(record.notes.remove(*key)),
             AnchorTag::Finished => tags::FINISHED.clone_into(&mut record.completion),
             AnchorTag::Restoring(_) if record.completion == tags::FINISHED => {}

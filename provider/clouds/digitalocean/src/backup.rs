@@ -1,8 +1,11 @@
-//! Backup stores: a private bucket with versioning and lifecycle rules. A record in the bucket of the region is the anchor.
+//! Backup stores: a private bucket with versioning and lifecycle rules. A record in the bucket of
+//! the region is the anchor.
 
 use async_trait::async_trait;
 use clouds::ResourceKind::{Backup, Region};
-use clouds::{ApplyContext, BackupApi, BackupSpec, BackupState, Bucket, Error, ObjectApi, OwnershipId, Result};
+use clouds::{
+    ApplyContext, BackupApi, BackupSpec, BackupState, Bucket, Error, ObjectApi, OwnershipId, Result,
+};
 use http::Method;
 
 use crate::anchors::{self, Anchor};
@@ -17,36 +20,73 @@ const RULE: &str = "inferadb";
 
 #[async_trait]
 impl BackupApi for DigitalOcean {
-    async fn apply_backup(&self, spec: &BackupSpec, cx: &ApplyContext<'_, BackupState>) -> Result<BackupState> {
+    async fn apply_backup(
+        &self,
+        spec: &BackupSpec,
+        cx: &ApplyContext<'_, BackupState>,
+    ) -> Result<BackupState> {
         let bucket = self.spaces.bucket(&spec.name);
-        if cx.anchor.is_none() && anchors::find(self, Backup, &spec.name, FRESH).await?.is_none() {
+        if cx.anchor.is_none()
+            && anchors::find(self, Backup, &spec.name, FRESH)
+                .await?
+                .is_none()
+        {
             create(self, &bucket, spec, cx.ownership_id).await?;
         }
         let anchor = anchors::require(self, Backup, &spec.name, cx.ownership_id).await?;
-        let anchor = anchors::update(self, anchor, |record| record.tags.clone_from(&spec.tags)).await?;
+        let anchor =
+            anchors::update(self, anchor, |record| record.tags.clone_from(&spec.tags)).await?;
         let current = describe(self, &anchor).await?;
         cx.observer.observe(&current);
         if !current.public_access_blocked {
-            bucket.request("spaces:PutBucketAcl", Method::PUT).query("acl", "").header("x-amz-acl", "private").send().await?;
+            bucket
+                .request("spaces:PutBucketAcl", Method::PUT)
+                .query("acl", "")
+                .header("x-amz-acl", "private")
+                .send()
+                .await?;
         }
         if !current.versioning {
-            let request = bucket.request("spaces:PutBucketVersioning", Method::PUT).query("versioning", "");
-            request.xml("VersioningConfiguration", "<Status>Enabled</Status>").send().await?;
+            let request = bucket
+                .request("spaces:PutBucketVersioning", Method::PUT)
+                .query("versioning", "");
+            request
+                .xml("VersioningConfiguration", "<Status>Enabled</Status>")
+                .send()
+                .await?;
         }
-        let days = (Some(spec.noncurrent_days), Some(spec.abort_incomplete_days), spec.retention_days);
-        if (current.noncurrent_days, current.abort_incomplete_days, current.retention_days) != days {
+        let days = (
+            Some(spec.noncurrent_days),
+            Some(spec.abort_incomplete_days),
+            spec.retention_days,
+        );
+        if (
+            current.noncurrent_days,
+            current.abort_incomplete_days,
+            current.retention_days,
+        ) != days
+        {
             put_rule(&bucket, spec).await?;
         }
         describe(self, &anchor).await
     }
 
     async fn read_backup(&self, anchor_id: &str) -> Result<Option<BackupState>> {
-        let Some(anchor) = anchors::find(self, Backup, anchor_id, CACHED).await? else { return Ok(None) };
+        let Some(anchor) = anchors::find(self, Backup, anchor_id, CACHED).await? else {
+            return Ok(None);
+        };
         describe(self, &anchor).await.map(Some)
     }
 
-    async fn delete_backup(&self, anchor_id: &str, ownership_id: &OwnershipId, force: bool) -> Result<()> {
-        let Some(anchor) = anchors::owned(self, Backup, anchor_id, ownership_id).await? else { return Ok(()) };
+    async fn delete_backup(
+        &self,
+        anchor_id: &str,
+        ownership_id: &OwnershipId,
+        force: bool,
+    ) -> Result<()> {
+        let Some(anchor) = anchors::owned(self, Backup, anchor_id, ownership_id).await? else {
+            return Ok(());
+        };
         let bucket = self.spaces.bucket(anchor_id);
         if force {
             bucket.empty().await?;
@@ -55,7 +95,9 @@ impl BackupApi for DigitalOcean {
         }
         bucket.abort_uploads("").await?;
         bucket.delete_bucket().await?;
-        self.records.delete(&anchor.vpc.id, Backup, &anchor.record).await
+        self.records
+            .delete(&anchor.vpc.id, Backup, &anchor.record)
+            .await
     }
 }
 
@@ -63,11 +105,17 @@ impl BackupApi for DigitalOcean {
 impl ObjectApi for DigitalOcean {
     async fn bucket(&self, name: &str, _owner: Option<&str>) -> Result<Box<dyn Bucket>> {
         let descriptor = self.cloud_region.descriptor();
-        let mut regions: Vec<&str> = descriptor.regions.iter().map(|region| (descriptor.bucket_region)(region)).collect();
+        let mut regions: Vec<&str> = descriptor
+            .regions
+            .iter()
+            .map(|region| (descriptor.bucket_region)(region))
+            .collect();
         regions.dedup();
         regions.sort_by_key(|region| *region != (descriptor.bucket_region)(self.region()));
-        let mut error =
-            Error::NotFound { object: format!("bucket `{name}`"), message: "the team has no bucket with this name".to_owned() };
+        let mut error = Error::NotFound {
+            object: format!("bucket `{name}`"),
+            message: "the team has no bucket with this name".to_owned(),
+        };
         for region in regions {
             let bucket = self.spaces.in_region(region)?.bucket(name);
             match bucket.is_own().await {
@@ -81,13 +129,25 @@ impl ObjectApi for DigitalOcean {
     }
 }
 
-/// Writes the record first. Otherwise, the bucket of a killed apply would look like one of the user.
-async fn create(cloud: &DigitalOcean, bucket: &Space, spec: &BackupSpec, owner: &OwnershipId) -> Result<()> {
+/// Writes the record first. Otherwise, the bucket of a killed apply would look like one of the
+/// user.
+async fn create(
+    cloud: &DigitalOcean,
+    bucket: &Space,
+    spec: &BackupSpec,
+    owner: &OwnershipId,
+) -> Result<()> {
     if bucket.is_own().await? {
-        return Err(Error::NotOwned { object: format!("bucket `{}`", spec.name), message: "choose another `name`".to_owned() });
+        return Err(Error::NotOwned {
+            object: format!("bucket `{}`", spec.name),
+            message: "choose another `name`".to_owned(),
+        });
     }
     let region = anchors::named(cloud, Region, &spec.scope, &spec.scope.region).await?;
-    let vpc = region.ok_or_else(|| anchors::deleted("region", &spec.scope.region))?.vpc.id;
+    let vpc = region
+        .ok_or_else(|| anchors::deleted("region", &spec.scope.region))?
+        .vpc
+        .id;
     let record = Record::new(&spec.name, &spec.name, owner, &spec.tags);
     cloud.records.write(&vpc, Backup, &record).await?;
     let created = bucket.ensure().await;
@@ -98,8 +158,12 @@ async fn create(cloud: &DigitalOcean, bucket: &Space, spec: &BackupSpec, owner: 
 }
 
 async fn rules(bucket: &Space) -> Result<Vec<Xml>> {
-    let request = bucket.request("spaces:GetBucketLifecycleConfiguration", Method::GET).query("lifecycle", "");
-    Ok(if_exists(request.read("LifecycleConfiguration").await)?.unwrap_or_default().all("Rule"))
+    let request = bucket
+        .request("spaces:GetBucketLifecycleConfiguration", Method::GET)
+        .query("lifecycle", "");
+    Ok(if_exists(request.read("LifecycleConfiguration").await)?
+        .unwrap_or_default()
+        .all("Rule"))
 }
 
 async fn put_rule(bucket: &Space, spec: &BackupSpec) -> Result<()> {
@@ -108,25 +172,40 @@ async fn put_rule(bucket: &Space, spec: &BackupSpec) -> Result<()> {
         None => "<ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker>".to_owned(),
     };
     let own = Xml(format!(
-        "<ID>{RULE}</ID><Filter><Prefix></Prefix></Filter><Status>Enabled</Status><Expiration>{expiration}</Expiration>\
-         <NoncurrentVersionExpiration><NoncurrentDays>{}</NoncurrentDays></NoncurrentVersionExpiration>\
-         <AbortIncompleteMultipartUpload><DaysAfterInitiation>{}</DaysAfterInitiation></AbortIncompleteMultipartUpload>",
+        "<ID>{RULE}</ID><Filter><Prefix></Prefix></Filter><Status>Enabled</Status><Expiration>{expiration}</Expiration><NoncurrentVersionExpiration><NoncurrentDays>{}</NoncurrentDays></NoncurrentVersionExpiration><AbortIncompleteMultipartUpload><DaysAfterInitiation>{}</DaysAfterInitiation></AbortIncompleteMultipartUpload>",
         spec.noncurrent_days, spec.abort_incomplete_days
     ));
     let mut rules = rules(bucket).await?;
     rules.retain(|rule| rule.text("ID") != RULE);
     rules.push(own);
-    let content: String = rules.iter().map(|rule| format!("<Rule>{}</Rule>", rule.0)).collect();
-    let request = bucket.request("spaces:PutBucketLifecycleConfiguration", Method::PUT).query("lifecycle", "");
-    request.xml("LifecycleConfiguration", &content).send().await?;
+    let content: String = rules
+        .iter()
+        .map(|rule| format!("<Rule>{}</Rule>", rule.0))
+        .collect();
+    let request = bucket
+        .request("spaces:PutBucketLifecycleConfiguration", Method::PUT)
+        .query("lifecycle", "");
+    request
+        .xml("LifecycleConfiguration", &content)
+        .send()
+        .await?;
     Ok(())
 }
 
 async fn describe(cloud: &DigitalOcean, anchor: &Anchor) -> Result<BackupState> {
     let bucket = cloud.spaces.bucket(&anchor.record.id);
-    let request = bucket.request("spaces:GetBucketVersioning", Method::GET).query("versioning", "");
-    let versioning = request.read("VersioningConfiguration").await?.text("Status") == "Enabled";
-    let rule = rules(&bucket).await?.into_iter().find(|rule| rule.text("ID") == RULE && rule.text("Status") == "Enabled");
+    let request = bucket
+        .request("spaces:GetBucketVersioning", Method::GET)
+        .query("versioning", "");
+    let versioning = request
+        .read("VersioningConfiguration")
+        .await?
+        .text("Status")
+        == "Enabled";
+    let rule = rules(&bucket)
+        .await?
+        .into_iter()
+        .find(|rule| rule.text("ID") == RULE && rule.text("Status") == "Enabled");
     let days = |name: &str| rule.as_ref()?.text(name).parse().ok();
     Ok(BackupState {
         bucket: bucket.name.clone(),

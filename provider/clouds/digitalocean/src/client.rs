@@ -28,33 +28,79 @@ pub(crate) struct DigitalOcean {
 impl DigitalOcean {
     pub(crate) fn new(region: &str, settings: DigitalOceanSettings) -> Result<Self> {
         let sender = Arc::new(Sender::new(Pacing::new(&settings, variable)?));
-        let token = settings
-            .token
-            .or_else(|| variable("DIGITALOCEAN_TOKEN").or_else(|| variable("DIGITALOCEAN_ACCESS_TOKEN")).map(Zeroizing::new));
-        let id = settings.spaces_access_id.or_else(|| variable("SPACES_ACCESS_KEY_ID"));
-        let secret = settings.spaces_secret_key.or_else(|| variable("SPACES_SECRET_ACCESS_KEY").map(Zeroizing::new));
+        let token = settings.token.or_else(|| {
+            variable("DIGITALOCEAN_TOKEN")
+                .or_else(|| variable("DIGITALOCEAN_ACCESS_TOKEN"))
+                .map(Zeroizing::new)
+        });
+        let id = settings
+            .spaces_access_id
+            .or_else(|| variable("SPACES_ACCESS_KEY_ID"));
+        let secret = settings
+            .spaces_secret_key
+            .or_else(|| variable("SPACES_SECRET_ACCESS_KEY").map(Zeroizing::new));
         let sources = [
             (token.is_none(), "\n- `token` or `DIGITALOCEAN_TOKEN`"),
-            (id.is_none(), "\n- `spaces_access_id` or `SPACES_ACCESS_KEY_ID`"),
-            (secret.is_none(), "\n- `spaces_secret_key` or `SPACES_SECRET_ACCESS_KEY`"),
+            (
+                id.is_none(),
+                "\n- `spaces_access_id` or `SPACES_ACCESS_KEY_ID`",
+            ),
+            (
+                secret.is_none(),
+                "\n- `spaces_secret_key` or `SPACES_SECRET_ACCESS_KEY`",
+            ),
         ];
         let (Some(token), Some(id), Some(secret)) = (token, id, secret) else {
-            let missing: String = sources.into_iter().filter_map(|(is_missing, source)| is_missing.then_some(source)).collect();
-            let message = format!("The provider needs an API token and a Spaces access key. It found nothing in:{missing}");
-            return Err(Error::MissingCredentials { cloud: "DigitalOcean", message });
+            let missing: String = sources
+                .into_iter()
+                .filter_map(|(is_missing, source)| is_missing.then_some(source))
+                .collect();
+            let message = format!(
+                "The provider needs an API token and a Spaces access key. It found nothing \
+                 in:{missing}"
+            );
+            return Err(Error::MissingCredentials {
+                cloud: "DigitalOcean",
+                message,
+            });
         };
-        let cloud_region = CloudRegion { provider_type: ProviderType::DigitalOcean, provider_region: region.to_owned() };
+        let cloud_region = CloudRegion {
+            provider_type: ProviderType::DigitalOcean,
+            provider_region: region.to_owned(),
+        };
 
-        let url = settings.api_endpoint.or_else(|| variable("DIGITALOCEAN_API_URL"));
-        let api = Api::new(Arc::clone(&sender), url.as_deref().unwrap_or("https://api.digitalocean.com"), token)?;
+        let url = settings
+            .api_endpoint
+            .or_else(|| variable("DIGITALOCEAN_API_URL"));
+        let api = Api::new(
+            Arc::clone(&sender),
+            url.as_deref().unwrap_or("https://api.digitalocean.com"),
+            token,
+        )?;
 
-        let url = settings.spaces_endpoint.or_else(|| variable("SPACES_ENDPOINT_URL"));
-        let url = url.as_deref().unwrap_or("https://{{.Region}}.digitaloceanspaces.com");
+        let url = settings
+            .spaces_endpoint
+            .or_else(|| variable("SPACES_ENDPOINT_URL"));
+        let url = url
+            .as_deref()
+            .unwrap_or("https://{{.Region}}.digitaloceanspaces.com");
         let bucket_region = (cloud_region.descriptor().bucket_region)(region);
-        let spaces = Spaces::new(sender, url, bucket_region, Arc::new(AccessKey { id, secret }))?;
+        let spaces = Spaces::new(
+            sender,
+            url,
+            bucket_region,
+            Arc::new(AccessKey { id, secret }),
+        )?;
 
         let records = Records::new(spaces.clone());
-        Ok(Self { cloud_region, api, spaces, records, new_targets: Mutex::default(), importing: Mutex::default() })
+        Ok(Self {
+            cloud_region,
+            api,
+            spaces,
+            records,
+            new_targets: Mutex::default(),
+            importing: Mutex::default(),
+        })
     }
 
     pub(crate) fn region(&self) -> &str {

@@ -27,7 +27,12 @@ fn prefix(cluster_id: &str) -> String {
 
 impl From<Image> for clouds::Image {
     fn from(image: Image) -> Self {
-        Self { id: image.id.to_string(), name: image.name, architecture: ARCHITECTURE.to_owned(), needs_uefi: false }
+        Self {
+            id: image.id.to_string(),
+            name: image.name,
+            architecture: ARCHITECTURE.to_owned(),
+            needs_uefi: false,
+        }
     }
 }
 
@@ -39,9 +44,18 @@ impl DiskImageApi for DigitalOcean {
         spec: &DiskImageSpec,
         source: &dyn DiskImageSource,
     ) -> Result<clouds::Image> {
-        let name = format!("{}{}-{}", prefix(&cluster.anchor_id), spec.talos_version, spec.schematic);
+        let name = format!(
+            "{}{}-{}",
+            prefix(&cluster.anchor_id),
+            spec.talos_version,
+            spec.schematic
+        );
         let object = format!("the image of Talos {}", spec.talos_version);
-        let failed = |message| Error::Failed { operation: Image::CREATE, object: object.clone(), message };
+        let failed = |message| Error::Failed {
+            operation: Image::CREATE,
+            object: object.clone(),
+            message,
+        };
         let is_same = |image: &Image| image.name == name && image.status != FAILED;
         let importing = self.importing.lock().await;
         let mut image = if let Some(image) = self.api.find(CACHED, is_same).await? {
@@ -51,7 +65,9 @@ impl DiskImageApi for DigitalOcean {
             let body = json!({ "name": name, "url": url, "region": self.region(), "distribution": "Unknown" });
             let image = self.api.create(&name, &body, is_same).await?;
             self.api
-                .watch(LISTING_DELAY, |all: &[Image]| all.iter().find(|one| one.id == image.id).cloned())
+                .watch(LISTING_DELAY, |all: &[Image]| {
+                    all.iter().find(|one| one.id == image.id).cloned()
+                })
                 .await?
                 .unwrap_or(image)
         };
@@ -61,8 +77,8 @@ impl DiskImageApi for DigitalOcean {
         while image.status != AVAILABLE {
             if image.status == FAILED {
                 return Err(failed(format!(
-                    "DigitalOcean could not import it: {}. Check that the version exists, and that the Image Factory is reachable \
-                     from the internet",
+                    "DigitalOcean could not import it: {}. Check that the version exists, and \
+                     that the Image Factory is reachable from the internet",
                     image.error_message.trim_end_matches('.')
                 )));
             }
@@ -74,7 +90,10 @@ impl DiskImageApi for DigitalOcean {
 
     async fn uploaded_images(&self, cluster: &ClusterRef) -> Result<Vec<String>> {
         let prefix = prefix(&cluster.anchor_id);
-        let images = self.api.filter(CACHED, |image: &Image| image.name.starts_with(&prefix)).await?;
+        let images = self
+            .api
+            .filter(CACHED, |image: &Image| image.name.starts_with(&prefix))
+            .await?;
         Ok(images.iter().map(|image| image.id.to_string()).collect())
     }
 
@@ -87,9 +106,13 @@ impl DiskImageApi for DigitalOcean {
 pub(crate) async fn delete_unused(api: &Api, cluster_id: &str) -> Result<()> {
     let prefix = prefix(cluster_id);
     let tag = naming::tag(cluster_id);
-    let droplets = api.filter(FRESH, |droplet: &Droplet| droplet.has_tag(&tag)).await?;
-    let is_unused =
-        |image: &Image| image.name.starts_with(&prefix) && droplets.iter().all(|droplet| droplet.image.id != image.id);
+    let droplets = api
+        .filter(FRESH, |droplet: &Droplet| droplet.has_tag(&tag))
+        .await?;
+    let is_unused = |image: &Image| {
+        image.name.starts_with(&prefix)
+            && droplets.iter().all(|droplet| droplet.image.id != image.id)
+    };
     for image in api.filter(FRESH, is_unused).await? {
         api.delete(&image).await?;
     }
@@ -99,12 +122,25 @@ pub(crate) async fn delete_unused(api: &Api, cluster_id: &str) -> Result<()> {
 /// Returns an image of the user.
 pub(crate) async fn custom(cloud: &DigitalOcean, id: &str) -> Result<clouds::Image> {
     let image: Option<Image> = match id.parse::<u64>() {
-        Ok(id) => if_exists(cloud.api.get(Image::READ, &format!("{}/{id}", Image::PATH), Image::KEY).await)?,
+        Ok(id) => if_exists(
+            cloud
+                .api
+                .get(Image::READ, &format!("{}/{id}", Image::PATH), Image::KEY)
+                .await,
+        )?,
         Err(_) => None,
     };
-    let is_usable = |image: &Image| image.status == AVAILABLE && image.regions.iter().any(|region| region == cloud.region());
-    image.filter(is_usable).map(Into::into).ok_or_else(|| Error::NotFound {
-        object: format!("image `{id}`"),
-        message: format!("use the numeric ID of a custom image that is available in `{}`", cloud.region()),
-    })
+    let is_usable = |image: &Image| {
+        image.status == AVAILABLE && image.regions.iter().any(|region| region == cloud.region())
+    };
+    image
+        .filter(is_usable)
+        .map(Into::into)
+        .ok_or_else(|| Error::NotFound {
+            object: format!("image `{id}`"),
+            message: format!(
+                "use the numeric ID of a custom image that is available in `{}`",
+                cloud.region()
+            ),
+        })
 }

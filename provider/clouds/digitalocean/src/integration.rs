@@ -1,11 +1,12 @@
-//! `cloud_integration`. DigitalOcean has no roles, so a cluster only records its issuers, and finds its volumes by their tag.
+//! `cloud_integration`. DigitalOcean has no roles, so a cluster only records its issuers, and finds
+//! its volumes by their tag.
 
 use async_trait::async_trait;
 use clouds::ResourceKind::Cluster;
 use clouds::digitalocean::cluster_id;
 use clouds::{
-    ClusterRef, Error, IntegrationApi, IntegrationState, Machine, NodeIdentity, Result, Scope, TokenIssuer, TokenIssuerApi,
-    TokenIssuerSpec,
+    ClusterRef, Error, IntegrationApi, IntegrationState, Machine, NodeIdentity, Result, Scope,
+    TokenIssuer, TokenIssuerApi, TokenIssuerSpec,
 };
 
 use crate::anchors::{self, Anchor};
@@ -24,46 +25,84 @@ impl IntegrationApi for DigitalOcean {
     }
 
     async fn record_previous_issuer(&self, cluster: &ClusterRef, url: &str) -> Result<()> {
-        record(self, cluster, |integration| integration.previous_issuer = Some(url.to_owned())).await
+        record(self, cluster, |integration| {
+            integration.previous_issuer = Some(url.to_owned())
+        })
+        .await
     }
 
     async fn check_cluster_id(&self, scope: &Scope, name: &str) -> Result<()> {
         let id = cluster_id(scope, name);
         let clusters = anchors::list(self, Cluster, CACHED).await?;
-        let other =
-            clusters.iter().find(|other| other.scope != *scope && state(other).is_some_and(|state| state.cluster_id == id));
+        let other = clusters.iter().find(|other| {
+            other.scope != *scope && state(other).is_some_and(|state| state.cluster_id == id)
+        });
         other.map_or(Ok(()), |other| {
-            let message = format!("the volumes of {} have this tag: choose another `name`", other.resource().description());
-            Err(Error::Conflict { object: format!("cluster ID `{id}`"), message })
+            let message = format!(
+                "the volumes of {} have this tag: choose another `name`",
+                other.resource().description()
+            );
+            Err(Error::Conflict {
+                object: format!("cluster ID `{id}`"),
+                message,
+            })
         })
     }
 
     async fn volumes(&self, cluster_id: &str) -> Result<Vec<clouds::Volume>> {
-        let volumes = self.api.filter(FRESH, |volume| belongs(self, volume, cluster_id)).await?;
+        let volumes = self
+            .api
+            .filter(FRESH, |volume| belongs(self, volume, cluster_id))
+            .await?;
         Ok(volumes
             .into_iter()
-            .map(|volume| clouds::Volume { claim: None, id: volume.id, size_gib: volume.size_gigabytes })
+            .map(|volume| clouds::Volume {
+                claim: None,
+                id: volume.id,
+                size_gib: volume.size_gigabytes,
+            })
             .collect())
     }
 }
 
 #[async_trait]
 impl TokenIssuerApi for DigitalOcean {
-    async fn apply_token_issuer(&self, cluster: &ClusterRef, spec: &TokenIssuerSpec) -> Result<TokenIssuer> {
+    async fn apply_token_issuer(
+        &self,
+        cluster: &ClusterRef,
+        spec: &TokenIssuerSpec,
+    ) -> Result<TokenIssuer> {
         let url = spec.url.as_deref().unwrap_or(PRIVATE_ISSUER).to_owned();
-        record(self, cluster, |integration| integration.issuer = Some(url.clone())).await?;
-        Ok(TokenIssuer { url, provider_id: None })
+        record(self, cluster, |integration| {
+            integration.issuer = Some(url.clone())
+        })
+        .await?;
+        Ok(TokenIssuer {
+            url,
+            provider_id: None,
+        })
     }
 }
 
-async fn record(cloud: &DigitalOcean, cluster: &ClusterRef, change: impl FnOnce(&mut Integration)) -> Result<()> {
+async fn record(
+    cloud: &DigitalOcean,
+    cluster: &ClusterRef,
+    change: impl FnOnce(&mut Integration),
+) -> Result<()> {
     let anchor = anchors::find(cloud, Cluster, &cluster.anchor_id, FRESH).await?;
     let anchor = anchor.ok_or_else(|| anchors::deleted("cluster", &cluster.anchor_id))?;
-    anchors::update(cloud, anchor, |record| change(record.integration.get_or_insert_default())).await.map(drop)
+    anchors::update(cloud, anchor, |record| {
+        change(record.integration.get_or_insert_default())
+    })
+    .await
+    .map(drop)
 }
 
 pub(crate) fn state(cluster: &Anchor) -> Option<IntegrationState> {
-    let none = NodeIdentity { name: String::new(), is_managed: true };
+    let none = NodeIdentity {
+        name: String::new(),
+        is_managed: true,
+    };
     Some(IntegrationState {
         previous_issuer: cluster.record.integration.as_ref()?.previous_issuer.clone(),
         cluster_id: cluster_id(&cluster.scope, &cluster.record.name),
@@ -74,23 +113,38 @@ pub(crate) fn state(cluster: &Anchor) -> Option<IntegrationState> {
 }
 
 pub(crate) fn token_issuer(cluster: &Anchor) -> Option<TokenIssuer> {
-    Some(TokenIssuer { url: cluster.record.integration.as_ref()?.issuer.clone()?, provider_id: None })
+    Some(TokenIssuer {
+        url: cluster.record.integration.as_ref()?.issuer.clone()?,
+        provider_id: None,
+    })
 }
 
 fn belongs(cloud: &DigitalOcean, volume: &Volume, cluster_id: &str) -> bool {
-    volume.region.slug == cloud.region() && volume.tags.iter().any(|tag| tag.eq_ignore_ascii_case(cluster_id))
+    volume.region.slug == cloud.region()
+        && volume
+            .tags
+            .iter()
+            .any(|tag| tag.eq_ignore_ascii_case(cluster_id))
 }
 
-/// Deletes the volumes of a cluster whose Droplets are gone. A volume keeps its tag if it moves to another cluster, so those
-/// that a Droplet uses stay.
+/// Deletes the volumes of a cluster whose Droplets are gone. A volume keeps its tag if it moves to
+/// another cluster, so those that a Droplet uses stay.
 pub(crate) async fn delete_volumes(cloud: &DigitalOcean, cluster: &Anchor) -> Result<()> {
-    let Some(IntegrationState { cluster_id, .. }) = state(cluster) else { return Ok(()) };
+    let Some(IntegrationState { cluster_id, .. }) = state(cluster) else {
+        return Ok(());
+    };
     let droplets = cloud.api.list::<Droplet>(FRESH).await?;
     let is_unused = |volume: &Volume| {
-        belongs(cloud, volume, &cluster_id) && droplets.iter().all(|droplet| !volume.droplet_ids.contains(&droplet.id))
+        belongs(cloud, volume, &cluster_id)
+            && droplets
+                .iter()
+                .all(|droplet| !volume.droplet_ids.contains(&droplet.id))
     };
     for volume in cloud.api.filter(FRESH, is_unused).await? {
-        cloud.api.wait(&volume, "detached", |volume| volume.droplet_ids.is_empty()).await?;
+        cloud
+            .api
+            .wait(&volume, "detached", |volume| volume.droplet_ids.is_empty())
+            .await?;
     }
     cloud.api.delete_all(is_unused).await
 }

@@ -1,10 +1,11 @@
 //! DigitalOcean as a cloud.
 //!
-//! A region is a VPC, an ingress load balancer, and a private bucket for [`records`]. A cluster is a record, a firewall, an API
-//! load balancer, imported images and Droplets. A backup store is a record and a bucket.
+//! A region is a VPC, an ingress load balancer, and a private bucket for [`records`]. A cluster is
+//! a record, a firewall, an API load balancer, imported images and Droplets. A backup store is a
+//! record and a bucket.
 //!
-//! Start reading in [`region`], [`cluster`], [`machines`] and [`backup`]. They use, from top to bottom: [`anchors`], [`records`],
-//! [`api`] and [`spaces`], and [`requests`].
+//! Start reading in [`region`], [`cluster`], [`machines`] and [`backup`]. They use, from top to
+//! bottom: [`anchors`], [`records`], [`api`] and [`spaces`], and [`requests`].
 
 mod anchors;
 mod api;
@@ -49,7 +50,10 @@ impl Cloud for DigitalOcean {
 
     /// Returns the UUID of the team, which is the same for all its members.
     async fn account(&self) -> Result<String> {
-        let account: Account = self.api.get("account:read", "/v2/account", "account").await?;
+        let account: Account = self
+            .api
+            .get("account:read", "/v2/account", "account")
+            .await?;
         Ok(account.team.map_or(account.uuid, |team| team.uuid))
     }
 }

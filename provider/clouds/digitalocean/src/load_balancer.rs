@@ -1,4 +1,5 @@
-//! Load balancers. Their targets are the Droplets with a tag, so several clusters can share one without changing it.
+//! Load balancers. Their targets are the Droplets with a tag, so several clusters can share one
+//! without changing it.
 
 use std::net::Ipv4Addr;
 use std::time::Duration;
@@ -15,7 +16,8 @@ use crate::{naming, tags};
 const CHECK_INTERVAL_SECONDS: u64 = 3;
 const THRESHOLD: u64 = 2;
 /// When a target that accepts connections has passed its health checks.
-pub(crate) const TIME_TO_HEALTHY: Duration = Duration::from_secs(CHECK_INTERVAL_SECONDS * THRESHOLD + 1);
+pub(crate) const TIME_TO_HEALTHY: Duration =
+    Duration::from_secs(CHECK_INTERVAL_SECONDS * THRESHOLD + 1);
 const EVERYONE: &str = "cidr:0.0.0.0/0";
 
 /// The load balancer of a region or of a cluster, which need not exist.
@@ -30,16 +32,31 @@ pub(crate) struct Balancer<'a> {
 
 impl<'a> Balancer<'a> {
     pub(crate) fn ingress(vpc: &'a Vpc) -> Self {
-        Self { vpc, anchor_id: &vpc.id, purpose: "ingress", ports: [(443, 30443), (80, 30080)], proxy_protocol: false }
+        Self {
+            vpc,
+            anchor_id: &vpc.id,
+            purpose: "ingress",
+            ports: [(443, 30443), (80, 30080)],
+            proxy_protocol: false,
+        }
     }
 
     pub(crate) fn api(vpc: &'a Vpc, cluster_id: &'a str) -> Self {
-        Self { vpc, anchor_id: cluster_id, purpose: "api", ports: [(6443, 6443), (50000, 50000)], proxy_protocol: false }
+        Self {
+            vpc,
+            anchor_id: cluster_id,
+            purpose: "api",
+            ports: [(6443, 6443), (50000, 50000)],
+            proxy_protocol: false,
+        }
     }
 
     /// Sets whether it sends version 1 of the PROXY protocol.
     pub(crate) fn with_proxy_protocol(self, proxy_protocol: bool) -> Self {
-        Self { proxy_protocol, ..self }
+        Self {
+            proxy_protocol,
+            ..self
+        }
     }
 
     fn name(&self) -> String {
@@ -53,15 +70,25 @@ impl<'a> Balancer<'a> {
     /// Either the name or the tag is enough, so that a change of one does not cost the address.
     fn is(&self, existing: &LoadBalancer) -> bool {
         existing.vpc_uuid == self.vpc.id
-            && (existing.name == self.name() || (existing.tag == self.target_tag() && self.has_rules(existing)))
+            && (existing.name == self.name()
+                || (existing.tag == self.target_tag() && self.has_rules(existing)))
     }
 
     pub(crate) async fn find(&self, api: &Api, max_age: Duration) -> Result<Option<LoadBalancer>> {
         let mut existing = api.filter(max_age, |existing| self.is(existing)).await?;
         if existing.len() > 1 {
-            let ids: Vec<String> = existing.iter().map(|one| format!("`{}` ({})", one.id, one.ip)).collect();
-            let message = format!("there are {}. Delete those whose address is not in the state", clouds::list(&ids));
-            return Err(Error::Conflict { object: format!("load balancer `{}`", self.name()), message });
+            let ids: Vec<String> = existing
+                .iter()
+                .map(|one| format!("`{}` ({})", one.id, one.ip))
+                .collect();
+            let message = format!(
+                "there are {}. Delete those whose address is not in the state",
+                clouds::list(&ids)
+            );
+            return Err(Error::Conflict {
+                object: format!("load balancer `{}`", self.name()),
+                message,
+            });
         }
         Ok(existing.pop())
     }
@@ -77,7 +104,10 @@ impl<'a> Balancer<'a> {
 
     fn has_rules(&self, existing: &LoadBalancer) -> bool {
         existing.forwarding_rules.len() == self.ports.len()
-            && self.rules().iter().all(|rule| existing.forwarding_rules.contains(rule))
+            && self
+                .rules()
+                .iter()
+                .all(|rule| existing.forwarding_rules.contains(rule))
     }
 
     fn health_check(&self) -> HealthCheck {
@@ -106,7 +136,8 @@ impl<'a> Balancer<'a> {
             "name": self.name(),
             "region": self.vpc.region,
             "vpc_uuid": self.vpc.id,
-            // `REGIONAL_NETWORK` cannot map ports, and needs a route on the nodes that Talos does not add.
+            // `REGIONAL_NETWORK` cannot map ports, and needs a route on the nodes that Talos does
+            // not add.
             "type": "REGIONAL",
             "tag": self.target_tag(),
             "forwarding_rules": self.rules(),
@@ -122,12 +153,14 @@ impl<'a> Balancer<'a> {
             existing
         } else {
             tags::ensure(api, &self.target_tag()).await?;
-            api.create(&self.name(), &self.body(lists), |other| self.is(other)).await?
+            api.create(&self.name(), &self.body(lists), |other| self.is(other))
+                .await?
         };
         if !is_active(&existing) {
             existing = self.wait(api, &existing, |_| true).await?;
         }
-        let is_current = |existing: &LoadBalancer| self.is_intact(existing) && existing.firewall == *lists;
+        let is_current =
+            |existing: &LoadBalancer| self.is_intact(existing) && existing.firewall == *lists;
         if is_current(&existing) {
             return Ok(existing);
         }
@@ -144,9 +177,16 @@ impl<'a> Balancer<'a> {
         self.wait(api, &existing, is_current).await
     }
 
-    async fn wait(&self, api: &Api, existing: &LoadBalancer, is_done: impl Fn(&LoadBalancer) -> bool) -> Result<LoadBalancer> {
+    async fn wait(
+        &self,
+        api: &Api,
+        existing: &LoadBalancer,
+        is_done: impl Fn(&LoadBalancer) -> bool,
+    ) -> Result<LoadBalancer> {
         let current = api
-            .wait(existing, "active", |current| current.status == "errored" || (is_active(current) && is_done(current)))
+            .wait(existing, "active", |current| {
+                current.status == "errored" || (is_active(current) && is_done(current))
+            })
             .await?;
         if is_active(&current) {
             return Ok(current);
@@ -175,13 +215,20 @@ fn is_active(existing: &LoadBalancer) -> bool {
 }
 
 impl AccessLists {
-    /// Allows the user's CIDR blocks and the addresses of nodes. An empty allow list would allow everyone.
+    /// Allows the user's CIDR blocks and the addresses of nodes. An empty allow list would allow
+    /// everyone.
     pub(crate) fn allowing(cidrs: &[Ipv4Net], nodes: &[Ipv4Addr]) -> Self {
         let mut lists = Self::default();
         if cidrs != [Ipv4Net::default()] {
-            lists.allow.extend(cidrs.iter().map(|cidr| format!("cidr:{cidr}")));
-            lists.allow.extend(nodes.iter().map(|address| format!("ip:{address}")));
-            lists.deny.extend(lists.allow.is_empty().then(|| EVERYONE.to_owned()));
+            lists
+                .allow
+                .extend(cidrs.iter().map(|cidr| format!("cidr:{cidr}")));
+            lists
+                .allow
+                .extend(nodes.iter().map(|address| format!("ip:{address}")));
+            lists
+                .deny
+                .extend(lists.allow.is_empty().then(|| EVERYONE.to_owned()));
         }
         lists
     }
@@ -191,7 +238,11 @@ impl AccessLists {
         if self.deny.contains(EVERYONE) {
             return Vec::new();
         }
-        let mut cidrs: Vec<Ipv4Net> = self.allow.iter().filter_map(|entry| entry.strip_prefix("cidr:")?.parse().ok()).collect();
+        let mut cidrs: Vec<Ipv4Net> = self
+            .allow
+            .iter()
+            .filter_map(|entry| entry.strip_prefix("cidr:")?.parse().ok())
+            .collect();
         cidrs.extend(self.allow.is_empty().then(Ipv4Net::default));
         cidrs.sort();
         cidrs

@@ -1,4 +1,5 @@
-//! The user's limits on the rate of requests and on retries. The defaults are those of `digitalocean/digitalocean`.
+//! The user's limits on the rate of requests and on retries. The defaults are those of
+//! `digitalocean/digitalocean`.
 
 use std::str::FromStr;
 use std::time::Duration;
@@ -18,20 +19,38 @@ pub(crate) struct Pacing {
 
 impl Pacing {
     /// `variable` reads the environment.
-    pub(crate) fn new(settings: &DigitalOceanSettings, variable: fn(&str) -> Option<String>) -> Result<Self> {
-        let seconds = |setting: &'static str, value: Option<f64>, default: f64| -> Result<Duration> {
-            duration(number(setting, value, variable)?.unwrap_or(default))
-                .ok_or_else(|| invalid(setting, "Use 0 to 3600 seconds."))
-        };
-        let rate: f64 = number("requests_per_second", settings.requests_per_second, variable)?.unwrap_or_default();
+    pub(crate) fn new(
+        settings: &DigitalOceanSettings,
+        variable: fn(&str) -> Option<String>,
+    ) -> Result<Self> {
+        let seconds =
+            |setting: &'static str, value: Option<f64>, default: f64| -> Result<Duration> {
+                duration(number(setting, value, variable)?.unwrap_or(default))
+                    .ok_or_else(|| invalid(setting, "Use 0 to 3600 seconds."))
+            };
+        let rate: f64 = number(
+            "requests_per_second",
+            settings.requests_per_second,
+            variable,
+        )?
+        .unwrap_or_default();
         let interval = duration(if rate > 0.0 { rate.recip() } else { rate });
-        let retries: i64 = number("http_retry_max", settings.http_retry_max, variable)?.unwrap_or(4);
-        let retries = u32::try_from(retries).ok().filter(|retries| *retries <= 1000);
+        let retries: i64 =
+            number("http_retry_max", settings.http_retry_max, variable)?.unwrap_or(4);
+        let retries = u32::try_from(retries)
+            .ok()
+            .filter(|retries| *retries <= 1000);
         Ok(Self {
-            max_retries: retries.ok_or_else(|| invalid("http_retry_max", "Use 0 to 1000 retries."))?,
+            max_retries: retries
+                .ok_or_else(|| invalid("http_retry_max", "Use 0 to 1000 retries."))?,
             shortest_pause: seconds("http_retry_wait_min", settings.http_retry_wait_min, 1.0)?,
             longest_pause: seconds("http_retry_wait_max", settings.http_retry_wait_max, 30.0)?,
-            interval: interval.ok_or_else(|| invalid("requests_per_second", "Use a higher rate, or 0 for no limit."))?,
+            interval: interval.ok_or_else(|| {
+                invalid(
+                    "requests_per_second",
+                    "Use a higher rate, or 0 for no limit.",
+                )
+            })?,
             next_turn: Mutex::new(Instant::now()),
         })
     }
@@ -47,25 +66,39 @@ impl Pacing {
     /// Returns the pause after a number of retries. It doubles, and jitter adds up to a quarter.
     pub(crate) fn pause(&self, retries: u32) -> Duration {
         let pause = self.shortest_pause.saturating_mul(1 << retries.min(20));
-        pause.mul_f64(1.0 + 0.25 * rand::random::<f64>()).min(self.longest_pause)
+        pause
+            .mul_f64(1.0 + 0.25 * rand::random::<f64>())
+            .min(self.longest_pause)
     }
 }
 
 /// Returns a setting, or else the environment variable of its name.
-fn number<T: FromStr>(setting: &'static str, value: Option<T>, variable: fn(&str) -> Option<String>) -> Result<Option<T>> {
+fn number<T: FromStr>(
+    setting: &'static str,
+    value: Option<T>,
+    variable: fn(&str) -> Option<String>,
+) -> Result<Option<T>> {
     if value.is_some() {
         return Ok(value);
     }
     let name = format!("DIGITALOCEAN_{}", setting.to_uppercase());
-    variable(&name).map(|text| text.parse::<T>()).transpose().map_err(|_| invalid(setting, &format!("Set `{name}` to a number.")))
+    variable(&name)
+        .map(|text| text.parse::<T>())
+        .transpose()
+        .map_err(|_| invalid(setting, &format!("Set `{name}` to a number.")))
 }
 
 fn duration(seconds: f64) -> Option<Duration> {
-    Duration::try_from_secs_f64(seconds).ok().filter(|duration| *duration <= Duration::from_hours(1))
+    Duration::try_from_secs_f64(seconds)
+        .ok()
+        .filter(|duration| *duration <= Duration::from_hours(1))
 }
 
 fn invalid(setting: &'static str, message: &str) -> Error {
-    Error::Settings { setting, message: message.to_owned() }
+    Error::Settings {
+        setting,
+        message: message.to_owned(),
+    }
 }
 
 #[cfg(test)]
@@ -74,27 +107,51 @@ mod tests {
 
     #[test]
     fn settings_precede_variables() {
-        let settings = DigitalOceanSettings { http_retry_wait_max: Some(7.0), ..DigitalOceanSettings::default() };
+        let settings = DigitalOceanSettings {
+            http_retry_wait_max: Some(7.0),
+            ..DigitalOceanSettings::default()
+        };
         let pacing = Pacing::new(&settings, |_| Some("2".to_owned())).unwrap();
-        assert_eq!((pacing.max_retries, pacing.interval), (2, Duration::from_millis(500)));
-        assert_eq!([0, 2, 1000].map(|retries| pacing.pause(retries).as_secs()), [2, 7, 7]);
+        assert_eq!(
+            (pacing.max_retries, pacing.interval),
+            (2, Duration::from_millis(500))
+        );
+        assert_eq!(
+            [0, 2, 1000].map(|retries| pacing.pause(retries).as_secs()),
+            [2, 7, 7]
+        );
     }
 
     #[test]
     fn refuses_invalid_numbers() {
-        assert!(Pacing::new(&DigitalOceanSettings::default(), |_| Some("fast".to_owned())).is_err());
+        assert!(
+            Pacing::new(&DigitalOceanSettings::default(), |_| Some(
+                "fast".to_owned()
+            ))
+            .is_err()
+        );
         for rate in [-1.0, 1e-30, f64::NAN] {
-            let settings = DigitalOceanSettings { requests_per_second: Some(rate), ..DigitalOceanSettings::default() };
+            let settings = DigitalOceanSettings {
+                requests_per_second: Some(rate),
+                ..DigitalOceanSettings::default()
+            };
             assert!(Pacing::new(&settings, |_| None).is_err(), "{rate}");
         }
     }
 
     #[tokio::test]
     async fn concurrent_requests_take_turns() {
-        let settings = DigitalOceanSettings { requests_per_second: Some(64.0), ..DigitalOceanSettings::default() };
+        let settings = DigitalOceanSettings {
+            requests_per_second: Some(64.0),
+            ..DigitalOceanSettings::default()
+        };
         let started = Instant::now();
         let pacing = Pacing::new(&settings, |_| None).unwrap();
-        tokio::join!(pacing.wait_for_turn(), pacing.wait_for_turn(), pacing.wait_for_turn());
+        tokio::join!(
+            pacing.wait_for_turn(),
+            pacing.wait_for_turn(),
+            pacing.wait_for_turn()
+        );
         assert!(started.elapsed() >= Duration::from_millis(31));
     }
 }

@@ -88,44 +88,73 @@ pub(crate) struct Records {
 
 impl Records {
     pub(crate) fn new(spaces: Spaces) -> Self {
-        Self { spaces, caches: Mutex::default() }
+        Self {
+            spaces,
+            caches: Mutex::default(),
+        }
     }
 
     pub(crate) fn bucket(&self, vpc: &str) -> Space {
         self.spaces.bucket(&naming::object(vpc))
     }
 
-    /// Returns the bucket if the team has it. Fails if another team has it, so that a wrong key makes nothing look deleted.
+    /// Returns the bucket if the team has it. Fails if another team has it, so that a wrong key
+    /// makes nothing look deleted.
     pub(crate) async fn existing_bucket(&self, vpc: &str) -> Result<Option<Space>> {
         let bucket = self.bucket(vpc);
         Ok(exists(&bucket).await?.then_some(bucket))
     }
 
     fn cache(&self, vpc: &str, kind: ResourceKind) -> Cache {
-        Arc::clone(self.caches.lock().unwrap_or_else(PoisonError::into_inner).entry((vpc.to_owned(), kind)).or_default())
+        Arc::clone(
+            self.caches
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner)
+                .entry((vpc.to_owned(), kind))
+                .or_default(),
+        )
     }
 
-    pub(crate) async fn list(&self, vpc: &str, kind: ResourceKind, max_age: Duration) -> Result<Arc<Vec<Record>>> {
+    pub(crate) async fn list(
+        &self,
+        vpc: &str,
+        kind: ResourceKind,
+        max_age: Duration,
+    ) -> Result<Arc<Vec<Record>>> {
         let bucket = self.bucket(vpc);
         let read_all = || async move {
             if !exists(&bucket).await? {
                 return Ok(Vec::new());
             }
             let objects = bucket.list(&format!("{}/", tags::kind_name(kind))).await?;
-            Ok(try_join_all(objects.iter().map(|object| read::<Record>(&bucket, &object.key)))
-                .await?
-                .into_iter()
-                .flatten()
-                .collect())
+            Ok(try_join_all(
+                objects
+                    .iter()
+                    .map(|object| read::<Record>(&bucket, &object.key)),
+            )
+            .await?
+            .into_iter()
+            .flatten()
+            .collect())
         };
         self.cache(vpc, kind).get(max_age, read_all).await
     }
 
     /// Writes a record unless one with its name exists, so that concurrent applies agree on one.
-    pub(crate) async fn create(&self, vpc: &str, kind: ResourceKind, record: &Record) -> Result<()> {
+    pub(crate) async fn create(
+        &self,
+        vpc: &str,
+        kind: ResourceKind,
+        record: &Record,
+    ) -> Result<()> {
         let bucket = self.bucket(vpc);
-        let request = bucket.object("spaces:PutObject", Method::PUT, &key(kind, record)).header("if-none-match", "*");
-        let written = request.body(json!(record).to_string().as_bytes()).send().await;
+        let request = bucket
+            .object("spaces:PutObject", Method::PUT, &key(kind, record))
+            .header("if-none-match", "*");
+        let written = request
+            .body(json!(record).to_string().as_bytes())
+            .send()
+            .await;
         self.cache(vpc, kind).invalidate();
         match written {
             Err(failure) if failure.status != Some(412) => Err(failure.into()),
@@ -134,12 +163,24 @@ impl Records {
     }
 
     pub(crate) async fn write(&self, vpc: &str, kind: ResourceKind, record: &Record) -> Result<()> {
-        let written = self.bucket(vpc).put(&key(kind, record), json!(record).to_string().as_bytes(), None).await;
+        let written = self
+            .bucket(vpc)
+            .put(
+                &key(kind, record),
+                json!(record).to_string().as_bytes(),
+                None,
+            )
+            .await;
         self.cache(vpc, kind).invalidate();
         written
     }
 
-    pub(crate) async fn delete(&self, vpc: &str, kind: ResourceKind, record: &Record) -> Result<()> {
+    pub(crate) async fn delete(
+        &self,
+        vpc: &str,
+        kind: ResourceKind,
+        record: &Record,
+    ) -> Result<()> {
         let deleted = self.bucket(vpc).delete(&[key(kind, record)]).await;
         self.cache(vpc, kind).invalidate();
         deleted
@@ -147,12 +188,16 @@ impl Records {
 
     /// Returns `None` if the bucket is missing.
     pub(crate) async fn region(&self, vpc: &str) -> Result<Option<RegionRecord>> {
-        let Some(bucket) = self.existing_bucket(vpc).await? else { return Ok(None) };
+        let Some(bucket) = self.existing_bucket(vpc).await? else {
+            return Ok(None);
+        };
         Ok(Some(read(&bucket, REGION).await?.unwrap_or_default()))
     }
 
     pub(crate) async fn write_region(&self, vpc: &str, record: &RegionRecord) -> Result<()> {
-        self.bucket(vpc).put(REGION, json!(record).to_string().as_bytes(), None).await
+        self.bucket(vpc)
+            .put(REGION, json!(record).to_string().as_bytes(), None)
+            .await
     }
 }
 
@@ -160,7 +205,11 @@ async fn exists(bucket: &Space) -> Result<bool> {
     if bucket.is_own().await? {
         return Ok(true);
     }
-    match bucket.request("spaces:HeadBucket", Method::HEAD).send().await {
+    match bucket
+        .request("spaces:HeadBucket", Method::HEAD)
+        .send()
+        .await
+    {
         Err(failure) if failure.status == Some(404) => Ok(false),
         Err(failure) if failure.status != Some(403) => Err(failure.into()),
         // Another apply may have just created it.
@@ -179,9 +228,17 @@ fn key(kind: ResourceKind, record: &Record) -> String {
 }
 
 async fn read<T: DeserializeOwned>(bucket: &Space, key: &str) -> Result<Option<T>> {
-    bucket.get(key).await?.map(|content| serde_json::from_slice(&content)).transpose().map_err(|error| Error::Failed {
-        operation: "spaces:GetObject",
-        object: format!("`{key}` in bucket `{}`", bucket.name),
-        message: format!("it is not a record of this provider ({error}). Restore it, or move it out of the bucket"),
-    })
+    bucket
+        .get(key)
+        .await?
+        .map(|content| serde_json::from_slice(&content))
+        .transpose()
+        .map_err(|error| Error::Failed {
+            operation: "spaces:GetObject",
+            object: format!("`{key}` in bucket `{}`", bucket.name),
+            message: format!(
+                "it is not a record of this provider ({error}). Restore it, or move it out of the \
+                 bucket"
+            ),
+        })
 }

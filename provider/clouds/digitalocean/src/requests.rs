@@ -47,7 +47,13 @@ pub(crate) struct Failure {
 
 impl Failure {
     pub(crate) fn without_response(operation: &'static str, object: &str, message: String) -> Self {
-        Self { operation, object: object.to_owned(), status: None, code: String::new(), message }
+        Self {
+            operation,
+            object: object.to_owned(),
+            status: None,
+            code: String::new(),
+            message,
+        }
     }
 
     /// Returns whether the call may have had its effect anyway.
@@ -57,7 +63,15 @@ impl Failure {
 }
 
 impl From<Failure> for Error {
-    fn from(Failure { operation, object, status, code, message }: Failure) -> Self {
+    fn from(
+        Failure {
+            operation,
+            object,
+            status,
+            code,
+            message,
+        }: Failure,
+    ) -> Self {
         match (status, code.as_str()) {
             (Some(401), _) => Self::Credentials {
                 operation,
@@ -65,14 +79,34 @@ impl From<Failure> for Error {
                 message,
                 remedy: "Check that the API token is correct and has not expired.",
             },
-            (_, "InvalidAccessKeyId" | "SignatureDoesNotMatch") => {
-                Self::Credentials { operation, object, message, remedy: "Check the ID and the secret of the Spaces access key." }
-            }
-            (Some(403), _) if !message.contains(BUSY) => Self::Denied { operation, object, message },
+            (_, "InvalidAccessKeyId" | "SignatureDoesNotMatch") => Self::Credentials {
+                operation,
+                object,
+                message,
+                remedy: "Check the ID and the secret of the Spaces access key.",
+            },
+            (Some(403), _) if !message.contains(BUSY) => Self::Denied {
+                operation,
+                object,
+                message,
+            },
             // The API has one code for all requests that it cannot process.
-            (Some(422), _) if message.contains(" limit") => Self::Quota { operation, object, message },
-            (Some(422), _) if message.contains("Size is not available") => Self::Capacity { operation, object, message },
-            _ => Self::Api { operation, object, code, message },
+            (Some(422), _) if message.contains(" limit") => Self::Quota {
+                operation,
+                object,
+                message,
+            },
+            (Some(422), _) if message.contains("Size is not available") => Self::Capacity {
+                operation,
+                object,
+                message,
+            },
+            _ => Self::Api {
+                operation,
+                object,
+                code,
+                message,
+            },
         }
     }
 }
@@ -85,9 +119,15 @@ pub(crate) fn if_exists<T>(result: Result<T, Failure>) -> Result<Option<T>, Fail
     }
 }
 
-/// Parses the URL in a setting. Requests contain secrets, so only those to this computer may be without TLS.
+/// Parses the URL in a setting. Requests contain secrets, so only those to this computer may be
+/// without TLS.
 pub(crate) fn endpoint(setting: &'static str, url: &str) -> Result<Uri, Error> {
-    let is_loopback = |host: &str| host == "localhost" || host.parse::<IpAddr>().is_ok_and(|address| address.is_loopback());
+    let is_loopback = |host: &str| {
+        host == "localhost"
+            || host
+                .parse::<IpAddr>()
+                .is_ok_and(|address| address.is_loopback())
+    };
     let is_safe = |uri: &Uri| match uri.scheme_str() {
         Some("https") => true,
         Some("http") => uri.host().is_some_and(is_loopback),
@@ -96,7 +136,10 @@ pub(crate) fn endpoint(setting: &'static str, url: &str) -> Result<Uri, Error> {
     url.parse()
         .ok()
         .filter(is_safe)
-        .ok_or_else(|| Error::Settings { setting, message: format!("`{url}` is not an `https://` URL.") })
+        .ok_or_else(|| Error::Settings {
+            setting,
+            message: format!("`{url}` is not an `https://` URL."),
+        })
 }
 
 pub(crate) struct Sender {
@@ -109,7 +152,12 @@ pub(crate) struct Sender {
 
 impl Sender {
     pub(crate) fn new(pacing: Pacing) -> Self {
-        Self { secure: OnceCell::new(), loopback: OnceCell::new(), slots: Semaphore::new(MAX_CONCURRENT), pacing }
+        Self {
+            secure: OnceCell::new(),
+            loopback: OnceCell::new(),
+            slots: Semaphore::new(MAX_CONCURRENT),
+            pacing,
+        }
     }
 
     /// Sends a request until it gets a final response, whatever its status. The error is a message.
@@ -129,12 +177,19 @@ impl Sender {
             let slot = self.slots.acquire().await;
             let result = Box::pin(self.send_once(request)).await;
             drop(slot);
-            let has_failed = result.as_ref().map_or(true, |response| response.status().is_server_error());
+            let has_failed = result
+                .as_ref()
+                .map_or(true, |response| response.status().is_server_error());
             match result {
-                Ok(response) if response.status() == 429 && started.elapsed() < THROTTLE_TIMEOUT => {
-                    let pause =
-                        backoff(Duration::from_millis(200), attempts) + time_until_reset(response.headers(), SystemTime::now());
-                    tracing::info!(seconds = pause.as_secs(), "waiting for DigitalOcean's rate limit");
+                Ok(response)
+                    if response.status() == 429 && started.elapsed() < THROTTLE_TIMEOUT =>
+                {
+                    let pause = backoff(Duration::from_millis(200), attempts)
+                        + time_until_reset(response.headers(), SystemTime::now());
+                    tracing::info!(
+                        seconds = pause.as_secs(),
+                        "waiting for DigitalOcean's rate limit"
+                    );
                     sleep(pause).await;
                 }
                 _ if has_failed && repeat == Repeat::Safe && retries < self.pacing.max_retries => {
@@ -148,33 +203,70 @@ impl Sender {
 
     async fn send_once(&self, request: Request<Bytes>) -> Result<Response<Bytes>, Cause> {
         let has_tls = request.uri().scheme_str() != Some("http");
-        let client = if has_tls { &self.secure } else { &self.loopback }.get_or_try_init(|| client(has_tls)).await?;
+        let client = if has_tls {
+            &self.secure
+        } else {
+            &self.loopback
+        }
+        .get_or_try_init(|| client(has_tls))
+        .await?;
         let (parts, body) = Response::from(client.execute(request.try_into()?).await?).into_parts();
-        Ok(Response::from_parts(parts, Limited::new(body, MAX_RESPONSE_SIZE).collect().await?.to_bytes()))
+        Ok(Response::from_parts(
+            parts,
+            Limited::new(body, MAX_RESPONSE_SIZE)
+                .collect()
+                .await?
+                .to_bytes(),
+        ))
     }
 }
 
 async fn client(has_tls: bool) -> Result<Client, Cause> {
     // reqwest needs a default. This fails only if there is one.
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
-    let builder = Client::builder().user_agent("terraform-provider-inferadb").connect_timeout(CONNECT_TIMEOUT).timeout(TIMEOUT);
-    // A redirect would send user data elsewhere. Signatures include the header `host`, which HTTP/2 does not have.
+    let builder = Client::builder()
+        .user_agent("terraform-provider-inferadb")
+        .connect_timeout(CONNECT_TIMEOUT)
+        .timeout(TIMEOUT);
+    // A redirect would send user data elsewhere. Signatures include the header `host`, which HTTP/2
+    // does not have.
     let builder = builder.redirect(Policy::none()).http1_only();
     // Without TLS, a proxy would see the secrets.
-    let builder = if has_tls { builder } else { builder.no_proxy().tls_certs_only([]) };
+    let builder = if has_tls {
+        builder
+    } else {
+        builder.no_proxy().tls_certs_only([])
+    };
     // It reads the certificates of the operating system.
     Ok(tokio::task::spawn_blocking(|| builder.build()).await??)
 }
 
-/// The limit per minute sends `retry-after`, and the limit per hour `ratelimit-reset`. At most a minute, because clocks differ.
+/// The limit per minute sends `retry-after`, and the limit per hour `ratelimit-reset`. At most a
+/// minute, because clocks differ.
 fn time_until_reset(headers: &HeaderMap, now: SystemTime) -> Duration {
-    let seconds = |name: &str| headers.get(name)?.to_str().ok()?.parse().ok().map(Duration::from_secs);
-    let reset = || seconds("ratelimit-reset")?.checked_sub(now.duration_since(SystemTime::UNIX_EPOCH).ok()?);
-    seconds("retry-after").or_else(reset).unwrap_or_default().min(Duration::from_mins(1))
+    let seconds = |name: &str| {
+        headers
+            .get(name)?
+            .to_str()
+            .ok()?
+            .parse()
+            .ok()
+            .map(Duration::from_secs)
+    };
+    let reset = || {
+        seconds("ratelimit-reset")?.checked_sub(now.duration_since(SystemTime::UNIX_EPOCH).ok()?)
+    };
+    seconds("retry-after")
+        .or_else(reset)
+        .unwrap_or_default()
+        .min(Duration::from_mins(1))
 }
 
 fn causes(error: &(dyn std::error::Error + 'static)) -> String {
-    std::iter::successors(Some(error), |error| error.source()).map(ToString::to_string).collect::<Vec<_>>().join(": ")
+    std::iter::successors(Some(error), |error| error.source())
+        .map(ToString::to_string)
+        .collect::<Vec<_>>()
+        .join(": ")
 }
 
 #[cfg(test)]
@@ -183,10 +275,19 @@ mod tests {
 
     #[test]
     fn secrets_leave_this_computer_only_with_tls() {
-        for url in ["https://api.example.com", "http://127.0.0.1:80/spaces", "http://localhost"] {
+        for url in [
+            "https://api.example.com",
+            "http://127.0.0.1:80/spaces",
+            "http://localhost",
+        ] {
             assert!(endpoint("api_endpoint", url).is_ok(), "{url}");
         }
-        for url in ["http://api.example.com", "http://127.0.0.1.example.com", "api.example.com", ""] {
+        for url in [
+            "http://api.example.com",
+            "http://127.0.0.1.example.com",
+            "api.example.com",
+            "",
+        ] {
             assert!(endpoint("api_endpoint", url).is_err(), "{url}");
         }
     }
@@ -194,8 +295,10 @@ mod tests {
     #[test]
     fn waits_as_long_as_the_headers_say() {
         let wait = |headers: &[(&str, u64)]| {
-            let headers: HeaderMap =
-                headers.iter().map(|(name, value)| (name.parse().unwrap(), http::HeaderValue::from(*value))).collect();
+            let headers: HeaderMap = headers
+                .iter()
+                .map(|(name, value)| (name.parse().unwrap(), http::HeaderValue::from(*value)))
+                .collect();
             time_until_reset(&headers, SystemTime::UNIX_EPOCH + Duration::from_secs(1000)).as_secs()
         };
         assert_eq!(wait(&[("retry-after", 7), ("ratelimit-reset", 4000)]), 7);

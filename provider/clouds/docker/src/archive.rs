@@ -43,7 +43,11 @@ fn header(path: &str, mode: u32, kind: u8, size: usize) -> [u8; BLOCK] {
     put(156, &[kind]);
     put(257, b"ustar\x0000");
     let sum: u32 = block.iter().map(|byte| u32::from(*byte)).sum();
-    for (place, byte) in block.iter_mut().skip(148).zip(format!("{sum:06o}\0").bytes()) {
+    for (place, byte) in block
+        .iter_mut()
+        .skip(148)
+        .zip(format!("{sum:06o}\0").bytes())
+    {
         *place = byte;
     }
     block
@@ -87,12 +91,22 @@ mod tests {
 
     #[test]
     fn finds_the_first_file_in_chunks_of_any_size() {
-        let archive = pack(&[Entry::Folder("data/"), Entry::Folder("data/bucket/"), Entry::File("data/bucket/a", b"x")]);
+        let archive = pack(&[
+            Entry::Folder("data/"),
+            Entry::Folder("data/bucket/"),
+            Entry::File("data/bucket/a", b"x"),
+        ]);
         assert_eq!(archive.len() % BLOCK, 0);
         for size in [1, 7, 512, 513, 10_000] {
             let mut reader = Reader::default();
-            let first = archive.chunks(size).find_map(|chunk| reader.first_file(chunk));
-            assert_eq!(first.as_deref(), Some("data/bucket/a"), "in chunks of {size}");
+            let first = archive
+                .chunks(size)
+                .find_map(|chunk| reader.first_file(chunk));
+            assert_eq!(
+                first.as_deref(),
+                Some("data/bucket/a"),
+                "in chunks of {size}"
+            );
         }
         let empty = pack(&[Entry::Folder("data/")]);
         assert_eq!(Reader::default().first_file(&empty), None);
@@ -100,12 +114,23 @@ mod tests {
 
     #[test]
     fn tar_can_read_the_archive() {
-        let archive = pack(&[Entry::Folder("etc/"), Entry::File("etc/a.cfg", &[b'x'; 700])]);
+        let archive = pack(&[
+            Entry::Folder("etc/"),
+            Entry::File("etc/a.cfg", &[b'x'; 700]),
+        ]);
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("a.tar");
         std::fs::write(&file, archive).unwrap();
-        let listed = std::process::Command::new("tar").args(["-tvf", file.to_str().unwrap()]).output().unwrap();
+        let listed = std::process::Command::new("tar")
+            .args(["-tvf", file.to_str().unwrap()])
+            .output()
+            .unwrap();
         let listed = String::from_utf8(listed.stdout).unwrap();
-        assert!(listed.contains("drwxr-xr-x") && listed.contains("-rw-r--r--") && listed.contains("700"), "{listed}");
+        assert!(
+            listed.contains("drwxr-xr-x")
+                && listed.contains("-rw-r--r--")
+                && listed.contains("700"),
+            "{listed}"
+        );
     }
 }

@@ -1,13 +1,18 @@
 //! Backup stores: Versity's S3 gateway in a container. Its volume is the anchor.
 //!
-//! It has what FoundationDB's backup needs and is for testing only: no TLS, encryption, versioning, lifecycle rules or replicas.
+//! It has what FoundationDB's backup needs and is for testing only: no TLS, encryption, versioning,
+//! lifecycle rules or replicas.
 
 use std::time::Duration;
 
-use bollard::models::{ContainerCreateBody, HostConfig, Mount, MountType, MountVolumeOptions, RestartPolicyNameEnum};
+use bollard::models::{
+    ContainerCreateBody, HostConfig, Mount, MountType, MountVolumeOptions, RestartPolicyNameEnum,
+};
 use bollard::query_parameters::DownloadFromContainerOptions;
 use clouds::tags;
-use clouds::{AnchorResource, ApplyContext, BackupSpec, BackupState, Error, OwnershipId, ResourceKind, Result};
+use clouds::{
+    AnchorResource, ApplyContext, BackupSpec, BackupState, Error, OwnershipId, ResourceKind, Result,
+};
 use futures_util::StreamExt;
 
 use super::anchors::{adopt, delete_orphans, owned, update_tags};
@@ -27,19 +32,31 @@ const DATA: &str = "/data";
 const MEMORY: i64 = 512 << 20;
 
 /// Creates or updates a backup store.
-pub(crate) async fn apply(docker: &Docker, spec: &BackupSpec, cx: &ApplyContext<'_, BackupState>) -> Result<BackupState> {
+pub(crate) async fn apply(
+    docker: &Docker,
+    spec: &BackupSpec,
+    cx: &ApplyContext<'_, BackupState>,
+) -> Result<BackupState> {
     let network = network::require(docker, &spec.scope).await?;
     let volume = naming::backup(&spec.name);
     let mut common = labels::common(&spec.scope, &spec.tags);
     common.insert(BUCKET.to_owned(), spec.name.clone());
     if cx.anchor.is_none() {
-        let labels = labels::of_anchor(common.clone(), ResourceKind::Backup, &spec.name, cx.ownership_id);
+        let labels = labels::of_anchor(
+            common.clone(),
+            ResourceKind::Backup,
+            &spec.name,
+            cx.ownership_id,
+        );
         let existing = volumes::create(docker, &volume, &labels).await?;
-        if existing.get(tags::KIND).map(String::as_str) != Some(tags::kind_name(ResourceKind::Backup)) {
+        if existing.get(tags::KIND).map(String::as_str)
+            != Some(tags::kind_name(ResourceKind::Backup))
+        {
             return Err(Error::NotOwned {
                 object: format!("volume `{volume}`"),
                 message: format!(
-                    "it may contain backups. Choose another `name` or, if you do not need its data, delete it with `docker volume rm {volume}`"
+                    "it may contain backups. Choose another `name` or, if you do not need its \
+                     data, delete it with `docker volume rm {volume}`"
                 ),
             });
         }
@@ -48,7 +65,9 @@ pub(crate) async fn apply(docker: &Docker, spec: &BackupSpec, cx: &ApplyContext<
         object: format!("volume `{volume}`"),
         message: "it was deleted during this run. Plan again".to_owned(),
     };
-    let (anchor, object) = adopt(docker, ResourceKind::Backup, &spec.name, cx.ownership_id).await?.ok_or_else(not_found)?;
+    let (anchor, object) = adopt(docker, ResourceKind::Backup, &spec.name, cx.ownership_id)
+        .await?
+        .ok_or_else(not_found)?;
     cx.observer.observe(&BackupState {
         bucket: spec.name.clone(),
         tags: labels::user_tags(&anchor.tags),
@@ -57,17 +76,29 @@ pub(crate) async fn apply(docker: &Docker, spec: &BackupSpec, cx: &ApplyContext<
     if containers::find(docker, &volume).await?.is_none() {
         images::pull_once(docker, docker.settings().backup_image()).await?;
     }
-    containers::ensure(docker, &container_spec(docker, spec, network, &volume, common)).await?;
+    containers::ensure(
+        docker,
+        &container_spec(docker, spec, network, &volume, common),
+    )
+    .await?;
     update_tags(docker, &anchor, &object, &spec.tags).await?;
-    let (anchor, _) = owned(docker, ResourceKind::Backup, &spec.name, cx.ownership_id).await?.ok_or_else(not_found)?;
+    let (anchor, _) = owned(docker, ResourceKind::Backup, &spec.name, cx.ownership_id)
+        .await?
+        .ok_or_else(not_found)?;
     let state = describe(docker, &anchor, FRESH).await?;
     cx.observer.observe(&state);
     Ok(state)
 }
 
-/// Returns the container of the gateway, which serves each folder in its data folder as a bucket. Its keys are random and in its
-/// environment.
-fn container_spec(docker: &Docker, spec: &BackupSpec, network: Network, volume: &str, labels: tags::Tags) -> ContainerSpec {
+/// Returns the container of the gateway, which serves each folder in its data folder as a bucket.
+/// Its keys are random and in its environment.
+fn container_spec(
+    docker: &Docker,
+    spec: &BackupSpec,
+    network: Network,
+    volume: &str,
+    labels: tags::Tags,
+) -> ContainerSpec {
     let secret = || format!("{:032x}", rand::random::<u128>());
     let bucket = format!("{}/", spec.name);
     ContainerSpec {
@@ -79,8 +110,22 @@ fn container_spec(docker: &Docker, spec: &BackupSpec, network: Network, volume: 
         binding: None,
         body: ContainerCreateBody {
             image: Some(docker.settings().backup_image().to_owned()),
-            cmd: Some(["--port", &format!(":{PORT}"), "--region", REGION, "posix", DATA].map(str::to_owned).to_vec()),
-            env: Some(vec![format!("ROOT_ACCESS_KEY_ID={}", &secret()[..20]), format!("ROOT_SECRET_ACCESS_KEY={}", secret())]),
+            cmd: Some(
+                [
+                    "--port",
+                    &format!(":{PORT}"),
+                    "--region",
+                    REGION,
+                    "posix",
+                    DATA,
+                ]
+                .map(str::to_owned)
+                .to_vec(),
+            ),
+            env: Some(vec![
+                format!("ROOT_ACCESS_KEY_ID={}", &secret()[..20]),
+                format!("ROOT_SECRET_ACCESS_KEY={}", secret()),
+            ]),
             ..ContainerCreateBody::default()
         },
         host: HostConfig {
@@ -89,7 +134,10 @@ fn container_spec(docker: &Docker, spec: &BackupSpec, network: Network, volume: 
                 typ: Some(MountType::VOLUME),
                 source: Some(volume.to_owned()),
                 target: Some(DATA.to_owned()),
-                volume_options: Some(MountVolumeOptions { no_copy: Some(true), ..MountVolumeOptions::default() }),
+                volume_options: Some(MountVolumeOptions {
+                    no_copy: Some(true),
+                    ..MountVolumeOptions::default()
+                }),
                 ..Mount::default()
             }]),
             ..HostConfig::default()
@@ -105,18 +153,28 @@ fn container_spec(docker: &Docker, spec: &BackupSpec, network: Network, volume: 
 }
 
 /// Returns the backup store with this anchor.
-pub(crate) async fn read(docker: &Docker, id: &str, max_age: Duration) -> Result<Option<BackupState>> {
+pub(crate) async fn read(
+    docker: &Docker,
+    id: &str,
+    max_age: Duration,
+) -> Result<Option<BackupState>> {
     match anchors::find(docker, ResourceKind::Backup, id, max_age).await? {
         Some((anchor, _)) => describe(docker, &anchor, max_age).await.map(Some),
         None => Ok(None),
     }
 }
 
-async fn describe(docker: &Docker, anchor: &AnchorResource, max_age: Duration) -> Result<BackupState> {
+async fn describe(
+    docker: &Docker,
+    anchor: &AnchorResource,
+    max_age: Duration,
+) -> Result<BackupState> {
     let containers = docker.containers(max_age).await?;
     let name = naming::backup(&anchor.id);
     let container = containers.iter().find(|container| container.name == name);
-    let host = container.and_then(network_bindings::address).map(|address| format!("{address}:{PORT}"));
+    let host = container
+        .and_then(network_bindings::address)
+        .map(|address| format!("{address}:{PORT}"));
     Ok(BackupState {
         bucket: anchor.id.clone(),
         host: host.unwrap_or_default(),
@@ -128,8 +186,16 @@ async fn describe(docker: &Docker, anchor: &AnchorResource, max_age: Duration) -
 }
 
 /// Deletes a backup store. Unless `force` is set, it must be empty.
-pub(crate) async fn delete(docker: &Docker, id: &str, ownership_id: &OwnershipId, force: bool) -> Result<()> {
-    let Some((anchor, object)) = owned(docker, ResourceKind::Backup, id, ownership_id).await? else { return Ok(()) };
+pub(crate) async fn delete(
+    docker: &Docker,
+    id: &str,
+    ownership_id: &OwnershipId,
+    force: bool,
+) -> Result<()> {
+    let Some((anchor, object)) = owned(docker, ResourceKind::Backup, id, ownership_id).await?
+    else {
+        return Ok(());
+    };
     let name = naming::backup(id);
     if let Some(container) = containers::find(docker, &name).await? {
         if !force && let Some(file) = first_file(docker, id, &container.id).await? {
@@ -143,8 +209,8 @@ pub(crate) async fn delete(docker: &Docker, id: &str, ownership_id: &OwnershipId
         return Err(Error::NotFound {
             object: format!("container `{name}`"),
             message: format!(
-                "without it, the content of bucket `{id}` is unknown. Apply to create it again, or set `force_destroy = true`, \
-                 apply that, and destroy again"
+                "without it, the content of bucket `{id}` is unknown. Apply to create it again, \
+                 or set `force_destroy = true`, apply that, and destroy again"
             ),
         });
     }
@@ -158,21 +224,27 @@ async fn first_file(docker: &Docker, bucket: &str, container: &str) -> Result<Op
     let path = format!("{DATA}/{bucket}");
     let file = docker
         .engine()
-        .call("docker:ContainerArchive", &format!("bucket `{bucket}`"), |client| {
-            let path = path.clone();
-            let container = container.to_owned();
-            async move {
-                let mut chunks =
-                    Box::pin(client.download_from_container(&container, Some(DownloadFromContainerOptions { path })));
-                let mut reader = Reader::default();
-                while let Some(chunk) = chunks.next().await {
-                    if let Some(file) = reader.first_file(&chunk?) {
-                        return Ok(Some(file));
+        .call(
+            "docker:ContainerArchive",
+            &format!("bucket `{bucket}`"),
+            |client| {
+                let path = path.clone();
+                let container = container.to_owned();
+                async move {
+                    let mut chunks = Box::pin(client.download_from_container(
+                        &container,
+                        Some(DownloadFromContainerOptions { path }),
+                    ));
+                    let mut reader = Reader::default();
+                    while let Some(chunk) = chunks.next().await {
+                        if let Some(file) = reader.first_file(&chunk?) {
+                            return Ok(Some(file));
+                        }
                     }
+                    Ok(None)
                 }
-                Ok(None)
-            }
-        })
+            },
+        )
         .await;
     match file {
         Err(failure) if failure.is_not_found() => Ok(None),

@@ -28,15 +28,18 @@ struct Inner {
     caches: Caches,
     pulls: Mutex<HashMap<String, Arc<OnceCell<()>>>>,
     binding_lock: Mutex<()>,
-    /// Allows one container to stop at a time. Docker 20.10 sometimes deadlocks if two containers of a network stop at once: its
-    /// libnetwork locks network and controller in either order.
+    /// Allows one container to stop at a time. Docker 20.10 sometimes deadlocks if two containers
+    /// of a network stop at once: its libnetwork locks network and controller in either order.
     stop_lock: Mutex<()>,
 }
 
 impl Docker {
     pub(crate) async fn connect(settings: DockerSettings) -> Result<Self> {
         let engine = Engine::connect(&settings).await?;
-        let cloud_region = CloudRegion { provider_type: ProviderType::Docker, provider_region: REGION.to_owned() };
+        let cloud_region = CloudRegion {
+            provider_type: ProviderType::Docker,
+            provider_region: REGION.to_owned(),
+        };
         let inner = Inner {
             cloud_region,
             settings,
@@ -46,7 +49,9 @@ impl Docker {
             binding_lock: Mutex::default(),
             stop_lock: Mutex::default(),
         };
-        Ok(Self { inner: Arc::new(inner) })
+        Ok(Self {
+            inner: Arc::new(inner),
+        })
     }
 
     pub(crate) fn cloud_region(&self) -> &CloudRegion {
@@ -82,11 +87,23 @@ impl Docker {
 
     /// Returns the state of the pull that all users of an image share.
     pub(crate) async fn shared_pull(&self, image: &str) -> Arc<OnceCell<()>> {
-        Arc::clone(self.inner.pulls.lock().await.entry(image.to_owned()).or_default())
+        Arc::clone(
+            self.inner
+                .pulls
+                .lock()
+                .await
+                .entry(image.to_owned())
+                .or_default(),
+        )
     }
 
     /// Sends a call that changes something, and invalidates cached lists even if it fails.
-    pub(crate) async fn write<T, F, Fut>(&self, operation: &'static str, object: &str, send: F) -> std::result::Result<T, Failure>
+    pub(crate) async fn write<T, F, Fut>(
+        &self,
+        operation: &'static str,
+        object: &str,
+        send: F,
+    ) -> std::result::Result<T, Failure>
     where
         F: Fn(bollard::Docker) -> Fut + Send,
         Fut: Future<Output = std::result::Result<T, Bollard>> + Send,

@@ -1,6 +1,8 @@
-//! A directory on the computer that runs the provider, as a bucket. It outlives the cluster, the region and the engine's data.
+//! A directory on the computer that runs the provider, as a bucket. It outlives the cluster, the
+//! region and the engine's data.
 //!
-//! Objects are files that only their owner can read. An upload has a temporary name until it is complete.
+//! Objects are files that only their owner can read. An upload has a temporary name until it is
+//! complete.
 
 use std::fs::{self, DirBuilder, File};
 use std::io::{self, ErrorKind, Read, Write};
@@ -21,16 +23,23 @@ const PART: usize = 1 << 20;
 /// Returns the bucket in an existing directory.
 pub(crate) async fn open(name: &str) -> Result<Box<dyn Bucket>> {
     let root = PathBuf::from(name);
-    // A relative path would put the cluster's secrets next to the configuration, which is usually in Git.
+    // A relative path would put the cluster's secrets next to the configuration, which is usually
+    // in Git.
     if !root.is_absolute() {
         return Err(Error::Unsupported {
             feature: format!("bucket `{name}`"),
-            message: "on Docker, a bucket is a directory on the computer that runs Terraform. Use its absolute path".to_owned(),
+            message:
+                "on Docker, a bucket is a directory on the computer that runs Terraform. Use its \
+                 absolute path"
+                    .to_owned(),
         });
     }
     match blocking("readdir", &root, |root| fs::read_dir(root).map(drop)).await {
         Ok(()) => Ok(Box::new(Directory { root })),
-        Err(Error::NotFound { object, .. }) => Err(Error::NotFound { object, message: "create this directory".to_owned() }),
+        Err(Error::NotFound { object, .. }) => Err(Error::NotFound {
+            object,
+            message: "create this directory".to_owned(),
+        }),
         Err(error) => Err(error),
     }
 }
@@ -42,10 +51,19 @@ async fn blocking<T: Send + 'static>(
 ) -> Result<T> {
     let object = format!("`{}`", path.display());
     let path = path.to_owned();
-    let result = tokio::task::spawn_blocking(move || call(&path)).await.unwrap_or_else(|error| Err(error.into()));
+    let result = tokio::task::spawn_blocking(move || call(&path))
+        .await
+        .unwrap_or_else(|error| Err(error.into()));
     result.map_err(|error| match error.kind() {
-        ErrorKind::NotFound => Error::NotFound { object, message: "check the path".to_owned() },
-        _ => Error::Failed { operation, object, message: error.to_string() },
+        ErrorKind::NotFound => Error::NotFound {
+            object,
+            message: "check the path".to_owned(),
+        },
+        _ => Error::Failed {
+            operation,
+            object,
+            message: error.to_string(),
+        },
     })
 }
 
@@ -56,8 +74,14 @@ struct Directory {
 impl Directory {
     fn path(&self, key: &str) -> Result<PathBuf> {
         if key.split('/').any(|part| matches!(part, "" | "." | "..")) {
-            let message = format!("use a path relative to `{}`, without `.` and `..`", self.root.display());
-            return Err(Error::Unsupported { feature: format!("the key `{key}`"), message });
+            let message = format!(
+                "use a path relative to `{}`, without `.` and `..`",
+                self.root.display()
+            );
+            return Err(Error::Unsupported {
+                feature: format!("the key `{key}`"),
+                message,
+            });
         }
         Ok(self.root.join(key))
     }
@@ -72,10 +96,15 @@ impl Directory {
                 for entry in fs::read_dir(root.join(&folder))? {
                     let entry = entry?;
                     let key = format!("{folder}{}", entry.file_name().to_string_lossy());
-                    if prefix.starts_with(&format!("{key}/")) || (key.starts_with(&prefix) && entry.file_type()?.is_dir()) {
+                    if prefix.starts_with(&format!("{key}/"))
+                        || (key.starts_with(&prefix) && entry.file_type()?.is_dir())
+                    {
                         folders.push(format!("{key}/"));
                     } else if key.starts_with(&prefix) {
-                        files.push(StoredObject { key, size: fs::metadata(entry.path())?.len() });
+                        files.push(StoredObject {
+                            key,
+                            size: fs::metadata(entry.path())?.len(),
+                        });
                     }
                 }
             }
@@ -108,18 +137,32 @@ impl Bucket for Directory {
 
     async fn upload(&self, key: &str, encryption_key: Option<&str>) -> Result<Box<dyn Upload>> {
         if encryption_key.is_some() {
-            return Err(Error::Unsupported { feature: format!("encrypting `{key}`"), message: "Docker has no KMS".to_owned() });
+            return Err(Error::Unsupported {
+                feature: format!("encrypting `{key}`"),
+                message: "Docker has no KMS".to_owned(),
+            });
         }
         let path = self.path(key)?;
         let temporary = self.path(&format!("{key}.{:08x}{INCOMPLETE}", rand::random::<u32>()))?;
         let file = blocking("create", &temporary, |path| {
             if let Some(folder) = path.parent() {
-                DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
+                DirBuilder::new()
+                    .recursive(true)
+                    .mode(0o700)
+                    .create(folder)?;
             }
-            File::options().write(true).create_new(true).mode(0o600).open(path)
+            File::options()
+                .write(true)
+                .create_new(true)
+                .mode(0o600)
+                .open(path)
         })
         .await?;
-        Ok(Box::new(FileUpload { file: Arc::new(file), temporary, path }))
+        Ok(Box::new(FileUpload {
+            file: Arc::new(file),
+            temporary,
+            path,
+        }))
     }
 
     async fn abort_uploads(&self, prefix: &str) -> Result<()> {
@@ -129,7 +172,12 @@ impl Bucket for Directory {
     }
 
     async fn list(&self, prefix: &str) -> Result<Vec<StoredObject>> {
-        Ok(self.files(prefix).await?.into_iter().filter(|file| !file.key.ends_with(INCOMPLETE)).collect())
+        Ok(self
+            .files(prefix)
+            .await?
+            .into_iter()
+            .filter(|file| !file.key.ends_with(INCOMPLETE))
+            .collect())
     }
 
     async fn delete(&self, keys: &[String]) -> Result<()> {
@@ -146,7 +194,11 @@ impl Bucket for Directory {
             Ok((file.metadata()?.len(), file))
         })
         .await?;
-        Ok(Box::new(FileDownload { file: Arc::new(file), path, size }))
+        Ok(Box::new(FileDownload {
+            file: Arc::new(file),
+            path,
+            size,
+        }))
     }
 }
 
@@ -172,8 +224,15 @@ impl Upload for FileUpload {
     }
 
     async fn complete(self: Box<Self>) -> Result<()> {
-        let Self { file, temporary, path } = *self;
-        blocking("rename", &path, move |path| file.sync_all().and_then(|()| fs::rename(temporary, path))).await
+        let Self {
+            file,
+            temporary,
+            path,
+        } = *self;
+        blocking("rename", &path, move |path| {
+            file.sync_all().and_then(|()| fs::rename(temporary, path))
+        })
+        .await
     }
 
     async fn abort(self: Box<Self>) -> Result<()> {
@@ -218,14 +277,49 @@ mod tests {
         for key in ["a/b/one", "ab/two"] {
             bucket.put(key, b"old", None).await.unwrap();
         }
-        bucket.upload("a/b/one", None).await.unwrap().write(b"interrupted").await.unwrap();
-        assert_eq!(bucket.list("a/").await.unwrap(), [StoredObject { key: "a/b/one".to_owned(), size: 3 }]);
-        assert_eq!(bucket.download("a/b/one").await.unwrap().next().await.unwrap().unwrap(), "old");
-        assert_eq!(fs::metadata(root.path().join("a/b/one")).unwrap().permissions().mode() & 0o777, 0o600);
+        bucket
+            .upload("a/b/one", None)
+            .await
+            .unwrap()
+            .write(b"interrupted")
+            .await
+            .unwrap();
+        assert_eq!(
+            bucket.list("a/").await.unwrap(),
+            [StoredObject {
+                key: "a/b/one".to_owned(),
+                size: 3
+            }]
+        );
+        assert_eq!(
+            bucket
+                .download("a/b/one")
+                .await
+                .unwrap()
+                .next()
+                .await
+                .unwrap()
+                .unwrap(),
+            "old"
+        );
+        assert_eq!(
+            fs::metadata(root.path().join("a/b/one"))
+                .unwrap()
+                .permissions()
+                .mode()
+                & 0o777,
+            0o600
+        );
         bucket.abort_uploads("a/").await.unwrap();
         assert_eq!(fs::read_dir(root.path().join("a/b")).unwrap().count(), 1);
-        bucket.delete(&["a/b/one".to_owned(), "none".to_owned()]).await.unwrap();
-        assert!(matches!(bucket.download("a/b/one").await, Err(Error::NotFound { .. })));
+        bucket
+            .delete(&["a/b/one".to_owned(), "none".to_owned()])
+            .await
+            .unwrap();
+        assert!(matches!(
+            bucket.download("a/b/one").await,
+            Err(Error::NotFound { .. })
+        ));
     }
 
     #[tokio::test]
@@ -233,7 +327,13 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let bucket = open(root.path().to_str().unwrap()).await.unwrap();
         for key in ["../a", "/a", "a/../../b"] {
-            assert!(matches!(bucket.put(key, b"", None).await, Err(Error::Unsupported { .. })), "{key}");
+            assert!(
+                matches!(
+                    bucket.put(key, b"", None).await,
+                    Err(Error::Unsupported { .. })
+                ),
+                "{key}"
+            );
         }
     }
 }

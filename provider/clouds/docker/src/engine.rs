@@ -43,8 +43,8 @@ pub(crate) struct Facts {
     pub(crate) cgroups: u8,
 }
 
-/// First minor version of Kubernetes (1.35) whose kubelet does not start with cgroup v1: its setting `failCgroupV1` defaults to
-/// true.
+/// First minor version of Kubernetes (1.35) whose kubelet does not start with cgroup v1: its
+/// setting `failCgroupV1` defaults to true.
 const FIRST_WITHOUT_CGROUP_V1: u16 = 35;
 
 impl Facts {
@@ -56,8 +56,8 @@ impl Facts {
         Err(Error::Unsupported {
             feature: format!("Kubernetes 1.{minor}"),
             message:
-                "the Docker host uses cgroup v1, with which the kubelet no longer starts. Boot the host with the kernel argument \
-                      `systemd.unified_cgroup_hierarchy=1`"
+                "the Docker host uses cgroup v1, with which the kubelet no longer starts. Boot \
+                 the host with the kernel argument `systemd.unified_cgroup_hierarchy=1`"
                     .to_owned(),
         })
     }
@@ -66,9 +66,19 @@ impl Facts {
 impl Engine {
     pub(crate) async fn connect(settings: &DockerSettings) -> Result<Self> {
         let settings = settings.clone();
-        let search = tokio::task::spawn_blocking(move || Endpoint::find(&settings, &Environment::read())).await;
-        let endpoint = search.map_err(|error| Error::Settings { setting: "host", message: error.to_string() })??;
-        Ok(Self { endpoint, client: OnceCell::new(), facts: OnceCell::new(), permits: Semaphore::new(MAX_CONCURRENT) })
+        let search =
+            tokio::task::spawn_blocking(move || Endpoint::find(&settings, &Environment::read()))
+                .await;
+        let endpoint = search.map_err(|error| Error::Settings {
+            setting: "host",
+            message: error.to_string(),
+        })??;
+        Ok(Self {
+            endpoint,
+            client: OnceCell::new(),
+            facts: OnceCell::new(),
+            permits: Semaphore::new(MAX_CONCURRENT),
+        })
     }
 
     pub(crate) fn published_address(&self) -> Published {
@@ -79,12 +89,26 @@ impl Engine {
     async fn client(&self) -> std::result::Result<&bollard::Docker, Failure> {
         self.client
             .get_or_try_init(|| async {
-                let failed = |error: &Bollard| Failure::new("docker:SystemVersion", "the engine", &self.endpoint.host, error);
+                let failed = |error: &Bollard| {
+                    Failure::new(
+                        "docker:SystemVersion",
+                        "the engine",
+                        &self.endpoint.host,
+                        error,
+                    )
+                };
                 let mut attempts = 0;
                 loop {
                     let client = self.open().map_err(|error| failed(&error))?;
-                    match client.negotiate_version().await.map_err(|error| failed(&error)) {
-                        Err(failure) if failure.class == Class::Interrupted && attempts + 1 < MAX_ATTEMPTS => {
+                    match client
+                        .negotiate_version()
+                        .await
+                        .map_err(|error| failed(&error))
+                    {
+                        Err(failure)
+                            if failure.class == Class::Interrupted
+                                && attempts + 1 < MAX_ATTEMPTS =>
+                        {
                             attempts += 1;
                             tokio::time::sleep(backoff(FIRST_PAUSE, attempts)).await;
                         }
@@ -99,13 +123,22 @@ impl Engine {
         let Endpoint { host, certificates } = &self.endpoint;
         let version = bollard::API_DEFAULT_VERSION;
         match certificates {
-            _ if host.starts_with("unix://") => bollard::Docker::connect_with_unix(host, RESPONSE_SECONDS, version),
+            _ if host.starts_with("unix://") => {
+                bollard::Docker::connect_with_unix(host, RESPONSE_SECONDS, version)
+            }
             Some(folder) => {
                 let file = |name: &str| folder.join(name);
                 let key = file("key.pem");
                 let certificate = file("cert.pem");
                 let ca = file("ca.pem");
-                bollard::Docker::connect_with_ssl(host, &key, &certificate, &ca, RESPONSE_SECONDS, version)
+                bollard::Docker::connect_with_ssl(
+                    host,
+                    &key,
+                    &certificate,
+                    &ca,
+                    RESPONSE_SECONDS,
+                    version,
+                )
             }
             None => bollard::Docker::connect_with_http(host, RESPONSE_SECONDS, version),
         }
@@ -113,9 +146,14 @@ impl Engine {
 
     /// Sends a call and retries it if the connection breaks.
     ///
-    /// An attempt whose response was lost may have succeeded. Callers expect what the engine then returns, such as "already in
-    /// use".
-    pub(crate) async fn call<T, F, Fut>(&self, operation: &'static str, object: &str, send: F) -> std::result::Result<T, Failure>
+    /// An attempt whose response was lost may have succeeded. Callers expect what the engine then
+    /// returns, such as "already in use".
+    pub(crate) async fn call<T, F, Fut>(
+        &self,
+        operation: &'static str,
+        object: &str,
+        send: F,
+    ) -> std::result::Result<T, Failure>
     where
         F: Fn(bollard::Docker) -> Fut + Send,
         Fut: Future<Output = std::result::Result<T, Bollard>> + Send,
@@ -134,7 +172,13 @@ impl Engine {
             if failure.class != Class::Interrupted || attempts >= MAX_ATTEMPTS {
                 return Err(failure);
             }
-            tracing::debug!(operation, object, message = failure.message, attempts, "retrying a Docker call");
+            tracing::debug!(
+                operation,
+                object,
+                message = failure.message,
+                attempts,
+                "retrying a Docker call"
+            );
             tokio::time::sleep(backoff(FIRST_PAUSE, attempts)).await;
         }
     }
@@ -143,20 +187,32 @@ impl Engine {
     pub(crate) async fn facts(&self) -> Result<&Facts> {
         self.facts
             .get_or_try_init(|| async {
-                let info = self.call("docker:SystemInfo", "the engine", |client| async move { client.info().await }).await?;
+                let info = self
+                    .call("docker:SystemInfo", "the engine", |client| async move {
+                        client.info().await
+                    })
+                    .await?;
                 if let Some(system) = info.os_type.as_deref().filter(|system| *system != "linux") {
                     return Err(Error::Settings {
                         setting: "host",
                         message: format!(
-                            "the engine runs `{system}` containers, but Talos needs Linux: switch it to Linux containers"
+                            "the engine runs `{system}` containers, but Talos needs Linux: \
+                             switch it to Linux containers"
                         ),
                     });
                 }
                 Ok(Facts {
                     id: info.id.unwrap_or_default(),
                     architecture: architecture(&info.architecture.unwrap_or_default()),
-                    cpus: info.ncpu.and_then(|count| u32::try_from(count).ok()).unwrap_or(1),
-                    memory_mib: info.mem_total.and_then(|bytes| u64::try_from(bytes).ok()).unwrap_or_default() >> 20,
+                    cpus: info
+                        .ncpu
+                        .and_then(|count| u32::try_from(count).ok())
+                        .unwrap_or(1),
+                    memory_mib: info
+                        .mem_total
+                        .and_then(|bytes| u64::try_from(bytes).ok())
+                        .unwrap_or_default()
+                        >> 20,
                     cgroups: match info.cgroup_version {
                         Some(SystemInfoCgroupVersionEnum::_1) => 1,
                         Some(SystemInfoCgroupVersionEnum::_2) => 2,

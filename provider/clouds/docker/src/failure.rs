@@ -37,42 +37,62 @@ pub(crate) enum Class {
 }
 
 impl Failure {
-    pub(crate) fn new(operation: &'static str, object: &str, endpoint: &str, error: &Bollard) -> Self {
+    pub(crate) fn new(
+        operation: &'static str,
+        object: &str,
+        endpoint: &str,
+        error: &Bollard,
+    ) -> Self {
         let (class, message) = match error {
-            Bollard::DockerResponseServerError { status_code, message } => {
-                (Class::Status(*status_code), message.trim().to_owned())
-            }
+            Bollard::DockerResponseServerError {
+                status_code,
+                message,
+            } => (Class::Status(*status_code), message.trim().to_owned()),
             Bollard::DockerStreamError { error } => (Class::Stream, error.clone()),
-            Bollard::DockerContainerWaitError { error, code } => (Class::Stream, format!("{error} (exit code {code})")),
+            Bollard::DockerContainerWaitError { error, code } => {
+                (Class::Stream, format!("{error} (exit code {code})"))
+            }
             Bollard::CertPathError { path } => (
                 Class::Certificates,
                 format!(
-                    "cannot read `{}`. Set it to a directory that contains `ca.pem`, `cert.pem` and `key.pem`",
+                    "cannot read `{}`. Set it to a directory that contains `ca.pem`, `cert.pem` \
+                     and `key.pem`",
                     path.display()
                 ),
             ),
-            Bollard::CertParseError { path } | Bollard::CertMultipleKeys { path, .. } => {
-                (Class::Certificates, format!("`{}` is invalid: {error}", path.display()))
+            Bollard::CertParseError { path } | Bollard::CertMultipleKeys { path, .. } => (
+                Class::Certificates,
+                format!("`{}` is invalid: {error}", path.display()),
+            ),
+            Bollard::SocketNotFoundError(path) => {
+                (Class::NotRunning, format!("socket `{path}` does not exist"))
             }
-            Bollard::SocketNotFoundError(path) => (Class::NotRunning, format!("socket `{path}` does not exist")),
             other => match io_cause(other) {
                 Some((class, cause)) if class != Class::Interrupted => (class, cause),
                 _ => (Class::Interrupted, chain(other)),
             },
         };
-        Self { operation, object: object.to_owned(), endpoint: endpoint.to_owned(), class, message }
+        Self {
+            operation,
+            object: object.to_owned(),
+            endpoint: endpoint.to_owned(),
+            class,
+            message,
+        }
     }
 
     pub(crate) fn is_not_found(&self) -> bool {
         self.class == Class::Status(404)
     }
 
-    /// Returns whether a name is already in use, or an object cannot be deleted because it is in use.
+    /// Returns whether a name is already in use, or an object cannot be deleted because it is in
+    /// use.
     pub(crate) fn is_conflict(&self) -> bool {
         self.class == Class::Status(409)
     }
 
-    /// Returns whether the message contains one of these texts, ignoring case. Docker's errors have no codes.
+    /// Returns whether the message contains one of these texts, ignoring case. Docker's errors have
+    /// no codes.
     pub(crate) fn message_contains(&self, words: &[&str]) -> bool {
         let message = self.message.to_lowercase();
         words.iter().any(|word| message.contains(word))
@@ -89,7 +109,9 @@ fn io_cause(error: &Bollard) -> Option<(Class, String)> {
     while let Some(current) = cause {
         if let Some(io) = current.downcast_ref::<io::Error>() {
             let class = match io.kind() {
-                io::ErrorKind::NotFound | io::ErrorKind::ConnectionRefused | io::ErrorKind::AddrNotAvailable => Class::NotRunning,
+                io::ErrorKind::NotFound
+                | io::ErrorKind::ConnectionRefused
+                | io::ErrorKind::AddrNotAvailable => Class::NotRunning,
                 io::ErrorKind::PermissionDenied => Class::Forbidden,
                 _ => Class::Interrupted,
             };
@@ -115,28 +137,56 @@ fn chain(error: &Bollard) -> String {
 
 impl From<Failure> for Error {
     fn from(failure: Failure) -> Self {
-        let Failure { operation, object, endpoint, class, message } = failure;
+        let Failure {
+            operation,
+            object,
+            endpoint,
+            class,
+            message,
+        } = failure;
         let engine = format!("the Docker engine at `{endpoint}`");
         match class {
             Class::NotRunning => Self::Unreachable {
                 endpoint: engine,
                 message: format!(
-                    "{message}. Start Docker (`docker info` shows whether it runs), or set its address with `host`, `context` \
-                     or DOCKER_HOST"
+                    "{message}. Start Docker (`docker info` shows whether it runs), or set its \
+                     address with `host`, `context` or DOCKER_HOST"
                 ),
             },
             Class::Forbidden => Self::Unreachable {
                 endpoint: engine,
                 message: format!(
-                    "{message}. This user has no access to the socket: join the group `docker` with `sudo usermod -aG docker \
-                     \"$USER\"` and log in again. Members of this group can become root"
+                    "{message}. This user has no access to the socket: join the group `docker` \
+                     with `sudo usermod -aG docker \"$USER\"` and log in again. Members of this \
+                     group can become root"
                 ),
             },
-            Class::Certificates => Self::Settings { setting: "cert_path", message },
-            Class::Interrupted => Self::Api { operation, object, code: String::new(), message },
-            Class::Stream => Self::Failed { operation, object, message },
-            Class::Status(401 | 403) => Self::Denied { operation, object, message },
-            Class::Status(status) => Self::Api { operation, object, code: status.to_string(), message },
+            Class::Certificates => Self::Settings {
+                setting: "cert_path",
+                message,
+            },
+            Class::Interrupted => Self::Api {
+                operation,
+                object,
+                code: String::new(),
+                message,
+            },
+            Class::Stream => Self::Failed {
+                operation,
+                object,
+                message,
+            },
+            Class::Status(401 | 403) => Self::Denied {
+                operation,
+                object,
+                message,
+            },
+            Class::Status(status) => Self::Api {
+                operation,
+                object,
+                code: status.to_string(),
+                message,
+            },
         }
     }
 }
@@ -146,11 +196,18 @@ mod tests {
     use super::*;
 
     fn failure(error: &Bollard) -> Failure {
-        Failure::new("docker:SystemInfo", "the engine", "unix:///var/run/docker.sock", error)
+        Failure::new(
+            "docker:SystemInfo",
+            "the engine",
+            "unix:///var/run/docker.sock",
+            error,
+        )
     }
 
     fn io(kind: io::ErrorKind) -> Bollard {
-        Bollard::IOError { err: io::Error::new(kind, "os says no") }
+        Bollard::IOError {
+            err: io::Error::new(kind, "os says no"),
+        }
     }
 
     #[test]
@@ -163,8 +220,14 @@ mod tests {
             Error::from(failure(&io(io::ErrorKind::PermissionDenied))),
             @r#"the Docker engine at `unix:///var/run/docker.sock` does not respond: os says no. This user has no access to the socket: join the group `docker` with `sudo usermod -aG docker "$USER"` and log in again. Members of this group can become root"#
         );
-        assert_eq!(failure(&io(io::ErrorKind::ConnectionRefused)).class, Class::NotRunning);
-        assert_eq!(failure(&io(io::ErrorKind::ConnectionReset)).class, Class::Interrupted);
+        assert_eq!(
+            failure(&io(io::ErrorKind::ConnectionRefused)).class,
+            Class::NotRunning
+        );
+        assert_eq!(
+            failure(&io(io::ErrorKind::ConnectionReset)).class,
+            Class::Interrupted
+        );
     }
 
     #[test]
@@ -185,7 +248,8 @@ mod tests {
         assert!(conflict.is_conflict() && conflict.message_contains(&["already in use"]));
         assert_eq!(
             Error::from(conflict).to_string(),
-            "docker:SystemInfo for the engine failed: 409: Conflict. The container name \"/a\" is already in use"
+            "docker:SystemInfo for the engine failed: 409: Conflict. The container name \"/a\" \
+             is already in use"
         );
     }
 }

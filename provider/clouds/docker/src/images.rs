@@ -18,7 +18,12 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
 const MAX_ATTEMPTS: u32 = 4;
 
 /// Returns the official image for a version, or the image with the given reference.
-pub(crate) async fn talos_image(docker: &Docker, version: &str, architecture: &str, image: Option<&str>) -> Result<Image> {
+pub(crate) async fn talos_image(
+    docker: &Docker,
+    version: &str,
+    architecture: &str,
+    image: Option<&str>,
+) -> Result<Image> {
     let engine_architecture = &docker.engine().facts().await?.architecture;
     let id = image.map_or_else(|| format!("{TALOS_REPOSITORY}:{version}"), str::to_owned);
     if architecture != engine_architecture {
@@ -31,22 +36,35 @@ pub(crate) async fn talos_image(docker: &Docker, version: &str, architecture: &s
     if !exists(docker, &id).await? {
         check_registry(docker, &id).await?;
     }
-    Ok(Image { name: id.clone(), id, architecture: engine_architecture.clone(), needs_uefi: false })
+    Ok(Image {
+        name: id.clone(),
+        id,
+        architecture: engine_architecture.clone(),
+        needs_uefi: false,
+    })
 }
 
 /// Adds the default tag. Docker would otherwise pull all tags.
 fn with_tag(reference: &str) -> String {
     let last = reference.rsplit('/').next().unwrap_or(reference);
-    if last.contains(':') || last.contains('@') { reference.to_owned() } else { format!("{reference}:latest") }
+    if last.contains(':') || last.contains('@') {
+        reference.to_owned()
+    } else {
+        format!("{reference}:latest")
+    }
 }
 
 async fn exists(docker: &Docker, image: &str) -> Result<bool> {
     let inspected = docker
         .engine()
-        .call("docker:ImageInspect", &format!("image `{image}`"), |client| {
-            let image = image.to_owned();
-            async move { client.inspect_image(&image).await }
-        })
+        .call(
+            "docker:ImageInspect",
+            &format!("image `{image}`"),
+            |client| {
+                let image = image.to_owned();
+                async move { client.inspect_image(&image).await }
+            },
+        )
         .await;
     match inspected {
         Ok(_) => Ok(true),
@@ -55,23 +73,41 @@ async fn exists(docker: &Docker, image: &str) -> Result<bool> {
     }
 }
 
-/// Checks that the registry has the image. Passes if the registry cannot be reached, so that plans work offline.
+/// Checks that the registry has the image. Passes if the registry cannot be reached, so that plans
+/// work offline.
 async fn check_registry(docker: &Docker, image: &str) -> Result<()> {
     let inspected = docker
         .engine()
-        .call("docker:DistributionInspect", &format!("image `{image}`"), |client| {
-            let image = image.to_owned();
-            async move { client.inspect_registry_image(&image, None).await }
-        })
+        .call(
+            "docker:DistributionInspect",
+            &format!("image `{image}`"),
+            |client| {
+                let image = image.to_owned();
+                async move { client.inspect_registry_image(&image, None).await }
+            },
+        )
         .await;
     match inspected {
-        Err(failure) if failure.message_contains(&["manifest unknown", "not found", "name unknown"]) => Err(Error::NotFound {
-            object: format!("image `{image}`"),
-            message: format!("neither the engine nor the registry has it: {}", failure.message),
-        }),
-        Err(failure) if matches!(failure.class, Class::NotRunning | Class::Forbidden) => Err(failure.into()),
+        Err(failure)
+            if failure.message_contains(&["manifest unknown", "not found", "name unknown"]) =>
+        {
+            Err(Error::NotFound {
+                object: format!("image `{image}`"),
+                message: format!(
+                    "neither the engine nor the registry has it: {}",
+                    failure.message
+                ),
+            })
+        }
+        Err(failure) if matches!(failure.class, Class::NotRunning | Class::Forbidden) => {
+            Err(failure.into())
+        }
         Err(failure) => {
-            tracing::debug!(image, message = failure.message, "cannot check the image in its registry; the apply will pull it");
+            tracing::debug!(
+                image,
+                message = failure.message,
+                "cannot check the image in its registry; the apply will pull it"
+            );
             Ok(())
         }
         Ok(_) => Ok(()),
@@ -93,19 +129,28 @@ pub(crate) async fn pull_once(docker: &Docker, image: &str) -> Result<()> {
                 match pull(docker, &image).await {
                     Ok(()) => return Ok(()),
                     Err(failure)
-                        if failure.message_contains(&["manifest unknown", "not found", "denied"]) || attempts >= MAX_ATTEMPTS =>
+                        if failure.message_contains(&[
+                            "manifest unknown",
+                            "not found",
+                            "denied",
+                        ]) || attempts >= MAX_ATTEMPTS =>
                     {
                         return Err(Error::Failed {
                             operation: PULL,
                             object: format!("image `{image}`"),
                             message: format!(
-                                "{}. Try `docker pull {image}`. Images that exist on the engine are not pulled again",
+                                "{}. Try `docker pull {image}`. Images that exist on the engine \
+                                 are not pulled again",
                                 failure.message
                             ),
                         });
                     }
                     Err(failure) => {
-                        tracing::info!(image, message = failure.message, "retrying the interrupted pull");
+                        tracing::info!(
+                            image,
+                            message = failure.message,
+                            "retrying the interrupted pull"
+                        );
                         tokio::time::sleep(Duration::from_secs(1 << attempts)).await;
                     }
                 }
@@ -123,18 +168,29 @@ async fn pull(docker: &Docker, image: &str) -> std::result::Result<(), Failure> 
         .call(PULL, &object, |client| {
             let image = image.to_owned();
             async move {
-                let options = CreateImageOptions { from_image: Some(image.clone()), ..CreateImageOptions::default() };
+                let options = CreateImageOptions {
+                    from_image: Some(image.clone()),
+                    ..CreateImageOptions::default()
+                };
                 let mut lines = Box::pin(client.create_image(Some(options), None, None));
                 let mut layers = std::collections::BTreeMap::new();
                 let mut last_report = Instant::now();
                 while let Some(line) = lines.next().await {
                     let line = line?;
                     if let (Some(layer), Some(progress)) = (line.id, line.progress_detail) {
-                        layers.insert(layer, (progress.current.unwrap_or_default(), progress.total.unwrap_or_default()));
+                        layers.insert(
+                            layer,
+                            (
+                                progress.current.unwrap_or_default(),
+                                progress.total.unwrap_or_default(),
+                            ),
+                        );
                     }
                     if last_report.elapsed() >= PROGRESS_INTERVAL {
                         last_report = Instant::now();
-                        let (done, all) = layers.values().fold((0, 0), |(a, b), (current, total)| (a + current, b + total));
+                        let (done, all) = layers
+                            .values()
+                            .fold((0, 0), |(a, b), (current, total)| (a + current, b + total));
                         tracing::info!(image, "pulled {} of {} MiB", done >> 20, all >> 20);
                     }
                 }
@@ -150,8 +206,14 @@ mod tests {
 
     #[test]
     fn adds_the_tag_latest() {
-        assert_eq!(with_tag("localhost:5000/talos"), "localhost:5000/talos:latest");
-        assert_eq!(with_tag("localhost:5000/talos:v1"), "localhost:5000/talos:v1");
+        assert_eq!(
+            with_tag("localhost:5000/talos"),
+            "localhost:5000/talos:latest"
+        );
+        assert_eq!(
+            with_tag("localhost:5000/talos:v1"),
+            "localhost:5000/talos:v1"
+        );
         assert_eq!(with_tag("talos@sha256:00"), "talos@sha256:00");
     }
 }

@@ -25,12 +25,17 @@ impl Docker {
         self.caches()
             .containers
             .get(max_age, || async move {
-                let options = || ListContainersOptions { all: true, ..ListContainersOptions::default() };
+                let options = || ListContainersOptions {
+                    all: true,
+                    ..ListContainersOptions::default()
+                };
                 let containers = docker
                     .engine()
-                    .call("docker:ContainerList", "the containers", |client| async move {
-                        client.list_containers(Some(options())).await
-                    })
+                    .call(
+                        "docker:ContainerList",
+                        "the containers",
+                        |client| async move { client.list_containers(Some(options())).await },
+                    )
                     .await?;
                 Ok(containers.into_iter().filter_map(container).collect())
             })
@@ -43,15 +48,25 @@ impl Docker {
         self.caches()
             .volumes
             .get(max_age, || async move {
-                let filter = || HashMap::from([("label".to_owned(), vec![tags::ENVIRONMENT.to_owned()])]);
+                let filter =
+                    || HashMap::from([("label".to_owned(), vec![tags::ENVIRONMENT.to_owned()])]);
                 let response = docker
                     .engine()
                     .call("docker:VolumeList", "the volumes", |client| async move {
-                        client.list_volumes(Some(ListVolumesOptions { filters: Some(filter()) })).await
+                        client
+                            .list_volumes(Some(ListVolumesOptions {
+                                filters: Some(filter()),
+                            }))
+                            .await
                     })
                     .await?;
                 let volumes = response.volumes.unwrap_or_default().into_iter();
-                Ok(volumes.map(|volume| Volume { name: volume.name, labels: volume.labels.into_iter().collect() }).collect())
+                Ok(volumes
+                    .map(|volume| Volume {
+                        name: volume.name,
+                        labels: volume.labels.into_iter().collect(),
+                    })
+                    .collect())
             })
             .await
     }
@@ -76,18 +91,33 @@ impl Docker {
 
 fn container(summary: ContainerSummary) -> Option<Container> {
     let labels: Tags = summary.labels.unwrap_or_default().into_iter().collect();
-    let networks = summary.network_settings.and_then(|settings| settings.networks).unwrap_or_default();
+    let networks = summary
+        .network_settings
+        .and_then(|settings| settings.networks)
+        .unwrap_or_default();
     let address = |text: Option<&String>| text.and_then(|text| text.parse().ok());
     let networks = networks.into_iter().map(|(name, endpoint)| {
-        let configured = endpoint.ipam_config.as_ref().and_then(|config| address(config.ipv4_address.as_ref()));
+        let configured = endpoint
+            .ipam_config
+            .as_ref()
+            .and_then(|config| address(config.ipv4_address.as_ref()));
         (name, address(endpoint.ip_address.as_ref()).or(configured))
     });
-    let mut ports: Vec<u16> = summary.ports.unwrap_or_default().iter().filter_map(|port| port.public_port).collect();
+    let mut ports: Vec<u16> = summary
+        .ports
+        .unwrap_or_default()
+        .iter()
+        .filter_map(|port| port.public_port)
+        .collect();
     ports.sort_unstable();
     ports.dedup();
     Some(Container {
         id: summary.id?,
-        name: summary.names.unwrap_or_default().first().map(|name| name.trim_start_matches('/').to_owned())?,
+        name: summary
+            .names
+            .unwrap_or_default()
+            .first()
+            .map(|name| name.trim_start_matches('/').to_owned())?,
         state: match summary.state {
             Some(ContainerSummaryStateEnum::CREATED) => State::Created,
             Some(ContainerSummaryStateEnum::RUNNING) => State::Running,
@@ -105,8 +135,13 @@ fn container(summary: ContainerSummary) -> Option<Container> {
 }
 
 fn network(network: bollard::models::Network) -> Option<Network> {
-    let cidrs = network.ipam.and_then(|ipam| ipam.config).unwrap_or_default();
-    let cidrs = cidrs.iter().filter_map(|config| config.subnet.as_ref()?.parse::<Ipv4Net>().ok());
+    let cidrs = network
+        .ipam
+        .and_then(|ipam| ipam.config)
+        .unwrap_or_default();
+    let cidrs = cidrs
+        .iter()
+        .filter_map(|config| config.subnet.as_ref()?.parse::<Ipv4Net>().ok());
     Some(Network {
         id: network.id?,
         name: network.name?,

@@ -1,4 +1,5 @@
-//! Labels of containers, volumes and networks. Docker cannot change them later; tags that change are in [`super::tag_volumes`].
+//! Labels of containers, volumes and networks. Docker cannot change them later; tags that change
+//! are in [`super::tag_volumes`].
 
 use clouds::docker::TOOL_PREFIXES;
 use clouds::tags::{self, Tags};
@@ -8,7 +9,8 @@ use clouds::{OwnershipId, ResourceKind, Scope};
 pub(crate) const TAG_TYPE: &str = "inferadb.com/mark";
 /// ID of the tagged object. On tag volumes.
 pub(crate) const OBJECT: &str = "inferadb.com/marked";
-/// [`TaggedObject::incarnation`](super::tag_volumes::TaggedObject::incarnation) of the tagged object. On tag volumes.
+/// [`TaggedObject::incarnation`](super::tag_volumes::TaggedObject::incarnation) of the tagged
+/// object. On tag volumes.
 pub(crate) const INCARNATION: &str = "inferadb.com/incarnation";
 /// Version of a tag. The highest one applies. On tag volumes.
 pub(crate) const VERSION: &str = "inferadb.com/number";
@@ -47,8 +49,15 @@ pub(crate) fn of_cluster(scope: &Scope, cluster: &str, user: &Tags) -> Tags {
 }
 
 /// Adds the labels of an anchor.
-pub(crate) fn of_anchor(mut labels: Tags, kind: ResourceKind, name: &str, ownership_id: &OwnershipId) -> Tags {
-    let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
+pub(crate) fn of_anchor(
+    mut labels: Tags,
+    kind: ResourceKind,
+    name: &str,
+    ownership_id: &OwnershipId,
+) -> Tags {
+    let now = std::time::SystemTime::now()
+        .duration_since(std::time::UNIX_EPOCH)
+        .unwrap_or_default();
     labels.insert(tags::KIND.to_owned(), tags::kind_name(kind).to_owned());
     labels.insert(tags::NAME.to_owned(), name.to_owned());
     labels.insert(tags::OWNERSHIP_ID.to_owned(), ownership_id.0.clone());
@@ -58,8 +67,15 @@ pub(crate) fn of_anchor(mut labels: Tags, kind: ResourceKind, name: &str, owners
 
 /// Returns the user's tags: all labels except those of the provider and of Docker's tools.
 pub(crate) fn user_tags(labels: &Tags) -> Tags {
-    let is_user_tag = |key: &str| !key.starts_with(tags::PREFIX) && !TOOL_PREFIXES.iter().any(|prefix| key.starts_with(prefix));
-    labels.iter().filter(|(key, _)| is_user_tag(key)).map(|(key, value)| (key.clone(), value.clone())).collect()
+    let is_user_tag = |key: &str| {
+        !key.starts_with(tags::PREFIX)
+            && !TOOL_PREFIXES.iter().any(|prefix| key.starts_with(prefix))
+    };
+    labels
+        .iter()
+        .filter(|(key, _)| is_user_tag(key))
+        .map(|(key, value)| (key.clone(), value.clone()))
+        .collect()
 }
 
 /// Returns whether the labels name this region.

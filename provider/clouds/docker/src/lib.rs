@@ -1,11 +1,12 @@
 //! Docker as a cloud: clusters of real Talos nodes in containers, for example on a laptop.
 //!
-//! A region is a bridge network and an ingress load balancer. A cluster is an API load balancer and a container per node. A
-//! backup store is an S3 gateway with a volume. Public ports are published on the loopback address, or on all addresses of a
-//! remote host. Containers reach each other at fixed addresses in the network.
+//! A region is a bridge network and an ingress load balancer. A cluster is an API load balancer and
+//! a container per node. A backup store is an S3 gateway with a volume. Public ports are published
+//! on the loopback address, or on all addresses of a remote host. Containers reach each other at
+//! fixed addresses in the network.
 //!
-//! Start reading in [`region`], [`cluster`] and [`backup`]. They use, from top to bottom: [`anchors`], [`containers`],
-//! [`inventory`] and [`client`].
+//! Start reading in [`region`], [`cluster`] and [`backup`]. They use, from top to bottom:
+//! [`anchors`], [`containers`], [`inventory`] and [`client`].
 //!
 //! Unique names of containers and volumes, and unique CIDR blocks of networks, prevent duplicates.
 
@@ -39,10 +40,11 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use clouds::docker::{DockerSettings, REGION};
 use clouds::{
-    AnchorApi, AnchorResource, AnchorTag, ApplyContext, BackupApi, BackupSpec, BackupState, Bucket, Cloud, CloudRegion,
-    ClusterApi, ClusterImport, ClusterRef, ClusterSpec, ClusterState, DiskImageApi, DnsApi, Error, Image, IntegrationApi,
-    Machine, MachineApi, MachineSpec, MachineType, ObjectApi, OwnershipId, RegionApi, RegionSpec, RegionState, ResourceKind,
-    Result, TargetHealth, TokenIssuerApi, UserDataApi, UserDataTooLarge, VolumePolicy,
+    AnchorApi, AnchorResource, AnchorTag, ApplyContext, BackupApi, BackupSpec, BackupState, Bucket,
+    Cloud, CloudRegion, ClusterApi, ClusterImport, ClusterRef, ClusterSpec, ClusterState,
+    DiskImageApi, DnsApi, Error, Image, IntegrationApi, Machine, MachineApi, MachineSpec,
+    MachineType, ObjectApi, OwnershipId, RegionApi, RegionSpec, RegionState, ResourceKind, Result,
+    TargetHealth, TokenIssuerApi, UserDataApi, UserDataTooLarge, VolumePolicy,
 };
 use ipnet::Ipv4Net;
 use zeroize::Zeroizing;
@@ -96,11 +98,20 @@ impl RegionApi for Docker {
 
     async fn networks(&self) -> Result<Vec<(String, Ipv4Net)>> {
         let networks = Docker::networks(self, CACHED).await?;
-        let ranges = networks.iter().flat_map(|network| network.cidrs.iter().map(|range| (network.id.clone(), *range)));
+        let ranges = networks.iter().flat_map(|network| {
+            network
+                .cidrs
+                .iter()
+                .map(|range| (network.id.clone(), *range))
+        });
         Ok(ranges.collect())
     }
 
-    async fn apply_region(&self, spec: &RegionSpec, cx: &ApplyContext<'_, RegionState>) -> Result<RegionState> {
+    async fn apply_region(
+        &self,
+        spec: &RegionSpec,
+        cx: &ApplyContext<'_, RegionState>,
+    ) -> Result<RegionState> {
         region::apply(self, spec, cx).await
     }
 
@@ -115,7 +126,11 @@ impl RegionApi for Docker {
 
 #[async_trait]
 impl ClusterApi for Docker {
-    async fn apply_cluster(&self, spec: &ClusterSpec, cx: &ApplyContext<'_, ClusterState>) -> Result<ClusterState> {
+    async fn apply_cluster(
+        &self,
+        spec: &ClusterSpec,
+        cx: &ApplyContext<'_, ClusterState>,
+    ) -> Result<ClusterState> {
         cluster::apply(self, spec, cx).await
     }
 
@@ -123,11 +138,20 @@ impl ClusterApi for Docker {
         cluster::read(self, anchor_id, CACHED).await
     }
 
-    async fn import_details(&self, cluster: &ClusterState, region: &RegionState) -> Result<ClusterImport> {
+    async fn import_details(
+        &self,
+        cluster: &ClusterState,
+        region: &RegionState,
+    ) -> Result<ClusterImport> {
         cluster::import_details(self, cluster, region).await
     }
 
-    async fn delete_cluster(&self, anchor_id: &str, ownership_id: &OwnershipId, _: VolumePolicy) -> Result<()> {
+    async fn delete_cluster(
+        &self,
+        anchor_id: &str,
+        ownership_id: &OwnershipId,
+        _: VolumePolicy,
+    ) -> Result<()> {
         cluster::delete(self, anchor_id, ownership_id).await
     }
 
@@ -135,7 +159,12 @@ impl ClusterApi for Docker {
         targets::registered(self, target_group_ids).await
     }
 
-    async fn set_own_targets(&self, target_group_ids: &[String], own: &[String], targets: &[String]) -> Result<()> {
+    async fn set_own_targets(
+        &self,
+        target_group_ids: &[String],
+        own: &[String],
+        targets: &[String],
+    ) -> Result<()> {
         targets::set_own_targets(self, target_group_ids, own, targets).await
     }
 
@@ -177,7 +206,12 @@ impl MachineApi for Docker {
         Ok(Some(self.engine().facts().await?.memory_mib))
     }
 
-    async fn image(&self, talos_version: &str, architecture: &str, image_id: Option<&str>) -> Result<Image> {
+    async fn image(
+        &self,
+        talos_version: &str,
+        architecture: &str,
+        image_id: Option<&str>,
+    ) -> Result<Image> {
         images::talos_image(self, talos_version, architecture, image_id).await
     }
 
@@ -197,7 +231,12 @@ impl MachineApi for Docker {
         Box::pin(machines::create(self, cluster, spec)).await
     }
 
-    async fn rebuild_machine(&self, cluster: &ClusterRef, machine_id: &str, spec: &MachineSpec) -> Result<Machine> {
+    async fn rebuild_machine(
+        &self,
+        cluster: &ClusterRef,
+        machine_id: &str,
+        spec: &MachineSpec,
+    ) -> Result<Machine> {
         Box::pin(machines::rebuild(self, cluster, machine_id, spec)).await
     }
 
@@ -237,7 +276,11 @@ impl ObjectApi for Docker {
 
 #[async_trait]
 impl BackupApi for Docker {
-    async fn apply_backup(&self, spec: &BackupSpec, cx: &ApplyContext<'_, BackupState>) -> Result<BackupState> {
+    async fn apply_backup(
+        &self,
+        spec: &BackupSpec,
+        cx: &ApplyContext<'_, BackupState>,
+    ) -> Result<BackupState> {
         backup::apply(self, spec, cx).await
     }
 
@@ -245,7 +288,12 @@ impl BackupApi for Docker {
         backup::read(self, anchor_id, CACHED).await
     }
 
-    async fn delete_backup(&self, anchor_id: &str, ownership_id: &OwnershipId, force: bool) -> Result<()> {
+    async fn delete_backup(
+        &self,
+        anchor_id: &str,
+        ownership_id: &OwnershipId,
+        force: bool,
+    ) -> Result<()> {
         backup::delete(self, anchor_id, ownership_id, force).await
     }
 }

@@ -1,11 +1,14 @@
 //! Load balancers: HAProxy in a container, which forwards TCP connections to machines.
 //!
-//! The configuration file is in a volume and outlives the container. HAProxy reloads it on SIGHUP and keeps existing connections.
+//! The configuration file is in a volume and outlives the container. HAProxy reloads it on SIGHUP
+//! and keeps existing connections.
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 
-use bollard::models::{ContainerCreateBody, HostConfig, Mount, MountType, MountVolumeOptions, RestartPolicyNameEnum};
+use bollard::models::{
+    ContainerCreateBody, HostConfig, Mount, MountType, MountVolumeOptions, RestartPolicyNameEnum,
+};
 use bollard::query_parameters::KillContainerOptions;
 use clouds::tags::Tags;
 use clouds::{Error, Result, Scope};
@@ -22,9 +25,11 @@ use super::{images, naming, volumes};
 const FOLDER: &str = "/usr/local/etc/haproxy";
 /// Name of the configuration file.
 const FILE: &str = "haproxy.cfg";
-/// Copy of the configuration, written after the reload. So a change that was interrupted before it counts as not done.
+/// Copy of the configuration, written after the reload. So a change that was interrupted before it
+/// counts as not done.
 const LOADED: &str = "loaded.cfg";
-/// Memory limit in bytes. HAProxy needs a few MiB. The limit protects the host from a wrong configuration.
+/// Memory limit in bytes. HAProxy needs a few MiB. The limit protects the host from a wrong
+/// configuration.
 const MEMORY: i64 = 256 << 20;
 
 /// Name of a machine's container, and its address. An upgrade keeps both.
@@ -56,21 +61,41 @@ impl Purpose {
 
     pub(crate) const fn listeners(self) -> &'static [Listener] {
         match self {
-            // Port 50001 is trustd, which signs the certificate of a worker's Talos API. Until its kubelet runs, a worker without
-            // the discovery service knows only this address (`StaticEndpointController` in
-            // `internal/app/machined/pkg/controllers/k8s` of Talos).
+            // Port 50001 is trustd, which signs the certificate of a worker's Talos API. Until its
+            // kubelet runs, a worker without the discovery service knows only this address
+            // (`StaticEndpointController` in `internal/app/machined/pkg/controllers/k8s` of Talos).
             Self::Api => &[
-                Listener { port: 6443, target_port: 6443 },
-                Listener { port: 50000, target_port: 50000 },
-                Listener { port: 50001, target_port: 50001 },
+                Listener {
+                    port: 6443,
+                    target_port: 6443,
+                },
+                Listener {
+                    port: 50000,
+                    target_port: 50000,
+                },
+                Listener {
+                    port: 50001,
+                    target_port: 50001,
+                },
             ],
-            Self::Ingress => &[Listener { port: 80, target_port: 30080 }, Listener { port: 443, target_port: 30443 }],
+            Self::Ingress => &[
+                Listener {
+                    port: 80,
+                    target_port: 30080,
+                },
+                Listener {
+                    port: 443,
+                    target_port: 30443,
+                },
+            ],
         }
     }
 
     fn of(container: &Container) -> Option<Self> {
         let label = container.labels.get(LOAD_BALANCER)?;
-        [Self::Api, Self::Ingress].into_iter().find(|purpose| purpose.as_str() == label)
+        [Self::Api, Self::Ingress]
+            .into_iter()
+            .find(|purpose| purpose.as_str() == label)
     }
 }
 
@@ -86,15 +111,24 @@ pub(crate) struct LoadBalancerSpec<'a> {
     pub(crate) labels: Tags,
 }
 
-/// Creates the load balancer, or finds it, and starts it. If its volume already has a configuration, a new one keeps those
-/// targets.
-pub(crate) async fn ensure(docker: &Docker, load_balancer: LoadBalancerSpec<'_>) -> Result<Container> {
+/// Creates the load balancer, or finds it, and starts it. If its volume already has a
+/// configuration, a new one keeps those targets.
+pub(crate) async fn ensure(
+    docker: &Docker,
+    load_balancer: LoadBalancerSpec<'_>,
+) -> Result<Container> {
     let image = docker.settings().load_balancer_image();
-    if containers::find(docker, &load_balancer.name).await?.is_none() {
+    if containers::find(docker, &load_balancer.name)
+        .await?
+        .is_none()
+    {
         images::pull_once(docker, image).await?;
     }
     let mut labels = load_balancer.labels;
-    labels.insert(LOAD_BALANCER.to_owned(), load_balancer.purpose.as_str().to_owned());
+    labels.insert(
+        LOAD_BALANCER.to_owned(),
+        load_balancer.purpose.as_str().to_owned(),
+    );
     let file = format!("{FOLDER}/{FILE}");
     let configuration_text = configuration(load_balancer.purpose, &[]);
     let container_spec = ContainerSpec {
@@ -128,8 +162,8 @@ pub(crate) async fn ensure(docker: &Docker, load_balancer: LoadBalancerSpec<'_>)
             ..HostConfig::default()
         },
         labels,
-        // Docker counts a container that got a signal, such as the SIGHUP of `set_targets`, as stopped by hand. With
-        // `unless-stopped`, it would stay down after a restart of the engine.
+        // Docker counts a container that got a signal, such as the SIGHUP of `set_targets`, as
+        // stopped by hand. With `unless-stopped`, it would stay down after a restart of the engine.
         restart: RestartPolicyNameEnum::ALWAYS,
         files: Some(Files {
             marker: file,
@@ -142,33 +176,73 @@ pub(crate) async fn ensure(docker: &Docker, load_balancer: LoadBalancerSpec<'_>)
 
 /// Returns the error for a load balancer that does not exist.
 pub(crate) fn missing(name: &str) -> Error {
-    Error::NotFound { object: format!("load balancer `{name}`"), message: "it was deleted: apply again to create it".to_owned() }
+    Error::NotFound {
+        object: format!("load balancer `{name}`"),
+        message: "it was deleted: apply again to create it".to_owned(),
+    }
 }
 
 /// Makes these addresses the only targets of a load balancer.
 pub(crate) async fn set_targets(docker: &Docker, name: &str, targets: &[Target]) -> Result<()> {
     let object = format!("load balancer `{name}`");
     let container = containers::find(docker, name).await?;
-    let Some(container) = container else { return if targets.is_empty() { Ok(()) } else { Err(missing(name)) } };
+    let Some(container) = container else {
+        return if targets.is_empty() {
+            Ok(())
+        } else {
+            Err(missing(name))
+        };
+    };
     let purpose = Purpose::of(&container).ok_or_else(|| missing(name))?;
     let text = configuration(purpose, targets);
-    files::upload(docker, &object, &container.id, FOLDER, &archive::pack(&[Entry::File(FILE, text.as_bytes())])).await?;
+    files::upload(
+        docker,
+        &object,
+        &container.id,
+        FOLDER,
+        &archive::pack(&[Entry::File(FILE, text.as_bytes())]),
+    )
+    .await?;
     if container.state == State::Running {
         docker
             .write("docker:ContainerKill", &object, |client| {
                 let id = container.id.clone();
-                async move { client.kill_container(&id, Some(KillContainerOptions { signal: "SIGHUP".to_owned() })).await }
+                async move {
+                    client
+                        .kill_container(
+                            &id,
+                            Some(KillContainerOptions {
+                                signal: "SIGHUP".to_owned(),
+                            }),
+                        )
+                        .await
+                }
             })
             .await?;
     }
-    files::upload(docker, &object, &container.id, FOLDER, &archive::pack(&[Entry::File(LOADED, text.as_bytes())])).await
+    files::upload(
+        docker,
+        &object,
+        &container.id,
+        FOLDER,
+        &archive::pack(&[Entry::File(LOADED, text.as_bytes())]),
+    )
+    .await
 }
 
 /// Returns the targets that a load balancer has loaded, sorted.
 pub(crate) async fn targets(docker: &Docker, name: &str) -> Result<Vec<Target>> {
-    let Some(container) = containers::find(docker, name).await? else { return Ok(Vec::new()) };
+    let Some(container) = containers::find(docker, name).await? else {
+        return Ok(Vec::new());
+    };
     let object = format!("load balancer `{name}`");
-    let archive = files::download(docker, &object, &container.id, &format!("{FOLDER}/{LOADED}")).await?;
+    let archive = files::download(
+        docker,
+        &object,
+        &container.id,
+        &format!("{FOLDER}/{LOADED}"),
+    )
+    .await?;
     Ok(parse_targets(&String::from_utf8_lossy(&archive)))
 }
 
@@ -178,7 +252,12 @@ fn parse_targets(configuration: &str) -> Vec<Target> {
         let (name, binding) = line.trim().strip_prefix("server ")?.split_once(' ')?;
         Some((name.to_owned(), binding.split_once(':')?.0.parse().ok()?))
     };
-    configuration.lines().filter_map(target).collect::<BTreeSet<Target>>().into_iter().collect()
+    configuration
+        .lines()
+        .filter_map(target)
+        .collect::<BTreeSet<Target>>()
+        .into_iter()
+        .collect()
 }
 
 /// Deletes a load balancer and optionally its volume.
@@ -195,8 +274,8 @@ pub(crate) async fn delete(docker: &Docker, name: &str, volume: Option<&str>) ->
 
 /// Returns the configuration of HAProxy.
 ///
-/// `maxconn` is set because HAProxy otherwise reserves memory for the maximum number of open files, which is a billion in a
-/// container.
+/// `maxconn` is set because HAProxy otherwise reserves memory for the maximum number of open files,
+/// which is a billion in a container.
 fn configuration(purpose: Purpose, targets: &[Target]) -> String {
     let mut text = "\
 global
@@ -215,8 +294,18 @@ defaults
 "
     .to_owned();
     for Listener { port, target_port } in purpose.listeners() {
-        text.extend(["\nlisten port-", &port.to_string(), "\n    bind :", &port.to_string(), "\n    balance leastconn\n"]);
-        text.extend(targets.iter().map(|(name, address)| format!("    server {name} {address}:{target_port}\n")));
+        text.extend([
+            "\nlisten port-",
+            &port.to_string(),
+            "\n    bind :",
+            &port.to_string(),
+            "\n    balance leastconn\n",
+        ]);
+        text.extend(
+            targets
+                .iter()
+                .map(|(name, address)| format!("    server {name} {address}:{target_port}\n")),
+        );
     }
     text
 }
@@ -227,8 +316,10 @@ mod tests {
 
     #[test]
     fn targets_survive_a_round_trip() {
-        let targets =
-            [("general-0".to_owned(), Ipv4Addr::new(10, 5, 0, 7)), ("general-1".to_owned(), Ipv4Addr::new(10, 5, 0, 8))];
+        let targets = [
+            ("general-0".to_owned(), Ipv4Addr::new(10, 5, 0, 7)),
+            ("general-1".to_owned(), Ipv4Addr::new(10, 5, 0, 8)),
+        ];
         let text = configuration(Purpose::Ingress, &targets);
         assert_eq!(parse_targets(&text), targets);
         assert_eq!(parse_targets(&configuration(Purpose::Api, &[])), []);

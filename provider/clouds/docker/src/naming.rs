@@ -1,7 +1,7 @@
 //! Names of Docker objects. Names of containers and volumes are unique, which prevents duplicates.
 //!
-//! Environments, regions, clusters and pools are DNS labels without dots and underscores. Dots separate them and an underscore
-//! starts a suffix, so no two objects get the same name.
+//! Environments, regions, clusters and pools are DNS labels without dots and underscores. Dots
+//! separate them and an underscore starts a suffix, so no two objects get the same name.
 
 use clouds::Scope;
 use sha2::{Digest, Sha256};
@@ -22,12 +22,14 @@ pub(crate) fn ingress(scope: &Scope) -> String {
     format!("{}_ingress", region(scope))
 }
 
-/// Returns the name of the volume that exists while somebody changes the targets of a load balancer.
+/// Returns the name of the volume that exists while somebody changes the targets of a load
+/// balancer.
 pub(crate) fn lock(load_balancer: &str) -> String {
     format!("{load_balancer}_lock")
 }
 
-/// Returns the name of a cluster's anchor: the volume with the configuration of the API load balancer.
+/// Returns the name of a cluster's anchor: the volume with the configuration of the API load
+/// balancer.
 pub(crate) fn cluster(scope: &Scope, cluster: &str) -> String {
     format!("{}.{cluster}", region(scope))
 }
@@ -57,7 +59,8 @@ pub(crate) fn volume(container: &str, path: &str) -> String {
     format!("{container}_{}", path.trim_matches('/').replace('/', "-"))
 }
 
-/// Returns the name of a backup store's container and volume, which is the anchor. Bucket names have dots but no underscores.
+/// Returns the name of a backup store's container and volume, which is the anchor. Bucket names
+/// have dots but no underscores.
 pub(crate) fn backup(bucket: &str) -> String {
     format!("inferadb_backup.{bucket}")
 }
@@ -74,13 +77,21 @@ pub(crate) fn host(cluster: &str, machine: &str) -> String {
         return name;
     }
     let hash = digest(&name, 8);
-    format!("{}-{hash}", name[..MAX_HOST_NAME - 1 - hash.len()].trim_end_matches('-'))
+    format!(
+        "{}-{hash}",
+        name[..MAX_HOST_NAME - 1 - hash.len()].trim_end_matches('-')
+    )
 }
 
 /// Returns hex digits of a hash.
 pub(crate) fn digest(text: &str, digits: usize) -> String {
-    let halves = Sha256::digest(text.as_bytes()).into_iter().flat_map(|byte| [byte >> 4, byte & 15]);
-    halves.filter_map(|half| char::from_digit(half.into(), 16)).take(digits).collect()
+    let halves = Sha256::digest(text.as_bytes())
+        .into_iter()
+        .flat_map(|byte| [byte >> 4, byte & 15]);
+    halves
+        .filter_map(|half| char::from_digit(half.into(), 16))
+        .take(digits)
+        .collect()
 }
 
 #[cfg(test)]
@@ -90,7 +101,10 @@ mod tests {
     use super::*;
 
     fn scope(environment: &str, region: &str) -> Scope {
-        Scope { environment: environment.to_owned(), region: region.to_owned() }
+        Scope {
+            environment: environment.to_owned(),
+            region: region.to_owned(),
+        }
     }
 
     #[test]
@@ -99,7 +113,12 @@ mod tests {
         let mut names = BTreeSet::new();
         let mut count = 0;
         for scope in &scopes {
-            for name in [region(scope), ingress(scope), cluster(scope, "ingress"), api(&cluster(scope, "ingress"))] {
+            for name in [
+                region(scope),
+                ingress(scope),
+                cluster(scope, "ingress"),
+                api(&cluster(scope, "ingress")),
+            ] {
                 count += 1;
                 names.insert(name);
             }
@@ -112,7 +131,10 @@ mod tests {
     fn names_are_valid() {
         let machine = machine(&scope("dev", "local"), "prod", "control-plane-0");
         assert_eq!(machine, "inferadb.dev.local.prod.control-plane-0");
-        assert_eq!(volume(&machine, "/usr/libexec/kubernetes"), "inferadb.dev.local.prod.control-plane-0_usr-libexec-kubernetes");
+        assert_eq!(
+            volume(&machine, "/usr/libexec/kubernetes"),
+            "inferadb.dev.local.prod.control-plane-0_usr-libexec-kubernetes"
+        );
     }
 
     #[test]
@@ -120,6 +142,9 @@ mod tests {
         assert_eq!(host("prod", "general-0"), "prod-general-0");
         let long = host(&"c".repeat(32), &format!("{}-12", "p".repeat(32)));
         assert_eq!(long.len(), 63);
-        assert_ne!(long, host(&"c".repeat(32), &format!("{}-13", "p".repeat(32))));
+        assert_ne!(
+            long,
+            host(&"c".repeat(32), &format!("{}-13", "p".repeat(32)))
+        );
     }
 }

@@ -1,6 +1,7 @@
 //! Fixed addresses in the region's network and fixed ports on the host.
 //!
-//! A container keeps both, also while it is stopped and after restarts of the engine. They are stored in its labels.
+//! A container keeps both, also while it is stopped and after restarts of the engine. They are
+//! stored in its labels.
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
@@ -41,8 +42,8 @@ pub(crate) struct Unavailable {
 }
 
 impl NetworkBinding {
-    /// Chooses the first free address and free ports. The same name gets the same ports if they are free. Returns `None` if
-    /// nothing is left.
+    /// Chooses the first free address and free ports. The same name gets the same ports if they are
+    /// free. Returns `None` if nothing is left.
     pub(crate) fn choose(
         name: &str,
         network: &Network,
@@ -53,16 +54,33 @@ impl NetworkBinding {
         let mut taken: BTreeSet<Ipv4Addr> = unavailable.addresses.clone();
         let mut used: BTreeSet<u16> = unavailable.ports.clone();
         for container in containers {
-            let here = container.networks.iter().filter(|(name, _)| *name == network.name);
+            let here = container
+                .networks
+                .iter()
+                .filter(|(name, _)| *name == network.name);
             taken.extend(here.filter_map(|(_, address)| *address));
-            if container.networks.iter().any(|(name, _)| *name == network.name) {
-                taken.extend(container.labels.get(ADDRESS).and_then(|text| text.parse::<Ipv4Addr>().ok()));
+            if container
+                .networks
+                .iter()
+                .any(|(name, _)| *name == network.name)
+            {
+                taken.extend(
+                    container
+                        .labels
+                        .get(ADDRESS)
+                        .and_then(|text| text.parse::<Ipv4Addr>().ok()),
+                );
             }
             used.extend(&container.ports);
-            used.extend(published_ports(container).into_iter().map(|(_, host_port)| host_port));
+            used.extend(
+                published_ports(container)
+                    .into_iter()
+                    .map(|(_, host_port)| host_port),
+            );
         }
         let range = network.cidrs.first()?;
-        let address = network::provider_addresses(*range).find(|address| !taken.contains(address))?;
+        let address =
+            network::provider_addresses(*range).find(|address| !taken.contains(address))?;
         used.extend(ports.iter().filter_map(|port| port.host_port));
         let mut chosen = Vec::new();
         for port in ports {
@@ -73,19 +91,31 @@ impl NetworkBinding {
             used.insert(host_port);
             chosen.push((port.container_port, host_port));
         }
-        Some(Self { address, ports: chosen })
+        Some(Self {
+            address,
+            ports: chosen,
+        })
     }
 
     /// Returns the binding of a container, to reuse it.
     pub(crate) fn of(container: &Container) -> Option<Self> {
-        Some(Self { address: address(container)?, ports: published_ports(container) })
+        Some(Self {
+            address: address(container)?,
+            ports: published_ports(container),
+        })
     }
 
     /// Returns the labels that store it.
     pub(crate) fn labels(&self) -> [(String, String); 2] {
-        let ports: Vec<String> =
-            self.ports.iter().map(|(container_port, host_port)| format!("{container_port}={host_port}")).collect();
-        [(ADDRESS.to_owned(), self.address.to_string()), (PUBLISHED.to_owned(), ports.join(","))]
+        let ports: Vec<String> = self
+            .ports
+            .iter()
+            .map(|(container_port, host_port)| format!("{container_port}={host_port}"))
+            .collect();
+        [
+            (ADDRESS.to_owned(), self.address.to_string()),
+            (PUBLISHED.to_owned(), ports.join(",")),
+        ]
     }
 }
 
@@ -97,12 +127,19 @@ fn candidates(name: &str, container_port: u16) -> impl Iterator<Item = u16> {
 
 /// Returns the address of a container.
 pub(crate) fn address(container: &Container) -> Option<Ipv4Addr> {
-    container.labels.get(ADDRESS).and_then(|text| text.parse().ok())
+    container
+        .labels
+        .get(ADDRESS)
+        .and_then(|text| text.parse().ok())
 }
 
 /// Returns container port and host port of all published ports.
 pub(crate) fn published_ports(container: &Container) -> Vec<(u16, u16)> {
-    let text = container.labels.get(PUBLISHED).map(String::as_str).unwrap_or_default();
+    let text = container
+        .labels
+        .get(PUBLISHED)
+        .map(String::as_str)
+        .unwrap_or_default();
     text.split(',')
         .filter_map(|pair| pair.split_once('='))
         .filter_map(|(a, b)| Some((a.parse().ok()?, b.parse().ok()?)))
@@ -111,7 +148,10 @@ pub(crate) fn published_ports(container: &Container) -> Vec<(u16, u16)> {
 
 /// Returns the host port for a container port.
 pub(crate) fn host_port(container: &Container, container_port: u16) -> Option<u16> {
-    published_ports(container).into_iter().find(|(port, _)| *port == container_port).map(|(_, host_port)| host_port)
+    published_ports(container)
+        .into_iter()
+        .find(|(port, _)| *port == container_port)
+        .map(|(_, host_port)| host_port)
 }
 
 #[cfg(test)]
@@ -141,7 +181,16 @@ mod tests {
         }
     }
 
-    const PORTS: [Port; 2] = [Port { container_port: 6443, host_port: None }, Port { container_port: 80, host_port: Some(8080) }];
+    const PORTS: [Port; 2] = [
+        Port {
+            container_port: 6443,
+            host_port: None,
+        },
+        Port {
+            container_port: 80,
+            host_port: Some(8080),
+        },
+    ];
 
     #[test]
     fn bindings_are_stable() {
@@ -156,13 +205,19 @@ mod tests {
         let second = choose(&[existing(&first)], &Unavailable::default());
         assert_eq!(second.address.to_string(), "10.5.0.3");
         assert_ne!(second.ports[0], first.ports[0]);
-        let unavailable = Unavailable { addresses: [first.address].into(), ports: [first.ports[0].1].into() };
+        let unavailable = Unavailable {
+            addresses: [first.address].into(),
+            ports: [first.ports[0].1].into(),
+        };
         assert_eq!(choose(&[], &unavailable), second);
     }
 
     #[test]
     fn labels_survive_a_round_trip() {
-        let binding = NetworkBinding { address: "10.5.0.9".parse().unwrap(), ports: vec![(6443, 20001), (50000, 20002)] };
+        let binding = NetworkBinding {
+            address: "10.5.0.9".parse().unwrap(),
+            ports: vec![(6443, 20001), (50000, 20002)],
+        };
         let container = existing(&binding);
         assert_eq!(address(&container), Some(binding.address));
         assert_eq!(published_ports(&container), binding.ports);
@@ -172,8 +227,16 @@ mod tests {
     #[test]
     fn returns_none_for_a_full_network() {
         let all: Vec<Container> = network::provider_addresses("10.5.0.0/23".parse().unwrap())
-            .map(|address| existing(&NetworkBinding { address, ports: Vec::new() }))
+            .map(|address| {
+                existing(&NetworkBinding {
+                    address,
+                    ports: Vec::new(),
+                })
+            })
             .collect();
-        assert_eq!(NetworkBinding::choose("a", &network(), &[], &all, &Unavailable::default()), None);
+        assert_eq!(
+            NetworkBinding::choose("a", &network(), &[], &all, &Unavailable::default()),
+            None
+        );
     }
 }

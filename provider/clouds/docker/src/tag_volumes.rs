@@ -1,10 +1,11 @@
 //! Tags that change, stored in volumes.
 //!
-//! Docker cannot change the labels of an existing object. Such a tag is therefore an empty volume of its own. Docker creates a
-//! volume only once per name, so concurrent callers agree on one.
+//! Docker cannot change the labels of an existing object. Such a tag is therefore an empty volume
+//! of its own. Docker creates a volume only once per name, so concurrent callers agree on one.
 //!
-//! The owner of an anchor is the `claim` volume with the highest version; a new owner creates the next version and deletes the
-//! previous ones. The `finished`, `restoring` and `protected` volumes apply to all owners.
+//! The owner of an anchor is the `claim` volume with the highest version; a new owner creates the
+//! next version and deletes the previous ones. The `finished`, `restoring` and `protected` volumes
+//! apply to all owners.
 
 use clouds::tags::{self, Tags};
 use clouds::{AnchorResource, AnchorTag, Error, OwnershipId, Result, Scope};
@@ -35,8 +36,8 @@ pub(crate) struct TaggedObject {
     pub(crate) id: String,
     /// Name of the object, and prefix of the names of its tag volumes.
     pub(crate) name: String,
-    /// Distinguishes the object from earlier ones with the same name: the ownership ID that an anchor was created with, or the ID
-    /// of a container.
+    /// Distinguishes the object from earlier ones with the same name: the ownership ID that an
+    /// anchor was created with, or the ID of a container.
     pub(crate) incarnation: String,
     pub(crate) scope: Scope,
 }
@@ -58,7 +59,9 @@ pub(crate) struct ObjectTags {
 impl TaggedObject {
     fn has(&self, volume: &Volume) -> bool {
         let is = |key: &str, value: &str| volume.labels.get(key).map(String::as_str) == Some(value);
-        volume.labels.contains_key(TAG_TYPE) && is(OBJECT, &self.id) && is(INCARNATION, &self.incarnation)
+        volume.labels.contains_key(TAG_TYPE)
+            && is(OBJECT, &self.id)
+            && is(INCARNATION, &self.incarnation)
     }
 
     /// Reads the current tags from the tag volumes.
@@ -66,7 +69,11 @@ impl TaggedObject {
         let mut current = ObjectTags::default();
         let own: Vec<&Volume> = volumes.iter().filter(|volume| self.has(volume)).collect();
         for volume in &own {
-            let version = volume.labels.get(VERSION).and_then(|version| version.parse().ok()).unwrap_or(0);
+            let version = volume
+                .labels
+                .get(VERSION)
+                .and_then(|version| version.parse().ok())
+                .unwrap_or(0);
             match volume.labels.get(TAG_TYPE).map(String::as_str) {
                 Some(OWNER) if version > current.owner_version => {
                     current.owner_version = version;
@@ -79,7 +86,14 @@ impl TaggedObject {
                 _ => {}
             }
         }
-        let has = |tag_type: &str| own.iter().any(|volume| volume.labels.get(TAG_TYPE).is_some_and(|other| other == tag_type));
+        let has = |tag_type: &str| {
+            own.iter().any(|volume| {
+                volume
+                    .labels
+                    .get(TAG_TYPE)
+                    .is_some_and(|other| other == tag_type)
+            })
+        };
         current.finished = has(FINISHED);
         current.restoring = has(RESTORING);
         current.protected = has(PROTECTED);
@@ -95,12 +109,19 @@ impl TaggedObject {
             (INCARNATION, &self.incarnation),
             (VALUE, value),
         ];
-        own.into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect()
+        own.into_iter()
+            .map(|(key, value)| (key.to_owned(), value.to_owned()))
+            .collect()
     }
 }
 
 /// Sets a tag of an anchor.
-pub(crate) async fn set_tag(docker: &Docker, anchor: &AnchorResource, object: &TaggedObject, tag: &AnchorTag) -> Result<()> {
+pub(crate) async fn set_tag(
+    docker: &Docker,
+    anchor: &AnchorResource,
+    object: &TaggedObject,
+    tag: &AnchorTag,
+) -> Result<()> {
     let volumes = docker.volumes(FRESH).await?;
     let current = object.current_tags(&volumes);
     match tag {
@@ -108,13 +129,29 @@ pub(crate) async fn set_tag(docker: &Docker, anchor: &AnchorResource, object: &T
             let version = (current.owner_version + 1).to_string();
             let mut labels = object.labels(OWNER, &new.0);
             labels.insert(VERSION.to_owned(), version.clone());
-            let created = ensure(docker, object, &naming::tag_volume(&object.name, OWNER, &version), labels).await?;
+            let created = ensure(
+                docker,
+                object,
+                &naming::tag_volume(&object.name, OWNER, &version),
+                labels,
+            )
+            .await?;
             let owner = created.get(VALUE).cloned();
             if owner.as_ref() != Some(&new.0) {
-                return Err(AnchorResource { ownership_id: owner.map(OwnershipId), ..anchor.clone() }.ownership_mismatch());
+                return Err(AnchorResource {
+                    ownership_id: owner.map(OwnershipId),
+                    ..anchor.clone()
+                }
+                .ownership_mismatch());
             }
             let outdated = volumes.iter().filter(|volume| object.has(volume));
-            delete_all(docker, outdated.filter(|volume| volume.labels.get(TAG_TYPE).map(String::as_str) == Some(OWNER))).await
+            delete_all(
+                docker,
+                outdated.filter(|volume| {
+                    volume.labels.get(TAG_TYPE).map(String::as_str) == Some(OWNER)
+                }),
+            )
+            .await
         }
         AnchorTag::Finished => {
             set_flag(docker, object, FINISHED).await?;
@@ -131,33 +168,63 @@ pub(crate) async fn set_tag(docker: &Docker, anchor: &AnchorResource, object: &T
     }
 }
 
-async fn clear_flag(docker: &Docker, object: &TaggedObject, volumes: &[Volume], flag: &str) -> Result<()> {
+async fn clear_flag(
+    docker: &Docker,
+    object: &TaggedObject,
+    volumes: &[Volume],
+    flag: &str,
+) -> Result<()> {
     let own = volumes.iter().filter(|volume| object.has(volume));
-    delete_all(docker, own.filter(|volume| volume.labels.get(TAG_TYPE).map(String::as_str) == Some(flag))).await
+    delete_all(
+        docker,
+        own.filter(|volume| volume.labels.get(TAG_TYPE).map(String::as_str) == Some(flag)),
+    )
+    .await
 }
 
 async fn set_flag(docker: &Docker, object: &TaggedObject, flag: &str) -> Result<()> {
     let name = naming::tag_volume(&object.name, flag, &naming::digest(&object.incarnation, 12));
-    ensure(docker, object, &name, object.labels(flag, "")).await.map(drop)
+    ensure(docker, object, &name, object.labels(flag, ""))
+        .await
+        .map(drop)
 }
 
 /// Replaces the user's tags of an anchor.
-pub(crate) async fn set_user_tags(docker: &Docker, object: &TaggedObject, user: &Tags) -> Result<()> {
+pub(crate) async fn set_user_tags(
+    docker: &Docker,
+    object: &TaggedObject,
+    user: &Tags,
+) -> Result<()> {
     let volumes = docker.volumes(FRESH).await?;
     let version = (object.current_tags(&volumes).tags_version + 1).to_string();
     let mut labels = user.clone();
     labels.extend(object.labels(USER_TAGS, ""));
     labels.insert(VERSION.to_owned(), version.clone());
-    ensure(docker, object, &naming::tag_volume(&object.name, USER_TAGS, &version), labels).await?;
+    ensure(
+        docker,
+        object,
+        &naming::tag_volume(&object.name, USER_TAGS, &version),
+        labels,
+    )
+    .await?;
     let outdated = volumes.iter().filter(|volume| object.has(volume));
-    delete_all(docker, outdated.filter(|volume| volume.labels.get(TAG_TYPE).map(String::as_str) == Some(USER_TAGS))).await
+    delete_all(
+        docker,
+        outdated
+            .filter(|volume| volume.labels.get(TAG_TYPE).map(String::as_str) == Some(USER_TAGS)),
+    )
+    .await
 }
 
-/// Creates a tag volume, or finds it. Deletes it first if it belongs to an earlier object with the same name.
+/// Creates a tag volume, or finds it. Deletes it first if it belongs to an earlier object with the
+/// same name.
 async fn ensure(docker: &Docker, object: &TaggedObject, name: &str, labels: Tags) -> Result<Tags> {
     for _ in 0..3 {
         let existing = create(docker, name, &labels).await?;
-        let volume = Volume { name: name.to_owned(), labels: existing };
+        let volume = Volume {
+            name: name.to_owned(),
+            labels: existing,
+        };
         if object.has(&volume) {
             return Ok(volume.labels);
         }
@@ -168,7 +235,9 @@ async fn ensure(docker: &Docker, object: &TaggedObject, name: &str, labels: Tags
     }
     Err(Error::NotOwned {
         object: format!("volume `{name}`"),
-        message: format!("the provider needs a volume with this name. Delete it with `docker volume rm {name}`"),
+        message: format!(
+            "the provider needs a volume with this name. Delete it with `docker volume rm {name}`"
+        ),
     })
 }
 
@@ -176,15 +245,33 @@ async fn ensure(docker: &Docker, object: &TaggedObject, name: &str, labels: Tags
 pub(crate) async fn delete_tags(docker: &Docker, object: &TaggedObject) -> Result<()> {
     let volumes = docker.volumes(FRESH).await?;
     let own = volumes.iter().filter(|volume| object.has(volume));
-    delete_all(docker, own.filter(|volume| volume.labels.get(TAG_TYPE).is_some_and(|tag_type| tag_type != OWNER))).await
+    delete_all(
+        docker,
+        own.filter(|volume| {
+            volume
+                .labels
+                .get(TAG_TYPE)
+                .is_some_and(|tag_type| tag_type != OWNER)
+        }),
+    )
+    .await
 }
 
-/// Deletes the tag volumes of objects that are not in `existing_ids`, which must be read after `volumes`.
-pub(crate) async fn delete_orphans(docker: &Docker, volumes: &[Volume], scope: &Scope, existing_ids: &[String]) -> Result<()> {
+/// Deletes the tag volumes of objects that are not in `existing_ids`, which must be read after
+/// `volumes`.
+pub(crate) async fn delete_orphans(
+    docker: &Docker,
+    volumes: &[Volume],
+    scope: &Scope,
+    existing_ids: &[String],
+) -> Result<()> {
     let orphans = volumes.iter().filter(|volume| {
         volume.labels.contains_key(TAG_TYPE)
             && super::labels::belongs(&volume.labels, scope)
-            && volume.labels.get(OBJECT).is_some_and(|id| !existing_ids.contains(id))
+            && volume
+                .labels
+                .get(OBJECT)
+                .is_some_and(|id| !existing_ids.contains(id))
     });
     delete_all(docker, orphans).await
 }
@@ -195,11 +282,22 @@ pub(crate) fn machine_tags(volumes: &[Volume], container: &str) -> Tags {
         volume.labels.get(TAG_TYPE).map(String::as_str) == Some(MACHINE_TAG)
             && volume.labels.get(OBJECT).map(String::as_str) == Some(container)
     });
-    own.filter_map(|volume| Some((volume.labels.get(KEY)?.clone(), volume.labels.get(VALUE)?.clone()))).collect()
+    own.filter_map(|volume| {
+        Some((
+            volume.labels.get(KEY)?.clone(),
+            volume.labels.get(VALUE)?.clone(),
+        ))
+    })
+    .collect()
 }
 
 /// Sets a tag of a machine.
-pub(crate) async fn tag_machine(docker: &Docker, machine: &TaggedObject, key: &str, value: &str) -> Result<()> {
+pub(crate) async fn tag_machine(
+    docker: &Docker,
+    machine: &TaggedObject,
+    key: &str,
+    value: &str,
+) -> Result<()> {
     let name = naming::tag_volume(&machine.name, MACHINE_TAG, &naming::digest(key, 12));
     let mut labels = machine.labels(MACHINE_TAG, value);
     labels.insert(KEY.to_owned(), key.to_owned());
@@ -213,7 +311,9 @@ pub(crate) async fn tag_machine(docker: &Docker, machine: &TaggedObject, key: &s
     Err(Error::Failed {
         operation: "docker:VolumeCreate",
         object: format!("tag `{key}` of machine `{}`", machine.name),
-        message: "another Terraform run keeps changing it. Wait until that run ends, then try again".to_owned(),
+        message:
+            "another Terraform run keeps changing it. Wait until that run ends, then try again"
+                .to_owned(),
     })
 }
 
@@ -226,14 +326,20 @@ mod tests {
             id: "n1".to_owned(),
             name: "inferadb.dev.local".to_owned(),
             incarnation: "c0".to_owned(),
-            scope: Scope { environment: "dev".to_owned(), region: "local".to_owned() },
+            scope: Scope {
+                environment: "dev".to_owned(),
+                region: "local".to_owned(),
+            },
         }
     }
 
     fn tag_volume(of: &TaggedObject, tag_type: &str, value: &str, version: Option<u32>) -> Volume {
         let mut labels = of.labels(tag_type, value);
         labels.extend(version.map(|version| (VERSION.to_owned(), version.to_string())));
-        Volume { name: format!("{tag_type}-{value}"), labels }
+        Volume {
+            name: format!("{tag_type}-{value}"),
+            labels,
+        }
     }
 
     #[test]
@@ -256,9 +362,15 @@ mod tests {
 
     #[test]
     fn ignores_tags_of_earlier_objects() {
-        let earlier = TaggedObject { incarnation: "before".to_owned(), ..object() };
+        let earlier = TaggedObject {
+            incarnation: "before".to_owned(),
+            ..object()
+        };
         assert_eq!(
-            object().current_tags(&[tag_volume(&earlier, OWNER, "c9", Some(9)), tag_volume(&earlier, FINISHED, "c0", None)]),
+            object().current_tags(&[
+                tag_volume(&earlier, OWNER, "c9", Some(9)),
+                tag_volume(&earlier, FINISHED, "c0", None)
+            ]),
             ObjectTags::default()
         );
     }
@@ -271,6 +383,9 @@ mod tests {
         let mut new = tag_volume(&anchor, USER_TAGS, "", Some(2));
         new.labels.insert("team".to_owned(), "new".to_owned());
         let current = anchor.current_tags(&[new, old]);
-        assert_eq!(current.tags, Some(Tags::from([("team".to_owned(), "new".to_owned())])));
+        assert_eq!(
+            current.tags,
+            Some(Tags::from([("team".to_owned(), "new".to_owned())]))
+        );
     }
 }

@@ -1,7 +1,8 @@
 //! Machines as targets of load balancers.
 //!
-//! The clusters of a region share the configuration file of its ingress load balancer, and can be in different Terraform runs. So
-//! a change holds a lock in the engine: a volume, which Docker creates only once per name.
+//! The clusters of a region share the configuration file of its ingress load balancer, and can be
+//! in different Terraform runs. So a change holds a lock in the engine: a volume, which Docker
+//! creates only once per name.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -21,15 +22,25 @@ const LEASE: Duration = Duration::from_secs(20);
 const LOCK_TIMEOUT: Duration = Duration::from_mins(3);
 
 fn target(container: &Container) -> Option<Target> {
-    Some((naming::without_replaced_suffix(&container.name).to_owned(), network_bindings::address(container)?))
+    Some((
+        naming::without_replaced_suffix(&container.name).to_owned(),
+        network_bindings::address(container)?,
+    ))
 }
 
 fn targets_of(containers: &[Container], machines: &[String]) -> BTreeSet<Target> {
-    containers.iter().filter(|container| machines.contains(&container.id)).filter_map(target).collect()
+    containers
+        .iter()
+        .filter(|container| machines.contains(&container.id))
+        .filter_map(target)
+        .collect()
 }
 
 /// Returns the machines that are targets of all these load balancers.
-pub(crate) async fn registered(docker: &Docker, load_balancers: &[String]) -> Result<BTreeMap<String, TargetHealth>> {
+pub(crate) async fn registered(
+    docker: &Docker,
+    load_balancers: &[String],
+) -> Result<BTreeMap<String, TargetHealth>> {
     if load_balancers.is_empty() {
         return Ok(BTreeMap::new());
     }
@@ -38,12 +49,25 @@ pub(crate) async fn registered(docker: &Docker, load_balancers: &[String]) -> Re
         let targets = load_balancer::targets(docker, name).await?;
         machines.retain(|machine| target(machine).is_some_and(|target| targets.contains(&target)));
     }
-    let health = |state| if state == State::Running { TargetHealth::Healthy } else { TargetHealth::Unhealthy };
-    Ok(machines.into_iter().map(|machine| (machine.id, health(machine.state))).collect())
+    let health = |state| {
+        if state == State::Running {
+            TargetHealth::Healthy
+        } else {
+            TargetHealth::Unhealthy
+        }
+    };
+    Ok(machines
+        .into_iter()
+        .map(|machine| (machine.id, health(machine.state)))
+        .collect())
 }
 
 /// Makes these machines the only targets of load balancers that belong to one cluster.
-pub(crate) async fn set_targets(docker: &Docker, load_balancers: &[String], machines: &[String]) -> Result<()> {
+pub(crate) async fn set_targets(
+    docker: &Docker,
+    load_balancers: &[String],
+    machines: &[String],
+) -> Result<()> {
     let targets = Vec::from_iter(targets_of(&docker.containers(FRESH).await?, machines));
     for name in load_balancers {
         load_balancer::set_targets(docker, name, &targets).await?;
@@ -60,7 +84,13 @@ pub(crate) async fn set_own_targets(
 ) -> Result<()> {
     let containers = docker.containers(FRESH).await?;
     for name in load_balancers {
-        update(docker, name, &targets_of(&containers, own), targets_of(&containers, machines)).await?;
+        update(
+            docker,
+            name,
+            &targets_of(&containers, own),
+            targets_of(&containers, machines),
+        )
+        .await?;
     }
     Ok(())
 }
@@ -70,20 +100,46 @@ pub(crate) async fn remove_cluster(docker: &Docker, anchor: &AnchorResource) -> 
     let ingress = naming::ingress(&anchor.scope);
     let prefix = format!("{}.", anchor.id);
     let targets = load_balancer::targets(docker, &ingress).await?;
-    let own: BTreeSet<Target> = targets.into_iter().filter(|(name, _)| name.starts_with(&prefix)).collect();
-    if own.is_empty() { Ok(()) } else { update(docker, &ingress, &own, BTreeSet::new()).await }
+    let own: BTreeSet<Target> = targets
+        .into_iter()
+        .filter(|(name, _)| name.starts_with(&prefix))
+        .collect();
+    if own.is_empty() {
+        Ok(())
+    } else {
+        update(docker, &ingress, &own, BTreeSet::new()).await
+    }
 }
 
-/// Replaces `own` with `targets`. Also removes deleted machines, because other containers get their addresses.
-async fn update(docker: &Docker, name: &str, own: &BTreeSet<Target>, mut targets: BTreeSet<Target>) -> Result<()> {
+/// Replaces `own` with `targets`. Also removes deleted machines, because other containers get their
+/// addresses.
+async fn update(
+    docker: &Docker,
+    name: &str,
+    own: &BTreeSet<Target>,
+    mut targets: BTreeSet<Target>,
+) -> Result<()> {
     let Some(container) = containers::find(docker, name).await? else {
-        return if targets.is_empty() { Ok(()) } else { Err(load_balancer::missing(name)) };
+        return if targets.is_empty() {
+            Ok(())
+        } else {
+            Err(load_balancer::missing(name))
+        };
     };
     lock(docker, &container).await?;
     let updated = async {
         let current = load_balancer::targets(docker, name).await?;
-        let existing: BTreeSet<Target> = docker.containers(FRESH).await?.iter().filter_map(target).collect();
-        targets.extend(current.into_iter().filter(|target| existing.contains(target) && !own.contains(target)));
+        let existing: BTreeSet<Target> = docker
+            .containers(FRESH)
+            .await?
+            .iter()
+            .filter_map(target)
+            .collect();
+        targets.extend(
+            current
+                .into_iter()
+                .filter(|target| existing.contains(target) && !own.contains(target)),
+        );
         load_balancer::set_targets(docker, name, &Vec::from_iter(targets)).await
     }
     .await;
@@ -94,19 +150,33 @@ async fn lock(docker: &Docker, load_balancer: &Container) -> Result<()> {
     let volume = naming::lock(&load_balancer.name);
     let mut labels = load_balancer.labels.clone();
     labels.retain(|key, _| [tags::ENVIRONMENT, tags::REGION].contains(&key.as_str()));
-    labels.insert(HOLDER.to_owned(), format!("{:032x}", rand::random::<u128>()));
+    labels.insert(
+        HOLDER.to_owned(),
+        format!("{:032x}", rand::random::<u128>()),
+    );
     let mut poll = Poll::new(LOCK_TIMEOUT, Duration::from_secs(1));
     // By our own clock, because the holder can be on another computer.
     let mut first_seen = BTreeMap::new();
     loop {
-        let holder = volumes::create(docker, &volume, &labels).await?.remove(HOLDER);
+        let holder = volumes::create(docker, &volume, &labels)
+            .await?
+            .remove(HOLDER);
         if holder.as_ref() == labels.get(HOLDER) {
             return Ok(());
         }
-        if first_seen.entry(holder).or_insert_with(Instant::now).elapsed() > LEASE {
+        if first_seen
+            .entry(holder)
+            .or_insert_with(Instant::now)
+            .elapsed()
+            > LEASE
+        {
             tracing::warn!(volume, "deleting the lock of an interrupted apply");
             volumes::delete(docker, &volume).await?;
         }
-        poll.pause_or_timeout(&format!("load balancer `{}`", load_balancer.name), "released by other applies").await?;
+        poll.pause_or_timeout(
+            &format!("load balancer `{}`", load_balancer.name),
+            "released by other applies",
+        )
+        .await?;
     }
 }

@@ -1,11 +1,14 @@
-//! Anchor resources: a secret without a value, with a [`Record`] in an annotation. Its labels are the user's tags.
+//! Anchor resources: a secret without a value, with a [`Record`] in an annotation. Its labels are
+//! the user's tags.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use async_trait::async_trait;
 use clouds::tags::{self, Tags};
-use clouds::{AnchorApi, AnchorResource, AnchorTag, Error, OwnershipId, ResourceKind, Result, Scope};
+use clouds::{
+    AnchorApi, AnchorResource, AnchorTag, Error, OwnershipId, ResourceKind, Result, Scope,
+};
 use google_cloud_compute_v1::model::{Network, Subnetwork};
 use ipnet::Ipv4Net;
 use serde::{Deserialize, Serialize};
@@ -80,8 +83,17 @@ pub(crate) struct GroupLimits {
 }
 
 impl Record {
-    pub(crate) fn new(cloud: &Gcp, id: &str, scope: &Scope, name: &str, owner: &OwnershipId) -> Self {
-        let own = [(tags::OWNERSHIP_ID, owner.0.as_str()), (tags::COMPLETION, tags::UNFINISHED)];
+    pub(crate) fn new(
+        cloud: &Gcp,
+        id: &str,
+        scope: &Scope,
+        name: &str,
+        owner: &OwnershipId,
+    ) -> Self {
+        let own = [
+            (tags::OWNERSHIP_ID, owner.0.as_str()),
+            (tags::COMPLETION, tags::UNFINISHED),
+        ];
         Self {
             id: id.to_owned(),
             name: name.to_owned(),
@@ -89,24 +101,38 @@ impl Record {
             region: scope.region.clone(),
             provider_region: cloud.region().to_owned(),
             nonce: format!("{:016x}", rand::random::<u64>()),
-            tags: own.map(|(key, value)| (key.to_owned(), value.to_owned())).into(),
+            tags: own
+                .map(|(key, value)| (key.to_owned(), value.to_owned()))
+                .into(),
             ..Self::default()
         }
     }
 
     pub(crate) fn scope(&self) -> Scope {
-        Scope { environment: self.environment.clone(), region: self.region.clone() }
+        Scope {
+            environment: self.environment.clone(),
+            region: self.region.clone(),
+        }
     }
 
-    /// Notes the kind of the load balancer. A public one has the CIDR blocks of its ports in its policies.
+    /// Notes the kind of the load balancer. A public one has the CIDR blocks of its ports in its
+    /// policies.
     pub(crate) fn set_access(&mut self, public: bool, ports: [u16; 2], cidrs: [&[Ipv4Net]; 2]) {
         self.public = public;
-        self.internal_cidrs = ports.into_iter().zip(cidrs.map(<[_]>::to_vec)).filter(|_| !public).collect();
-        self.internal_cidrs.values_mut().for_each(|cidrs| cidrs.sort());
+        self.internal_cidrs = ports
+            .into_iter()
+            .zip(cidrs.map(<[_]>::to_vec))
+            .filter(|_| !public)
+            .collect();
+        self.internal_cidrs
+            .values_mut()
+            .for_each(|cidrs| cidrs.sort());
     }
 
     fn is_finished(&self) -> bool {
-        self.tags.get(tags::COMPLETION).is_some_and(|value| value == tags::FINISHED)
+        self.tags
+            .get(tags::COMPLETION)
+            .is_some_and(|value| value == tags::FINISHED)
     }
 }
 
@@ -116,11 +142,17 @@ impl NetworkRecord {
     }
 
     pub(crate) fn subnet_path(&self, cloud: &Gcp) -> String {
-        cloud.compute.path::<Subnetwork>(&Location::Region, &self.name)
+        cloud
+            .compute
+            .path::<Subnetwork>(&Location::Region, &self.name)
     }
 
     fn half(&self, index: usize) -> Ipv4Net {
-        self.cidr.subnets(self.cidr.prefix_len() + 1).ok().and_then(|mut halves| halves.nth(index)).unwrap_or(self.cidr)
+        self.cidr
+            .subnets(self.cidr.prefix_len() + 1)
+            .ok()
+            .and_then(|mut halves| halves.nth(index))
+            .unwrap_or(self.cidr)
     }
 
     /// Returns the CIDR block of the subnet for nodes, which spans all zones.
@@ -128,9 +160,14 @@ impl NetworkRecord {
         self.half(0)
     }
 
-    /// Returns the CIDR block from which internal load balancers connect. Google recommends a `/23`.
+    /// Returns the CIDR block from which internal load balancers connect. Google recommends a
+    /// `/23`.
     pub(crate) fn proxy_cidr(&self) -> Ipv4Net {
-        self.half(1).subnets(23).ok().and_then(|mut blocks| blocks.next()).unwrap_or(self.half(1))
+        self.half(1)
+            .subnets(23)
+            .ok()
+            .and_then(|mut blocks| blocks.next())
+            .unwrap_or(self.half(1))
     }
 }
 
@@ -142,7 +179,11 @@ pub(crate) struct Anchor {
 }
 
 fn secret_id(kind: ResourceKind, id: &str) -> String {
-    format!("inferadb-{}-{}", tags::kind_name(kind), id.replace('.', "_"))
+    format!(
+        "inferadb-{}-{}",
+        tags::kind_name(kind),
+        id.replace('.', "_")
+    )
 }
 
 /// Returns the description of all objects that belong to an anchor.
@@ -153,10 +194,18 @@ pub(crate) fn owner(kind: ResourceKind, id: &str) -> String {
 impl Anchor {
     /// A damaged record is an error, because the resource would otherwise count as deleted.
     fn parse(kind: ResourceKind, secret: &Secret) -> Result<Option<Self>> {
-        let json = secret.annotations.get(ANNOTATION).filter(|_| secret.id().starts_with(&secret_id(kind, "")));
+        let json = secret
+            .annotations
+            .get(ANNOTATION)
+            .filter(|_| secret.id().starts_with(&secret_id(kind, "")));
         let Some(json) = json else { return Ok(None) };
-        let record: Record = serde_json::from_str(json).map_err(|error| unreadable(&format!("`{}`", secret.id()), &error))?;
-        Ok((secret.id() == secret_id(kind, &record.id)).then(|| Self { kind, record, labels: secret.labels.clone() }))
+        let record: Record = serde_json::from_str(json)
+            .map_err(|error| unreadable(&format!("`{}`", secret.id()), &error))?;
+        Ok((secret.id() == secret_id(kind, &record.id)).then(|| Self {
+            kind,
+            record,
+            labels: secret.labels.clone(),
+        }))
     }
 
     pub(crate) fn owner(&self) -> String {
@@ -170,23 +219,46 @@ impl Anchor {
             id: record.id.clone(),
             scope: record.scope(),
             name: record.name.clone(),
-            ownership_id: record.tags.get(tags::OWNERSHIP_ID).cloned().map(OwnershipId),
+            ownership_id: record
+                .tags
+                .get(tags::OWNERSHIP_ID)
+                .cloned()
+                .map(OwnershipId),
             finished: record.is_finished(),
             network_id: (self.kind != ResourceKind::Backup).then(|| record.network.path(cloud)),
             cidr: (self.kind == ResourceKind::Region).then_some(record.network.cidr),
-            tags: self.labels.clone().into_iter().chain(record.tags.clone()).collect(),
+            tags: self
+                .labels
+                .clone()
+                .into_iter()
+                .chain(record.tags.clone())
+                .collect(),
         }
     }
 
     pub(crate) fn owned_by(self, cloud: &Gcp, owner: &OwnershipId) -> Result<Self> {
         let resource = self.resource(cloud);
-        if resource.is_owned_by(&owner.0) { Ok(self) } else { Err(resource.ownership_mismatch()) }
+        if resource.is_owned_by(&owner.0) {
+            Ok(self)
+        } else {
+            Err(resource.ownership_mismatch())
+        }
     }
 
     /// Changes the anchor. Fails if another apply has adopted it since it was read.
-    pub(crate) async fn update(&self, cloud: &Gcp, change: &(dyn Fn(&mut Self) + Sync)) -> Result<Self> {
+    pub(crate) async fn update(
+        &self,
+        cloud: &Gcp,
+        change: &(dyn Fn(&mut Self) + Sync),
+    ) -> Result<Self> {
         let id = &secret_id(self.kind, &self.record.id);
-        let owner = &OwnershipId(self.record.tags.get(tags::OWNERSHIP_ID).cloned().unwrap_or_default());
+        let owner = &OwnershipId(
+            self.record
+                .tags
+                .get(tags::OWNERSHIP_ID)
+                .cloned()
+                .unwrap_or_default(),
+        );
         let attempt = || async {
             let secret = cloud.secrets.get(id).await?.ok_or_else(|| deleted(id))?;
             let current = Self::parse(self.kind, &secret)?.ok_or_else(|| deleted(id))?;
@@ -196,7 +268,10 @@ impl Anchor {
             annotations.insert(ANNOTATION.to_owned(), json!(changed.record).to_string());
             if (&changed.labels, &annotations) != (&secret.labels, &secret.annotations) {
                 current.owned_by(cloud, owner)?;
-                cloud.secrets.update(&secret, &changed.labels, &annotations).await?;
+                cloud
+                    .secrets
+                    .update(&secret, &changed.labels, &annotations)
+                    .await?;
             }
             Ok(changed)
         };
@@ -204,57 +279,122 @@ impl Anchor {
     }
 
     pub(crate) async fn delete(&self, cloud: &Gcp) -> Result<()> {
-        cloud.secrets.delete(&secret_id(self.kind, &self.record.id)).await
+        cloud
+            .secrets
+            .delete(&secret_id(self.kind, &self.record.id))
+            .await
     }
 
-    /// Returns whether the resource exists. The anchor of a backup store is created before its bucket, and deleted after it.
+    /// Returns whether the resource exists. The anchor of a backup store is created before its
+    /// bucket, and deleted after it.
     pub(crate) async fn is_live(&self, cloud: &Gcp) -> Result<bool> {
-        Ok(self.kind != ResourceKind::Backup || StorageBucket::new(cloud, &self.record.id).find(cloud).await?.is_some())
+        Ok(self.kind != ResourceKind::Backup
+            || StorageBucket::new(cloud, &self.record.id)
+                .find(cloud)
+                .await?
+                .is_some())
     }
 }
 
-pub(crate) async fn list(cloud: &Gcp, kind: ResourceKind, max_age: Duration) -> Result<Vec<Anchor>> {
+pub(crate) async fn list(
+    cloud: &Gcp,
+    kind: ResourceKind,
+    max_age: Duration,
+) -> Result<Vec<Anchor>> {
     let mut anchors = Vec::new();
     for secret in cloud.secrets.list(max_age).await?.iter() {
-        anchors.extend(Anchor::parse(kind, secret)?.filter(|anchor| anchor.record.provider_region == cloud.region()));
+        anchors.extend(
+            Anchor::parse(kind, secret)?
+                .filter(|anchor| anchor.record.provider_region == cloud.region()),
+        );
     }
     Ok(anchors)
 }
 
 pub(crate) async fn cached(cloud: &Gcp, kind: ResourceKind, id: &str) -> Result<Option<Anchor>> {
-    Ok(list(cloud, kind, CACHED).await?.into_iter().find(|anchor| anchor.record.id == id))
+    Ok(list(cloud, kind, CACHED)
+        .await?
+        .into_iter()
+        .find(|anchor| anchor.record.id == id))
 }
 
 pub(crate) async fn current(cloud: &Gcp, kind: ResourceKind, id: &str) -> Result<Option<Anchor>> {
-    cloud.secrets.get(&secret_id(kind, id)).await?.map_or(Ok(None), |secret| Anchor::parse(kind, &secret))
+    cloud
+        .secrets
+        .get(&secret_id(kind, id))
+        .await?
+        .map_or(Ok(None), |secret| Anchor::parse(kind, &secret))
 }
 
 pub(crate) async fn require(cloud: &Gcp, kind: ResourceKind, id: &str) -> Result<Anchor> {
-    current(cloud, kind, id).await?.ok_or_else(|| deleted(&secret_id(kind, id)))
+    current(cloud, kind, id)
+        .await?
+        .ok_or_else(|| deleted(&secret_id(kind, id)))
 }
 
 /// Returns the current anchor. Fails if it has another owner.
-pub(crate) async fn owned(cloud: &Gcp, kind: ResourceKind, id: &str, owner: &OwnershipId) -> Result<Option<Anchor>> {
-    current(cloud, kind, id).await?.map(|anchor| anchor.owned_by(cloud, owner)).transpose()
+pub(crate) async fn owned(
+    cloud: &Gcp,
+    kind: ResourceKind,
+    id: &str,
+    owner: &OwnershipId,
+) -> Result<Option<Anchor>> {
+    current(cloud, kind, id)
+        .await?
+        .map(|anchor| anchor.owned_by(cloud, owner))
+        .transpose()
 }
 
 /// Fails if something else in the project has this ID.
-pub(crate) async fn check_id(cloud: &Gcp, kind: ResourceKind, id: &str, scope: &Scope, name: &str) -> Result<()> {
-    let Some(secret) = cloud.secrets.get(&secret_id(kind, id)).await? else { return Ok(()) };
+pub(crate) async fn check_id(
+    cloud: &Gcp,
+    kind: ResourceKind,
+    id: &str,
+    scope: &Scope,
+    name: &str,
+) -> Result<()> {
+    let Some(secret) = cloud.secrets.get(&secret_id(kind, id)).await? else {
+        return Ok(());
+    };
     let message = match Anchor::parse(kind, &secret)?.map(|anchor| anchor.record) {
-        Some(other) if other.scope() == *scope && other.name == name && other.provider_region == cloud.region() => return Ok(()),
-        Some(Record { name, region, provider_region, .. }) => {
-            format!("`{name}` of region `{region}` in `{provider_region}` has the same ID. Choose another `name`")
+        Some(other)
+            if other.scope() == *scope
+                && other.name == name
+                && other.provider_region == cloud.region() =>
+        {
+            return Ok(());
+        }
+        Some(Record {
+            name,
+            region,
+            provider_region,
+            ..
+        }) => {
+            format!(
+                "`{name}` of region `{region}` in `{provider_region}` has the same ID. Choose \
+                 another `name`"
+            )
         }
         None => "delete it, or choose another `name`".to_owned(),
     };
-    Err(Error::NotOwned { object: format!("secret `{}`", secret.id()), message })
+    Err(Error::NotOwned {
+        object: format!("secret `{}`", secret.id()),
+        message,
+    })
 }
 
 /// Creates an anchor, unless it exists.
-pub(crate) async fn create(cloud: &Gcp, kind: ResourceKind, record: &Record, labels: &Tags) -> Result<()> {
+pub(crate) async fn create(
+    cloud: &Gcp,
+    kind: ResourceKind,
+    record: &Record,
+    labels: &Tags,
+) -> Result<()> {
     let annotations = Tags::from([(ANNOTATION.to_owned(), json!(record).to_string())]);
-    cloud.secrets.create(&secret_id(kind, &record.id), labels, &annotations).await?;
+    cloud
+        .secrets
+        .create(&secret_id(kind, &record.id), labels, &annotations)
+        .await?;
     check_id(cloud, kind, &record.id, &record.scope(), &record.name).await
 }
 
@@ -271,7 +411,9 @@ impl AnchorApi for Gcp {
     }
 
     async fn anchor(&self, kind: ResourceKind, id: &str) -> Result<Option<AnchorResource>> {
-        let Some(anchor) = cached(self, kind, id).await? else { return Ok(None) };
+        let Some(anchor) = cached(self, kind, id).await? else {
+            return Ok(None);
+        };
         Ok(anchor.is_live(self).await?.then(|| anchor.resource(self)))
     }
 
@@ -287,8 +429,14 @@ impl AnchorApi for Gcp {
                 AnchorTag::Note { key, value } => (*key, value.as_deref()),
             };
             record.tags.remove(key);
-            record.tags.extend(value.map(|value| (key.to_owned(), value.to_owned())));
+            record
+                .tags
+                .extend(value.map(|value| (key.to_owned(), value.to_owned())));
         };
-        require(self, anchor.kind, &anchor.id).await?.update(self, &change).await.map(drop)
+        require(self, anchor.kind, &anchor.id)
+            .await?
+            .update(self, &change)
+            .await
+            .map(drop)
     }
 }

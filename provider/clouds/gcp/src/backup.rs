@@ -13,7 +13,8 @@ use crate::failure::deleted;
 use crate::rest::items;
 use crate::storage::StorageBucket;
 
-/// Lifecycle rules have no IDs, so those of these forms count as the provider's. Other rules stay as they are.
+/// Lifecycle rules have no IDs, so those of these forms count as the provider's. Other rules stay
+/// as they are.
 #[derive(Clone, Copy)]
 enum Rule {
     Noncurrent,
@@ -25,18 +26,36 @@ enum Rule {
 impl Rule {
     fn json(self, days: u32) -> Value {
         let (action, condition) = match self {
-            Self::Noncurrent => (json!({ "type": "Delete" }), json!({ "daysSinceNoncurrentTime": days })),
-            Self::AbortIncomplete => (json!({ "type": "AbortIncompleteMultipartUpload" }), json!({ "age": days })),
-            Self::Archive => (json!({ "type": "SetStorageClass", "storageClass": ARCHIVE_CLASS }), json!({ "age": days })),
-            // Without `isLive`, it would also delete old versions before `noncurrent_days` have passed.
-            Self::Retention => (json!({ "type": "Delete" }), json!({ "age": days, "isLive": true })),
+            Self::Noncurrent => (
+                json!({ "type": "Delete" }),
+                json!({ "daysSinceNoncurrentTime": days }),
+            ),
+            Self::AbortIncomplete => (
+                json!({ "type": "AbortIncompleteMultipartUpload" }),
+                json!({ "age": days }),
+            ),
+            Self::Archive => (
+                json!({ "type": "SetStorageClass", "storageClass": ARCHIVE_CLASS }),
+                json!({ "age": days }),
+            ),
+            // Without `isLive`, it would also delete old versions before `noncurrent_days` have
+            // passed.
+            Self::Retention => (
+                json!({ "type": "Delete" }),
+                json!({ "age": days, "isLive": true }),
+            ),
         };
         json!({ "action": action, "condition": condition })
     }
 
     /// The inverse of [`Rule::json`].
     fn days(self, rule: &Value) -> Option<u32> {
-        let days = rule["condition"].as_object()?.values().find_map(Value::as_u64)?.try_into().ok()?;
+        let days = rule["condition"]
+            .as_object()?
+            .values()
+            .find_map(Value::as_u64)?
+            .try_into()
+            .ok()?;
         (self.json(days) == *rule).then_some(days)
     }
 }
@@ -51,7 +70,10 @@ fn settings(spec: &BackupSpec, current: &Value) -> Value {
     ];
     let mut rules = items(&current["lifecycle"]["rule"]).to_vec();
     rules.retain(|rule| own.iter().all(|(form, _)| form.days(rule).is_none()));
-    rules.extend(own.iter().filter_map(|(form, days)| days.map(|days| form.json(days))));
+    rules.extend(
+        own.iter()
+            .filter_map(|(form, days)| days.map(|days| form.json(days))),
+    );
     json!({
         "versioning": { "enabled": true },
         "iamConfiguration": StorageBucket::private_access(),
@@ -61,7 +83,12 @@ fn settings(spec: &BackupSpec, current: &Value) -> Value {
 }
 
 fn describe(cloud: &Gcp, anchor: &Anchor, bucket: &Value) -> BackupState {
-    let days = |form: Rule| items(&bucket["lifecycle"]["rule"]).iter().filter_map(|rule| form.days(rule)).min();
+    let days = |form: Rule| {
+        items(&bucket["lifecycle"]["rule"])
+            .iter()
+            .filter_map(|rule| form.days(rule))
+            .min()
+    };
     BackupState {
         bucket: anchor.record.id.clone(),
         host: cloud.storage.url.authority().to_owned(),
@@ -77,10 +104,21 @@ fn describe(cloud: &Gcp, anchor: &Anchor, bucket: &Value) -> BackupState {
     }
 }
 
-/// Creates the anchor first. Otherwise, the bucket of a killed apply would look like one of the user.
-async fn create(cloud: &Gcp, bucket: &StorageBucket, spec: &BackupSpec, owner: &OwnershipId) -> Result<()> {
-    match (anchors::current(cloud, Backup, &spec.name).await?, bucket.find(cloud).await?) {
-        (Some(_), Some(_)) => return anchors::check_id(cloud, Backup, &spec.name, &spec.scope, &spec.name).await,
+/// Creates the anchor first. Otherwise, the bucket of a killed apply would look like one of the
+/// user.
+async fn create(
+    cloud: &Gcp,
+    bucket: &StorageBucket,
+    spec: &BackupSpec,
+    owner: &OwnershipId,
+) -> Result<()> {
+    match (
+        anchors::current(cloud, Backup, &spec.name).await?,
+        bucket.find(cloud).await?,
+    ) {
+        (Some(_), Some(_)) => {
+            return anchors::check_id(cloud, Backup, &spec.name, &spec.scope, &spec.name).await;
+        }
         (None, Some(_)) => {
             return Err(Error::NotOwned {
                 object: format!("bucket `{}`", spec.name),
@@ -90,42 +128,86 @@ async fn create(cloud: &Gcp, bucket: &StorageBucket, spec: &BackupSpec, owner: &
         (Some(leftover), None) => leftover.delete(cloud).await?,
         (None, None) => {}
     }
-    anchors::create(cloud, Backup, &Record::new(cloud, &spec.name, &spec.scope, &spec.name, owner), &spec.tags).await?;
+    anchors::create(
+        cloud,
+        Backup,
+        &Record::new(cloud, &spec.name, &spec.scope, &spec.name, owner),
+        &spec.tags,
+    )
+    .await?;
     let created = bucket.create(cloud, settings(spec, &Value::Null)).await;
     if matches!(created, Err(Error::NotOwned { .. } | Error::Denied { .. })) {
-        anchors::require(cloud, Backup, &spec.name).await?.delete(cloud).await?;
+        anchors::require(cloud, Backup, &spec.name)
+            .await?
+            .delete(cloud)
+            .await?;
     }
     created
 }
 
 #[async_trait]
 impl BackupApi for Gcp {
-    async fn apply_backup(&self, spec: &BackupSpec, cx: &ApplyContext<'_, BackupState>) -> Result<BackupState> {
+    async fn apply_backup(
+        &self,
+        spec: &BackupSpec,
+        cx: &ApplyContext<'_, BackupState>,
+    ) -> Result<BackupState> {
         let bucket = StorageBucket::new(self, &spec.name);
         if cx.anchor.is_none() {
             create(self, &bucket, spec, cx.ownership_id).await?;
         }
-        let anchor = anchors::require(self, Backup, &spec.name).await?.owned_by(self, cx.ownership_id)?;
-        let mut current = bucket.find(self).await?.ok_or_else(|| deleted(&spec.name))?;
+        let anchor = anchors::require(self, Backup, &spec.name)
+            .await?
+            .owned_by(self, cx.ownership_id)?;
+        let mut current = bucket
+            .find(self)
+            .await?
+            .ok_or_else(|| deleted(&spec.name))?;
         let state = describe(self, &anchor, &current);
         let mut desired = settings(spec, &current);
         cx.observer.observe(&state);
         if state != describe(self, &anchor, &desired) || anchor.labels != spec.tags {
-            for key in anchor.labels.keys().filter(|key| !spec.tags.contains_key(*key)) {
+            for key in anchor
+                .labels
+                .keys()
+                .filter(|key| !spec.tags.contains_key(*key))
+            {
                 desired["labels"][key] = Value::Null;
             }
-            current = bucket.request("storage.buckets.update", Method::PATCH).json(&desired).send().await?;
+            current = bucket
+                .request("storage.buckets.update", Method::PATCH)
+                .json(&desired)
+                .send()
+                .await?;
         }
-        Ok(describe(self, &anchor.update(self, &|anchor| anchor.labels.clone_from(&spec.tags)).await?, &current))
+        Ok(describe(
+            self,
+            &anchor
+                .update(self, &|anchor| anchor.labels.clone_from(&spec.tags))
+                .await?,
+            &current,
+        ))
     }
 
     async fn read_backup(&self, anchor_id: &str) -> Result<Option<BackupState>> {
-        let Some(anchor) = anchors::cached(self, Backup, anchor_id).await? else { return Ok(None) };
-        Ok(StorageBucket::new(self, anchor_id).find(self).await?.map(|bucket| describe(self, &anchor, &bucket)))
+        let Some(anchor) = anchors::cached(self, Backup, anchor_id).await? else {
+            return Ok(None);
+        };
+        Ok(StorageBucket::new(self, anchor_id)
+            .find(self)
+            .await?
+            .map(|bucket| describe(self, &anchor, &bucket)))
     }
 
-    async fn delete_backup(&self, anchor_id: &str, ownership_id: &OwnershipId, force: bool) -> Result<()> {
-        let Some(anchor) = anchors::owned(self, Backup, anchor_id, ownership_id).await? else { return Ok(()) };
+    async fn delete_backup(
+        &self,
+        anchor_id: &str,
+        ownership_id: &OwnershipId,
+        force: bool,
+    ) -> Result<()> {
+        let Some(anchor) = anchors::owned(self, Backup, anchor_id, ownership_id).await? else {
+            return Ok(());
+        };
         if anchor.is_live(self).await? {
             StorageBucket::new(self, anchor_id).destroy(force).await?;
         }

@@ -34,36 +34,84 @@ pub(crate) struct Gcp {
 
 impl Gcp {
     pub(crate) fn new(region: &str, settings: &GcpSettings) -> Result<Self> {
-        // Google's crates build their own HTTP clients, which panic without a default. It may be installed already.
+        // Google's crates build their own HTTP clients, which panic without a default. It may be
+        // installed already.
         let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
-        let cloud_region = CloudRegion { provider_type: ProviderType::Gcp, provider_region: region.to_owned() };
-        let variables = ["GOOGLE_PROJECT", "GOOGLE_CLOUD_PROJECT", "GCLOUD_PROJECT", "CLOUDSDK_CORE_PROJECT"];
+        let cloud_region = CloudRegion {
+            provider_type: ProviderType::Gcp,
+            provider_region: region.to_owned(),
+        };
+        let variables = [
+            "GOOGLE_PROJECT",
+            "GOOGLE_CLOUD_PROJECT",
+            "GCLOUD_PROJECT",
+            "CLOUDSDK_CORE_PROJECT",
+        ];
         let project = settings.project.clone().or_else(|| variable(&variables));
-        let project = project.filter(|id| (cloud_region.descriptor().account_id_format.is_valid)(id)).ok_or_else(|| {
-            let message = "set it or `GOOGLE_PROJECT` to the ID of a project, such as `my-project-123`".to_owned();
-            Error::Settings { setting: "project", message }
-        })?;
-        let credentials = credentials::with_quota_project(credentials::find(settings)?, settings, &project)?;
+        let project = project
+            .filter(|id| (cloud_region.descriptor().account_id_format.is_valid)(id))
+            .ok_or_else(|| {
+                let message =
+                    "set it or `GOOGLE_PROJECT` to the ID of a project, such as `my-project-123`"
+                        .to_owned();
+                Error::Settings {
+                    setting: "project",
+                    message,
+                }
+            })?;
+        let credentials =
+            credentials::with_quota_project(credentials::find(settings)?, settings, &project)?;
         let http = reqwest::Client::builder()
-            .user_agent(concat!("terraform-provider-inferadb/", env!("CARGO_PKG_VERSION")))
+            .user_agent(concat!(
+                "terraform-provider-inferadb/",
+                env!("CARGO_PKG_VERSION")
+            ))
             .connect_timeout(Duration::from_secs(10))
             .read_timeout(Duration::from_mins(5))
             .redirect(reqwest::redirect::Policy::none())
             .build()
-            .map_err(|error| Error::Unreachable { endpoint: "Google Cloud".to_owned(), message: causes(&error) })?;
+            .map_err(|error| Error::Unreachable {
+                endpoint: "Google Cloud".to_owned(),
+                message: causes(&error),
+            })?;
         let rest = |setting, value: &Option<String>, default| {
-            endpoint(setting, value.as_deref(), default).map(|url| Rest::new(http.clone(), credentials.clone(), url))
+            endpoint(setting, value.as_deref(), default)
+                .map(|url| Rest::new(http.clone(), credentials.clone(), url))
         };
         let compute = settings.compute_custom_endpoint.as_deref();
-        let compute = endpoint("compute_custom_endpoint", compute, "compute.googleapis.com/compute")?;
-        let secrets =
-            rest("secret_manager_custom_endpoint", &settings.secret_manager_custom_endpoint, "secretmanager.googleapis.com")?;
+        let compute = endpoint(
+            "compute_custom_endpoint",
+            compute,
+            "compute.googleapis.com/compute",
+        )?;
+        let secrets = rest(
+            "secret_manager_custom_endpoint",
+            &settings.secret_manager_custom_endpoint,
+            "secretmanager.googleapis.com",
+        )?;
         Ok(Self {
-            compute: Compute::new(&project, region, compute.origin().ascii_serialization(), credentials.clone()),
+            compute: Compute::new(
+                &project,
+                region,
+                compute.origin().ascii_serialization(),
+                credentials.clone(),
+            ),
             secrets: Secrets::new(secrets, &project, region),
-            storage: rest("storage_custom_endpoint", &settings.storage_custom_endpoint, "storage.googleapis.com/storage")?,
-            dns: rest("dns_custom_endpoint", &settings.dns_custom_endpoint, "dns.googleapis.com/dns")?,
-            iam: rest("iam_beta_custom_endpoint", &settings.iam_beta_custom_endpoint, "iam.googleapis.com")?,
+            storage: rest(
+                "storage_custom_endpoint",
+                &settings.storage_custom_endpoint,
+                "storage.googleapis.com/storage",
+            )?,
+            dns: rest(
+                "dns_custom_endpoint",
+                &settings.dns_custom_endpoint,
+                "dns.googleapis.com/dns",
+            )?,
+            iam: rest(
+                "iam_beta_custom_endpoint",
+                &settings.iam_beta_custom_endpoint,
+                "iam.googleapis.com",
+            )?,
             resource_manager: rest(
                 "resource_manager_custom_endpoint",
                 &settings.resource_manager_custom_endpoint,
@@ -88,7 +136,11 @@ impl Gcp {
     pub(crate) async fn project_number(&self) -> Result<&str> {
         let read = || async {
             let path = format!("projects/{}", self.project());
-            let project = self.resource_manager.request("resourcemanager.projects.get", Method::GET, &path).send().await?;
+            let project = self
+                .resource_manager
+                .request("resourcemanager.projects.get", Method::GET, &path)
+                .send()
+                .await?;
             Ok::<_, Error>(text(&project["projectNumber"]))
         };
         Ok(self.project_number.get_or_try_init(read).await?)
@@ -97,8 +149,13 @@ impl Gcp {
 
 fn endpoint(setting: &'static str, value: Option<&str>, default: &str) -> Result<Url> {
     let default = format!("https://{default}/v1/");
-    let value = value.map(str::to_owned).or_else(|| variable(&[&format!("GOOGLE_{}", setting.to_uppercase())]));
+    let value = value
+        .map(str::to_owned)
+        .or_else(|| variable(&[&format!("GOOGLE_{}", setting.to_uppercase())]));
     let url = Url::parse(value.as_ref().unwrap_or(&default)).ok();
     url.filter(|url| ["http", "https"].contains(&url.scheme()) && url.path().ends_with("/v1/"))
-        .ok_or_else(|| Error::Settings { setting, message: format!("it must be a URL such as `{default}`") })
+        .ok_or_else(|| Error::Settings {
+            setting,
+            message: format!("it must be a URL such as `{default}`"),
+        })
 }

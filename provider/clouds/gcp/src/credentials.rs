@@ -5,8 +5,8 @@ use std::fmt::Display;
 use clouds::gcp::GcpSettings;
 use clouds::{Error, Result};
 use google_cloud_auth::credentials::{
-    Builder, CacheableResource, Credentials, CredentialsProvider, EntityTag, external_account, external_account_authorized_user,
-    impersonated, service_account, user_account,
+    Builder, CacheableResource, Credentials, CredentialsProvider, EntityTag, external_account,
+    external_account_authorized_user, impersonated, service_account, user_account,
 };
 use google_cloud_auth::errors::CredentialsError;
 use http::header::AUTHORIZATION;
@@ -18,7 +18,9 @@ use crate::failure::missing_credentials;
 
 /// Returns the first of these environment variables that is not empty.
 pub(crate) fn variable(names: &[&str]) -> Option<String> {
-    names.iter().find_map(|name| std::env::var(name).ok().filter(|value| !value.is_empty()))
+    names
+        .iter()
+        .find_map(|name| std::env::var(name).ok().filter(|value| !value.is_empty()))
 }
 
 pub(crate) fn find(settings: &GcpSettings) -> Result<Credentials> {
@@ -26,54 +28,109 @@ pub(crate) fn find(settings: &GcpSettings) -> Result<Credentials> {
     let (token, key) = match (&settings.access_token, &settings.credentials) {
         (None, None) => (
             variable(&["GOOGLE_OAUTH_ACCESS_TOKEN"]).map(Zeroizing::new),
-            variable(&["GOOGLE_CREDENTIALS", "GOOGLE_CLOUD_KEYFILE_JSON", "GCLOUD_KEYFILE_JSON"]).map(Zeroizing::new),
+            variable(&[
+                "GOOGLE_CREDENTIALS",
+                "GOOGLE_CLOUD_KEYFILE_JSON",
+                "GCLOUD_KEYFILE_JSON",
+            ])
+            .map(Zeroizing::new),
         ),
         (token, key) => (token.clone(), key.clone()),
     };
     let source = match (token, key) {
         (Some(token), _) => AccessToken::new(&token)?.into(),
         (None, Some(key)) => from_key(&key)?,
-        (None, None) => Builder::default().build().map_err(|error| missing_credentials(&error.to_string()))?,
+        (None, None) => Builder::default()
+            .build()
+            .map_err(|error| missing_credentials(&error.to_string()))?,
     };
-    let account = settings.impersonate_service_account.clone().or_else(|| variable(&["GOOGLE_IMPERSONATE_SERVICE_ACCOUNT"]));
-    let Some(account) = account else { return Ok(source) };
-    let builder = impersonated::Builder::from_source_credentials(source).with_target_principal(account);
-    builder.build().map_err(|error| invalid("impersonate_service_account", error))
+    let account = settings
+        .impersonate_service_account
+        .clone()
+        .or_else(|| variable(&["GOOGLE_IMPERSONATE_SERVICE_ACCOUNT"]));
+    let Some(account) = account else {
+        return Ok(source);
+    };
+    let builder =
+        impersonated::Builder::from_source_credentials(source).with_target_principal(account);
+    builder
+        .build()
+        .map_err(|error| invalid("impersonate_service_account", error))
 }
 
-/// Applies `user_project_override`. Without it, `billing_project` has no effect, as in `hashicorp/google`.
-pub(crate) fn with_quota_project(source: Credentials, settings: &GcpSettings, project: &str) -> Result<Credentials> {
-    let from_variable = || match variable(&["USER_PROJECT_OVERRIDE"]).unwrap_or_default().to_lowercase().as_str() {
+/// Applies `user_project_override`. Without it, `billing_project` has no effect, as in
+/// `hashicorp/google`.
+pub(crate) fn with_quota_project(
+    source: Credentials,
+    settings: &GcpSettings,
+    project: &str,
+) -> Result<Credentials> {
+    let from_variable = || match variable(&["USER_PROJECT_OVERRIDE"])
+        .unwrap_or_default()
+        .to_lowercase()
+        .as_str()
+    {
         "1" | "t" | "true" => Ok(true),
         "" | "0" | "f" | "false" => Ok(false),
-        _ => Err(invalid("user_project_override", "set `USER_PROJECT_OVERRIDE` to `true` or `false`")),
+        _ => Err(invalid(
+            "user_project_override",
+            "set `USER_PROJECT_OVERRIDE` to `true` or `false`",
+        )),
     };
-    if !settings.user_project_override.map_or_else(from_variable, Ok)? {
+    if !settings
+        .user_project_override
+        .map_or_else(from_variable, Ok)?
+    {
         return Ok(source);
     }
-    let billing = settings.billing_project.clone().or_else(|| variable(&["GOOGLE_BILLING_PROJECT"]));
+    let billing = settings
+        .billing_project
+        .clone()
+        .or_else(|| variable(&["GOOGLE_BILLING_PROJECT"]));
     let project = HeaderValue::from_str(billing.as_deref().unwrap_or(project))
         .map_err(|_| invalid("billing_project", "it must be the ID of a project"))?;
     Ok(QuotaProject { source, project }.into())
 }
 
 fn invalid(setting: &'static str, message: impl Display) -> Error {
-    Error::Settings { setting, message: message.to_string() }
+    Error::Settings {
+        setting,
+        message: message.to_string(),
+    }
 }
 
 /// `key` is JSON, or the path of a file with it. No message quotes it.
 fn from_key(key: &str) -> Result<Credentials> {
-    let path = key.strip_prefix("~/").zip(std::env::home_dir()).map_or_else(|| key.into(), |(path, home)| home.join(path));
-    let file = if key.contains('{') { None } else { std::fs::read_to_string(path).ok().map(Zeroizing::new) };
-    let json: Value = serde_json::from_str(file.as_deref().map_or(key, String::as_str))
-        .map_err(|_| invalid("credentials", "it must be JSON, or the path of a readable file with JSON"))?;
+    let path = key
+        .strip_prefix("~/")
+        .zip(std::env::home_dir())
+        .map_or_else(|| key.into(), |(path, home)| home.join(path));
+    let file = if key.contains('{') {
+        None
+    } else {
+        std::fs::read_to_string(path).ok().map(Zeroizing::new)
+    };
+    let json: Value =
+        serde_json::from_str(file.as_deref().map_or(key, String::as_str)).map_err(|_| {
+            invalid(
+                "credentials",
+                "it must be JSON, or the path of a readable file with JSON",
+            )
+        })?;
     let credentials = match json["type"].as_str() {
         Some("service_account") => service_account::Builder::new(json).build(),
         Some("authorized_user") => user_account::Builder::new(json).build(),
         Some("external_account") => external_account::Builder::new(json).build(),
-        Some("external_account_authorized_user") => external_account_authorized_user::Builder::new(json).build(),
+        Some("external_account_authorized_user") => {
+            external_account_authorized_user::Builder::new(json).build()
+        }
         Some("impersonated_service_account") => impersonated::Builder::new(json).build(),
-        _ => return Err(invalid("credentials", "it must have a `type` such as `service_account` or `external_account`")),
+        _ => {
+            return Err(invalid(
+                "credentials",
+                "it must have a `type` such as `service_account` or `external_account`",
+            ));
+        }
     };
     credentials.map_err(|error| invalid("credentials", error))
 }
@@ -92,8 +149,14 @@ impl AccessToken {
 }
 
 impl CredentialsProvider for AccessToken {
-    async fn headers(&self, _: Extensions) -> std::result::Result<CacheableResource<HeaderMap>, CredentialsError> {
-        Ok(CacheableResource::New { entity_tag: EntityTag::new(), data: HeaderMap::from_iter([(AUTHORIZATION, self.0.clone())]) })
+    async fn headers(
+        &self,
+        _: Extensions,
+    ) -> std::result::Result<CacheableResource<HeaderMap>, CredentialsError> {
+        Ok(CacheableResource::New {
+            entity_tag: EntityTag::new(),
+            data: HeaderMap::from_iter([(AUTHORIZATION, self.0.clone())]),
+        })
     }
 
     async fn universe_domain(&self) -> Option<String> {
@@ -109,7 +172,10 @@ struct QuotaProject {
 }
 
 impl CredentialsProvider for QuotaProject {
-    async fn headers(&self, extensions: Extensions) -> std::result::Result<CacheableResource<HeaderMap>, CredentialsError> {
+    async fn headers(
+        &self,
+        extensions: Extensions,
+    ) -> std::result::Result<CacheableResource<HeaderMap>, CredentialsError> {
         let mut headers = self.source.headers(extensions).await?;
         if let CacheableResource::New { data, .. } = &mut headers {
             data.insert("x-goog-user-project", self.project.clone());
@@ -128,9 +194,16 @@ mod tests {
 
     #[test]
     fn never_prints_secrets() {
-        for key in ["hunter2", r#"{"private_key": "hunter2"#, r#"{"type": "hunter2"}"#] {
+        for key in [
+            "hunter2",
+            r#"{"private_key": "hunter2"#,
+            r#"{"type": "hunter2"}"#,
+        ] {
             let message = from_key(key).unwrap_err().to_string();
-            assert!(message.starts_with("`credentials`: it must") && !message.contains("hunter2"), "{message}");
+            assert!(
+                message.starts_with("`credentials`: it must") && !message.contains("hunter2"),
+                "{message}"
+            );
         }
         assert!(!format!("{:?}", AccessToken::new("hunter2").unwrap()).contains("hunter2"));
     }

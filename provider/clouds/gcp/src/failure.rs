@@ -1,5 +1,6 @@
-//! What Google's errors mean, and which are retried. The HTTP status alone does not say: 403 is also a rate limit, and 400 an
-//! object that is busy (`error_retry_predicates.go` in hashicorp/terraform-provider-google).
+//! What Google's errors mean, and which are retried. The HTTP status alone does not say: 403 is
+//! also a rate limit, and 400 an object that is busy (`error_retry_predicates.go` in
+//! hashicorp/terraform-provider-google).
 
 use std::time::Duration;
 
@@ -26,31 +27,58 @@ pub(crate) const STALE: &str = "conditionNotMet";
 pub(crate) enum Failure {
     NoToken(String),
     NoResponse(String),
-    Refused { status: u16, reasons: Vec<String>, message: String },
+    Refused {
+        status: u16,
+        reasons: Vec<String>,
+        message: String,
+    },
 }
 
 impl Failure {
     pub(crate) fn from_body(status: u16, body: &[u8]) -> Self {
         let json: Value = serde_json::from_slice(body).unwrap_or_default();
         let error = &json["error"];
-        let details = [&error["errors"], &error["details"]].into_iter().filter_map(Value::as_array).flatten();
-        let reasons = details.map(|detail| &detail["reason"]).chain([&error["status"]]).filter_map(Value::as_str);
-        let message =
-            error["message"].as_str().map_or_else(|| String::from_utf8_lossy(body).chars().take(300).collect(), str::to_owned);
-        Self::Refused { status, reasons: reasons.map(str::to_owned).collect(), message }
+        let details = [&error["errors"], &error["details"]]
+            .into_iter()
+            .filter_map(Value::as_array)
+            .flatten();
+        let reasons = details
+            .map(|detail| &detail["reason"])
+            .chain([&error["status"]])
+            .filter_map(Value::as_str);
+        let message = error["message"].as_str().map_or_else(
+            || String::from_utf8_lossy(body).chars().take(300).collect(),
+            str::to_owned,
+        );
+        Self::Refused {
+            status,
+            reasons: reasons.map(str::to_owned).collect(),
+            message,
+        }
     }
 
     /// Responses write reasons as `resourceNotReady`, and operations as `RESOURCE_NOT_READY`.
     fn has(&self, parts: &[&str]) -> bool {
-        let Self::Refused { reasons, .. } = self else { return false };
+        let Self::Refused { reasons, .. } = self else {
+            return false;
+        };
         let plain = |text: &str| text.replace('_', "").to_lowercase();
-        reasons.iter().any(|reason| parts.iter().any(|part| plain(reason).contains(&plain(part))))
+        reasons.iter().any(|reason| {
+            parts
+                .iter()
+                .any(|part| plain(reason).contains(&plain(part)))
+        })
     }
 
     /// Returns whether Google has done nothing, and accepts the same call later.
     pub(crate) fn is_busy(&self) -> bool {
-        self.has(&["resourceNotReady", "rateLimitExceeded", "rateExceeded", "concurrentOperations", "operationInProgress"])
-            || matches!(self, Self::Refused { status, message, .. }
+        self.has(&[
+            "resourceNotReady",
+            "rateLimitExceeded",
+            "rateExceeded",
+            "concurrentOperations",
+            "operationInProgress",
+        ]) || matches!(self, Self::Refused { status, message, .. }
                 if *status == 429 || (*status == 403 && message.contains("per minute")))
     }
 
@@ -63,33 +91,87 @@ impl Failure {
         let (status, reason, message) = match &self {
             Self::NoToken(cause) => return missing_credentials(cause),
             Self::NoResponse(cause) => {
-                let message = format!("{cause}. Check the network, and the settings that end in `_custom_endpoint`");
-                return Error::Unreachable { endpoint: format!("Google Cloud ({operation})"), message };
+                let message = format!(
+                    "{cause}. Check the network, and the settings that end in `_custom_endpoint`"
+                );
+                return Error::Unreachable {
+                    endpoint: format!("Google Cloud ({operation})"),
+                    message,
+                };
             }
-            Self::Refused { status, reasons, message } => (*status, reasons.first(), message.trim_end_matches('.').to_owned()),
+            Self::Refused {
+                status,
+                reasons,
+                message,
+            } => (
+                *status,
+                reasons.first(),
+                message.trim_end_matches('.').to_owned(),
+            ),
         };
         let code = match status {
-            _ if self.lacks_capacity() => return Error::Capacity { operation, object, message },
+            _ if self.lacks_capacity() => {
+                return Error::Capacity {
+                    operation,
+                    object,
+                    message,
+                };
+            }
             _ if self.is_busy() => reason.cloned(),
-            _ if self.has(&["quotaExceeded"]) => return Error::Quota { operation, object, message },
-            _ if self.has(&["serviceDisabled", "accessNotConfigured"]) => return Error::Failed { operation, object, message },
+            _ if self.has(&["quotaExceeded"]) => {
+                return Error::Quota {
+                    operation,
+                    object,
+                    message,
+                };
+            }
+            _ if self.has(&["serviceDisabled", "accessNotConfigured"]) => {
+                return Error::Failed {
+                    operation,
+                    object,
+                    message,
+                };
+            }
             _ if self.has(&[IN_USE]) => Some(IN_USE.to_owned()),
             _ if self.has(&["aborted"]) => Some(STALE.to_owned()),
             400 if message.to_lowercase().contains("etag") => Some(STALE.to_owned()),
             401 => {
-                let remedy = "An access token expires after an hour. Get a new one, or use `credentials`, which are refreshed.";
-                return Error::Credentials { operation, object, message, remedy };
+                let remedy = "An access token expires after an hour. Get a new one, or use \
+                              `credentials`, which are refreshed.";
+                return Error::Credentials {
+                    operation,
+                    object,
+                    message,
+                    remedy,
+                };
             }
-            403 => return Error::Denied { operation, object, message },
+            403 => {
+                return Error::Denied {
+                    operation,
+                    object,
+                    message,
+                };
+            }
             404 => return Error::NotFound { object, message },
             409 => Some(EXISTS.to_owned()),
             // An organization policy refuses with this status too, but for good.
-            412 if message.contains("constraints/") => return Error::Failed { operation, object, message },
+            412 if message.contains("constraints/") => {
+                return Error::Failed {
+                    operation,
+                    object,
+                    message,
+                };
+            }
             412 => Some(STALE.to_owned()),
             499 => None,
             _ => reason.cloned(),
         };
-        Error::Api { operation, object, code: code.unwrap_or_else(|| status.to_string()), message }
+        Error::Api {
+            operation,
+            object,
+            code: code.unwrap_or_else(|| status.to_string()),
+            message,
+        }
     }
 }
 
@@ -101,11 +183,21 @@ impl From<google_cloud_gax::error::Error> for Failure {
                     StatusDetails::ErrorInfo(info) => Some(info.reason.clone()),
                     _ => None,
                 });
-                Self::Refused { status, reasons: reasons.collect(), message: body.message.clone() }
+                Self::Refused {
+                    status,
+                    reasons: reasons.collect(),
+                    message: body.message.clone(),
+                }
             }
-            (Some(status), None) => Self::from_body(status, error.http_payload().map_or(&[], |body| body)),
+            (Some(status), None) => {
+                Self::from_body(status, error.http_payload().map_or(&[], |body| body))
+            }
             _ if error.is_authentication() => Self::NoToken(causes(&error)),
-            _ if error.is_binding() => Self::Refused { status: 400, reasons: Vec::new(), message: error.to_string() },
+            _ if error.is_binding() => Self::Refused {
+                status: 400,
+                reasons: Vec::new(),
+                message: error.to_string(),
+            },
             _ => Self::NoResponse(causes(&error)),
         }
     }
@@ -126,15 +218,21 @@ pub(crate) fn causes(error: &dyn std::error::Error) -> String {
 
 pub(crate) fn missing_credentials(cause: &str) -> Error {
     let message = format!(
-        "The provider got no access token: {cause}\n\nRun `gcloud auth application-default login`, or set `credentials` or \
-         `GOOGLE_CREDENTIALS`."
+        "The provider got no access token: {cause}\n\nRun `gcloud auth application-default \
+         login`, or set `credentials` or `GOOGLE_CREDENTIALS`."
     );
-    Error::MissingCredentials { cloud: "Google Cloud", message }
+    Error::MissingCredentials {
+        cloud: "Google Cloud",
+        message,
+    }
 }
 
 /// Returns the error for an object that existed earlier in this run.
 pub(crate) fn deleted(name: &str) -> Error {
-    Error::NotFound { object: format!("`{name}`"), message: "it was deleted during this run. Plan again".to_owned() }
+    Error::NotFound {
+        object: format!("`{name}`"),
+        message: "it was deleted during this run. Plan again".to_owned(),
+    }
 }
 
 /// Decides whether a call is repeated. Every call must be safe to repeat after a lost response.
@@ -148,7 +246,12 @@ pub(crate) struct Retry<'a> {
 impl<'a> Retry<'a> {
     pub(crate) fn new(operation: &'static str, name: &'a str) -> Self {
         tracing::debug!(operation, name, "calling Google Cloud");
-        Self { operation, name, attempts: 0, deadline: Instant::now() + CHANGE_TIMEOUT / 2 }
+        Self {
+            operation,
+            name,
+            attempts: 0,
+            deadline: Instant::now() + CHANGE_TIMEOUT / 2,
+        }
     }
 
     /// Sleeps until the next attempt, or returns the error.
@@ -158,7 +261,11 @@ impl<'a> Retry<'a> {
             _ if failure.lacks_capacity() => false,
             _ if failure.is_busy() => Instant::now() < self.deadline,
             Failure::NoToken(_) => self.attempts < 3,
-            Failure::NoResponse(_) | Failure::Refused { status: 408 | 500 | 502..=504, .. } => self.attempts < MAX_ATTEMPTS,
+            Failure::NoResponse(_)
+            | Failure::Refused {
+                status: 408 | 500 | 502..=504,
+                ..
+            } => self.attempts < MAX_ATTEMPTS,
             Failure::Refused { .. } => false,
         };
         if !repeats {
@@ -181,7 +288,11 @@ pub(crate) fn has_code<T>(result: &Result<T>, expected: &str) -> bool {
 
 /// Returns `None` instead of an error with this code.
 pub(crate) fn unless<T>(code: &str, result: Result<T>) -> Result<Option<T>> {
-    if has_code(&result, code) { Ok(None) } else { result.map(Some) }
+    if has_code(&result, code) {
+        Ok(None)
+    } else {
+        result.map(Some)
+    }
 }
 
 pub(crate) fn if_exists<T>(result: Result<T>) -> Result<Option<T>> {
@@ -192,7 +303,9 @@ pub(crate) fn if_exists<T>(result: Result<T>) -> Result<Option<T>> {
 }
 
 /// Repeats a read and a conditional write while others change the object in between.
-pub(crate) async fn while_stale<T, F: Future<Output = Result<T>>>(attempt: impl Fn() -> F) -> Result<T> {
+pub(crate) async fn while_stale<T, F: Future<Output = Result<T>>>(
+    attempt: impl Fn() -> F,
+) -> Result<T> {
     let mut poll = Poll::new(Duration::from_mins(5), Duration::from_secs(5));
     loop {
         let result = attempt().await;
@@ -213,13 +326,34 @@ mod tests {
 
     #[test]
     fn tells_errors_with_the_same_status_apart() {
-        let error = |status, reason, message| Err::<(), _>(refused(status, reason, message).into_error("call", "name"));
+        let error = |status, reason, message| {
+            Err::<(), _>(refused(status, reason, message).into_error("call", "name"))
+        };
         assert!(refused(403, "CONCURRENT_OPERATIONS_QUOTA_EXCEEDED", "").is_busy());
-        assert!(matches!(error(403, "QUOTA_EXCEEDED", ""), Err(Error::Quota { .. })));
-        assert!(matches!(error(403, "forbidden", ""), Err(Error::Denied { .. })));
-        assert!(refused(400, "RESOURCE_NOT_READY", "").is_busy() && !refused(400, "invalid", "").is_busy());
-        assert!(has_code(&error(409, "ABORTED", ""), STALE) && has_code(&error(409, "conflict", ""), EXISTS));
+        assert!(matches!(
+            error(403, "QUOTA_EXCEEDED", ""),
+            Err(Error::Quota { .. })
+        ));
+        assert!(matches!(
+            error(403, "forbidden", ""),
+            Err(Error::Denied { .. })
+        ));
+        assert!(
+            refused(400, "RESOURCE_NOT_READY", "").is_busy()
+                && !refused(400, "invalid", "").is_busy()
+        );
+        assert!(
+            has_code(&error(409, "ABORTED", ""), STALE)
+                && has_code(&error(409, "conflict", ""), EXISTS)
+        );
         assert!(has_code(&error(412, STALE, "Invalid fingerprint"), STALE));
-        assert!(!has_code(&error(412, STALE, "Constraint constraints/compute.vmExternalIpAccess violated"), STALE));
+        assert!(!has_code(
+            &error(
+                412,
+                STALE,
+                "Constraint constraints/compute.vmExternalIpAccess violated"
+            ),
+            STALE
+        ));
     }
 }

@@ -11,8 +11,14 @@ pub(crate) struct LabelChange<'a> {
 
 impl LabelChange<'_> {
     /// Returns the new labels of an object, unless it has them.
-    pub(crate) fn of<'l>(self, current: impl IntoIterator<Item = (&'l String, &'l String)>) -> Option<Tags> {
-        let current: Tags = current.into_iter().map(|(key, value)| (key.clone(), value.clone())).collect();
+    pub(crate) fn of<'l>(
+        self,
+        current: impl IntoIterator<Item = (&'l String, &'l String)>,
+    ) -> Option<Tags> {
+        let current: Tags = current
+            .into_iter()
+            .map(|(key, value)| (key.clone(), value.clone()))
+            .collect();
         let mut labels = current.clone();
         labels.retain(|key, _| !self.previous.contains_key(key));
         labels.extend(self.desired.clone());

@@ -1,10 +1,12 @@
 //! Google Cloud as a cloud.
 //!
-//! Each resource has a secret in Secret Manager as its anchor. A region adds a network and an ingress load balancer. A cluster
-//! adds firewall rules, an API load balancer, images, instances, groups and identities. A backup store adds a bucket.
+//! Each resource has a secret in Secret Manager as its anchor. A region adds a network and an
+//! ingress load balancer. A cluster adds firewall rules, an API load balancer, images, instances,
+//! groups and identities. A backup store adds a bucket.
 //!
-//! Start reading in [`region`], [`cluster`], [`machines`] and [`backup`]. They call Compute Engine through [`compute`], which
-//! uses Google's crate, and the other APIs through [`rest`]. [`failure`] decides what is retried.
+//! Start reading in [`region`], [`cluster`], [`machines`] and [`backup`]. They call Compute Engine
+//! through [`compute`], which uses Google's crate, and the other APIs through [`rest`]. [`failure`]
+//! decides what is retried.
 
 mod anchors;
 mod backup;
@@ -32,7 +34,8 @@ use clouds::{Cloud, CloudRegion, Result};
 
 use self::client::Gcp;
 
-/// Returns a client for a region. Its first call connects. Must be called within a Tokio runtime, which refreshes tokens.
+/// Returns a client for a region. Its first call connects. Must be called within a Tokio runtime,
+/// which refreshes tokens.
 ///
 /// # Errors
 ///

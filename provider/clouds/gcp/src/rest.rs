@@ -45,14 +45,31 @@ pub(crate) fn items(value: &Value) -> &[Value] {
 
 impl Rest {
     pub(crate) const fn new(http: reqwest::Client, credentials: Credentials, url: Url) -> Self {
-        Self { http, credentials, url }
+        Self {
+            http,
+            credentials,
+            url,
+        }
     }
 
     /// `operation` is the permission that the call needs.
-    pub(crate) fn request(&self, operation: &'static str, method: Method, path: &str) -> Request<'_> {
+    pub(crate) fn request(
+        &self,
+        operation: &'static str,
+        method: Method,
+        path: &str,
+    ) -> Request<'_> {
         let mut url = self.url.clone();
         url.set_path(&format!("{}{path}", self.url.path()));
-        Request { rest: self, operation, name: path.to_owned(), method, url, headers: Vec::new(), body: Bytes::new() }
+        Request {
+            rest: self,
+            operation,
+            name: path.to_owned(),
+            method,
+            url,
+            headers: Vec::new(),
+            body: Bytes::new(),
+        }
     }
 }
 
@@ -62,7 +79,10 @@ impl Request<'_> {
         if let Ok(mut path) = self.url.path_segments_mut() {
             path.push(segment);
         }
-        Self { name: format!("{}/{segment}", self.name), ..self }
+        Self {
+            name: format!("{}/{segment}", self.name),
+            ..self
+        }
     }
 
     pub(crate) fn query(mut self, key: &str, value: &str) -> Self {
@@ -82,15 +102,29 @@ impl Request<'_> {
     }
 
     pub(crate) fn json(self, body: &Value) -> Self {
-        self.header("content-type", "application/json").body(body.to_string().into())
+        self.header("content-type", "application/json")
+            .body(body.to_string().into())
     }
 
     async fn attempt(&self) -> std::result::Result<Response, Failure> {
-        let mut request = self.rest.http.request(self.method.clone(), self.url.clone()).body(self.body.clone());
-        match timeout(Duration::from_secs(30), self.rest.credentials.headers(Extensions::new())).await {
+        let mut request = self
+            .rest
+            .http
+            .request(self.method.clone(), self.url.clone())
+            .body(self.body.clone());
+        match timeout(
+            Duration::from_secs(30),
+            self.rest.credentials.headers(Extensions::new()),
+        )
+        .await
+        {
             Ok(Ok(CacheableResource::New { data, .. })) => request = request.headers(data),
             Ok(Err(error)) => return Err(Failure::NoToken(causes(&error))),
-            _ => return Err(Failure::NoToken("the source of the credentials does not respond".to_owned())),
+            _ => {
+                return Err(Failure::NoToken(
+                    "the source of the credentials does not respond".to_owned(),
+                ));
+            }
         }
         for (key, value) in &self.headers {
             request = request.header(*key, value);
@@ -98,10 +132,15 @@ impl Request<'_> {
         let response = request.send().await?;
         let status = response.status();
         // 308 confirms a part of an upload.
-        if status.is_success() || (status == StatusCode::PERMANENT_REDIRECT && self.method == Method::PUT) {
+        if status.is_success()
+            || (status == StatusCode::PERMANENT_REDIRECT && self.method == Method::PUT)
+        {
             return Ok(response);
         }
-        Err(Failure::from_body(status.as_u16(), &response.bytes().await?))
+        Err(Failure::from_body(
+            status.as_u16(),
+            &response.bytes().await?,
+        ))
     }
 
     /// Returns the response before its body is read.
@@ -124,8 +163,12 @@ impl Request<'_> {
                 if response.status() == StatusCode::NO_CONTENT {
                     return Ok(Value::Null);
                 }
-                let json = serde_json::from_slice(&response.bytes().await?).ok().filter(Value::is_object);
-                json.ok_or_else(|| Failure::NoResponse("the response is not a JSON object".to_owned()))
+                let json = serde_json::from_slice(&response.bytes().await?)
+                    .ok()
+                    .filter(Value::is_object);
+                json.ok_or_else(|| {
+                    Failure::NoResponse("the response is not a JSON object".to_owned())
+                })
             };
             match Box::pin(attempt).await {
                 Ok(json) => return Ok(json),

@@ -1,4 +1,5 @@
-//! AWS' cloud controller manager (kubernetes/cloud-provider-aws). It initializes nodes, and creates load balancers for Services.
+//! AWS' cloud controller manager (kubernetes/cloud-provider-aws). It initializes nodes, and creates
+//! load balancers for Services.
 
 use super::naming;
 use crate::integration::{CloudController, ControllerInput, CredentialProvider, without_comments};
@@ -20,20 +21,22 @@ const VERSIONS: &[(u16, &str)] = &[
 ];
 
 pub(super) const CLOUD_CONTROLLER: CloudController = CloudController {
-    // Not the name of upstream's chart, which a running cluster may have installed. Both use the same lease.
+    // Not the name of upstream's chart, which a running cluster may have installed. Both use the
+    // same lease.
     name: "cloud-controller-manager-aws",
     manifest,
     cluster_id: naming::cluster_name,
     credential_provider: Some(CREDENTIAL_PROVIDER),
     token_secret: None,
-    permissions_hint: "If AWS denies its requests, check `aws.permissions_boundary` and `aws.control_plane_instance_profile`.",
+    permissions_hint: "If AWS denies its requests, check `aws.permissions_boundary` and \
+         `aws.control_plane_instance_profile`.",
 };
 
 const CREDENTIAL_PROVIDER: CredentialProvider = CredentialProvider {
     registry: "ECR",
     extension: "siderolabs/ecr-credential-provider",
-    // The hosts of private registries, by `ecrPrivateHostPattern` in `cmd/ecr-credential-provider`. A `*` matches within one
-    // label.
+    // The hosts of private registries, by `ecrPrivateHostPattern` in `cmd/ecr-credential-provider`.
+    // A `*` matches within one label.
     config: r#"{
         "apiVersion": "kubelet.config.k8s.io/v1",
         "kind": "CredentialProviderConfig",
@@ -53,7 +56,19 @@ const CREDENTIAL_PROVIDER: CredentialProvider = CredentialProvider {
     since: 12,
 };
 
-fn manifest(ControllerInput { cluster_id, kubernetes_minor, .. }: ControllerInput<'_>) -> Option<String> {
-    let (_, version) = VERSIONS.iter().find(|(minor, _)| *minor == kubernetes_minor)?;
-    Some(without_comments(include_str!("controller.yaml")).replace("${VERSION}", version).replace("${CLUSTER_ID}", cluster_id))
+fn manifest(
+    ControllerInput {
+        cluster_id,
+        kubernetes_minor,
+        ..
+    }: ControllerInput<'_>,
+) -> Option<String> {
+    let (_, version) = VERSIONS
+        .iter()
+        .find(|(minor, _)| *minor == kubernetes_minor)?;
+    Some(
+        without_comments(include_str!("controller.yaml"))
+            .replace("${VERSION}", version)
+            .replace("${CLUSTER_ID}", cluster_id),
+    )
 }

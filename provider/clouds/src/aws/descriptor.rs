@@ -3,37 +3,48 @@
 use super::controller::CLOUD_CONTROLLER;
 use crate::capabilities::{Capabilities, Support};
 use crate::descriptor::{
-    AccountIdFormat, ArchiveClass, Descriptor, FirewallLimits, HealthCheckLimits, IngressLimits, TagRules, TalosInstaller,
+    AccountIdFormat, ArchiveClass, Descriptor, FirewallLimits, HealthCheckLimits, IngressLimits,
+    TagRules, TalosInstaller,
 };
 use crate::{Alias, ProviderType};
 
-/// Types of root disks. `io1` and `io2` need a number of IOPS, and nothing boots from `st1` and `sc1` (EBS user guide, "Amazon
-/// EBS volume types").
+/// Types of root disks. `io1` and `io2` need a number of IOPS, and nothing boots from `st1` and
+/// `sc1` (EBS user guide, "Amazon EBS volume types").
 const DISK_TYPES: &[&str] = &["gp3", "gp2"];
 
 /// Maximum number of inbound rules in a security group.
 pub const MAX_RULES: usize = 60;
-/// Maximum number of security groups that let nodes reach the API. A load balancer can have five, and one is for the user's CIDR
-/// blocks.
+/// Maximum number of security groups that let nodes reach the API. A load balancer can have five,
+/// and one is for the user's CIDR blocks.
 pub const MAX_NODE_GROUPS: usize = 4;
 /// Maximum number of nodes that need a rule.
 pub const MAX_NODES: usize = MAX_NODE_GROUPS * MAX_RULES;
-/// Number of rules for the nodes besides those for CIDR blocks: one for nodes, and two each for the API and ingress load
-/// balancers.
+/// Number of rules for the nodes besides those for CIDR blocks: one for nodes, and two each for the
+/// API and ingress load balancers.
 pub const NODE_RULES: usize = 5;
-/// Default quota of targets. With cross-zone load balancing, it applies to the whole load balancer, and a machine in two target
-/// groups counts twice (Network Load Balancer user guide, "Quotas").
+/// Default quota of targets. With cross-zone load balancing, it applies to the whole load balancer,
+/// and a machine in two target groups counts twice (Network Load Balancer user guide, "Quotas").
 const MAX_TARGETS: usize = 500;
 /// Number of ports of the ingress load balancer.
 pub const TARGETS_PER_WORKER: usize = 2;
-/// Name that the AWS console shows. It differs between the objects of a resource, and anyone may change it later.
+/// Name that the AWS console shows. It differs between the objects of a resource, and anyone may
+/// change it later.
 pub const DISPLAY_TAG: &str = "Name";
 /// End of the ARN of the service-linked role that Auto Scaling uses by default.
-pub const DEFAULT_GROUP_ROLE: &str = "role/aws-service-role/autoscaling.amazonaws.com/AWSServiceRoleForAutoScaling";
+pub const DEFAULT_GROUP_ROLE: &str =
+    "role/aws-service-role/autoscaling.amazonaws.com/AWSServiceRoleForAutoScaling";
 
-const REGION_ALIASES: &[Alias] = &[("nyc1", "us-east-1"), ("sfo1", "us-west-1"), ("lon1", "eu-west-2")];
+const REGION_ALIASES: &[Alias] = &[
+    ("nyc1", "us-east-1"),
+    ("sfo1", "us-west-1"),
+    ("lon1", "eu-west-2"),
+];
 
-const MACHINE_TYPE_ALIASES: &[Alias] = &[("small", "t3.medium"), ("medium", "t3.xlarge"), ("large", "t3.2xlarge")];
+const MACHINE_TYPE_ALIASES: &[Alias] = &[
+    ("small", "t3.medium"),
+    ("medium", "t3.xlarge"),
+    ("large", "t3.2xlarge"),
+];
 
 /// AWS.
 pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
@@ -56,7 +67,9 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         bucket_security: Support::Supported,
         existing_networks: Support::Supported,
         private_topology: Support::Supported,
-        published_ports: Support::Unsupported("Load balancers on AWS have their own addresses and listen on ports 80 and 443."),
+        published_ports: Support::Unsupported(
+            "Load balancers on AWS have their own addresses and listen on ports 80 and 443.",
+        ),
         proxy_protocol: Support::Supported,
         extensions: Support::Supported,
         groups: Support::Supported,
@@ -74,7 +87,8 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     config_patches: |_| Vec::new(),
     bucket_region: |region| region,
     list_command: |bucket, folder| format!("aws s3 ls --recursive s3://{bucket}/{folder}"),
-    // EC2 accepts more characters than the APIs of Elastic Load Balancing and IAM, which take `[\p{L}\p{Z}\p{N}_.:/=+\-@]*`.
+    // EC2 accepts more characters than the APIs of Elastic Load Balancing and IAM, which take
+    // `[\p{L}\p{Z}\p{N}_.:/=+\-@]*`.
     tag_rules: Some(TagRules {
         // An object can have 50 tags. The provider sets up to 17 itself.
         max_count: 33,
@@ -104,14 +118,17 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     health_checks: Some(HealthCheckLimits {
         max_tags: 6,
         tag_limit_message: "A Route 53 health check can have ten tags, and the provider sets four.",
-        firewall_hint: "Route 53 checks the ingress load balancer from its own addresses. Add the CIDR blocks that AWS \
-                        publishes for the service `ROUTE53_HEALTHCHECKS`.",
+        firewall_hint: "Route 53 checks the ingress load balancer from its own addresses. Add the CIDR \
+             blocks that AWS publishes for the service `ROUTE53_HEALTHCHECKS`.",
     }),
     nat_address_quota: Some("EC2-VPC Elastic IPs"),
     default_group_role: Some(DEFAULT_GROUP_ROLE),
-    archive: Some(ArchiveClass { name: "GLACIER_IR", minimum_days: 90 }),
-    // With the extension `siderolabs/ecr-credential-provider`. Since v1.12, Sidero Labs builds its AMIs with this schematic
-    // (`tools/cloud-image-uploader/options.go` in siderolabs/talos).
+    archive: Some(ArchiveClass {
+        name: "GLACIER_IR",
+        minimum_days: 90,
+    }),
+    // With the extension `siderolabs/ecr-credential-provider`. Since v1.12, Sidero Labs builds its
+    // AMIs with this schematic (`tools/cloud-image-uploader/options.go` in siderolabs/talos).
     talos_installer: Some(TalosInstaller {
         platform: "aws",
         image_format: "raw.xz",
@@ -122,7 +139,8 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     cloud_controller: Some(CLOUD_CONTROLLER),
 };
 
-/// Regions of the partitions `aws`, `aws-us-gov`, `aws-cn` and `aws-eusc`, from botocore's `endpoints.json`.
+/// Regions of the partitions `aws`, `aws-us-gov`, `aws-cn` and `aws-eusc`, from botocore's
+/// `endpoints.json`.
 const REGIONS: &[&str] = &[
     "af-south-1",
     "ap-east-1",

@@ -7,7 +7,8 @@ pub fn region_name(scope: &Scope) -> String {
     format!("{}-{}", scope.environment, scope.region)
 }
 
-/// Returns the name that consoles show for a cluster's objects. Kubernetes' controllers know the cluster by it.
+/// Returns the name that consoles show for a cluster's objects. Kubernetes' controllers know the
+/// cluster by it.
 pub fn cluster_name(scope: &Scope, cluster: &str) -> String {
     format!("{}-{cluster}", region_name(scope))
 }

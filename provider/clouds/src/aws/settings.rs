@@ -4,19 +4,22 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// How to connect to AWS. The default uses the environment and the shared config files, like the AWS CLI.
+/// How to connect to AWS. The default uses the environment and the shared config files, like the
+/// AWS CLI.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AwsSettings {
-    /// Profile to use exclusively. Defaults to the whole credential chain with `AWS_PROFILE` or `default`.
+    /// Profile to use exclusively. Defaults to the whole credential chain with `AWS_PROFILE` or
+    /// `default`.
     pub profile: Option<String>,
     /// Shared config files. Defaults to `~/.aws/config`. Later files override earlier ones.
     pub shared_config_files: Vec<PathBuf>,
-    /// Shared credentials files. Defaults to `~/.aws/credentials`. Later files override earlier ones.
+    /// Shared credentials files. Defaults to `~/.aws/credentials`. Later files override earlier
+    /// ones.
     pub shared_credentials_files: Vec<PathBuf>,
     /// Roles to assume, each with the credentials of the previous one.
     pub assume_role: Vec<AssumeRole>,
-    /// Endpoint URLs by service: `autoscaling`, `ebs`, `ec2`, `elbv2`, `iam`, `route53`, `s3`, `servicequotas`, `sts`, or an
-    /// alias from [`AwsSettings::ENDPOINT_NAMES`].
+    /// Endpoint URLs by service: `autoscaling`, `ebs`, `ec2`, `elbv2`, `iam`, `route53`, `s3`,
+    /// `servicequotas`, `sts`, or an alias from [`AwsSettings::ENDPOINT_NAMES`].
     ///
     /// Services without an entry use `AWS_ENDPOINT_URL_*`, then `AWS_ENDPOINT_URL`.
     pub endpoints: BTreeMap<String, String>,
@@ -32,9 +35,11 @@ pub struct AwsSettings {
     pub skip_credentials_validation: bool,
     /// Whether to use `https://host/bucket/key` instead of `https://bucket.host/key`.
     pub s3_use_path_style: bool,
-    /// Whether to use FIPS endpoints. Defaults to `AWS_USE_FIPS_ENDPOINT`, then to the profile's setting.
+    /// Whether to use FIPS endpoints. Defaults to `AWS_USE_FIPS_ENDPOINT`, then to the profile's
+    /// setting.
     pub use_fips_endpoint: Option<bool>,
-    /// Whether to use dual-stack endpoints. Defaults to `AWS_USE_DUALSTACK_ENDPOINT`, then to the profile's setting.
+    /// Whether to use dual-stack endpoints. Defaults to `AWS_USE_DUALSTACK_ENDPOINT`, then to the
+    /// profile's setting.
     pub use_dualstack_endpoint: Option<bool>,
 }
 
@@ -59,11 +64,19 @@ impl AwsSettings {
     /// Returns the endpoint that is set for a service under any of its names.
     pub fn endpoint(&self, service: &str) -> Option<&str> {
         let names: &[&str] = match service {
-            "elbv2" => &["elbv2", "elb", "elasticloadbalancing", "elasticloadbalancingv2"],
+            "elbv2" => &[
+                "elbv2",
+                "elb",
+                "elasticloadbalancing",
+                "elasticloadbalancingv2",
+            ],
             "s3" => &["s3", "s3api"],
             other => return self.endpoints.get(other).map(String::as_str),
         };
-        names.iter().find_map(|name| self.endpoints.get(*name)).map(String::as_str)
+        names
+            .iter()
+            .find_map(|name| self.endpoints.get(*name))
+            .map(String::as_str)
     }
 
     /// Valid keys of [`AwsSettings::endpoints`].
@@ -91,7 +104,10 @@ mod tests {
     #[test]
     fn finds_endpoints_by_service_alias() {
         let endpoints = BTreeMap::from([("elb".to_owned(), "http://127.0.0.1:1".to_owned())]);
-        let settings = AwsSettings { endpoints, ..AwsSettings::default() };
+        let settings = AwsSettings {
+            endpoints,
+            ..AwsSettings::default()
+        };
         assert_eq!(settings.endpoint("elbv2"), Some("http://127.0.0.1:1"));
         assert_eq!(settings.endpoint("ec2"), None);
     }

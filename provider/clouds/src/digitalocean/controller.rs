@@ -1,4 +1,5 @@
-//! DigitalOcean's cloud controller manager (digitalocean/digitalocean-cloud-controller-manager). It initializes nodes.
+//! DigitalOcean's cloud controller manager (digitalocean/digitalocean-cloud-controller-manager). It
+//! initializes nodes.
 
 use crate::anchor::Scope;
 use crate::integration::{CloudController, TokenSecret, without_comments};
@@ -8,13 +9,18 @@ const VERSION: &str = "v0.1.68";
 
 pub(super) const CLOUD_CONTROLLER: CloudController = CloudController {
     name: "cloud-controller-manager-digitalocean",
-    manifest: |_| Some(without_comments(include_str!("controller.yaml")).replace("${VERSION}", VERSION)),
+    manifest: |_| {
+        Some(without_comments(include_str!("controller.yaml")).replace("${VERSION}", VERSION))
+    },
     cluster_id,
     credential_provider: None,
     // Where the CSI driver reads it too.
-    token_secret: Some(TokenSecret { name: "digitalocean", key: "access-token" }),
-    permissions_hint: "Check that `digitalocean.controller_token` is valid and has the scope `droplet:read`. If you have \
-                       changed it, restart the DaemonSet.",
+    token_secret: Some(TokenSecret {
+        name: "digitalocean",
+        key: "access-token",
+    }),
+    permissions_hint: "Check that `digitalocean.controller_token` is valid and has the scope `droplet:read`. \
+         If you have changed it, restart the DaemonSet.",
 };
 
 /// Returns the tag that the CSI driver gives the volumes of a cluster.

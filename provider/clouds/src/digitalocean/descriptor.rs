@@ -8,58 +8,92 @@ use crate::cloud_region::ProviderType;
 use crate::descriptor::{AccountIdFormat, ConfigPatchInput, Descriptor, TalosInstaller};
 
 const NO_GROUPS: Support = Support::Unsupported(
-    "DigitalOcean has no spot Droplets, and the cluster autoscaler cannot resize its pools. Scale with `count`.",
+    "DigitalOcean has no spot Droplets, and the cluster autoscaler cannot resize its pools. \
+     Scale with `count`.",
 );
 
-const NO_ROOT_DISKS: Support =
-    Support::Unsupported("The size of a Droplet includes its disk. For more space, change `machine_type`.");
+const NO_ROOT_DISKS: Support = Support::Unsupported(
+    "The size of a Droplet includes its disk. For more space, change `machine_type`.",
+);
 
 /// DigitalOcean.
 pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     provider_type: ProviderType::DigitalOcean,
-    // `region_slug` in digitalocean/openapi, without the legacy regions `ams1`, `ams2` and `sfo1`, and with the newer `atl1`.
-    regions: &["ams3", "atl1", "blr1", "fra1", "lon1", "nyc1", "nyc2", "nyc3", "sfo2", "sfo3", "sgp1", "syd1", "tor1"],
+    // `region_slug` in digitalocean/openapi, without the legacy regions `ams1`, `ams2` and `sfo1`,
+    // and with the newer `atl1`.
+    regions: &[
+        "ams3", "atl1", "blr1", "fra1", "lon1", "nyc1", "nyc2", "nyc3", "sfo2", "sfo3", "sgp1",
+        "syd1", "tor1",
+    ],
     region_aliases: &[("sfo1", "sfo3")],
-    machine_type_aliases: &[("small", "s-2vcpu-4gb"), ("medium", "s-4vcpu-8gb"), ("large", "s-8vcpu-16gb")],
+    machine_type_aliases: &[
+        ("small", "s-2vcpu-4gb"),
+        ("medium", "s-4vcpu-8gb"),
+        ("large", "s-8vcpu-16gb"),
+    ],
     disk_types: &[],
     key_region: |_| None,
     dns_region: None,
     capabilities: Capabilities {
         dns: Support::Supported,
         dns_failover: Support::Unsupported(
-            "DigitalOcean's DNS has no failover. To use Route 53, set `provider_type = \"aws\"` in `dns`.",
+            "DigitalOcean's DNS has no failover. To use Route 53, set `provider_type = \"aws\"` \
+             in `dns`.",
         ),
         firewall: Support::Supported,
         internal_firewall: Support::Unsupported("The load balancers have public addresses."),
-        separate_api_firewalls: Support::Unsupported("A load balancer on DigitalOcean has one allow list for all its ports."),
+        separate_api_firewalls: Support::Unsupported(
+            "A load balancer on DigitalOcean has one allow list for all its ports.",
+        ),
         durable_backups: Support::Supported,
-        backup_archive: Support::Unsupported("Spaces cannot move objects to another storage class."),
-        backup_replicas: Support::Unsupported("Spaces cannot replicate buckets. To use S3, set `cloud_region`."),
-        bucket_security: Support::Unsupported("Spaces has no KMS keys, and the provider uses only the buckets of your team."),
-        existing_networks: Support::Unsupported("On DigitalOcean, the provider creates a VPC for each region from `cidr_block`."),
+        backup_archive: Support::Unsupported(
+            "Spaces cannot move objects to another storage class.",
+        ),
+        backup_replicas: Support::Unsupported(
+            "Spaces cannot replicate buckets. To use S3, set `cloud_region`.",
+        ),
+        bucket_security: Support::Unsupported(
+            "Spaces has no KMS keys, and the provider uses only the buckets of your team.",
+        ),
+        existing_networks: Support::Unsupported(
+            "On DigitalOcean, the provider creates a VPC for each region from `cidr_block`.",
+        ),
         private_topology: Support::Unsupported(
-            "Talos needs the public interface of a Droplet. To limit access, set the attributes that end in `_allowed_cidrs`.",
+            "Talos needs the public interface of a Droplet. To limit access, set the attributes \
+             that end in `_allowed_cidrs`.",
         ),
         published_ports: Support::Unsupported(
-            "Load balancers on DigitalOcean have their own addresses and listen on ports 80 and 443.",
+            "Load balancers on DigitalOcean have their own addresses and listen on ports 80 and \
+             443.",
         ),
         proxy_protocol: Support::Supported,
         extensions: Support::Supported,
         groups: NO_GROUPS,
         root_disks: NO_ROOT_DISKS,
         cloud_integration: Support::Supported,
-        zones: Support::Unsupported("A region of DigitalOcean is one data center. To survive its loss, add a second region."),
+        zones: Support::Unsupported(
+            "A region of DigitalOcean is one data center. To survive its loss, add a second \
+             region.",
+        ),
         spot_max_price: NO_GROUPS,
         spot_on_demand_base: NO_GROUPS,
         spot_instance_types: NO_GROUPS,
         disk_type_changes: NO_ROOT_DISKS,
         late_integration: Support::Supported,
-        registry_credentials: Support::Unsupported("Droplets have no identity. Use image pull secrets."),
+        registry_credentials: Support::Unsupported(
+            "Droplets have no identity. Use image pull secrets.",
+        ),
         rebuilds_machines: false,
     },
     config_patches,
     // `SpacesRegions` in digitalocean/terraform-provider-digitalocean.
-    bucket_region: |region| if matches!(region, "nyc1" | "nyc2") { "nyc3" } else { region },
+    bucket_region: |region| {
+        if matches!(region, "nyc1" | "nyc2") {
+            "nyc3"
+        } else {
+            region
+        }
+    },
     list_command: |bucket, folder| format!("s3cmd ls --recursive s3://{bucket}/{folder}"),
     tag_rules: None,
     account_id_format: AccountIdFormat {
@@ -84,8 +118,8 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     cloud_controller: Some(CLOUD_CONTROLLER),
 };
 
-/// A Droplet has a public and a private interface, and the kubelet and etcd would take the first address that they find
-/// (`k8s/nodeip.go` and `etcd/spec.go` in Talos' controllers).
+/// A Droplet has a public and a private interface, and the kubelet and etcd would take the first
+/// address that they find (`k8s/nodeip.go` and `etcd/spec.go` in Talos' controllers).
 fn config_patches(input: ConfigPatchInput<'_>) -> Vec<String> {
     let node_ip = json!({ "validSubnets": [input.node_cidr] });
     let kubelet = if input.contract_minor >= 14 {
@@ -93,6 +127,12 @@ fn config_patches(input: ConfigPatchInput<'_>) -> Vec<String> {
     } else {
         json!({ "machine": { "kubelet": { "nodeIP": node_ip } } })
     };
-    let etcd = input.is_control_plane.then(|| json!({ "cluster": { "etcd": { "advertisedSubnets": [input.node_cidr] } } }));
-    std::iter::once(kubelet).chain(etcd).map(|patch| patch.to_string()).chain(input.deny_metadata_to_pods()).collect()
+    let etcd = input
+        .is_control_plane
+        .then(|| json!({ "cluster": { "etcd": { "advertisedSubnets": [input.node_cidr] } } }));
+    std::iter::once(kubelet)
+        .chain(etcd)
+        .map(|patch| patch.to_string())
+        .chain(input.deny_metadata_to_pods())
+        .collect()
 }

@@ -1,4 +1,5 @@
-//! What the schema and the plan need to know about DigitalOcean. The crate `clouds-digitalocean` calls its APIs.
+//! What the schema and the plan need to know about DigitalOcean. The crate `clouds-digitalocean`
+//! calls its APIs.
 
 mod controller;
 mod descriptor;

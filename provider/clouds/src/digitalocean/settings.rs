@@ -1,4 +1,5 @@
-//! Settings of the connection to DigitalOcean. They have the names of the `digitalocean/digitalocean` provider.
+//! Settings of the connection to DigitalOcean. They have the names of the
+//! `digitalocean/digitalocean` provider.
 
 use zeroize::Zeroizing;
 

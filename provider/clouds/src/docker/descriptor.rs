@@ -9,19 +9,26 @@ pub const REGION: &str = "local";
 /// Prefixes of the labels that Docker's tools set.
 pub const TOOL_PREFIXES: [&str; 2] = ["com.docker.", "desktop.docker."];
 
-const MACHINE_TYPE_ALIASES: &[Alias] = &[("small", "2cpu-2gib"), ("medium", "2cpu-4gib"), ("large", "4cpu-8gib")];
+const MACHINE_TYPE_ALIASES: &[Alias] = &[
+    ("small", "2cpu-2gib"),
+    ("medium", "2cpu-4gib"),
+    ("large", "4cpu-8gib"),
+];
 
 const NO_DNS: Support = Support::Unsupported("Docker has no public DNS.");
-const NO_FIREWALL: Support =
-    Support::Unsupported("Docker publishes ports on the host, where everyone who can reach the host can use them.");
+const NO_FIREWALL: Support = Support::Unsupported(
+    "Docker publishes ports on the host, where everyone who can reach the host can use them.",
+);
 const NO_DURABLE_BACKUPS: Support = Support::Unsupported(
-    "On Docker, a backup store is a container with one volume: it has no TLS, encryption, versioning, lifecycle rules \
-     or replicas. Everyone who can use the Docker engine can read its keys.",
+    "On Docker, a backup store is a container with one volume: it has no TLS, encryption, \
+     versioning, lifecycle rules or replicas. Everyone who can use the Docker engine can read its \
+     keys.",
 );
 
 const NO_GROUPS: Support = Support::Unsupported("A Docker engine does not launch nodes by itself.");
 
-const NO_ROOT_DISKS: Support = Support::Unsupported("On Docker, nodes store their data in volumes without a size limit.");
+const NO_ROOT_DISKS: Support =
+    Support::Unsupported("On Docker, nodes store their data in volumes without a size limit.");
 
 /// Docker.
 pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
@@ -41,26 +48,36 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         durable_backups: NO_DURABLE_BACKUPS,
         backup_archive: NO_DURABLE_BACKUPS,
         backup_replicas: NO_DURABLE_BACKUPS,
-        bucket_security: Support::Unsupported("On Docker, a bucket is a local directory, without an account or a KMS key."),
-        existing_networks: Support::Unsupported("On Docker, the provider creates a network for each region."),
+        bucket_security: Support::Unsupported(
+            "On Docker, a bucket is a local directory, without an account or a KMS key.",
+        ),
+        existing_networks: Support::Unsupported(
+            "On Docker, the provider creates a network for each region.",
+        ),
         private_topology: Support::Unsupported(
-            "On Docker, nodes have no public addresses, and load balancers publish ports on the host.",
+            "On Docker, nodes have no public addresses, and load balancers publish ports on the \
+             host.",
         ),
         published_ports: Support::Supported,
         proxy_protocol: Support::Unsupported(
-            "Docker hides the addresses of clients that connect to a port on the host's loopback address.",
+            "Docker hides the addresses of clients that connect to a port on the host's loopback \
+             address.",
         ),
         extensions: Support::Unsupported("Talos in containers has no system extensions."),
         groups: NO_GROUPS,
         root_disks: NO_ROOT_DISKS,
-        cloud_integration: Support::Unsupported("A Docker engine has no cloud controller manager and no IAM roles."),
+        cloud_integration: Support::Unsupported(
+            "A Docker engine has no cloud controller manager and no IAM roles.",
+        ),
         zones: Support::Unsupported("A Docker engine is one zone."),
         spot_max_price: NO_GROUPS,
         spot_on_demand_base: NO_GROUPS,
         spot_instance_types: NO_GROUPS,
         disk_type_changes: NO_ROOT_DISKS,
         late_integration: Support::Unsupported("A Docker engine has no cloud controller manager."),
-        registry_credentials: Support::Unsupported("Containers have no identity. Use image pull secrets."),
+        registry_credentials: Support::Unsupported(
+            "Containers have no identity. Use image pull secrets.",
+        ),
         rebuilds_machines: true,
     },
     config_patches: |_| Vec::new(),
@@ -75,7 +92,10 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         symbols: None,
         lower_case: false,
     }),
-    account_id_format: AccountIdFormat { description: "the ID of a Docker engine", is_valid: is_engine_id },
+    account_id_format: AccountIdFormat {
+        description: "the ID of a Docker engine",
+        is_valid: is_engine_id,
+    },
     ingress_ports: &[(80, 8080), (443, 8443)],
     firewall: None,
     ingress: None,
@@ -89,5 +109,8 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
 
 /// `docker info` shows a UUID, or twelve groups of four characters on old engines.
 fn is_engine_id(id: &str) -> bool {
-    id.len() >= 36 && id.bytes().all(|c| c.is_ascii_alphanumeric() || matches!(c, b'-' | b':'))
+    id.len() >= 36
+        && id
+            .bytes()
+            .all(|c| c.is_ascii_alphanumeric() || matches!(c, b'-' | b':'))
 }

@@ -1,14 +1,17 @@
-//! Settings of the connection to a Docker engine. They have the names of the `kreuzwerker/docker` provider.
+//! Settings of the connection to a Docker engine. They have the names of the `kreuzwerker/docker`
+//! provider.
 
 use std::path::PathBuf;
 
-/// How to connect to a Docker engine. The default uses the environment and the current context of the Docker CLI.
+/// How to connect to a Docker engine. The default uses the environment and the current context of
+/// the Docker CLI.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DockerSettings {
-    /// `unix:///var/run/docker.sock` or `tcp://host:2376`. Defaults to the host of `context`, then `DOCKER_HOST`, then the
-    /// current context.
+    /// `unix:///var/run/docker.sock` or `tcp://host:2376`. Defaults to the host of `context`, then
+    /// `DOCKER_HOST`, then the current context.
     pub host: Option<String>,
-    /// Folder with `ca.pem`, `cert.pem` and `key.pem` for TLS. Defaults to `DOCKER_CERT_PATH` if `DOCKER_TLS_VERIFY` is set.
+    /// Folder with `ca.pem`, `cert.pem` and `key.pem` for TLS. Defaults to `DOCKER_CERT_PATH` if
+    /// `DOCKER_TLS_VERIFY` is set.
     pub cert_path: Option<PathBuf>,
     /// Context of the Docker CLI. Defaults to `DOCKER_CONTEXT`.
     pub context: Option<String>,
@@ -25,7 +28,9 @@ const BACKUP_IMAGE: &str = "docker.io/versity/versitygw:v1.8.0";
 impl DockerSettings {
     /// Returns the image of load balancers.
     pub fn load_balancer_image(&self) -> &str {
-        self.load_balancer_image.as_deref().unwrap_or(LOAD_BALANCER_IMAGE)
+        self.load_balancer_image
+            .as_deref()
+            .unwrap_or(LOAD_BALANCER_IMAGE)
     }
 
     /// Returns the image of backup stores.

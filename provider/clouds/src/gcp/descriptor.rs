@@ -13,16 +13,30 @@ pub const ARCHIVE_CLASS: &str = "COLDLINE";
 pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     provider_type: ProviderType::Gcp,
     regions: REGIONS,
-    region_aliases: &[("nyc1", "us-east4"), ("sfo1", "us-west1"), ("lon1", "europe-west2")],
-    machine_type_aliases: &[("small", "e2-medium"), ("medium", "e2-standard-4"), ("large", "e2-standard-8")],
+    region_aliases: &[
+        ("nyc1", "us-east4"),
+        ("sfo1", "us-west1"),
+        ("lon1", "europe-west2"),
+    ],
+    machine_type_aliases: &[
+        ("small", "e2-medium"),
+        ("medium", "e2-standard-4"),
+        ("large", "e2-standard-8"),
+    ],
     disk_types: &["pd-balanced", "pd-ssd", "pd-standard", "hyperdisk-balanced"],
-    // `projects/PROJECT/locations/LOCATION/…`. Locations such as `global` and `us` serve several regions.
-    key_region: |key| key.split('/').nth(3).filter(|location| location.contains('-')),
+    // `projects/PROJECT/locations/LOCATION/…`. Locations such as `global` and `us` serve several
+    // regions.
+    key_region: |key| {
+        key.split('/')
+            .nth(3)
+            .filter(|location| location.contains('-'))
+    },
     dns_region: None,
     capabilities: Capabilities {
         dns: Support::Supported,
         dns_failover: Support::Unsupported(
-            "Cloud DNS has one record set for both regions. To use Route 53, set `provider_type = \"aws\"` in `dns`.",
+            "Cloud DNS has one record set for both regions. To use Route 53, set `provider_type \
+             = \"aws\"` in `dns`.",
         ),
         firewall: Support::Supported,
         internal_firewall: Support::Unsupported(
@@ -32,7 +46,8 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         durable_backups: Support::Supported,
         backup_archive: Support::Supported,
         backup_replicas: Support::Unsupported(
-            "The provider does not replicate buckets in Cloud Storage. To use S3, set `cloud_region`.",
+            "The provider does not replicate buckets in Cloud Storage. To use S3, set \
+             `cloud_region`.",
         ),
         bucket_security: Support::Unsupported(
             "The provider uses only the buckets of your project, with their default encryption.",
@@ -43,20 +58,25 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         zones: Support::Supported,
         private_topology: Support::Supported,
         published_ports: Support::Unsupported(
-            "Load balancers on Google Cloud have their own addresses and listen on ports 80 and 443.",
+            "Load balancers on Google Cloud have their own addresses and listen on ports 80 and \
+             443.",
         ),
         proxy_protocol: Support::Supported,
         extensions: Support::Supported,
         groups: Support::Supported,
         spot_max_price: Support::Unsupported("Spot VMs have a fixed price."),
-        spot_on_demand_base: Support::Unsupported("A managed instance group has only one kind of VM. Add a pool without `spot`."),
+        spot_on_demand_base: Support::Unsupported(
+            "A managed instance group has only one kind of VM. Add a pool without `spot`.",
+        ),
         spot_instance_types: Support::Unsupported(
             "A zonal managed instance group has one machine type. Add a pool for each type.",
         ),
         root_disks: Support::Supported,
         disk_type_changes: Support::Unsupported("Google cannot change the type of a disk."),
         cloud_integration: Support::Supported,
-        late_integration: Support::Unsupported("Google must stop an instance to change its service account."),
+        late_integration: Support::Unsupported(
+            "Google must stop an instance to change its service account.",
+        ),
         registry_credentials: Support::Unsupported(
             "Talos has no credential provider for Artifact Registry. Use image pull secrets.",
         ),
@@ -79,7 +99,9 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         description: "the ID of a Google Cloud project",
         is_valid: |id| {
             let is_allowed = |c: u8| c.is_ascii_lowercase() || c.is_ascii_digit() || c == b'-';
-            (6..=30).contains(&id.len()) && id.starts_with(char::is_alphabetic) && id.bytes().all(is_allowed)
+            (6..=30).contains(&id.len())
+                && id.starts_with(char::is_alphabetic)
+                && id.bytes().all(is_allowed)
         },
     },
     ingress_ports: &[],
@@ -88,7 +110,10 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     health_checks: None,
     nat_address_quota: None,
     default_group_role: None,
-    archive: Some(ArchiveClass { name: ARCHIVE_CLASS, minimum_days: 90 }),
+    archive: Some(ArchiveClass {
+        name: ARCHIVE_CLASS,
+        minimum_days: 90,
+    }),
     talos_installer: Some(TalosInstaller {
         platform: "gcp",
         image_format: "raw.tar.gz",

@@ -1,4 +1,5 @@
-//! What the schema and the plan need to know about Google Cloud. The crate `clouds-gcp` calls its APIs.
+//! What the schema and the plan need to know about Google Cloud. The crate `clouds-gcp` calls its
+//! APIs.
 
 mod controller;
 mod descriptor;

@@ -1,4 +1,5 @@
-//! Settings of the connection to Google Cloud. They have the names of the `hashicorp/google` provider.
+//! Settings of the connection to Google Cloud. They have the names of the `hashicorp/google`
+//! provider.
 
 use zeroize::Zeroizing;
 

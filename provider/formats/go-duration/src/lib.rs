@@ -1,4 +1,5 @@
-//! Parses durations as Go's `time.ParseDuration` does. Terraform, Talos and Kubernetes all use that format.
+//! Parses durations as Go's `time.ParseDuration` does. Terraform, Talos and Kubernetes all use that
+//! format.
 
 use std::time::Duration;
 
@@ -38,7 +39,9 @@ pub fn nanoseconds(text: &str) -> Option<i64> {
 
 /// Parses a duration that is not negative.
 pub fn parse(text: &str) -> Option<Duration> {
-    u64::try_from(nanoseconds(text)?).ok().map(Duration::from_nanos)
+    u64::try_from(nanoseconds(text)?)
+        .ok()
+        .map(Duration::from_nanos)
 }
 
 fn is_in_number(character: char) -> bool {
@@ -54,9 +57,15 @@ fn multiply(number: &str, unit: u64) -> Option<i128> {
     let fraction = fraction.get(..FRACTION_DIGITS).unwrap_or(fraction);
     let times_unit = |digits: &str| match digits {
         "" => Some(0),
-        _ => digits.parse::<u64>().ok().map(|value| i128::from(value) * i128::from(unit)),
+        _ => digits
+            .parse::<u64>()
+            .ok()
+            .map(|value| i128::from(value) * i128::from(unit)),
     };
-    Some(times_unit(whole)? + times_unit(fraction)? / 10_i128.pow(u32::try_from(fraction.len()).ok()?))
+    Some(
+        times_unit(whole)?
+            + times_unit(fraction)? / 10_i128.pow(u32::try_from(fraction.len()).ok()?),
+    )
 }
 
 #[cfg(test)]
@@ -86,8 +95,16 @@ mod tests {
 
     #[test]
     fn rejects_what_go_rejects() {
-        let malformed = ["", "3", "00", "-", "s", ".", ".s", "+-1s", "1d", "1 s", "1s2", "1.2.3s", "1e3s", "1m-1s", "1ü"];
-        let too_long = ["9223372036854775808ns", "-9223372036854775809ns", "2562047h48m", "99999999999999999999h"];
+        let malformed = [
+            "", "3", "00", "-", "s", ".", ".s", "+-1s", "1d", "1 s", "1s2", "1.2.3s", "1e3s",
+            "1m-1s", "1ü",
+        ];
+        let too_long = [
+            "9223372036854775808ns",
+            "-9223372036854775809ns",
+            "2562047h48m",
+            "99999999999999999999h",
+        ];
         for text in malformed.into_iter().chain(too_long) {
             assert_eq!(nanoseconds(text), None, "{text}");
         }
@@ -95,6 +112,9 @@ mod tests {
 
     #[test]
     fn negative_durations_have_only_nanoseconds() {
-        assert_eq!((parse("2m40s"), parse("-1s")), (Some(Duration::from_secs(160)), None));
+        assert_eq!(
+            (parse("2m40s"), parse("-1s")),
+            (Some(Duration::from_secs(160)), None)
+        );
     }
 }

@@ -10,8 +10,14 @@ const SEARCHED: usize = 32;
 pub struct KeyIndex(HashMap<String, usize>);
 
 impl KeyIndex {
-    /// Returns the position of `key` in `entries`. Between calls, entries can only be added, and only with new keys.
-    pub fn position<E>(&mut self, entries: &[E], key: &str, key_of: impl Fn(&E) -> &str) -> Option<usize> {
+    /// Returns the position of `key` in `entries`. Between calls, entries can only be added, and
+    /// only with new keys.
+    pub fn position<E>(
+        &mut self,
+        entries: &[E],
+        key: &str,
+        key_of: impl Fn(&E) -> &str,
+    ) -> Option<usize> {
         if entries.len() < SEARCHED {
             return entries.iter().position(|entry| key_of(entry) == key);
         }
@@ -35,7 +41,10 @@ mod tests {
             assert_eq!(index.position(&entries, &key, String::as_str), None);
             entries.push(key);
             assert_eq!(index.position(&entries, "0", String::as_str), Some(0));
-            assert_eq!(index.position(&entries, &number.to_string(), String::as_str), Some(number));
+            assert_eq!(
+                index.position(&entries, &number.to_string(), String::as_str),
+                Some(number)
+            );
         }
     }
 }

@@ -1,8 +1,9 @@
 //! Reads YAML as a sequence of events.
 //!
-//! The Terraform provider and the Flux plugin build their own trees from it, because Talos and Kubernetes do not agree on the
-//! types of scalars. This crate does what is the same for both: it replaces aliases with the nodes that they refer to, limits the
-//! size and depth of a document, and rejects unknown tags. Create [`Events`] and call [`Events::next_event`] until it returns
+//! The Terraform provider and the Flux plugin build their own trees from it, because Talos and
+//! Kubernetes do not agree on the types of scalars. This crate does what is the same for both: it
+//! replaces aliases with the nodes that they refer to, limits the size and depth of a document, and
+//! rejects unknown tags. Create [`Events`] and call [`Events::next_event`] until it returns
 //! [`Event::End`].
 
 #![cfg_attr(test, allow(clippy::unwrap_used, reason = "tests"))]
@@ -57,11 +58,13 @@ impl Scalar<'_> {
 /// The limits for a text.
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
-    /// The maximum number of nodes. Aliases of aliases can create billions of nodes from a short text.
+    /// The maximum number of nodes. Aliases of aliases can create billions of nodes from a short
+    /// text.
     pub nodes: usize,
     /// The maximum number of nested lists and mappings.
     pub depth: usize,
-    /// The maximum size of the text that aliases repeat, in bytes. A few aliases of a long text can fill the memory.
+    /// The maximum size of the text that aliases repeat, in bytes. A few aliases of a long text can
+    /// fill the memory.
     pub repeated_bytes: usize,
 }
 
@@ -78,7 +81,10 @@ pub struct YamlError {
 impl YamlError {
     /// Creates an error.
     pub fn new(line: usize, message: impl Into<String>) -> Self {
-        YamlError { line, message: message.into() }
+        YamlError {
+            line,
+            message: message.into(),
+        }
     }
 }
 
@@ -147,15 +153,23 @@ impl<'t> Events<'t> {
             Event::Document | Event::End => return Ok((line, event)),
         }
         if anchor != 0 {
-            self.incomplete.push(Anchored { anchor, depth: self.depth, start: self.recorded.len() });
+            self.incomplete.push(Anchored {
+                anchor,
+                depth: self.depth,
+                start: self.recorded.len(),
+            });
         }
         if !self.incomplete.is_empty() {
             self.recorded.push((line, event.clone()));
         }
         if matches!(event, Event::List | Event::Map) {
             self.depth += 1;
-        } else if let Some(complete) = self.incomplete.pop_if(|anchored| anchored.depth == self.depth) {
-            self.anchors.insert(complete.anchor, complete.start..self.recorded.len());
+        } else if let Some(complete) = self
+            .incomplete
+            .pop_if(|anchored| anchored.depth == self.depth)
+        {
+            self.anchors
+                .insert(complete.anchor, complete.start..self.recorded.len());
         }
         Ok((line, event))
     }
@@ -166,7 +180,9 @@ impl<'t> Events<'t> {
         loop {
             let (event, span) = match self.parser.next() {
                 Some(Ok(event)) => event,
-                Some(Err(error)) => return Err(YamlError::new(error.marker().line(), error.info())),
+                Some(Err(error)) => {
+                    return Err(YamlError::new(error.marker().line(), error.info()));
+                }
                 None => return Ok((0, Event::End, 0)),
             };
             let line = span.start.line();
@@ -179,9 +195,22 @@ impl<'t> Events<'t> {
                 }
                 Parsed::Scalar(text, style, anchor, tag) => {
                     // `!!merge <<` is a merge key too.
-                    let is_merge_key = text == "<<" && tag.as_ref().is_some_and(|tag| is_core_type(tag, "merge"));
-                    let tag = if is_merge_key { None } else { core_tag(tag.as_deref(), line)? };
-                    (line, Event::Scalar(Scalar { text, plain: style == ScalarStyle::Plain, tag }), anchor)
+                    let is_merge_key =
+                        text == "<<" && tag.as_ref().is_some_and(|tag| is_core_type(tag, "merge"));
+                    let tag = if is_merge_key {
+                        None
+                    } else {
+                        core_tag(tag.as_deref(), line)?
+                    };
+                    (
+                        line,
+                        Event::Scalar(Scalar {
+                            text,
+                            plain: style == ScalarStyle::Plain,
+                            tag,
+                        }),
+                        anchor,
+                    )
                 }
                 Parsed::SequenceStart(_, anchor, tag) => {
                     core_tag(tag.as_deref(), line)?;
@@ -207,17 +236,29 @@ impl<'t> Events<'t> {
         self.alias = self.anchors.get(&anchor).cloned().unwrap_or_default();
         match self.repeat_event()? {
             Some((_, event)) => Ok(event),
-            None => Err(YamlError::new(line, "an alias cannot be part of the node that it refers to")),
+            None => Err(YamlError::new(
+                line,
+                "an alias cannot be part of the node that it refers to",
+            )),
         }
     }
 
     /// Returns the next event of the current alias.
     fn repeat_event(&mut self) -> Result<Option<Located<'t>>, YamlError> {
-        let Some((line, event)) = self.alias.next().and_then(|position| self.recorded.get(position)) else { return Ok(None) };
+        let Some((line, event)) = self
+            .alias
+            .next()
+            .and_then(|position| self.recorded.get(position))
+        else {
+            return Ok(None);
+        };
         if let Event::Scalar(scalar) = event {
             self.repeated_bytes += scalar.text.len();
             if self.repeated_bytes > self.limits.repeated_bytes {
-                return Err(YamlError::new(*line, "the document is too large, because aliases repeat this text too often"));
+                return Err(YamlError::new(
+                    *line,
+                    "the document is too large, because aliases repeat this text too often",
+                ));
             }
         }
         Ok(Some((*line, event.clone())))
@@ -232,15 +273,23 @@ fn is_core_type(tag: &Tag, name: &str) -> bool {
 fn core_tag(tag: Option<&Tag>, line: usize) -> Result<Option<&'static str>, YamlError> {
     const CORE: [&str; 7] = ["str", "int", "float", "bool", "null", "map", "seq"];
     let Some(tag) = tag else { return Ok(None) };
-    let known = CORE.into_iter().find(|name| tag.core_suffix() == Some(name));
-    known.map(Some).ok_or_else(|| YamlError::new(line, format!("unknown tag `{}`", tag.original())))
+    let known = CORE
+        .into_iter()
+        .find(|name| tag.core_suffix() == Some(name));
+    known
+        .map(Some)
+        .ok_or_else(|| YamlError::new(line, format!("unknown tag `{}`", tag.original())))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    const LIMITS: Limits = Limits { nodes: 1000, depth: 20, repeated_bytes: 10_000 };
+    const LIMITS: Limits = Limits {
+        nodes: 1000,
+        depth: 20,
+        repeated_bytes: 10_000,
+    };
 
     /// Returns the events of a text as words, or the error.
     fn read(text: &str) -> String {
@@ -258,7 +307,10 @@ mod tests {
 
     #[test]
     fn returns_nodes_with_their_lines() {
-        assert_eq!(read("a: [1,\n 2]\n---\nb"), "Document Map 1:a List 1:1 2:2 ListEnd MapEnd Document 4:b");
+        assert_eq!(
+            read("a: [1,\n 2]\n---\nb"),
+            "Document Map 1:a List 1:1 2:2 ListEnd MapEnd Document 4:b"
+        );
     }
 
     #[test]
@@ -268,17 +320,26 @@ mod tests {
             "Document Map 1:a Map 2:b List 2:x ListEnd 3:c List 2:x ListEnd MapEnd \
              4:d Map 2:b List 2:x ListEnd 3:c List 2:x ListEnd MapEnd MapEnd"
         );
-        assert_eq!(read("&k a: 1\n*k : 2\n"), "Document Map 1:a 1:1 2:a 2:2 MapEnd");
+        assert_eq!(
+            read("&k a: 1\n*k : 2\n"),
+            "Document Map 1:a 1:1 2:a 2:2 MapEnd"
+        );
     }
 
     #[test]
     fn rejects_invalid_texts() {
         for (text, message) in [
-            ("a: &a [*a]\n", "line 1: an alias cannot be part of the node that it refers to"),
+            (
+                "a: &a [*a]\n",
+                "line 1: an alias cannot be part of the node that it refers to",
+            ),
             ("a:\n  !!binary aGk=\n", "line 2: unknown tag `!!binary`"),
             ("a: *nowhere\n", "line 1: "),
             ("a: 1\n b: 2\n", "line 2: "),
-            (&format!("{}{}", "[".repeat(30), "]".repeat(30)), "line 1: the document is nested too deeply"),
+            (
+                &format!("{}{}", "[".repeat(30), "]".repeat(30)),
+                "line 1: the document is nested too deeply",
+            ),
         ] {
             assert!(read(text).starts_with(message), "{text:?}: {}", read(text));
         }
@@ -297,7 +358,10 @@ mod tests {
     #[test]
     fn rejects_aliases_that_repeat_too_much_text() {
         let text = format!("a: &a \"{}\"\nb: [*a, *a, *a]\n", "x".repeat(4_000));
-        assert_eq!(read(&text), "line 1: the document is too large, because aliases repeat this text too often");
+        assert_eq!(
+            read(&text),
+            "line 1: the document is too large, because aliases repeat this text too often"
+        );
         assert!(read(&text.replace("*a, *a, *a", "*a, *a")).ends_with("ListEnd MapEnd"));
     }
 }

@@ -19,7 +19,8 @@ impl Errors {
         self.push(syn::Error::new_spanned(tokens, message));
     }
 
-    /// Returns the result of `generate` if there are no errors. Otherwise, returns the errors as code for the compiler.
+    /// Returns the result of `generate` if there are no errors. Otherwise, returns the errors as
+    /// code for the compiler.
     pub(crate) fn generate_if_empty(self, generate: impl FnOnce() -> TokenStream) -> TokenStream {
         match self.0 {
             Some(error) => error.into_compile_error(),

@@ -22,7 +22,10 @@ pub(crate) struct ModelField {
 /// Returns the fields of a struct with named fields and without type parameters.
 pub(crate) fn named_fields<'a>(input: &'a DeriveInput, errors: &mut Errors) -> Vec<&'a Field> {
     if !input.generics.params.is_empty() {
-        errors.at(&input.generics, "type parameters are not supported, because a schema has a fixed type");
+        errors.at(
+            &input.generics,
+            "type parameters are not supported, because a schema has a fixed type",
+        );
     }
     match &input.data {
         Data::Struct(data) => match &data.fields {
@@ -59,9 +62,19 @@ pub(crate) fn model_field(field: &Field, errors: &mut Errors) -> Option<ModelFie
     let options = Options::parse(declaration, *kind, errors);
     let doc = doc_comment(&field.attrs);
     if doc.is_empty() && *kind == Kind::Attribute {
-        errors.at(&ident, "add a doc comment, which becomes the attribute's description");
+        errors.at(
+            &ident,
+            "add a doc comment, which becomes the attribute's description",
+        );
     }
-    Some(ModelField { name: terraform_name(&ident), ident, ty: field.ty.clone(), doc, kind: *kind, options })
+    Some(ModelField {
+        name: terraform_name(&ident),
+        ident,
+        ty: field.ty.clone(),
+        doc,
+        kind: *kind,
+        options,
+    })
 }
 
 /// Returns the name of the field in Terraform.
@@ -76,12 +89,19 @@ pub(crate) fn doc_comment(attributes: &[Attribute]) -> String {
         .filter(|attribute| attribute.path().is_ident("doc"))
         .filter_map(|attribute| match &attribute.meta {
             Meta::NameValue(doc) => match &doc.value {
-                Expr::Lit(ExprLit { lit: Lit::Str(text), .. }) => Some(text.value()),
+                Expr::Lit(ExprLit {
+                    lit: Lit::Str(text),
+                    ..
+                }) => Some(text.value()),
                 _ => None,
             },
             _ => None,
         })
-        .flat_map(|text| text.split('\n').map(|line| line.strip_prefix(' ').unwrap_or(line).to_owned()).collect::<Vec<_>>())
+        .flat_map(|text| {
+            text.split('\n')
+                .map(|line| line.strip_prefix(' ').unwrap_or(line).to_owned())
+                .collect::<Vec<_>>()
+        })
         .collect();
     let mut text = String::new();
     let mut previous = "";
@@ -89,7 +109,11 @@ pub(crate) fn doc_comment(attributes: &[Attribute]) -> String {
     for line in &lines {
         let is_fence = line.trim_start().starts_with("```");
         let is_prose = !is_in_code_block && !is_fence;
-        text.push(if is_prose && continues_paragraph(previous, line) { ' ' } else { '\n' });
+        text.push(if is_prose && continues_paragraph(previous, line) {
+            ' '
+        } else {
+            '\n'
+        });
         text.push_str(line);
         if is_fence {
             is_in_code_block = !is_in_code_block;
@@ -99,11 +123,14 @@ pub(crate) fn doc_comment(attributes: &[Attribute]) -> String {
     text.trim().to_owned()
 }
 
-/// Returns whether `line` continues the paragraph of the line before it, and does not start a list item, table row or similar.
+/// Returns whether `line` continues the paragraph of the line before it, and does not start a list
+/// item, table row or similar.
 fn continues_paragraph(previous: &str, line: &str) -> bool {
-    let starts_with_any = |line: &str, marks: &[&str]| marks.iter().any(|mark| line.starts_with(mark));
+    let starts_with_any =
+        |line: &str, marks: &[&str]| marks.iter().any(|mark| line.starts_with(mark));
     let after_digits = line.trim_start_matches(|c: char| c.is_ascii_digit());
-    let is_numbered = after_digits.len() < line.len() && starts_with_any(after_digits, &[". ", ") "]);
+    let is_numbered =
+        after_digits.len() < line.len() && starts_with_any(after_digits, &[". ", ") "]);
     !previous.is_empty()
         && !starts_with_any(previous, &["#", "|", "```"])
         && !previous.ends_with("  ")
@@ -115,11 +142,17 @@ fn continues_paragraph(previous: &str, line: &str) -> bool {
 impl ModelField {
     /// Generates statements that add the field to the schema `block`.
     pub(crate) fn schema(&self) -> TokenStream {
-        let Self { name, ty, doc, options, .. } = self;
+        let Self {
+            name,
+            ty,
+            doc,
+            options,
+            ..
+        } = self;
         let requires_replace = options.requires_replace;
         if self.kind == Kind::Block {
-            let set_description =
-                (!doc.is_empty()).then(|| quote!(nested.block.description = ::std::string::String::from(#doc);));
+            let set_description = (!doc.is_empty())
+                .then(|| quote!(nested.block.description = ::std::string::String::from(#doc);));
             let min_items = options.min_items.iter();
             let max_items = options.max_items.iter();
             // Terraform would reject the schema of the whole provider.
@@ -144,7 +177,11 @@ impl ModelField {
                 block.blocks.insert(::std::string::String::from(#name), nested);
             };
         }
-        let Options { required, sensitive, .. } = *options;
+        let Options {
+            required,
+            sensitive,
+            ..
+        } = *options;
         let has_default = options.default.is_some();
         let optional = options.optional || has_default;
         let computed = options.computed || has_default;
@@ -206,7 +243,12 @@ impl ModelField {
 
     /// Generates statements that run the field's validators.
     pub(crate) fn validate(&self) -> TokenStream {
-        let Self { ident, name, options, .. } = self;
+        let Self {
+            ident,
+            name,
+            options,
+            ..
+        } = self;
         let validators = &options.validators;
         let nested = (self.kind == Kind::Block).then(|| {
             quote! {

@@ -10,10 +10,16 @@ use crate::fields::{self, ModelField};
 pub(crate) fn derive(input: &DeriveInput) -> TokenStream {
     let mut errors = Errors::default();
     let fields = fields::named_fields(input, &mut errors);
-    let fields: Vec<ModelField> = fields.into_iter().filter_map(|field| fields::model_field(field, &mut errors)).collect();
+    let fields: Vec<ModelField> = fields
+        .into_iter()
+        .filter_map(|field| fields::model_field(field, &mut errors))
+        .collect();
     let description = fields::doc_comment(&input.attrs);
     if description.is_empty() {
-        errors.at(&input.ident, "add a doc comment, which becomes the block's description");
+        errors.at(
+            &input.ident,
+            "add a doc comment, which becomes the block's description",
+        );
     }
     errors.generate_if_empty(|| generate(input, &fields, &description))
 }
@@ -83,14 +89,21 @@ mod tests {
                 match token {
                     TokenTree::Group(group) => literals(group.stream(), errors),
                     TokenTree::Literal(literal) => {
-                        errors.push(syn::parse_str::<syn::LitStr>(&literal.to_string()).unwrap().value());
+                        errors.push(
+                            syn::parse_str::<syn::LitStr>(&literal.to_string())
+                                .unwrap()
+                                .value(),
+                        );
                     }
                     TokenTree::Ident(_) | TokenTree::Punct(_) => {}
                 }
             }
         }
         let tokens = derive(input);
-        assert!(tokens.to_string().contains("compile_error"), "no errors: {tokens}");
+        assert!(
+            tokens.to_string().contains("compile_error"),
+            "no errors: {tokens}"
+        );
         let mut errors = Vec::new();
         literals(tokens, &mut errors);
         errors
@@ -128,9 +141,10 @@ mod tests {
                 "add a doc comment, which becomes the attribute's description",
                 "add `required`, `optional`, `computed`, `optional, computed` or `default = …`",
                 "`required` cannot be combined with `optional`, `computed` or `default`",
-                "unknown option: expected `required`, `optional`, `computed`, `sensitive`, `requires_replace`, `default = …`, \
-                 `validate = …` or `deprecated = \"…\"`",
-                "unknown option: expected `requires_replace`, `validate = …`, `min_items = …` or `max_items = …`",
+                "unknown option: expected `required`, `optional`, `computed`, `sensitive`, \
+                 `requires_replace`, `default = …`, `validate = …` or `deprecated = \"…\"`",
+                "unknown option: expected `requires_replace`, `validate = …`, `min_items = …` or \
+                 `max_items = …`",
                 "add either `#[attr(…)]` or `#[block]`",
                 "add a doc comment, which becomes the block's description",
             ]
@@ -140,7 +154,10 @@ mod tests {
     #[test]
     fn rejects_enums_tuple_structs_and_generics() {
         let missing_doc = "add a doc comment, which becomes the block's description";
-        assert_eq!(errors(&parse_quote! { enum Either { A, B } }), ["use a struct: Terraform has no enums", missing_doc]);
+        assert_eq!(
+            errors(&parse_quote! { enum Either { A, B } }),
+            ["use a struct: Terraform has no enums", missing_doc]
+        );
         assert_eq!(
             errors(&parse_quote! { struct Pair(String, String); }),
             ["name the fields after their attributes", missing_doc]
@@ -161,7 +178,10 @@ mod tests {
                 name: Value<String>,
             }
         };
-        assert_eq!(errors(&input), ["add `required`, `optional`, `computed`, `optional, computed` or `default = …`"]);
+        assert_eq!(
+            errors(&input),
+            ["add `required`, `optional`, `computed`, `optional, computed` or `default = …`"]
+        );
     }
 
     #[test]

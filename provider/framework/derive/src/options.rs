@@ -46,7 +46,11 @@ impl Options {
     }
 
     fn parse_option(&mut self, meta: &ParseNestedMeta<'_>, kind: Kind) -> syn::Result<()> {
-        let name = meta.path.get_ident().map(ToString::to_string).unwrap_or_default();
+        let name = meta
+            .path
+            .get_ident()
+            .map(ToString::to_string)
+            .unwrap_or_default();
         match (kind, name.as_str()) {
             (Kind::Attribute, "required") => self.required = true,
             (Kind::Attribute, "optional") => self.optional = true,
@@ -65,9 +69,10 @@ impl Options {
                 ));
             }
             (Kind::Block, _) => {
-                return Err(
-                    meta.error("unknown option: expected `requires_replace`, `validate = …`, `min_items = …` or `max_items = …`")
-                );
+                return Err(meta.error(
+                    "unknown option: expected `requires_replace`, `validate = …`, `min_items \
+                     = …` or `max_items = …`",
+                ));
             }
         }
         Ok(())
@@ -79,7 +84,10 @@ impl Options {
             errors.at(attribute, ADD_REQUIRED_OPTIONAL_OR_COMPUTED);
         }
         if self.required && (self.optional || self.computed || self.default.is_some()) {
-            errors.at(attribute, "`required` cannot be combined with `optional`, `computed` or `default`");
+            errors.at(
+                attribute,
+                "`required` cannot be combined with `optional`, `computed` or `default`",
+            );
         }
     }
 
@@ -94,4 +102,5 @@ impl Options {
     }
 }
 
-const ADD_REQUIRED_OPTIONAL_OR_COMPUTED: &str = "add `required`, `optional`, `computed`, `optional, computed` or `default = …`";
+const ADD_REQUIRED_OPTIONAL_OR_COMPUTED: &str =
+    "add `required`, `optional`, `computed`, `optional, computed` or `default = …`";

@@ -15,30 +15,44 @@ pub(crate) struct Error {
     actual: &'static str,
 }
 
-/// Decodes a value of type `ty`. The state can be older than the schema: attributes that are not in the schema are dropped, and
-/// missing ones are null.
+/// Decodes a value of type `ty`. The state can be older than the schema: attributes that are not in
+/// the schema are dropped, and missing ones are null.
 pub(crate) fn decode(json: Json, ty: &Type) -> Result<Cty, Error> {
     from_json(json, ty, "the state")
 }
 
 fn from_json(json: Json, ty: &Type, name: &str) -> Result<Cty, Error> {
     let actual = noun(&json);
-    let wrong_type = || Error { name: name.to_owned(), expected: ty.noun(), actual };
+    let wrong_type = || Error {
+        name: name.to_owned(),
+        expected: ty.noun(),
+        actual,
+    };
     let each = |elements: Vec<Json>, element: &Type| {
-        elements.into_iter().map(|json| from_json(json, element, name)).collect::<Result<Vec<_>, _>>()
+        elements
+            .into_iter()
+            .map(|json| from_json(json, element, name))
+            .collect::<Result<Vec<_>, _>>()
     };
     match (ty, json) {
         (_, Json::Null) => Ok(Cty::Null),
         (Type::Bool, Json::Bool(value)) => Ok(Cty::Bool(value)),
         // Like Terraform, converts between primitive types.
         (Type::Bool, Json::String(text)) => text.parse().map(Cty::Bool).map_err(|_| wrong_type()),
-        (Type::Number, Json::Number(number)) => Number::parse(&number.to_string()).map(Cty::Number).ok_or_else(wrong_type),
-        (Type::Number, Json::String(text)) => Number::parse(&text).map(Cty::Number).ok_or_else(wrong_type),
+        (Type::Number, Json::Number(number)) => Number::parse(&number.to_string())
+            .map(Cty::Number)
+            .ok_or_else(wrong_type),
+        (Type::Number, Json::String(text)) => {
+            Number::parse(&text).map(Cty::Number).ok_or_else(wrong_type)
+        }
         (Type::String, Json::String(text)) => Ok(Cty::String(text)),
         (Type::String, Json::Number(number)) => Ok(Cty::String(number.to_string())),
         (Type::String, Json::Bool(value)) => Ok(Cty::String(value.to_string())),
         (Type::Dynamic, Json::Object(mut entries)) => {
-            let ty = entries.get("type").and_then(Type::from_json).ok_or_else(wrong_type)?;
+            let ty = entries
+                .get("type")
+                .and_then(Type::from_json)
+                .ok_or_else(wrong_type)?;
             let value = from_json(entries.remove("value").unwrap_or_default(), &ty, name)?;
             Ok(Cty::Dynamic(Box::new(ty), Box::new(value)))
         }
@@ -48,9 +62,12 @@ fn from_json(json: Json, ty: &Type, name: &str) -> Result<Cty, Error> {
             elements.sort();
             Ok(Cty::List(elements))
         }
-        (Type::Tuple(types), Json::Array(elements)) if types.len() == elements.len() => {
-            elements.into_iter().zip(types).map(|(json, ty)| from_json(json, ty, name)).collect::<Result<_, _>>().map(Cty::List)
-        }
+        (Type::Tuple(types), Json::Array(elements)) if types.len() == elements.len() => elements
+            .into_iter()
+            .zip(types)
+            .map(|(json, ty)| from_json(json, ty, name))
+            .collect::<Result<_, _>>()
+            .map(Cty::List),
         (Type::Map(element), Json::Object(entries)) => entries
             .into_iter()
             .map(|(key, json)| {
@@ -61,7 +78,12 @@ fn from_json(json: Json, ty: &Type, name: &str) -> Result<Cty, Error> {
             .map(Cty::Map),
         (Type::Object(attributes), Json::Object(mut entries)) => attributes
             .iter()
-            .map(|(name, ty)| Ok((name.clone(), from_json(entries.remove(name).unwrap_or_default(), ty, name)?)))
+            .map(|(name, ty)| {
+                Ok((
+                    name.clone(),
+                    from_json(entries.remove(name).unwrap_or_default(), ty, name)?,
+                ))
+            })
             .collect::<Result<_, _>>()
             .map(Cty::Map),
         _ => Err(wrong_type()),

@@ -1,6 +1,8 @@
-//! Terraform's type system, named after its Go library [cty](https://github.com/zclconf/go-cty), and its encodings.
+//! Terraform's type system, named after its Go library [cty](https://github.com/zclconf/go-cty),
+//! and its encodings.
 //!
-//! [`Cty`] is the intermediate form of a value: requests are decoded into it, and then into the provider's structs.
+//! [`Cty`] is the intermediate form of a value: requests are decoded into it, and then into the
+//! provider's structs.
 
 pub(crate) mod json;
 pub(crate) mod msgpack;
@@ -86,11 +88,21 @@ impl Cty {
     fn replace_unknown(&self, replacement: &impl Fn() -> Self) -> Self {
         match self {
             Self::Unknown(_) => replacement(),
-            Self::List(elements) => Self::List(elements.iter().map(|e| e.replace_unknown(replacement)).collect()),
-            Self::Map(entries) => {
-                Self::Map(entries.iter().map(|(key, v)| (key.clone(), v.replace_unknown(replacement))).collect())
+            Self::List(elements) => Self::List(
+                elements
+                    .iter()
+                    .map(|e| e.replace_unknown(replacement))
+                    .collect(),
+            ),
+            Self::Map(entries) => Self::Map(
+                entries
+                    .iter()
+                    .map(|(key, v)| (key.clone(), v.replace_unknown(replacement)))
+                    .collect(),
+            ),
+            Self::Dynamic(ty, value) => {
+                Self::Dynamic(ty.clone(), Box::new(value.replace_unknown(replacement)))
             }
-            Self::Dynamic(ty, value) => Self::Dynamic(ty.clone(), Box::new(value.replace_unknown(replacement))),
             other => other.clone(),
         }
     }
@@ -130,16 +142,22 @@ impl Type {
             Self::List(element) => json!(["list", element.to_json()]),
             Self::Set(element) => json!(["set", element.to_json()]),
             Self::Map(element) => json!(["map", element.to_json()]),
-            Self::Tuple(elements) => json!(["tuple", elements.iter().map(Self::to_json).collect::<Vec<_>>()]),
+            Self::Tuple(elements) => json!([
+                "tuple",
+                elements.iter().map(Self::to_json).collect::<Vec<_>>()
+            ]),
             Self::Object(attributes) => {
-                let attributes: serde_json::Map<String, Json> =
-                    attributes.iter().map(|(name, ty)| (name.clone(), ty.to_json())).collect();
+                let attributes: serde_json::Map<String, Json> = attributes
+                    .iter()
+                    .map(|(name, ty)| (name.clone(), ty.to_json()))
+                    .collect();
                 json!(["object", attributes])
             }
         }
     }
 
-    /// Decodes [`Type::to_json`]. Ignores an object's list of optional attributes, which is not part of its type.
+    /// Decodes [`Type::to_json`]. Ignores an object's list of optional attributes, which is not
+    /// part of its type.
     pub fn from_json(json: &Json) -> Option<Self> {
         match json {
             Json::String(name) => match name.as_str() {
@@ -155,7 +173,12 @@ impl Type {
                     "list" => Some(Self::List(Box::new(Self::from_json(inner)?))),
                     "set" => Some(Self::Set(Box::new(Self::from_json(inner)?))),
                     "map" => Some(Self::Map(Box::new(Self::from_json(inner)?))),
-                    "tuple" => inner.as_array()?.iter().map(Self::from_json).collect::<Option<_>>().map(Self::Tuple),
+                    "tuple" => inner
+                        .as_array()?
+                        .iter()
+                        .map(Self::from_json)
+                        .collect::<Option<_>>()
+                        .map(Self::Tuple),
                     "object" => inner
                         .as_object()?
                         .iter()

@@ -3,21 +3,23 @@
 use std::cmp::Ordering;
 use std::fmt;
 
-/// A number of any precision. Each variant is one of the protocol's encodings. A number always uses the first variant that can
-/// represent it, so equal numbers have the same variant.
+/// A number of any precision. Each variant is one of the protocol's encodings. A number always uses
+/// the first variant that can represent it, so equal numbers have the same variant.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Number {
     /// A 64-bit integer.
     Integer(i64),
-    /// The bits of a 64-bit float. Used only if it holds the number exactly and prints as the same digits: `0.5`, but not `0.1`.
+    /// The bits of a 64-bit float. Used only if it holds the number exactly and prints as the same
+    /// digits: `0.5`, but not `0.1`.
     Float(u64),
     /// Any other number, as decimal digits without an exponent.
     Decimal(String),
 }
 
 impl Number {
-    /// Converts a float to the number that it is printed as: `0.1` becomes exactly one tenth. Terraform compares numbers in this
-    /// form too (`rawNumberEqual` in go-cty). Returns `None` for NaN, which Terraform does not have.
+    /// Converts a float to the number that it is printed as: `0.1` becomes exactly one tenth.
+    /// Terraform compares numbers in this form too (`rawNumberEqual` in go-cty). Returns `None` for
+    /// NaN, which Terraform does not have.
     pub fn from_f64(float: f64) -> Option<Self> {
         if float.is_nan() {
             return None;
@@ -70,7 +72,11 @@ impl Ord for Number {
         // Different numbers can have the same nearest float.
         float.total_cmp(&other_float).then_with(|| {
             let by_magnitude = magnitude(self).cmp(&magnitude(other));
-            if float.is_sign_negative() { by_magnitude.reverse() } else { by_magnitude }
+            if float.is_sign_negative() {
+                by_magnitude.reverse()
+            } else {
+                by_magnitude
+            }
         })
     }
 }
@@ -81,7 +87,8 @@ impl PartialOrd for Number {
     }
 }
 
-/// Returns a key that sorts numbers of the same sign by their magnitude: the position of the decimal point, and the digits.
+/// Returns a key that sorts numbers of the same sign by their magnitude: the position of the
+/// decimal point, and the digits.
 fn magnitude(number: &Number) -> (usize, String) {
     let digits = number.to_string();
     (digits.find('.').unwrap_or(digits.len()), digits)
@@ -113,7 +120,8 @@ fn exact_digits(float: f64) -> String {
 /// Limits the length of the digits that an exponent expands to.
 const MAX_EXPONENT: u64 = 4096;
 
-/// Removes the exponent, plus sign, and leading and trailing zeros. Returns `None` if `text` is not a number.
+/// Removes the exponent, plus sign, and leading and trailing zeros. Returns `None` if `text` is not
+/// a number.
 fn normalize(text: &str) -> Option<String> {
     let (negative, text) = match text.as_bytes().first()? {
         b'-' => (true, &text[1..]),
@@ -131,7 +139,11 @@ fn normalize(text: &str) -> Option<String> {
     if whole.is_empty() && fraction.is_empty() {
         return None;
     }
-    if !whole.bytes().chain(fraction.bytes()).all(|byte| byte.is_ascii_digit()) {
+    if !whole
+        .bytes()
+        .chain(fraction.bytes())
+        .all(|byte| byte.is_ascii_digit())
+    {
         return None;
     }
     let digits = format!("{whole}{fraction}");
@@ -142,7 +154,10 @@ fn normalize(text: &str) -> Option<String> {
     } else {
         let point = usize::try_from(point).ok()?;
         if point >= digits.len() {
-            (format!("{digits}{}", "0".repeat(point - digits.len())), String::new())
+            (
+                format!("{digits}{}", "0".repeat(point - digits.len())),
+                String::new(),
+            )
         } else {
             (digits[..point].to_owned(), digits[point..].to_owned())
         }
@@ -168,10 +183,19 @@ mod tests {
     #[test]
     fn equal_numbers_have_the_same_variant() {
         for (texts, number) in [
-            (&["3", "3.0", "+3", "30e-1", "0.3e1", "03"][..], Number::Integer(3)),
-            (&["0.5", "5e-1", ".5", "0.50"][..], Number::Float(0.5f64.to_bits())),
+            (
+                &["3", "3.0", "+3", "30e-1", "0.3e1", "03"][..],
+                Number::Integer(3),
+            ),
+            (
+                &["0.5", "5e-1", ".5", "0.50"][..],
+                Number::Float(0.5f64.to_bits()),
+            ),
             (&["0.1", "1e-1", "00.10"][..], Number::Decimal("0.1".into())),
-            (&["9223372036854775808"][..], Number::Decimal("9223372036854775808".into())),
+            (
+                &["9223372036854775808"][..],
+                Number::Decimal("9223372036854775808".into()),
+            ),
             (&["-0.1"][..], Number::Decimal("-0.1".into())),
             (&["0", "-0", "0.000"][..], Number::Integer(0)),
         ] {
@@ -183,7 +207,20 @@ mod tests {
 
     #[test]
     fn rejects_invalid_numbers() {
-        for text in ["", "-", ".", "e5", "1e", "1e99999", "1e-9223372036854775808", "0x10", "1 ", "NaN", "inf", "1.2.3"] {
+        for text in [
+            "",
+            "-",
+            ".",
+            "e5",
+            "1e",
+            "1e99999",
+            "1e-9223372036854775808",
+            "0x10",
+            "1 ",
+            "NaN",
+            "inf",
+            "1.2.3",
+        ] {
             assert_eq!(Number::parse(text), None, "{text}");
         }
     }
@@ -192,13 +229,24 @@ mod tests {
     fn converts_floats_as_they_are_printed() {
         assert_eq!(Number::from_f64(0.1), Some(Number::Decimal("0.1".into())));
         assert_eq!(Number::from_f64(0.5), Some(Number::Float(0.5f64.to_bits())));
-        assert_eq!(Number::from_f64(1e18), Some(Number::Integer(1_000_000_000_000_000_000)));
+        assert_eq!(
+            Number::from_f64(1e18),
+            Some(Number::Integer(1_000_000_000_000_000_000))
+        );
         assert_eq!(Number::from_f64(f64::NAN), None);
     }
 
     #[test]
     fn numbers_are_ordered_by_value() {
-        let texts = ["-9007199254740993", "-9007199254740992", "-0.1", "0.5", "0.50000000000000000001", "5", "10.1"];
+        let texts = [
+            "-9007199254740993",
+            "-9007199254740992",
+            "-0.1",
+            "0.5",
+            "0.50000000000000000001",
+            "5",
+            "10.1",
+        ];
         let numbers = texts.map(|text| Number::parse(text).unwrap());
         assert!(numbers.windows(2).all(|pair| pair[0] < pair[1]));
     }

@@ -2,11 +2,11 @@
 
 use super::number::Number;
 
-/// What is known about an unknown value. Terraform uses refinements in plans: if an unknown string cannot be null,
-/// `x == null` is known to be false.
+/// What is known about an unknown value. Terraform uses refinements in plans: if an unknown string
+/// cannot be null, `x == null` is known to be false.
 ///
-/// Only refinements that apply to the value's type are sent: `prefix` for strings, `minimum` and `maximum` for numbers,
-/// the lengths for collections.
+/// Only refinements that apply to the value's type are sent: `prefix` for strings, `minimum` and
+/// `maximum` for numbers, the lengths for collections.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Refinement {
     /// The value is not null.
@@ -40,7 +40,10 @@ impl Refinement {
 
     /// Creates a refinement that excludes null.
     pub fn not_null() -> Self {
-        Self { not_null: true, ..Self::default() }
+        Self {
+            not_null: true,
+            ..Self::default()
+        }
     }
 
     /// Returns whether the refinement says nothing.

@@ -15,7 +15,10 @@ use crate::{consistency, plan};
 
 /// Wraps a data source for [`Provider::data_sources`](crate::Provider::data_sources).
 pub fn data_source<D: DataSource>(data_source: D) -> Box<dyn ErasedDataSource<D::ProviderData>> {
-    Box::new(DataSourceAdapter { block: D::Model::schema(), data_source })
+    Box::new(DataSourceAdapter {
+        block: D::Model::schema(),
+        data_source,
+    })
 }
 
 struct DataSourceAdapter<D> {
@@ -33,7 +36,9 @@ impl<D: DataSource> ErasedDataSource<D::ProviderData> for DataSourceAdapter<D> {
     }
 
     fn validate(&self, config: Cty) -> Diagnostics {
-        validate_config::<D::Model>(&self.block, config, |model, diagnostics| self.data_source.validate(model, diagnostics))
+        validate_config::<D::Model>(&self.block, config, |model, diagnostics| {
+            self.data_source.validate(model, diagnostics)
+        })
     }
 
     fn read(

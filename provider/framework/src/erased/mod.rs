@@ -1,6 +1,6 @@
 //! Object-safe versions of [`Resource`](crate::Resource), [`DataSource`](crate::DataSource) and
-//! [`EphemeralResource`](crate::EphemeralResource). `service` calls them with `Cty` values. The adapters in the submodules decode
-//! the values and call the provider's implementations.
+//! [`EphemeralResource`](crate::EphemeralResource). `service` calls them with `Cty` values. The
+//! adapters in the submodules decode the values and call the provider's implementations.
 
 pub(crate) mod data_source;
 pub(crate) mod ephemeral_resource;
@@ -74,18 +74,28 @@ pub trait ErasedResource<P>: Send + Sync {
     /// Validates a configuration.
     fn validate(&self, config: Cty) -> Diagnostics;
     /// Upgrades the state from an older schema version.
-    fn upgrade(&self, version: i64, state: JsonMap<String, Json>) -> Result<Option<JsonMap<String, Json>>, Diagnostics>;
+    fn upgrade(
+        &self,
+        version: i64,
+        state: JsonMap<String, Json>,
+    ) -> Result<Option<JsonMap<String, Json>>, Diagnostics>;
     /// Plans a create, update or destroy.
     fn plan(&self, cx: RequestContext<P>, request: PlanRequest) -> BoxFuture<'_, PlanResponse>;
     /// Applies a planned change.
     fn apply(&self, cx: RequestContext<P>, request: ApplyRequest) -> BoxFuture<'_, StateResponse>;
     /// Reads the current state.
-    fn read(&self, cx: RequestContext<P>, state: Cty, private: Vec<u8>) -> BoxFuture<'_, StateResponse>;
+    fn read(
+        &self,
+        cx: RequestContext<P>,
+        state: Cty,
+        private: Vec<u8>,
+    ) -> BoxFuture<'_, StateResponse>;
     /// Imports an existing resource.
     fn import(&self, cx: RequestContext<P>, id: String) -> BoxFuture<'_, StateResponse>;
 }
 
-/// An object-safe [`DataSource`](crate::DataSource). Create it with [`data_source()`](crate::data_source()).
+/// An object-safe [`DataSource`](crate::DataSource). Create it with
+/// [`data_source()`](crate::data_source()).
 pub trait ErasedDataSource<P>: Send + Sync {
     /// Returns [`DataSource::NAME`](crate::DataSource::NAME).
     fn name(&self) -> &'static str;
@@ -117,9 +127,17 @@ pub trait ErasedEphemeralResource<P>: Send + Sync {
     /// Validates a configuration.
     fn validate(&self, config: Cty) -> Diagnostics;
     /// Opens the resource.
-    fn open(&self, cx: RequestContext<P>, config: Cty) -> BoxFuture<'_, OperationResult<(Cty, EncodedLease)>>;
+    fn open(
+        &self,
+        cx: RequestContext<P>,
+        config: Cty,
+    ) -> BoxFuture<'_, OperationResult<(Cty, EncodedLease)>>;
     /// Renews the resource.
-    fn renew(&self, cx: RequestContext<P>, private: Vec<u8>) -> BoxFuture<'_, OperationResult<EncodedLease>>;
+    fn renew(
+        &self,
+        cx: RequestContext<P>,
+        private: Vec<u8>,
+    ) -> BoxFuture<'_, OperationResult<EncodedLease>>;
     /// Closes the resource.
     fn close(&self, cx: RequestContext<P>, private: Vec<u8>) -> BoxFuture<'_, OperationResult<()>>;
 }

@@ -1,5 +1,5 @@
-//! Decodes requests for a [`Resource`], runs its operations with their timeouts, checks the results against Terraform's
-//! rules, and encodes them.
+//! Decodes requests for a [`Resource`], runs its operations with their timeouts, checks the results
+//! against Terraform's rules, and encodes them.
 
 use std::sync::Mutex;
 use std::time::Duration;
@@ -7,7 +7,10 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use serde_json::{Map as JsonMap, Value as Json};
 
-use super::{ApplyRequest, ErasedResource, NOTHING_CHANGED, PlanRequest, PlanResponse, RequestContext, StateResponse};
+use super::{
+    ApplyRequest, ErasedResource, NOTHING_CHANGED, PlanRequest, PlanResponse, RequestContext,
+    StateResponse,
+};
 use crate::context::{ApplyContext, EncodedState, PlanContext, ReadContext, Warnings, lock};
 use crate::cty::Cty;
 use crate::diagnostics::{Diagnostic, Diagnostics};
@@ -55,33 +58,57 @@ impl<R: Resource> ErasedResource<R::ProviderData> for ResourceAdapter<R> {
     }
 
     fn validate(&self, config: Cty) -> Diagnostics {
-        validate_config::<R::Model>(&self.block, config, |model, diagnostics| self.resource.validate(model, diagnostics))
+        validate_config::<R::Model>(&self.block, config, |model, diagnostics| {
+            self.resource.validate(model, diagnostics)
+        })
     }
 
-    fn upgrade(&self, version: i64, state: JsonMap<String, Json>) -> Result<Option<JsonMap<String, Json>>, Diagnostics> {
+    fn upgrade(
+        &self,
+        version: i64,
+        state: JsonMap<String, Json>,
+    ) -> Result<Option<JsonMap<String, Json>>, Diagnostics> {
         self.resource.upgrade(version, state)
     }
 
-    fn plan(&self, cx: RequestContext<R::ProviderData>, request: PlanRequest) -> BoxFuture<'_, PlanResponse> {
+    fn plan(
+        &self,
+        cx: RequestContext<R::ProviderData>,
+        request: PlanRequest,
+    ) -> BoxFuture<'_, PlanResponse> {
         Box::pin(self.run_plan(cx, request))
     }
 
-    fn apply(&self, cx: RequestContext<R::ProviderData>, request: ApplyRequest) -> BoxFuture<'_, StateResponse> {
+    fn apply(
+        &self,
+        cx: RequestContext<R::ProviderData>,
+        request: ApplyRequest,
+    ) -> BoxFuture<'_, StateResponse> {
         Box::pin(self.run_apply(cx, request))
     }
 
-    fn read(&self, cx: RequestContext<R::ProviderData>, state: Cty, private: Vec<u8>) -> BoxFuture<'_, StateResponse> {
+    fn read(
+        &self,
+        cx: RequestContext<R::ProviderData>,
+        state: Cty,
+        private: Vec<u8>,
+    ) -> BoxFuture<'_, StateResponse> {
         Box::pin(self.run_read(cx, EncodedState { state, private }))
     }
 
-    fn import(&self, cx: RequestContext<R::ProviderData>, id: String) -> BoxFuture<'_, StateResponse> {
+    fn import(
+        &self,
+        cx: RequestContext<R::ProviderData>,
+        id: String,
+    ) -> BoxFuture<'_, StateResponse> {
         Box::pin(self.run_import(cx, id))
     }
 }
 
 impl<R: Resource> ResourceAdapter<R> {
-    /// Returns the timeout that is set in `value`, a configuration, plan or state. If `value` cannot be decoded, returns the
-    /// default: the operation decodes it again, and reports the error.
+    /// Returns the timeout that is set in `value`, a configuration, plan or state. If `value`
+    /// cannot be decoded, returns the default: the operation decodes it again, and reports the
+    /// error.
     fn timeout(kind: TimeoutKind, value: &Cty) -> Duration {
         match decode::<R::Model>(value.clone()) {
             Ok(model) => kind.timeout(R::timeouts(&model), &R::TIMEOUTS),
@@ -89,18 +116,30 @@ impl<R: Resource> ResourceAdapter<R> {
         }
     }
 
-    async fn run_plan(&self, request_cx: RequestContext<R::ProviderData>, request: PlanRequest) -> PlanResponse {
+    async fn run_plan(
+        &self,
+        request_cx: RequestContext<R::ProviderData>,
+        request: PlanRequest,
+    ) -> PlanResponse {
         let description = format!("Planning `{}`", request_cx.type_name);
         let is_destroy = request.config.is_null();
         let runner = Runner {
             description: &description,
             advice: NOTHING_CHANGED,
             timeout_advice: Some(if is_destroy {
-                "This timeout comes from the state. To increase it, set `timeouts.read` and run an apply before you delete the resource."
+                "This timeout comes from the state. To increase it, set `timeouts.read` and run \
+                 an apply before you delete the resource."
             } else {
                 "To allow more time, set `timeouts.read`."
             }),
-            timeout: Self::timeout(TimeoutKind::Read, if is_destroy { &request.prior } else { &request.config }),
+            timeout: Self::timeout(
+                TimeoutKind::Read,
+                if is_destroy {
+                    &request.prior
+                } else {
+                    &request.config
+                },
+            ),
             stop: &request_cx.stop,
         };
         let cx = PlanContext {
@@ -113,7 +152,12 @@ impl<R: Resource> ResourceAdapter<R> {
         let result = runner.run(self.plan_change(&cx, &request)).await;
         let mut diagnostics = cx.warnings.take();
         let errors = match result {
-            Ok(response) => return PlanResponse { diagnostics, ..response },
+            Ok(response) => {
+                return PlanResponse {
+                    diagnostics,
+                    ..response
+                };
+            }
             Err(errors) => errors,
         };
         if request_cx.destroys_despite_errors
@@ -121,15 +165,23 @@ impl<R: Resource> ResourceAdapter<R> {
             && let Some(placeholder) = self.placeholder_plan(&cx, &request, &errors)
         {
             diagnostics.extend(errors.into_warnings());
-            return PlanResponse { diagnostics, ..placeholder };
+            return PlanResponse {
+                diagnostics,
+                ..placeholder
+            };
         }
         diagnostics.extend(errors);
-        PlanResponse { diagnostics, ..PlanResponse::default() }
+        PlanResponse {
+            diagnostics,
+            ..PlanResponse::default()
+        }
     }
 
-    /// Returns a placeholder for a plan that has failed, and that Terraform discards because it destroys the resource.
+    /// Returns a placeholder for a plan that has failed, and that Terraform discards because it
+    /// destroys the resource.
     ///
-    /// The placeholder contains the errors. If Terraform applies it after all, the apply fails with them.
+    /// The placeholder contains the errors. If Terraform applies it after all, the apply fails with
+    /// them.
     fn placeholder_plan(
         &self,
         cx: &PlanContext<R::ProviderData>,
@@ -142,27 +194,57 @@ impl<R: Resource> ResourceAdapter<R> {
         }
         let planned = plan::propose(&self.block, prior, config);
         let requires_replace = self.requires_replace(cx, prior, &planned);
-        let private = private::encode_placeholder(&request.private, errors.iter().map(ToString::to_string).collect()).ok()?;
-        Some(PlanResponse { planned, private, requires_replace, diagnostics: Diagnostics::new() })
+        let private = private::encode_placeholder(
+            &request.private,
+            errors.iter().map(ToString::to_string).collect(),
+        )
+        .ok()?;
+        Some(PlanResponse {
+            planned,
+            private,
+            requires_replace,
+            diagnostics: Diagnostics::new(),
+        })
     }
 
-    async fn plan_change(&self, cx: &PlanContext<R::ProviderData>, request: &PlanRequest) -> Result<PlanResponse, Diagnostics> {
+    async fn plan_change(
+        &self,
+        cx: &PlanContext<R::ProviderData>,
+        request: &PlanRequest,
+    ) -> Result<PlanResponse, Diagnostics> {
         let PlanRequest { prior, config, .. } = request;
         let (prior_private, _) = Self::decode_private(&request.private)?;
         let encode_private = |planned_private: &R::PlannedPrivate| {
-            private::encode_plan(prior_private.as_ref(), planned_private).map_err(|error| unencodable_private(&error))
+            private::encode_plan(prior_private.as_ref(), planned_private)
+                .map_err(|error| unencodable_private(&error))
         };
         if config.is_null() {
-            let planned_private = self.resource.plan_destroy(cx, prior_private.as_ref(), &decode(prior.clone())?).await?;
-            return Ok(PlanResponse { private: encode_private(&planned_private)?, ..PlanResponse::default() });
+            let planned_private = self
+                .resource
+                .plan_destroy(cx, prior_private.as_ref(), &decode(prior.clone())?)
+                .await?;
+            return Ok(PlanResponse {
+                private: encode_private(&planned_private)?,
+                ..PlanResponse::default()
+            });
         }
         let mut plan: R::Model = decode(plan::propose(&self.block, prior, config))?;
         let config_model: R::Model = decode(config.clone())?;
         let planned_private = if prior.is_null() {
-            self.resource.plan_create(cx, &config_model, &mut plan).await?
+            self.resource
+                .plan_create(cx, &config_model, &mut plan)
+                .await?
         } else {
             let prior_model: R::Model = decode(prior.clone())?;
-            self.resource.plan_update(cx, prior_private.as_ref(), &prior_model, &config_model, &mut plan).await?
+            self.resource
+                .plan_update(
+                    cx,
+                    prior_private.as_ref(),
+                    &prior_model,
+                    &config_model,
+                    &mut plan,
+                )
+                .await?
         };
         let planned = plan.to_cty();
         consistency::check_plan(&self.block, prior, config, &planned)?;
@@ -175,8 +257,14 @@ impl<R: Resource> ResourceAdapter<R> {
         })
     }
 
-    /// Returns the paths whose changes replace the resource, according to the schema or to [`PlanContext::require_replace`].
-    fn requires_replace(&self, cx: &PlanContext<R::ProviderData>, prior: &Cty, planned: &Cty) -> Vec<Path> {
+    /// Returns the paths whose changes replace the resource, according to the schema or to
+    /// [`PlanContext::require_replace`].
+    fn requires_replace(
+        &self,
+        cx: &PlanContext<R::ProviderData>,
+        prior: &Cty,
+        planned: &Cty,
+    ) -> Vec<Path> {
         if prior.is_null() {
             return Vec::new();
         }
@@ -187,28 +275,38 @@ impl<R: Resource> ResourceAdapter<R> {
         paths
     }
 
-    async fn run_apply(&self, request_cx: RequestContext<R::ProviderData>, request: ApplyRequest) -> StateResponse {
+    async fn run_apply(
+        &self,
+        request_cx: RequestContext<R::ProviderData>,
+        request: ApplyRequest,
+    ) -> StateResponse {
         let action = match (&request.prior, &request.planned) {
             (Cty::Null, _) => Action::Create,
             (_, Cty::Null) => Action::Delete,
             _ => Action::Update,
         };
         let (verb, timeout, timeout_advice) = match action {
-            Action::Create => {
-                ("Creating", Self::timeout(TimeoutKind::Create, &request.planned), "To allow more time, set `timeouts.create`.")
-            }
-            Action::Update => {
-                ("Updating", Self::timeout(TimeoutKind::Update, &request.planned), "To allow more time, set `timeouts.update`.")
-            }
+            Action::Create => (
+                "Creating",
+                Self::timeout(TimeoutKind::Create, &request.planned),
+                "To allow more time, set `timeouts.create`.",
+            ),
+            Action::Update => (
+                "Updating",
+                Self::timeout(TimeoutKind::Update, &request.planned),
+                "To allow more time, set `timeouts.update`.",
+            ),
             Action::Delete => (
                 "Deleting",
                 Self::timeout(TimeoutKind::Delete, &request.prior),
-                "This timeout comes from the state. To increase it, set `timeouts.delete` and run an apply before you delete the resource.",
+                "This timeout comes from the state. To increase it, set `timeouts.delete` and \
+                 run an apply before you delete the resource.",
             ),
         };
         let advice = match action {
             Action::Create if !R::RESUMES_CREATE => {
-                "If the resource is in the state, it is tainted, and the next apply replaces it. Otherwise, check whether it was partly created."
+                "If the resource is in the state, it is tainted, and the next apply replaces it. \
+                 Otherwise, check whether it was partly created."
             }
             _ => "Run Terraform again to resume.",
         };
@@ -230,10 +328,15 @@ impl<R: Resource> ResourceAdapter<R> {
         let mut diagnostics = cx.warnings.take();
         let EncodedState { state, private } = result.unwrap_or_else(|errors| {
             diagnostics.extend(errors);
-            // Without a checkpoint, return a null state. Terraform then keeps the state and private state that it has.
+            // Without a checkpoint, return a null state. Terraform then keeps the state and private
+            // state that it has.
             lock(&cx.checkpoint).take().unwrap_or_default()
         });
-        StateResponse { state, private, diagnostics }
+        StateResponse {
+            state,
+            private,
+            diagnostics,
+        }
     }
 
     async fn apply_change(
@@ -245,21 +348,38 @@ impl<R: Resource> ResourceAdapter<R> {
         let plan_errors = private::decode_errors(&request.private);
         if !plan_errors.is_empty() {
             let detail = format!(
-                "{}\n\nThis resource was not changed. The plan showed this error as a warning, because the provider took the \
-                 command for a destroy. Fix the error above, then apply again.",
+                "{}\n\nThis resource was not changed. The plan showed this error as a warning, \
+                 because the provider took the command for a destroy. Fix the error above, then \
+                 apply again.",
                 plan_errors.join("\n")
             );
-            return Err(Diagnostic::error("The planned change is not possible").detail(detail).into());
+            return Err(Diagnostic::error("The planned change is not possible")
+                .detail(detail)
+                .into());
         }
         let (prior_private, planned_private) = Self::decode_private(&request.private)?;
         let ApplyRequest { prior, planned, .. } = request;
         let (model, new_private) = match action {
-            Action::Create => self.resource.create(cx, planned_private, decode(planned.clone())?).await?,
+            Action::Create => {
+                self.resource
+                    .create(cx, planned_private, decode(planned.clone())?)
+                    .await?
+            }
             Action::Update => {
-                self.resource.update(cx, prior_private, planned_private, decode(prior)?, decode(planned.clone())?).await?
+                self.resource
+                    .update(
+                        cx,
+                        prior_private,
+                        planned_private,
+                        decode(prior)?,
+                        decode(planned.clone())?,
+                    )
+                    .await?
             }
             Action::Delete => {
-                self.resource.delete(cx, prior_private, planned_private, decode(prior)?).await?;
+                self.resource
+                    .delete(cx, prior_private, planned_private, decode(prior)?)
+                    .await?;
                 return Ok(EncodedState::default());
             }
         };
@@ -270,13 +390,20 @@ impl<R: Resource> ResourceAdapter<R> {
         Ok(encoded)
     }
 
-    async fn run_read(&self, request_cx: RequestContext<R::ProviderData>, prior: EncodedState) -> StateResponse {
+    async fn run_read(
+        &self,
+        request_cx: RequestContext<R::ProviderData>,
+        prior: EncodedState,
+    ) -> StateResponse {
         let description = format!("Reading `{}`", request_cx.type_name);
         let runner = Runner {
             description: &description,
             advice: NOTHING_CHANGED,
-            // A refresh uses the timeout in the state. To store a longer timeout, the apply must skip the refresh.
-            timeout_advice: Some("To allow more time, set `timeouts.read` and run an apply with `-refresh=false`."),
+            // A refresh uses the timeout in the state. To store a longer timeout, the apply must
+            // skip the refresh.
+            timeout_advice: Some(
+                "To allow more time, set `timeouts.read` and run an apply with `-refresh=false`.",
+            ),
             timeout: Self::timeout(TimeoutKind::Read, &prior.state),
             stop: &request_cx.stop,
         };
@@ -301,10 +428,18 @@ impl<R: Resource> ResourceAdapter<R> {
             diagnostics.extend(errors);
             prior
         });
-        StateResponse { state, private, diagnostics }
+        StateResponse {
+            state,
+            private,
+            diagnostics,
+        }
     }
 
-    async fn run_import(&self, request_cx: RequestContext<R::ProviderData>, id: String) -> StateResponse {
+    async fn run_import(
+        &self,
+        request_cx: RequestContext<R::ProviderData>,
+        id: String,
+    ) -> StateResponse {
         let description = format!("Importing `{}` with the ID `{id}`", request_cx.type_name);
         let runner = Runner {
             description: &description,
@@ -327,21 +462,34 @@ impl<R: Resource> ResourceAdapter<R> {
             .await;
         let mut diagnostics = cx.warnings.take();
         match result {
-            Ok(EncodedState { state, private }) => StateResponse { state, private, diagnostics },
+            Ok(EncodedState { state, private }) => StateResponse {
+                state,
+                private,
+                diagnostics,
+            },
             Err(errors) => {
                 diagnostics.extend(errors);
-                StateResponse { diagnostics, ..StateResponse::default() }
+                StateResponse {
+                    diagnostics,
+                    ..StateResponse::default()
+                }
             }
         }
     }
 
-    fn decode_private(bytes: &[u8]) -> Result<(Option<R::Private>, R::PlannedPrivate), Diagnostics> {
-        let (private, planned_private) =
-            private::decode::<_, R::PlannedPrivate>(bytes).map_err(|error| invalid_private(&error))?;
+    fn decode_private(
+        bytes: &[u8],
+    ) -> Result<(Option<R::Private>, R::PlannedPrivate), Diagnostics> {
+        let (private, planned_private) = private::decode::<_, R::PlannedPrivate>(bytes)
+            .map_err(|error| invalid_private(&error))?;
         Ok((private, planned_private.unwrap_or_default()))
     }
 
-    fn encode_state(&self, model: &R::Model, private: Option<&R::Private>) -> Result<EncodedState, Diagnostics> {
+    fn encode_state(
+        &self,
+        model: &R::Model,
+        private: Option<&R::Private>,
+    ) -> Result<EncodedState, Diagnostics> {
         let state = model.to_cty();
         consistency::check_known(&self.block, &state)?;
         let private = private::encode_state(private).map_err(|e| unencodable_private(&e))?;
@@ -352,15 +500,18 @@ impl<R: Resource> ResourceAdapter<R> {
 fn invalid_private(error: &serde_json::Error) -> Diagnostics {
     Diagnostic::error("Cannot read the private state")
         .detail(format!(
-            "The private state of this resource does not have the format that this version of the provider expects: {error}. \
-             If a newer version of the provider wrote it, use that version."
+            "The private state of this resource does not have the format that this version of \
+             the provider expects: {error}. If a newer version of the provider wrote it, use that \
+             version."
         ))
         .into()
 }
 
 fn unencodable_private(error: &serde_json::Error) -> Diagnostics {
     Diagnostic::error("Cannot save the private state")
-        .detail(format!("The private state cannot be encoded as JSON: {error}."))
+        .detail(format!(
+            "The private state cannot be encoded as JSON: {error}."
+        ))
         .bug()
         .into()
 }

@@ -80,7 +80,9 @@ impl AttributeValue for f64 {
             return Ok(float);
         }
         Err(Diagnostic::error(format!("`{path}` has too many digits"))
-            .detail(format!("Expected a 64-bit floating-point number, got {number}."))
+            .detail(format!(
+                "Expected a 64-bit floating-point number, got {number}."
+            ))
             .at(path.clone()))
     }
 
@@ -120,7 +122,9 @@ impl<T: AttributeValue + PartialEq> AttributeValue for Set<T> {
         let Cty::List(elements) = value else {
             return Err(wrong_type(path, "a set"));
         };
-        Self::decode(elements, |element| <Value<T> as AttributeField>::read(element, path))
+        Self::decode(elements, |element| {
+            <Value<T> as AttributeField>::read(element, path)
+        })
     }
 
     fn to_cty(&self) -> Cty {
@@ -149,6 +153,10 @@ impl<T: AttributeValue> AttributeValue for BTreeMap<String, Value<T>> {
     }
 
     fn to_cty(&self) -> Cty {
-        Cty::Map(self.iter().map(|(key, entry)| (key.clone(), entry.write())).collect())
+        Cty::Map(
+            self.iter()
+                .map(|(key, entry)| (key.clone(), entry.write()))
+                .collect(),
+        )
     }
 }

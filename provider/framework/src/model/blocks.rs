@@ -21,7 +21,11 @@ impl<M: Model> BlockValue for Vec<M> {
         let Cty::List(blocks) = value else {
             return Err(wrong_type(path, "a list"));
         };
-        blocks.into_iter().enumerate().map(|(index, block)| M::from_cty(block, &path.clone().element(index))).collect()
+        blocks
+            .into_iter()
+            .enumerate()
+            .map(|(index, block)| M::from_cty(block, &path.clone().element(index)))
+            .collect()
     }
 
     fn to_cty(&self) -> Cty {
@@ -60,7 +64,11 @@ impl<M: Model> BlockValue for BTreeMap<String, M> {
     }
 
     fn to_cty(&self) -> Cty {
-        Cty::Map(self.iter().map(|(label, block)| (label.clone(), block.to_cty())).collect())
+        Cty::Map(
+            self.iter()
+                .map(|(label, block)| (label.clone(), block.to_cty()))
+                .collect(),
+        )
     }
 
     fn absent() -> Value<Self> {
@@ -89,8 +97,13 @@ impl<M: Model> BlockValue for Set<M> {
     }
 
     fn to_cty(&self) -> Cty {
-        // A null block is an omitted one. Unknown blocks are kept, so that the check of the plan reports them.
-        let mut blocks: Vec<Cty> = self.iter().filter(|block| !block.is_null()).map(BlockField::write).collect();
+        // A null block is an omitted one. Unknown blocks are kept, so that the check of the plan
+        // reports them.
+        let mut blocks: Vec<Cty> = self
+            .iter()
+            .filter(|block| !block.is_null())
+            .map(BlockField::write)
+            .collect();
         blocks.sort();
         Cty::List(blocks)
     }
@@ -107,7 +120,8 @@ impl<M: Model> BlockValue for Set<M> {
     }
 }
 
-/// A nested block that is never null (nesting mode `NestingGroup`): if the configuration omits it, its attributes are null.
+/// A nested block that is never null (nesting mode `NestingGroup`): if the configuration omits it,
+/// its attributes are null.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct GroupBlock<M>(pub M);
 
@@ -128,7 +142,10 @@ impl<M: Model> BlockValue for GroupBlock<M> {
 
     fn absent() -> Value<Self> {
         // Decoding an empty object cannot fail: every field is null or absent.
-        M::from_cty(Cty::Map(BTreeMap::new()), &Path::root()).ok().map(Self).into()
+        M::from_cty(Cty::Map(BTreeMap::new()), &Path::root())
+            .ok()
+            .map(Self)
+            .into()
     }
 
     fn validate(&self, path: &Path, diagnostics: &mut Diagnostics) {

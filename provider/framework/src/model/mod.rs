@@ -1,7 +1,9 @@
-//! The traits behind `#[derive(Model)]` and `#[derive(Object)]`, which map Rust types to schemas and values.
+//! The traits behind `#[derive(Model)]` and `#[derive(Object)]`, which map Rust types to schemas
+//! and values.
 //!
-//! An attribute is a field of type [`Value<T>`](crate::Value) where `T` is an [`AttributeValue`]; a nested block is one where `T`
-//! is a [`BlockValue`]. The modules `attributes` and `blocks` implement these traits for primitives and collections.
+//! An attribute is a field of type [`Value<T>`](crate::Value) where `T` is an [`AttributeValue`]; a
+//! nested block is one where `T` is a [`BlockValue`]. The modules `attributes` and `blocks`
+//! implement these traits for primitives and collections.
 
 mod attributes;
 pub(crate) mod blocks;
@@ -68,10 +70,12 @@ use crate::value::Value;
 /// ```
 pub trait Model: BlockValue + PartialEq {}
 
-/// The type inside an attribute's [`Value`]: a primitive, a collection of values, or a struct with `#[derive(Object)]`.
+/// The type inside an attribute's [`Value`]: a primitive, a collection of values, or a struct with
+/// `#[derive(Object)]`.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not an attribute type",
-    note = "use `String`, `bool`, `i64`, `f64`, `Vec<Value<T>>`, `Set<T>`, `BTreeMap<String, Value<T>>` or a struct with `#[derive(Object)]`"
+    note = "use `String`, `bool`, `i64`, `f64`, `Vec<Value<T>>`, `Set<T>`, `BTreeMap<String, \
+            Value<T>>` or a struct with `#[derive(Object)]`"
 )]
 pub trait AttributeValue: Sized + Clone + Send + Sync + 'static {
     /// Returns the Terraform type.
@@ -120,11 +124,12 @@ impl<T: AttributeValue> AttributeField for Value<T> {
     }
 }
 
-/// A type that represents blocks. A top-level block is a [`Model`]. Nested blocks can also be a `Vec`, [`Set`](crate::Set),
-/// `BTreeMap` or [`GroupBlock`](crate::GroupBlock) of models.
+/// A type that represents blocks. A top-level block is a [`Model`]. Nested blocks can also be a
+/// `Vec`, [`Set`](crate::Set), `BTreeMap` or [`GroupBlock`](crate::GroupBlock) of models.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not a block type",
-    note = "use a struct with `#[derive(Model)]`, or `Vec<M>`, `Set<M>`, `BTreeMap<String, M>` or `GroupBlock<M>` of one"
+    note = "use a struct with `#[derive(Model)]`, or `Vec<M>`, `Set<M>`, `BTreeMap<String, M>` \
+            or `GroupBlock<M>` of one"
 )]
 pub trait BlockValue: Sized + Clone + Send + Sync + 'static {
     /// How blocks of the same name are collected.
@@ -194,7 +199,9 @@ impl<T: BlockValue> BlockField for Value<T> {
 
     fn write(&self) -> Cty {
         match self {
-            Self::Null => T::absent().into_known().map_or(Cty::Null, |value| value.to_cty()),
+            Self::Null => T::absent()
+                .into_known()
+                .map_or(Cty::Null, |value| value.to_cty()),
             Self::Unknown(refinement) => Cty::Unknown(refinement.clone()),
             Self::Known(value) => value.to_cty(),
         }
@@ -246,10 +253,16 @@ pub fn run_validator<T>(
     if let Value::Known(known) = value
         && let Err(message) = validator(known)
     {
-        diagnostics.push(Diagnostic::error(format!("Invalid `{path}`")).detail(message).at(path));
+        diagnostics.push(
+            Diagnostic::error(format!("Invalid `{path}`"))
+                .detail(message)
+                .at(path),
+        );
     }
 }
 
 fn wrong_type(path: &Path, expected: &str) -> Diagnostic {
-    Diagnostic::error(format!("`{path}` has the wrong type")).detail(format!("Expected {expected}.")).at(path.clone())
+    Diagnostic::error(format!("`{path}` has the wrong type"))
+        .detail(format!("Expected {expected}."))
+        .at(path.clone())
 }

@@ -1,12 +1,24 @@
 //! Pairs the elements of two sets.
 
-/// Returns a partner in `right` for as many elements of `left` as possible, in the order of `left`. No partner is used twice.
+/// Returns a partner in `right` for as many elements of `left` as possible, in the order of `left`.
+/// No partner is used twice.
 ///
-/// Taking the first partner that fits is not enough, because a later element may have no other one. This function therefore
-/// computes a maximum bipartite matching, with Kuhn's algorithm.
-pub(super) fn pair<'r, T>(left: &[T], right: &'r [T], fits: impl Fn(&T, &T) -> bool) -> Vec<Option<&'r T>> {
-    let candidates = left.iter().map(|element| (0..right.len()).filter(|index| fits(element, &right[*index])).collect());
-    let mut pairing = Pairing { candidates: candidates.collect(), owners: vec![None; right.len()] };
+/// Taking the first partner that fits is not enough, because a later element may have no other one.
+/// This function therefore computes a maximum bipartite matching, with Kuhn's algorithm.
+pub(super) fn pair<'r, T>(
+    left: &[T],
+    right: &'r [T],
+    fits: impl Fn(&T, &T) -> bool,
+) -> Vec<Option<&'r T>> {
+    let candidates = left.iter().map(|element| {
+        (0..right.len())
+            .filter(|index| fits(element, &right[*index]))
+            .collect()
+    });
+    let mut pairing = Pairing {
+        candidates: candidates.collect(),
+        owners: vec![None; right.len()],
+    };
     for element in 0..left.len() {
         pairing.find_partner(element, &mut vec![false; right.len()]);
     }
@@ -27,8 +39,8 @@ struct Pairing {
 }
 
 impl Pairing {
-    /// Gives `element` a candidate that is free, or whose owner can move to another one. Returns whether there is such a
-    /// candidate.
+    /// Gives `element` a candidate that is free, or whose owner can move to another one. Returns
+    /// whether there is such a candidate.
     fn find_partner(&mut self, element: usize, visited: &mut [bool]) -> bool {
         for candidate in self.candidates[element].clone() {
             if visited[candidate] {

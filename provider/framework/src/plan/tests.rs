@@ -9,7 +9,8 @@ fn proposed(prior: Option<&Everything>, config: &Everything) -> Everything {
     let prior = prior.map_or(Cty::Null, BlockValue::to_cty);
     let block = Everything::schema();
     let proposed = propose(&block, &prior, &config.to_cty());
-    consistency::check_plan(&block, &prior, &config.to_cty(), &proposed).expect("a proposed plan is consistent");
+    consistency::check_plan(&block, &prior, &config.to_cty(), &proposed)
+        .expect("a proposed plan is consistent");
     Everything::from_cty(proposed, &Path::root()).unwrap()
 }
 
@@ -22,10 +23,29 @@ fn new_resources_have_defaults_and_unknown_computed_attributes() {
     };
     let plan = proposed(None, &config);
     assert_eq!((plan.optional, plan.with_default), ("o".into(), 7.into()));
-    assert_eq!((plan.optional_computed, plan.computed), (Value::unknown(), Value::unknown()));
-    assert_eq!(plan.map.known().unwrap()["label"], Nested { key: "k".into(), computed: Value::unknown() });
-    assert_eq!((plan.single, plan.list, plan.set), (Value::Null, vec![].into(), Set::new().into()));
-    assert_eq!(plan.group, GroupBlock(Nested { key: Value::Null, computed: Value::unknown() }).into());
+    assert_eq!(
+        (plan.optional_computed, plan.computed),
+        (Value::unknown(), Value::unknown())
+    );
+    assert_eq!(
+        plan.map.known().unwrap()["label"],
+        Nested {
+            key: "k".into(),
+            computed: Value::unknown()
+        }
+    );
+    assert_eq!(
+        (plan.single, plan.list, plan.set),
+        (Value::Null, vec![].into(), Set::new().into())
+    );
+    assert_eq!(
+        plan.group,
+        GroupBlock(Nested {
+            key: Value::Null,
+            computed: Value::unknown()
+        })
+        .into()
+    );
 }
 
 #[test]
@@ -38,7 +58,10 @@ fn computed_attributes_keep_their_prior_values() {
         single: applied("s", "1").into(),
         group: GroupBlock(applied("g", "2")).into(),
         list: vec![applied("x", "3"), applied("y", "4")].into(),
-        set: [applied("a", "5"), applied("b", "6")].into_iter().collect::<Set<_>>().into(),
+        set: [applied("a", "5"), applied("b", "6")]
+            .into_iter()
+            .collect::<Set<_>>()
+            .into(),
         map: BTreeMap::from([("label".into(), applied("k", "7"))]).into(),
     };
     let config = Everything {
@@ -46,7 +69,10 @@ fn computed_attributes_keep_their_prior_values() {
         single: configured("s").into(),
         group: GroupBlock(configured("g")).into(),
         list: vec![configured("x"), configured("y")].into(),
-        set: [configured("b"), configured("a")].into_iter().collect::<Set<_>>().into(),
+        set: [configured("b"), configured("a")]
+            .into_iter()
+            .collect::<Set<_>>()
+            .into(),
         map: BTreeMap::from([("label".into(), configured("k"))]).into(),
         ..Everything::default()
     };
@@ -55,35 +81,74 @@ fn computed_attributes_keep_their_prior_values() {
 
 #[test]
 fn unknown_blocks_stay_unknown() {
-    let config = Everything { map: Value::unknown(), list: Value::unknown(), ..Everything::default() };
+    let config = Everything {
+        map: Value::unknown(),
+        list: Value::unknown(),
+        ..Everything::default()
+    };
     let plan = proposed(None, &config);
     assert!(plan.map.is_unknown() && plan.list.is_unknown());
 }
 
 #[test]
 fn changed_attributes_require_replacement_but_removed_blocks_do_not() {
-    let two = BTreeMap::from([("a".to_owned(), configured("1")), ("b".to_owned(), configured("2"))]);
+    let two = BTreeMap::from([
+        ("a".to_owned(), configured("1")),
+        ("b".to_owned(), configured("2")),
+    ]);
     let one = BTreeMap::from([("a".to_owned(), configured("changed"))]);
-    let prior = Everything { map: two.into(), ..Everything::default() }.to_cty();
-    let planned = Everything { map: one.into(), ..Everything::default() }.to_cty();
-    assert_eq!(requires_replace(&Everything::schema(), &prior, &planned), [path!("map", ["a"], "key")]);
+    let prior = Everything {
+        map: two.into(),
+        ..Everything::default()
+    }
+    .to_cty();
+    let planned = Everything {
+        map: one.into(),
+        ..Everything::default()
+    }
+    .to_cty();
+    assert_eq!(
+        requires_replace(&Everything::schema(), &prior, &planned),
+        [path!("map", ["a"], "key")]
+    );
 }
 
 #[test]
 fn added_blocks_replace_the_resource_if_the_schema_says_so() {
     let block = Everything::schema();
     let without = Everything::default().to_cty();
-    let with = Everything { single: configured("s").into(), optional: "o".into(), ..Everything::default() }.to_cty();
-    assert_eq!(requires_replace(&block, &without, &with), [path!("optional"), path!("single")]);
+    let with = Everything {
+        single: configured("s").into(),
+        optional: "o".into(),
+        ..Everything::default()
+    }
+    .to_cty();
+    assert_eq!(
+        requires_replace(&block, &without, &with),
+        [path!("optional"), path!("single")]
+    );
     assert_eq!(requires_replace(&block, &with, &with), []);
 }
 
 #[test]
 fn data_sources_have_defaults_and_null_computed_attributes() {
-    let config = Everything { single: configured("s").into(), ..Everything::default() };
-    let actual = Everything::from_cty(with_defaults(&Everything::schema(), &config.to_cty()), &Path::root()).unwrap();
+    let config = Everything {
+        single: configured("s").into(),
+        ..Everything::default()
+    };
+    let actual = Everything::from_cty(
+        with_defaults(&Everything::schema(), &config.to_cty()),
+        &Path::root(),
+    )
+    .unwrap();
     let decoded = Everything::from_cty(config.to_cty(), &Path::root()).unwrap();
-    assert_eq!(actual, Everything { with_default: 7.into(), ..decoded });
+    assert_eq!(
+        actual,
+        Everything {
+            with_default: 7.into(),
+            ..decoded
+        }
+    );
 }
 
 /// A server.
@@ -112,7 +177,11 @@ struct Listener {
 }
 
 fn server(listeners: impl IntoIterator<Item = Listener>) -> Cty {
-    Server { listener: Set::from_iter(listeners).into(), disk: Value::Null }.to_cty()
+    Server {
+        listener: Set::from_iter(listeners).into(),
+        disk: Value::Null,
+    }
+    .to_cty()
 }
 
 #[test]
@@ -122,7 +191,10 @@ fn unchanged_blocks_in_a_set_find_their_prior_blocks() {
         id: id.map(str::to_owned).into(),
         certificate: Value::Null,
     };
-    let prior = server([listener(Some(80), Some("a")), listener(Some(8080), Some("b"))]);
+    let prior = server([
+        listener(Some(80), Some("a")),
+        listener(Some(8080), Some("b")),
+    ]);
     // The block without a port fits both prior blocks.
     let config = server([listener(None, None), listener(Some(80), None)]);
     assert_eq!(propose(&Server::schema(), &prior, &config), prior);
@@ -130,13 +202,38 @@ fn unchanged_blocks_in_a_set_find_their_prior_blocks() {
 
 #[test]
 fn blocks_in_a_set_replace_the_resource_only_if_a_requires_replace_attribute_changes() {
-    let listener = |port: i64, key: &str| Listener { port: port.into(), id: Value::Null, certificate: configured(key).into() };
-    let paths = |planned: Cty| requires_replace(&Server::schema(), &server([listener(1, "a"), listener(2, "b")]), &planned);
-    assert_eq!(paths(server([listener(1, "a"), listener(2, "changed")])), [path!("listener")]);
+    let listener = |port: i64, key: &str| Listener {
+        port: port.into(),
+        id: Value::Null,
+        certificate: configured(key).into(),
+    };
+    let paths = |planned: Cty| {
+        requires_replace(
+            &Server::schema(),
+            &server([listener(1, "a"), listener(2, "b")]),
+            &planned,
+        )
+    };
+    assert_eq!(
+        paths(server([listener(1, "a"), listener(2, "changed")])),
+        [path!("listener")]
+    );
     assert_eq!(paths(server([listener(1, "a")])), []);
 
-    let with_set = |blocks: Vec<Nested>| Everything { set: Set::from_iter(blocks).into(), ..Everything::default() }.to_cty();
-    let paths = |planned| requires_replace(&Everything::schema(), &with_set(vec![applied("a", "1")]), &with_set(planned));
+    let with_set = |blocks: Vec<Nested>| {
+        Everything {
+            set: Set::from_iter(blocks).into(),
+            ..Everything::default()
+        }
+        .to_cty()
+    };
+    let paths = |planned| {
+        requires_replace(
+            &Everything::schema(),
+            &with_set(vec![applied("a", "1")]),
+            &with_set(planned),
+        )
+    };
     assert_eq!(paths(vec![applied("a", "changed")]), []);
     assert_eq!(paths(vec![applied("a", "1"), applied("added", "2")]), []);
     assert_eq!(paths(vec![applied("changed", "1")]), [path!("set")]);
@@ -144,14 +241,50 @@ fn blocks_in_a_set_replace_the_resource_only_if_a_requires_replace_attribute_cha
 
 #[test]
 fn unknown_blocks_replace_the_resource_if_their_final_value_could() {
-    let unknown = Server { disk: Value::unknown(), ..Server::default() }.to_cty();
-    assert_eq!(requires_replace(&Server::schema(), &Server::default().to_cty(), &unknown), [path!("disk")]);
+    let unknown = Server {
+        disk: Value::unknown(),
+        ..Server::default()
+    }
+    .to_cty();
+    assert_eq!(
+        requires_replace(&Server::schema(), &Server::default().to_cty(), &unknown),
+        [path!("disk")]
+    );
 
-    let unknown = Everything { list: Value::unknown(), ..Everything::default() }.to_cty();
-    let with_block = Everything { list: vec![configured("a")].into(), ..Everything::default() }.to_cty();
-    assert_eq!(requires_replace(&Everything::schema(), &with_block, &unknown), [path!("list")]);
-    assert_eq!(requires_replace(&Everything::schema(), &Everything::default().to_cty(), &unknown), []);
+    let unknown = Everything {
+        list: Value::unknown(),
+        ..Everything::default()
+    }
+    .to_cty();
+    let with_block = Everything {
+        list: vec![configured("a")].into(),
+        ..Everything::default()
+    }
+    .to_cty();
+    assert_eq!(
+        requires_replace(&Everything::schema(), &with_block, &unknown),
+        [path!("list")]
+    );
+    assert_eq!(
+        requires_replace(
+            &Everything::schema(),
+            &Everything::default().to_cty(),
+            &unknown
+        ),
+        []
+    );
 
-    let unknown = Everything { group: Value::unknown(), ..Everything::default() }.to_cty();
-    assert_eq!(requires_replace(&Everything::schema(), &Everything::default().to_cty(), &unknown), [path!("group")]);
+    let unknown = Everything {
+        group: Value::unknown(),
+        ..Everything::default()
+    }
+    .to_cty();
+    assert_eq!(
+        requires_replace(
+            &Everything::schema(),
+            &Everything::default().to_cty(),
+            &unknown
+        ),
+        [path!("group")]
+    );
 }

@@ -19,7 +19,8 @@ use super::shutdown::{ConnectionGuard, Connections};
 
 /// Timeout of TLS handshakes.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long to wait if a connection cannot be accepted, for example because the process has no free file descriptor.
+/// How long to wait if a connection cannot be accepted, for example because the process has no free
+/// file descriptor.
 const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(50);
 /// Number of accepted connections that can wait for the server. A client opens one.
 const QUEUE_SIZE: usize = 8;
@@ -47,9 +48,16 @@ impl Socket {
         // The name is random, so that no other process can create the file first.
         let name = format!("plugin{:016x}", RandomState::new().build_hasher().finish());
         let path = directory.join(name);
-        let listener = UnixListener::bind(&path)
-            .map_err(|error| io::Error::new(error.kind(), format!("cannot create the socket `{}`: {error}", path.display())))?;
-        Ok(Self { listener, file: SocketFile(path) })
+        let listener = UnixListener::bind(&path).map_err(|error| {
+            io::Error::new(
+                error.kind(),
+                format!("cannot create the socket `{}`: {error}", path.display()),
+            )
+        })?;
+        Ok(Self {
+            listener,
+            file: SocketFile(path),
+        })
     }
 
     pub(super) fn path(&self) -> &Path {
@@ -107,12 +115,21 @@ enum Stream {
 }
 
 impl Connection {
-    async fn open(stream: UnixStream, tls: Option<TlsAcceptor>, connections: &Arc<Connections>) -> io::Result<Self> {
+    async fn open(
+        stream: UnixStream,
+        tls: Option<TlsAcceptor>,
+        connections: &Arc<Connections>,
+    ) -> io::Result<Self> {
         let stream = match tls {
             None => Stream::Plain(stream),
-            Some(tls) => Stream::Tls(Box::new(tokio::time::timeout(HANDSHAKE_TIMEOUT, tls.accept(stream)).await??)),
+            Some(tls) => Stream::Tls(Box::new(
+                tokio::time::timeout(HANDSHAKE_TIMEOUT, tls.accept(stream)).await??,
+            )),
         };
-        Ok(Self { stream, _guard: connections.opened() })
+        Ok(Self {
+            stream,
+            _guard: connections.opened(),
+        })
     }
 }
 
@@ -123,7 +140,11 @@ impl Connected for Connection {
 }
 
 impl AsyncRead for Connection {
-    fn poll_read(self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+    fn poll_read(
+        self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
         match &mut self.get_mut().stream {
             Stream::Plain(stream) => Pin::new(stream).poll_read(cx, buffer),
             Stream::Tls(stream) => Pin::new(stream).poll_read(cx, buffer),
@@ -132,7 +153,11 @@ impl AsyncRead for Connection {
 }
 
 impl AsyncWrite for Connection {
-    fn poll_write(self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
+    fn poll_write(
+        self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        bytes: &[u8],
+    ) -> Poll<io::Result<usize>> {
         match &mut self.get_mut().stream {
             Stream::Plain(stream) => Pin::new(stream).poll_write(cx, bytes),
             Stream::Tls(stream) => Pin::new(stream).poll_write(cx, bytes),

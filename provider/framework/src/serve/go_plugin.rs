@@ -1,4 +1,5 @@
-//! The gRPC services that HashiCorp's go-plugin requires of every plugin: health, controller, stdio and broker.
+//! The gRPC services that HashiCorp's go-plugin requires of every plugin: health, controller, stdio
+//! and broker.
 
 use std::pin::Pin;
 
@@ -31,27 +32,43 @@ impl GoPluginServices {
     }
 
     /// Returns a stream that stays open without messages until the shutdown.
-    fn idle_stream<T: Send + 'static>(&self) -> impl Stream<Item = Result<T, Status>> + Send + use<T> {
+    fn idle_stream<T: Send + 'static>(
+        &self,
+    ) -> impl Stream<Item = Result<T, Status>> + Send + use<T> {
         stream::pending().take_until(self.shutdown.clone().cancelled_owned())
     }
 }
 
 #[tonic::async_trait]
 impl Health for GoPluginServices {
-    async fn check(&self, request: Request<HealthCheckRequest>) -> Result<Response<HealthCheckResponse>, Status> {
+    async fn check(
+        &self,
+        request: Request<HealthCheckRequest>,
+    ) -> Result<Response<HealthCheckResponse>, Status> {
         let service = request.into_inner().service;
         if is_served(&service) {
-            return Ok(Response::new(HealthCheckResponse { status: ServingStatus::Serving.into() }));
+            return Ok(Response::new(HealthCheckResponse {
+                status: ServingStatus::Serving.into(),
+            }));
         }
         Err(Status::not_found(format!("unknown service `{service}`")))
     }
 
     type WatchStream = MessageStream<HealthCheckResponse>;
 
-    async fn watch(&self, request: Request<HealthCheckRequest>) -> Result<Response<Self::WatchStream>, Status> {
+    async fn watch(
+        &self,
+        request: Request<HealthCheckRequest>,
+    ) -> Result<Response<Self::WatchStream>, Status> {
         let service = request.into_inner().service;
-        let status = if is_served(&service) { ServingStatus::Serving } else { ServingStatus::ServiceUnknown };
-        let first = stream::once(future::ready(Ok(HealthCheckResponse { status: status.into() })));
+        let status = if is_served(&service) {
+            ServingStatus::Serving
+        } else {
+            ServingStatus::ServiceUnknown
+        };
+        let first = stream::once(future::ready(Ok(HealthCheckResponse {
+            status: status.into(),
+        })));
         Ok(Response::new(Box::pin(first.chain(self.idle_stream()))))
     }
 }
@@ -72,7 +89,10 @@ impl GrpcController for GoPluginServices {
 impl GrpcStdio for GoPluginServices {
     type StreamStdioStream = MessageStream<StdioData>;
 
-    async fn stream_stdio(&self, _: Request<()>) -> Result<Response<Self::StreamStdioStream>, Status> {
+    async fn stream_stdio(
+        &self,
+        _: Request<()>,
+    ) -> Result<Response<Self::StreamStdioStream>, Status> {
         // The client reads the logs from the process's stderr. There is no other output.
         Ok(Response::new(Box::pin(self.idle_stream())))
     }
@@ -82,7 +102,10 @@ impl GrpcStdio for GoPluginServices {
 impl GrpcBroker for GoPluginServices {
     type StartStreamStream = MessageStream<ConnInfo>;
 
-    async fn start_stream(&self, request: Request<Streaming<ConnInfo>>) -> Result<Response<Self::StartStreamStream>, Status> {
+    async fn start_stream(
+        &self,
+        request: Request<Streaming<ConnInfo>>,
+    ) -> Result<Response<Self::StartStreamStream>, Status> {
         // Terraform brokers no connections with providers, but expects the stream to stay open.
         let mut messages = request.into_inner();
         let shutdown = self.shutdown.clone();
@@ -93,6 +116,8 @@ impl GrpcBroker for GoPluginServices {
                 () = shutdown.cancelled() => {}
             }
         };
-        Ok(Response::new(Box::pin(stream::pending().take_until(until_closed))))
+        Ok(Response::new(Box::pin(
+            stream::pending().take_until(until_closed),
+        )))
     }
 }

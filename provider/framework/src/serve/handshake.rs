@@ -6,7 +6,10 @@ use std::path::{Path, PathBuf};
 use serde_json::json;
 
 /// Environment variable and value by which a provider knows that Terraform started it.
-const MAGIC_COOKIE: (&str, &str) = ("TF_PLUGIN_MAGIC_COOKIE", "d602bf8f470bc67ca7faa0386276bbdd4330efaf76d1a219cb4d6991ca9872b2");
+const MAGIC_COOKIE: (&str, &str) = (
+    "TF_PLUGIN_MAGIC_COOKIE",
+    "d602bf8f470bc67ca7faa0386276bbdd4330efaf76d1a219cb4d6991ca9872b2",
+);
 /// Version of go-plugin's handshake.
 const CORE_PROTOCOL_VERSION: u32 = 1;
 /// Version of Terraform's plugin protocol.
@@ -29,9 +32,12 @@ pub(super) enum LaunchMode {
 }
 
 impl LaunchMode {
-    /// Detects the mode from the process's arguments and environment. Returns `None` if a user started it without `--debug`.
+    /// Detects the mode from the process's arguments and environment. Returns `None` if a user
+    /// started it without `--debug`.
     pub(super) fn detect(provider_name: &str) -> Option<Self> {
-        Self::new(provider_name, env::args().skip(1), |name| env::var(name).ok().filter(|value| !value.is_empty()))
+        Self::new(provider_name, env::args().skip(1), |name| {
+            env::var(name).ok().filter(|value| !value.is_empty())
+        })
     }
 
     fn new(
@@ -42,7 +48,9 @@ impl LaunchMode {
         for argument in arguments {
             // Providers in Go have a boolean flag, so `-debug=true` and `-debug=false` work too.
             let address = match argument.split_once('=').unwrap_or((&argument, "true")) {
-                ("-debug" | "--debug", "true") => format!("registry.terraform.io/{provider_name}/{provider_name}"),
+                ("-debug" | "--debug", "true") => {
+                    format!("registry.terraform.io/{provider_name}/{provider_name}")
+                }
                 ("-debug" | "--debug", address) if address.contains('/') => address.to_owned(),
                 _ => continue,
             };
@@ -53,7 +61,8 @@ impl LaunchMode {
         }
         Some(Self::Plugin {
             client_certificate: variable("PLUGIN_CLIENT_CERT"),
-            socket_directory: variable("PLUGIN_UNIX_SOCKET_DIR").map_or_else(env::temp_dir, PathBuf::from),
+            socket_directory: variable("PLUGIN_UNIX_SOCKET_DIR")
+                .map_or_else(env::temp_dir, PathBuf::from),
         })
     }
 }
@@ -61,7 +70,10 @@ impl LaunchMode {
 /// Returns the line on stdout that tells go-plugin how to connect.
 pub(super) fn handshake_line(socket: &Path, certificate: Option<&str>) -> String {
     let certificate = certificate.unwrap_or_default();
-    format!("{CORE_PROTOCOL_VERSION}|{PROTOCOL_VERSION}|unix|{}|grpc|{certificate}\n", socket.display())
+    format!(
+        "{CORE_PROTOCOL_VERSION}|{PROTOCOL_VERSION}|unix|{}|grpc|{certificate}\n",
+        socket.display()
+    )
 }
 
 /// Returns the shell assignment that tells Terraform how to connect.
@@ -81,14 +93,13 @@ pub(super) fn reattach_config(address: &str, socket: &Path, pid: u32) -> String 
 /// Returns the instructions for users who start the program themselves. `provider_usage` is
 /// [`Provider::USAGE`](crate::Provider::USAGE).
 pub(super) fn usage(provider_name: &str, provider_usage: Option<&str>) -> String {
-    let provider_usage = provider_usage.map(|text| format!("{text}\n\n")).unwrap_or_default();
+    let provider_usage = provider_usage
+        .map(|text| format!("{text}\n\n"))
+        .unwrap_or_default();
     format!(
-        "This program is the Terraform provider `{provider_name}`. Terraform or OpenTofu starts it.\n\
-         \n\
-         {provider_usage}\
-         To use your own build, add its directory to `dev_overrides` in the CLI configuration:\n\
-         https://developer.hashicorp.com/terraform/cli/config/config-file#development-overrides-for-provider-developers\n\
-         \n\
+        "This program is the Terraform provider `{provider_name}`. Terraform or OpenTofu starts it.\n\n\
+         {provider_usage}To use your own build, add its directory to `dev_overrides` in the CLI configuration:\n\
+         https://developer.hashicorp.com/terraform/cli/config/config-file#development-overrides-for-provider-developers\n\n\
          To run it in a debugger, start it with `--debug`.\n"
     )
 }
@@ -98,8 +109,17 @@ mod tests {
     use super::*;
 
     fn mode(arguments: &[&str], variables: &[(&str, &str)]) -> Option<LaunchMode> {
-        let variable = |name: &str| variables.iter().find(|(n, _)| *n == name).map(|(_, value)| (*value).to_owned());
-        LaunchMode::new("example", arguments.iter().map(ToString::to_string), variable)
+        let variable = |name: &str| {
+            variables
+                .iter()
+                .find(|(n, _)| *n == name)
+                .map(|(_, value)| (*value).to_owned())
+        };
+        LaunchMode::new(
+            "example",
+            arguments.iter().map(ToString::to_string),
+            variable,
+        )
     }
 
     #[test]
@@ -110,15 +130,29 @@ mod tests {
 
     #[test]
     fn reads_certificate_and_socket_directory() {
-        let variables = [MAGIC_COOKIE, ("PLUGIN_UNIX_SOCKET_DIR", "/run/x"), ("PLUGIN_CLIENT_CERT", "pem")];
-        let expected = LaunchMode::Plugin { client_certificate: Some("pem".into()), socket_directory: "/run/x".into() };
+        let variables = [
+            MAGIC_COOKIE,
+            ("PLUGIN_UNIX_SOCKET_DIR", "/run/x"),
+            ("PLUGIN_CLIENT_CERT", "pem"),
+        ];
+        let expected = LaunchMode::Plugin {
+            client_certificate: Some("pem".into()),
+            socket_directory: "/run/x".into(),
+        };
         assert_eq!(mode(&[], &variables), Some(expected));
     }
 
     #[test]
     fn debug_does_not_require_the_magic_cookie() {
-        let debug = |address: &str| Some(LaunchMode::Debug { address: address.into() });
-        assert_eq!(mode(&["-debug"], &[]), debug("registry.terraform.io/example/example"));
+        let debug = |address: &str| {
+            Some(LaunchMode::Debug {
+                address: address.into(),
+            })
+        };
+        assert_eq!(
+            mode(&["-debug"], &[]),
+            debug("registry.terraform.io/example/example")
+        );
         assert_eq!(mode(&["--debug=a/b/c"], &[]), debug("a/b/c"));
         for argument in ["--debug=false", "--debugger", "debug"] {
             assert_eq!(mode(&[argument], &[]), None, "{argument}");
@@ -127,7 +161,13 @@ mod tests {
 
     #[test]
     fn handshake_line_has_six_fields() {
-        assert_eq!(handshake_line(Path::new("/tmp/s"), Some("MII")), "1|5|unix|/tmp/s|grpc|MII\n");
-        assert_eq!(handshake_line(Path::new("/tmp/s"), None), "1|5|unix|/tmp/s|grpc|\n");
+        assert_eq!(
+            handshake_line(Path::new("/tmp/s"), Some("MII")),
+            "1|5|unix|/tmp/s|grpc|MII\n"
+        );
+        assert_eq!(
+            handshake_line(Path::new("/tmp/s"), None),
+            "1|5|unix|/tmp/s|grpc|\n"
+        );
     }
 }

@@ -33,23 +33,31 @@ use tls::AutoMtls;
 /// HTTP/2 flow control window. Large enough to send a large state without waiting.
 const WINDOW_SIZE: u32 = 4 << 20;
 
-/// Runs the provider until Terraform no longer needs it. Call this from `main`, on a multi-threaded Tokio runtime.
+/// Runs the provider until Terraform no longer needs it. Call this from `main`, on a multi-threaded
+/// Tokio runtime.
 ///
-/// Terraform starts the process. If a user starts it, it prints instructions and fails. With `--debug=ADDRESS`, it prints the
-/// value of `TF_REATTACH_PROVIDERS`, which connects Terraform to this process, and runs until it is interrupted. `ADDRESS` is the
-/// provider's full source address. `--debug` alone stands for `registry.terraform.io/NAME/NAME`.
+/// Terraform starts the process. If a user starts it, it prints instructions and fails. With
+/// `--debug=ADDRESS`, it prints the value of `TF_REATTACH_PROVIDERS`, which connects Terraform to
+/// this process, and runs until it is interrupted. `ADDRESS` is the provider's full source address.
+/// `--debug` alone stands for `registry.terraform.io/NAME/NAME`.
 pub async fn serve<P: Provider>(provider: P) -> ExitCode {
     logs::install(P::NAME, P::LOG_TARGETS, P::MUTED_LOG_TARGETS);
     panics::install_hook();
     let Some(mode) = LaunchMode::detect(P::NAME) else {
-        let _ = io::stderr().lock().write_all(handshake::usage(P::NAME, P::USAGE).as_bytes());
+        let _ = io::stderr()
+            .lock()
+            .write_all(handshake::usage(P::NAME, P::USAGE).as_bytes());
         return ExitCode::FAILURE;
     };
     match run(provider, mode).await {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             tracing::error!("cannot start the provider: {error}");
-            let _ = writeln!(io::stderr().lock(), "Cannot start the provider `{}`: {error}", P::NAME);
+            let _ = writeln!(
+                io::stderr().lock(),
+                "Cannot start the provider `{}`: {error}",
+                P::NAME
+            );
             ExitCode::FAILURE
         }
     }
@@ -66,8 +74,15 @@ async fn run<P: Provider>(provider: P, mode: LaunchMode) -> io::Result<()> {
     let connections = Connections::new(shutdown.clone(), lifetime);
 
     let (socket, tls) = match &mode {
-        LaunchMode::Plugin { client_certificate, socket_directory } => {
-            let tls = client_certificate.as_deref().map(AutoMtls::new).transpose().map_err(io::Error::other)?;
+        LaunchMode::Plugin {
+            client_certificate,
+            socket_directory,
+        } => {
+            let tls = client_certificate
+                .as_deref()
+                .map(AutoMtls::new)
+                .transpose()
+                .map_err(io::Error::other)?;
             connections.require_client();
             (Socket::bind(socket_directory)?, tls)
         }
@@ -75,8 +90,13 @@ async fn run<P: Provider>(provider: P, mode: LaunchMode) -> io::Result<()> {
     };
     shutdown::start_watchdog(shutdown.clone(), socket.path().to_owned(), lifetime)?;
     let handshake = match &mode {
-        LaunchMode::Debug { address } => handshake::reattach_config(address, socket.path(), std::process::id()),
-        LaunchMode::Plugin { .. } => handshake::handshake_line(socket.path(), tls.as_ref().map(|tls| tls.certificate.as_str())),
+        LaunchMode::Debug { address } => {
+            handshake::reattach_config(address, socket.path(), std::process::id())
+        }
+        LaunchMode::Plugin { .. } => handshake::handshake_line(
+            socket.path(),
+            tls.as_ref().map(|tls| tls.certificate.as_str()),
+        ),
     };
 
     let acceptor = tls.map(|tls| TlsAcceptor::from(tls.config));

@@ -1,5 +1,5 @@
-//! Ends the process within a second after its client is gone, whatever it is doing. Otherwise it could still change resources
-//! while the next Terraform run does the same.
+//! Ends the process within a second after its client is gone, whatever it is doing. Otherwise it
+//! could still change resources while the next Terraform run does the same.
 
 use std::io;
 use std::os::unix::process::parent_id;
@@ -99,7 +99,8 @@ pub(super) fn handle_signals(shutdown: &CancellationToken, lifetime: Lifetime) -
         loop {
             tokio::select! {
                 _ = interrupt.recv() => match lifetime {
-                    // Ctrl-C sends SIGINT to Terraform and its providers. Terraform then sends a Stop request.
+                    // Ctrl-C sends SIGINT to Terraform and its providers. Terraform then sends a
+                    // Stop request.
                     Lifetime::OneCommand => tracing::debug!("ignored SIGINT"),
                     Lifetime::ManyCommands => shutdown.cancel(),
                 },
@@ -110,22 +111,32 @@ pub(super) fn handle_signals(shutdown: &CancellationToken, lifetime: Lifetime) -
     Ok(())
 }
 
-/// Starts a thread that cancels `shutdown` when the parent process is gone (except in debug mode), and exits the process if
-/// a shutdown takes too long. A thread works even if the Tokio runtime is blocked.
-pub(super) fn start_watchdog(shutdown: CancellationToken, socket: PathBuf, lifetime: Lifetime) -> io::Result<()> {
+/// Starts a thread that cancels `shutdown` when the parent process is gone (except in debug mode),
+/// and exits the process if a shutdown takes too long. A thread works even if the Tokio runtime is
+/// blocked.
+pub(super) fn start_watchdog(
+    shutdown: CancellationToken,
+    socket: PathBuf,
+    lifetime: Lifetime,
+) -> io::Result<()> {
     let parent = parent_id();
-    thread::Builder::new().name("watchdog".to_owned()).spawn(move || {
-        let mut shutdown_started: Option<Instant> = None;
-        loop {
-            thread::sleep(WATCHDOG_INTERVAL);
-            if lifetime == Lifetime::OneCommand && parent_id() != parent {
-                shutdown.cancel();
+    thread::Builder::new()
+        .name("watchdog".to_owned())
+        .spawn(move || {
+            let mut shutdown_started: Option<Instant> = None;
+            loop {
+                thread::sleep(WATCHDOG_INTERVAL);
+                if lifetime == Lifetime::OneCommand && parent_id() != parent {
+                    shutdown.cancel();
+                }
+                if shutdown.is_cancelled()
+                    && shutdown_started.get_or_insert_with(Instant::now).elapsed()
+                        > GRACE_PERIOD * 2
+                {
+                    exit(&socket);
+                }
             }
-            if shutdown.is_cancelled() && shutdown_started.get_or_insert_with(Instant::now).elapsed() > GRACE_PERIOD * 2 {
-                exit(&socket);
-            }
-        }
-    })?;
+        })?;
     Ok(())
 }
 

@@ -1,4 +1,5 @@
-//! go-plugin's AutoMTLS: client and server each create a certificate for one run, and trust only each other's.
+//! go-plugin's AutoMTLS: client and server each create a certificate for one run, and trust only
+//! each other's.
 
 use std::sync::Arc;
 
@@ -33,25 +34,31 @@ pub(super) enum Error {
 impl AutoMtls {
     /// Accepts only the client with the certificate `client`, in PEM.
     pub(super) fn new(client: &str) -> Result<Self, Error> {
-        let client = CertificateDer::from_pem_slice(client.as_bytes()).map_err(Error::ClientCertificate)?;
+        let client =
+            CertificateDer::from_pem_slice(client.as_bytes()).map_err(Error::ClientCertificate)?;
         let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?;
         let mut params = CertificateParams::new(["localhost".to_owned()])?;
         // Go rejects server certificates without this usage.
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
         let certificate = params.self_signed(&key)?.der().clone();
         let crypto = Arc::new(aws_lc_rs::default_provider());
-        let key = PrivateKeyDer::try_from(key.serialize_der()).map_err(|reason| rustls::Error::General(reason.to_owned()))?;
+        let key = PrivateKeyDer::try_from(key.serialize_der())
+            .map_err(|reason| rustls::Error::General(reason.to_owned()))?;
         let mut config = ServerConfig::builder_with_provider(Arc::clone(&crypto))
             .with_safe_default_protocol_versions()?
             .with_client_cert_verifier(Arc::new(PinnedClient { client, crypto }))
             .with_single_cert(vec![certificate.clone()], key)?;
         // Go's gRPC client requires HTTP/2 to be negotiated.
         config.alpn_protocols = vec![b"h2".to_vec()];
-        Ok(Self { config: Arc::new(config), certificate: STANDARD_NO_PAD.encode(&certificate) })
+        Ok(Self {
+            config: Arc::new(config),
+            certificate: STANDARD_NO_PAD.encode(&certificate),
+        })
     }
 }
 
-/// Accepts a single certificate. The verifier of rustls would reject it, because it is a CA certificate.
+/// Accepts a single certificate. The verifier of rustls would reject it, because it is a CA
+/// certificate.
 #[derive(Debug)]
 struct PinnedClient {
     client: CertificateDer<'static>,
@@ -72,7 +79,9 @@ impl ClientCertVerifier for PinnedClient {
         if *certificate == self.client {
             return Ok(ClientCertVerified::assertion());
         }
-        Err(rustls::Error::InvalidCertificate(rustls::CertificateError::ApplicationVerificationFailure))
+        Err(rustls::Error::InvalidCertificate(
+            rustls::CertificateError::ApplicationVerificationFailure,
+        ))
     }
 
     fn verify_tls12_signature(
@@ -81,7 +90,12 @@ impl ClientCertVerifier for PinnedClient {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        verify_tls12_signature(message, certificate, signature, &self.crypto.signature_verification_algorithms)
+        verify_tls12_signature(
+            message,
+            certificate,
+            signature,
+            &self.crypto.signature_verification_algorithms,
+        )
     }
 
     fn verify_tls13_signature(
@@ -90,10 +104,17 @@ impl ClientCertVerifier for PinnedClient {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        verify_tls13_signature(message, certificate, signature, &self.crypto.signature_verification_algorithms)
+        verify_tls13_signature(
+            message,
+            certificate,
+            signature,
+            &self.crypto.signature_verification_algorithms,
+        )
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.crypto.signature_verification_algorithms.supported_schemes()
+        self.crypto
+            .signature_verification_algorithms
+            .supported_schemes()
     }
 }

@@ -8,8 +8,13 @@ use crate::path::{Path, PathStep};
 use crate::schema::{Attribute, Block, NestedBlock, Nesting};
 
 /// Decodes the value of a block.
-pub(super) fn decode_value(value: Option<tfplugin5::DynamicValue>, block: &Block) -> Result<Cty, Diagnostics> {
-    let Some(value) = value else { return Ok(Cty::Null) };
+pub(super) fn decode_value(
+    value: Option<tfplugin5::DynamicValue>,
+    block: &Block,
+) -> Result<Cty, Diagnostics> {
+    let Some(value) = value else {
+        return Ok(Cty::Null);
+    };
     let ty = block.ty();
     if !value.msgpack.is_empty() {
         return msgpack::decode(&value.msgpack, &ty).map_err(|error| invalid_value(&error));
@@ -20,7 +25,8 @@ pub(super) fn decode_value(value: Option<tfplugin5::DynamicValue>, block: &Block
     decode_json(&value.json, block)
 }
 
-/// Decodes the value of a block from JSON. Ignores attributes that are not in the schema, and fills in missing ones.
+/// Decodes the value of a block from JSON. Ignores attributes that are not in the schema, and fills
+/// in missing ones.
 pub(super) fn decode_json(bytes: &[u8], block: &Block) -> Result<Cty, Diagnostics> {
     let json = serde_json::from_slice(bytes).map_err(|error| invalid_value(&error))?;
     let value = json::decode(json, &block.ty()).map_err(|error| invalid_value(&error))?;
@@ -30,9 +36,14 @@ pub(super) fn decode_json(bytes: &[u8], block: &Block) -> Result<Cty, Diagnostic
 /// Encodes a value of type `ty`.
 pub(super) fn encode_value(value: &Cty, ty: &Type) -> Result<tfplugin5::DynamicValue, Diagnostics> {
     match msgpack::encode(value, ty) {
-        Ok(msgpack) => Ok(tfplugin5::DynamicValue { msgpack, json: Vec::new() }),
+        Ok(msgpack) => Ok(tfplugin5::DynamicValue {
+            msgpack,
+            json: Vec::new(),
+        }),
         Err(error) => Err(Diagnostic::error("Provider returned an invalid value")
-            .detail(format!("The value does not match the provider's schema: {error}."))
+            .detail(format!(
+                "The value does not match the provider's schema: {error}."
+            ))
             .bug()
             .into()),
     }
@@ -41,14 +52,19 @@ pub(super) fn encode_value(value: &Cty, ty: &Type) -> Result<tfplugin5::DynamicV
 fn invalid_value(error: &dyn std::error::Error) -> Diagnostics {
     Diagnostic::error("Cannot read a value")
         .detail(format!(
-            "Terraform sent a value that does not match the provider's schema: {error}. If the provider was upgraded during \
-             the run, start the run again. If a newer version of the provider wrote the state, use that version."
+            "Terraform sent a value that does not match the provider's schema: {error}. If the \
+             provider was upgraded during the run, start the run again. If a newer version of the \
+             provider wrote the state, use that version."
         ))
         .into()
 }
 
-/// Encodes diagnostics. Those about bugs in the provider end with a request to report them, at `issues_url` if there is one.
-pub(super) fn encode_diagnostics(diagnostics: Diagnostics, issues_url: Option<&str>) -> Vec<tfplugin5::Diagnostic> {
+/// Encodes diagnostics. Those about bugs in the provider end with a request to report them, at
+/// `issues_url` if there is one.
+pub(super) fn encode_diagnostics(
+    diagnostics: Diagnostics,
+    issues_url: Option<&str>,
+) -> Vec<tfplugin5::Diagnostic> {
     diagnostics
         .into_iter()
         .map(|diagnostic| tfplugin5::Diagnostic {
@@ -58,15 +74,23 @@ pub(super) fn encode_diagnostics(diagnostics: Diagnostics, issues_url: Option<&s
             }
             .into(),
             attribute: (!diagnostic.path.is_root()).then(|| encode_path(&diagnostic.path)),
-            detail: if diagnostic.is_bug { bug_detail(&diagnostic.detail, issues_url) } else { diagnostic.detail },
+            detail: if diagnostic.is_bug {
+                bug_detail(&diagnostic.detail, issues_url)
+            } else {
+                diagnostic.detail
+            },
             summary: diagnostic.summary,
         })
         .collect()
 }
 
 fn bug_detail(detail: &str, issues_url: Option<&str>) -> String {
-    let location = issues_url.map(|url| format!(" at {url}")).unwrap_or_default();
-    format!("{detail}\n\nThis is a bug in the provider. Please report it{location}.").trim_start().to_owned()
+    let location = issues_url
+        .map(|url| format!(" at {url}"))
+        .unwrap_or_default();
+    format!("{detail}\n\nThis is a bug in the provider. Please report it{location}.")
+        .trim_start()
+        .to_owned()
 }
 
 /// Encodes a path.
@@ -78,20 +102,35 @@ pub(super) fn encode_path(path: &Path) -> tfplugin5::AttributePath {
             PathStep::Key(key) => Selector::ElementKeyString(key.clone()),
             PathStep::Index(index) => Selector::ElementKeyInt(*index),
         };
-        tfplugin5::attribute_path::Step { selector: Some(selector) }
+        tfplugin5::attribute_path::Step {
+            selector: Some(selector),
+        }
     });
-    tfplugin5::AttributePath { steps: steps.collect() }
+    tfplugin5::AttributePath {
+        steps: steps.collect(),
+    }
 }
 
 /// Encodes the schema of a provider, resource or data source.
 pub(super) fn encode_schema(block: &Block, version: i64) -> tfplugin5::Schema {
-    tfplugin5::Schema { version, block: Some(encode_block(block)) }
+    tfplugin5::Schema {
+        version,
+        block: Some(encode_block(block)),
+    }
 }
 
 fn encode_block(block: &Block) -> tfplugin5::schema::Block {
     tfplugin5::schema::Block {
-        attributes: block.attributes.iter().map(|(name, attribute)| encode_attribute(name, attribute)).collect(),
-        block_types: block.blocks.iter().map(|(name, nested)| encode_nested_block(name, nested)).collect(),
+        attributes: block
+            .attributes
+            .iter()
+            .map(|(name, attribute)| encode_attribute(name, attribute))
+            .collect(),
+        block_types: block
+            .blocks
+            .iter()
+            .map(|(name, nested)| encode_nested_block(name, nested))
+            .collect(),
         description: block.description.clone(),
         description_kind: tfplugin5::StringKind::Markdown.into(),
         ..tfplugin5::schema::Block::default()

@@ -1,5 +1,5 @@
-//! The provider service of protocol 5. `rpc` has its methods; this module and `ephemeral` dispatch them to the provider's
-//! types, and `convert` translates messages.
+//! The provider service of protocol 5. `rpc` has its methods; this module and `ephemeral` dispatch
+//! them to the provider's types, and `convert` translates messages.
 
 mod convert;
 mod ephemeral;
@@ -17,8 +17,8 @@ use crate::context::{ConfigureContext, Warnings, lock};
 use crate::cty::Cty;
 use crate::diagnostics::{Diagnostic, Diagnostics};
 use crate::erased::{
-    ApplyRequest, ErasedDataSource, ErasedEphemeralResource, ErasedResource, NOTHING_CHANGED, PlanRequest, PlanResponse,
-    RequestContext, StateResponse,
+    ApplyRequest, ErasedDataSource, ErasedEphemeralResource, ErasedResource, NOTHING_CHANGED,
+    PlanRequest, PlanResponse, RequestContext, StateResponse,
 };
 use crate::lifetime::Lifetime;
 use crate::model::{BlockValue, decode};
@@ -43,7 +43,8 @@ pub(crate) struct Service<P: Provider> {
     lifetime: Lifetime,
     /// Cancelled when the process shuts down.
     shutdown: CancellationToken,
-    /// Interrupts the operations of the current Terraform command. Cancelled by a Stop request, and by `shutdown`.
+    /// Interrupts the operations of the current Terraform command. Cancelled by a Stop request, and
+    /// by `shutdown`.
     stop: Mutex<CancellationToken>,
 }
 
@@ -53,8 +54,14 @@ impl<P: Provider> Service<P> {
         Self {
             provider,
             block: P::Config::schema(),
-            resources: P::resources().into_iter().map(|resource| (type_name(resource.name()), Arc::from(resource))).collect(),
-            data_sources: P::data_sources().into_iter().map(|source| (type_name(source.name()), source)).collect(),
+            resources: P::resources()
+                .into_iter()
+                .map(|resource| (type_name(resource.name()), Arc::from(resource)))
+                .collect(),
+            data_sources: P::data_sources()
+                .into_iter()
+                .map(|source| (type_name(source.name()), source))
+                .collect(),
             ephemeral_resources: P::ephemeral_resources()
                 .into_iter()
                 .map(|resource| (type_name(resource.name()), resource))
@@ -66,18 +73,33 @@ impl<P: Provider> Service<P> {
         }
     }
 
-    fn resource(&self, type_name: &str) -> Result<&Arc<dyn ErasedResource<P::ProviderData>>, Diagnostics> {
-        self.resources.get(type_name).ok_or_else(|| unknown_type("resource", type_name))
+    fn resource(
+        &self,
+        type_name: &str,
+    ) -> Result<&Arc<dyn ErasedResource<P::ProviderData>>, Diagnostics> {
+        self.resources
+            .get(type_name)
+            .ok_or_else(|| unknown_type("resource", type_name))
     }
 
-    fn data_source(&self, type_name: &str) -> Result<&dyn ErasedDataSource<P::ProviderData>, Diagnostics> {
-        self.data_sources.get(type_name).map(AsRef::as_ref).ok_or_else(|| unknown_type("data source", type_name))
+    fn data_source(
+        &self,
+        type_name: &str,
+    ) -> Result<&dyn ErasedDataSource<P::ProviderData>, Diagnostics> {
+        self.data_sources
+            .get(type_name)
+            .map(AsRef::as_ref)
+            .ok_or_else(|| unknown_type("data source", type_name))
     }
 
-    fn request_context(&self, type_name: &str) -> Result<RequestContext<P::ProviderData>, Diagnostics> {
+    fn request_context(
+        &self,
+        type_name: &str,
+    ) -> Result<RequestContext<P::ProviderData>, Diagnostics> {
         let provider_data = lock(&self.provider_data).clone().ok_or_else(|| {
-            Diagnostic::error("The provider is not configured")
-                .detail(format!("Terraform requested `{type_name}` before it configured the provider."))
+            Diagnostic::error("The provider is not configured").detail(format!(
+                "Terraform requested `{type_name}` before it configured the provider."
+            ))
         })?;
         Ok(RequestContext {
             provider_data,
@@ -87,8 +109,8 @@ impl<P: Provider> Service<P> {
         })
     }
 
-    /// In debug mode, replaces a cancelled `stop`, so that a Terraform command does not inherit the interrupt of the previous
-    /// one.
+    /// In debug mode, replaces a cancelled `stop`, so that a Terraform command does not inherit the
+    /// interrupt of the previous one.
     fn reset_stop(&self) {
         let mut stop = lock(&self.stop);
         if self.lifetime == Lifetime::ManyCommands && stop.is_cancelled() {
@@ -113,7 +135,9 @@ impl<P: Provider> Service<P> {
         };
         let configure = async {
             let config = convert::decode_value(request.config, &self.block)?;
-            self.provider.configure(&cx, decode(plan::with_defaults(&self.block, &config))?).await
+            self.provider
+                .configure(&cx, decode(plan::with_defaults(&self.block, &config))?)
+                .await
         };
         let result = runner.run(configure).await;
         let mut diagnostics = cx.warnings.take();
@@ -124,18 +148,37 @@ impl<P: Provider> Service<P> {
         diagnostics
     }
 
-    async fn plan(&self, request: tfplugin5::plan_resource_change::Request) -> Result<PlanResponse, Diagnostics> {
+    async fn plan(
+        &self,
+        request: tfplugin5::plan_resource_change::Request,
+    ) -> Result<PlanResponse, Diagnostics> {
         let resource = self.resource(&request.type_name)?;
         let block = resource.block();
         // A null proposal means a destroy. `request.config` is not always null then.
         let is_destroy = convert::decode_value(request.proposed_new_state, block)?.is_null();
-        let config = if is_destroy { Cty::Null } else { convert::decode_value(request.config, block)? };
+        let config = if is_destroy {
+            Cty::Null
+        } else {
+            convert::decode_value(request.config, block)?
+        };
         let prior = convert::decode_value(request.prior_state, block)?;
         let cx = self.request_context(&request.type_name)?;
-        Ok(resource.plan(cx, PlanRequest { prior, config, private: request.prior_private }).await)
+        Ok(resource
+            .plan(
+                cx,
+                PlanRequest {
+                    prior,
+                    config,
+                    private: request.prior_private,
+                },
+            )
+            .await)
     }
 
-    async fn apply(&self, request: tfplugin5::apply_resource_change::Request) -> Result<StateResponse, Diagnostics> {
+    async fn apply(
+        &self,
+        request: tfplugin5::apply_resource_change::Request,
+    ) -> Result<StateResponse, Diagnostics> {
         let resource = self.resource(&request.type_name)?;
         let block = resource.block();
         let apply_request = ApplyRequest {
@@ -143,26 +186,48 @@ impl<P: Provider> Service<P> {
             planned: convert::decode_value(request.planned_state, block)?,
             private: request.planned_private,
         };
-        Ok(resource.apply(self.request_context(&request.type_name)?, apply_request).await)
+        Ok(resource
+            .apply(self.request_context(&request.type_name)?, apply_request)
+            .await)
     }
 
-    async fn read(&self, request: tfplugin5::read_resource::Request) -> Result<StateResponse, Diagnostics> {
+    async fn read(
+        &self,
+        request: tfplugin5::read_resource::Request,
+    ) -> Result<StateResponse, Diagnostics> {
         let resource = self.resource(&request.type_name)?;
         let state = convert::decode_value(request.current_state, resource.block())?;
-        Ok(resource.read(self.request_context(&request.type_name)?, state, request.private).await)
+        Ok(resource
+            .read(
+                self.request_context(&request.type_name)?,
+                state,
+                request.private,
+            )
+            .await)
     }
 
-    async fn import(&self, request: tfplugin5::import_resource_state::Request) -> Result<StateResponse, Diagnostics> {
+    async fn import(
+        &self,
+        request: tfplugin5::import_resource_state::Request,
+    ) -> Result<StateResponse, Diagnostics> {
         let resource = self.resource(&request.type_name)?;
         if request.id.is_empty() {
             return Err(Diagnostic::error("Import requires an ID")
-                .detail(format!("`{}` does not support import by identity. Set `id` in the `import` block.", request.type_name))
+                .detail(format!(
+                    "`{}` does not support import by identity. Set `id` in the `import` block.",
+                    request.type_name
+                ))
                 .into());
         }
-        Ok(resource.import(self.request_context(&request.type_name)?, request.id).await)
+        Ok(resource
+            .import(self.request_context(&request.type_name)?, request.id)
+            .await)
     }
 
-    fn upgrade(&self, request: tfplugin5::upgrade_resource_state::Request) -> Result<tfplugin5::DynamicValue, Diagnostics> {
+    fn upgrade(
+        &self,
+        request: tfplugin5::upgrade_resource_state::Request,
+    ) -> Result<tfplugin5::DynamicValue, Diagnostics> {
         let type_name = &request.type_name;
         let resource = self.resource(type_name)?;
         let current = resource.schema_version();
@@ -170,8 +235,8 @@ impl<P: Provider> Service<P> {
         if raw.json.is_empty() {
             return Err(Diagnostic::error("The state is too old")
                 .detail(format!(
-                    "The state of this `{type_name}` was written by Terraform 0.11 or older. Remove the resource from the \
-                     state and import it."
+                    "The state of this `{type_name}` was written by Terraform 0.11 or older. \
+                     Remove the resource from the state and import it."
                 ))
                 .into());
         }
@@ -180,11 +245,13 @@ impl<P: Provider> Service<P> {
             Ordering::Greater => return Err(newer_state(type_name, request.version, current)),
             Ordering::Less => {
                 let json = serde_json::from_slice(&raw.json).map_err(|error| {
-                    Diagnostic::error("Cannot read the state")
-                        .detail(format!("The state of this `{type_name}` is not a JSON object: {error}."))
+                    Diagnostic::error("Cannot read the state").detail(format!(
+                        "The state of this `{type_name}` is not a JSON object: {error}."
+                    ))
                 })?;
                 let upgraded = resource.upgrade(request.version, json)?;
-                let upgraded = upgraded.ok_or_else(|| older_state(type_name, request.version, current))?;
+                let upgraded =
+                    upgraded.ok_or_else(|| older_state(type_name, request.version, current))?;
                 let json = serde_json::Value::Object(upgraded).to_string();
                 convert::decode_json(json.as_bytes(), resource.block())?
             }
@@ -193,7 +260,12 @@ impl<P: Provider> Service<P> {
     }
 
     /// Encodes a state. If that fails, adds the error to `diagnostics` and returns `None`.
-    fn encode_state(&self, type_name: &str, state: &Cty, diagnostics: &mut Diagnostics) -> Option<tfplugin5::DynamicValue> {
+    fn encode_state(
+        &self,
+        type_name: &str,
+        state: &Cty,
+        diagnostics: &mut Diagnostics,
+    ) -> Option<tfplugin5::DynamicValue> {
         let block = self.resources.get(type_name)?.block();
         match convert::encode_value(state, &block.ty()) {
             Ok(value) => Some(value),
@@ -207,15 +279,17 @@ impl<P: Provider> Service<P> {
 
 fn unknown_type(kind: &str, type_name: &str) -> Diagnostics {
     Diagnostic::error(format!("Unknown {kind}"))
-        .detail(format!("This version of the provider does not have the {kind} `{type_name}`."))
+        .detail(format!(
+            "This version of the provider does not have the {kind} `{type_name}`."
+        ))
         .into()
 }
 
 fn newer_state(type_name: &str, version: i64, current: i64) -> Diagnostics {
     Diagnostic::error("The state requires a newer provider")
         .detail(format!(
-            "The state of this `{type_name}` has schema version {version}, but this version of the provider supports at most \
-             {current}. Upgrade the provider."
+            "The state of this `{type_name}` has schema version {version}, but this version of \
+             the provider supports at most {current}. Upgrade the provider."
         ))
         .into()
 }
@@ -223,13 +297,17 @@ fn newer_state(type_name: &str, version: i64, current: i64) -> Diagnostics {
 fn older_state(type_name: &str, version: i64, current: i64) -> Diagnostics {
     Diagnostic::error("The state requires an older provider")
         .detail(format!(
-            "The state of this `{type_name}` has schema version {version}, which this version of the provider cannot upgrade to \
-             {current}. Run an apply with an intermediate version of the provider, or remove the resource from the state and \
-             import it."
+            "The state of this `{type_name}` has schema version {version}, which this version of \
+             the provider cannot upgrade to {current}. Run an apply with an intermediate version \
+             of the provider, or remove the resource from the state and import it."
         ))
         .into()
 }
 
 fn server_capabilities() -> tfplugin5::ServerCapabilities {
-    tfplugin5::ServerCapabilities { plan_destroy: true, get_provider_schema_optional: true, ..Default::default() }
+    tfplugin5::ServerCapabilities {
+        plan_destroy: true,
+        get_provider_schema_optional: true,
+        ..Default::default()
+    }
 }

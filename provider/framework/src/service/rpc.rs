@@ -1,5 +1,5 @@
-//! The methods of the provider service. Each decodes its request, runs it, and encodes the response. Failures are
-//! diagnostics in the response; a method itself never fails.
+//! The methods of the provider service. Each decodes its request, runs it, and encodes the
+//! response. Failures are diagnostics in the response; a method itself never fails.
 
 use std::collections::HashMap;
 use std::future::Future;
@@ -18,8 +18,9 @@ use crate::provider::Provider;
 use crate::validation::validate_config;
 use crate::{runner, terraform_command};
 
-/// Timeout of the validation of a resource, which can be slow if it parses large documents. Terraform itself has no timeout.
-/// The configurations of providers, data sources and ephemeral resources are small, and are validated without one.
+/// Timeout of the validation of a resource, which can be slow if it parses large documents.
+/// Terraform itself has no timeout. The configurations of providers, data sources and ephemeral
+/// resources are small, and are validated without one.
 const VALIDATION_TIMEOUT: Duration = Duration::from_mins(1);
 
 type RpcResult<T> = Result<Response<T>, Status>;
@@ -38,29 +39,41 @@ pub(super) async fn run_guarded<T>(
     result
 }
 
-/// Runs `validate`, and turns a panic into an error. `validate` returns `Ok` with its findings, or `Err` if the request is
-/// invalid.
-fn validate_guarded(description: &str, validate: impl FnOnce() -> Result<Diagnostics, Diagnostics>) -> Diagnostics {
+/// Runs `validate`, and turns a panic into an error. `validate` returns `Ok` with its findings, or
+/// `Err` if the request is invalid.
+fn validate_guarded(
+    description: &str,
+    validate: impl FnOnce() -> Result<Diagnostics, Diagnostics>,
+) -> Diagnostics {
     match panics::catch_panic_sync(description, validate) {
         Ok(Ok(diagnostics) | Err(diagnostics)) => diagnostics,
         Err(panic) => panic.into(),
     }
 }
 
-pub(super) fn encode_diagnostics<P: Provider>(diagnostics: impl Into<Diagnostics>) -> Vec<tfplugin5::Diagnostic> {
+pub(super) fn encode_diagnostics<P: Provider>(
+    diagnostics: impl Into<Diagnostics>,
+) -> Vec<tfplugin5::Diagnostic> {
     convert::encode_diagnostics(diagnostics.into(), P::ISSUES_URL)
 }
 
 #[tonic::async_trait]
 impl<P: Provider> provider_server::Provider for Service<P> {
-    async fn get_metadata(&self, _: Request<tfplugin5::get_metadata::Request>) -> RpcResult<tfplugin5::get_metadata::Response> {
+    async fn get_metadata(
+        &self,
+        _: Request<tfplugin5::get_metadata::Request>,
+    ) -> RpcResult<tfplugin5::get_metadata::Response> {
         let resources = self.resources.keys().cloned();
         let data_sources = self.data_sources.keys().cloned();
         let ephemeral_resources = self.ephemeral_resources.keys().cloned();
         Ok(Response::new(tfplugin5::get_metadata::Response {
             server_capabilities: Some(server_capabilities()),
-            resources: resources.map(|type_name| tfplugin5::get_metadata::ResourceMetadata { type_name }).collect(),
-            data_sources: data_sources.map(|type_name| tfplugin5::get_metadata::DataSourceMetadata { type_name }).collect(),
+            resources: resources
+                .map(|type_name| tfplugin5::get_metadata::ResourceMetadata { type_name })
+                .collect(),
+            data_sources: data_sources
+                .map(|type_name| tfplugin5::get_metadata::DataSourceMetadata { type_name })
+                .collect(),
             ephemeral_resources: ephemeral_resources
                 .map(|type_name| tfplugin5::get_metadata::EphemeralMetadata { type_name })
                 .collect(),
@@ -78,7 +91,12 @@ impl<P: Provider> provider_server::Provider for Service<P> {
         Ok(Response::new(tfplugin5::get_provider_schema::Response {
             provider: Some(convert::encode_schema(&self.block, 0)),
             resource_schemas: resources
-                .map(|(name, r)| (name.clone(), convert::encode_schema(r.block(), r.schema_version())))
+                .map(|(name, r)| {
+                    (
+                        name.clone(),
+                        convert::encode_schema(r.block(), r.schema_version()),
+                    )
+                })
                 .collect(),
             data_source_schemas: data_sources
                 .map(|(name, source)| (name.clone(), convert::encode_schema(source.block(), 0)))
@@ -96,14 +114,19 @@ impl<P: Provider> provider_server::Provider for Service<P> {
         _: Request<tfplugin5::get_resource_identity_schemas::Request>,
     ) -> RpcResult<tfplugin5::get_resource_identity_schemas::Response> {
         // Terraform's feature "resource identity" is not supported.
-        Ok(Response::new(tfplugin5::get_resource_identity_schemas::Response::default()))
+        Ok(Response::new(
+            tfplugin5::get_resource_identity_schemas::Response::default(),
+        ))
     }
 
     async fn get_functions(
         &self,
         _: Request<tfplugin5::get_functions::Request>,
     ) -> RpcResult<tfplugin5::get_functions::Response> {
-        Ok(Response::new(tfplugin5::get_functions::Response { functions: HashMap::new(), diagnostics: Vec::new() }))
+        Ok(Response::new(tfplugin5::get_functions::Response {
+            functions: HashMap::new(),
+            diagnostics: Vec::new(),
+        }))
     }
 
     async fn prepare_provider_config(
@@ -113,23 +136,38 @@ impl<P: Provider> provider_server::Provider for Service<P> {
         let config = request.into_inner().config;
         let diagnostics = validate_guarded("Validating the provider's configuration", || {
             let config = convert::decode_value(config.clone(), &self.block)?;
-            Ok(validate_config::<P::Config>(&self.block, config, |config, diagnostics| {
-                self.provider.validate(config, diagnostics);
-            }))
+            Ok(validate_config::<P::Config>(
+                &self.block,
+                config,
+                |config, diagnostics| {
+                    self.provider.validate(config, diagnostics);
+                },
+            ))
         });
-        Ok(Response::new(tfplugin5::prepare_provider_config::Response {
-            prepared_config: config,
+        Ok(Response::new(
+            tfplugin5::prepare_provider_config::Response {
+                prepared_config: config,
+                diagnostics: encode_diagnostics::<P>(diagnostics),
+            },
+        ))
+    }
+
+    async fn configure(
+        &self,
+        request: Request<tfplugin5::configure::Request>,
+    ) -> RpcResult<tfplugin5::configure::Response> {
+        let configure = async { Ok(self.configure_provider(request.into_inner()).await) };
+        let (Ok(diagnostics) | Err(diagnostics)) =
+            run_guarded("Configuring the provider", configure).await;
+        Ok(Response::new(tfplugin5::configure::Response {
             diagnostics: encode_diagnostics::<P>(diagnostics),
         }))
     }
 
-    async fn configure(&self, request: Request<tfplugin5::configure::Request>) -> RpcResult<tfplugin5::configure::Response> {
-        let configure = async { Ok(self.configure_provider(request.into_inner()).await) };
-        let (Ok(diagnostics) | Err(diagnostics)) = run_guarded("Configuring the provider", configure).await;
-        Ok(Response::new(tfplugin5::configure::Response { diagnostics: encode_diagnostics::<P>(diagnostics) }))
-    }
-
-    async fn stop(&self, _: Request<tfplugin5::stop::Request>) -> RpcResult<tfplugin5::stop::Response> {
+    async fn stop(
+        &self,
+        _: Request<tfplugin5::stop::Request>,
+    ) -> RpcResult<tfplugin5::stop::Response> {
         tracing::info!("interrupted by the user");
         lock(&self.stop).cancel();
         Ok(Response::new(tfplugin5::stop::Response::default()))
@@ -143,19 +181,24 @@ impl<P: Provider> provider_server::Provider for Service<P> {
         let description = format!("Validating `{}`", request.type_name);
         let result = match self.resource(&request.type_name).map(Arc::clone) {
             Ok(resource) => {
-                let validate = move || Ok(resource.validate(convert::decode_value(request.config, resource.block())?));
+                let validate = move || {
+                    Ok(resource.validate(convert::decode_value(request.config, resource.block())?))
+                };
                 runner::run_blocking(&description, VALIDATION_TIMEOUT, validate).await
             }
             Err(diagnostics) => Err(diagnostics),
         };
         let (Ok(mut diagnostics) | Err(mut diagnostics)) = result;
         // A destroy does not use the configuration, so an invalid one must not prevent it.
-        if P::DESTROYS_DESPITE_ERRORS && diagnostics.has_errors() && terraform_command::is_destroy() {
+        if P::DESTROYS_DESPITE_ERRORS && diagnostics.has_errors() && terraform_command::is_destroy()
+        {
             diagnostics = diagnostics.into_warnings();
         }
-        Ok(Response::new(tfplugin5::validate_resource_type_config::Response {
-            diagnostics: encode_diagnostics::<P>(diagnostics),
-        }))
+        Ok(Response::new(
+            tfplugin5::validate_resource_type_config::Response {
+                diagnostics: encode_diagnostics::<P>(diagnostics),
+            },
+        ))
     }
 
     async fn upgrade_resource_state(
@@ -179,12 +222,16 @@ impl<P: Provider> provider_server::Provider for Service<P> {
         &self,
         request: Request<tfplugin5::upgrade_resource_identity::Request>,
     ) -> RpcResult<tfplugin5::upgrade_resource_identity::Response> {
-        let diagnostics = Diagnostic::error("Resource identity is not supported")
-            .detail(format!("This version of the provider has no identity schema for `{}`.", request.into_inner().type_name));
-        Ok(Response::new(tfplugin5::upgrade_resource_identity::Response {
-            upgraded_identity: None,
-            diagnostics: encode_diagnostics::<P>(diagnostics),
-        }))
+        let diagnostics = Diagnostic::error("Resource identity is not supported").detail(format!(
+            "This version of the provider has no identity schema for `{}`.",
+            request.into_inner().type_name
+        ));
+        Ok(Response::new(
+            tfplugin5::upgrade_resource_identity::Response {
+                upgraded_identity: None,
+                diagnostics: encode_diagnostics::<P>(diagnostics),
+            },
+        ))
     }
 
     async fn read_resource(
@@ -197,7 +244,11 @@ impl<P: Provider> provider_server::Provider for Service<P> {
         let current_private = request.private.clone();
         let result = run_guarded(&format!("Reading `{type_name}`"), self.read(request)).await;
         Ok(Response::new(match result {
-            Ok(StateResponse { state, private, mut diagnostics }) => tfplugin5::read_resource::Response {
+            Ok(StateResponse {
+                state,
+                private,
+                mut diagnostics,
+            }) => tfplugin5::read_resource::Response {
                 new_state: self.encode_state(&type_name, &state, &mut diagnostics),
                 private,
                 diagnostics: encode_diagnostics::<P>(diagnostics),
@@ -220,15 +271,18 @@ impl<P: Provider> provider_server::Provider for Service<P> {
         let type_name = request.type_name.clone();
         let result = run_guarded(&format!("Planning `{type_name}`"), self.plan(request)).await;
         Ok(Response::new(match result {
-            Ok(PlanResponse { planned, private, requires_replace, mut diagnostics }) => {
-                tfplugin5::plan_resource_change::Response {
-                    planned_state: self.encode_state(&type_name, &planned, &mut diagnostics),
-                    planned_private: private,
-                    requires_replace: requires_replace.iter().map(convert::encode_path).collect(),
-                    diagnostics: encode_diagnostics::<P>(diagnostics),
-                    ..Default::default()
-                }
-            }
+            Ok(PlanResponse {
+                planned,
+                private,
+                requires_replace,
+                mut diagnostics,
+            }) => tfplugin5::plan_resource_change::Response {
+                planned_state: self.encode_state(&type_name, &planned, &mut diagnostics),
+                planned_private: private,
+                requires_replace: requires_replace.iter().map(convert::encode_path).collect(),
+                diagnostics: encode_diagnostics::<P>(diagnostics),
+                ..Default::default()
+            },
             Err(diagnostics) => tfplugin5::plan_resource_change::Response {
                 diagnostics: encode_diagnostics::<P>(diagnostics),
                 ..Default::default()
@@ -244,8 +298,14 @@ impl<P: Provider> provider_server::Provider for Service<P> {
         let type_name = request.type_name.clone();
         let result = run_guarded(&format!("Applying `{type_name}`"), self.apply(request)).await;
         // If the operation did not start, the state is null: Terraform then keeps the prior state.
-        let StateResponse { state, private, mut diagnostics } =
-            result.unwrap_or_else(|diagnostics| StateResponse { diagnostics, ..StateResponse::default() });
+        let StateResponse {
+            state,
+            private,
+            mut diagnostics,
+        } = result.unwrap_or_else(|diagnostics| StateResponse {
+            diagnostics,
+            ..StateResponse::default()
+        });
         Ok(Response::new(tfplugin5::apply_resource_change::Response {
             new_state: self.encode_state(&type_name, &state, &mut diagnostics),
             private,
@@ -261,13 +321,21 @@ impl<P: Provider> provider_server::Provider for Service<P> {
         let request = request.into_inner();
         let type_name = request.type_name.clone();
         let result = run_guarded(&format!("Importing `{type_name}`"), self.import(request)).await;
-        let StateResponse { state, private, mut diagnostics } =
-            result.unwrap_or_else(|diagnostics| StateResponse { diagnostics, ..StateResponse::default() });
-        let imported = (!diagnostics.has_errors()).then(|| tfplugin5::import_resource_state::ImportedResource {
-            state: self.encode_state(&type_name, &state, &mut diagnostics),
-            type_name,
+        let StateResponse {
+            state,
             private,
-            identity: None,
+            mut diagnostics,
+        } = result.unwrap_or_else(|diagnostics| StateResponse {
+            diagnostics,
+            ..StateResponse::default()
+        });
+        let imported = (!diagnostics.has_errors()).then(|| {
+            tfplugin5::import_resource_state::ImportedResource {
+                state: self.encode_state(&type_name, &state, &mut diagnostics),
+                type_name,
+                private,
+                identity: None,
+            }
         });
         Ok(Response::new(tfplugin5::import_resource_state::Response {
             imported_resources: imported.into_iter().collect(),
@@ -282,7 +350,8 @@ impl<P: Provider> provider_server::Provider for Service<P> {
     ) -> RpcResult<tfplugin5::move_resource_state::Response> {
         let request = request.into_inner();
         let diagnostics = Diagnostic::error("Move is not supported").detail(format!(
-            "The state of `{}` cannot be moved to `{}`. Remove the resource from the state and import it as the new type.",
+            "The state of `{}` cannot be moved to `{}`. Remove the resource from the state and \
+             import it as the new type.",
             request.source_type_name, request.target_type_name
         ));
         Ok(Response::new(tfplugin5::move_resource_state::Response {
@@ -301,7 +370,11 @@ impl<P: Provider> provider_server::Provider for Service<P> {
             let source = self.data_source(&request.type_name)?;
             Ok(source.validate(convert::decode_value(request.config, source.block())?))
         });
-        Ok(Response::new(tfplugin5::validate_data_source_config::Response { diagnostics: encode_diagnostics::<P>(diagnostics) }))
+        Ok(Response::new(
+            tfplugin5::validate_data_source_config::Response {
+                diagnostics: encode_diagnostics::<P>(diagnostics),
+            },
+        ))
     }
 
     async fn read_data_source(
@@ -313,8 +386,13 @@ impl<P: Provider> provider_server::Provider for Service<P> {
         let read = async {
             let source = self.data_source(&request.type_name)?;
             let config = convert::decode_value(request.config, source.block())?;
-            let (state, warnings) = source.read(self.request_context(&request.type_name)?, config).await?;
-            Ok((convert::encode_value(&state, &source.block().ty())?, warnings))
+            let (state, warnings) = source
+                .read(self.request_context(&request.type_name)?, config)
+                .await?;
+            Ok((
+                convert::encode_value(&state, &source.block().ty())?,
+                warnings,
+            ))
         };
         let (state, diagnostics) = match run_guarded(&description, read).await {
             Ok((state, warnings)) => (Some(state), warnings),
@@ -337,9 +415,11 @@ impl<P: Provider> provider_server::Provider for Service<P> {
             let resource = self.ephemeral_resource(&request.type_name)?;
             Ok(resource.validate(convert::decode_value(request.config, resource.block())?))
         });
-        Ok(Response::new(tfplugin5::validate_ephemeral_resource_config::Response {
-            diagnostics: encode_diagnostics::<P>(diagnostics),
-        }))
+        Ok(Response::new(
+            tfplugin5::validate_ephemeral_resource_config::Response {
+                diagnostics: encode_diagnostics::<P>(diagnostics),
+            },
+        ))
     }
 
     async fn open_ephemeral_resource(
@@ -367,10 +447,16 @@ impl<P: Provider> provider_server::Provider for Service<P> {
         &self,
         request: Request<tfplugin5::call_function::Request>,
     ) -> RpcResult<tfplugin5::call_function::Response> {
-        let text = format!("This version of the provider does not have the function `{}`.", request.into_inner().name);
+        let text = format!(
+            "This version of the provider does not have the function `{}`.",
+            request.into_inner().name
+        );
         Ok(Response::new(tfplugin5::call_function::Response {
             result: None,
-            error: Some(tfplugin5::FunctionError { text, function_argument: None }),
+            error: Some(tfplugin5::FunctionError {
+                text,
+                function_argument: None,
+            }),
         }))
     }
 }

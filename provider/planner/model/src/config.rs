@@ -29,7 +29,8 @@ pub enum Defect {
     Boot,
 }
 
-/// A configuration of a cluster. Versions are minor versions. Other numbers without a unit only tell values apart.
+/// A configuration of a cluster. Versions are minor versions. Other numbers without a unit only
+/// tell values apart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[expect(missing_docs, reason = "named after the attributes of the resource")]
 pub struct Config {
@@ -76,12 +77,20 @@ pub struct Change(pub &'static str, pub fn(&mut Config));
 impl Change {
     /// All changes that the checker knows.
     pub const ALL: &[Self] = &[
-        Self("control-plane count", |it| it.control_plane.count = 4 - it.control_plane.count),
-        Self("control-plane type", |it| it.control_plane.machine_type += 1),
+        Self("control-plane count", |it| {
+            it.control_plane.count = 4 - it.control_plane.count
+        }),
+        Self("control-plane type", |it| {
+            it.control_plane.machine_type += 1
+        }),
         Self("control-plane zones", |it| it.control_plane.zones = "bc"),
-        Self("control-plane generation", |it| it.control_plane.generation += 1),
+        Self("control-plane generation", |it| {
+            it.control_plane.generation += 1
+        }),
         Self("more workers", |it| it.workers.count += 1),
-        Self("fewer workers", |it| it.workers.count = it.workers.count.saturating_sub(2)),
+        Self("fewer workers", |it| {
+            it.workers.count = it.workers.count.saturating_sub(2)
+        }),
         Self("worker type", |it| it.workers.machine_type += 1),
         Self("worker zones", |it| it.workers.zones = "bc"),
         Self("worker generation", |it| it.workers.generation += 1),
@@ -90,14 +99,27 @@ impl Change {
         Self("storage pool", |it| it.has_storage_pool ^= true),
         Self("Talos", |it| it.talos += 1),
         Self("Kubernetes", |it| it.kubernetes += 1),
-        Self("both versions", |it| (it.talos, it.kubernetes, it.patches_need) = (it.talos + 1, it.kubernetes + 1, it.talos + 1)),
+        Self("both versions", |it| {
+            (it.talos, it.kubernetes, it.patches_need) =
+                (it.talos + 1, it.kubernetes + 1, it.talos + 1)
+        }),
         Self("extensions", |it| it.extensions += 1),
-        Self("patch", |it| (it.patch, it.labels) = (it.patch + 1, it.labels + 1)),
+        Self("patch", |it| {
+            (it.patch, it.labels) = (it.patch + 1, it.labels + 1)
+        }),
         Self("reboot patch", |it| it.reboot_patch += 1),
-        Self("bad control-plane patch", |it| it.control_plane.defect = Some(Defect::Kubelet)),
-        Self("bad control-plane reboot patch", |it| it.control_plane.defect = Some(Defect::Boot)),
-        Self("bad worker patch", |it| it.workers.defect = Some(Defect::Kubelet)),
-        Self("bad worker reboot patch", |it| it.workers.defect = Some(Defect::Boot)),
+        Self("bad control-plane patch", |it| {
+            it.control_plane.defect = Some(Defect::Kubelet)
+        }),
+        Self("bad control-plane reboot patch", |it| {
+            it.control_plane.defect = Some(Defect::Boot)
+        }),
+        Self("bad worker patch", |it| {
+            it.workers.defect = Some(Defect::Kubelet)
+        }),
+        Self("bad worker reboot patch", |it| {
+            it.workers.defect = Some(Defect::Boot)
+        }),
         Self("disk", |it| it.disk += 1),
         Self("ingress", |it| it.ingress ^= true),
         Self("integration", |it| it.integration = true),
@@ -119,7 +141,8 @@ pub(crate) fn minor(version: &Version) -> u8 {
 }
 
 impl Pool {
-    pub(crate) const ALL: [Self; 4] = [Self::ControlPlane, Self::General, Self::Apps, Self::Storage];
+    pub(crate) const ALL: [Self; 4] =
+        [Self::ControlPlane, Self::General, Self::Apps, Self::Storage];
 
     /// Returns its name in a configuration.
     pub fn as_str(self) -> &'static str {
@@ -132,11 +155,18 @@ impl Pool {
     }
 
     pub(crate) fn named(name: &str) -> Self {
-        Self::ALL.into_iter().find(|pool| pool.as_str() == name).unwrap_or(Self::ControlPlane)
+        Self::ALL
+            .into_iter()
+            .find(|pool| pool.as_str() == name)
+            .unwrap_or(Self::ControlPlane)
     }
 
     pub(crate) fn name(self) -> PoolName {
-        if self == Self::ControlPlane { PoolName::ControlPlane } else { PoolName::Workers(self.as_str().to_owned()) }
+        if self == Self::ControlPlane {
+            PoolName::ControlPlane
+        } else {
+            PoolName::Workers(self.as_str().to_owned())
+        }
     }
 
     pub(crate) fn is_main(self) -> bool {
@@ -147,7 +177,13 @@ impl Pool {
 impl Config {
     /// Returns a cluster with this many nodes in three zones.
     pub fn new(control_plane: u8, workers: u8) -> Self {
-        let nodes = |count| Nodes { count, machine_type: 0, zones: "abc", generation: 0, defect: None };
+        let nodes = |count| Nodes {
+            count,
+            machine_type: 0,
+            zones: "abc",
+            generation: 0,
+            defect: None,
+        };
         Self {
             rebuilds_machines: false,
             restores: false,
@@ -171,14 +207,17 @@ impl Config {
         }
     }
 
-    /// Returns it after the changes with these names. `None` if a name is unknown, or the provider's validation refuses the
-    /// result.
+    /// Returns it after the changes with these names. `None` if a name is unknown, or the
+    /// provider's validation refuses the result.
     pub fn with(mut self, changes: &[&str]) -> Option<Self> {
         for name in changes {
             Change::ALL.iter().find(|change| change.0 == *name)?.1(&mut self);
         }
-        let has_hardware = [self.control_plane, self.workers].iter().any(|it| it.machine_type > 0 || it.zones != "abc");
-        let needs_servers = has_hardware || self.autoscales || self.integration || self.disk + self.extensions > 0;
+        let has_hardware = [self.control_plane, self.workers]
+            .iter()
+            .any(|it| it.machine_type > 0 || it.zones != "abc");
+        let needs_servers =
+            has_hardware || self.autoscales || self.integration || self.disk + self.extensions > 0;
         let is_supported = supported_kubernetes(self.talos).contains(&self.kubernetes);
         (is_supported && !(self.rebuilds_machines && needs_servers)).then_some(self)
     }
@@ -187,22 +226,36 @@ impl Config {
     pub(crate) fn nodes(&self, pool: Pool) -> Nodes {
         match pool {
             Pool::ControlPlane => self.control_plane,
-            Pool::Storage => {
-                Nodes { count: self.has_storage_pool.into(), machine_type: 0, zones: "c", generation: 0, defect: None }
-            }
+            Pool::Storage => Nodes {
+                count: self.has_storage_pool.into(),
+                machine_type: 0,
+                zones: "c",
+                generation: 0,
+                defect: None,
+            },
             _ if pool == self.main_pool && !self.autoscales => self.workers,
-            _ => Nodes { count: 0, ..self.workers },
+            _ => Nodes {
+                count: 0,
+                ..self.workers
+            },
         }
     }
 
     pub(crate) fn pools(&self) -> impl Iterator<Item = Pool> {
-        [Pool::ControlPlane, self.main_pool].into_iter().chain(self.has_storage_pool.then_some(Pool::Storage))
+        [Pool::ControlPlane, self.main_pool]
+            .into_iter()
+            .chain(self.has_storage_pool.then_some(Pool::Storage))
     }
 
     pub(crate) fn limits(&self, pool: Pool, zone: Zone) -> Option<Limits> {
         let Nodes { zones, count, .. } = self.workers;
-        let index = zones.find(zone).filter(|_| self.autoscales && pool == self.main_pool)?;
-        Some(Limits { min: share(count.min(1).into(), index, zones.len()), max: share(count.into(), index, zones.len()) })
+        let index = zones
+            .find(zone)
+            .filter(|_| self.autoscales && pool == self.main_pool)?;
+        Some(Limits {
+            min: share(count.min(1).into(), index, zones.len()),
+            max: share(count.into(), index, zones.len()),
+        })
     }
 
     pub(crate) fn has_defect(&self) -> bool {
@@ -225,7 +278,12 @@ impl Config {
             }
         };
         let grouped = |pool: Pool| GroupPool {
-            zones: self.workers.zones.chars().filter_map(|zone| Some((zone.into(), self.limits(pool, zone)?))).collect(),
+            zones: self
+                .workers
+                .zones
+                .chars()
+                .filter_map(|zone| Some((zone.into(), self.limits(pool, zone)?)))
+                .collect(),
             initial_size: self.workers.count.min(1).into(),
         };
         let has_groups = |pool: &Pool| self.autoscales && pool.is_main();
@@ -233,8 +291,16 @@ impl Config {
             talos: version(self.talos),
             kubernetes: version(self.kubernetes),
             oldest_kubernetes: (*supported_kubernetes(self.talos).start()).into(),
-            pools: self.pools().filter(|pool| !has_groups(pool)).map(|pool| (pool.name(), named(pool))).collect(),
-            group_pools: self.pools().filter(has_groups).map(|pool| (pool.as_str().to_owned(), grouped(pool))).collect(),
+            pools: self
+                .pools()
+                .filter(|pool| !has_groups(pool))
+                .map(|pool| (pool.name(), named(pool)))
+                .collect(),
+            group_pools: self
+                .pools()
+                .filter(has_groups)
+                .map(|pool| (pool.as_str().to_owned(), grouped(pool)))
+                .collect(),
             ingress: self.ingress,
             takes_snapshots: true,
             rebuilds_machines: self.rebuilds_machines,

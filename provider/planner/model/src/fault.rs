@@ -25,16 +25,29 @@ pub enum Fault {
 
 impl Fault {
     pub(crate) fn all(world: &World) -> Vec<Self> {
-        let running = world.named().filter(|machine| matches!(machine.status, Status::Up | Status::Booting));
-        let of_machines = running.flat_map(|machine| [Self::Dies, Self::Stops, Self::Vanishes].map(|fault| fault(machine.id)));
+        let running = world
+            .named()
+            .filter(|machine| matches!(machine.status, Status::Up | Status::Booting));
+        let of_machines = running.flat_map(|machine| {
+            [Self::Dies, Self::Stops, Self::Vanishes].map(|fault| fault(machine.id))
+        });
         // The changes of zones give up the first one, and keep the second.
-        let zones = ['a', 'b'].into_iter().filter(|_| world.lost_zone.is_none()).map(Self::LostZone);
-        of_machines.chain(zones).chain([Self::NoCapacity, Self::BlockedDrains]).collect()
+        let zones = ['a', 'b']
+            .into_iter()
+            .filter(|_| world.lost_zone.is_none())
+            .map(Self::LostZone);
+        of_machines
+            .chain(zones)
+            .chain([Self::NoCapacity, Self::BlockedDrains])
+            .collect()
     }
 
     /// Returns the world with this fault.
     pub fn strike(self, world: &World) -> World {
-        let mut world = World { had_fault: true, ..world.clone() };
+        let mut world = World {
+            had_fault: true,
+            ..world.clone()
+        };
         match self {
             Self::Dies(id) => world.update(id, |machine| machine.go_down(Status::Dead)),
             Self::Stops(id) => world.update(id, |machine| machine.go_down(Status::Stopped)),
@@ -42,8 +55,14 @@ impl Fault {
             Self::LostZone(zone) => {
                 world.lost_zone = Some(zone);
                 // Groups terminate their dead machines.
-                world.machines.retain(|machine| machine.zone != zone || machine.id.is_named() || machine.is_detached);
-                world.machines.iter_mut().filter(|machine| machine.zone == zone).for_each(|it| it.go_down(Status::Dead));
+                world.machines.retain(|machine| {
+                    machine.zone != zone || machine.id.is_named() || machine.is_detached
+                });
+                world
+                    .machines
+                    .iter_mut()
+                    .filter(|machine| machine.zone == zone)
+                    .for_each(|it| it.go_down(Status::Dead));
             }
             Self::NoCapacity => world.lacks_capacity = true,
             Self::BlockedDrains => world.blocks_drains = true,

@@ -1,8 +1,8 @@
 //! A small model of a cluster, and a checker that runs the planner in all its states.
 //!
-//! A [`World`] has machines, etcd and a Terraform state. It shares no code with the planner's own predictions. An [`Apply`] runs
-//! the planner's steps in it as single [`Operation`]s, and checks each [`Property`]. [`check`] tries all applies, interruptions
-//! and [`Fault`]s within a [`Bound`].
+//! A [`World`] has machines, etcd and a Terraform state. It shares no code with the planner's own
+//! predictions. An [`Apply`] runs the planner's steps in it as single [`Operation`]s, and checks
+//! each [`Property`]. [`check`] tries all applies, interruptions and [`Fault`]s within a [`Bound`].
 //!
 //! Start reading at `search`, and then at `properties`.
 

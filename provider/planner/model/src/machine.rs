@@ -143,7 +143,10 @@ pub struct Machine {
 impl Id {
     /// Returns the name of its node.
     pub fn node(self) -> NodeName {
-        NodeName { pool: self.pool.name(), index: self.index.into() }
+        NodeName {
+            pool: self.pool.name(),
+            index: self.index.into(),
+        }
     }
 
     pub(crate) fn is_named(self) -> bool {
@@ -156,14 +159,23 @@ impl Id {
 
     /// Returns the cloud's ID. Its order says nothing about the age of a machine.
     pub(crate) fn in_cloud(self) -> [u8; 3] {
-        [b'a' + self.pool as u8, b'0' + self.index % 10, b'0' + (self.serial ^ (self.index % 2))]
+        [
+            b'a' + self.pool as u8,
+            b'0' + self.index % 10,
+            b'0' + (self.serial ^ (self.index % 2)),
+        ]
     }
 }
 
 impl fmt::Display for Id {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.is_named() {
-            write!(formatter, "{}{}", self.node(), "'".repeat(self.serial.into()))
+            write!(
+                formatter,
+                "{}{}",
+                self.node(),
+                "'".repeat(self.serial.into())
+            )
         } else {
             write!(formatter, "{}#{}", self.pool.as_str(), self.serial)
         }
@@ -178,7 +190,8 @@ impl Cas {
 
 impl MachineConfig {
     pub(crate) fn needs_reboot_for(&self, next: &Self) -> bool {
-        self.reboot_patch != next.reboot_patch || (self.defect == Some(Defect::Boot)) != (next.defect == Some(Defect::Boot))
+        self.reboot_patch != next.reboot_patch
+            || (self.defect == Some(Defect::Boot)) != (next.defect == Some(Defect::Boot))
     }
 
     pub(crate) fn api_server(&self) -> Option<u8> {
@@ -194,7 +207,10 @@ impl Template {
         Self {
             machine_type: nodes.machine_type,
             disk: config.disk,
-            image: Image { talos: config.talos, extensions: config.extensions },
+            image: Image {
+                talos: config.talos,
+                extensions: config.extensions,
+            },
             config: MachineConfig {
                 versions: [others, others, others, others, kubelet],
                 patch: config.patch,
@@ -202,7 +218,11 @@ impl Template {
                 needs_talos: config.patches_need,
                 defect: nodes.defect,
                 cas,
-                issuer: if config.integration && pool == Pool::ControlPlane { Issuer::Current } else { Issuer::Previous },
+                issuer: if config.integration && pool == Pool::ControlPlane {
+                    Issuer::Current
+                } else {
+                    Issuer::Previous
+                },
                 has_cloud_provider: config.integration,
             },
         }
@@ -211,7 +231,12 @@ impl Template {
 
 impl Machine {
     pub(crate) fn new(id: Id, zone: Zone, template: Template) -> Self {
-        let Template { machine_type, disk, image, config } = template;
+        let Template {
+            machine_type,
+            disk,
+            image,
+            config,
+        } = template;
         Self {
             id,
             zone,
@@ -232,13 +257,21 @@ impl Machine {
             is_target: false,
             is_detached: false,
             is_overdue: false,
-            record: Record { image: Some(image), config: None },
+            record: Record {
+                image: Some(image),
+                config: None,
+            },
             saved: Record::default(),
         }
     }
 
     pub(crate) fn template(&self) -> Template {
-        Template { machine_type: self.machine_type, disk: self.disk, image: self.image, config: self.config }
+        Template {
+            machine_type: self.machine_type,
+            disk: self.disk,
+            image: self.image,
+            config: self.config,
+        }
     }
 
     pub(crate) fn is_control_plane(&self) -> bool {

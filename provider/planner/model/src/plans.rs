@@ -1,4 +1,5 @@
-//! The planner under test. Many applies pass through the same observation, so its answers are cached.
+//! The planner under test. Many applies pass through the same observation, so its answers are
+//! cached.
 
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -25,12 +26,27 @@ impl Default for Plans {
 
 impl Plans {
     pub(crate) fn new(planner: Planner) -> Self {
-        Self { planner, answers: HashMap::new() }
+        Self {
+            planner,
+            answers: HashMap::new(),
+        }
     }
 
-    pub(crate) fn get(&mut self, config: &Config, observed: &Observation) -> Result<Rc<Plan>, Refusal> {
-        let plan = || Ok(Rc::new(Plan { result: Observation::default(), ..(self.planner)(&config.spec(), observed)? }));
-        self.answers.entry(fingerprint(&(config, observed))).or_insert_with(plan).clone()
+    pub(crate) fn get(
+        &mut self,
+        config: &Config,
+        observed: &Observation,
+    ) -> Result<Rc<Plan>, Refusal> {
+        let plan = || {
+            Ok(Rc::new(Plan {
+                result: Observation::default(),
+                ..(self.planner)(&config.spec(), observed)?
+            }))
+        };
+        self.answers
+            .entry(fingerprint(&(config, observed)))
+            .or_insert_with(plan)
+            .clone()
     }
 }
 

@@ -1,8 +1,9 @@
 //! A breadth-first search over the states between applies.
 //!
-//! A scenario begins with its first apply. Each operation of an apply leads to states in which it was killed or has failed there.
-//! From these, the user applies any of the scenario's configurations. When the bound allows no more interruptions, the user
-//! follows the errors until an apply succeeds and the plan is empty.
+//! A scenario begins with its first apply. Each operation of an apply leads to states in which it
+//! was killed or has failed there. From these, the user applies any of the scenario's
+//! configurations. When the bound allows no more interruptions, the user follows the errors until
+//! an apply succeeds and the plan is empty.
 
 use std::collections::{BTreeMap, HashSet, VecDeque};
 use std::fmt;
@@ -19,7 +20,8 @@ use crate::world::World;
 /// How many applies a user may need to follow all errors.
 const MAX_ATTEMPTS: usize = 8;
 
-/// A cluster, and what its user wants. Changes are names of [`crate::Change::ALL`], and relative to `base`.
+/// A cluster, and what its user wants. Changes are names of [`crate::Change::ALL`], and relative to
+/// `base`.
 #[derive(Clone, Debug)]
 pub struct Scenario {
     /// The configuration at the start.
@@ -91,27 +93,68 @@ struct Search<'a> {
 /// Checks all properties in all states of these scenarios. Skips configurations that are not valid.
 pub fn check(planner: Planner, scenarios: impl IntoIterator<Item = Scenario>) -> Report {
     let mut report = Report::default();
-    for scenario in scenarios.into_iter().filter(|scenario| scenario.base.with(&scenario.first).is_some()) {
+    for scenario in scenarios
+        .into_iter()
+        .filter(|scenario| scenario.base.with(&scenario.first).is_some())
+    {
         let (queue, seen, followed, violations) = Default::default();
-        Search { scenario: &scenario, report: &mut report, plans: Plans::new(planner), queue, seen, followed, violations }.run();
+        Search {
+            scenario: &scenario,
+            report: &mut report,
+            plans: Plans::new(planner),
+            queue,
+            seen,
+            followed,
+            violations,
+        }
+        .run();
     }
     report
 }
 
 impl Search<'_> {
     fn run(mut self) {
-        let Scenario { base, exists, first, others, bound } = self.scenario;
-        let changes = [first.as_slice(), &[]].into_iter().chain(others.iter().map(Vec::as_slice));
-        let configs: Vec<_> = changes.filter_map(|changes| Some((base.with(changes)?, format!("{changes:?}")))).collect();
-        let world = if *exists { World::with(*base) } else { World::default() };
-        self.add(State { world, bound: *bound, is_first: true, trace: Trace::default() });
+        let Scenario {
+            base,
+            exists,
+            first,
+            others,
+            bound,
+        } = self.scenario;
+        let changes = [first.as_slice(), &[]]
+            .into_iter()
+            .chain(others.iter().map(Vec::as_slice));
+        let configs: Vec<_> = changes
+            .filter_map(|changes| Some((base.with(changes)?, format!("{changes:?}"))))
+            .collect();
+        let world = if *exists {
+            World::with(*base)
+        } else {
+            World::default()
+        };
+        self.add(State {
+            world,
+            bound: *bound,
+            is_first: true,
+            trace: Trace::default(),
+        });
         while let Some(state) = self.queue.pop_front() {
-            for (config, name) in configs.iter().take(if state.is_first { 1 } else { usize::MAX }) {
+            for (config, name) in configs
+                .iter()
+                .take(if state.is_first { 1 } else { usize::MAX })
+            {
                 self.try_config(&state, *config, name);
             }
-            self.add(State { world: state.world.later(), trace: state.trace.then(Event::Other("ten minutes pass")), ..state });
+            self.add(State {
+                world: state.world.later(),
+                trace: state.trace.then(Event::Other("ten minutes pass")),
+                ..state
+            });
             if let Faults::BetweenApplies(count @ 1..) = state.bound.faults {
-                let bound = Bound { faults: Faults::BetweenApplies(count - 1), ..state.bound };
+                let bound = Bound {
+                    faults: Faults::BetweenApplies(count - 1),
+                    ..state.bound
+                };
                 for fault in Fault::all(&state.world) {
                     self.add(State {
                         world: fault.strike(&state.world),
@@ -125,35 +168,74 @@ impl Search<'_> {
         self.report.scenarios += 1;
         self.report.states += self.seen.len();
         for (violation, trace) in self.violations {
-            let lines = [vec![self.scenario.to_string()], trace.lines(&mut self.plans)].concat();
+            let lines = [
+                vec![self.scenario.to_string()],
+                trace.lines(&mut self.plans),
+            ]
+            .concat();
 
-            if self.report.counterexamples.get(&violation).is_none_or(|other| other.len() > lines.len()) {
+            if self
+                .report
+                .counterexamples
+                .get(&violation)
+                .is_none_or(|other| other.len() > lines.len())
+            {
                 self.report.counterexamples.insert(violation, lines);
             }
         }
     }
 
     fn add(&mut self, state: State) {
-        if self.seen.insert(fingerprint(&(&state.world, state.bound, state.is_first))) {
+        if self
+            .seen
+            .insert(fingerprint(&(&state.world, state.bound, state.is_first)))
+        {
             self.queue.push_back(state);
         }
     }
 
     fn try_config(&mut self, state: &State, config: Config, name: &str) {
         let is_in_motion = state.is_first || state.world.clone().progress(None).is_some();
-        for pace in [Pace::Slow, Pace::Fast, Pace::Racing].into_iter().take(if is_in_motion { 3 } else { 1 }) {
-            let apply = Apply { config, pace, fault: None };
-            let Some((run, trace)) = self.try_apply(state, apply, name) else { continue };
+        for pace in [Pace::Slow, Pace::Fast, Pace::Racing]
+            .into_iter()
+            .take(if is_in_motion { 3 } else { 1 })
+        {
+            let apply = Apply {
+                config,
+                pace,
+                fault: None,
+            };
+            let Some((run, trace)) = self.try_apply(state, apply, name) else {
+                continue;
+            };
             for (index, moment) in run.history.iter().enumerate() {
                 if let Some(interruptions) = state.bound.interruptions.checked_sub(1) {
-                    for (how, world) in [("killed", moment.world.killed()), ("fails", moment.world.saved())] {
+                    for (how, world) in [
+                        ("killed", moment.world.killed()),
+                        ("fails", moment.world.saved()),
+                    ] {
                         let trace = trace.then(Event::Interruption(how, index));
-                        self.add(State { world, bound: Bound { interruptions, ..state.bound }, is_first: false, trace });
+                        self.add(State {
+                            world,
+                            bound: Bound {
+                                interruptions,
+                                ..state.bound
+                            },
+                            is_first: false,
+                            trace,
+                        });
                     }
                 }
                 if state.bound.faults == Faults::DuringApply && pace == Pace::Slow {
                     for fault in Fault::all(&moment.world) {
-                        self.try_apply(state, Apply { fault: Some((index, fault)), ..apply }, name);
+                        self.try_apply(
+                            state,
+                            Apply {
+                                fault: Some((index, fault)),
+                                ..apply
+                            },
+                            name,
+                        );
                     }
                 }
             }
@@ -164,10 +246,18 @@ impl Search<'_> {
         let run = apply.run(world, &mut self.plans);
         self.report.applies += 1;
         self.report.transitions += run.history.len();
-        (run, trace.then(Event::Apply(Box::new(world.clone()), apply, name.to_owned())))
+        (
+            run,
+            trace.then(Event::Apply(
+                Box::new(world.clone()),
+                apply,
+                name.to_owned(),
+            )),
+        )
     }
 
-    /// Runs an apply and those that its errors ask for. Returns the first one if no property is violated.
+    /// Runs an apply and those that its errors ask for. Returns the first one if no property is
+    /// violated.
     fn try_apply(&mut self, state: &State, apply: Apply, name: &str) -> Option<(Run, Trace)> {
         let (run, trace) = self.apply(&state.world, apply, name, &state.trace);
         let mut rest = trace.clone();
@@ -176,13 +266,27 @@ impl Search<'_> {
             return None;
         }
         if state.is_first && run.stop.is_some() {
-            let bound = Bound { interruptions: 0, faults: Faults::None };
-            self.add(State { world: run.world.clone(), bound, is_first: false, trace: trace.clone() });
+            let bound = Bound {
+                interruptions: 0,
+                faults: Faults::None,
+            };
+            self.add(State {
+                world: run.world.clone(),
+                bound,
+                is_first: false,
+                trace: trace.clone(),
+            });
         }
         Some((run, trace))
     }
 
-    fn follow(&mut self, before: &World, first: Apply, run: &Run, trace: &mut Trace) -> Result<(), Violation> {
+    fn follow(
+        &mut self,
+        before: &World,
+        first: Apply,
+        run: &Run,
+        trace: &mut Trace,
+    ) -> Result<(), Violation> {
         let mut before = before.clone();
         let mut world = run.world.clone();
         let mut config = first.config;
@@ -190,7 +294,9 @@ impl Search<'_> {
         let mut path = Vec::new();
         for _ in 0..MAX_ATTEMPTS {
             if let Some(stop) = &stop {
-                let Some(remedy) = way_out::follow(stop, &before, &mut world, &mut config)? else { return Ok(()) };
+                let Some(remedy) = way_out::follow(stop, &before, &mut world, &mut config)? else {
+                    return Ok(());
+                };
                 *trace = trace.then(Event::Other(remedy));
             }
             let key = fingerprint(&(&world, config, stop.is_none()));
@@ -206,18 +312,35 @@ impl Search<'_> {
                 return Ok(());
             }
             // The refresh can find an upgrade complete whose last node was still booting.
-            let has_news = world.had_fault || run.world.applied.map(|it| it.talos) != world.applied.map(|it| it.talos);
-            Property::Completeness.forbids(stop.is_none() && !has_news, "the plan after a complete apply is not empty")?;
+            let has_news = world.had_fault
+                || run.world.applied.map(|it| it.talos) != world.applied.map(|it| it.talos);
+            Property::Completeness.forbids(
+                stop.is_none() && !has_news,
+                "the plan after a complete apply is not empty",
+            )?;
             (before, world, stop) = (world, run.world, run.stop);
         }
-        Err(Violation(Property::Convergence, "the user follows the errors in circles"))
+        Err(Violation(
+            Property::Convergence,
+            "the user follows the errors in circles",
+        ))
     }
 }
 
 impl fmt::Display for Scenario {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Config { control_plane, workers, kubernetes, batch, .. } = self.base;
-        write!(formatter, "{} + {} nodes, {batch} at a time, Kubernetes 1.{kubernetes}", control_plane.count, workers.count)?;
+        let Config {
+            control_plane,
+            workers,
+            kubernetes,
+            batch,
+            ..
+        } = self.base;
+        write!(
+            formatter,
+            "{} + {} nodes, {batch} at a time, Kubernetes 1.{kubernetes}",
+            control_plane.count, workers.count
+        )?;
         let traits = [
             (self.base.has_storage_pool, "storage pool"),
             (self.base.autoscales, "autoscaling"),
@@ -225,16 +348,34 @@ impl fmt::Display for Scenario {
             (self.base.restores, "from a snapshot"),
             (!self.exists, "not created yet"),
         ];
-        traits.iter().filter(|(applies, _)| *applies).try_for_each(|(_, text)| write!(formatter, ", {text}"))
+        traits
+            .iter()
+            .filter(|(applies, _)| *applies)
+            .try_for_each(|(_, text)| write!(formatter, ", {text}"))
     }
 }
 
 impl fmt::Display for Report {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { scenarios, states, applies, transitions, counterexamples } = self;
-        write!(formatter, "{scenarios} scenarios, {states} states, {applies} applies, {transitions} transitions")?;
-        counterexamples.iter().try_for_each(|(Violation(property, what), lines)| {
-            write!(formatter, "\n\n{property:?}: {what}\n  {}", lines.join("\n  "))
-        })
+        let Self {
+            scenarios,
+            states,
+            applies,
+            transitions,
+            counterexamples,
+        } = self;
+        write!(
+            formatter,
+            "{scenarios} scenarios, {states} states, {applies} applies, {transitions} transitions"
+        )?;
+        counterexamples
+            .iter()
+            .try_for_each(|(Violation(property, what), lines)| {
+                write!(
+                    formatter,
+                    "\n\n{property:?}: {what}\n  {}",
+                    lines.join("\n  ")
+                )
+            })
     }
 }

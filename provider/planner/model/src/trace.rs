@@ -27,15 +27,23 @@ impl Trace {
         Self(Some(Rc::new((event, self.clone()))))
     }
 
-    /// Returns a line for each event and step. It runs the applies again, so that the search need not keep their steps.
+    /// Returns a line for each event and step. It runs the applies again, so that the search need
+    /// not keep their steps.
     pub(crate) fn lines(&self, plans: &mut Plans) -> Vec<String> {
         let mut events = Vec::new();
         let mut interruption = None;
-        for (event, _) in std::iter::successors(self.0.as_deref(), |(_, earlier)| earlier.0.as_deref()) {
+        for (event, _) in
+            std::iter::successors(self.0.as_deref(), |(_, earlier)| earlier.0.as_deref())
+        {
             match event {
                 Event::Interruption(how, index) => interruption = Some((*how, *index)),
                 Event::Apply(world, apply, name) => {
-                    events.push(describe(apply, name, &apply.run(world, plans), interruption.take()));
+                    events.push(describe(
+                        apply,
+                        name,
+                        &apply.run(world, plans),
+                        interruption.take(),
+                    ));
                 }
                 Event::Fault(fault) => events.push(vec![fault.to_string()]),
                 Event::Other(text) => events.push(vec![(*text).to_owned()]),
@@ -45,31 +53,64 @@ impl Trace {
     }
 }
 
-fn describe(apply: &Apply, name: &str, run: &Run, interruption: Option<(&str, usize)>) -> Vec<String> {
-    let after =
-        |moment: &Moment| format!("after {:?}{}", moment.operation, moment.id.map(|id| format!(" {id}")).unwrap_or_default());
+fn describe(
+    apply: &Apply,
+    name: &str,
+    run: &Run,
+    interruption: Option<(&str, usize)>,
+) -> Vec<String> {
+    let after = |moment: &Moment| {
+        format!(
+            "after {:?}{}",
+            moment.operation,
+            moment.id.map(|id| format!(" {id}")).unwrap_or_default()
+        )
+    };
     let count = interruption.map_or(run.plans.len(), |(_, index)| run.history[index].steps);
-    let mut lines: Vec<String> = run.plans.iter().take(count).map(|plan| step(&plan.steps[0].step, run)).collect();
+    let mut lines: Vec<String> = run
+        .plans
+        .iter()
+        .take(count)
+        .map(|plan| step(&plan.steps[0].step, run))
+        .collect();
     if let Some((index, fault)) = apply.fault {
-        lines.insert(run.history[index].steps.min(count), format!("{fault} {}", after(&run.history[index])));
+        lines.insert(
+            run.history[index].steps.min(count),
+            format!("{fault} {}", after(&run.history[index])),
+        );
     }
     lines.push(match (interruption, &run.stop) {
         (Some((how, index)), _) => format!("{how} {}", after(&run.history[index])),
-        (_, Some(Stop::Violated(_))) => format!("violation {}", run.history.last().map(after).unwrap_or_default()),
+        (_, Some(Stop::Violated(_))) => format!(
+            "violation {}",
+            run.history.last().map(after).unwrap_or_default()
+        ),
         (_, Some(stop)) => format!("{stop:?}"),
         (_, None) => "complete".to_owned(),
     });
-    [format!("apply {name} ({:?})", apply.pace)].into_iter().chain(lines.iter().map(|line| format!("  {line}"))).collect()
+    [format!("apply {name} ({:?})", apply.pace)]
+        .into_iter()
+        .chain(lines.iter().map(|line| format!("  {line}")))
+        .collect()
 }
 
 fn step(step: &Step, run: &Run) -> String {
     match step {
-        Step::Create { nodes, .. } => {
-            nodes.iter().fold("Create".to_owned(), |text, new| format!("{text} {} ({})", new.node, new.zone))
-        }
-        Step::Nodes { action, targets, .. } => {
-            let ids = || run.history.iter().flat_map(|moment| moment.world.named()).map(|machine| machine.id);
-            let targets = targets.iter().filter_map(|target| ids().find(|id| id.in_cloud() == target.id.0.as_bytes()));
+        Step::Create { nodes, .. } => nodes.iter().fold("Create".to_owned(), |text, new| {
+            format!("{text} {} ({})", new.node, new.zone)
+        }),
+        Step::Nodes {
+            action, targets, ..
+        } => {
+            let ids = || {
+                run.history
+                    .iter()
+                    .flat_map(|moment| moment.world.named())
+                    .map(|machine| machine.id)
+            };
+            let targets = targets
+                .iter()
+                .filter_map(|target| ids().find(|id| id.in_cloud() == target.id.0.as_bytes()));
             targets.fold(format!("{action:?}"), |text, id| format!("{text} {id}"))
         }
         Step::SetTargets(_) => "SetTargets".to_owned(),

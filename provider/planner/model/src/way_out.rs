@@ -1,4 +1,5 @@
-//! What a user does after an apply that has not succeeded. The user acts only on what the error names.
+//! What a user does after an apply that has not succeeded. The user acts only on what the error
+//! names.
 
 use planner::Refusal;
 
@@ -8,7 +9,8 @@ use crate::machine::{Machine, Member, Status};
 use crate::properties::{Property, Violation};
 use crate::world::World;
 
-/// Changes the world or the configuration for the next apply, and says how. `None` if only a restore helps.
+/// Changes the world or the configuration for the next apply, and says how. `None` if only a
+/// restore helps.
 pub(crate) fn follow(
     stop: &Stop,
     before: &World,
@@ -16,8 +18,11 @@ pub(crate) fn follow(
     config: &mut Config,
 ) -> Result<Option<&'static str>, Violation> {
     let dead_end = |what| Err(Violation(Property::Convergence, what));
-    let has_lost_data = world.applied.is_some() && world.voters() - world.lost_voters <= world.voters() / 2;
-    let is_unprepared = |it: &Machine| it.image.talos < config.patches_need || it.config.has_cloud_provider != config.integration;
+    let has_lost_data =
+        world.applied.is_some() && world.voters() - world.lost_voters <= world.voters() / 2;
+    let is_unprepared = |it: &Machine| {
+        it.image.talos < config.patches_need || it.config.has_cloud_provider != config.integration
+    };
     // The refresh could not see that a killed apply has given it a bad patch.
     let hides_defect = |it: &Machine| {
         !it.is_up()
@@ -25,18 +30,27 @@ pub(crate) fn follow(
             && it.record.config.is_some()
             && world.machine(it.id).is_some_and(Machine::is_up)
     };
-    let is_dead_voter = |machine: &Machine| machine.member == Member::Voter && machine.status == Status::Dead;
+    let is_dead_voter =
+        |machine: &Machine| machine.member == Member::Voter && machine.status == Status::Dead;
     Ok(Some(match stop {
         Stop::Violated(violation) => return Err(*violation),
         Stop::Refused(Refusal::Endless) => return dead_end("the plan does not end"),
         _ if has_lost_data => return Ok(None),
         Stop::NeedsNewPlan(_) => "the user plans again",
-        Stop::Lacks(_) | Stop::Refused(Refusal::LostQuorum { .. }) if before.named().any(hides_defect) => wait(world),
-        Stop::Refused(Refusal::LostQuorum { .. }) if world.voters() == 1 && config.control_plane.count > 1 => {
+        Stop::Lacks(_) | Stop::Refused(Refusal::LostQuorum { .. })
+            if before.named().any(hides_defect) =>
+        {
+            wait(world)
+        }
+        Stop::Refused(Refusal::LostQuorum { .. })
+            if world.voters() == 1 && config.control_plane.count > 1 =>
+        {
             config.control_plane.count = 1;
             "the user resumes the removal of control-plane nodes"
         }
-        Stop::Refused(Refusal::LostQuorum { .. }) => return dead_end("the plan asks for a restore, although etcd can recover"),
+        Stop::Refused(Refusal::LostQuorum { .. }) => {
+            return dead_end("the plan asks for a restore, although etcd can recover");
+        }
         Stop::Refused(Refusal::KubernetesSkew(_, running)) => {
             config.kubernetes = config.kubernetes.saturating_sub(1).max(minor(running));
             "the user chooses a closer version of Kubernetes"
@@ -44,7 +58,9 @@ pub(crate) fn follow(
         Stop::Refused(Refusal::TalosSkew(_, running)) => {
             config.talos = config.talos.clamp(minor(running), minor(running) + 1);
             let supported = supported_kubernetes(config.talos);
-            config.kubernetes = config.kubernetes.clamp(*supported.start(), *supported.end());
+            config.kubernetes = config
+                .kubernetes
+                .clamp(*supported.start(), *supported.end());
             config.patches_need = config.patches_need.min(config.talos);
             "the user chooses a closer version of Talos"
         }
@@ -52,11 +68,15 @@ pub(crate) fn follow(
             config.ca_generation = world.ca.1;
             "the user postpones the rotation"
         }
-        Stop::Refused(Refusal::OnlyMember(_) | Refusal::NeededForQuorum(_)) if config.control_plane.count == 1 => {
+        Stop::Refused(Refusal::OnlyMember(_) | Refusal::NeededForQuorum(_))
+            if config.control_plane.count == 1 =>
+        {
             config.control_plane.count = 3;
             "the user adds control-plane nodes"
         }
-        Stop::Lacks("capacity" | "the nodes of a group") if world.lacks_capacity || world.lost_zone.is_some() => {
+        Stop::Lacks("capacity" | "the nodes of a group")
+            if world.lacks_capacity || world.lost_zone.is_some() =>
+        {
             (world.lacks_capacity, world.lost_zone) = (false, None);
             "the cloud has capacity again"
         }
@@ -68,7 +88,9 @@ pub(crate) fn follow(
             (config.control_plane.defect, config.workers.defect) = (None, None);
             "the user removes the bad patch"
         }
-        Stop::Lacks("a healthy node") if world.any(|it| it.config.defect.is_some() && is_unprepared(it)) => {
+        Stop::Lacks("a healthy node")
+            if world.any(|it| it.config.defect.is_some() && is_unprepared(it)) =>
+        {
             config.patches_need = 0;
             config.integration &= world.any(|machine| machine.config.has_cloud_provider);
             "the user removes the bad patch without other changes"
@@ -83,24 +105,41 @@ pub(crate) fn follow(
                 && world.any(|it| it.is_control_plane() && it.member != Member::Voter)
                 && world.any(is_dead_voter) =>
         {
-            world.machines.iter_mut().filter(|machine| is_dead_voter(machine)).for_each(|it| it.status = Status::Booting);
+            world
+                .machines
+                .iter_mut()
+                .filter(|machine| is_dead_voter(machine))
+                .for_each(|it| it.status = Status::Booting);
             wait(world);
             "the user repairs the members that do not respond"
         }
         Stop::Refused(Refusal::Unhealthy(nodes)) => {
-            let is_named = |machine: &Machine| machine.status == Status::Dead && nodes.contains(&machine.id.node());
+            let is_named = |machine: &Machine| {
+                machine.status == Status::Dead && nodes.contains(&machine.id.node())
+            };
             if !world.any(is_named) && *world == world.later() {
-                return dead_end("the plan refuses because of a node that only an apply can repair");
+                return dead_end(
+                    "the plan refuses because of a node that only an apply can repair",
+                );
             }
-            world.machines.iter_mut().filter(|machine| is_named(machine)).for_each(|it| it.status = Status::Booting);
+            world
+                .machines
+                .iter_mut()
+                .filter(|machine| is_named(machine))
+                .for_each(|it| it.status = Status::Booting);
             wait(world);
             "the user repairs these nodes"
         }
         Stop::Refused(_) => return dead_end("a refusal has no way out"),
         // The plan could not know it yet.
-        Stop::Lacks(_) if world.had_fault && (!before.had_fault || *before != before.later()) => wait(world),
+        Stop::Lacks(_) if world.had_fault && (!before.had_fault || *before != before.later()) => {
+            wait(world)
+        }
         Stop::Lacks("the Talos API") => {
-            return Err(Violation(Property::NoWaste, "the apply waits for a machine that cannot respond"));
+            return Err(Violation(
+                Property::NoWaste,
+                "the apply waits for a machine that cannot respond",
+            ));
         }
         Stop::Lacks(_) => return dead_end("the apply waits for something that cannot happen"),
     }))

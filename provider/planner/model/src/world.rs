@@ -37,7 +37,8 @@ pub struct World {
     /// The zones of the nodes in the state.
     pub(crate) zones: BTreeMap<(Pool, u8), Zone>,
 
-    /// The smallest size of the main pool since the last complete apply, and the same for its ingress targets.
+    /// The smallest size of the main pool since the last complete apply, and the same for its
+    /// ingress targets.
     pub(crate) promised: [usize; 2],
     /// Whether a step that cannot be undone has ever begun.
     pub(crate) is_committed: bool,
@@ -55,7 +56,9 @@ pub(crate) struct Group {
 
 impl Group {
     pub(crate) fn has(&self, machine: &Machine) -> bool {
-        machine.id.place() == (self.pool, UNNAMED) && machine.zone == self.zone && !machine.is_detached
+        machine.id.place() == (self.pool, UNNAMED)
+            && machine.zone == self.zone
+            && !machine.is_detached
     }
 }
 
@@ -75,7 +78,10 @@ impl World {
     }
 
     pub(crate) fn count(&self, condition: impl Fn(&Machine) -> bool) -> usize {
-        self.machines.iter().filter(|machine| condition(machine)).count()
+        self.machines
+            .iter()
+            .filter(|machine| condition(machine))
+            .count()
     }
 
     pub(crate) fn any(&self, condition: impl Fn(&Machine) -> bool) -> bool {
@@ -95,7 +101,11 @@ impl World {
     }
 
     pub(crate) fn oldest_api_server(&self) -> Option<u8> {
-        self.machines.iter().filter(|machine| machine.member != Member::Left).filter_map(|it| it.config.api_server()).min()
+        self.machines
+            .iter()
+            .filter(|machine| machine.member != Member::Left)
+            .filter_map(|it| it.config.api_server())
+            .min()
     }
 
     pub(crate) fn has_capacity(&self, zone: Zone) -> bool {
@@ -103,12 +113,20 @@ impl World {
     }
 
     pub(crate) fn next_id(&self, pool: Pool, index: u8) -> Id {
-        Id { pool, index, serial: self.serials.get(&(pool, index)).copied().unwrap_or(0) }
+        Id {
+            pool,
+            index,
+            serial: self.serials.get(&(pool, index)).copied().unwrap_or(0),
+        }
     }
 
     pub(crate) fn add(&mut self, machine: Machine) {
-        self.serials.insert(machine.id.place(), machine.id.serial + 1);
-        self.machines.insert(self.machines.partition_point(|other| other.id < machine.id), machine);
+        self.serials
+            .insert(machine.id.place(), machine.id.serial + 1);
+        self.machines.insert(
+            self.machines.partition_point(|other| other.id < machine.id),
+            machine,
+        );
     }
 
     pub(crate) fn terminate(&mut self, id: Id) {
@@ -119,11 +137,14 @@ impl World {
         }
         if self.applied.is_none() && !self.any(|machine| machine.member != Member::No) {
             (self.lost_voters, self.lost_learners, self.lost_nodes) = (0, 0, 0);
-            self.machines.iter_mut().for_each(|machine| machine.is_registered = false);
+            self.machines
+                .iter_mut()
+                .for_each(|machine| machine.is_registered = false);
         }
     }
 
-    /// etcd's strict reconfiguration check, its limit of one learner, and its refusal of a version older than the cluster's.
+    /// etcd's strict reconfiguration check, its limit of one learner, and its refusal of a version
+    /// older than the cluster's.
     fn etcd_accepts(&self, new: &Machine) -> bool {
         self.count(Machine::votes) == self.voters()
             && self.lost_learners + self.count(Machine::is_learner) == 0
@@ -133,11 +154,15 @@ impl World {
     fn progress_of(&self, machine: &Machine) -> Option<(Operation, Machine)> {
         let mut next = *machine;
         // A worker gets the certificate of its Talos API from the control plane.
-        let has_certificate = || machine.is_control_plane() || self.any(|other| other.is_control_plane() && other.is_up());
+        let has_certificate = || {
+            machine.is_control_plane()
+                || self.any(|other| other.is_control_plane() && other.is_up())
+        };
         let operation = if machine.status == Status::Booting && has_certificate() {
             next.status = Status::Up;
             Operation::Boot
-        } else if machine.runs_etcd() && machine.member == Member::No && self.etcd_accepts(machine) {
+        } else if machine.runs_etcd() && machine.member == Member::No && self.etcd_accepts(machine)
+        {
             next.member = Member::Learner;
             Operation::JoinAsLearner
         } else if machine.runs_etcd() && machine.member == Member::Learner && self.has_quorum() {
@@ -155,15 +180,23 @@ impl World {
 
     /// Lets one thing happen that needs no apply, if possible to the machine `first`.
     pub(crate) fn progress(&mut self, first: Option<Id>) -> Option<(Operation, Id)> {
-        let mut machines = first.and_then(|id| self.machine(id)).into_iter().chain(&self.machines);
+        let mut machines = first
+            .and_then(|id| self.machine(id))
+            .into_iter()
+            .chain(&self.machines);
         if let Some((operation, next)) = machines.find_map(|machine| self.progress_of(machine)) {
             self.update(next.id, |machine| *machine = next);
             return Some((operation, next.id));
         }
-        let launches = |group: &&Group| self.has_capacity(group.zone) && self.count(|it| group.has(it)) < group.size as usize;
+        let launches = |group: &&Group| {
+            self.has_capacity(group.zone) && self.count(|it| group.has(it)) < group.size as usize
+        };
         let group = self.groups.iter().find(launches)?;
         let id = self.next_id(group.pool, UNNAMED);
-        self.add(Machine { is_target: group.is_target, ..Machine::new(id, group.zone, group.template) });
+        self.add(Machine {
+            is_target: group.is_target,
+            ..Machine::new(id, group.zone, group.template)
+        });
         Some((Operation::Create, id))
     }
 
@@ -172,26 +205,38 @@ impl World {
     pub fn later(&self) -> Self {
         let mut world = self.clone();
         while world.progress(None).is_some() {}
-        world.machines.iter_mut().for_each(|machine| machine.is_overdue = !machine.is_ready());
+        world
+            .machines
+            .iter_mut()
+            .for_each(|machine| machine.is_overdue = !machine.is_ready());
         world
     }
 
-    /// Returns the world after the provider was killed now. Terraform keeps the state from before the apply.
+    /// Returns the world after the provider was killed now. Terraform keeps the state from before
+    /// the apply.
     #[must_use]
     pub fn killed(&self) -> Self {
         let mut world = self.clone();
-        world.machines.iter_mut().for_each(|machine| machine.record = machine.saved);
+        world
+            .machines
+            .iter_mut()
+            .for_each(|machine| machine.record = machine.saved);
         world
     }
 
     /// Returns the world after the apply has returned its state now.
     pub(crate) fn saved(&self) -> Self {
-        // Terraform taints a resource whose creation has failed, so the next apply starts without its state.
+        // Terraform taints a resource whose creation has failed, so the next apply starts without
+        // its state.
         if self.applied.is_none() {
             return self.killed();
         }
         let mut world = self.clone();
-        for machine in world.machines.iter_mut().filter(|machine| machine.id.is_named()) {
+        for machine in world
+            .machines
+            .iter_mut()
+            .filter(|machine| machine.id.is_named())
+        {
             machine.saved = machine.record;
             world.zones.insert(machine.id.place(), machine.zone);
         }
@@ -205,7 +250,9 @@ impl World {
 
     /// Returns the world after the autoscaler has added all the nodes that it may.
     pub(crate) fn scaled_up(mut self, config: &Config) -> Self {
-        self.groups.iter_mut().for_each(|group| group.size = group.limits.max);
+        self.groups
+            .iter_mut()
+            .for_each(|group| group.size = group.limits.max);
         self = self.later();
         self.promise(config);
         self

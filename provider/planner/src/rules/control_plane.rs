@@ -11,7 +11,11 @@ use crate::view::View;
 pub(super) fn refuse_lost_quorum(view: &View<'_>) -> Rule {
     let members = view.observed.voters();
     let existing = members - view.observed.lost_voters;
-    if existing > members / 2 { Continue(()) } else { Break(Err(Refusal::LostQuorum { existing, members })) }
+    if existing > members / 2 {
+        Continue(())
+    } else {
+        Break(Err(Refusal::LostQuorum { existing, members }))
+    }
 }
 
 /// Removes the members that go and are of no use to etcd. While they are listed, no other can join.
@@ -19,7 +23,10 @@ pub(super) fn remove_broken(view: &View<'_>) -> Rule {
     if view.observed.lost_voters + view.observed.lost_learners > 0 {
         return Break(Ok(Step::RemoveLostMembers));
     }
-    if let Some((machine, reason)) = view.going().find(|(machine, _)| machine.is_control_plane() && !machine.is_healthy_voter()) {
+    if let Some((machine, reason)) = view
+        .going()
+        .find(|(machine, _)| machine.is_control_plane() && !machine.is_healthy_voter())
+    {
         view.roll(Action::Remove(reason), [machine])?;
     }
     remove(view, Removal::Unhealthy)
@@ -30,12 +37,23 @@ pub(super) fn remove_replaced(view: &View<'_>) -> Rule {
 }
 
 pub(super) fn resize_and_replace(view: &View<'_>) -> Rule {
-    create(view, view.missing().filter(NodeName::is_control_plane).collect())?;
-    let outdated = view.going_as(Removal::Outdated).find(|machine| machine.is_control_plane());
+    create(
+        view,
+        view.missing().filter(NodeName::is_control_plane).collect(),
+    )?;
+    let outdated = view
+        .going_as(Removal::Outdated)
+        .find(|machine| machine.is_control_plane());
     if view.spec.rebuilds_machines {
         remove(view, Removal::Outdated)?;
     } else {
-        create(view, outdated.map(|machine| machine.node.clone()).into_iter().collect())?;
+        create(
+            view,
+            outdated
+                .map(|machine| machine.node.clone())
+                .into_iter()
+                .collect(),
+        )?;
     }
     remove(view, Removal::Surplus)
 }
@@ -45,9 +63,15 @@ fn create(view: &View<'_>, nodes: Vec<NodeName>) -> Rule {
         return Continue(());
     }
     // Once all members have a newer etcd, an older one cannot join.
-    let oldest = view.all().filter(|machine| machine.is_voter()).min_by_key(|machine| &machine.talos);
+    let oldest = view
+        .all()
+        .filter(|machine| machine.is_voter())
+        .min_by_key(|machine| &machine.talos);
     if let Some(machine) = oldest.filter(|machine| machine.talos.minor > view.spec.talos.minor) {
-        return Break(Err(Refusal::TalosSkew(machine.node.clone(), machine.talos.clone())));
+        return Break(Err(Refusal::TalosSkew(
+            machine.node.clone(),
+            machine.talos.clone(),
+        )));
     }
     view.wait_for_voters()?;
     view.create(nodes)
@@ -55,7 +79,13 @@ fn create(view: &View<'_>, nodes: Vec<NodeName>) -> Rule {
 
 /// Removes a healthy member, the last one first. It never goes while one that stays is down.
 fn remove(view: &View<'_>, reason: Removal) -> Rule {
-    let Some(machine) = view.going_as(reason).filter(|machine| machine.is_control_plane()).last() else { return Continue(()) };
+    let Some(machine) = view
+        .going_as(reason)
+        .filter(|machine| machine.is_control_plane())
+        .last()
+    else {
+        return Continue(());
+    };
     view.wait_for_voters()?;
     view.roll(Action::Remove(reason), [machine])
 }

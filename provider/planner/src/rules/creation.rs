@@ -13,32 +13,58 @@ pub(super) fn create_machines(view: &View<'_>, may_have_etcd: bool) -> Rule {
         view.together(Action::Discard, view.all())?;
     }
     view.together(Action::Discard, view.going().map(|(machine, _)| machine))?;
-    view.together(Action::Start, view.all().filter(|machine| machine.power == Power::Stopped))?;
+    view.together(
+        Action::Start,
+        view.all().filter(|machine| machine.power == Power::Stopped),
+    )?;
     // The user data of the first control-plane node stores the secrets that all others get.
     let has_secrets = view.all().any(Machine::is_control_plane);
-    view.create(view.missing().take(if has_secrets { usize::MAX } else { 1 }))
+    view.create(
+        view.missing()
+            .take(if has_secrets { usize::MAX } else { 1 }),
+    )
 }
 
 pub(super) fn start_cluster(view: &View<'_>, restores: bool) -> Rule {
-    let (control_plane, workers): (Vec<_>, Vec<_>) = view.all().partition(|machine| machine.is_control_plane());
+    let (control_plane, workers): (Vec<_>, Vec<_>) =
+        view.all().partition(|machine| machine.is_control_plane());
     configure(view, &control_plane)?;
     view.once(Task::Bootstrap)?;
     if view.observed.has_quorum() && view.observed.lost_voters + view.observed.lost_learners > 0 {
         return Break(Ok(Step::RemoveLostMembers));
     }
-    view.together(Action::RejoinEtcd, view.all().filter(|machine| machine.etcd == Some(Etcd::Stranded)))?;
+    view.together(
+        Action::RejoinEtcd,
+        view.all()
+            .filter(|machine| machine.etcd == Some(Etcd::Stranded)),
+    )?;
     // Workers get the certificates of their Talos API from the control plane.
     configure(view, &workers)?;
     if restores {
         view.once(Task::AdaptRestoredObjects)?;
     }
-    view.together(Action::Verify, view.all().filter(|machine| !machine.is_verified))
+    view.together(
+        Action::Verify,
+        view.all().filter(|machine| !machine.is_verified),
+    )
 }
 
 /// Machines can have booted without inline manifests, or with the patches of an interrupted apply.
 fn configure<'a>(view: &View<'a>, machines: &[&'a Machine]) -> Rule {
     view.contact(machines)?;
-    [ConfigChange::InPlace, ConfigChange::Reboot, ConfigChange::Unknown].into_iter().try_for_each(|change| {
-        view.together(Action::Configure(change), machines.iter().copied().filter(|machine| machine.config == change))
+    [
+        ConfigChange::InPlace,
+        ConfigChange::Reboot,
+        ConfigChange::Unknown,
+    ]
+    .into_iter()
+    .try_for_each(|change| {
+        view.together(
+            Action::Configure(change),
+            machines
+                .iter()
+                .copied()
+                .filter(|machine| machine.config == change),
+        )
     })
 }

@@ -11,7 +11,10 @@ use crate::step::{Removal, Step};
 use crate::view::View;
 
 fn group<'a>(view: &View<'a>, pool: &str, zone: &str) -> Option<&'a Group> {
-    view.observed.groups.iter().find(|group| group.pool == pool && group.zone == zone)
+    view.observed
+        .groups
+        .iter()
+        .find(|group| group.pool == pool && group.zone == zone)
 }
 
 pub(super) fn apply(view: &View<'_>) -> Rule {
@@ -21,65 +24,130 @@ pub(super) fn apply(view: &View<'_>) -> Rule {
             return Break(Err(Refusal::NoZone(PoolName::Workers(name.clone()))));
         }
         let is_current = |group: &Group| !group.has_other_settings && group.launches == Some(trust);
-        if !pool.zones.keys().all(|zone| group(view, name, zone).is_some_and(is_current)) {
-            return Break(Ok(Step::ApplyGroups { pool: name.clone(), sizes: sizes(view, name, pool), trust }));
+        if !pool
+            .zones
+            .keys()
+            .all(|zone| group(view, name, zone).is_some_and(is_current))
+        {
+            return Break(Ok(Step::ApplyGroups {
+                pool: name.clone(),
+                sizes: sizes(view, name, pool),
+                trust,
+            }));
         }
     }
     Continue(())
 }
 
-/// Returns the size of each group: together as many nodes as the pool has or takes over, within the limits.
+/// Returns the size of each group: together as many nodes as the pool has or takes over, within the
+/// limits.
 fn sizes(view: &View<'_>, name: &str, pool: &GroupPool) -> BTreeMap<String, u32> {
-    let own = view.observed.groups.iter().filter(|group| group.pool == name).map(|group| group.size).reduce(|a, b| a + b);
+    let own = view
+        .observed
+        .groups
+        .iter()
+        .filter(|group| group.pool == name)
+        .map(|group| group.size)
+        .reduce(|a, b| a + b);
     let is_new = own.is_none() || !view.observed.applied_pools.contains(name);
-    let total = own.unwrap_or(0).max(inherited(view, name)).max(if is_new { pool.initial_size } else { 0 });
+    let total =
+        own.unwrap_or(0)
+            .max(inherited(view, name))
+            .max(if is_new { pool.initial_size } else { 0 });
     let size = |zone: &str| group(view, name, zone).map_or(0, |group| group.size);
-    let mut sizes: Vec<_> =
-        pool.zones.iter().map(|(zone, limits)| (zone, size(zone).max(limits.min).min(limits.max), limits.max)).collect();
+    let mut sizes: Vec<_> = pool
+        .zones
+        .iter()
+        .map(|(zone, limits)| (zone, size(zone).max(limits.min).min(limits.max), limits.max))
+        .collect();
     for _ in sizes.iter().map(|(_, size, _)| size).sum()..total {
-        if let Some((_, size, _)) = sizes.iter_mut().filter(|(_, size, max)| size < max).min_by_key(|(_, size, _)| *size) {
+        if let Some((_, size, _)) = sizes
+            .iter_mut()
+            .filter(|(_, size, max)| size < max)
+            .min_by_key(|(_, size, _)| *size)
+        {
             *size += 1;
         }
     }
-    sizes.into_iter().map(|(zone, size, _)| (zone.clone(), size)).collect()
+    sizes
+        .into_iter()
+        .map(|(zone, size, _)| (zone.clone(), size))
+        .collect()
 }
 
-/// Returns how many nodes a pool takes over: its own named nodes, and those of the pools that it may be a new name for. Too many
-/// do no harm, because the autoscaler removes them.
+/// Returns how many nodes a pool takes over: its own named nodes, and those of the pools that it
+/// may be a new name for. Too many do no harm, because the autoscaler removes them.
 fn inherited(view: &View<'_>, name: &str) -> u32 {
     let applied = &view.observed.applied_pools;
     let is_predecessor = |pool: &str| {
-        let stays = view.spec.group_pools.contains_key(pool) || view.spec.pools.contains_key(&PoolName::Workers(pool.to_owned()));
+        let stays = view.spec.group_pools.contains_key(pool)
+            || view
+                .spec
+                .pools
+                .contains_key(&PoolName::Workers(pool.to_owned()));
         // A pool that was never applied is left from a rename that is reverted.
         !stays && (!applied.contains(name) || !applied.contains(pool))
     };
-    let named = view.going_as(Removal::Surplus).map(|machine| match &machine.node.pool {
-        PoolName::Workers(pool) => u32::from(pool == name || is_predecessor(pool)),
-        PoolName::ControlPlane => 0,
-    });
-    named.chain(view.observed.groups.iter().filter(|group| is_predecessor(&group.pool)).map(|group| group.size)).sum()
+    let named = view
+        .going_as(Removal::Surplus)
+        .map(|machine| match &machine.node.pool {
+            PoolName::Workers(pool) => u32::from(pool == name || is_predecessor(pool)),
+            PoolName::ControlPlane => 0,
+        });
+    named
+        .chain(
+            view.observed
+                .groups
+                .iter()
+                .filter(|group| is_predecessor(&group.pool))
+                .map(|group| group.size),
+        )
+        .sum()
 }
 
 pub(super) fn roll(view: &View<'_>) -> Rule {
     let trust = view.rotation.trust_of_workers();
     for (name, pool) in &view.spec.group_pools {
-        let mut groups = pool.zones.iter().filter_map(|(zone, limits)| Some((group(view, name, zone)?, limits)));
-        let differs =
-            groups.any(|(group, limits)| group.size > limits.max || group.nodes.iter().any(|node| *node != Some(trust)));
+        let mut groups = pool
+            .zones
+            .iter()
+            .filter_map(|(zone, limits)| Some((group(view, name, zone)?, limits)));
+        let differs = groups.any(|(group, limits)| {
+            group.size > limits.max || group.nodes.iter().any(|node| *node != Some(trust))
+        });
         if differs || view.observed.detached.contains(name) {
-            return Break(Ok(Step::RollGroups { pool: name.clone(), trust }));
+            return Break(Ok(Step::RollGroups {
+                pool: name.clone(),
+                trust,
+            }));
         }
     }
     Continue(())
 }
 
 pub(super) fn remove(view: &View<'_>) -> Rule {
-    let surplus = || view.observed.groups.iter().filter(|group| view.spec.limits(&group.pool, &group.zone).is_none());
-    let pools: BTreeSet<&String> = surplus().map(|group| &group.pool).chain(&view.observed.detached).collect();
-    let Some(pool) = pools.first().copied() else { return Continue(()) };
+    let surplus = || {
+        view.observed
+            .groups
+            .iter()
+            .filter(|group| view.spec.limits(&group.pool, &group.zone).is_none())
+    };
+    let pools: BTreeSet<&String> = surplus()
+        .map(|group| &group.pool)
+        .chain(&view.observed.detached)
+        .collect();
+    let Some(pool) = pools.first().copied() else {
+        return Continue(());
+    };
     if !view.spec.group_pools.contains_key(pool) {
         view.wait_for_capacity()?;
     }
-    let zones = surplus().filter(|group| group.pool == *pool).map(|group| group.zone.clone()).collect();
-    Break(Ok(Step::RemoveGroups { pool: pool.clone(), zones }))
+    let zones = surplus()
+        .filter(|group| group.pool == *pool)
+        .map(|group| group.zone.clone())
+        .collect();
+    Break(Ok(Step::RemoveGroups {
+        pool: pool.clone(),
+        zones,
+    }))
 }

@@ -1,4 +1,5 @@
-//! How rules choose a step. Only these functions take a machine down, and they keep etcd's quorum and the pools' capacity.
+//! How rules choose a step. Only these functions take a machine down, and they keep etcd's quorum
+//! and the pools' capacity.
 
 use std::ops::ControlFlow::{self, Break, Continue};
 
@@ -14,51 +15,97 @@ pub(super) type Rule = ControlFlow<Result<Step, Refusal>>;
 
 impl<'a> View<'a> {
     pub(super) fn once(&self, task: Task) -> Rule {
-        if self.has_completed(task) { Continue(()) } else { Break(Ok(Step::Task(task))) }
+        if self.has_completed(task) {
+            Continue(())
+        } else {
+            Break(Ok(Step::Task(task)))
+        }
     }
 
-    fn step(&self, action: Action, machines: impl IntoIterator<Item = &'a Machine>, at_once: usize) -> Rule {
+    fn step(
+        &self,
+        action: Action,
+        machines: impl IntoIterator<Item = &'a Machine>,
+        at_once: usize,
+    ) -> Rule {
         let trust = |machine: &Machine| match action {
             Action::Rebuild => self.rotation.trust_of_new(&machine.node),
             _ => self.trust_of(machine),
         };
-        let targets: Vec<Target> = machines.into_iter().map(|machine| Target::new(machine, trust(machine))).collect();
+        let targets: Vec<Target> = machines
+            .into_iter()
+            .map(|machine| Target::new(machine, trust(machine)))
+            .collect();
         if targets.is_empty() {
             return Continue(());
         }
-        Break(Ok(Step::Nodes { action, at_once: at_once.min(targets.len()), targets }))
+        Break(Ok(Step::Nodes {
+            action,
+            at_once: at_once.min(targets.len()),
+            targets,
+        }))
     }
 
     /// Runs an action that takes nothing out of service for all machines at once.
-    pub(super) fn together(&self, action: Action, machines: impl IntoIterator<Item = &'a Machine>) -> Rule {
+    pub(super) fn together(
+        &self,
+        action: Action,
+        machines: impl IntoIterator<Item = &'a Machine>,
+    ) -> Rule {
         self.step(action, machines, usize::MAX)
     }
 
     /// Makes the Talos API of these machines respond.
     pub(super) fn contact(&self, machines: &[&'a Machine]) -> Rule {
         refuse_unhealthy(machines.iter().copied().filter(|machine| machine.is_dead()))?;
-        self.together(Action::Start, machines.iter().copied().filter(|machine| machine.power == Power::Stopped))?;
-        self.together(Action::Contact, machines.iter().copied().filter(|machine| !machine.responds()))
+        self.together(
+            Action::Start,
+            machines
+                .iter()
+                .copied()
+                .filter(|machine| machine.power == Power::Stopped),
+        )?;
+        self.together(
+            Action::Contact,
+            machines
+                .iter()
+                .copied()
+                .filter(|machine| !machine.responds()),
+        )
     }
 
     /// Waits until machines that are down are healthy. Refuses if only unhealthy ones are left.
     pub(super) fn wait_for(&self, machines: impl IntoIterator<Item = &'a Machine>) -> Rule {
-        let (unhealthy, others): (Vec<_>, Vec<_>) =
-            machines.into_iter().partition(|machine| machine.is_unhealthy && machine.power != Power::Stopped);
+        let (unhealthy, others): (Vec<_>, Vec<_>) = machines
+            .into_iter()
+            .partition(|machine| machine.is_unhealthy && machine.power != Power::Stopped);
         self.contact(&others)?;
         self.together(Action::Verify, others)?;
         refuse_unhealthy(unhealthy)
     }
 
-    /// Runs an action for the machines of the first pool among these, as fast as is safe. Those that are down go first: the
-    /// action costs them nothing, and may repair them.
-    pub(super) fn roll(&self, action: Action, machines: impl IntoIterator<Item = &'a Machine>) -> Rule {
+    /// Runs an action for the machines of the first pool among these, as fast as is safe. Those
+    /// that are down go first: the action costs them nothing, and may repair them.
+    pub(super) fn roll(
+        &self,
+        action: Action,
+        machines: impl IntoIterator<Item = &'a Machine>,
+    ) -> Rule {
         let mut machines: Vec<&Machine> = machines.into_iter().collect();
         if !action.deletes() {
             self.contact(&machines)?;
         }
-        machines.sort_by_key(|machine| (&machine.node.pool, machine.is_healthy_voter(), machine.serves(), machine.is_target));
-        let Some(&first) = machines.first() else { return Continue(()) };
+        machines.sort_by_key(|machine| {
+            (
+                &machine.node.pool,
+                machine.is_healthy_voter(),
+                machine.serves(),
+                machine.is_target,
+            )
+        });
+        let Some(&first) = machines.first() else {
+            return Continue(());
+        };
         machines.retain(|machine| machine.node.pool == first.node.pool);
         if !action.reboots() && !action.deletes() {
             return self.step(action, machines, 1);
@@ -67,12 +114,20 @@ impl<'a> View<'a> {
             self.keep_quorum(action, first)?;
             return self.step(action, [first], 1);
         }
-        self.step(action, machines.iter().copied().filter(|machine| !machine.serves()), 1)?;
+        self.step(
+            action,
+            machines.iter().copied().filter(|machine| !machine.serves()),
+            1,
+        )?;
         let spare = self.spare_capacity(&first.node.pool);
         if spare == 0 {
             self.wait_for(self.down_in(&first.node.pool))?;
         }
-        let max_unavailable = self.spec.pools.get(&first.node.pool).map_or(1, |pool| pool.max_unavailable);
+        let max_unavailable = self
+            .spec
+            .pools
+            .get(&first.node.pool)
+            .map_or(1, |pool| pool.max_unavailable);
         match action {
             Action::UpgradeTalos => self.step(action, machines, spare.min(max_unavailable).max(1)),
             _ if action.deletes() => self.step(action, machines.into_iter().take(spare.max(1)), 1),
@@ -82,50 +137,76 @@ impl<'a> View<'a> {
 
     /// Returns how many serving workers a pool can do without.
     fn spare_capacity(&self, name: &PoolName) -> usize {
-        self.serving_in(name).saturating_sub(self.least_capacity(name))
+        self.serving_in(name)
+            .saturating_sub(self.least_capacity(name))
     }
 
     fn least_capacity(&self, name: &PoolName) -> usize {
-        self.spec.pools.get(name).map_or(0, |pool| (pool.count as usize).saturating_sub(pool.max_unavailable))
+        self.spec.pools.get(name).map_or(0, |pool| {
+            (pool.count as usize).saturating_sub(pool.max_unavailable)
+        })
     }
 
     fn serving_in(&self, name: &PoolName) -> usize {
-        self.all().filter(|machine| machine.node.pool == *name && machine.serves()).count()
+        self.all()
+            .filter(|machine| machine.node.pool == *name && machine.serves())
+            .count()
     }
 
     fn down_in(&self, name: &PoolName) -> impl Iterator<Item = &'a Machine> {
-        self.staying().filter(move |machine| machine.node.pool == *name && !machine.serves())
+        self.staying()
+            .filter(move |machine| machine.node.pool == *name && !machine.serves())
     }
 
-    /// Waits until no pool has too few workers, before a whole pool goes. Any of them may be meant to take its pods.
+    /// Waits until no pool has too few workers, before a whole pool goes. Any of them may be meant
+    /// to take its pods.
     pub(super) fn wait_for_capacity(&self) -> Rule {
-        let short = self.worker_pools().filter(|(name, _)| self.serving_in(name) < self.least_capacity(name).max(1));
+        let short = self
+            .worker_pools()
+            .filter(|(name, _)| self.serving_in(name) < self.least_capacity(name).max(1));
         self.wait_for(short.flat_map(|(name, _)| self.down_in(name)))
     }
 
     fn keep_quorum(&self, action: Action, machine: &Machine) -> Rule {
         let voters = self.observed.voters() - usize::from(action.deletes() && machine.is_voter());
         let is_announced_outage = action.reboots() && voters == 1;
-        if !machine.is_healthy_voter() || is_announced_outage || self.observed.healthy_voters() - 1 > voters / 2 {
+        if !machine.is_healthy_voter()
+            || is_announced_outage
+            || self.observed.healthy_voters() - 1 > voters / 2
+        {
             return Continue(());
         }
         self.wait_for_voters()?;
         let node = machine.node.clone();
-        Break(Err(if voters == 0 { Refusal::OnlyMember(node) } else { Refusal::NeededForQuorum(node) }))
+        Break(Err(if voters == 0 {
+            Refusal::OnlyMember(node)
+        } else {
+            Refusal::NeededForQuorum(node)
+        }))
     }
 
     pub(super) fn wait_for_voters(&self) -> Rule {
-        self.wait_for(self.all().filter(|machine| machine.is_voter() && !machine.is_healthy_voter()))
+        self.wait_for(
+            self.all()
+                .filter(|machine| machine.is_voter() && !machine.is_healthy_voter()),
+        )
     }
 
     /// Creates a machine for each of these nodes. No kubelet may be newer than an API server.
     pub(super) fn create(&self, names: impl IntoIterator<Item = NodeName>) -> Rule {
         let names: Vec<NodeName> = names.into_iter().collect();
         let mut nodes = Vec::new();
-        for (name, pool) in self.spec.pools.iter().filter(|(name, _)| names.iter().any(|node| node.pool == **name)) {
+        for (name, pool) in self
+            .spec
+            .pools
+            .iter()
+            .filter(|(name, _)| names.iter().any(|node| node.pool == **name))
+        {
             let zones = placement::zones(self, name, pool);
             for node in names.iter().filter(|node| node.pool == *name) {
-                let Some(Some(zone)) = zones.get(node.index as usize) else { return Break(Err(Refusal::NoZone(name.clone()))) };
+                let Some(Some(zone)) = zones.get(node.index as usize) else {
+                    return Break(Err(Refusal::NoZone(name.clone())));
+                };
                 let replaces = self.machine_of(node).map(|machine| machine.id.clone());
                 nodes.push(NewNode {
                     node: node.clone(),
@@ -139,12 +220,22 @@ impl<'a> View<'a> {
             return Continue(());
         }
         let specified = &self.spec.kubernetes;
-        let kubernetes = self.oldest_api_server().map_or(specified, |(_, oldest)| oldest.min(specified)).clone();
+        let kubernetes = self
+            .oldest_api_server()
+            .map_or(specified, |(_, oldest)| oldest.min(specified))
+            .clone();
         Break(Ok(Step::Create { nodes, kubernetes }))
     }
 }
 
 fn refuse_unhealthy<'a>(machines: impl IntoIterator<Item = &'a Machine>) -> Rule {
-    let nodes: Vec<NodeName> = machines.into_iter().map(|machine| machine.node.clone()).collect();
-    if nodes.is_empty() { Continue(()) } else { Break(Err(Refusal::Unhealthy(nodes))) }
+    let nodes: Vec<NodeName> = machines
+        .into_iter()
+        .map(|machine| machine.node.clone())
+        .collect();
+    if nodes.is_empty() {
+        Continue(())
+    } else {
+        Break(Err(Refusal::Unhealthy(nodes)))
+    }
 }

@@ -1,5 +1,5 @@
-//! The order of all changes. A rule looks at the cluster and either chooses the next step or passes. So each rule can rely on
-//! those above it having nothing left to do.
+//! The order of all changes. A rule looks at the cluster and either chooses the next step or
+//! passes. So each rule can rely on those above it having nothing left to do.
 
 mod control_plane;
 mod creation;
@@ -21,7 +21,10 @@ use crate::view::View;
 /// Returns the next step, or `None` if the cluster is as specified.
 pub(crate) fn next(view: &View<'_>) -> Option<Result<Step, Refusal>> {
     match view.observed.phase {
-        Phase::Creating { restores, may_have_etcd } => create(view, restores, may_have_etcd),
+        Phase::Creating {
+            restores,
+            may_have_etcd,
+        } => create(view, restores, may_have_etcd),
         Phase::Running => update(view),
     }
     .break_value()
@@ -74,7 +77,8 @@ fn change(view: &View<'_>) -> Rule {
     control_plane::resize_and_replace(view)?;
     workers::restore_capacity(view)?;
 
-    // Changes in place, only of machines that stay. A disk grows first, because any reboot makes Talos use it.
+    // Changes in place, only of machines that stay. A disk grows first, because any reboot makes
+    // Talos use it.
     settings::change_disks(view)?;
     versions::upgrade_talos(view)?;
     versions::upgrade_kubernetes(view)?;
@@ -94,5 +98,9 @@ fn change(view: &View<'_>) -> Rule {
 }
 
 fn clean_up(view: &View<'_>) -> Rule {
-    if view.observed.has_leftovers { view.once(Task::CleanUp) } else { Continue(()) }
+    if view.observed.has_leftovers {
+        view.once(Task::CleanUp)
+    } else {
+        Continue(())
+    }
 }

@@ -8,49 +8,98 @@ use crate::rotation::Rotation;
 use crate::step::Action;
 use crate::view::View;
 
-/// All API servers accept the new issuer before one uses it. Otherwise, they would refuse each other's tokens and cut off the CNI
-/// (kubernetes/kops#13818).
+/// All API servers accept the new issuer before one uses it. Otherwise, they would refuse each
+/// other's tokens and cut off the CNI (kubernetes/kops#13818).
 pub(super) fn enable_integration(view: &View<'_>) -> Rule {
     for issuer in [Issuer::Accepted, Issuer::Current] {
-        view.roll(Action::SetIssuer(issuer), view.all().filter(|machine| machine.issuer < issuer))?;
+        view.roll(
+            Action::SetIssuer(issuer),
+            view.all().filter(|machine| machine.issuer < issuer),
+        )?;
     }
-    if view.all().any(|machine| machine.needs_initialization) { view.once(Task::InitializeNodes) } else { Continue(()) }
+    if view.all().any(|machine| machine.needs_initialization) {
+        view.once(Task::InitializeNodes)
+    } else {
+        Continue(())
+    }
 }
 
 pub(super) fn set_trust(view: &View<'_>) -> Rule {
     // Before the control plane drops the old CAs, after which nothing shows that it is due.
-    if matches!(view.rotation, Rotation::ReplacingWorkers | Rotation::Dropping) {
+    if matches!(
+        view.rotation,
+        Rotation::ReplacingWorkers | Rotation::Dropping
+    ) {
         view.once(Task::RestartPods)?;
     }
     let differs = |machine: &&Machine| machine.trust != view.trust_of(machine);
-    view.roll(Action::SetTrust, view.all().filter(|machine| machine.is_control_plane()).filter(differs))?;
+    view.roll(
+        Action::SetTrust,
+        view.all()
+            .filter(|machine| machine.is_control_plane())
+            .filter(differs),
+    )?;
     view.roll(Action::SetTrust, view.staying().filter(differs))?;
     // Until it goes, a worker has to stay in the cluster.
-    view.roll(Action::SetTrust, view.all().filter(|machine| machine.trust == Trust::Old && machine.responds()))
+    view.roll(
+        Action::SetTrust,
+        view.all()
+            .filter(|machine| machine.trust == Trust::Old && machine.responds()),
+    )
 }
 
 pub(super) fn change_disks(view: &View<'_>) -> Rule {
-    view.roll(Action::ChangeDisk, view.staying().filter(|machine| machine.disk != Disk::Current))
+    view.roll(
+        Action::ChangeDisk,
+        view.staying()
+            .filter(|machine| machine.disk != Disk::Current),
+    )
 }
 
 /// Nothing says that a change concerns a dead node whose config is unknown.
 fn configurable<'a>(view: &View<'a>) -> impl Iterator<Item = &'a Machine> {
-    view.staying().filter(|machine| !machine.is_dead() || machine.config != ConfigChange::Unknown)
+    view.staying()
+        .filter(|machine| !machine.is_dead() || machine.config != ConfigChange::Unknown)
 }
 
 pub(super) fn configure_control_plane(view: &View<'_>) -> Rule {
-    configure_machines(view, configurable(view).filter(|machine| machine.is_control_plane()))
+    configure_machines(
+        view,
+        configurable(view).filter(|machine| machine.is_control_plane()),
+    )
 }
 
 pub(super) fn configure(view: &View<'_>) -> Rule {
     configure_machines(view, configurable(view))?;
-    view.together(Action::Label, view.staying().filter(|machine| machine.has_other_labels))
+    view.together(
+        Action::Label,
+        view.staying().filter(|machine| machine.has_other_labels),
+    )
 }
 
-/// Configures the first of these machines that needs it, and the others of its pool that need the same.
-pub(super) fn configure_machines<'a>(view: &View<'a>, machines: impl Iterator<Item = &'a Machine>) -> Rule {
-    let outdated: Vec<&Machine> = machines.filter(|machine| machine.pending_change() != ConfigChange::None).collect();
-    let first = outdated.iter().min_by_key(|machine| (&machine.node.pool, machine.is_healthy_voter(), machine.serves()));
-    let Some(change) = first.map(|machine| machine.pending_change()) else { return Continue(()) };
-    view.roll(Action::Configure(change), outdated.into_iter().filter(|machine| machine.pending_change() == change))
+/// Configures the first of these machines that needs it, and the others of its pool that need the
+/// same.
+pub(super) fn configure_machines<'a>(
+    view: &View<'a>,
+    machines: impl Iterator<Item = &'a Machine>,
+) -> Rule {
+    let outdated: Vec<&Machine> = machines
+        .filter(|machine| machine.pending_change() != ConfigChange::None)
+        .collect();
+    let first = outdated.iter().min_by_key(|machine| {
+        (
+            &machine.node.pool,
+            machine.is_healthy_voter(),
+            machine.serves(),
+        )
+    });
+    let Some(change) = first.map(|machine| machine.pending_change()) else {
+        return Continue(());
+    };
+    view.roll(
+        Action::Configure(change),
+        outdated
+            .into_iter()
+            .filter(|machine| machine.pending_change() == change),
+    )
 }

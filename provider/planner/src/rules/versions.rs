@@ -11,7 +11,8 @@ use crate::rotation::Rotation;
 use crate::step::Action;
 use crate::view::{Fate, View};
 
-/// How much older than the API server a kubelet can be, in minor versions (Kubernetes' version skew policy).
+/// How much older than the API server a kubelet can be, in minor versions (Kubernetes' version skew
+/// policy).
 const KUBELET_SKEW: u64 = 3;
 
 fn runs(machine: &Machine, component: Component, condition: impl Fn(&Version) -> bool) -> bool {
@@ -21,58 +22,107 @@ fn runs(machine: &Machine, component: Component, condition: impl Fn(&Version) ->
 pub(super) fn refuse_skew(view: &View<'_>) -> Rule {
     let talos = &view.spec.talos;
     let kubernetes = &view.spec.kubernetes;
-    let Some((first, oldest)) = view.oldest_api_server() else { return Continue(()) };
+    let Some((first, oldest)) = view.oldest_api_server() else {
+        return Continue(());
+    };
     if oldest > kubernetes || oldest.minor + 1 < kubernetes.minor {
-        return Break(Err(Refusal::KubernetesSkew(first.node.clone(), oldest.clone())));
+        return Break(Err(Refusal::KubernetesSkew(
+            first.node.clone(),
+            oldest.clone(),
+        )));
     }
     for machine in view.all().filter(|_| oldest < kubernetes) {
         for (component, version) in &machine.components {
-            let skew = if *component >= Component::Proxy { KUBELET_SKEW } else { 1 };
+            let skew = if *component >= Component::Proxy {
+                KUBELET_SKEW
+            } else {
+                1
+            };
             if version.minor + skew < kubernetes.minor {
-                return Break(Err(Refusal::KubernetesSkew(machine.node.clone(), version.clone())));
+                return Break(Err(Refusal::KubernetesSkew(
+                    machine.node.clone(),
+                    version.clone(),
+                )));
             }
         }
     }
-    let mut upgraded = view.staying().chain(view.all().filter(|machine| machine.is_voter()));
+    let mut upgraded = view
+        .staying()
+        .chain(view.all().filter(|machine| machine.is_voter()));
     if let Some(machine) = upgraded.find(|machine| machine.talos.minor + 1 < talos.minor) {
-        return Break(Err(Refusal::TalosSkew(machine.node.clone(), machine.talos.clone())));
+        return Break(Err(Refusal::TalosSkew(
+            machine.node.clone(),
+            machine.talos.clone(),
+        )));
     }
-    let upgrades = || oldest < kubernetes || view.staying().any(|machine| view.needs_installation(machine));
-    if view.rotation == Rotation::Accepting && upgrades() { Break(Err(Refusal::RotationWithUpgrade)) } else { Continue(()) }
+    let upgrades = || {
+        oldest < kubernetes
+            || view
+                .staying()
+                .any(|machine| view.needs_installation(machine))
+    };
+    if view.rotation == Rotation::Accepting && upgrades() {
+        Break(Err(Refusal::RotationWithUpgrade))
+    } else {
+        Continue(())
+    }
 }
 
 pub(super) fn revert_installations(view: &View<'_>) -> Rule {
-    let is_reverted = |machine: &&Machine| machine.has_pending_installation && !view.needs_installation(machine);
-    view.together(Action::KeepInstallation, view.staying().filter(is_reverted).filter(|machine| machine.responds()))
+    let is_reverted =
+        |machine: &&Machine| machine.has_pending_installation && !view.needs_installation(machine);
+    view.together(
+        Action::KeepInstallation,
+        view.staying()
+            .filter(is_reverted)
+            .filter(|machine| machine.responds()),
+    )
 }
 
-/// Reverts an upgrade that has not reached all API servers. Once the last old one is gone, that is no longer possible.
+/// Reverts an upgrade that has not reached all API servers. Once the last old one is gone, that is
+/// no longer possible.
 pub(super) fn revert_kubernetes(view: &View<'_>) -> Rule {
     Component::ALL.into_iter().rev().try_for_each(|component| {
-        let is_newer = |machine: &&Machine| machine.responds() && runs(machine, component, |it| *it > view.spec.kubernetes);
-        view.roll(Action::SetVersion(component), staying_or_voting(view).filter(is_newer))
+        let is_newer = |machine: &&Machine| {
+            machine.responds() && runs(machine, component, |it| *it > view.spec.kubernetes)
+        };
+        view.roll(
+            Action::SetVersion(component),
+            staying_or_voting(view).filter(is_newer),
+        )
     })
 }
 
 fn staying_or_voting<'a>(view: &View<'a>) -> impl Iterator<Item = &'a Machine> {
-    let machines = view.machines.iter().filter(|(machine, fate)| *fate == Fate::Stays || machine.is_healthy_voter());
+    let machines = view
+        .machines
+        .iter()
+        .filter(|(machine, fate)| *fate == Fate::Stays || machine.is_healthy_voter());
     machines.map(|(machine, _)| *machine)
 }
 
-/// Upgrades Kubernetes first if the new Talos does not support what runs. No machine could join or be upgraded before that, so
-/// this includes control-plane nodes that are replaced later.
+/// Upgrades Kubernetes first if the new Talos does not support what runs. No machine could join or
+/// be upgraded before that, so this includes control-plane nodes that are replaced later.
 pub(super) fn prepare_for_talos(view: &View<'_>) -> Rule {
     let mut versions = staying_or_voting(view).flat_map(|machine| machine.components.values());
     let needs_upgrade = versions.any(|version| version.minor < view.spec.oldest_kubernetes);
-    if needs_upgrade { upgrade_kubernetes(view) } else { Continue(()) }
+    if needs_upgrade {
+        upgrade_kubernetes(view)
+    } else {
+        Continue(())
+    }
 }
 
-/// Completes an upgrade that has reached all API servers, if no control-plane node stays that would show it as incomplete. New
-/// nodes do not update the manifests.
+/// Completes an upgrade that has reached all API servers, if no control-plane node stays that would
+/// show it as incomplete. New nodes do not update the manifests.
 pub(super) fn resume_upgrade(view: &View<'_>) -> Rule {
     let specified = &view.spec.kubernetes;
-    let lags = |machine: &Machine| machine.is_control_plane() && runs(machine, Component::Kubelet, |it| it < specified);
-    let has_begun = view.oldest_api_server().is_some_and(|(_, oldest)| oldest == specified);
+    let lags = |machine: &Machine| {
+        machine.is_control_plane() && runs(machine, Component::Kubelet, |it| it < specified)
+    };
+    let has_begun = view
+        .oldest_api_server()
+        .is_some_and(|(_, oldest)| oldest == specified);
     if has_begun && view.all().any(lags) && !view.staying().any(lags) {
         upgrade_components(view, Machine::is_control_plane)
     } else {
@@ -81,8 +131,16 @@ pub(super) fn resume_upgrade(view: &View<'_>) -> Rule {
 }
 
 pub(super) fn upgrade_talos(view: &View<'_>) -> Rule {
-    let action = if view.spec.rebuilds_machines { Action::Rebuild } else { Action::UpgradeTalos };
-    view.roll(action, view.staying().filter(|machine| view.needs_installation(machine) || view.needs_secrets(machine)))
+    let action = if view.spec.rebuilds_machines {
+        Action::Rebuild
+    } else {
+        Action::UpgradeTalos
+    };
+    view.roll(
+        action,
+        view.staying()
+            .filter(|machine| view.needs_installation(machine) || view.needs_secrets(machine)),
+    )
 }
 
 pub(super) fn upgrade_kubernetes(view: &View<'_>) -> Rule {
@@ -92,20 +150,33 @@ pub(super) fn upgrade_kubernetes(view: &View<'_>) -> Rule {
 /// The steps of `talosctl upgrade-k8s` (`pkg/cluster/kubernetes` of Talos).
 fn upgrade_components(view: &View<'_>, includes: fn(&Machine) -> bool) -> Rule {
     let differs = |version: &Version| *version != view.spec.kubernetes;
-    let outdated: Vec<&Machine> =
-        staying_or_voting(view).filter(|machine| includes(machine) && machine.components.values().any(differs)).collect();
+    let outdated: Vec<&Machine> = staying_or_voting(view)
+        .filter(|machine| includes(machine) && machine.components.values().any(differs))
+        .collect();
     if outdated.is_empty() {
         return Continue(());
     }
     view.contact(&outdated)?;
     view.once(Task::PrepareKubernetes)?;
     let upgrade = |component| {
-        view.roll(Action::SetVersion(component), outdated.iter().copied().filter(|machine| runs(machine, component, differs)))
+        view.roll(
+            Action::SetVersion(component),
+            outdated
+                .iter()
+                .copied()
+                .filter(|machine| runs(machine, component, differs)),
+        )
     };
-    [Component::ApiServer, Component::ControllerManager, Component::Scheduler, Component::Proxy]
-        .into_iter()
-        .try_for_each(upgrade)?;
-    // Before the kubelets, because an old kubelet shows a resumed apply that the upgrade is not complete.
+    [
+        Component::ApiServer,
+        Component::ControllerManager,
+        Component::Scheduler,
+        Component::Proxy,
+    ]
+    .into_iter()
+    .try_for_each(upgrade)?;
+    // Before the kubelets, because an old kubelet shows a resumed apply that the upgrade is not
+    // complete.
     view.once(Task::UpdateManifests)?;
     upgrade(Component::Kubelet)
 }

@@ -9,25 +9,41 @@ use crate::step::{Action, Removal, Step};
 use crate::view::{Fate, View};
 
 fn going<'a>(view: &View<'a>, reason: Removal) -> impl Iterator<Item = &'a Machine> {
-    view.going_as(reason).filter(|machine| !machine.is_control_plane())
+    view.going_as(reason)
+        .filter(|machine| !machine.is_control_plane())
 }
 
 pub(super) fn remove_broken(view: &View<'_>) -> Rule {
-    view.roll(Action::Remove(Removal::Unhealthy), going(view, Removal::Unhealthy))
+    view.roll(
+        Action::Remove(Removal::Unhealthy),
+        going(view, Removal::Unhealthy),
+    )
 }
 
 /// Removes machines whose node has a better one, once that serves.
 pub(super) fn remove_replaced(view: &View<'_>) -> Rule {
     let serving = going(view, Removal::Replaced).filter(|machine| machine.serves());
-    view.wait_for(serving.filter_map(|machine| view.machine_of(&machine.node)).filter(|better| !better.serves()))?;
-    view.roll(Action::Remove(Removal::Replaced), going(view, Removal::Replaced))
+    view.wait_for(
+        serving
+            .filter_map(|machine| view.machine_of(&machine.node))
+            .filter(|better| !better.serves()),
+    )?;
+    view.roll(
+        Action::Remove(Removal::Replaced),
+        going(view, Removal::Replaced),
+    )
 }
 
-/// Fills the gaps of the pools in which workers reboot. Otherwise, the gaps would use up `max_unavailable`.
+/// Fills the gaps of the pools in which workers reboot. Otherwise, the gaps would use up
+/// `max_unavailable`.
 pub(super) fn restore_capacity(view: &View<'_>) -> Rule {
     view.worker_pools().try_for_each(|(name, pool)| {
-        let reboots = |machine: &Machine| view.needs_reboot(machine) || machine.disk == Disk::TooSmall;
-        if !view.staying().any(|machine| machine.node.pool == *name && reboots(machine)) {
+        let reboots =
+            |machine: &Machine| view.needs_reboot(machine) || machine.disk == Disk::TooSmall;
+        if !view
+            .staying()
+            .any(|machine| machine.node.pool == *name && reboots(machine))
+        {
             return Continue(());
         }
         view.create(view.missing().filter(|node| node.pool == *name))?;
@@ -35,42 +51,69 @@ pub(super) fn restore_capacity(view: &View<'_>) -> Rule {
     })
 }
 
-/// Recreates the lost workers of pools whose machine config changes. That config may be why they were lost, and each apply would
-/// then break one more.
+/// Recreates the lost workers of pools whose machine config changes. That config may be why they
+/// were lost, and each apply would then break one more.
 pub(super) fn recreate_lost(view: &View<'_>) -> Rule {
-    let changes = |pool: &PoolName| view.staying().any(|it| it.node.pool == *pool && it.config != ConfigChange::None);
+    let changes = |pool: &PoolName| {
+        view.staying()
+            .any(|it| it.node.pool == *pool && it.config != ConfigChange::None)
+    };
     view.create(view.lost().filter(|node| changes(&node.pool)).cloned())
 }
 
 /// Creates the workers that are missing, and replaces outdated ones that are down.
 pub(super) fn create_missing(view: &View<'_>) -> Rule {
     view.create(view.missing())?;
-    view.worker_pools().try_for_each(|(name, pool)| replace_some(view, name, pool, |machine| !machine.serves()))
+    view.worker_pools()
+        .try_for_each(|(name, pool)| replace_some(view, name, pool, |machine| !machine.serves()))
 }
 
 pub(super) fn remove_surplus(view: &View<'_>) -> Rule {
-    let loses_pool = |machine: &Machine| view.spec.pools.get(&machine.node.pool).is_none_or(|pool| pool.count == 0);
+    let loses_pool = |machine: &Machine| {
+        view.spec
+            .pools
+            .get(&machine.node.pool)
+            .is_none_or(|pool| pool.count == 0)
+    };
     if going(view, Removal::Surplus).any(|machine| machine.serves() && loses_pool(machine)) {
         view.wait_for_capacity()?;
     }
-    view.roll(Action::Remove(Removal::Surplus), going(view, Removal::Surplus))
+    view.roll(
+        Action::Remove(Removal::Surplus),
+        going(view, Removal::Surplus),
+    )
 }
 
 pub(super) fn replace(view: &View<'_>) -> Rule {
-    view.worker_pools().try_for_each(|(name, pool)| replace_some(view, name, pool, |_| true))
+    view.worker_pools()
+        .try_for_each(|(name, pool)| replace_some(view, name, pool, |_| true))
 }
 
-fn replace_some(view: &View<'_>, name: &PoolName, pool: &Pool, filter: fn(&Machine) -> bool) -> Rule {
-    let outdated = going(view, Removal::Outdated).filter(|machine| machine.node.pool == *name && filter(machine));
+fn replace_some(
+    view: &View<'_>,
+    name: &PoolName,
+    pool: &Pool,
+    filter: fn(&Machine) -> bool,
+) -> Rule {
+    let outdated = going(view, Removal::Outdated)
+        .filter(|machine| machine.node.pool == *name && filter(machine));
     if view.spec.rebuilds_machines {
         return view.roll(Action::Remove(Removal::Outdated), outdated.take(1));
     }
-    view.create(outdated.take(pool.max_surge).map(|machine| machine.node.clone()))
+    view.create(
+        outdated
+            .take(pool.max_surge)
+            .map(|machine| machine.node.clone()),
+    )
 }
 
 /// Registers workers as soon as they are verified.
 pub(super) fn add_targets(view: &View<'_>) -> Rule {
-    if view.spec.ingress { set_targets(view) } else { Continue(()) }
+    if view.spec.ingress {
+        set_targets(view)
+    } else {
+        Continue(())
+    }
 }
 
 pub(super) fn set_targets(view: &View<'_>) -> Rule {
@@ -78,9 +121,15 @@ pub(super) fn set_targets(view: &View<'_>) -> Rule {
         let is_new = *fate == Fate::Stays && machine.is_verified && machine.power != Power::Stopped;
         view.spec.ingress && !machine.is_control_plane() && (machine.is_target || is_new)
     };
-    if view.machines.iter().all(|entry| entry.0.is_target == should_be_target(entry)) {
+    if view
+        .machines
+        .iter()
+        .all(|entry| entry.0.is_target == should_be_target(entry))
+    {
         return Continue(());
     }
     let targets = view.machines.iter().filter(|entry| should_be_target(entry));
-    Break(Ok(Step::SetTargets(targets.map(|(machine, _)| machine.id.clone()).collect())))
+    Break(Ok(Step::SetTargets(
+        targets.map(|(machine, _)| machine.id.clone()).collect(),
+    )))
 }

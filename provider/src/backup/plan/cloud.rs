@@ -18,27 +18,40 @@ pub(super) async fn check_existing(
         .cloud
         .anchor(ResourceKind::Backup, &id.name)
         .await
-        .map_err(|error| diagnostics::read_error("Cannot check whether the bucket exists", &error))?;
+        .map_err(|error| {
+            diagnostics::read_error("Cannot check whether the bucket exists", &error)
+        })?;
     check_bucket_name(id, anchor.as_slice())?;
     let decision = ownership::decide(anchor.as_slice(), &id.region.scope(), &id.name);
     let is_in_own_state = decision.is_in_own_state(&cx.provider_data);
     let outcome = AdoptionOutcome::Resumes("This apply creates what is missing.".to_owned());
-    if let Some(warning) = ownership::existing_warning(&decision, &id.to_string(), &outcome, is_in_own_state) {
+    if let Some(warning) =
+        ownership::existing_warning(&decision, &id.to_string(), &outcome, is_in_own_state)
+    {
         cx.warn(warning);
     }
     Ok(())
 }
 
-/// Refuses the bucket name of a backup store in another region or environment, because bucket names are unique in the whole
-/// cloud.
-pub(in crate::backup) fn check_bucket_name(id: &MemberId, anchors: &[AnchorResource]) -> Result<(), Diagnostic> {
-    let Some(other) = anchors.iter().find(|anchor| anchor.name == id.name && anchor.scope != id.region.scope()) else {
+/// Refuses the bucket name of a backup store in another region or environment, because bucket names
+/// are unique in the whole cloud.
+pub(in crate::backup) fn check_bucket_name(
+    id: &MemberId,
+    anchors: &[AnchorResource],
+) -> Result<(), Diagnostic> {
+    let Some(other) = anchors
+        .iter()
+        .find(|anchor| anchor.name == id.name && anchor.scope != id.region.scope())
+    else {
         return Ok(());
     };
-    Err(Diagnostic::error(format!("Bucket `{}` already exists", id.name))
-        .detail(format!(
-            "It belongs to region `{}` in environment `{}`, and bucket names are unique in the whole cloud. Choose another `name`.",
-            other.scope.region, other.scope.environment
-        ))
-        .at(path!("name")))
+    Err(
+        Diagnostic::error(format!("Bucket `{}` already exists", id.name))
+            .detail(format!(
+                "It belongs to region `{}` in environment `{}`, and bucket names are unique in \
+                 the whole cloud. Choose another `name`.",
+                other.scope.region, other.scope.environment
+            ))
+            .at(path!("name")),
+    )
 }

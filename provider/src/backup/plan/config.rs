@@ -10,28 +10,46 @@ use crate::deletion_protection;
 
 /// Checks combinations of attributes.
 pub(in crate::backup) fn validate(config: &BackupModel, diagnostics: &mut Diagnostics) {
-    if let (Some(archive), Some(retention)) = (config.archive_after_days.known(), config.retention_days.known())
-        && archive >= retention
+    if let (Some(archive), Some(retention)) = (
+        config.archive_after_days.known(),
+        config.retention_days.known(),
+    ) && archive >= retention
     {
         diagnostics.push(
             Diagnostic::error("Objects would be deleted before they are archived")
                 .detail(format!(
-                    "`archive_after_days` ({archive}) must be less than `retention_days` ({retention}). Decrease or remove `archive_after_days`."
+                    "`archive_after_days` ({archive}) must be less than `retention_days` \
+                     ({retention}). Decrease or remove `archive_after_days`."
                 ))
                 .at(path!("archive_after_days")),
         );
     }
-    let Some(region) = member_id(config).ok().map(|id| id.region) else { return };
+    let Some(region) = member_id(config).ok().map(|id| id.region) else {
+        return;
+    };
     check_capabilities(region.cloud_region.provider_type, config, diagnostics);
-    if !region.cloud_region.descriptor().capabilities.backup_replicas.is_supported() {
+    if !region
+        .cloud_region
+        .descriptor()
+        .capabilities
+        .backup_replicas
+        .is_supported()
+    {
         return;
     }
-    let Some(replica_region) = config.replica.known().and_then(|replica| replica.provider_region.as_str()) else { return };
+    let Some(replica_region) = config
+        .replica
+        .known()
+        .and_then(|replica| replica.provider_region.as_str())
+    else {
+        return;
+    };
     let error = match region.cloud_region.descriptor().region(replica_region) {
         Err(problem) => Diagnostic::error("Invalid `replica.provider_region`").detail(problem),
         Ok(provider_region) if provider_region == region.cloud_region.provider_region => {
-            Diagnostic::error("The replica is in the same region as the bucket")
-                .detail(format!("Both are in `{provider_region}`. Choose another region for the replica."))
+            Diagnostic::error("The replica is in the same region as the bucket").detail(format!(
+                "Both are in `{provider_region}`. Choose another region for the replica."
+            ))
         }
         Ok(_) => return,
     };
@@ -42,11 +60,31 @@ pub(in crate::backup) fn validate(config: &BackupModel, diagnostics: &mut Diagno
 fn check_capabilities(cloud: ProviderType, config: &BackupModel, diagnostics: &mut Diagnostics) {
     let supported = &cloud.descriptor().capabilities;
     for (support, is_set, attribute) in [
-        (supported.durable_backups, !config.noncurrent_days.is_null(), path!("noncurrent_days")),
-        (supported.durable_backups, !config.abort_incomplete_days.is_null(), path!("abort_incomplete_days")),
-        (supported.backup_archive, !config.archive_after_days.is_null(), path!("archive_after_days")),
-        (supported.durable_backups, !config.retention_days.is_null(), path!("retention_days")),
-        (supported.backup_replicas, !config.replica.is_null(), path!("replica")),
+        (
+            supported.durable_backups,
+            !config.noncurrent_days.is_null(),
+            path!("noncurrent_days"),
+        ),
+        (
+            supported.durable_backups,
+            !config.abort_incomplete_days.is_null(),
+            path!("abort_incomplete_days"),
+        ),
+        (
+            supported.backup_archive,
+            !config.archive_after_days.is_null(),
+            path!("archive_after_days"),
+        ),
+        (
+            supported.durable_backups,
+            !config.retention_days.is_null(),
+            path!("retention_days"),
+        ),
+        (
+            supported.backup_replicas,
+            !config.replica.is_null(),
+            path!("replica"),
+        ),
     ] {
         capabilities::check(cloud, support, [(is_set, attribute)], diagnostics);
     }
@@ -55,36 +93,51 @@ fn check_capabilities(cloud: ProviderType, config: &BackupModel, diagnostics: &m
 /// Refuses to destroy or replace a backup store with `deletion_protection`.
 pub(in crate::backup) fn check_protection(prior: &BackupModel) -> Result<(), Diagnostic> {
     let name = prior.name.as_str().unwrap_or_default();
-    deletion_protection::check_state(&format!("Backup store `{name}`"), &prior.deletion_protection, &prior.status)
+    deletion_protection::check_state(
+        &format!("Backup store `{name}`"),
+        &prior.deletion_protection,
+        &prior.status,
+    )
 }
 
 /// Warns about the effects of `retention_days`, if the plan sets or changes it.
-pub(super) fn retention_warnings(prior: Option<&BackupModel>, plan: &BackupModel) -> Vec<Diagnostic> {
-    let Some(retention) = plan.retention_days.known() else { return Vec::new() };
-    let is_unchanged =
-        |prior: &BackupModel| prior.retention_days == plan.retention_days && prior.archive_after_days == plan.archive_after_days;
+pub(super) fn retention_warnings(
+    prior: Option<&BackupModel>,
+    plan: &BackupModel,
+) -> Vec<Diagnostic> {
+    let Some(retention) = plan.retention_days.known() else {
+        return Vec::new();
+    };
+    let is_unchanged = |prior: &BackupModel| {
+        prior.retention_days == plan.retention_days
+            && prior.archive_after_days == plan.archive_after_days
+    };
     if prior.is_some_and(is_unchanged) {
         return Vec::new();
     }
     let mut warnings = vec![
         Diagnostic::warning("`retention_days` can delete files that a restore needs")
             .detail(format!(
-                "To restore a continuous backup, FoundationDB needs its last snapshot and all mutation logs since then. With \
-                 `retention_days = {retention}`, the cloud deletes them by age alone. The backup is then unusable, but no error \
-                 shows it. Remove `retention_days`, and delete old backups with `fdbbackup expire`."
+                "To restore a continuous backup, FoundationDB needs its last snapshot and all \
+                 mutation logs since then. With `retention_days = {retention}`, the cloud deletes \
+                 them by age alone. The backup is then unusable, but no error shows it. Remove \
+                 `retention_days`, and delete old backups with `fdbbackup expire`."
             ))
             .at(path!("retention_days")),
     ];
     let region = member_id(plan).ok().map(|id| id.region);
     let class = region.and_then(|region| region.cloud_region.descriptor().archive.as_ref());
-    if let (Some(archive), Some(ArchiveClass { name, minimum_days })) = (plan.archive_after_days.known(), class)
+    if let (Some(archive), Some(ArchiveClass { name, minimum_days })) =
+        (plan.archive_after_days.known(), class)
         && retention - archive < *minimum_days
     {
         warnings.push(
             Diagnostic::warning("You will pay for archived objects after they are deleted")
                 .detail(format!(
-                    "The cloud charges for at least {minimum_days} days in `{name}`. With `archive_after_days = {archive}` and \
-                     `retention_days = {retention}`, objects stay there for {} days. Remove `archive_after_days`, or set `retention_days` to at least {}.",
+                    "The cloud charges for at least {minimum_days} days in `{name}`. With \
+                     `archive_after_days = {archive}` and `retention_days = {retention}`, objects \
+                     stay there for {} days. Remove `archive_after_days`, or set `retention_days` \
+                     to at least {}.",
                     retention - archive,
                     archive + minimum_days
                 ))
@@ -105,13 +158,21 @@ mod tests {
 
     fn model(archive: Option<i64>, retention: Option<i64>) -> BackupModel {
         let id = MemberId::parse("production/aws/us-east-1/nyc1/inferadb-prod-fdb-backup").unwrap();
-        BackupModel { archive_after_days: archive.into(), retention_days: retention.into(), ..new_state(&id) }
+        BackupModel {
+            archive_after_days: archive.into(),
+            retention_days: retention.into(),
+            ..new_state(&id)
+        }
     }
 
     #[test]
     fn warns_about_retention_by_age() {
         let warnings = |model: &BackupModel| {
-            retention_warnings(None, model).iter().map(ToString::to_string).collect::<Vec<_>>().join("\n\n")
+            retention_warnings(None, model)
+                .iter()
+                .map(ToString::to_string)
+                .collect::<Vec<_>>()
+                .join("\n\n")
         };
         assert_eq!(warnings(&model(None, None)), "");
         assert_eq!(warnings(&model(Some(7), None)), "");
@@ -127,7 +188,10 @@ mod tests {
     fn repeats_warnings_only_after_a_change() {
         let unchanged = model(Some(7), Some(30));
         assert_eq!(retention_warnings(Some(&unchanged), &unchanged), []);
-        assert_eq!(retention_warnings(Some(&model(None, Some(30))), &unchanged).len(), 2);
+        assert_eq!(
+            retention_warnings(Some(&model(None, Some(30))), &unchanged).len(),
+            2
+        );
     }
 
     #[test]
@@ -140,7 +204,11 @@ mod tests {
         assert_eq!(check(&model(Some(7), Some(8))), "");
         insta::assert_snapshot!(check(&model(Some(30), Some(30))), @"archive_after_days: Objects would be deleted before they are archived: `archive_after_days` (30) must be less than `retention_days` (30). Decrease or remove `archive_after_days`.");
         let replica = |region: &str| BackupModel {
-            replica: Value::Known(Replica { provider_region: region.into(), name: Value::Null, aws: Value::Null }),
+            replica: Value::Known(Replica {
+                provider_region: region.into(),
+                name: Value::Null,
+                aws: Value::Null,
+            }),
             ..model(None, None)
         };
         assert_eq!(check(&replica("sfo1")), "");

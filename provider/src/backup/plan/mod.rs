@@ -1,7 +1,8 @@
 //! Plans of `inferadb_fdb_backup`.
 //!
-//! `config` has the checks that need only the configuration, `cloud` those that read the cloud, and `replica` plans the replica.
-//! Checks pass while a value that they need is unknown. Terraform repeats them when it is known.
+//! `config` has the checks that need only the configuration, `cloud` those that read the cloud, and
+//! `replica` plans the replica. Checks pass while a value that they need is unknown. Terraform
+//! repeats them when it is known.
 
 mod cloud;
 mod config;
@@ -29,7 +30,10 @@ pub(super) async fn create(
         cx.warn(warning);
     }
     plan.environment = cx.provider_data.environment().clone();
-    if plan.region_id.as_str().is_none() || plan.name.as_str().is_none() || plan.cloud_region.is_unknown() {
+    if plan.region_id.as_str().is_none()
+        || plan.name.as_str().is_none()
+        || plan.cloud_region.is_unknown()
+    {
         return Ok(ReplacementKey::default());
     }
     let id = member_id(plan)?;
@@ -39,16 +43,31 @@ pub(super) async fn create(
     cx.provider_data
         .check_environment(&id.to_string(), &id.region.environment, "`region_id`")
         .map_err(|error| error.at(path!("region_id")))?;
-    cx.provider_data.planned.add_create(ResourceKind::Backup, &id.to_string())?;
+    cx.provider_data
+        .planned
+        .add_create(ResourceKind::Backup, &id.to_string())?;
 
-    let Some(connection) = cx.provider_data.connection_if_known(&id.region.cloud_region).await? else {
+    let Some(connection) = cx
+        .provider_data
+        .connection_if_known(&id.region.cloud_region)
+        .await?
+    else {
         return Ok(ReplacementKey::default());
     };
     plan.account_id = connection.account_id.as_str().into();
     cloud::check_existing(cx, &connection, &id).await?;
-    if let Support::Unsupported(reason) = id.region.cloud_region.descriptor().capabilities.durable_backups {
+    if let Support::Unsupported(reason) = id
+        .region
+        .cloud_region
+        .descriptor()
+        .capabilities
+        .durable_backups
+    {
         let cloud = id.region.cloud_region.provider_type;
-        cx.warn(Diagnostic::warning(format!("Backup stores on `{cloud}` are for tests only")).detail(reason));
+        cx.warn(
+            Diagnostic::warning(format!("Backup stores on `{cloud}` are for tests only"))
+                .detail(reason),
+        );
     }
     Ok(replacement_key(&id))
 }
@@ -61,11 +80,15 @@ pub(super) fn update(
     plan: &mut BackupModel,
 ) -> Result<(), Diagnostics> {
     let id = prior.id.as_str().unwrap_or_default();
-    cx.provider_data.check_state_environment(id, &prior.environment)?;
+    cx.provider_data
+        .check_state_environment(id, &prior.environment)?;
     // `read` does this too, but Terraform does not call it with `-refresh=false`.
-    cx.provider_data.planned.add_state(prior.ownership_id.as_str().unwrap_or_default());
-    let is_replaced =
-        config.name != prior.name || config.region_id != prior.region_id || config.cloud_region != prior.cloud_region;
+    cx.provider_data
+        .planned
+        .add_state(prior.ownership_id.as_str().unwrap_or_default());
+    let is_replaced = config.name != prior.name
+        || config.region_id != prior.region_id
+        || config.cloud_region != prior.cloud_region;
     if is_replaced {
         check_protection(prior)?;
     }
@@ -86,7 +109,11 @@ pub(super) fn update(
 }
 
 /// Sets the computed attributes to their values after the apply.
-fn set_computed(provider: &ProviderData, config: &BackupModel, plan: &mut BackupModel) -> Result<(), Diagnostic> {
+fn set_computed(
+    provider: &ProviderData,
+    config: &BackupModel,
+    plan: &mut BackupModel,
+) -> Result<(), Diagnostic> {
     plan.status = READY.into();
     plan.drift = Value::Known(Vec::new());
     plan.bucket = plan.name.clone();

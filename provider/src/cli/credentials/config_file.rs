@@ -19,9 +19,12 @@ pub(super) enum Format {
     Talosconfig,
 }
 
-/// Adds the entries of `config` to the file, and replaces those with the same names. Returns the number of other contexts.
+/// Adds the entries of `config` to the file, and replaces those with the same names. Returns the
+/// number of other contexts.
 pub(super) fn merge(path: &Path, format: Format, config: &Json) -> Result<usize, Diagnostic> {
-    let failed = |error: io::Error| Diagnostic::error(format!("Cannot write `{}`", path.display())).detail(format!("{error}."));
+    let failed = |error: io::Error| {
+        Diagnostic::error(format!("Cannot write `{}`", path.display())).detail(format!("{error}."))
+    };
     create_folder(path).map_err(failed)?;
     let _lock = Lock::take(path).map_err(failed)?;
     // People link these files into folders that they manage.
@@ -33,25 +36,44 @@ pub(super) fn merge(path: &Path, format: Format, config: &Json) -> Result<usize,
         Err(error) => return Err(failed(error)),
     };
     // The parser's message would quote the file, which has keys in it.
-    let merged = parse(&text).and_then(|existing| format.merge(existing, config)).ok_or_else(|| {
-        Diagnostic::error(format!("`{}` is not a valid {}", path.display(), format.name()))
+    let merged = parse(&text)
+        .and_then(|existing| format.merge(existing, config))
+        .ok_or_else(|| {
+            Diagnostic::error(format!(
+                "`{}` is not a valid {}",
+                path.display(),
+                format.name()
+            ))
             .detail("The file was not changed. Repair or delete it, or choose another file.")
-    })?;
+        })?;
     write_private(&target, &to_yaml(&merged)?).map_err(failed)?;
     let contexts = &merged["contexts"];
-    Ok(contexts.as_array().map(Vec::len).or(contexts.as_object().map(Map::len)).unwrap_or_default().saturating_sub(1))
+    Ok(contexts
+        .as_array()
+        .map(Vec::len)
+        .or(contexts.as_object().map(Map::len))
+        .unwrap_or_default()
+        .saturating_sub(1))
 }
 
 fn parse(text: &str) -> Option<Map<String, Json>> {
-    let is_empty = text.lines().all(|line| line.trim().is_empty() || line.trim_start().starts_with('#'));
-    if is_empty { Some(Map::new()) } else { serde_saphyr::from_str(text).ok() }
+    let is_empty = text
+        .lines()
+        .all(|line| line.trim().is_empty() || line.trim_start().starts_with('#'));
+    if is_empty {
+        Some(Map::new())
+    } else {
+        serde_saphyr::from_str(text).ok()
+    }
 }
 
 pub(super) fn to_yaml(config: &Json) -> Result<Zeroizing<String>, Diagnostic> {
     // Each value on one line, as kubectl writes it.
     let options = serde_saphyr::ser_options! { prefer_block_scalars: false };
     let text = serde_saphyr::to_string_with_options(config, options).map(Zeroizing::new);
-    text.map_err(|error| Diagnostic::error("Cannot write the credentials").detail(format!("{error}.")))
+    text.map_err(|error| {
+        Diagnostic::error("Cannot write the credentials").detail(format!("{error}."))
+    })
 }
 
 impl Format {
@@ -66,8 +88,16 @@ impl Format {
     fn merge(self, mut existing: Map<String, Json>, config: &Json) -> Option<Json> {
         let config = config.as_object()?;
         let is_related = existing.is_empty() || existing.keys().any(|key| config.contains_key(key));
-        let kind = if let Format::Kubeconfig = self { json!("Config") } else { Json::Null };
-        if !is_related || existing.get("kind").is_some_and(|existing| *existing != kind) {
+        let kind = if let Format::Kubeconfig = self {
+            json!("Config")
+        } else {
+            Json::Null
+        };
+        if !is_related
+            || existing
+                .get("kind")
+                .is_some_and(|existing| *existing != kind)
+        {
             return None;
         }
         for (key, new) in config {
@@ -77,7 +107,9 @@ impl Format {
                     entries.extend(new.iter().cloned());
                 }
                 (Json::Object(entries), Json::Object(new)) => entries.extend(new.clone()),
-                (field @ Json::Null, _) | (field @ Json::String(_), Json::String(_)) => field.clone_from(new),
+                (field @ Json::Null, _) | (field @ Json::String(_), Json::String(_)) => {
+                    field.clone_from(new)
+                }
                 _ => return None,
             }
         }
@@ -87,15 +119,24 @@ impl Format {
 
 /// Replaces a file in one step with one that only the user can read.
 pub(super) fn write_private(path: &Path, text: &str) -> io::Result<()> {
-    let mut file = tempfile::Builder::new().permissions(Permissions::from_mode(0o600)).tempfile_in(create_folder(path)?)?;
+    let mut file = tempfile::Builder::new()
+        .permissions(Permissions::from_mode(0o600))
+        .tempfile_in(create_folder(path)?)?;
     file.write_all(text.as_bytes())?;
     file.as_file().sync_all()?;
     file.persist(path).map(drop).map_err(|error| error.error)
 }
 
 fn create_folder(file: &Path) -> io::Result<&Path> {
-    let folder = file.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    DirBuilder::new().recursive(true).mode(0o700).create(folder).map(|()| folder)
+    let folder = file
+        .parent()
+        .filter(|folder| !folder.as_os_str().is_empty())
+        .unwrap_or(Path::new("."));
+    DirBuilder::new()
+        .recursive(true)
+        .mode(0o700)
+        .create(folder)
+        .map(|()| folder)
 }
 
 /// The file `NAME.lock`, which kubectl also creates while it changes a kubeconfig.
@@ -106,11 +147,16 @@ impl Lock {
         let path = file.with_added_extension("lock");
         for _ in 0..LOCK_ATTEMPTS {
             match File::create_new(&path) {
-                Err(error) if error.kind() == ErrorKind::AlreadyExists => std::thread::sleep(LOCK_PAUSE),
+                Err(error) if error.kind() == ErrorKind::AlreadyExists => {
+                    std::thread::sleep(LOCK_PAUSE)
+                }
                 created => return created.map(|_| Self(path)),
             }
         }
-        Err(io::Error::other(format!("Another program is changing it. If none runs, delete `{}`", path.display())))
+        Err(io::Error::other(format!(
+            "Another program is changing it. If none runs, delete `{}`",
+            path.display()
+        )))
     }
 }
 
@@ -140,16 +186,29 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let link = folder.path().join("config");
         let file = folder.path().join("managed");
-        fs::write(&file, "kind: Config\nusers:\n- {name: 'on', user: {token: '0123'}}\ncontexts: null\npreferences: {a: b}\n")
-            .unwrap();
+        fs::write(
+            &file,
+            "kind: Config\nusers:\n- {name: 'on', user: {token: '0123'}}\ncontexts: null\n\
+             preferences: {a: b}\n",
+        )
+        .unwrap();
         std::os::unix::fs::symlink(&file, &link).unwrap();
         for (name, token, others) in [("a", "old", 0), ("b", "other", 1), ("a", "new", 1)] {
-            assert_eq!(merge(&link, Format::Kubeconfig, &kubeconfig(name, token)).unwrap(), others);
+            assert_eq!(
+                merge(&link, Format::Kubeconfig, &kubeconfig(name, token)).unwrap(),
+                others
+            );
         }
         let user = |name, token| json!({ "name": name, "user": { "token": token } });
         let merged = read(&file);
-        assert_eq!(merged["users"], json!([user("on", "0123"), user("b", "other"), user("a", "new")]));
-        assert_eq!((&merged["current-context"], &merged["preferences"]), (&json!("a"), &json!({ "a": "b" })));
+        assert_eq!(
+            merged["users"],
+            json!([user("on", "0123"), user("b", "other"), user("a", "new")])
+        );
+        assert_eq!(
+            (&merged["current-context"], &merged["preferences"]),
+            (&json!("a"), &json!({ "a": "b" }))
+        );
         assert!(link.is_symlink() && !folder.path().join("config.lock").exists());
         assert_eq!(file.metadata().unwrap().permissions().mode() & 0o777, 0o600);
     }
@@ -159,7 +218,11 @@ mod tests {
         let data = "A".repeat(900);
         let hint = "two\nlines: # 1";
         let text = to_yaml(&json!({ "data": data, "hint": hint })).unwrap();
-        assert!(text.starts_with(&format!("data: {data}\n")) && text.lines().count() == 2, "{}", *text);
+        assert!(
+            text.starts_with(&format!("data: {data}\n")) && text.lines().count() == 2,
+            "{}",
+            *text
+        );
         assert_eq!(parse(&text).unwrap()["hint"], hint);
     }
 
@@ -181,11 +244,21 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("config");
         let talosconfig = "context: a\ncontexts: {a: {key: hunter2}}";
-        for text in ["users: [hunter2", "hunter2", "- hunter2", "password: hunter2", "apiVersion: v1\nkind: Secret", talosconfig]
-        {
+        for text in [
+            "users: [hunter2",
+            "hunter2",
+            "- hunter2",
+            "password: hunter2",
+            "apiVersion: v1\nkind: Secret",
+            talosconfig,
+        ] {
             fs::write(&path, text).unwrap();
             let error = merge(&path, Format::Kubeconfig, &kubeconfig("a", "new")).unwrap_err();
-            assert!(error.summary().ends_with("is not a valid kubeconfig") && !error.detail_text().contains("hunter2"), "{text}");
+            assert!(
+                error.summary().ends_with("is not a valid kubeconfig")
+                    && !error.detail_text().contains("hunter2"),
+                "{text}"
+            );
             assert_eq!(fs::read_to_string(&path).unwrap(), text);
         }
         assert!(merge(folder.path(), Format::Kubeconfig, &kubeconfig("a", "new")).is_err());

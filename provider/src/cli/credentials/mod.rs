@@ -21,9 +21,10 @@ pub(super) use renewal::{CredentialArgs, credential};
 
 /// Print a short-lived kubeconfig for a cluster, or merge it into a file.
 ///
-/// The command reads the cluster's secrets with your own credentials for its cloud, from the same places as the AWS CLI and the
-/// Docker CLI. On AWS, you need the permission `ec2:DescribeInstanceAttribute`. Without it, set `TALOSCONFIG` to a talosconfig of
-/// the cluster with the role `os:admin`.
+/// The command reads the cluster's secrets with your own credentials for its cloud, from the same
+/// places as the AWS CLI and the Docker CLI. On AWS, you need the permission
+/// `ec2:DescribeInstanceAttribute`. Without it, set `TALOSCONFIG` to a talosconfig of the cluster
+/// with the role `os:admin`.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Add the cluster to kubectl's file, with a certificate that renews itself
@@ -44,9 +45,10 @@ pub(super) struct KubeconfigArgs {
 
 /// Print a short-lived talosconfig for a cluster, or merge it into a file.
 ///
-/// The command reads the cluster's secrets with your own credentials for its cloud, from the same places as the AWS CLI and the
-/// Docker CLI. On AWS, you need the permission `ec2:DescribeInstanceAttribute`. Without it, set `TALOSCONFIG` to a talosconfig of
-/// the cluster with the role `os:admin`.
+/// The command reads the cluster's secrets with your own credentials for its cloud, from the same
+/// places as the AWS CLI and the Docker CLI. On AWS, you need the permission
+/// `ec2:DescribeInstanceAttribute`. Without it, set `TALOSCONFIG` to a talosconfig of the cluster
+/// with the role `os:admin`.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Show the services of the first control-plane node
@@ -68,7 +70,8 @@ struct CommonArgs {
     /// How long the certificate is valid, such as `90m` or `8h`
     #[arg(long, value_name = "DURATION", default_value = "1h", value_parser = parse_ttl)]
     ttl: time::Duration,
-    /// File to add the context to. It keeps its other contexts, and only you can read it [default: standard output]
+    /// File to add the context to. It keeps its other contexts, and only you can read it [default:
+    /// standard output]
     #[arg(long, short, value_name = "FILE")]
     output: Option<PathBuf>,
     /// Describe what was written as JSON, on standard output
@@ -81,37 +84,73 @@ fn role(text: &str) -> Result<String, String> {
 }
 
 /// Returns what to print.
-pub(super) async fn kubeconfig(provider: &ProviderData, args: &KubeconfigArgs) -> Result<Zeroizing<String>, Diagnostics> {
-    let KubeconfigArgs { common, groups, renew } = args;
+pub(super) async fn kubeconfig(
+    provider: &ProviderData,
+    args: &KubeconfigArgs,
+) -> Result<Zeroizing<String>, Diagnostics> {
+    let KubeconfigArgs {
+        common,
+        groups,
+        renew,
+    } = args;
     let issuer = Issuer::open(provider, &common.cluster_id, "`CLUSTER_ID`").await?;
     let credentials = issuer.kubernetes(groups, common.ttl)?;
     let mut config = parse_issued(&credentials.kubeconfig)?;
-    // Each set of groups has its own context, so that a viewer's certificate does not replace an admin's.
-    let user = if groups == &[ADMIN_GROUP] { "admin".to_owned() } else { groups.join("+") };
+    // Each set of groups has its own context, so that a viewer's certificate does not replace an
+    // admin's.
+    let user = if groups == &[ADMIN_GROUP] {
+        "admin".to_owned()
+    } else {
+        groups.join("+")
+    };
     let context = format!("{user}@{}", issuer.cluster_name());
-    for pointer in ["/users/0/name", "/contexts/0/name", "/contexts/0/context/user", "/current-context"] {
+    for pointer in [
+        "/users/0/name",
+        "/contexts/0/name",
+        "/contexts/0/context/user",
+        "/current-context",
+    ] {
         set(&mut config, pointer, json!(context));
     }
     if *renew {
-        set(&mut config, "/users/0/user", renewal::start(&common.cluster_id, common.ttl, &credentials).await?);
+        set(
+            &mut config,
+            "/users/0/user",
+            renewal::start(&common.cluster_id, common.ttl, &credentials).await?,
+        );
     }
-    deliver(common, Format::Kubeconfig, config, &context, expiry(&credentials.kubeconfig).filter(|_| !renew)).await
+    deliver(
+        common,
+        Format::Kubeconfig,
+        config,
+        &context,
+        expiry(&credentials.kubeconfig).filter(|_| !renew),
+    )
+    .await
 }
 
 /// Returns what to print.
-pub(super) async fn talosconfig(provider: &ProviderData, args: &TalosconfigArgs) -> Result<Zeroizing<String>, Diagnostics> {
+pub(super) async fn talosconfig(
+    provider: &ProviderData,
+    args: &TalosconfigArgs,
+) -> Result<Zeroizing<String>, Diagnostics> {
     let TalosconfigArgs { common, roles } = args;
     let issuer = Issuer::open(provider, &common.cluster_id, "`CLUSTER_ID`").await?;
     let text = issuer.talosconfig(roles, common.ttl)?;
     let name = issuer.cluster_name();
-    let context = if roles == &[ADMIN_ROLE] { name.to_owned() } else { format!("{}@{name}", roles.join("+")) };
+    let context = if roles == &[ADMIN_ROLE] {
+        name.to_owned()
+    } else {
+        format!("{}@{name}", roles.join("+"))
+    };
     let config = json!({ "context": context, "contexts": { &context: parse_issued(&text)?["contexts"][name] } });
     deliver(common, Format::Talosconfig, config, &context, expiry(&text)).await
 }
 
 fn parse_issued(text: &str) -> Result<Json, Diagnostic> {
     serde_saphyr::from_str(text).map_err(|_| {
-        Diagnostic::error("Cannot read the new credentials").detail("This is a bug in the provider. Please report it.")
+        Diagnostic::error("Cannot read the new credentials")
+            .detail("This is a bug in the provider. Please report it.")
     })
 }
 
@@ -121,7 +160,8 @@ fn set(config: &mut Json, pointer: &str, value: Json) {
     }
 }
 
-/// Merges the config into the file, if there is one. `expiry` is `None` for credentials that are renewed.
+/// Merges the config into the file, if there is one. `expiry` is `None` for credentials that are
+/// renewed.
 async fn deliver(
     args: &CommonArgs,
     format: Format,
@@ -129,7 +169,9 @@ async fn deliver(
     context: &str,
     expiry: Option<OffsetDateTime>,
 ) -> Result<Zeroizing<String>, Diagnostics> {
-    let Some(path) = &args.output else { return Ok(config_file::to_yaml(&config)?) };
+    let Some(path) = &args.output else {
+        return Ok(config_file::to_yaml(&config)?);
+    };
     let file = path.clone();
     let others = off_runtime(move || config_file::merge(&file, format, &config)).await?;
     let expiry = expiry.and_then(|expiry| expiry.format(&Rfc3339).ok());
@@ -137,16 +179,25 @@ async fn deliver(
         let summary = json!({ "file": path.to_string_lossy(), "context": context, "otherContexts": others, "expires": expiry });
         return Ok(Zeroizing::new(format!("{summary}\n")));
     }
-    let lifetime =
-        expiry.map_or_else(|| "kubectl renews the credentials".to_owned(), |at| format!("The credentials expire at {at}"));
-    let kept =
-        if others == 0 { String::new() } else { format!(" The current context is now `{context}`. The others were kept.") };
+    let lifetime = expiry.map_or_else(
+        || "kubectl renews the credentials".to_owned(),
+        |at| format!("The credentials expire at {at}"),
+    );
+    let kept = if others == 0 {
+        String::new()
+    } else {
+        format!(" The current context is now `{context}`. The others were kept.")
+    };
     print(&format!("Wrote `{}`. {lifetime}.{kept}", path.display()));
     Ok(Zeroizing::default())
 }
 
 /// Runs work with files.
-async fn off_runtime<T: Send + 'static>(work: impl FnOnce() -> Result<T, Diagnostic> + Send + 'static) -> Result<T, Diagnostic> {
+async fn off_runtime<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T, Diagnostic> + Send + 'static,
+) -> Result<T, Diagnostic> {
     let result = tokio::task::spawn_blocking(work).await;
-    result.unwrap_or_else(|error| Err(Diagnostic::error("Cannot write the credentials").detail(format!("{error}."))))
+    result.unwrap_or_else(|error| {
+        Err(Diagnostic::error("Cannot write the credentials").detail(format!("{error}.")))
+    })
 }

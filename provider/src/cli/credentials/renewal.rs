@@ -1,5 +1,5 @@
-//! kubectl's credential plugin (`exec`). It keeps each certificate in a private cache, so that kubectl only waits for the cloud
-//! when one expires.
+//! kubectl's credential plugin (`exec`). It keeps each certificate in a private cache, so that
+//! kubectl only waits for the cloud when one expires.
 
 use std::path::PathBuf;
 
@@ -18,7 +18,8 @@ use crate::provider_data::ProviderData;
 
 const API_VERSION: &str = "client.authentication.k8s.io/v1";
 
-/// Variables that select an account or an engine. They are no secrets, so the kubeconfig can keep them.
+/// Variables that select an account or an engine. They are no secrets, so the kubeconfig can keep
+/// them.
 const SELECTORS: &[&str] = &["AWS_PROFILE", "DOCKER_CONTEXT", "DOCKER_HOST"];
 
 /// Print an admin's certificate for kubectl. The entries of `kubeconfig --renew` run this command.
@@ -36,13 +37,25 @@ pub(in crate::cli) struct CredentialArgs {
 }
 
 /// Caches the first certificate, and returns the user of a kubeconfig that renews it.
-pub(super) async fn start(cluster_id: &str, ttl: Duration, credentials: &KubernetesCredentials) -> Result<Json, Diagnostic> {
-    let program = std::env::current_exe()
-        .map_err(|error| Diagnostic::error("Cannot find this program").detail(format!("{error}. Leave out `--renew`.")))?;
-    let args = CredentialArgs { cluster_id: cluster_id.to_owned(), ca: fingerprint(&credentials.ca_certificate), ttl };
+pub(super) async fn start(
+    cluster_id: &str,
+    ttl: Duration,
+    credentials: &KubernetesCredentials,
+) -> Result<Json, Diagnostic> {
+    let program = std::env::current_exe().map_err(|error| {
+        Diagnostic::error("Cannot find this program")
+            .detail(format!("{error}. Leave out `--renew`."))
+    })?;
+    let args = CredentialArgs {
+        cluster_id: cluster_id.to_owned(),
+        ca: fingerprint(&credentials.ca_certificate),
+        ttl,
+    };
     args.store(credentials).await;
-    let env: Vec<Json> =
-        SELECTORS.iter().filter_map(|name| Some(json!({ "name": name, "value": std::env::var(name).ok()? }))).collect();
+    let env: Vec<Json> = SELECTORS
+        .iter()
+        .filter_map(|name| Some(json!({ "name": name, "value": std::env::var(name).ok()? })))
+        .collect();
     Ok(json!({ "exec": {
         "apiVersion": API_VERSION,
         "command": program.to_string_lossy(),
@@ -54,16 +67,25 @@ pub(super) async fn start(cluster_id: &str, ttl: Duration, credentials: &Kuberne
 }
 
 /// Returns an `ExecCredential`.
-pub(in crate::cli) async fn credential(provider: &ProviderData, args: &CredentialArgs) -> Result<Zeroizing<String>, Diagnostics> {
+pub(in crate::cli) async fn credential(
+    provider: &ProviderData,
+    args: &CredentialArgs,
+) -> Result<Zeroizing<String>, Diagnostics> {
     if let Some(cached) = args.load().await {
         return Ok(cached);
     }
     let issuer = Issuer::open(provider, &args.cluster_id, "`CLUSTER_ID`").await?;
     let credentials = issuer.kubernetes(&[ADMIN_GROUP.to_owned()], args.ttl)?;
     if fingerprint(&credentials.ca_certificate) != args.ca {
-        return Err(Diagnostic::error(format!("The kubeconfig is for another cluster `{}`", args.cluster_id))
-            .detail("The cluster was recreated, or your credentials are for another account. Get a new kubeconfig.")
-            .into());
+        return Err(Diagnostic::error(format!(
+            "The kubeconfig is for another cluster `{}`",
+            args.cluster_id
+        ))
+        .detail(
+            "The cluster was recreated, or your credentials are for another account. Get a \
+             new kubeconfig.",
+        )
+        .into());
     }
     Ok(args.store(&credentials).await)
 }
@@ -72,26 +94,38 @@ impl CredentialArgs {
     /// Not in `~/.cache`, which CI systems upload.
     fn cache(&self) -> Option<PathBuf> {
         let name = fingerprint(&format!("{} {} {}", self.cluster_id, self.ca, self.ttl));
-        Some(std::env::home_dir()?.join(".kube/cache/inferadb").join(name))
+        Some(
+            std::env::home_dir()?
+                .join(".kube/cache/inferadb")
+                .join(name),
+        )
     }
 
     async fn load(&self) -> Option<Zeroizing<String>> {
         let text = Zeroizing::new(tokio::fs::read_to_string(self.cache()?).await.ok()?);
         let credential: Json = serde_json::from_str(&text).ok()?;
-        let renewal = OffsetDateTime::parse(credential["status"]["expirationTimestamp"].as_str()?, &Rfc3339).ok()?;
+        let renewal = OffsetDateTime::parse(
+            credential["status"]["expirationTimestamp"].as_str()?,
+            &Rfc3339,
+        )
+        .ok()?;
         (OffsetDateTime::now_utc() < renewal).then_some(text)
     }
 
     /// Returns the `ExecCredential`. If the cache cannot be written, kubectl is only slower.
     async fn store(&self, credentials: &KubernetesCredentials) -> Zeroizing<String> {
         // Early, because the cluster's clock can be ahead.
-        let renewal = expiry(&credentials.kubeconfig).map(|expiry| expiry - (self.ttl / 4_i32).min(Duration::minutes(5)));
+        let renewal = expiry(&credentials.kubeconfig)
+            .map(|expiry| expiry - (self.ttl / 4_i32).min(Duration::minutes(5)));
         let status = json!({
             "expirationTimestamp": renewal.and_then(|time| time.format(&Rfc3339).ok()),
             "clientCertificateData": credentials.client_certificate,
             "clientKeyData": credentials.client_key.as_str(),
         });
-        let text = Zeroizing::new(json!({ "apiVersion": API_VERSION, "kind": "ExecCredential", "status": status }).to_string());
+        let text = Zeroizing::new(
+            json!({ "apiVersion": API_VERSION, "kind": "ExecCredential", "status": status })
+                .to_string(),
+        );
         if let Some(path) = self.cache() {
             let text = text.clone();
             let _ = off_runtime(move || Ok(config_file::write_private(&path, &text))).await;
@@ -101,5 +135,8 @@ impl CredentialArgs {
 }
 
 fn fingerprint(text: &str) -> String {
-    Sha256::digest(text).iter().map(|byte| format!("{byte:02x}")).collect()
+    Sha256::digest(text)
+        .iter()
+        .map(|byte| format!("{byte:02x}"))
+        .collect()
 }

@@ -1,4 +1,5 @@
-//! Admin credentials for the Talos and Kubernetes APIs, signed with the cluster's own certificate authorities.
+//! Admin credentials for the Talos and Kubernetes APIs, signed with the cluster's own certificate
+//! authorities.
 
 use clouds::MachineRole;
 use talos::client::Identity;
@@ -22,16 +23,27 @@ pub(crate) fn talos_identity(secrets: &SecretsBundle) -> Result<Identity, Diagno
 }
 
 /// Returns a client of the Kubernetes API at this URL, with admin credentials.
-pub(crate) fn kubernetes_client(url: &str, secrets: &SecretsBundle) -> Result<KubernetesClient, Diagnostics> {
-    let identity = Identity::kubernetes_admin(secrets, RUN_LIFETIME).map_err(|error| invalid(&error.to_string()))?;
+pub(crate) fn kubernetes_client(
+    url: &str,
+    secrets: &SecretsBundle,
+) -> Result<KubernetesClient, Diagnostics> {
+    let identity = Identity::kubernetes_admin(secrets, RUN_LIFETIME)
+        .map_err(|error| invalid(&error.to_string()))?;
     KubernetesClient::new(url, &identity).map_err(|error| invalid(&error.to_string()))
 }
 
 /// Returns the `kubeconfig` and `talosconfig` attributes.
-pub(crate) fn for_state(model: &ClusterModel, secrets: &SecretsBundle) -> Result<(String, String), Diagnostics> {
+pub(crate) fn for_state(
+    model: &ClusterModel,
+    secrets: &SecretsBundle,
+) -> Result<(String, String), Diagnostics> {
     let name = model.name.as_str().unwrap_or_default();
     let endpoint = model.endpoint.as_str().unwrap_or_default();
-    let talos_endpoint = model.talos_endpoint.as_str().unwrap_or(host(endpoint)).to_owned();
+    let talos_endpoint = model
+        .talos_endpoint
+        .as_str()
+        .unwrap_or(host(endpoint))
+        .to_owned();
     let nodes: Vec<String> = model
         .nodes
         .known()
@@ -41,13 +53,16 @@ pub(crate) fn for_state(model: &ClusterModel, secrets: &SecretsBundle) -> Result
         .filter(|node| node.role.as_str() == Some(MachineRole::ControlPlane.as_str()))
         .filter_map(|node| node.private_ip.as_str().map(str::to_owned))
         .collect();
-    let kubeconfig =
-        credentials::admin_kubeconfig(secrets, name, endpoint, STATE_LIFETIME).map_err(|error| invalid(&error.to_string()))?;
-    let talosconfig = credentials::admin_talosconfig(secrets, name, &[talos_endpoint], &nodes, STATE_LIFETIME)
+    let kubeconfig = credentials::admin_kubeconfig(secrets, name, endpoint, STATE_LIFETIME)
         .map_err(|error| invalid(&error.to_string()))?;
+    let talosconfig =
+        credentials::admin_talosconfig(secrets, name, &[talos_endpoint], &nodes, STATE_LIFETIME)
+            .map_err(|error| invalid(&error.to_string()))?;
     Ok((kubeconfig.to_string(), talosconfig.to_string()))
 }
 
 pub(crate) fn invalid(problem: &str) -> Diagnostics {
-    Diagnostic::error("Cannot use the cluster's admin credentials").detail(problem.to_owned()).into()
+    Diagnostic::error("Cannot use the cluster's admin credentials")
+        .detail(problem.to_owned())
+        .into()
 }

@@ -25,39 +25,68 @@ pub(crate) struct ExistingCluster {
 
 impl ExistingCluster {
     /// Reads the cluster. `source` is where the ID comes from, such as `` `cluster_id` ``.
-    pub(crate) async fn read(provider: &ProviderData, id: MemberId, source: &str) -> Result<Self, Diagnostics> {
+    pub(crate) async fn read(
+        provider: &ProviderData,
+        id: MemberId,
+        source: &str,
+    ) -> Result<Self, Diagnostics> {
         provider.check_environment(&id.to_string(), &id.region.environment, source)?;
         let connection = provider.connection(&id.region.cloud_region).await?;
         let cloud = connection.cloud;
         let summary = format!("Cannot read cluster `{id}`");
-        let failed = |error: clouds::Error| Diagnostics::from(diagnostics::read_error(&summary, &error));
+        let failed =
+            |error: clouds::Error| Diagnostics::from(diagnostics::read_error(&summary, &error));
         let missing = || missing_cluster(&id, &connection.account_id);
-        let anchor = ownership::find(&*cloud, ResourceKind::Cluster, &id.region.scope(), &id.name).await.map_err(failed)?;
+        let anchor = ownership::find(&*cloud, ResourceKind::Cluster, &id.region.scope(), &id.name)
+            .await
+            .map_err(failed)?;
         let anchor = anchor.ok_or_else(missing)?;
-        let (state, machines) = tokio::try_join!(cloud.read_cluster(&anchor.id), cloud.machines(&anchor.id)).map_err(failed)?;
+        let (state, machines) =
+            tokio::try_join!(cloud.read_cluster(&anchor.id), cloud.machines(&anchor.id))
+                .map_err(failed)?;
         let state = state.ok_or_else(missing)?;
-        Ok(Self { id, account_id: connection.account_id, anchor, state, machines, cloud })
+        Ok(Self {
+            id,
+            account_id: connection.account_id,
+            anchor,
+            state,
+            machines,
+            cloud,
+        })
     }
 
-    /// Reads the cluster's secrets from the user data of a control-plane node, or from a node with the credentials in
-    /// `TALOSCONFIG`.
+    /// Reads the cluster's secrets from the user data of a control-plane node, or from a node with
+    /// the credentials in `TALOSCONFIG`.
     pub(crate) async fn secrets(&self) -> Result<SecretsBundle, Diagnostics> {
         read_secrets(&*self.cloud, &self.id, &self.machines).await
     }
 }
 
-/// Reads the secrets from the user data of a control-plane node, or from a node with the credentials in `TALOSCONFIG`.
-pub(crate) async fn read_secrets(cloud: &dyn Cloud, id: &MemberId, machines: &[Machine]) -> Result<SecretsBundle, Diagnostics> {
-    if !machines.iter().any(|machine| machine.role == MachineRole::ControlPlane) {
-        return Err(Diagnostic::error(format!("Cluster `{id}` has no control-plane nodes"))
-            .detail(
-                "The provider reads the cluster's secrets from these nodes. If the creation of the cluster was interrupted, apply its \
-                 configuration. If the nodes were deleted, replace the cluster with `terraform apply -replace=ADDRESS`. If no state \
-                 manages the cluster, delete it in the cloud and create a new one.",
-            )
-            .into());
+/// Reads the secrets from the user data of a control-plane node, or from a node with the
+/// credentials in `TALOSCONFIG`.
+pub(crate) async fn read_secrets(
+    cloud: &dyn Cloud,
+    id: &MemberId,
+    machines: &[Machine],
+) -> Result<SecretsBundle, Diagnostics> {
+    if !machines
+        .iter()
+        .any(|machine| machine.role == MachineRole::ControlPlane)
+    {
+        return Err(
+            Diagnostic::error(format!("Cluster `{id}` has no control-plane nodes"))
+                .detail(
+                    "The provider reads the cluster's secrets from these nodes. If the creation \
+                     of the cluster was interrupted, apply its configuration. If the nodes were \
+                     deleted, replace the cluster with `terraform apply -replace=ADDRESS`. If no \
+                     state manages the cluster, delete it in the cloud and create a new one.",
+                )
+                .into(),
+        );
     }
-    let from_cloud = Keyring::read_back(cloud, machines).await.map(|keyring| keyring.map(|keyring| keyring.bundle));
+    let from_cloud = Keyring::read_back(cloud, machines)
+        .await
+        .map(|keyring| keyring.map(|keyring| keyring.bundle));
     if let Ok(Some(bundle)) = from_cloud {
         return Ok(bundle);
     }
@@ -65,9 +94,10 @@ pub(crate) async fn read_secrets(cloud: &dyn Cloud, id: &MemberId, machines: &[M
         return Ok(bundle);
     }
     let next_step = format!(
-        "The cluster's secrets are required. Allow access to the user data of the control-plane nodes, or set the environment variable \
-         `TALOSCONFIG` to a talosconfig of this cluster with the role `os:admin`. Someone who has access to the user data can create \
-         it with `terraform-provider-inferadb talosconfig {id}`."
+        "The cluster's secrets are required. Allow access to the user data of the control-plane \
+         nodes, or set the environment variable `TALOSCONFIG` to a talosconfig of this cluster \
+         with the role `os:admin`. Someone who has access to the user data can create it with \
+         `terraform-provider-inferadb talosconfig {id}`."
     );
     match from_cloud {
         Err(errors) => Err(errors
@@ -78,16 +108,21 @@ pub(crate) async fn read_secrets(cloud: &dyn Cloud, id: &MemberId, machines: &[M
             })
             .collect::<Vec<_>>()
             .into()),
-        Ok(_) => Err(Diagnostic::error(format!("Cannot read the secrets of cluster `{id}`"))
-            .detail(format!("The cloud returns no user data for its control-plane nodes.\n\n{next_step}"))
-            .into()),
+        Ok(_) => Err(
+            Diagnostic::error(format!("Cannot read the secrets of cluster `{id}`"))
+                .detail(format!(
+                    "The cloud returns no user data for its control-plane nodes.\n\n{next_step}"
+                ))
+                .into(),
+        ),
     }
 }
 
 pub(crate) fn missing_cluster(id: &MemberId, account: &str) -> Diagnostics {
     Diagnostic::error(format!("Cluster `{id}` does not exist"))
         .detail(format!(
-            "Account `{account}` has no resource in `{}` with the tags of cluster `{}` in region `{}`, environment `{}`.",
+            "Account `{account}` has no resource in `{}` with the tags of cluster `{}` in region \
+             `{}`, environment `{}`.",
             id.region.cloud_region, id.name, id.region.name, id.region.environment,
         ))
         .into()

@@ -1,7 +1,8 @@
 //! The secrets of a cluster, with both sets of CAs during a rotation.
 //!
-//! The user data of control-plane nodes stores them, and the private state has a copy. New CAs count from the moment that such
-//! user data has them. Until then, nothing uses their keys, and a resumed apply generates others.
+//! The user data of control-plane nodes stores them, and the private state has a copy. New CAs
+//! count from the moment that such user data has them. Until then, nothing uses their keys, and a
+//! resumed apply generates others.
 
 use std::collections::BTreeMap;
 
@@ -36,17 +37,25 @@ pub(crate) struct Keyring {
 
 impl Keyring {
     pub(crate) fn new(bundle: SecretsBundle, generation: u32) -> Self {
-        Self { bundle, generation, old_cas: None, old_bundle: None, is_pending: false }
+        Self {
+            bundle,
+            generation,
+            old_cas: None,
+            old_bundle: None,
+            is_pending: false,
+        }
     }
 
-    /// Returns the keyring of the private state, unless a kill has lost it or kept a rotation out of it.
+    /// Returns the keyring of the private state, unless a kill has lost it or kept a rotation out
+    /// of it.
     pub(crate) async fn load(
         cloud: &dyn Cloud,
         recorded: Option<Self>,
         machines: &[Machine],
     ) -> Result<Option<Self>, Diagnostics> {
-        let is_current =
-            |keyring: &Self| control_plane(machines).all(|it| generation_in(&it.tags, CAS_TAG) <= keyring.generation);
+        let is_current = |keyring: &Self| {
+            control_plane(machines).all(|it| generation_in(&it.tags, CAS_TAG) <= keyring.generation)
+        };
         match recorded.filter(is_current) {
             None => Self::read_back(cloud, machines).await,
             current => Ok(current),
@@ -54,26 +63,49 @@ impl Keyring {
     }
 
     /// Reads the secrets from the user data of control-plane nodes.
-    pub(crate) async fn read_back(cloud: &dyn Cloud, machines: &[Machine]) -> Result<Option<Self>, Diagnostics> {
-        let generation = control_plane(machines).map(|machine| generation_in(&machine.tags, CAS_TAG)).max().unwrap_or(0);
-        let (newest, older) = control_plane(machines).partition(|machine| generation_in(&machine.tags, CAS_TAG) == generation);
-        let Some((bundle, old_cas)) = read_user_data(cloud, newest).await? else { return Ok(None) };
-        let old_bundle = read_user_data(cloud, older).await?.map(|(bundle, _)| bundle);
-        Ok(Some(Self { bundle, generation, old_cas: old_cas.filter(|_| generation > 0), old_bundle, is_pending: false }))
+    pub(crate) async fn read_back(
+        cloud: &dyn Cloud,
+        machines: &[Machine],
+    ) -> Result<Option<Self>, Diagnostics> {
+        let generation = control_plane(machines)
+            .map(|machine| generation_in(&machine.tags, CAS_TAG))
+            .max()
+            .unwrap_or(0);
+        let (newest, older) = control_plane(machines)
+            .partition(|machine| generation_in(&machine.tags, CAS_TAG) == generation);
+        let Some((bundle, old_cas)) = read_user_data(cloud, newest).await? else {
+            return Ok(None);
+        };
+        let old_bundle = read_user_data(cloud, older)
+            .await?
+            .map(|(bundle, _)| bundle);
+        Ok(Some(Self {
+            bundle,
+            generation,
+            old_cas: old_cas.filter(|_| generation > 0),
+            old_bundle,
+            is_pending: false,
+        }))
     }
 
     /// Begins a rotation if this generation is a later one.
     pub(crate) fn for_generation(self, generation: u32) -> Result<Self, Diagnostic> {
         let current = self.generation;
-        let refused =
-            |summary: &str, next_step: String| Err(Diagnostic::error(summary).detail(next_step).at(path!("ca_generation")));
+        let refused = |summary: &str, next_step: String| {
+            Err(Diagnostic::error(summary)
+                .detail(next_step)
+                .at(path!("ca_generation")))
+        };
         if generation == current {
             return Ok(self);
         }
         if generation < current {
             return refused(
                 "`ca_generation` cannot decrease",
-                format!("Nodes already have the CAs of generation {current}. Set `ca_generation = {current}`."),
+                format!(
+                    "Nodes already have the CAs of generation {current}. Set `ca_generation = \
+                     {current}`."
+                ),
             );
         }
         if self.is_rotating() {
@@ -82,10 +114,19 @@ impl Keyring {
                 format!("First apply with `ca_generation = {current}`."),
             );
         }
-        let failed = |error| Diagnostic::error("Cannot generate new CAs").detail(format!("{error}. No node was changed."));
+        let failed = |error| {
+            Diagnostic::error("Cannot generate new CAs")
+                .detail(format!("{error}. No node was changed."))
+        };
         let bundle = self.bundle.with_new_cas().map_err(failed)?;
         let old_cas = Some(self.bundle.ca_certificates());
-        Ok(Self { bundle, generation, old_cas, old_bundle: Some(self.bundle), is_pending: true })
+        Ok(Self {
+            bundle,
+            generation,
+            old_cas,
+            old_bundle: Some(self.bundle),
+            is_pending: true,
+        })
     }
 
     pub(crate) fn is_rotating(&self) -> bool {
@@ -94,7 +135,8 @@ impl Keyring {
 
     /// Returns whether one of these machines has just stored the new CAs.
     pub(crate) fn commit(&mut self, machines: &[Machine]) -> bool {
-        let is_stored = self.is_pending && control_plane(machines).any(|machine| self.is_in(&machine.tags));
+        let is_stored =
+            self.is_pending && control_plane(machines).any(|machine| self.is_in(&machine.tags));
         self.is_pending &= !is_stored;
         is_stored
     }
@@ -106,7 +148,8 @@ impl Keyring {
 
     /// Returns the value of [`CAS_TAG`] for a new machine.
     pub(crate) fn tag(&self, trust: Trust) -> Option<String> {
-        (self.generation > 0 && trust.has_new_keys()).then(|| format!("{}:{}", self.generation, self.bundle.fingerprint()))
+        (self.generation > 0 && trust.has_new_keys())
+            .then(|| format!("{}:{}", self.generation, self.bundle.fingerprint()))
     }
 
     /// Returns whether the user data of a machine with these tags has the new CAs.
@@ -116,11 +159,16 @@ impl Keyring {
 
     /// Returns the secrets that all nodes accept, and that outlive a kill.
     pub(crate) fn stored(&self) -> &SecretsBundle {
-        self.old_bundle.as_ref().filter(|_| self.is_pending).unwrap_or(&self.bundle)
+        self.old_bundle
+            .as_ref()
+            .filter(|_| self.is_pending)
+            .unwrap_or(&self.bundle)
     }
 
     pub(crate) fn trust_of(&self, config: &MachineConfig) -> Trust {
-        let Some(old) = &self.old_cas else { return Trust::New };
+        let Some(old) = &self.old_cas else {
+            return Trust::New;
+        };
         let new = self.bundle.ca_certificates();
         let accepted = config.accepted_cas();
         match config.issuing_cas() {
@@ -133,10 +181,14 @@ impl Keyring {
 
     /// Returns a config with other CAs. Outside a rotation, it stays as it is.
     pub(crate) fn with_trust(&self, config: MachineConfig, trust: Trust) -> MachineConfig {
-        let Some(old) = &self.old_cas else { return config };
+        let Some(old) = &self.old_cas else {
+            return config;
+        };
         match (trust, &self.old_bundle) {
             (Trust::New, _) => config.with_cas(&self.bundle, &[]),
-            (Trust::Old | Trust::OldAndNew, Some(bundle)) => config.with_cas(bundle, &[self.bundle.ca_certificates()]),
+            (Trust::Old | Trust::OldAndNew, Some(bundle)) => {
+                config.with_cas(bundle, &[self.bundle.ca_certificates()])
+            }
             _ => config.with_cas(&self.bundle, std::slice::from_ref(old)),
         }
     }
@@ -146,20 +198,33 @@ impl Keyring {
         let connect = || -> Result<_, Box<dyn std::error::Error>> {
             let mut talos = Identity::talos_admin(self.stored(), RUN_LIFETIME)?;
             let mut kubernetes = Identity::kubernetes_admin(self.stored(), RUN_LIFETIME)?;
-            if let Some(other) = if self.is_pending { Some(self.bundle.ca_certificates()) } else { self.old_cas.clone() } {
-                (talos, kubernetes) = (talos.also_trusting(&other.talos)?, kubernetes.also_trusting(&other.kubernetes)?);
+            if let Some(other) = if self.is_pending {
+                Some(self.bundle.ca_certificates())
+            } else {
+                self.old_cas.clone()
+            } {
+                (talos, kubernetes) = (
+                    talos.also_trusting(&other.talos)?,
+                    kubernetes.also_trusting(&other.kubernetes)?,
+                );
             }
-            Ok((Clients::new(&talos)?, KubernetesClient::new(url, &kubernetes)?))
+            Ok((
+                Clients::new(&talos)?,
+                KubernetesClient::new(url, &kubernetes)?,
+            ))
         };
         connect().map_err(|error| credentials::invalid(&error.to_string()))
     }
 }
 
 fn control_plane(machines: &[Machine]) -> impl Iterator<Item = &Machine> {
-    machines.iter().filter(|machine| machine.role == MachineRole::ControlPlane)
+    machines
+        .iter()
+        .filter(|machine| machine.role == MachineRole::ControlPlane)
 }
 
-/// Returns the secrets of one of these machines, and the other CAs that it accepted. Prefers the node that bootstraps etcd.
+/// Returns the secrets of one of these machines, and the other CAs that it accepted. Prefers the
+/// node that bootstraps etcd.
 async fn read_user_data(
     cloud: &dyn Cloud,
     mut machines: Vec<&Machine>,
@@ -167,11 +232,16 @@ async fn read_user_data(
     machines.sort_by_key(|machine| (!machine.tags.contains_key(BOOTSTRAP_TAG), machine.index));
     for machine in machines {
         let summary = format!("Cannot read the user data of instance `{}`", machine.id);
-        let user_data = cloud.user_data(&machine.id).await.map_err(|error| diagnostics::read_error(&summary, &error))?;
+        let user_data = cloud
+            .user_data(&machine.id)
+            .await
+            .map_err(|error| diagnostics::read_error(&summary, &error))?;
         let Some(user_data) = user_data else { continue };
         match SecretsBundle::from_machine_config(&user_data) {
             Ok(secrets) => return Ok(Some((secrets, accepted_cas(&user_data)))),
-            Err(error) => tracing::warn!(instance = machine.id, %error, "the user data has no secrets"),
+            Err(error) => {
+                tracing::warn!(instance = machine.id, %error, "the user data has no secrets")
+            }
         }
     }
     Ok(None)
@@ -180,6 +250,12 @@ async fn read_user_data(
 /// User data does not say which version of Talos it was written for.
 fn accepted_cas(user_data: &[u8]) -> Option<CaCertificates> {
     let text = std::str::from_utf8(user_data).ok()?;
-    let parse = |minor| MachineConfig::parse(text, &TalosVersion::parse(&format!("v1.{minor}.0")).ok()?).ok();
-    (TalosVersion::OLDEST_MINOR..=TalosVersion::NEWEST_MINOR).rev().find_map(parse)?.accepted_cas().pop()
+    let parse = |minor| {
+        MachineConfig::parse(text, &TalosVersion::parse(&format!("v1.{minor}.0")).ok()?).ok()
+    };
+    (TalosVersion::OLDEST_MINOR..=TalosVersion::NEWEST_MINOR)
+        .rev()
+        .find_map(parse)?
+        .accepted_cas()
+        .pop()
 }

@@ -25,23 +25,44 @@ pub(crate) struct RegionContext {
 
 impl RegionContext {
     /// Connects to the cloud and reads the region. Fails if the region is unfinished.
-    pub(crate) async fn open(provider: &ProviderData, region_id: RegionId) -> Result<Self, Diagnostics> {
+    pub(crate) async fn open(
+        provider: &ProviderData,
+        region_id: RegionId,
+    ) -> Result<Self, Diagnostics> {
         check_environment(provider, &region_id)?;
         let connection = provider.connection(&region_id.cloud_region).await?;
         let cloud = connection.cloud;
         let summary = format!("Cannot read region `{region_id}`");
         let failed = |error: clouds::Error| diagnostics::read_error(&summary, &error);
-        let anchor = ownership::region(&*cloud, &region_id.scope()).await.map_err(failed)?;
+        let anchor = ownership::region(&*cloud, &region_id.scope())
+            .await
+            .map_err(failed)?;
         let anchor = anchor.ok_or_else(|| missing_region(&region_id))?;
         if !anchor.finished {
-            return Err(Diagnostic::error(format!("Region `{region_id}` is unfinished"))
-                .detail("Its creation was interrupted. Apply its `inferadb_region` first. The cluster was not changed.")
-                .at(path!("region_id"))
-                .into());
+            return Err(
+                Diagnostic::error(format!("Region `{region_id}` is unfinished"))
+                    .detail(
+                        "Its creation was interrupted. Apply its `inferadb_region` first. The \
+                         cluster was not changed.",
+                    )
+                    .at(path!("region_id"))
+                    .into(),
+            );
         }
-        let region = cloud.read_region(&anchor.id).await.map_err(failed)?.ok_or_else(|| missing_region(&region_id))?;
+        let region = cloud
+            .read_region(&anchor.id)
+            .await
+            .map_err(failed)?
+            .ok_or_else(|| missing_region(&region_id))?;
         let image_factory = provider.image_factory().to_owned();
-        Ok(Self { cloud, account_id: connection.account_id, region_id, anchor, region, image_factory })
+        Ok(Self {
+            cloud,
+            account_id: connection.account_id,
+            region_id,
+            anchor,
+            region,
+            image_factory,
+        })
     }
 
     pub(crate) fn scope(&self) -> Scope {
@@ -49,14 +70,24 @@ impl RegionContext {
     }
 
     pub(crate) fn cluster_id(&self, name: &str) -> MemberId {
-        MemberId { region: self.region_id.clone(), name: name.to_owned() }
+        MemberId {
+            region: self.region_id.clone(),
+            name: name.to_owned(),
+        }
     }
 }
 
 /// Checks that the region belongs to the provider's environment.
-pub(crate) fn check_environment(provider: &ProviderData, region_id: &RegionId) -> Result<(), Diagnostic> {
+pub(crate) fn check_environment(
+    provider: &ProviderData,
+    region_id: &RegionId,
+) -> Result<(), Diagnostic> {
     provider
-        .check_environment(&region_id.to_string(), &region_id.environment, "`region_id`")
+        .check_environment(
+            &region_id.to_string(),
+            &region_id.environment,
+            "`region_id`",
+        )
         .map_err(|error| error.at(path!("region_id")))
 }
 
@@ -67,21 +98,41 @@ fn missing_region(region_id: &RegionId) -> Diagnostic {
 }
 
 /// Returns the zones of the region that each pool lists and that offer its machine type, sorted.
-pub(crate) async fn usable_zones(cloud: &dyn Cloud, spec: &Spec, of_region: &[String]) -> Result<Zones, Diagnostic> {
+pub(crate) async fn usable_zones(
+    cloud: &dyn Cloud,
+    spec: &Spec,
+    of_region: &[String],
+) -> Result<Zones, Diagnostic> {
     let mut zones = Zones::new();
     for node in spec.first_nodes().collect::<Vec<_>>() {
         let name = spec.machine_type(node);
-        let failed = |error| diagnostics::read_error(&format!("Cannot look up machine type `{name}`"), &error);
-        let mut offered = cloud.machine_type(name).await.map_err(failed)?.map(|it| it.zones).unwrap_or_default();
-        offered.retain(|zone| of_region.contains(zone) && (node.zones.is_empty() || node.zones.contains(zone)));
+        let failed = |error| {
+            diagnostics::read_error(&format!("Cannot look up machine type `{name}`"), &error)
+        };
+        let mut offered = cloud
+            .machine_type(name)
+            .await
+            .map_err(failed)?
+            .map(|it| it.zones)
+            .unwrap_or_default();
+        offered.retain(|zone| {
+            of_region.contains(zone) && (node.zones.is_empty() || node.zones.contains(zone))
+        });
         zones.insert(node.pool_name(), offered);
     }
     Ok(zones)
 }
 
 /// Refuses a Kubernetes version that the cloud's machines cannot run.
-pub(crate) async fn check_kubernetes(cloud: &dyn Cloud, version: &KubernetesVersion) -> Result<(), Diagnostic> {
-    cloud.check_kubernetes(version.minor()).await.map_err(|error| {
-        diagnostics::read_error(&format!("Nodes cannot run Kubernetes {version}"), &error).at(path!("kubernetes_version"))
-    })
+pub(crate) async fn check_kubernetes(
+    cloud: &dyn Cloud,
+    version: &KubernetesVersion,
+) -> Result<(), Diagnostic> {
+    cloud
+        .check_kubernetes(version.minor())
+        .await
+        .map_err(|error| {
+            diagnostics::read_error(&format!("Nodes cannot run Kubernetes {version}"), &error)
+                .at(path!("kubernetes_version"))
+        })
 }

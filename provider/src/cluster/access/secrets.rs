@@ -18,5 +18,7 @@ pub(crate) fn placeholder() -> Result<SecretsBundle, Diagnostics> {
 }
 
 fn generation_error(problem: &str) -> Diagnostics {
-    Diagnostic::error("Cannot generate the cluster's secrets").detail(format!("{problem}. No node was created.")).into()
+    Diagnostic::error("Cannot generate the cluster's secrets")
+        .detail(format!("{problem}. No node was created."))
+        .into()
 }

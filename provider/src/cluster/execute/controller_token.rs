@@ -13,12 +13,25 @@ use super::errors::short_wait_error;
 use super::run::Run;
 
 /// Creates or updates the Secret, if the cluster has a token. The controller's pods wait for it.
-pub(crate) async fn apply_token(run: &Run<'_>, operation: &Operation<'_>) -> Result<(), Diagnostics> {
-    let secret = run.spec.cloud().descriptor().cloud_controller.as_ref().and_then(|controller| controller.token_secret.as_ref());
-    let Some((TokenSecret { name, key }, token)) = secret.zip(run.spec.controller_token.as_ref()) else { return Ok(()) };
+pub(crate) async fn apply_token(
+    run: &Run<'_>,
+    operation: &Operation<'_>,
+) -> Result<(), Diagnostics> {
+    let secret = run
+        .spec
+        .cloud()
+        .descriptor()
+        .cloud_controller
+        .as_ref()
+        .and_then(|controller| controller.token_secret.as_ref());
+    let Some((TokenSecret { name, key }, token)) = secret.zip(run.spec.controller_token.as_ref())
+    else {
+        return Ok(());
+    };
     let encoded = Zeroizing::new(STANDARD.encode(token.as_bytes()));
     let manifest = Zeroizing::new(format!(
-        "apiVersion: v1\nkind: Secret\nmetadata: {{ name: {name}, namespace: kube-system }}\ndata: {{ {key}: '{}' }}\n",
+        "apiVersion: v1\nkind: Secret\nmetadata: {{ name: {name}, namespace: kube-system }}\n\
+         data: {{ {key}: '{}' }}\n",
         *encoded
     ));
     let applied = operation.apply_inline_manifest(&manifest, false).await;
@@ -26,12 +39,20 @@ pub(crate) async fn apply_token(run: &Run<'_>, operation: &Operation<'_>) -> Res
 }
 
 /// Updates the Secret of a running controller.
-pub(crate) async fn replace_token(run: &Run<'_>, operation: &Operation<'_>) -> Result<(), Diagnostics> {
-    let Some(controller) = &run.spec.cloud().descriptor().cloud_controller else { return Ok(()) };
+pub(crate) async fn replace_token(
+    run: &Run<'_>,
+    operation: &Operation<'_>,
+) -> Result<(), Diagnostics> {
+    let Some(controller) = &run.spec.cloud().descriptor().cloud_controller else {
+        return Ok(());
+    };
     apply_token(run, operation).await?;
-    run.recorder.warn(Diagnostic::warning("Running pods keep the previous controller token").detail(format!(
-        "Before you revoke it, run `kubectl -n kube-system rollout restart daemonset/{}`, and restart the CSI controller.",
-        controller.name
-    )));
+    run.recorder.warn(
+        Diagnostic::warning("Running pods keep the previous controller token").detail(format!(
+            "Before you revoke it, run `kubectl -n kube-system rollout restart daemonset/{}`, and \
+             restart the CSI controller.",
+            controller.name
+        )),
+    );
     Ok(())
 }

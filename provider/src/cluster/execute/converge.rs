@@ -32,11 +32,18 @@ const MAX_DOUBTS: u64 = 3;
 const LISTING_DELAY: Duration = Duration::from_mins(1);
 
 /// Takes a cluster to its spec. Returns the private state for the next plan.
-pub(crate) async fn converge(run: &Run<'_>, mut keyring: Keyring) -> Result<(Keyring, Facts), Diagnostics> {
+pub(crate) async fn converge(
+    run: &Run<'_>,
+    mut keyring: Keyring,
+) -> Result<(Keyring, Facts), Diagnostics> {
     let spec = run.spec.for_planner(&run.zones().await?)?;
     let mut operation = connect(run, &keyring)?;
     let mut load_balancers = LoadBalancers::default();
-    let mut previous = if let Mode::Update { facts, .. } = run.mode { facts.cloned() } else { None };
+    let mut previous = if let Mode::Update { facts, .. } = run.mode {
+        facts.cloned()
+    } else {
+        None
+    };
     let mut doubts = 0;
     let mut completed = 0;
     let mut attempts = HashMap::new();
@@ -48,16 +55,32 @@ pub(crate) async fn converge(run: &Run<'_>, mut keyring: Keyring) -> Result<(Key
             run.recorder.set_keyring(&keyring);
             operation = connect(run, &keyring)?;
         }
-        let observed = Box::pin(observe(run, &keyring, &operation, machines, previous.as_ref())).await?;
+        let observed = Box::pin(observe(
+            run,
+            &keyring,
+            &operation,
+            machines,
+            previous.as_ref(),
+        ))
+        .await?;
         // A single request can fail, for example right after the restart of an API server.
-        if doubts < MAX_DOUBTS && previous.as_ref().is_some_and(|previous| observed.facts.sees_less_than(previous)) {
+        if doubts < MAX_DOUBTS
+            && previous
+                .as_ref()
+                .is_some_and(|previous| observed.facts.sees_less_than(previous))
+        {
             doubts += 1;
             sleep(Duration::from_secs(doubts)).await;
             continue;
         }
         (previous, doubts) = ((!run.is_creating()).then(|| observed.facts.clone()), 0);
         let plan = approved_plan(run, &spec, &observed.observation)?;
-        let cx = Context { run, observed: &observed, keyring: &keyring, operation: operation.clone() };
+        let cx = Context {
+            run,
+            observed: &observed,
+            keyring: &keyring,
+            operation: operation.clone(),
+        };
         let step = plan.steps.first().map(|planned| &planned.step);
         if step.is_none_or(|step| matches!(step, Step::Create { .. })) {
             std::mem::take(&mut deferred).into_result()?;
@@ -71,14 +94,39 @@ pub(crate) async fn converge(run: &Run<'_>, mut keyring: Keyring) -> Result<(Key
         };
 
         let names = &Names::of(&observed);
-        let total = completed + plan.steps.iter().map(|planned| planned.step.weight()).sum::<usize>();
-        pace(attempts.entry(step.clone()).or_default(), || plan.describe(&spec, &observed.observation, "the planned ones"))
-            .await?;
-        if !matches!(step, Step::Create { .. } | Step::Nodes { action: Action::Start | Action::Discard, .. }) {
+        let total = completed
+            + plan
+                .steps
+                .iter()
+                .map(|planned| planned.step.weight())
+                .sum::<usize>();
+        pace(attempts.entry(step.clone()).or_default(), || {
+            plan.describe(&spec, &observed.observation, "the planned ones")
+        })
+        .await?;
+        if !matches!(
+            step,
+            Step::Create { .. }
+                | Step::Nodes {
+                    action: Action::Start | Action::Discard,
+                    ..
+                }
+        ) {
             load_balancers.admit(&cx).await?;
         }
         let created = run.journal().created.len();
-        match Box::pin(run_step(&cx, &plan, step, Position { step: completed + 1, total, names })).await {
+        match Box::pin(run_step(
+            &cx,
+            &plan,
+            step,
+            Position {
+                step: completed + 1,
+                total,
+                names,
+            },
+        ))
+        .await
+        {
             Ok(steps) => completed += steps,
             Err(errors) => {
                 deferred.extend(names.in_errors(errors));
@@ -93,15 +141,26 @@ pub(crate) async fn converge(run: &Run<'_>, mut keyring: Keyring) -> Result<(Key
 
 pub(crate) fn connect(run: &Run<'_>, keyring: &Keyring) -> Result<Operation<'static>, Diagnostics> {
     let (talos, kubernetes) = keyring.connect(&endpoint(&run.cluster.api_address))?;
-    Ok(Operation { talos, kubernetes, deadline: run.deadline, drain_timeout: run.spec.drain_timeout, progress: &|_: &str| {} })
+    Ok(Operation {
+        talos,
+        kubernetes,
+        deadline: run.deadline,
+        drain_timeout: run.spec.drain_timeout,
+        progress: &|_: &str| {},
+    })
 }
 
 /// Lists the machines with the changes of this apply, which the cloud may not show yet.
 async fn list_machines(run: &Run<'_>) -> Result<Vec<Machine>, Diagnostics> {
     let listed = run.cloud().machines(&run.cluster.anchor_id).await;
-    let mut machines = listed.map_err(|error| diagnostics::apply_error("Cannot list the nodes", &error))?;
+    let mut machines =
+        listed.map_err(|error| diagnostics::apply_error("Cannot list the nodes", &error))?;
     let journal = run.journal();
-    for (new, _) in journal.created.values().filter(|(_, created_at)| created_at.elapsed() < LISTING_DELAY) {
+    for (new, _) in journal
+        .created
+        .values()
+        .filter(|(_, created_at)| created_at.elapsed() < LISTING_DELAY)
+    {
         if !machines.iter().any(|machine| machine.id == new.id) {
             machines.push(new.clone());
         }
@@ -121,8 +180,16 @@ async fn observe(
     let region = &run.region_context.region;
     let (phase, planned) = match run.mode {
         Mode::Create { restore, .. } => {
-            let may_have_etcd = machines.iter().any(|machine| machine.tags.contains_key(BOOTSTRAP_TAG));
-            (Phase::Creating { restores: restore.is_some(), may_have_etcd }, None)
+            let may_have_etcd = machines
+                .iter()
+                .any(|machine| machine.tags.contains_key(BOOTSTRAP_TAG));
+            (
+                Phase::Creating {
+                    restores: restore.is_some(),
+                    may_have_etcd,
+                },
+                None,
+            )
         }
         Mode::Update { facts, .. } => (Phase::Running, facts),
     };
@@ -132,10 +199,18 @@ async fn observe(
             return Ok(BTreeMap::new());
         }
         let impaired = run.cloud().impaired_machines().await;
-        impaired.map_err(|error| diagnostics::apply_error("Cannot read the status checks of the nodes", &error).into())
+        impaired.map_err(|error| {
+            diagnostics::apply_error("Cannot read the status checks of the nodes", &error).into()
+        })
     };
     let has_targets = spec.ingress || run.cluster.allows_ingress;
-    let targets = async { Ok(if has_targets { ingress_targets(run.cloud(), region).await? } else { BTreeMap::new() }) };
+    let targets = async {
+        Ok(if has_targets {
+            ingress_targets(run.cloud(), region).await?
+        } else {
+            BTreeMap::new()
+        })
+    };
     let (groups, impaired, targets) = tokio::try_join!(run.groups(), impaired, targets)?;
     let records = &run.recorder.records();
     let booting = &run.journal().booting.clone();
@@ -150,14 +225,24 @@ async fn observe(
             .then_some(&operation.kubernetes),
         booting,
         records,
-        zones: previous.map(|facts| facts.zones.clone()).unwrap_or_default(),
+        zones: previous
+            .map(|facts| facts.zones.clone())
+            .unwrap_or_default(),
     };
     let (mut facts, _) = survey.read().await;
     facts.has_ready_nodes |= previous.is_some_and(|facts| facts.has_ready_nodes);
 
     let journal = &*run.journal();
-    let mut observation =
-        Comparison { spec, prior: run.prior(), keyring, facts: &facts, records, journal, phase }.observation()?;
+    let mut observation = Comparison {
+        spec,
+        prior: run.prior(),
+        keyring,
+        facts: &facts,
+        records,
+        journal,
+        phase,
+    }
+    .observation()?;
     // Neither disrupts anything, and no observation shows all that they cover.
     observation.has_leftovers = true;
     for group in &mut observation.groups {
@@ -167,20 +252,46 @@ async fn observe(
         Mode::Create { .. } => Approval::default().defer_repairs(&mut observation),
         Mode::Update { approval, .. } => approval.defer_repairs(&mut observation),
     }
-    Ok(Observed { machines, facts, observation })
+    Ok(Observed {
+        machines,
+        facts,
+        observation,
+    })
 }
 
-fn approved_plan(run: &Run<'_>, spec: &planner::Spec, observation: &Observation) -> Result<Plan, Diagnostic> {
-    let plan = planner::plan(spec, observation).map_err(|refusal| explain_refusal(run.spec, &refusal, Diagnostic::error))?;
-    let Mode::Update { approval, .. } = run.mode else { return Ok(plan) };
-    let excess: Vec<String> = approval.excess(&plan).iter().map(|disruption| format!("- {disruption}")).collect();
+fn approved_plan(
+    run: &Run<'_>,
+    spec: &planner::Spec,
+    observation: &Observation,
+) -> Result<Plan, Diagnostic> {
+    let plan = planner::plan(spec, observation)
+        .map_err(|refusal| explain_refusal(run.spec, &refusal, Diagnostic::error))?;
+    let Mode::Update { approval, .. } = run.mode else {
+        return Ok(plan);
+    };
+    let excess: Vec<String> = approval
+        .excess(&plan)
+        .iter()
+        .map(|disruption| format!("- {disruption}"))
+        .collect();
     // What follows is only a guess until the nodes respond.
-    let waits = matches!(plan.steps.first().map(|planned| &planned.step), Some(Step::Nodes { action: Action::Contact, .. }));
+    let waits = matches!(
+        plan.steps.first().map(|planned| &planned.step),
+        Some(Step::Nodes {
+            action: Action::Contact,
+            ..
+        })
+    );
     if excess.is_empty() || waits {
         return Ok(plan);
     }
-    Err(Diagnostic::error(format!("Cluster `{}` has changed since the plan", run.spec.id.name)).detail(format!(
-        "The apply stopped, because it would have to do more than the plan showed:\n{}\n\nPlan and apply again.",
+    Err(Diagnostic::error(format!(
+        "Cluster `{}` has changed since the plan",
+        run.spec.id.name
+    ))
+    .detail(format!(
+        "The apply stopped, because it would have to do more than the plan showed:\n{}\n\n\
+         Plan and apply again.",
         excess.join("\n")
     )))
 }
@@ -189,8 +300,8 @@ fn approved_plan(run: &Run<'_>, spec: &planner::Spec, observation: &Observation)
 async fn pace(attempts: &mut u32, remaining: impl FnOnce() -> String) -> Result<(), Diagnostic> {
     if *attempts >= MAX_ATTEMPTS {
         return Err(Diagnostic::error("The changes to the cluster do not last").detail(format!(
-            "The first of these steps is still necessary after {MAX_ATTEMPTS} attempts:\n{}\n\nCheck that the nodes are stable, and that \
-             nothing else changes them. Then apply again.",
+            "The first of these steps is still necessary after {MAX_ATTEMPTS} attempts:\n{}\n\n\
+             Check that the nodes are stable, and that nothing else changes them. Then apply again.",
             remaining()
         )));
     }
@@ -203,8 +314,15 @@ async fn pace(attempts: &mut u32, remaining: impl FnOnce() -> String) -> Result<
 fn record_nodes(cx: &Context<'_>) -> Result<(), Diagnostics> {
     for node in cx.observed.nodes() {
         if let Some(talos) = &node.facts.talos {
-            cx.run.recorder.set_machine(cx.run.spec, node.machine, &talos.version, talos.schematic.as_deref());
-            cx.run.recorder.set_config(node.machine, Some(&cx.specified(node)?));
+            cx.run.recorder.set_machine(
+                cx.run.spec,
+                node.machine,
+                &talos.version,
+                talos.schematic.as_deref(),
+            );
+            cx.run
+                .recorder
+                .set_config(node.machine, Some(&cx.specified(node)?));
         }
     }
     Ok(())

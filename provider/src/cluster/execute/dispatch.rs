@@ -35,26 +35,52 @@ use crate::cluster::spec::planning::talos_component;
 const RECHECK_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Returns how many steps of the progress lines are complete.
-pub(crate) async fn run_step(cx: &Context<'_>, plan: &Plan, step: &Step, position: Position<'_>) -> Result<usize, Diagnostics> {
+pub(crate) async fn run_step(
+    cx: &Context<'_>,
+    plan: &Plan,
+    step: &Step,
+    position: Position<'_>,
+) -> Result<usize, Diagnostics> {
     let subject = subject(cx, step);
     let progress = |line: &str| position.report(&subject, line);
-    let cx = &Context { operation: Operation { progress: &progress, ..cx.operation.clone() }, ..*cx };
+    let cx = &Context {
+        operation: Operation {
+            progress: &progress,
+            ..cx.operation.clone()
+        },
+        ..*cx
+    };
     match step {
-        Step::Nodes { action, targets, at_once } => {
+        Step::Nodes {
+            action,
+            targets,
+            at_once,
+        } => {
             let all = cx.observed.nodes();
-            let find = |target: &Target| Some((*all.iter().find(|node| node.state.id == target.id)?, target.trust));
+            let find = |target: &Target| {
+                Some((
+                    *all.iter().find(|node| node.state.id == target.id)?,
+                    target.trust,
+                ))
+            };
             let nodes: Vec<_> = targets.iter().filter_map(find).collect();
             // These share their requests.
             if matches!(action, Action::Contact | Action::Verify | Action::Discard) {
                 run_action(cx, *action, &nodes, 0).await?;
             } else {
-                return Box::pin(roll(cx, *action, &nodes, *at_once, position)).await.map(|count| count.min(step.weight()));
+                return Box::pin(roll(cx, *action, &nodes, *at_once, position))
+                    .await
+                    .map(|count| count.min(step.weight()));
             }
         }
-        Step::Create { nodes, kubernetes } => Box::pin(create_machines(cx, nodes, kubernetes)).await?,
+        Step::Create { nodes, kubernetes } => {
+            Box::pin(create_machines(cx, nodes, kubernetes)).await?
+        }
         Step::RemoveLostMembers => Box::pin(remove_lost_members(cx)).await?,
         Step::SetTargets(targets) => set_ingress_targets(cx, targets).await?,
-        Step::ApplyGroups { pool, sizes, trust } => Box::pin(apply_groups(cx, pool, sizes, *trust)).await?,
+        Step::ApplyGroups { pool, sizes, trust } => {
+            Box::pin(apply_groups(cx, pool, sizes, *trust)).await?
+        }
         Step::RollGroups { pool, trust } => Box::pin(roll_groups(cx, pool, *trust)).await?,
         Step::RemoveGroups { pool, zones } => Box::pin(remove_groups(cx, pool, zones)).await?,
         Step::Task(task) => {
@@ -69,15 +95,27 @@ fn subject(cx: &Context<'_>, step: &Step) -> String {
     let nodes: Vec<&NodeName> = match step {
         Step::Create { nodes, .. } => nodes.iter().map(|new| &new.node).collect(),
         Step::Nodes { targets, .. } => targets.iter().map(|target| &target.node).collect(),
-        Step::ApplyGroups { pool, .. } | Step::RollGroups { pool, .. } | Step::RemoveGroups { pool, .. } => {
+        Step::ApplyGroups { pool, .. }
+        | Step::RollGroups { pool, .. }
+        | Step::RemoveGroups { pool, .. } => {
             return format!("pool {pool}");
         }
-        Step::RemoveLostMembers | Step::SetTargets(_) | Step::Task(_) => return cx.run.spec.id.name.clone(),
+        Step::RemoveLostMembers | Step::SetTargets(_) | Step::Task(_) => {
+            return cx.run.spec.id.name.clone();
+        }
     };
-    if let [only] = nodes[..] { only.to_string() } else { format!("{} nodes", nodes.len()) }
+    if let [only] = nodes[..] {
+        only.to_string()
+    } else {
+        format!("{} nodes", nodes.len())
+    }
 }
 
-fn run_task<'a>(cx: &'a Context<'_>, plan: &'a Plan, task: Task) -> BoxFuture<'a, Result<(), Diagnostics>> {
+fn run_task<'a>(
+    cx: &'a Context<'_>,
+    plan: &'a Plan,
+    task: Task,
+) -> BoxFuture<'a, Result<(), Diagnostics>> {
     match task {
         Task::Bootstrap => Box::pin(bootstrap_etcd(cx)),
         Task::AdaptRestoredObjects => Box::pin(adapt_restored_objects(cx)),
@@ -97,7 +135,9 @@ fn run_action<'a>(
     nodes: &[(ObservedNode<'a>, Trust)],
     index: usize,
 ) -> BoxFuture<'a, Result<(), Diagnostics>> {
-    let Some(&(node, trust)) = nodes.get(index) else { return Box::pin(async { Ok(()) }) };
+    let Some(&(node, trust)) = nodes.get(index) else {
+        return Box::pin(async { Ok(()) });
+    };
     let all = || nodes.iter().map(|(node, _)| *node).collect();
     match action {
         Action::Contact => Box::pin(contact_nodes(cx, all())),
@@ -105,7 +145,9 @@ fn run_action<'a>(
         Action::Discard => Box::pin(discard_machines(cx, all())),
         Action::Start => Box::pin(start_machine(cx, node, trust)),
         Action::Configure(change) => Box::pin(configure_node(cx, node, change, trust, index == 0)),
-        Action::SetVersion(component) => Box::pin(set_version(cx, node, talos_component(component))),
+        Action::SetVersion(component) => {
+            Box::pin(set_version(cx, node, talos_component(component)))
+        }
         Action::SetTrust => Box::pin(set_trust(cx, node, trust)),
         Action::SetIssuer(issuer) => Box::pin(set_issuer(cx, node, issuer)),
         Action::Label => Box::pin(label_node(cx, node)),
@@ -118,8 +160,8 @@ fn run_action<'a>(
     }
 }
 
-/// Runs an action for `at_once` nodes at a time. After a failure or a surprise, completes those that have begun. Returns the
-/// number of complete nodes.
+/// Runs an action for `at_once` nodes at a time. After a failure or a surprise, completes those
+/// that have begun. Returns the number of complete nodes.
 async fn roll(
     cx: &Context<'_>,
     action: Action,
@@ -128,9 +170,18 @@ async fn roll(
     position: Position<'_>,
 ) -> Result<usize, Diagnostics> {
     let begin = |index: usize, name: String| async move {
-        let position = Position { step: position.step + if at_once < nodes.len() { index } else { 0 }, ..position };
+        let position = Position {
+            step: position.step + if at_once < nodes.len() { index } else { 0 },
+            ..position
+        };
         let progress = |line: &str| position.report(&name, line);
-        let cx = Context { operation: Operation { progress: &progress, ..cx.operation.clone() }, ..*cx };
+        let cx = Context {
+            operation: Operation {
+                progress: &progress,
+                ..cx.operation.clone()
+            },
+            ..*cx
+        };
         (index, run_action(&cx, action, nodes, index).await)
     };
     let mut running = FuturesUnordered::new();
@@ -139,12 +190,15 @@ async fn roll(
     let mut is_surprised = false;
     let mut errors = Diagnostics::new();
     loop {
-        let next = nodes.get(begun).filter(|_| !errors.has_errors() && !is_surprised && changing.len() < at_once);
+        let next = nodes
+            .get(begun)
+            .filter(|_| !errors.has_errors() && !is_surprised && changing.len() < at_once);
         let check = async {
             let (node, _) = next?;
             loop {
                 match is_as_observed(cx, action, *node, &changing).await {
-                    // A node can be not ready for a moment after its reboot. The planner has to wait for the others anyway.
+                    // A node can be not ready for a moment after its reboot. The planner has to
+                    // wait for the others anyway.
                     Ok(false) if !changing.is_empty() => sleep(RECHECK_INTERVAL).await,
                     result => return Some(result.map(|may_begin| may_begin.then_some(*node))),
                 }
@@ -169,7 +223,8 @@ async fn roll(
     }
 }
 
-/// Returns whether the workers that the planner has counted on still serve, before another one goes down.
+/// Returns whether the workers that the planner has counted on still serve, before another one goes
+/// down.
 async fn is_as_observed(
     cx: &Context<'_>,
     action: Action,
@@ -187,7 +242,8 @@ async fn is_as_observed(
             && !changing.values().any(|other| other == id)
             && !cx.run.journal().deleted.contains(id)
     };
-    let serves =
-        |node: &ObservedNode<'_>| kubernetes_node(node.machine, &objects).is_some_and(|object| !is_down(object, &objects));
+    let serves = |node: &ObservedNode<'_>| {
+        kubernetes_node(node.machine, &objects).is_some_and(|object| !is_down(object, &objects))
+    };
     Ok(cx.observed.nodes().iter().filter(is_counted).all(serves))
 }

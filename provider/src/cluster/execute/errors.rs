@@ -4,28 +4,33 @@ use talos::lifecycle;
 use tf_provider::{Diagnostic, Diagnostics};
 
 /// Converts errors of lifecycle steps, for `map_err`.
-#[allow(clippy::needless_pass_by_value, reason = "map_err passes errors by value")]
+#[allow(
+    clippy::needless_pass_by_value,
+    reason = "map_err passes errors by value"
+)]
 pub(crate) fn lifecycle_error(error: lifecycle::Error) -> Diagnostics {
     let next_step = match &error {
         lifecycle::Error::Timeout { status, .. } if status.contains("unreachable") => {
-            " Check that the nodes run and that Terraform can reach them. If they only need more time, set `timeouts`."
+            " Check that the nodes run and that Terraform can reach them. If they only need more \
+             time, set `timeouts`."
         }
         lifecycle::Error::Timeout { .. } => " To allow more time, set `timeouts`.",
         lifecycle::Error::Drain { .. } => {
-            " Allow the eviction of these pods, for example with more replicas, or by relaxing their PodDisruptionBudget. To allow more time, \
-             set `drain_timeout`."
+            " Allow the eviction of these pods, for example with more replicas, or by relaxing \
+             their PodDisruptionBudget. To allow more time, set `drain_timeout`."
         }
         lifecycle::Error::SeveralBudgets { .. } => " Delete all but one of them, then apply again.",
         lifecycle::Error::Pod { .. } | lifecycle::Error::Service { .. } => {
-            " If a setting in `config_patches` causes this, correct or remove it. Then apply again."
+            " If a setting in `config_patches` causes this, correct or remove it. Then apply \
+             again."
         }
         _ => "",
     };
     incomplete(&error, next_step)
 }
 
-/// Converts the error of a wait that ends before the timeout of the apply, so that a longer `timeouts` does not help. `next_step`
-/// is the advice after such a timeout.
+/// Converts the error of a wait that ends before the timeout of the apply, so that a longer
+/// `timeouts` does not help. `next_step` is the advice after such a timeout.
 pub(crate) fn short_wait_error(error: lifecycle::Error, next_step: &str) -> Diagnostics {
     if matches!(error, lifecycle::Error::Timeout { .. }) {
         incomplete(&error, &format!(" {next_step}"))
@@ -36,17 +41,22 @@ pub(crate) fn short_wait_error(error: lifecycle::Error, next_step: &str) -> Diag
 
 fn incomplete(error: &lifecycle::Error, next_step: &str) -> Diagnostics {
     Diagnostic::error("The changes to the cluster did not complete")
-        .detail(format!("{error}\n\nThe next apply resumes where this one stopped.{next_step}"))
+        .detail(format!(
+            "{error}\n\nThe next apply resumes where this one stopped.{next_step}"
+        ))
         .into()
 }
 
 pub(crate) fn unhealthy_with_config(node: &str, error: &lifecycle::Error) -> Diagnostics {
-    Diagnostic::error(format!("Node `{node}` is not healthy with its new machine config"))
-        .detail(format!(
-            "{error}\n\nThe remaining nodes were not changed. Correct or remove the change in `config_patches`, and apply again. The \
-             next apply resumes at `{node}`. Add no other changes until the node is healthy."
-        ))
-        .into()
+    Diagnostic::error(format!(
+        "Node `{node}` is not healthy with its new machine config"
+    ))
+    .detail(format!(
+        "{error}\n\nThe remaining nodes were not changed. Correct or remove the change in \
+         `config_patches`, and apply again. The next apply resumes at `{node}`. Add no other \
+         changes until the node is healthy."
+    ))
+    .into()
 }
 
 #[cfg(test)]
@@ -59,13 +69,23 @@ mod tests {
     fn timeouts_say_what_to_check() {
         let detail = |status: &str| {
             let step = "Waiting for the Talos API";
-            let errors =
-                lifecycle_error(lifecycle::Error::Timeout { step, elapsed: Duration::from_mins(30), status: status.to_owned() });
+            let errors = lifecycle_error(lifecycle::Error::Timeout {
+                step,
+                elapsed: Duration::from_mins(30),
+                status: status.to_owned(),
+            });
             errors.iter().next().unwrap().detail_text().to_owned()
         };
-        let unreachable = detail("`Version` on node `10.0.0.3`: the node is unreachable: connection refused");
-        assert!(unreachable.contains("Check that the nodes run and that Terraform can reach them."), "{unreachable}");
+        let unreachable =
+            detail("`Version` on node `10.0.0.3`: the node is unreachable: connection refused");
+        assert!(
+            unreachable.contains("Check that the nodes run and that Terraform can reach them."),
+            "{unreachable}"
+        );
         let joining = detail("2 of 3 members have joined");
-        assert!(joining.ends_with("stopped. To allow more time, set `timeouts`."), "{joining}");
+        assert!(
+            joining.ends_with("stopped. To allow more time, set `timeouts`."),
+            "{joining}"
+        );
     }
 }

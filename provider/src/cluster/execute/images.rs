@@ -17,26 +17,35 @@ use crate::cluster::spec::extensions::with_official;
 use crate::diagnostics;
 
 impl RegionContext {
-    /// Creates the planned schematic, which is missing if the provider has used another Image Factory for the plan of the
-    /// extensions.
+    /// Creates the planned schematic, which is missing if the provider has used another Image
+    /// Factory for the plan of the extensions.
     pub(crate) async fn create_schematic(&self, spec: &Spec) -> Result<(), Diagnostics> {
         let names = &spec.extensions;
-        let Some(installer) = &self.region_id.cloud_region.descriptor().talos_installer else { return Ok(()) };
+        let Some(installer) = &self.region_id.cloud_region.descriptor().talos_installer else {
+            return Ok(());
+        };
         if names.is_empty() {
             return Ok(());
         }
-        let failed = |detail: String| Diagnostic::error("Cannot create the schematic with the extensions").detail(detail);
+        let failed = |detail: String| {
+            Diagnostic::error("Cannot create the schematic with the extensions").detail(detail)
+        };
         let id = ImageFactory::new(&self.image_factory)
             .create_schematic(&with_official(installer, names))
             .await
-            .map_err(|error| failed(format!("{error}.\n\nThe next apply resumes where this one stopped.")))?;
+            .map_err(|error| {
+                failed(format!(
+                    "{error}.\n\nThe next apply resumes where this one stopped."
+                ))
+            })?;
         if spec.schematic.custom() == Some(&id) {
             return Ok(());
         }
         let planned = spec.schematic.custom().unwrap_or_default();
         let detail = format!(
-            "The Image Factory `{}` gives the schematic the ID `{id}`, but the plan has `{planned}`. No node was changed. Set \
-             `image_factory` to the Image Factory that created `{planned}`, or set `schematic_id` instead of `extensions`.",
+            "The Image Factory `{}` gives the schematic the ID `{id}`, but the plan has \
+             `{planned}`. No node was changed. Set `image_factory` to the Image Factory that \
+             created `{planned}`, or set `schematic_id` instead of `extensions`.",
             self.image_factory
         );
         Err(failed(detail).at(path!("extensions")).into())
@@ -56,8 +65,13 @@ impl FactoryImage<'_> {
     /// Returns the Image Factory, once it has the schematic.
     async fn factory(&self) -> Result<ImageFactory, String> {
         let created = self.region_context.create_schematic(self.spec).await;
-        created
-            .map_err(|errors| errors.into_iter().map(|error| error.detail_text().to_owned()).collect::<Vec<_>>().join("\n"))?;
+        created.map_err(|errors| {
+            errors
+                .into_iter()
+                .map(|error| error.detail_text().to_owned())
+                .collect::<Vec<_>>()
+                .join("\n")
+        })?;
         Ok(ImageFactory::new(&self.region_context.image_factory))
     }
 }
@@ -65,31 +79,75 @@ impl FactoryImage<'_> {
 #[async_trait]
 impl DiskImageSource for FactoryImage<'_> {
     async fn url(&self) -> Result<String, String> {
-        Ok(self.factory().await?.disk_image_url(&self.schematic, &self.version, &self.file))
+        Ok(self
+            .factory()
+            .await?
+            .disk_image_url(&self.schematic, &self.version, &self.file))
     }
 
     async fn open(&self) -> Result<DiskImage, String> {
-        let image = self.factory().await?.disk_image(&self.schematic, &self.version, &self.file).await;
-        Ok(image.map_err(|error| error.to_string())?.map(|part| part.map_err(|error| error.to_string())).boxed())
+        let image = self
+            .factory()
+            .await?
+            .disk_image(&self.schematic, &self.version, &self.file)
+            .await;
+        Ok(image
+            .map_err(|error| error.to_string())?
+            .map(|part| part.map_err(|error| error.to_string()))
+            .boxed())
     }
 }
 
 impl Run<'_> {
-    /// Returns the ID of the image for a machine type. The first call for an image that the cloud lacks uploads it.
-    pub(crate) async fn image(&self, machine_type: &str, schematic: Option<&str>) -> Result<String, Diagnostics> {
-        let Self { spec, region_context, .. } = *self;
+    /// Returns the ID of the image for a machine type. The first call for an image that the cloud
+    /// lacks uploads it.
+    pub(crate) async fn image(
+        &self,
+        machine_type: &str,
+        schematic: Option<&str>,
+    ) -> Result<String, Diagnostics> {
+        let Self {
+            spec,
+            region_context,
+            ..
+        } = *self;
         let summary = format!("Cannot find an image for machine type `{machine_type}`");
         let failed = |error: clouds::Error| diagnostics::apply_error(&summary, &error);
-        let Some(MachineType { architecture, .. }) = self.cloud().machine_type(machine_type).await.map_err(failed)? else {
-            let summary = format!("Machine type `{machine_type}` does not exist in `{}`", spec.id.region.cloud_region);
-            return Err(Diagnostic::error(summary).detail("Choose another `machine_type`.").into());
+        let Some(MachineType { architecture, .. }) = self
+            .cloud()
+            .machine_type(machine_type)
+            .await
+            .map_err(failed)?
+        else {
+            let summary = format!(
+                "Machine type `{machine_type}` does not exist in `{}`",
+                spec.id.region.cloud_region
+            );
+            return Err(Diagnostic::error(summary)
+                .detail("Choose another `machine_type`.")
+                .into());
         };
         let version = spec.talos_version().clone();
-        let extensions = if schematic.is_some() { " with extensions" } else { "" };
-        let schematic = schematic.or(spec.cloud().descriptor().imported_schematic().filter(|_| spec.image.is_none()));
-        let (Some(schematic), Some(installer)) = (schematic.map(str::to_owned), &spec.cloud().descriptor().talos_installer)
-        else {
-            return Ok(self.cloud().image(&version.to_string(), &architecture, spec.image.as_deref()).await.map_err(failed)?.id);
+        let extensions = if schematic.is_some() {
+            " with extensions"
+        } else {
+            ""
+        };
+        let schematic = schematic.or(spec
+            .cloud()
+            .descriptor()
+            .imported_schematic()
+            .filter(|_| spec.image.is_none()));
+        let (Some(schematic), Some(installer)) = (
+            schematic.map(str::to_owned),
+            &spec.cloud().descriptor().talos_installer,
+        ) else {
+            return Ok(self
+                .cloud()
+                .image(&version.to_string(), &architecture, spec.image.as_deref())
+                .await
+                .map_err(failed)?
+                .id);
         };
         let summary = format!("Cannot upload the Talos image{extensions} for `{architecture}`");
         let image = DiskImageSpec {
@@ -98,17 +156,37 @@ impl Run<'_> {
             architecture: architecture.clone(),
             tags: spec.tags.clone(),
         };
-        let file = format!("{}-{architecture}.{}", installer.platform, installer.image_format);
-        let source = FactoryImage { region_context, spec, schematic, version, file };
-        let image = self.cloud().upload_image(&self.cluster_ref(), &image, &source).await;
-        Ok(image.map_err(|error| diagnostics::apply_error(&summary, &error))?.id)
+        let file = format!(
+            "{}-{architecture}.{}",
+            installer.platform, installer.image_format
+        );
+        let source = FactoryImage {
+            region_context,
+            spec,
+            schematic,
+            version,
+            file,
+        };
+        let image = self
+            .cloud()
+            .upload_image(&self.cluster_ref(), &image, &source)
+            .await;
+        Ok(image
+            .map_err(|error| diagnostics::apply_error(&summary, &error))?
+            .id)
     }
 
-    /// Returns the images by machine type. Those for different architectures are uploaded at the same time.
-    pub(crate) async fn images(&self, machine_types: BTreeSet<String>) -> Result<BTreeMap<String, String>, Diagnostics> {
-        let images = machine_types
-            .into_iter()
-            .map(|name| async move { self.image(&name, self.spec.schematic.custom()).await.map(|id| (name, id)) });
+    /// Returns the images by machine type. Those for different architectures are uploaded at the
+    /// same time.
+    pub(crate) async fn images(
+        &self,
+        machine_types: BTreeSet<String>,
+    ) -> Result<BTreeMap<String, String>, Diagnostics> {
+        let images = machine_types.into_iter().map(|name| async move {
+            self.image(&name, self.spec.schematic.custom())
+                .await
+                .map(|id| (name, id))
+        });
         Ok(try_join_all(images).await?.into_iter().collect())
     }
 }

@@ -13,20 +13,34 @@ pub(crate) struct Names(BTreeMap<String, String>);
 impl Names {
     pub(crate) fn of(observed: &Observed) -> Self {
         let aliases = observed.nodes().into_iter().flat_map(|node| {
-            let in_kubernetes = node.facts.kubernetes.as_ref().map(|object| object.name.clone());
-            let aliases = [talos_address(node.machine), in_kubernetes, Some(node.machine.id.clone())];
-            aliases.into_iter().flatten().map(move |alias| (alias, node.name()))
+            let in_kubernetes = node
+                .facts
+                .kubernetes
+                .as_ref()
+                .map(|object| object.name.clone());
+            let aliases = [
+                talos_address(node.machine),
+                in_kubernetes,
+                Some(node.machine.id.clone()),
+            ];
+            aliases
+                .into_iter()
+                .flatten()
+                .map(move |alias| (alias, node.name()))
         });
         Self(aliases.filter(|(alias, name)| alias != name).collect())
     }
 
-    /// Replaces the aliases in backticks. With `explains`, each also follows once, for use with `talosctl` and `kubectl`.
+    /// Replaces the aliases in backticks. With `explains`, each also follows once, for use with
+    /// `talosctl` and `kubectl`.
     fn insert_into(&self, text: &str, explains: bool) -> String {
         let mut text = text.to_owned();
         for (alias, name) in &self.0 {
             let quoted = format!("`{alias}`");
             let explained = format!("`{name}` ({alias})");
-            text = text.replacen(&quoted, &explained, explains.into()).replace(&quoted, &format!("`{name}`"));
+            text = text
+                .replacen(&quoted, &explained, explains.into())
+                .replace(&quoted, &format!("`{name}`"));
         }
         text
     }
@@ -49,7 +63,8 @@ pub(crate) struct Position<'a> {
 }
 
 impl Position<'_> {
-    /// Logs `Activity` or `Activity: status`. `make quickstart` and the Flux plugin find these lines by their target.
+    /// Logs `Activity` or `Activity: status`. `make quickstart` and the Flux plugin find these
+    /// lines by their target.
     pub(crate) fn report(self, subject: &str, line: &str) {
         tracing::info!(target: "terraform_provider_inferadb::progress", "{}", self.format(subject, line));
     }
@@ -59,7 +74,10 @@ impl Position<'_> {
         if let Some(first) = line.get_mut(..1) {
             first.make_ascii_lowercase();
         }
-        let text = line.split_once(": ").map_or_else(|| line.clone(), |(activity, status)| format!("{activity} ({status})"));
+        let text = line.split_once(": ").map_or_else(
+            || line.clone(),
+            |(activity, status)| format!("{activity} ({status})"),
+        );
         format!("step {} of {}: {subject}: {text}", self.step, self.total)
     }
 }
@@ -71,9 +89,19 @@ mod tests {
     #[test]
     fn messages_call_nodes_by_their_names() {
         let names = &Names([("10.0.0.3".to_owned(), "general-0".to_owned())].into());
-        let position = Position { step: 7, total: 19, names };
-        assert_eq!(position.format("general-0", "Draining: 2 pods left"), "step 7 of 19: general-0: draining (2 pods left)");
+        let position = Position {
+            step: 7,
+            total: 19,
+            names,
+        };
+        assert_eq!(
+            position.format("general-0", "Draining: 2 pods left"),
+            "step 7 of 19: general-0: draining (2 pods left)"
+        );
         let error = names.insert_into("`10.0.0.3` and `10.0.0.30`, then `10.0.0.3`", true);
-        assert_eq!(error, "`general-0` (10.0.0.3) and `10.0.0.30`, then `general-0`");
+        assert_eq!(
+            error,
+            "`general-0` (10.0.0.3) and `10.0.0.30`, then `general-0`"
+        );
     }
 }

@@ -8,16 +8,20 @@ use crate::cluster::spec::cluster::Spec;
 use crate::cluster::spec::nodes::DesiredNode;
 
 /// `severity` is [`Diagnostic::error`] or [`Diagnostic::warning`].
-pub(crate) fn explain_refusal(spec: &Spec, refusal: &Refusal, severity: fn(String) -> Diagnostic) -> Diagnostic {
+pub(crate) fn explain_refusal(
+    spec: &Spec,
+    refusal: &Refusal,
+    severity: fn(String) -> Diagnostic,
+) -> Diagnostic {
     let cluster = &spec.id.name;
     let talos = spec.talos_version();
     let kubernetes = spec.kubernetes_version();
     match refusal {
         Refusal::LostQuorum { existing, members } => severity(format!("Cluster `{cluster}` has lost its etcd quorum"))
             .detail(format!(
-                "Only {existing} of {members} control-plane nodes exist, but etcd needs {}. New nodes cannot join, so the cluster \
-                 cannot be repaired. Replace it:\n\n{}\n\nIf an interrupted apply has removed the other nodes, apply with its \
-                 `count` instead.",
+                "Only {existing} of {members} control-plane nodes exist, but etcd needs {}. New nodes cannot join, so the cluster cannot be repaired. Replace it:\n\n\
+                 {}\n\n\
+                 If an interrupted apply has removed the other nodes, apply with its `count` instead.",
                 members / 2 + 1,
                 how_to_restore(spec)
             ))
@@ -26,41 +30,44 @@ pub(crate) fn explain_refusal(spec: &Spec, refusal: &Refusal, severity: fn(Strin
             let names: Vec<String> = nodes.iter().map(ToString::to_string).collect();
             let way_out = if nodes.iter().any(NodeName::is_control_plane) {
                 format!(
-                    "Reboot their machines. If etcd has a quorum, you can also replace them with `node_generations`. \
-                     Otherwise, restore the cluster:\n\n{}", how_to_restore(spec))
+                    "Reboot their machines. If etcd has a quorum, you can also replace them with \
+                     `node_generations`. Otherwise, restore the cluster:\n\n{}", how_to_restore(spec))
             } else {
-                "Reboot their machines, or replace them by increasing their numbers in `node_generations`.".to_owned()
+                "Reboot their machines, or replace them by increasing their numbers in \
+                 `node_generations`.".to_owned()
             };
             severity(format!("Unhealthy nodes block the changes to cluster `{cluster}`")).detail(format!(
-                "The changes need {}, which the cloud or Kubernetes has reported as unhealthy for ten minutes. {way_out}",
+                "The changes need {}, which the cloud or Kubernetes has reported as unhealthy \
+                 for ten minutes. {way_out}",
                 names.join(", ")
             ))
         }
         Refusal::NeededForQuorum(node) => severity(format!("etcd has no quorum without node `{node}`"))
-            .detail("First apply only the number of control-plane nodes. Then apply the other changes.")
+            .detail("First apply only the number of control-plane nodes. Then apply the other \
+                 changes.")
             .at(path!("control_plane", "count")),
         Refusal::OnlyMember(node) => severity(format!("Node `{node}` cannot be replaced on `{}`", spec.cloud().as_str()))
             .detail(
-                "This cloud deletes a node before it creates the next one, and no other node has etcd's data. Set `count = \
-                 3` in the block `control_plane`.")
+                "This cloud deletes a node before it creates the next one, and no other node has \
+                 etcd's data. Set `count = 3` in the block `control_plane`.")
             .at(path!("control_plane", "count")),
         Refusal::NoZone(pool) => {
             let node = spec.first_nodes().find(|node| node.pool_name() == *pool);
             severity(format!("No zone is suitable for the nodes of {}", node.map_or_else(|| pool.to_string(), DesiredNode::group)))
                 .detail(
-                    "They need a zone that is in the region and in `zones`, and that offers their machine type. Change \
-                     `zones` or `machine_type`.")
+                    "They need a zone that is in the region and in `zones`, and that offers \
+                     their machine type. Change `zones` or `machine_type`.")
                 .at(node.map_or_else(Path::root, |node| node.config_path().attribute("zones")))
         }
         Refusal::KubernetesSkew(node, running) => severity(format!("Node `{node}` cannot go from Kubernetes {running} to {kubernetes}"))
             .detail(
-                "Kubernetes can neither be downgraded nor skip a minor version. First apply with the `kubernetes_version` \
-                 that the API servers run.")
+                "Kubernetes can neither be downgraded nor skip a minor version. First apply with \
+                 the `kubernetes_version` that the API servers run.")
             .at(path!("kubernetes_version")),
         Refusal::TalosSkew(node, running) => severity(format!("Node `{node}` runs Talos v{running}, which does not fit {talos}"))
             .detail(format!(
-                "Nodes cannot skip a minor version, and an older node cannot join a newer etcd. First apply with a \
-                 `talos_version` of v1.{}.",
+                "Nodes cannot skip a minor version, and an older node cannot join a newer etcd. \
+                 First apply with a `talos_version` of v1.{}.",
                 running.minor + u64::from(running.minor < talos.minor().into())
             ))
             .at(path!("talos_version")),
@@ -73,12 +80,18 @@ pub(crate) fn explain_refusal(spec: &Spec, refusal: &Refusal, severity: fn(Strin
 
 fn how_to_restore(spec: &Spec) -> String {
     let find = list_command(spec).map_or_else(
-        || "Find the newest snapshot of etcd. Without one, skip the next step. The new cluster is then empty.".to_owned(),
+        || {
+            "Find the newest snapshot of etcd. Without one, skip the next step. The new cluster \
+             is then empty."
+                .to_owned()
+        },
         |list| format!("Find the newest snapshot with `{list} | sort`."),
     );
     format!(
-        "1. {find}\n2. Add a `restore_from` block with the snapshot's `bucket` and `key` to this resource.\n\
-         3. If `deletion_protection` is on, set it to `false` and apply.\n4. Run `terraform apply -replace=ADDRESS`.\n\n\
+        "1. {find}\n\
+         2. Add a `restore_from` block with the snapshot's `bucket` and `key` to this resource.\n\
+         3. If `deletion_protection` is on, set it to `false` and apply.\n\
+         4. Run `terraform apply -replace=ADDRESS`.\n\n\
          The guide \"Disaster recovery\" in the provider's documentation explains these steps."
     )
 }

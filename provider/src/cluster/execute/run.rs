@@ -92,19 +92,35 @@ impl Run<'_> {
     }
 
     pub(crate) async fn zones(&self) -> Result<Zones, Diagnostic> {
-        let zones: Vec<String> = self.region_context.region.subnets.iter().map(|subnet| subnet.zone.clone()).collect();
+        let zones: Vec<String> = self
+            .region_context
+            .region
+            .subnets
+            .iter()
+            .map(|subnet| subnet.zone.clone())
+            .collect();
         usable_zones(self.cloud(), self.spec, &zones).await
     }
 
     /// Returns the cluster's groups as they are now.
     pub(crate) async fn groups(&self) -> Result<Groups, Diagnostics> {
         let groups = self.cloud().current_groups(&self.cluster.anchor_id).await;
-        groups.map_err(|error| diagnostics::apply_error("Cannot read the spot and autoscaling pools", &error).into())
+        groups.map_err(|error| {
+            diagnostics::apply_error("Cannot read the spot and autoscaling pools", &error).into()
+        })
     }
 
-    pub(crate) async fn tag(&self, machine: &Machine, key: &str, value: &str) -> Result<(), Diagnostics> {
+    pub(crate) async fn tag(
+        &self,
+        machine: &Machine,
+        key: &str,
+        value: &str,
+    ) -> Result<(), Diagnostics> {
         let tagged = self.cloud().tag_machine(&machine.id, key, value).await;
-        tagged.map_err(|error| diagnostics::apply_error(&format!("Cannot tag node `{}`", machine.name()), &error).into())
+        tagged.map_err(|error| {
+            diagnostics::apply_error(&format!("Cannot tag node `{}`", machine.name()), &error)
+                .into()
+        })
     }
 
     /// Waits for nodes. Fails early if the cloud reports that one of their machines has crashed.
@@ -139,13 +155,26 @@ pub(crate) struct ObservedNode<'a> {
 
 impl Observed {
     pub(crate) fn nodes(&self) -> Vec<ObservedNode<'_>> {
-        let all = self.machines.iter().zip(&self.facts.machines).zip(&self.observation.machines);
-        all.map(|((machine, facts), state)| ObservedNode { machine, facts, state }).collect()
+        let all = self
+            .machines
+            .iter()
+            .zip(&self.facts.machines)
+            .zip(&self.observation.machines);
+        all.map(|((machine, facts), state)| ObservedNode {
+            machine,
+            facts,
+            state,
+        })
+        .collect()
     }
 
     /// Returns the Talos API addresses of the machines that meet a condition.
     pub(crate) fn addresses(&self, condition: impl Fn(&planner::Machine) -> bool) -> Vec<String> {
-        self.nodes().iter().filter(|node| condition(node.state)).filter_map(|node| talos_address(node.machine)).collect()
+        self.nodes()
+            .iter()
+            .filter(|node| condition(node.state))
+            .filter_map(|node| talos_address(node.machine))
+            .collect()
     }
 }
 
@@ -165,8 +194,14 @@ impl ObservedNode<'_> {
     /// Returns the machine config that it runs.
     pub(crate) fn config(&self) -> Result<MachineConfig, Diagnostic> {
         self.facts.config().ok_or_else(|| {
-            Diagnostic::error(format!("Cannot read the machine config of node `{}`", self.name()))
-                .detail("The node was not changed. Check it with `talosctl get machineconfig`, and apply again.")
+            Diagnostic::error(format!(
+                "Cannot read the machine config of node `{}`",
+                self.name()
+            ))
+            .detail(
+                "The node was not changed. Check it with `talosctl get machineconfig`, and \
+                 apply again.",
+            )
         })
     }
 }
@@ -190,10 +225,15 @@ impl<'a> Context<'a> {
         (self.operation.progress)(line);
     }
 
-    /// Returns the operation with an earlier deadline. A new cluster has all of its timeout, because nothing waits for it.
+    /// Returns the operation with an earlier deadline. A new cluster has all of its timeout,
+    /// because nothing waits for it.
     pub(crate) fn within(&self, time: Duration) -> Operation<'a> {
         let deadline = self.run.deadline;
-        self.operation.with_deadline(if self.run.is_creating() { deadline } else { deadline.min(Instant::now() + time) })
+        self.operation.with_deadline(if self.run.is_creating() {
+            deadline
+        } else {
+            deadline.min(Instant::now() + time)
+        })
     }
 
     /// Converts the error of a wait [`Context::within`] some time.
@@ -203,40 +243,65 @@ impl<'a> Context<'a> {
         }
         short_wait_error(
             error,
-            "Check that the nodes run and that Terraform can reach them. An apply replaces a node that has been unhealthy \
-             for ten minutes.",
+            "Check that the nodes run and that Terraform can reach them. An apply replaces a \
+             node that has been unhealthy for ten minutes.",
         )
     }
 
     pub(crate) async fn kubernetes_nodes(&self) -> Result<BTreeMap<String, Node>, Diagnostics> {
-        self.within(RESPONSE_TIMEOUT).list_kubernetes_nodes().await.map_err(|error| self.wait_error(error))
+        self.within(RESPONSE_TIMEOUT)
+            .list_kubernetes_nodes()
+            .await
+            .map_err(|error| self.wait_error(error))
     }
 
     /// Asks a node for its name in Kubernetes.
-    pub(crate) async fn kubernetes_name(&self, node: ObservedNode<'_>) -> Result<String, Diagnostics> {
-        let names = self.within(RESPONSE_TIMEOUT).node_names(&[node.address()?]).await.map_err(|error| self.wait_error(error))?;
+    pub(crate) async fn kubernetes_name(
+        &self,
+        node: ObservedNode<'_>,
+    ) -> Result<String, Diagnostics> {
+        let names = self
+            .within(RESPONSE_TIMEOUT)
+            .node_names(&[node.address()?])
+            .await
+            .map_err(|error| self.wait_error(error))?;
         Ok(names.into_values().collect())
     }
 
     pub(crate) fn desired(&self, node: &NodeName) -> Result<DesiredNode, Diagnostic> {
-        self.run.spec.node(node).ok_or_else(|| Diagnostic::error(format!("Node `{node}` is not in the configuration")).bug())
+        self.run.spec.node(node).ok_or_else(|| {
+            Diagnostic::error(format!("Node `{node}` is not in the configuration")).bug()
+        })
     }
 
     /// Returns the machine config that a node should have in the end.
     pub(crate) fn specified(&self, node: ObservedNode<'_>) -> Result<MachineConfig, Diagnostics> {
-        self.configs().node_config(&self.desired(&node.state.node)?, &node.machine.zone, &node.machine.machine_type)
+        self.configs().node_config(
+            &self.desired(&node.state.node)?,
+            &node.machine.zone,
+            &node.machine.machine_type,
+        )
     }
 
-    /// Returns the state that nodes can reach. Without a CNI, which Helm can also install, none becomes ready.
+    /// Returns the state that nodes can reach. Without a CNI, which Helm can also install, none
+    /// becomes ready.
     pub(crate) fn readiness(&self) -> Result<NodeReadiness, Diagnostics> {
         if self.observed.facts.has_ready_nodes && !self.run.is_creating() {
             return Ok(NodeReadiness::Ready);
         }
-        let node = self.desired(&NodeName { pool: PoolName::ControlPlane, index: 0 })?;
-        Ok(NodeReadiness::with_cni(self.configs().node_config(&node, PLACEHOLDER_ZONE, &node.machine_type)?.installs_cni()))
+        let node = self.desired(&NodeName {
+            pool: PoolName::ControlPlane,
+            index: 0,
+        })?;
+        Ok(NodeReadiness::with_cni(
+            self.configs()
+                .node_config(&node, PLACEHOLDER_ZONE, &node.machine_type)?
+                .installs_cni(),
+        ))
     }
 
-    /// Runs `change`, which gives a node this config and checks it. Meanwhile, the state has the node as unverified.
+    /// Runs `change`, which gives a node this config and checks it. Meanwhile, the state has the
+    /// node as unverified.
     pub(crate) async fn change_config(
         &self,
         node: ObservedNode<'_>,
@@ -244,9 +309,14 @@ impl<'a> Context<'a> {
         change: impl Future<Output = Result<(), Diagnostics>>,
     ) -> Result<(), Diagnostics> {
         self.run.recorder.set_config(node.machine, None);
-        self.run.journal().configs.insert(node.machine.id.clone(), config.clone());
+        self.run
+            .journal()
+            .configs
+            .insert(node.machine.id.clone(), config.clone());
         change.await?;
-        self.run.recorder.set_config(node.machine, node.state.is_verified.then_some(config));
+        self.run
+            .recorder
+            .set_config(node.machine, node.state.is_verified.then_some(config));
         Ok(())
     }
 }

@@ -15,14 +15,14 @@ use crate::ids::RegionId;
 
 const DEFAULT_DRAIN_TIMEOUT: Duration = Duration::from_mins(15);
 
-/// A Kubernetes cluster on Talos Linux: an API load balancer, control-plane nodes in several availability zones, and worker
-/// pools.
+/// A Kubernetes cluster on Talos Linux: an API load balancer, control-plane nodes in several
+/// availability zones, and worker pools.
 ///
-/// An apply ends when all nodes are `Ready`, all etcd members are healthy and the Kubernetes API responds. If creation is
-/// interrupted, the next apply resumes it without creating anything twice.
+/// An apply ends when all nodes are `Ready`, all etcd members are healthy and the Kubernetes API
+/// responds. If creation is interrupted, the next apply resumes it without creating anything twice.
 ///
-/// The control plane and worker pools scale in place. Changes to `config_patches` update running nodes in place, or reboot them
-/// one at a time.
+/// The control plane and worker pools scale in place. Changes to `config_patches` update running
+/// nodes in place, or reboot them one at a time.
 #[derive(Model, Clone, PartialEq)]
 pub(crate) struct ClusterModel {
     /// ID of the cluster: `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION_NAME/NAME`, such as
@@ -35,101 +35,113 @@ pub(crate) struct ClusterModel {
     /// `id` of the `inferadb_region` to create the cluster in.
     #[attr(required, requires_replace, validate = validators::region_id)]
     pub(crate) region_id: Value<String>,
-    /// Talos version, from v1.8 to v1.14, such as `v1.14.1`. If you change it, the nodes are upgraded in place, the control plane
-    /// first. On Docker, new containers replace them. You cannot skip a minor version.
+    /// Talos version, from v1.8 to v1.14, such as `v1.14.1`. If you change it, the nodes are
+    /// upgraded in place, the control plane first. On Docker, new containers replace them. You
+    /// cannot skip a minor version.
     #[attr(required, validate = validators::talos_version)]
     pub(crate) talos_version: Value<String>,
-    /// Kubernetes version, such as `1.36.8`. `talos_version` must support it. You can upgrade by one minor version at a time.
-    /// Nodes do not reboot.
+    /// Kubernetes version, such as `1.36.8`. `talos_version` must support it. You can upgrade by
+    /// one minor version at a time. Nodes do not reboot.
     #[attr(required, validate = validators::kubernetes_version)]
     pub(crate) kubernetes_version: Value<String>,
-    /// Image for new nodes: an AMI ID on AWS, `projects/PROJECT/global/images/NAME` on Google Cloud, the ID of a custom image on
-    /// DigitalOcean, or an image reference such as `ghcr.io/siderolabs/talos:v1.14.1` on Docker. Defaults to the official image
-    /// of `talos_version`.
+    /// Image for new nodes: an AMI ID on AWS, `projects/PROJECT/global/images/NAME` on Google
+    /// Cloud, the ID of a custom image on DigitalOcean, or an image reference such as
+    /// `ghcr.io/siderolabs/talos:v1.14.1` on Docker. Defaults to the official image of
+    /// `talos_version`.
     #[attr(optional)]
     pub(crate) image: Value<String>,
-    /// Names of system extensions, such as `siderolabs/iscsi-tools`, in addition to those of the official images. If you change
-    /// them, the nodes are upgraded in place, which reboots them. Not supported on Docker.
+    /// Names of system extensions, such as `siderolabs/iscsi-tools`, in addition to those of the
+    /// official images. If you change them, the nodes are upgraded in place, which reboots them.
+    /// Not supported on Docker.
     #[attr(optional, computed, validate = validators::extensions)]
     pub(crate) extensions: Value<Set<String>>,
-    /// ID of the Image Factory's schematic for all nodes. Set it instead of `extensions` for a schematic of your own. Null for
-    /// the official images. Not supported on Docker.
+    /// ID of the Image Factory's schematic for all nodes. Set it instead of `extensions` for a
+    /// schematic of your own. Null for the official images. Not supported on Docker.
     #[attr(optional, computed, validate = validators::schematic_id)]
     pub(crate) schematic_id: Value<String>,
-    /// Whether the region's ingress load balancer forwards traffic to this cluster. Several clusters can share it, so
-    /// traffic can move from one to another without an outage.
+    /// Whether the region's ingress load balancer forwards traffic to this cluster. Several
+    /// clusters can share it, so traffic can move from one to another without an outage.
     #[attr(optional, default = false)]
     pub(crate) ingress: Value<bool>,
-    /// CIDR block for pods, `/22` or larger. Each node uses a `/24`. It must not overlap `service_cidr` or the region's network.
+    /// CIDR block for pods, `/22` or larger. Each node uses a `/24`. It must not overlap
+    /// `service_cidr` or the region's network.
     #[attr(optional, default = "10.244.0.0/16", requires_replace, validate = validators::pod_cidr)]
     pub(crate) pod_cidr: Value<String>,
-    /// CIDR block for services, from `/12` to `/24`. It must not overlap `pod_cidr` or the region's network.
+    /// CIDR block for services, from `/12` to `/24`. It must not overlap `pod_cidr` or the region's
+    /// network.
     #[attr(optional, default = "10.96.0.0/12", requires_replace, validate = validators::service_cidr)]
     pub(crate) service_cidr: Value<String>,
-    /// IPv4 CIDR blocks allowed to reach the Kubernetes API (port 6443). Include the address that Terraform connects from.
-    /// Defaults to `0.0.0.0/0`. In a public region on AWS, restricting access limits the cluster to 240 nodes, because each node
-    /// then needs its own firewall rule. Not supported on Docker.
+    /// IPv4 CIDR blocks allowed to reach the Kubernetes API (port 6443). Include the address that
+    /// Terraform connects from. Defaults to `0.0.0.0/0`. In a public region on AWS, restricting
+    /// access limits the cluster to 240 nodes, because each node then needs its own firewall rule.
+    /// Not supported on Docker.
     #[attr(optional, computed, validate = validators::cidr_list)]
     pub(crate) kubernetes_api_allowed_cidrs: Value<Vec<Value<String>>>,
-    /// IPv4 CIDR blocks allowed to reach the Talos API (port 50000) on the load balancer and on each node. Include the address
-    /// that Terraform connects from. Defaults to `0.0.0.0/0`. On DigitalOcean, it must equal `kubernetes_api_allowed_cidrs`. Not
-    /// supported on Docker.
+    /// IPv4 CIDR blocks allowed to reach the Talos API (port 50000) on the load balancer and on
+    /// each node. Include the address that Terraform connects from. Defaults to `0.0.0.0/0`. On
+    /// DigitalOcean, it must equal `kubernetes_api_allowed_cidrs`. Not supported on Docker.
     #[attr(optional, computed, validate = validators::cidr_list)]
     pub(crate) talos_api_allowed_cidrs: Value<Vec<Value<String>>>,
-    /// Whether the API load balancer has a public address. Always `true` in a region with `topology = "public"`. Defaults to
-    /// `false` in a private region. To set it to `true` there, also set `kubernetes_api_allowed_cidrs` and
-    /// `talos_api_allowed_cidrs`. Without a public address, Terraform needs a route to the region's network. You cannot
-    /// change this attribute on an existing cluster. Only supported on AWS and Google Cloud.
+    /// Whether the API load balancer has a public address. Always `true` in a region with
+    /// `topology = "public"`. Defaults to `false` in a private region. To set it to `true` there,
+    /// also set `kubernetes_api_allowed_cidrs` and `talos_api_allowed_cidrs`. Without a public
+    /// address, Terraform needs a route to the region's network. You cannot change this attribute
+    /// on an existing cluster. Only supported on AWS and Google Cloud.
     #[attr(optional, computed)]
     pub(crate) public_endpoint: Value<bool>,
-    /// Additional host names and IP addresses for the certificates of the Kubernetes API and the Talos API.
+    /// Additional host names and IP addresses for the certificates of the Kubernetes API and the
+    /// Talos API.
     #[attr(optional, computed)]
     pub(crate) cert_sans: Value<Vec<Value<String>>>,
-    /// Talos machine config patches for all nodes, applied in order: strategic merge patches in YAML. Clusters created with Talos
-    /// v1.11 or earlier also accept JSON patches (RFC 6902). Unknown fields are an error.
+    /// Talos machine config patches for all nodes, applied in order: strategic merge patches in
+    /// YAML. Clusters created with Talos v1.11 or earlier also accept JSON patches (RFC 6902).
+    /// Unknown fields are an error.
     #[attr(optional, computed)]
     pub(crate) config_patches: Value<Vec<Value<String>>>,
     /// Whether to store `kubeconfig` and `talosconfig` in the state.
     #[attr(optional, default = false)]
     pub(crate) credentials_in_state: Value<bool>,
-    /// Whether the cluster can use its cloud: the cloud controller manager runs and, where the cloud has roles, nodes and pods
-    /// can get them. Defaults to `true` for new clusters, on DigitalOcean only with `digitalocean.controller_token`. On AWS and
-    /// DigitalOcean, you can enable it on a running cluster with Talos v1.13 or later. You cannot disable it. Not supported on
-    /// Docker.
+    /// Whether the cluster can use its cloud: the cloud controller manager runs and, where the
+    /// cloud has roles, nodes and pods can get them. Defaults to `true` for new clusters, on
+    /// DigitalOcean only with `digitalocean.controller_token`. On AWS and DigitalOcean, you can
+    /// enable it on a running cluster with Talos v1.13 or later. You cannot disable it. Not
+    /// supported on Docker.
     #[attr(optional, computed)]
     pub(crate) cloud_integration: Value<bool>,
-    /// URL of the issuer of service-account tokens. On AWS, it defaults to a public S3 bucket that the provider creates. If your
-    /// account blocks public buckets, or if pods on another cloud need AWS roles, set it to an `https` URL where you publish
-    /// `oidc_documents`. You cannot change it once the cluster
-    /// has `cloud_integration`.
+    /// URL of the issuer of service-account tokens. On AWS, it defaults to a public S3 bucket that
+    /// the provider creates. If your account blocks public buckets, or if pods on another cloud
+    /// need AWS roles, set it to an `https` URL where you publish `oidc_documents`. You cannot
+    /// change it once the cluster has `cloud_integration`.
     #[attr(optional, computed, validate = validators::issuer_url)]
     pub(crate) oidc_issuer_url: Value<String>,
-    /// Whether kubelets pull images from the cloud's registry with the role of their node. Only supported on AWS.
-    /// Requires the extension
-    /// `siderolabs/ecr-credential-provider`, which the official images have since Talos v1.12. Defaults to `true` for new
-    /// clusters with `cloud_integration` and such an image.
+    /// Whether kubelets pull images from the cloud's registry with the role of their node. Only
+    /// supported on AWS. Requires the extension `siderolabs/ecr-credential-provider`, which the
+    /// official images have since Talos v1.12. Defaults to `true` for new clusters with
+    /// `cloud_integration` and such an image.
     #[attr(optional, computed)]
     pub(crate) registry_credentials: Value<bool>,
-    /// Whether to delete the cloud's volumes of PersistentVolumes when the cluster is destroyed or replaced. Apply this setting
-    /// before you destroy the cluster. Defaults to `false`, which keeps the volumes and lists them.
+    /// Whether to delete the cloud's volumes of PersistentVolumes when the cluster is destroyed or
+    /// replaced. Apply this setting before you destroy the cluster. Defaults to `false`, which
+    /// keeps the volumes and lists them.
     #[attr(optional)]
     pub(crate) delete_volumes: Value<bool>,
-    /// Maximum time to drain a node before it is rebooted, replaced or deleted. Pods that a PodDisruptionBudget protects can take
-    /// that long. Defaults to `15m`.
+    /// Maximum time to drain a node before it is rebooted, replaced or deleted. Pods that a
+    /// PodDisruptionBudget protects can take that long. Defaults to `15m`.
     #[attr(optional, validate = tf_provider::validate_duration)]
     pub(crate) drain_timeout: Value<String>,
-    /// Generations of nodes by name, such as `{ "general-0" = 1 }`. Increase the number of a node to replace it. Each defaults to
+    /// Generations of nodes by name, such as `{ "general-0" = 1 }`. Increase the number of a node
+    /// to replace it. Each defaults to
     /// 0. Decreasing or removing one has no effect.
     #[attr(optional, validate = validators::generations)]
     pub(crate) node_generations: Value<BTreeMap<String, Value<i64>>>,
 
-    /// Generation of the Talos and Kubernetes CAs. Increase it to rotate them, which replaces all nodes and revokes all
-    /// credentials. You cannot decrease it.
+    /// Generation of the Talos and Kubernetes CAs. Increase it to rotate them, which replaces all
+    /// nodes and revokes all credentials. You cannot decrease it.
     #[attr(optional, default = 0, validate = validators::generation)]
     pub(crate) ca_generation: Value<i64>,
 
-    /// Whether to refuse to destroy or replace the cluster. The setting is stored in the cloud, as a tag. To destroy the cluster,
-    /// set this to `false` and apply first.
+    /// Whether to refuse to destroy or replace the cluster. The setting is stored in the cloud, as
+    /// a tag. To destroy the cluster, set this to `false` and apply first.
     #[attr(optional, default = false)]
     pub(crate) deletion_protection: Value<bool>,
     /// Tags for all cloud resources of the cluster. They override the provider's `default_tags`.
@@ -142,7 +154,8 @@ pub(crate) struct ClusterModel {
     /// `ready`, or `unfinished` if creation was interrupted.
     #[attr(computed)]
     pub(crate) status: Value<String>,
-    /// Random ownership ID. The provider only changes the cluster if the object in `anchor_id` has this ID.
+    /// Random ownership ID. The provider only changes the cluster if the object in `anchor_id` has
+    /// this ID.
     #[attr(computed)]
     pub(crate) ownership_id: Value<String>,
     /// Environment that the cluster belongs to.
@@ -157,17 +170,21 @@ pub(crate) struct ClusterModel {
     /// Region of the cloud, such as `us-east-1`.
     #[attr(computed)]
     pub(crate) provider_region: Value<String>,
-    /// Talos version that the cluster was created with. After an upgrade, nodes keep the machine config defaults of this version.
+    /// Talos version that the cluster was created with. After an upgrade, nodes keep the machine
+    /// config defaults of this version.
     #[attr(computed)]
     pub(crate) config_contract: Value<String>,
-    /// ID of the cloud object that identifies the cluster and has its ownership ID. On AWS, it is the nodes' security group.
+    /// ID of the cloud object that identifies the cluster and has its ownership ID. On AWS, it is
+    /// the nodes' security group.
     #[attr(computed)]
     pub(crate) anchor_id: Value<String>,
-    /// Out-of-band changes to the cluster's cloud resources, which the next apply reverts. Changes to nodes are in `nodes`. Also
-    /// lists copies of a node's instance, such as those that AWS Backup restores. The provider leaves copies alone.
+    /// Out-of-band changes to the cluster's cloud resources, which the next apply reverts. Changes
+    /// to nodes are in `nodes`. Also lists copies of a node's instance, such as those that AWS
+    /// Backup restores. The provider leaves copies alone.
     #[attr(computed)]
     pub(crate) drift: Value<Vec<Value<String>>>,
-    /// URL of the Kubernetes API, `https://ADDRESS:PORT`. The port is 6443, or a published port of the host on Docker.
+    /// URL of the Kubernetes API, `https://ADDRESS:PORT`. The port is 6443, or a published port of
+    /// the host on Docker.
     #[attr(computed)]
     pub(crate) endpoint: Value<String>,
     /// URL of the Kubernetes API for the nodes, if it differs from `endpoint`.
@@ -176,46 +193,49 @@ pub(crate) struct ClusterModel {
     /// Address of the Talos API, with the port if it is not 50000.
     #[attr(computed)]
     pub(crate) talos_endpoint: Value<String>,
-    /// CIDR block from which the kubelet and etcd take their address. Null on clouds where nodes have only one address on their
-    /// interfaces.
+    /// CIDR block from which the kubelet and etcd take their address. Null on clouds where nodes
+    /// have only one address on their interfaces.
     #[attr(computed)]
     pub(crate) node_cidr: Value<String>,
-    /// Cluster ID for controllers and add-ons: `ENVIRONMENT-REGION-NAME`. It is the `ID` in the tag `kubernetes.io/cluster/ID`.
-    /// Null without `cloud_integration`.
+    /// Cluster ID for controllers and add-ons: `ENVIRONMENT-REGION-NAME`. It is the `ID` in the tag
+    /// `kubernetes.io/cluster/ID`. Null without `cloud_integration`.
     #[attr(computed)]
     pub(crate) cloud_cluster_id: Value<String>,
-    /// Issuer of service-account tokens before `cloud_integration` was enabled on the running cluster. The API servers still
-    /// accept its tokens.
+    /// Issuer of service-account tokens before `cloud_integration` was enabled on the running
+    /// cluster. The API servers still accept its tokens.
     #[attr(computed)]
     pub(crate) previous_issuer_url: Value<String>,
-    /// ID of the identity provider through which the cloud trusts the cluster's pods: the ARN of an IAM OIDC provider on AWS, or
-    /// the name of a workload identity pool provider on Google Cloud. Null on other clouds, and without `cloud_integration`.
+    /// ID of the identity provider through which the cloud trusts the cluster's pods: the ARN of an
+    /// IAM OIDC provider on AWS, or the name of a workload identity pool provider on Google Cloud.
+    /// Null on other clouds, and without `cloud_integration`.
     #[attr(computed)]
     pub(crate) oidc_provider_id: Value<String>,
-    /// Documents that must be public at `oidc_issuer_url`, by path: `.well-known/openid-configuration` and `openid/v1/jwks`.
+    /// Documents that must be public at `oidc_issuer_url`, by path:
+    /// `.well-known/openid-configuration` and `openid/v1/jwks`.
     #[attr(computed)]
     pub(crate) oidc_documents: Value<BTreeMap<String, Value<String>>>,
-    /// Nodes by name, such as `control-plane-0` or `general-0`. In a plan, it shows what changes on each node. The nodes of spot
-    /// and autoscaling pools are not included.
+    /// Nodes by name, such as `control-plane-0` or `general-0`. In a plan, it shows what changes on
+    /// each node. The nodes of spot and autoscaling pools are not included.
     #[attr(computed)]
     pub(crate) nodes: Value<BTreeMap<String, Value<Node>>>,
-    /// Admin kubeconfig, valid for one year. An apply in its last 30 days renews it. Null unless `credentials_in_state` is
-    /// `true`.
+    /// Admin kubeconfig, valid for one year. An apply in its last 30 days renews it. Null unless
+    /// `credentials_in_state` is `true`.
     #[attr(computed, sensitive)]
     pub(crate) kubeconfig: Value<String>,
-    /// Admin talosconfig, valid for one year. An apply in its last 30 days renews it. Null unless `credentials_in_state` is
-    /// `true`.
+    /// Admin talosconfig, valid for one year. An apply in its last 30 days renews it. Null unless
+    /// `credentials_in_state` is `true`.
     #[attr(computed, sensitive)]
     pub(crate) talosconfig: Value<String>,
 
     /// Control-plane nodes. Required, although the schema lists the block as optional.
     #[block]
     pub(crate) control_plane: Value<ControlPlane>,
-    /// Pool of worker nodes. If you remove a pool, its nodes are drained and deleted. The order of the blocks does not matter.
+    /// Pool of worker nodes. If you remove a pool, its nodes are drained and deleted. The order of
+    /// the blocks does not matter.
     #[block]
     pub(crate) worker_pool: Value<Vec<WorkerPool>>,
-    /// Snapshots of etcd in a bucket. An apply takes one before it upgrades Talos or Kubernetes, or removes control-plane nodes.
-    /// If the snapshot fails, no node is changed.
+    /// Snapshots of etcd in a bucket. An apply takes one before it upgrades Talos or Kubernetes, or
+    /// removes control-plane nodes. If the snapshot fails, no node is changed.
     #[block]
     pub(crate) etcd_snapshots: Value<EtcdSnapshots>,
     /// Snapshot of etcd to create the cluster from. It has no effect on an existing cluster.
@@ -235,10 +255,13 @@ pub(crate) struct ClusterModel {
 }
 
 impl ClusterModel {
-    /// Returns `talos_version` in the form in which nodes and images have it, such as `v1.14.1`. The configured one can lack the
-    /// `v`.
+    /// Returns `talos_version` in the form in which nodes and images have it, such as `v1.14.1`.
+    /// The configured one can lack the `v`.
     pub(crate) fn canonical_talos_version(&self) -> Option<String> {
-        self.talos_version.as_str().and_then(|version| TalosVersion::parse(version).ok()).map(|version| version.to_string())
+        self.talos_version
+            .as_str()
+            .and_then(|version| TalosVersion::parse(version).ok())
+            .map(|version| version.to_string())
     }
 
     /// Returns whether `cloud_integration` is known to be `true`.
@@ -248,10 +271,14 @@ impl ClusterModel {
 
     /// Returns how long a node may take to drain.
     pub(crate) fn drain_timeout(&self) -> Duration {
-        self.drain_timeout.as_str().and_then(parse_duration).unwrap_or(DEFAULT_DRAIN_TIMEOUT)
+        self.drain_timeout
+            .as_str()
+            .and_then(parse_duration)
+            .unwrap_or(DEFAULT_DRAIN_TIMEOUT)
     }
 
-    /// Returns the index of each `worker_pool` block, its name and its content. Omits pools whose name is unknown.
+    /// Returns the index of each `worker_pool` block, its name and its content. Omits pools whose
+    /// name is unknown.
     pub(crate) fn pools(&self) -> impl Iterator<Item = (usize, &str, &WorkerPool)> {
         let pools = self.worker_pool.known().into_iter().flatten().enumerate();
         pools.filter_map(|(index, pool)| Some((index, pool.name.as_str()?, pool)))
@@ -259,7 +286,9 @@ impl ClusterModel {
 
     /// Returns the worker pool with that name.
     pub(crate) fn pool(&self, name: &str) -> Option<&WorkerPool> {
-        self.pools().find(|(_, other, _)| *other == name).map(|(_, _, pool)| pool)
+        self.pools()
+            .find(|(_, other, _)| *other == name)
+            .map(|(_, _, pool)| pool)
     }
 
     /// Returns the entry in `nodes` with that name.
@@ -271,6 +300,10 @@ impl ClusterModel {
 /// Parses `region_id`, which the validators have already checked.
 pub(crate) fn parse_region_id(id: &Value<String>) -> Result<RegionId, Diagnostics> {
     let text = id.as_str().unwrap_or_default();
-    text.parse()
-        .map_err(|error| Diagnostic::error("Invalid `region_id`").detail(format!("{error}")).at(path!("region_id")).into())
+    text.parse().map_err(|error| {
+        Diagnostic::error("Invalid `region_id`")
+            .detail(format!("{error}"))
+            .at(path!("region_id"))
+            .into()
+    })
 }

@@ -31,7 +31,8 @@ pub(crate) struct Node {
 }
 
 impl Node {
-    /// Records that the machine is stopped. It then has no addresses, and may get others when the next apply starts it.
+    /// Records that the machine is stopped. It then has no addresses, and may get others when the
+    /// next apply starts it.
     pub(crate) fn set_stopped(&mut self) {
         self.private_ip = Value::Null;
         self.public_ip = Value::Null;
@@ -40,7 +41,8 @@ impl Node {
 
 /// Returns the entry in `nodes` for a machine.
 pub(crate) fn node_state(machine: &Machine, talos_version: &str) -> Node {
-    let address = |ip: Option<std::net::Ipv4Addr>| ip.map_or(Value::Null, |ip| ip.to_string().into());
+    let address =
+        |ip: Option<std::net::Ipv4Addr>| ip.map_or(Value::Null, |ip| ip.to_string().into());
     Node {
         role: machine.role.as_str().into(),
         pool: pool_value(machine.role, &machine.pool),

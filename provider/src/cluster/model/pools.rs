@@ -13,23 +13,25 @@ pub(crate) struct ControlPlane {
     /// Number of nodes: 1, 3, 5 or 7. If you change it, nodes join or leave etcd one at a time.
     #[attr(required, validate = validators::control_plane_count)]
     pub(crate) count: Value<i64>,
-    /// Machine type: `small`, `medium`, `large`, or one of the cloud's own, such as `m6i.xlarge`. If you change it, new nodes
-    /// replace the existing ones, one at a time. You cannot change it on an existing cluster on Docker.
+    /// Machine type: `small`, `medium`, `large`, or one of the cloud's own, such as `m6i.xlarge`.
+    /// If you change it, new nodes replace the existing ones, one at a time. You cannot change it
+    /// on an existing cluster on Docker.
     #[attr(required)]
     pub(crate) machine_type: Value<String>,
-    /// Size of the root disk in GiB, from 11 to 16384. The disk is encrypted. You can increase it, which reboots the nodes one at
-    /// a time. Only supported on AWS and Google Cloud.
+    /// Size of the root disk in GiB, from 11 to 16384. The disk is encrypted. You can increase it,
+    /// which reboots the nodes one at a time. Only supported on AWS and Google Cloud.
     #[attr(optional, default = 50, validate = validators::disk_size)]
     pub(crate) disk_size: Value<i64>,
-    /// The cloud's type of the root disk. Defaults to `gp3` on AWS, and to `pd-balanced` on Google Cloud. Not supported on other
-    /// clouds.
+    /// The cloud's type of the root disk. Defaults to `gp3` on AWS, and to `pd-balanced` on Google
+    /// Cloud. Not supported on other clouds.
     #[attr(optional, computed)]
     pub(crate) disk_type: Value<String>,
-    /// Availability zones of the nodes. Defaults to `zones` of the region. If you remove a zone, its nodes are replaced by new
-    /// ones in the others, one at a time.
+    /// Availability zones of the nodes. Defaults to `zones` of the region. If you remove a zone,
+    /// its nodes are replaced by new ones in the others, one at a time.
     #[attr(optional, computed)]
     pub(crate) zones: Value<Vec<Value<String>>>,
-    /// Talos machine config patches for the control-plane nodes, applied after those of the cluster.
+    /// Talos machine config patches for the control-plane nodes, applied after those of the
+    /// cluster.
     #[attr(optional, computed)]
     pub(crate) config_patches: Value<Vec<Value<String>>>,
 }
@@ -37,49 +39,53 @@ pub(crate) struct ControlPlane {
 /// A pool of worker nodes.
 #[derive(Model, Clone, PartialEq)]
 pub(crate) struct WorkerPool {
-    /// Name of the pool, and prefix of its nodes' names: lower-case letters, digits and hyphens, at most 32 characters. If you
-    /// change it, new nodes replace those of the pool.
+    /// Name of the pool, and prefix of its nodes' names: lower-case letters, digits and hyphens, at
+    /// most 32 characters. If you change it, new nodes replace those of the pool.
     #[attr(required, validate = validators::pool_name)]
     pub(crate) name: Value<String>,
-    /// Number of nodes, from 0 to 1000. If you decrease it, the nodes with the highest numbers are drained and deleted. Required
-    /// without `autoscaling`. With `autoscaling`, it is the initial size and defaults to `min`. Later changes then have no
-    /// effect.
+    /// Number of nodes, from 0 to 1000. If you decrease it, the nodes with the highest numbers are
+    /// drained and deleted. Required without `autoscaling`. With `autoscaling`, it is the initial
+    /// size and defaults to `min`. Later changes then have no effect.
     #[attr(optional, computed, validate = validators::worker_count)]
     pub(crate) count: Value<i64>,
-    /// Machine type: `small`, `medium`, `large`, or one of the cloud's own, such as `m6i.xlarge`. If you change it, new nodes
-    /// replace the existing ones, `max_surge` at a time. On Docker, create another pool instead.
+    /// Machine type: `small`, `medium`, `large`, or one of the cloud's own, such as `m6i.xlarge`.
+    /// If you change it, new nodes replace the existing ones, `max_surge` at a time. On Docker,
+    /// create another pool instead.
     #[attr(required)]
     pub(crate) machine_type: Value<String>,
-    /// Size of the root disk in GiB, from 11 to 16384. The disk is encrypted. You can increase it, which reboots the nodes one at
-    /// a time. Only supported on AWS and Google Cloud.
+    /// Size of the root disk in GiB, from 11 to 16384. The disk is encrypted. You can increase it,
+    /// which reboots the nodes one at a time. Only supported on AWS and Google Cloud.
     #[attr(optional, default = 50, validate = validators::disk_size)]
     pub(crate) disk_size: Value<i64>,
-    /// The cloud's type of the root disk. Defaults to `gp3` on AWS, and to `pd-balanced` on Google Cloud. Not supported on other
-    /// clouds.
+    /// The cloud's type of the root disk. Defaults to `gp3` on AWS, and to `pd-balanced` on Google
+    /// Cloud. Not supported on other clouds.
     #[attr(optional, computed)]
     pub(crate) disk_type: Value<String>,
-    /// Availability zones of the nodes. Defaults to `zones` of the region. If you remove a zone, its nodes are replaced by new
-    /// ones in the others.
+    /// Availability zones of the nodes. Defaults to `zones` of the region. If you remove a zone,
+    /// its nodes are replaced by new ones in the others.
     #[attr(optional, computed)]
     pub(crate) zones: Value<Vec<Value<String>>>,
-    /// Number of nodes that can exist in addition to `count` while nodes are replaced, from 1 to 100. Defaults to 1.
+    /// Number of nodes that can exist in addition to `count` while nodes are replaced, from 1
+    /// to 100. Defaults to 1.
     #[attr(optional, validate = validators::max_surge)]
     pub(crate) max_surge: Value<i64>,
-    /// Maximum number of the pool's nodes that can be unavailable at the same time, from 1 to 1000. Defaults to 1. Nodes that are
-    /// already down count towards the limit. Except on Docker, changes of `talos_version` or `extensions` reboot up to this many
-    /// nodes in parallel. If a pool has more unhealthy nodes than the limit, the provider suspects a wider outage and stops
+    /// Maximum number of the pool's nodes that can be unavailable at the same time, from 1 to 1000.
+    /// Defaults to 1. Nodes that are already down count towards the limit. Except on Docker,
+    /// changes of `talos_version` or `extensions` reboot up to this many nodes in parallel. If a
+    /// pool has more unhealthy nodes than the limit, the provider suspects a wider outage and stops
     /// replacing unhealthy nodes in the whole cluster.
     #[attr(optional, validate = validators::max_unavailable)]
     pub(crate) max_unavailable: Value<i64>,
-    /// Kubernetes labels of the nodes, including reserved keys such as `node-role.kubernetes.io/worker`. Labels change without a
-    /// reboot. In spot and autoscaling pools, reserved keys are not allowed, and a change replaces the nodes.
+    /// Kubernetes labels of the nodes, including reserved keys such as
+    /// `node-role.kubernetes.io/worker`. Labels change without a reboot. In spot and autoscaling
+    /// pools, reserved keys are not allowed, and a change replaces the nodes.
     #[attr(optional, computed, validate = validators::labels)]
     pub(crate) labels: Value<BTreeMap<String, Value<String>>>,
     /// Kubernetes annotations of the nodes.
     #[attr(optional, computed, validate = validators::annotations)]
     pub(crate) annotations: Value<BTreeMap<String, Value<String>>>,
-    /// Kubernetes taints of the nodes, as `KEY=VALUE:EFFECT` or `KEY:EFFECT`. The effect is `NoSchedule`, `PreferNoSchedule` or
-    /// `NoExecute`. They change without a reboot.
+    /// Kubernetes taints of the nodes, as `KEY=VALUE:EFFECT` or `KEY:EFFECT`. The effect is
+    /// `NoSchedule`, `PreferNoSchedule` or `NoExecute`. They change without a reboot.
     #[attr(optional, computed, validate = validators::taints)]
     pub(crate) taints: Value<Vec<Value<String>>>,
     /// Talos machine config patches for the pool's nodes, applied after those of the cluster.
@@ -87,12 +93,14 @@ pub(crate) struct WorkerPool {
     pub(crate) config_patches: Value<Vec<Value<String>>>,
 
     /// Spot Instances for the pool, in a group of instances per zone. All nodes get the label
-    /// `node.kubernetes.io/lifecycle=spot` and the taint `spot-instance=true:NoSchedule`. Changes of versions, patches, labels,
-    /// taints and disks replace the nodes. Only supported on AWS and Google Cloud.
+    /// `node.kubernetes.io/lifecycle=spot` and the taint `spot-instance=true:NoSchedule`. Changes
+    /// of versions, patches, labels, taints and disks replace the nodes. Only supported on AWS and
+    /// Google Cloud.
     #[block]
     pub(crate) spot: Value<Spot>,
-    /// Size limits for the cluster autoscaler. The pool gets a group of instances per zone. Requires `cloud_integration`.
-    /// Changes of versions, patches, labels, taints and disks replace the nodes. Only supported on AWS and Google Cloud.
+    /// Size limits for the cluster autoscaler. The pool gets a group of instances per zone.
+    /// Requires `cloud_integration`. Changes of versions, patches, labels, taints and disks replace
+    /// the nodes. Only supported on AWS and Google Cloud.
     #[block]
     pub(crate) autoscaling: Value<Autoscaling>,
 }

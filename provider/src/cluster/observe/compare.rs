@@ -1,8 +1,11 @@
-//! Compares facts with a spec, which gives the planner's observation. Plans and applies use the same code.
+//! Compares facts with a spec, which gives the planner's observation. Plans and applies use the
+//! same code.
 
 use std::collections::BTreeMap;
 
-use planner::{ConfigChange, Disk, Etcd, Issuer, MachineId, NodeName, Observation, Phase, Power, Trust};
+use planner::{
+    ConfigChange, Disk, Etcd, Issuer, MachineId, NodeName, Observation, Phase, Power, Trust,
+};
 use talos::config::MachineConfig;
 use talos::reboot::requires_reboot;
 use talos::version::TalosVersion;
@@ -12,7 +15,9 @@ use super::configs::{at_running_versions, other_version, specified_config};
 use super::facts::{Facts, GroupFacts, MachineFacts, TalosFacts};
 use super::journal::{Journal, Record, Records};
 use crate::cluster::access::keyring::Keyring;
-use crate::cluster::access::machines::{DISK_TAG, DiskTag, GENERATION_TAG, INSTALLS_TAG, generation_in};
+use crate::cluster::access::machines::{
+    DISK_TAG, DiskTag, GENERATION_TAG, INSTALLS_TAG, generation_in,
+};
 use crate::cluster::spec::cluster::Spec;
 use crate::cluster::spec::nodes::{DesiredNode, reserved};
 use crate::cluster::spec::planning::{semver, talos_component};
@@ -30,21 +35,44 @@ pub(crate) struct Comparison<'a> {
 
 impl Comparison<'_> {
     pub(crate) fn observation(&self) -> Result<Observation, Diagnostics> {
-        let machines: Vec<planner::Machine> = self.facts.machines.iter().map(|it| self.machine(it)).collect::<Result<_, _>>()?;
+        let machines: Vec<planner::Machine> = self
+            .facts
+            .machines
+            .iter()
+            .map(|it| self.machine(it))
+            .collect::<Result<_, _>>()?;
         let (lost_voters, lost_learners) = if let Some(lost) = &self.facts.lost_members {
-            (lost.iter().filter(|member| member.votes).count(), lost.iter().filter(|member| !member.votes).count())
+            (
+                lost.iter().filter(|member| member.votes).count(),
+                lost.iter().filter(|member| !member.votes).count(),
+            )
         } else {
             (self.assumed_lost_voters(&machines), 0)
         };
         let former_zone = |(name, node): (&String, &DesiredNode)| {
-            Some((NodeName { pool: node.pool_name(), index: node.index }, self.facts.zones.get(name)?.clone()))
+            Some((
+                NodeName {
+                    pool: node.pool_name(),
+                    index: node.index,
+                },
+                self.facts.zones.get(name)?.clone(),
+            ))
         };
         Ok(Observation {
             phase: self.phase,
             machines,
-            groups: self.facts.groups.iter().map(|group| self.group(group)).collect::<Result<_, _>>()?,
+            groups: self
+                .facts
+                .groups
+                .iter()
+                .map(|group| self.group(group))
+                .collect::<Result<_, _>>()?,
             detached: self.facts.detached.clone(),
-            applied_pools: self.prior.into_iter().flat_map(|prior| prior.rollouts.keys().cloned()).collect(),
+            applied_pools: self
+                .prior
+                .into_iter()
+                .flat_map(|prior| prior.rollouts.keys().cloned())
+                .collect(),
             former_zones: self.spec.nodes.iter().filter_map(former_zone).collect(),
             lost_voters,
             lost_learners,
@@ -55,32 +83,58 @@ impl Comparison<'_> {
         })
     }
 
-    /// Without a member list, the configuration says how many members there were. That is only a guess, so machines that may
-    /// still bring etcd back get their chance first.
+    /// Without a member list, the configuration says how many members there were. That is only a
+    /// guess, so machines that may still bring etcd back get their chance first.
     fn assumed_lost_voters(&self, machines: &[planner::Machine]) -> usize {
         let voters = || machines.iter().filter(|machine| machine.is_voter());
-        if voters().any(|machine| machine.power != Power::Responding || self.journal.unverified.contains(&machine.id.0)) {
+        if voters().any(|machine| {
+            machine.power != Power::Responding || self.journal.unverified.contains(&machine.id.0)
+        }) {
             return 0;
         }
-        let count = |spec: &Spec| spec.nodes.values().filter(|node| node.is_control_plane()).count();
-        self.prior.map_or(0, count).min(count(self.spec)).saturating_sub(voters().count())
+        let count = |spec: &Spec| {
+            spec.nodes
+                .values()
+                .filter(|node| node.is_control_plane())
+                .count()
+        };
+        self.prior
+            .map_or(0, count)
+            .min(count(self.spec))
+            .saturating_sub(voters().count())
     }
 
     fn machine(&self, facts: &MachineFacts) -> Result<planner::Machine, Diagnostics> {
-        let Self { spec, keyring, journal, .. } = *self;
+        let Self {
+            spec,
+            keyring,
+            journal,
+            ..
+        } = *self;
         let node = facts.node();
         let record = self.records.get(&facts.id);
         let specified = specified_config(spec, &keyring.bundle, facts)?;
         let running = self.running_config(facts, specified.as_ref());
         let (version, schematic) = match (&facts.talos, record) {
             (Some(talos), _) => (&talos.version, talos.schematic.as_deref()),
-            (None, Some(Record { talos_version: Some(version), schematic, .. })) => (version, schematic.as_deref()),
+            (
+                None,
+                Some(Record {
+                    talos_version: Some(version),
+                    schematic,
+                    ..
+                }),
+            ) => (version, schematic.as_deref()),
             _ => (spec.talos_version(), spec.schematic.custom()),
         };
-        let (config, accepts_config) = self.config_change(facts, version, running.as_ref(), specified.as_ref());
-        let has_current_secrets = keyring.is_in(&facts.tags) && !journal.unusable.contains(&facts.id);
+        let (config, accepts_config) =
+            self.config_change(facts, version, running.as_ref(), specified.as_ref());
+        let has_current_secrets =
+            keyring.is_in(&facts.tags) && !journal.unusable.contains(&facts.id);
         let is_new = journal.created.contains_key(&facts.id);
-        let lacks_controller = running.as_ref().is_some_and(|config| !config.has_external_cloud_provider());
+        let lacks_controller = running
+            .as_ref()
+            .is_some_and(|config| !config.has_external_cloud_provider());
         Ok(planner::Machine {
             id: MachineId(facts.id.clone()),
             zone: facts.zone.clone(),
@@ -92,11 +146,26 @@ impl Comparison<'_> {
                 None => Power::Silent,
                 Some(_) => Power::Responding,
             },
-            is_ready: facts.kubernetes.as_ref().map_or(!self.facts.api_responds && facts.talos.is_some(), |node| !node.is_down),
+            is_ready: facts
+                .kubernetes
+                .as_ref()
+                .map_or(!self.facts.api_responds && facts.talos.is_some(), |node| {
+                    !node.is_down
+                }),
             is_unhealthy: facts.is_unhealthy,
-            is_drained: facts.kubernetes.as_ref().is_some_and(|node| node.is_drained),
-            is_verified: record.is_some_and(|record| record.config.is_some()) && !journal.unverified.contains(&facts.id),
-            etcd: facts.etcd.map(|part| if journal.stranded.contains(&facts.id) { Etcd::Stranded } else { part }),
+            is_drained: facts
+                .kubernetes
+                .as_ref()
+                .is_some_and(|node| node.is_drained),
+            is_verified: record.is_some_and(|record| record.config.is_some())
+                && !journal.unverified.contains(&facts.id),
+            etcd: facts.etcd.map(|part| {
+                if journal.stranded.contains(&facts.id) {
+                    Etcd::Stranded
+                } else {
+                    part
+                }
+            }),
             talos: semver(version)?,
             has_other_extensions: !spec.schematic.matches(spec.cloud(), schematic),
             has_pending_installation: facts.was_tagged_in_this_boot(INSTALLS_TAG),
@@ -112,7 +181,11 @@ impl Comparison<'_> {
             issuer: self.issuer(running.as_ref().filter(|_| node.is_control_plane())),
             needs_initialization: spec.input.cluster.external_cloud_provider
                 && !is_new
-                && (lacks_controller || facts.kubernetes.as_ref().is_some_and(|node| node.lacks_provider_id)),
+                && (lacks_controller
+                    || facts
+                        .kubernetes
+                        .as_ref()
+                        .is_some_and(|node| node.lacks_provider_id)),
             disk: self.disk(facts),
             has_unused_disk_space: facts.was_tagged_in_this_boot(DISK_TAG),
             has_other_labels: facts
@@ -125,19 +198,28 @@ impl Comparison<'_> {
     }
 
     /// Returns the config that a machine runs or, if it does not respond, ran last.
-    fn running_config(&self, facts: &MachineFacts, specified: Option<&MachineConfig>) -> Option<MachineConfig> {
+    fn running_config(
+        &self,
+        facts: &MachineFacts,
+        specified: Option<&MachineConfig>,
+    ) -> Option<MachineConfig> {
         let prior = || specified_config(self.prior?, self.keyring.stored(), facts).ok()?;
         match &facts.talos {
             Some(TalosFacts { config: None, .. }) => prior(),
             Some(_) => facts.config(),
             None => self.journal.configs.get(&facts.id).cloned().or_else(|| {
                 let recorded = self.records.get(&facts.id)?.config.as_ref()?;
-                specified.cloned().into_iter().chain(prior()).find(|config| config.fingerprint() == *recorded)
+                specified
+                    .cloned()
+                    .into_iter()
+                    .chain(prior())
+                    .find(|config| config.fingerprint() == *recorded)
             }),
         }
     }
 
-    /// Returns what the specified config takes, and whether the running version of Talos can apply it in this way.
+    /// Returns what the specified config takes, and whether the running version of Talos can apply
+    /// it in this way.
     fn config_change(
         &self,
         facts: &MachineFacts,
@@ -145,21 +227,47 @@ impl Comparison<'_> {
         running: Option<&MachineConfig>,
         specified: Option<&MachineConfig>,
     ) -> (ConfigChange, bool) {
-        let Some(specified) = specified else { return (ConfigChange::None, true) };
+        let Some(specified) = specified else {
+            return (ConfigChange::None, true);
+        };
         let upgraded = version.max(self.spec.talos_version());
-        let can_parse = |config: &MachineConfig| version == upgraded || MachineConfig::parse(config.to_yaml(), version).is_ok();
-        let Some(running) = running else { return (ConfigChange::Unknown, can_parse(specified)) };
+        let can_parse = |config: &MachineConfig| {
+            version == upgraded || MachineConfig::parse(config.to_yaml(), version).is_ok()
+        };
+        let Some(running) = running else {
+            return (ConfigChange::Unknown, can_parse(specified));
+        };
         let running = &self.keyring.with_trust(running.clone(), Trust::New);
-        let next =
-            if self.phase == Phase::Running { at_running_versions(self.spec, running, specified) } else { specified.clone() };
+        let next = if self.phase == Phase::Running {
+            at_running_versions(self.spec, running, specified)
+        } else {
+            specified.clone()
+        };
         let next = &self.keyring.with_trust(next, Trust::New);
         if running.is_equivalent(next, upgraded) {
-            let has_staged_config = facts.talos.as_ref().is_some_and(|talos| talos.has_staged_config);
-            return (if has_staged_config { ConfigChange::InPlace } else { ConfigChange::None }, true);
+            let has_staged_config = facts
+                .talos
+                .as_ref()
+                .is_some_and(|talos| talos.has_staged_config);
+            return (
+                if has_staged_config {
+                    ConfigChange::InPlace
+                } else {
+                    ConfigChange::None
+                },
+                true,
+            );
         }
         let reboots = requires_reboot(running, next, upgraded);
         let is_accepted = reboots == requires_reboot(running, next, version) && can_parse(next);
-        (if reboots { ConfigChange::Reboot } else { ConfigChange::InPlace }, is_accepted)
+        (
+            if reboots {
+                ConfigChange::Reboot
+            } else {
+                ConfigChange::InPlace
+            },
+            is_accepted,
+        )
     }
 
     fn components(
@@ -171,18 +279,35 @@ impl Comparison<'_> {
         let version = |component| {
             let other = match running {
                 _ if self.phase != Phase::Running => None,
-                Some(running) => other_version(self.spec, running, specified, talos_component(component)),
+                Some(running) => {
+                    other_version(self.spec, running, specified, talos_component(component))
+                }
                 None => self.prior.map(|prior| prior.kubernetes_version().clone()),
             };
-            Ok((component, semver(other.as_ref().unwrap_or(self.spec.kubernetes_version()))?))
+            Ok((
+                component,
+                semver(other.as_ref().unwrap_or(self.spec.kubernetes_version()))?,
+            ))
         };
-        let has = |component: &planner::Component| node.is_control_plane() || *component == planner::Component::Kubelet;
-        planner::Component::ALL.into_iter().filter(has).map(version).collect()
+        let has = |component: &planner::Component| {
+            node.is_control_plane() || *component == planner::Component::Kubelet
+        };
+        planner::Component::ALL
+            .into_iter()
+            .filter(has)
+            .map(version)
+            .collect()
     }
 
     fn issuer(&self, running: Option<&MachineConfig>) -> Issuer {
-        let (Some((issuer, _)), Some(running)) = (self.spec.issuers(), running) else { return Issuer::Current };
-        match running.service_account_issuers().iter().position(|other| *other == issuer) {
+        let (Some((issuer, _)), Some(running)) = (self.spec.issuers(), running) else {
+            return Issuer::Current;
+        };
+        match running
+            .service_account_issuers()
+            .iter()
+            .position(|other| *other == issuer)
+        {
             Some(0) => Issuer::Current,
             Some(_) => Issuer::Accepted,
             None => Issuer::Previous,
@@ -192,12 +317,18 @@ impl Comparison<'_> {
     /// Compares with a tag, because reading disks would cost each refresh a call for each cluster.
     fn disk(&self, facts: &MachineFacts) -> Disk {
         let name = facts.node().to_string();
-        let Some(desired) = self.spec.nodes.get(&name) else { return Disk::Current };
+        let Some(desired) = self.spec.nodes.get(&name) else {
+            return Disk::Current;
+        };
         let tag = DiskTag::of(&facts.tags);
         let prior = self.prior.and_then(|prior| prior.nodes.get(&name));
         // After an import, the state has what others have made of the disk.
-        let size = tag.map(|tag| tag.size).max(prior.map(|node| node.disk_size));
-        let disk_type = tag.map(|tag| tag.disk_type).or(prior.map(|node| node.disk_type.as_str()));
+        let size = tag
+            .map(|tag| tag.size)
+            .max(prior.map(|node| node.disk_size));
+        let disk_type = tag
+            .map(|tag| tag.disk_type)
+            .or(prior.map(|node| node.disk_type.as_str()));
         if size.is_some_and(|size| size < desired.disk_size) {
             Disk::TooSmall
         } else if disk_type.is_some_and(|disk_type| disk_type != desired.disk_type) {
@@ -212,18 +343,31 @@ impl Comparison<'_> {
         let mut revisions = BTreeMap::new();
         if let Some(desired) = desired {
             let configs = self.spec.configs(&self.keyring.bundle);
-            let earlier = [Trust::OldAndNew, Trust::NewAndOld].into_iter().filter(|_| self.keyring.is_rotating());
+            let earlier = [Trust::OldAndNew, Trust::NewAndOld]
+                .into_iter()
+                .filter(|_| self.keyring.is_rotating());
             for trust in earlier.chain([Trust::New]) {
                 revisions.insert(self.spec.revision(&configs, &desired.node, trust)?, trust);
             }
         }
-        let types = desired.map(|desired| desired.machine_types(self.spec.cloud())).unwrap_or_default();
+        let types = desired
+            .map(|desired| desired.machine_types(self.spec.cloud()))
+            .unwrap_or_default();
         let trust = |(revision, machine_type): &(String, String)| {
-            revisions.get(revision).copied().filter(|_| types.contains(machine_type))
+            revisions
+                .get(revision)
+                .copied()
+                .filter(|_| types.contains(machine_type))
         };
         let settings = |spec: &Spec| {
             let group = spec.groups.get(&facts.pool)?;
-            Some((group.size, group.spot.clone(), group.machine_types(spec.cloud()), group.node.zones.clone(), spec.ingress))
+            Some((
+                group.size,
+                group.spot.clone(),
+                group.machine_types(spec.cloud()),
+                group.node.zones.clone(),
+                spec.ingress,
+            ))
         };
         Ok(planner::Group {
             pool: facts.pool.clone(),
@@ -244,9 +388,19 @@ pub(crate) fn label_changes(
     existing: &BTreeMap<String, String>,
 ) -> BTreeMap<String, Option<String>> {
     let name = node.to_string();
-    let before = prior.and_then(|prior| prior.nodes.get(&name)).into_iter().flat_map(reserved);
-    let mut labels: BTreeMap<String, Option<String>> = before.map(|(key, _)| (key.clone(), None)).collect();
-    labels.extend(spec.nodes.get(&name).into_iter().flat_map(reserved).map(|(key, value)| (key.clone(), Some(value.clone()))));
+    let before = prior
+        .and_then(|prior| prior.nodes.get(&name))
+        .into_iter()
+        .flat_map(reserved);
+    let mut labels: BTreeMap<String, Option<String>> =
+        before.map(|(key, _)| (key.clone(), None)).collect();
+    labels.extend(
+        spec.nodes
+            .get(&name)
+            .into_iter()
+            .flat_map(reserved)
+            .map(|(key, value)| (key.clone(), Some(value.clone()))),
+    );
     labels.retain(|key, value| existing.get(key) != value.as_ref());
     labels
 }

@@ -23,14 +23,39 @@ pub(crate) struct EtcdReport {
 
 impl EtcdReport {
     pub(crate) async fn read(client: &Client) -> Result<Self, talos::client::Error> {
-        let service = client.service_list().await?.into_iter().find(|service| service.id == "etcd").map(|etcd| etcd.state);
+        let service = client
+            .service_list()
+            .await?
+            .into_iter()
+            .find(|service| service.id == "etcd")
+            .map(|etcd| etcd.state);
         // Calls to an etcd that does not run only time out.
-        let status = if service.as_deref() == Some("Running") { client.etcd_status().await.ok() } else { None };
-        let Some(status) = status else { return Ok(Self { service, spec: client.etcd_spec().await.ok(), ..Self::default() }) };
+        let status = if service.as_deref() == Some("Running") {
+            client.etcd_status().await.ok()
+        } else {
+            None
+        };
+        let Some(status) = status else {
+            return Ok(Self {
+                service,
+                spec: client.etcd_spec().await.ok(),
+                ..Self::default()
+            });
+        };
         let is_healthy = status.votes();
-        let members = if is_healthy { client.etcd_members().await.ok() } else { None };
+        let members = if is_healthy {
+            client.etcd_members().await.ok()
+        } else {
+            None
+        };
         let is_stranded = status.learner && is_stranded_learner(client).await;
-        Ok(Self { service, id: Some(status.member), spec: None, members, is_stranded })
+        Ok(Self {
+            service,
+            id: Some(status.member),
+            spec: None,
+            members,
+            is_stranded,
+        })
     }
 }
 
@@ -54,8 +79,12 @@ impl Candidate<'_> {
         if let Some(id) = self.report.and_then(|report| report.id) {
             return id == member.id;
         }
-        self.report.and_then(|report| report.spec.as_ref()).is_some_and(|spec| member.belongs_to(spec))
-            || self.address.is_some_and(|address| member.has_address(address.into()))
+        self.report
+            .and_then(|report| report.spec.as_ref())
+            .is_some_and(|spec| member.belongs_to(spec))
+            || self
+                .address
+                .is_some_and(|address| member.has_address(address.into()))
     }
 
     fn part(&self, member: Option<&EtcdMember>) -> Etcd {
@@ -76,21 +105,42 @@ impl Candidate<'_> {
 
 impl Membership {
     pub(crate) fn of(candidates: &[Candidate<'_>]) -> Self {
-        // While a member joins or leaves, the lists can differ. The longer one asks for the larger quorum.
-        let lists = candidates.iter().filter_map(|candidate| candidate.report?.members.as_ref());
+        // While a member joins or leaves, the lists can differ. The longer one asks for the larger
+        // quorum.
+        let lists = candidates
+            .iter()
+            .filter_map(|candidate| candidate.report?.members.as_ref());
         let Some(members) = lists.max_by_key(|members| members.len()) else {
-            return Self { parts: vec![(Etcd::UnhealthyVoter, None); candidates.len()], lost: None };
+            return Self {
+                parts: vec![(Etcd::UnhealthyVoter, None); candidates.len()],
+                lost: None,
+            };
         };
-        let mut lost: Vec<_> = members.iter().filter(|member| !candidates.iter().any(|it| it.is(member))).collect();
+        let mut lost: Vec<_> = members
+            .iter()
+            .filter(|member| !candidates.iter().any(|it| it.is(member)))
+            .collect();
         let parts = candidates.iter().map(|candidate| {
             let own = members.iter().find(|member| candidate.is(member));
-            // A silent machine can have lost or changed its address. A member that only looks lost must not be removed.
-            let may_be_member = candidate.report.is_none() && (candidate.has_voted || candidate.address.is_none());
+            // A silent machine can have lost or changed its address. A member that only looks lost
+            // must not be removed.
+            let may_be_member =
+                candidate.report.is_none() && (candidate.has_voted || candidate.address.is_none());
             let possible = own.or_else(|| lost.pop_if(|_| may_be_member));
             (candidate.part(possible), own.map(|member| member.id))
         });
         let parts = parts.collect();
-        Self { parts, lost: Some(lost.iter().map(|member| LostMember { id: member.id, votes: !member.learner }).collect()) }
+        Self {
+            parts,
+            lost: Some(
+                lost.iter()
+                    .map(|member| LostMember {
+                        id: member.id,
+                        votes: !member.learner,
+                    })
+                    .collect(),
+            ),
+        }
     }
 }
 
@@ -98,8 +148,14 @@ impl Membership {
 mod tests {
     use super::*;
 
-    /// Returns the part of a second machine beside healthy member 1, and the lost members. Member N has the address 10.0.0.N.
-    fn classify(listed: &[u64], host: Option<u8>, service: Option<&str>, has_voted: bool) -> (Etcd, Vec<u64>) {
+    /// Returns the part of a second machine beside healthy member 1, and the lost members. Member N
+    /// has the address 10.0.0.N.
+    fn classify(
+        listed: &[u64],
+        host: Option<u8>,
+        service: Option<&str>,
+        has_voted: bool,
+    ) -> (Etcd, Vec<u64>) {
         let member = |&id: &u64| EtcdMember {
             id,
             name: format!("node-{id}"),
@@ -107,29 +163,73 @@ mod tests {
             client_urls: Vec::new(),
             learner: false,
         };
-        let healthy = EtcdReport { id: Some(1), members: Some(listed.iter().map(member).collect()), ..EtcdReport::default() };
-        let report = service.map(|state| EtcdReport { service: Some(state.to_owned()), ..EtcdReport::default() });
+        let healthy = EtcdReport {
+            id: Some(1),
+            members: Some(listed.iter().map(member).collect()),
+            ..EtcdReport::default()
+        };
+        let report = service.map(|state| EtcdReport {
+            service: Some(state.to_owned()),
+            ..EtcdReport::default()
+        });
         let membership = Membership::of(&[
-            Candidate { address: None, report: Some(&healthy), has_voted: true },
-            Candidate { address: host.map(|host| Ipv4Addr::new(10, 0, 0, host)), report: report.as_ref(), has_voted },
+            Candidate {
+                address: None,
+                report: Some(&healthy),
+                has_voted: true,
+            },
+            Candidate {
+                address: host.map(|host| Ipv4Addr::new(10, 0, 0, host)),
+                report: report.as_ref(),
+                has_voted,
+            },
         ]);
-        (membership.parts[1].0, membership.lost.unwrap().iter().map(|member| member.id).collect())
+        (
+            membership.parts[1].0,
+            membership
+                .lost
+                .unwrap()
+                .iter()
+                .map(|member| member.id)
+                .collect(),
+        )
     }
 
     #[test]
     fn tells_a_machine_that_has_left_from_one_that_joins_or_reboots() {
-        assert_eq!(classify(&[1], Some(2), Some("Finished"), false).0, Etcd::Left);
+        assert_eq!(
+            classify(&[1], Some(2), Some("Finished"), false).0,
+            Etcd::Left
+        );
         assert_eq!(classify(&[1], Some(2), None, true).0, Etcd::Left);
-        assert_eq!(classify(&[1], Some(2), Some("Preparing"), true).0, Etcd::Joining);
+        assert_eq!(
+            classify(&[1], Some(2), Some("Preparing"), true).0,
+            Etcd::Joining
+        );
         assert_eq!(classify(&[1], Some(2), None, false).0, Etcd::Joining);
-        assert_eq!(classify(&[1, 2], Some(2), Some("Finished"), true).0, Etcd::UnhealthyVoter);
+        assert_eq!(
+            classify(&[1, 2], Some(2), Some("Finished"), true).0,
+            Etcd::UnhealthyVoter
+        );
     }
 
     #[test]
     fn a_member_is_lost_only_if_no_machine_can_be_it() {
-        assert_eq!(classify(&[1, 2, 9], Some(2), None, true), (Etcd::UnhealthyVoter, vec![9]));
-        assert_eq!(classify(&[1, 2], None, None, false), (Etcd::UnhealthyVoter, vec![]));
-        assert_eq!(classify(&[1, 2], Some(99), None, true), (Etcd::UnhealthyVoter, vec![]));
-        assert_eq!(classify(&[1, 2], Some(99), Some("Preparing"), false), (Etcd::Joining, vec![2]));
+        assert_eq!(
+            classify(&[1, 2, 9], Some(2), None, true),
+            (Etcd::UnhealthyVoter, vec![9])
+        );
+        assert_eq!(
+            classify(&[1, 2], None, None, false),
+            (Etcd::UnhealthyVoter, vec![])
+        );
+        assert_eq!(
+            classify(&[1, 2], Some(99), None, true),
+            (Etcd::UnhealthyVoter, vec![])
+        );
+        assert_eq!(
+            classify(&[1, 2], Some(99), Some("Preparing"), false),
+            (Etcd::Joining, vec![2])
+        );
     }
 }

@@ -91,7 +91,8 @@ pub(crate) struct GroupFacts {
 impl Facts {
     /// Returns whether etcd or the Kubernetes API has stopped responding.
     pub(crate) fn sees_less_than(&self, previous: &Self) -> bool {
-        (previous.api_responds && !self.api_responds) || (previous.lost_members.is_some() && self.lost_members.is_none())
+        (previous.api_responds && !self.api_responds)
+            || (previous.lost_members.is_some() && self.lost_members.is_none())
     }
 
     pub(crate) fn machine(&self, id: &str) -> Option<&MachineFacts> {
@@ -101,7 +102,13 @@ impl Facts {
 
 impl MachineFacts {
     pub(crate) fn node(&self) -> NodeName {
-        NodeName { pool: self.pool.clone().map_or(PoolName::ControlPlane, PoolName::Workers), index: self.index }
+        NodeName {
+            pool: self
+                .pool
+                .clone()
+                .map_or(PoolName::ControlPlane, PoolName::Workers),
+            index: self.index,
+        }
     }
 
     /// Returns the machine config that it has reported, if the provider can parse it.
@@ -112,7 +119,13 @@ impl MachineFacts {
 
     /// Returns whether a tag ends with the ID of the current boot.
     pub(crate) fn was_tagged_in_this_boot(&self, key: &str) -> bool {
-        let boot_id = self.talos.as_ref().and_then(|talos| talos.boot_id.as_deref());
-        self.tags.get(key).zip(boot_id).is_some_and(|(value, boot_id)| value.ends_with(boot_id))
+        let boot_id = self
+            .talos
+            .as_ref()
+            .and_then(|talos| talos.boot_id.as_deref());
+        self.tags
+            .get(key)
+            .zip(boot_id)
+            .is_some_and(|(value, boot_id)| value.ends_with(boot_id))
     }
 }

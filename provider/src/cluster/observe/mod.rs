@@ -1,7 +1,8 @@
-//! What a cluster is now. `survey` reads the `facts`, and `compare` turns them into the planner's observation.
+//! What a cluster is now. `survey` reads the `facts`, and `compare` turns them into the planner's
+//! observation.
 //!
-//! Terraform plans again during the apply, and requires the same plan. So a plan never reads a cluster: it uses the facts of the
-//! refresh, which are in the private state.
+//! Terraform plans again during the apply, and requires the same plan. So a plan never reads a
+//! cluster: it uses the facts of the refresh, which are in the private state.
 
 pub(crate) mod compare;
 pub(crate) mod configs;

@@ -1,9 +1,12 @@
-//! Reads the facts of a cluster. A node that does not respond is a fact too, so nothing waits for it.
+//! Reads the facts of a cluster. A node that does not respond is a fact too, so nothing waits for
+//! it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, SystemTime};
 
-use clouds::{Cloud, Group, Groups, Machine, MachineRole, MachineStatus, RegionState, TargetHealth};
+use clouds::{
+    Cloud, Group, Groups, Machine, MachineRole, MachineStatus, RegionState, TargetHealth,
+};
 use talos::client::Clients;
 use talos::kubernetes::{KubernetesClient, Node};
 use tf_provider::Diagnostic;
@@ -14,7 +17,8 @@ use super::facts::{Facts, GroupFacts, KubernetesFacts, MachineFacts, TalosFacts}
 use super::journal::Records;
 use super::talos_node::read_talos;
 use crate::cluster::access::machines::{
-    BOOTSTRAP_TAG, CAS_TAG, DISK_TAG, DiskTag, GENERATION_TAG, INSTALLS_TAG, kubernetes_node, talos_address, talos_addresses,
+    BOOTSTRAP_TAG, CAS_TAG, DISK_TAG, DiskTag, GENERATION_TAG, INSTALLS_TAG, kubernetes_node,
+    talos_address, talos_addresses,
 };
 use crate::cluster::spec::machine_config::NODE_LABEL;
 use crate::cluster::spec::nodes::is_reserved;
@@ -46,7 +50,8 @@ pub(crate) struct Survey<'a> {
     pub(crate) zones: BTreeMap<String, String>,
 }
 
-/// Returns whether Kubernetes reports a node as not ready. Without a CNI, no node is ready, and none counts as down.
+/// Returns whether Kubernetes reports a node as not ready. Without a CNI, no node is ready, and
+/// none counts as down.
 pub(crate) fn is_down(node: &Node, nodes: &BTreeMap<String, Node>) -> bool {
     !node.ready && nodes.values().any(|node| node.ready)
 }
@@ -54,14 +59,29 @@ pub(crate) fn is_down(node: &Node, nodes: &BTreeMap<String, Node>) -> bool {
 impl Survey<'_> {
     /// Also returns a line for each node that does not respond.
     pub(crate) async fn read(self) -> (Facts, Vec<String>) {
-        let asked = self.machines.iter().filter(|machine| self.is_started(machine) && !self.booting.contains(&machine.id));
-        let asked: &BTreeMap<String, &Machine> = &asked.filter_map(|machine| Some((talos_address(machine)?, machine))).collect();
+        let asked = self
+            .machines
+            .iter()
+            .filter(|machine| self.is_started(machine) && !self.booting.contains(&machine.id));
+        let asked: &BTreeMap<String, &Machine> = &asked
+            .filter_map(|machine| Some((talos_address(machine)?, machine)))
+            .collect();
         let control_plane = talos_addresses(asked.values().copied(), MachineRole::ControlPlane);
         let (mut responses, reports, nodes) = tokio::join!(
             self.talos.each(asked.keys(), TIMEOUT, |client| async move {
-                Box::pin(read_talos(&client, asked.get(client.address()).copied().is_some_and(refers_to_boot))).await
+                Box::pin(read_talos(
+                    &client,
+                    asked
+                        .get(client.address())
+                        .copied()
+                        .is_some_and(refers_to_boot),
+                ))
+                .await
             }),
-            self.talos.each(&control_plane, TIMEOUT, |client| async move { Box::pin(EtcdReport::read(&client)).await }),
+            self.talos
+                .each(&control_plane, TIMEOUT, |client| async move {
+                    Box::pin(EtcdReport::read(&client)).await
+                }),
             async { timeout(TIMEOUT, self.kubernetes?.nodes()).await.ok()?.ok() },
         );
         let api_responds = nodes.is_some();
@@ -80,27 +100,58 @@ impl Survey<'_> {
             if machine.role == MachineRole::ControlPlane {
                 candidates.push(Candidate {
                     address: machine.private_ip,
-                    report: reports.get(&address).filter(|_| talos.is_some()).and_then(|report| report.as_ref().ok()),
-                    has_voted: self.records.get(&machine.id).is_some_and(|record| record.config.is_some()),
+                    report: reports
+                        .get(&address)
+                        .filter(|_| talos.is_some())
+                        .and_then(|report| report.as_ref().ok()),
+                    has_voted: self
+                        .records
+                        .get(&machine.id)
+                        .is_some_and(|record| record.config.is_some()),
                 });
             }
             machines.push(self.machine_facts(machine, talos, &nodes));
         }
         let membership = Membership::of(&candidates);
-        for (machine, (part, id)) in machines.iter_mut().filter(|machine| machine.pool.is_none()).zip(membership.parts) {
+        for (machine, (part, id)) in machines
+            .iter_mut()
+            .filter(|machine| machine.pool.is_none())
+            .zip(membership.parts)
+        {
             (machine.etcd, machine.member) = (Some(part), id);
         }
 
-        let registered: BTreeSet<&String> = machines.iter().filter_map(|it| Some(&it.kubernetes.as_ref()?.name)).collect();
-        let is_lost = |node: &Node| node.labels.contains_key(NODE_LABEL) && !node.ready && !registered.contains(&node.name);
-        let detaching = self.groups.groups.iter().filter(|group| group.detaching > 0).map(|group| &group.pool);
+        let registered: BTreeSet<&String> = machines
+            .iter()
+            .filter_map(|it| Some(&it.kubernetes.as_ref()?.name))
+            .collect();
+        let is_lost = |node: &Node| {
+            node.labels.contains_key(NODE_LABEL) && !node.ready && !registered.contains(&node.name)
+        };
+        let detaching = self
+            .groups
+            .groups
+            .iter()
+            .filter(|group| group.detaching > 0)
+            .map(|group| &group.pool);
         let facts = Facts {
             has_ready_nodes: nodes.values().any(|node| node.ready),
             has_lost_nodes: nodes.values().any(is_lost),
             machines,
             groups: self.groups.groups.iter().map(group_facts).collect(),
-            detached: self.groups.detached.iter().map(|machine| &machine.pool).chain(detaching).cloned().collect(),
-            zones: self.zones.into_iter().chain(self.machines.iter().map(|it| (it.name(), it.zone.clone()))).collect(),
+            detached: self
+                .groups
+                .detached
+                .iter()
+                .map(|machine| &machine.pool)
+                .chain(detaching)
+                .cloned()
+                .collect(),
+            zones: self
+                .zones
+                .into_iter()
+                .chain(self.machines.iter().map(|it| (it.name(), it.zone.clone())))
+                .collect(),
             lost_members: membership.lost,
             api_responds,
         };
@@ -108,17 +159,40 @@ impl Survey<'_> {
     }
 
     fn is_started(&self, machine: &Machine) -> bool {
-        let has_address = !self.awaits_public_addresses || machine.public_ip.is_some() || machine.talos_address.is_some();
+        let has_address = !self.awaits_public_addresses
+            || machine.public_ip.is_some()
+            || machine.talos_address.is_some();
         machine.status == MachineStatus::Running && has_address
     }
 
-    fn machine_facts(&self, machine: &Machine, talos: Option<TalosFacts>, nodes: &BTreeMap<String, Node>) -> MachineFacts {
+    fn machine_facts(
+        &self,
+        machine: &Machine,
+        talos: Option<TalosFacts>,
+        nodes: &BTreeMap<String, Node>,
+    ) -> MachineFacts {
         let node = kubernetes_node(machine, nodes);
-        let down_since = node.filter(|node| is_down(node, nodes)).and_then(|node| node.ready_changed_at);
-        let mut reports = self.impaired.get(&machine.id).copied().into_iter().chain(down_since);
+        let down_since = node
+            .filter(|node| is_down(node, nodes))
+            .and_then(|node| node.ready_changed_at);
+        let mut reports = self
+            .impaired
+            .get(&machine.id)
+            .copied()
+            .into_iter()
+            .chain(down_since);
         let is_started = self.is_started(machine);
         let mut tags = machine.tags.clone();
-        tags.retain(|key, _| [BOOTSTRAP_TAG, INSTALLS_TAG, DISK_TAG, GENERATION_TAG, CAS_TAG].contains(&key.as_str()));
+        tags.retain(|key, _| {
+            [
+                BOOTSTRAP_TAG,
+                INSTALLS_TAG,
+                DISK_TAG,
+                GENERATION_TAG,
+                CAS_TAG,
+            ]
+            .contains(&key.as_str())
+        });
         MachineFacts {
             id: machine.id.clone(),
             pool: (machine.role == MachineRole::Worker).then(|| machine.pool.clone()),
@@ -127,7 +201,12 @@ impl Survey<'_> {
             machine_type: machine.machine_type.clone(),
             tags,
             is_started,
-            is_unhealthy: is_started && reports.any(|since| since.elapsed().is_ok_and(|duration| duration >= UNHEALTHY_AFTER)),
+            is_unhealthy: is_started
+                && reports.any(|since| {
+                    since
+                        .elapsed()
+                        .is_ok_and(|duration| duration >= UNHEALTHY_AFTER)
+                }),
             is_target: self.targets.contains_key(&machine.id),
             talos,
             kubernetes: node.map(|node| KubernetesFacts {
@@ -135,7 +214,12 @@ impl Survey<'_> {
                 is_down: is_down(node, nodes),
                 is_drained: node.unschedulable && node.cordoned_by_drain,
                 lacks_provider_id: node.provider_id.is_none() && !node.uninitialized,
-                labels: node.labels.clone().into_iter().filter(|(key, _)| is_reserved(key)).collect(),
+                labels: node
+                    .labels
+                    .clone()
+                    .into_iter()
+                    .filter(|(key, _)| is_reserved(key))
+                    .collect(),
             }),
             etcd: None,
             member: None,
@@ -144,7 +228,8 @@ impl Survey<'_> {
 }
 
 fn refers_to_boot(machine: &Machine) -> bool {
-    machine.tags.contains_key(INSTALLS_TAG) || DiskTag::of(&machine.tags).is_some_and(|disk| !disk.grew_in.is_empty())
+    machine.tags.contains_key(INSTALLS_TAG)
+        || DiskTag::of(&machine.tags).is_some_and(|disk| !disk.grew_in.is_empty())
 }
 
 fn group_facts(group: &Group) -> GroupFacts {
@@ -154,7 +239,11 @@ fn group_facts(group: &Group) -> GroupFacts {
         pool_zones: group.pool_zones.clone(),
         size: group.desired,
         revision: group.revision.clone(),
-        machines: group.machines.iter().map(|machine| (machine.revision.clone(), machine.machine_type.clone())).collect(),
+        machines: group
+            .machines
+            .iter()
+            .map(|machine| (machine.revision.clone(), machine.machine_type.clone()))
+            .collect(),
     }
 }
 
@@ -163,7 +252,14 @@ pub(crate) async fn ingress_targets(
     cloud: &dyn Cloud,
     region: &RegionState,
 ) -> Result<BTreeMap<String, TargetHealth>, Diagnostic> {
-    let Some(ingress) = &region.ingress else { return Ok(BTreeMap::new()) };
+    let Some(ingress) = &region.ingress else {
+        return Ok(BTreeMap::new());
+    };
     let targets = cloud.targets(&ingress.target_group_ids).await;
-    targets.map_err(|error| diagnostics::read_error("Cannot read the targets of the ingress load balancer", &error))
+    targets.map_err(|error| {
+        diagnostics::read_error(
+            "Cannot read the targets of the ingress load balancer",
+            &error,
+        )
+    })
 }

@@ -1,4 +1,5 @@
-//! The conditions of the data source `inferadb_cluster`: whether a cluster is healthy at the moment.
+//! The conditions of the data source `inferadb_cluster`: whether a cluster is healthy at the
+//! moment.
 //!
 //! Nothing here fails. What cannot be found out is `Unknown`.
 
@@ -17,7 +18,9 @@ use tokio::time::{Instant, timeout};
 use crate::cluster::access::credentials;
 use crate::cluster::access::credentials::RUN_LIFETIME;
 use crate::cluster::access::existing::ExistingCluster;
-use crate::cluster::access::machines::{kubernetes_node, launched_node, talos_address, talos_addresses};
+use crate::cluster::access::machines::{
+    kubernetes_node, launched_node, talos_address, talos_addresses,
+};
 use crate::cluster::spec::endpoints::endpoint;
 
 /// Timeout for requests to nodes.
@@ -37,11 +40,17 @@ pub(super) struct Condition {
 
 impl Condition {
     fn new(is_true: bool, message: String) -> Self {
-        Self { status: if is_true { "True" } else { "False" }.into(), message: message.into() }
+        Self {
+            status: if is_true { "True" } else { "False" }.into(),
+            message: message.into(),
+        }
     }
 
     fn unknown(message: impl Into<String>) -> Self {
-        Self { status: "Unknown".into(), message: message.into().into() }
+        Self {
+            status: "Unknown".into(),
+            message: message.into().into(),
+        }
     }
 }
 
@@ -58,19 +67,41 @@ pub(super) struct Health {
 impl Health {
     /// Returns the health of a cluster whose secrets cannot be read.
     pub(super) fn unknown(errors: &Diagnostics) -> Self {
-        let message = errors.iter().map(|error| format!("{}: {}", error.summary(), error.detail_text())).collect::<Vec<_>>();
-        let names = ["NodesReady", "EtcdHealthy", "ApiReachable", "CertificatesValid", "VersionsMatch"];
-        let conditions = names.map(|name| (name.to_owned(), Condition::unknown(message.join("\n")).into()));
-        Self { conditions: conditions.into(), ..Self::default() }
+        let message = errors
+            .iter()
+            .map(|error| format!("{}: {}", error.summary(), error.detail_text()))
+            .collect::<Vec<_>>();
+        let names = [
+            "NodesReady",
+            "EtcdHealthy",
+            "ApiReachable",
+            "CertificatesValid",
+            "VersionsMatch",
+        ];
+        let conditions = names.map(|name| {
+            (
+                name.to_owned(),
+                Condition::unknown(message.join("\n")).into(),
+            )
+        });
+        Self {
+            conditions: conditions.into(),
+            ..Self::default()
+        }
     }
 
     /// Asks the nodes and the Kubernetes API.
-    pub(super) async fn check(cluster: &ExistingCluster, secrets: &SecretsBundle) -> Result<Self, Diagnostics> {
+    pub(super) async fn check(
+        cluster: &ExistingCluster,
+        secrets: &SecretsBundle,
+    ) -> Result<Self, Diagnostics> {
         let invalid = |error: &dyn std::fmt::Display| credentials::invalid(&error.to_string());
-        let identity = Identity::kubernetes_admin(secrets, RUN_LIFETIME).map_err(|error| invalid(&error))?;
+        let identity =
+            Identity::kubernetes_admin(secrets, RUN_LIFETIME).map_err(|error| invalid(&error))?;
         let url = api_url(cluster);
         let operation = Operation {
-            talos: Clients::new(&credentials::talos_identity(secrets)?).map_err(|error| invalid(&error))?,
+            talos: Clients::new(&credentials::talos_identity(secrets)?)
+                .map_err(|error| invalid(&error))?,
             kubernetes: KubernetesClient::new(&url, &identity).map_err(|error| invalid(&error))?,
             deadline: Instant::now() + NODE_TIMEOUT,
             drain_timeout: Duration::ZERO,
@@ -87,8 +118,15 @@ impl Health {
             },
             kubernetes.nodes(),
             operation.etcd_health(&control_plane),
-            operation.talos.each(addresses, NODE_TIMEOUT, |node| async move { node.version().await }),
-            timeout(NODE_TIMEOUT, identity.server_certificate_expiry(url.trim_start_matches("https://"))),
+            operation
+                .talos
+                .each(addresses, NODE_TIMEOUT, |node| async move {
+                    node.version().await
+                }),
+            timeout(
+                NODE_TIMEOUT,
+                identity.server_certificate_expiry(url.trim_start_matches("https://"))
+            ),
         );
         let talos_versions: BTreeMap<String, String> = cluster
             .machines
@@ -99,53 +137,109 @@ impl Health {
             })
             .collect();
         let mut expiries = secrets.ca_expiries();
-        expiries.extend(certificate.ok().and_then(Result::ok).flatten().map(|expiry| ("the Kubernetes API server", expiry)));
-        let count = cluster.machines.iter().filter(|machine| machine.role == MachineRole::ControlPlane).count();
+        expiries.extend(
+            certificate
+                .ok()
+                .and_then(Result::ok)
+                .flatten()
+                .map(|expiry| ("the Kubernetes API server", expiry)),
+        );
+        let count = cluster
+            .machines
+            .iter()
+            .filter(|machine| machine.role == MachineRole::ControlPlane)
+            .count();
         let ready = match &groups {
-            Ok(groups) => nodes_ready(&cluster.machines, &groups.groups, nodes.as_ref().map_err(ToString::to_string)),
-            Err(error) => Condition::unknown(format!("The cloud does not return the spot and autoscaling pools: {error}.")),
+            Ok(groups) => nodes_ready(
+                &cluster.machines,
+                &groups.groups,
+                nodes.as_ref().map_err(ToString::to_string),
+            ),
+            Err(error) => Condition::unknown(format!(
+                "The cloud does not return the spot and autoscaling pools: {error}."
+            )),
         };
         let groups = groups.unwrap_or_default().groups;
         let conditions = [
             ("NodesReady", ready),
             ("EtcdHealthy", etcd_healthy(count, etcd)),
-            ("ApiReachable", api_reachable(&cluster.state.api_address, api.as_ref().map_err(ToString::to_string))),
-            ("CertificatesValid", certificates_valid(&expiries, OffsetDateTime::now_utc())),
-            ("VersionsMatch", versions_match(&cluster.machines, &groups, &talos_versions, nodes.as_ref().ok())),
+            (
+                "ApiReachable",
+                api_reachable(
+                    &cluster.state.api_address,
+                    api.as_ref().map_err(ToString::to_string),
+                ),
+            ),
+            (
+                "CertificatesValid",
+                certificates_valid(&expiries, OffsetDateTime::now_utc()),
+            ),
+            (
+                "VersionsMatch",
+                versions_match(
+                    &cluster.machines,
+                    &groups,
+                    &talos_versions,
+                    nodes.as_ref().ok(),
+                ),
+            ),
         ];
         Ok(Self {
-            conditions: conditions.into_iter().map(|(name, condition)| (name.to_owned(), condition.into())).collect(),
+            conditions: conditions
+                .into_iter()
+                .map(|(name, condition)| (name.to_owned(), condition.into()))
+                .collect(),
             talos_versions,
-            kubernetes_version: api.ok().map(|version| version.trim_start_matches('v').to_owned()),
+            kubernetes_version: api
+                .ok()
+                .map(|version| version.trim_start_matches('v').to_owned()),
         })
     }
 }
 
 /// Checks a cluster, for the command `health`.
-pub(crate) async fn conditions_as_json(cluster: &ExistingCluster) -> Result<serde_json::Value, Diagnostics> {
+pub(crate) async fn conditions_as_json(
+    cluster: &ExistingCluster,
+) -> Result<serde_json::Value, Diagnostics> {
     let health = Box::pin(Health::check(cluster, &Box::pin(cluster.secrets()).await?)).await?;
     let conditions = health.conditions.iter().filter_map(|(name, condition)| {
         let Condition { status, message } = condition.known()?;
-        Some((name, serde_json::json!({ "status": status.as_str(), "message": message.as_str() })))
+        Some((
+            name,
+            serde_json::json!({ "status": status.as_str(), "message": message.as_str() }),
+        ))
     });
     Ok(conditions.collect())
 }
 
-/// Returns the URL of the Kubernetes API. Without a load balancer, it is that of a control-plane node.
+/// Returns the URL of the Kubernetes API. Without a load balancer, it is that of a control-plane
+/// node.
 fn api_url(cluster: &ExistingCluster) -> String {
     if !cluster.state.api_address.is_empty() {
         return endpoint(&cluster.state.api_address);
     }
-    let node = cluster.machines.iter().find(|machine| machine.role == MachineRole::ControlPlane);
+    let node = cluster
+        .machines
+        .iter()
+        .find(|machine| machine.role == MachineRole::ControlPlane);
     let ip = node.and_then(|machine| machine.public_ip.or(machine.private_ip));
     endpoint(&ip.map(|ip| ip.to_string()).unwrap_or_default())
 }
 
-/// The nodes of groups come and go, so only a group with fewer ready nodes than its minimum is a problem.
-fn nodes_ready(machines: &[Machine], groups: &[Group], nodes: Result<&BTreeMap<String, Node>, String>) -> Condition {
+/// The nodes of groups come and go, so only a group with fewer ready nodes than its minimum is a
+/// problem.
+fn nodes_ready(
+    machines: &[Machine],
+    groups: &[Group],
+    nodes: Result<&BTreeMap<String, Node>, String>,
+) -> Condition {
     let nodes = match nodes {
         Ok(nodes) => nodes,
-        Err(error) => return Condition::unknown(format!("The Kubernetes API does not return the nodes: {error}.")),
+        Err(error) => {
+            return Condition::unknown(format!(
+                "The Kubernetes API does not return the nodes: {error}."
+            ));
+        }
     };
     let mut problems: Vec<String> = machines
         .iter()
@@ -162,13 +256,17 @@ fn nodes_ready(machines: &[Machine], groups: &[Group], nodes: Result<&BTreeMap<S
     let mut ready = machines.len() - problems.len();
     let mut total = machines.len();
     for group in groups {
-        let is_ready = |machine: &&GroupMachine| launched_node(machine, nodes).is_some_and(|node| node.ready);
+        let is_ready =
+            |machine: &&GroupMachine| launched_node(machine, nodes).is_some_and(|node| node.ready);
         let count = group.machines.iter().filter(is_ready).count();
         let min = group.size.min as usize;
         ready += count;
         total += group.machines.len().max(min);
         if count < min {
-            problems.push(format!("pool `{}` has {count} of {min} in `{}`", group.pool, group.zone));
+            problems.push(format!(
+                "pool `{}` has {count} of {min} in `{}`",
+                group.pool, group.zone
+            ));
         }
     }
     let count = format!("{ready} of {total} nodes are ready");
@@ -184,20 +282,23 @@ fn etcd_healthy(control_plane: usize, health: Result<EtcdHealth, String>) -> Con
         Ok(EtcdHealth { members, healthy }) if members > control_plane => Condition::new(
             false,
             format!(
-                "etcd has {members} members, {healthy} of them healthy, but the cluster has {control_plane} control-plane nodes."
+                "etcd has {members} members, {healthy} of them healthy, but the cluster has \
+                 {control_plane} control-plane nodes."
             ),
         ),
-        Ok(EtcdHealth { healthy, .. }) => {
-            Condition::new(healthy == control_plane, format!("{healthy} of {control_plane} members are healthy."))
-        }
+        Ok(EtcdHealth { healthy, .. }) => Condition::new(
+            healthy == control_plane,
+            format!("{healthy} of {control_plane} members are healthy."),
+        ),
     }
 }
 
 fn api_reachable(address: &str, version: Result<&String, String>) -> Condition {
     match version {
-        _ if address.is_empty() => {
-            Condition::new(false, "The API load balancer is missing. Apply the cluster to create it.".to_owned())
-        }
+        _ if address.is_empty() => Condition::new(
+            false,
+            "The API load balancer is missing. Apply the cluster to create it.".to_owned(),
+        ),
         Ok(version) => Condition::new(true, format!("The API server runs Kubernetes {version}.")),
         Err(error) => Condition::new(false, format!("{error}.")),
     }
@@ -209,11 +310,20 @@ fn certificates_valid(expiries: &[(&str, OffsetDateTime)], now: OffsetDateTime) 
     };
     let date = expiry.date();
     let (is_valid, message) = if *expiry < now {
-        (false, format!("The certificate of {name} expired on {date}."))
+        (
+            false,
+            format!("The certificate of {name} expired on {date}."),
+        )
     } else if *expiry <= now + EXPIRES_SOON {
-        (false, format!("The certificate of {name} expires soon, on {date}."))
+        (
+            false,
+            format!("The certificate of {name} expires soon, on {date}."),
+        )
     } else {
-        (true, format!("The certificate of {name} expires first, on {date}."))
+        (
+            true,
+            format!("The certificate of {name} expires first, on {date}."),
+        )
     };
     Condition::new(is_valid, message)
 }
@@ -227,7 +337,9 @@ fn versions_match(
     let mut versions: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
     let mut silent = Vec::new();
     for machine in machines {
-        let kubelet = nodes.and_then(|nodes| kubernetes_node(machine, nodes)).map(|node| node.kubelet_version.as_str());
+        let kubelet = nodes
+            .and_then(|nodes| kubernetes_node(machine, nodes))
+            .map(|node| node.kubelet_version.as_str());
         match (talos.get(&machine.id), kubelet) {
             (Some(version), Some(kubelet)) => {
                 versions.entry("Talos").or_default().insert(version);
@@ -236,17 +348,32 @@ fn versions_match(
             _ => silent.push(format!("`{}`", machine.name())),
         }
     }
-    for node in groups.iter().flat_map(|group| &group.machines).filter_map(|machine| launched_node(machine, nodes?)) {
-        versions.entry("Kubernetes").or_default().insert(&node.kubelet_version);
+    for node in groups
+        .iter()
+        .flat_map(|group| &group.machines)
+        .filter_map(|machine| launched_node(machine, nodes?))
+    {
+        versions
+            .entry("Kubernetes")
+            .or_default()
+            .insert(&node.kubelet_version);
     }
-    let list = |versions: &BTreeSet<&str>| versions.iter().copied().collect::<Vec<_>>().join(" and ");
-    let text: Vec<String> = versions.iter().rev().map(|(name, versions)| format!("{name} {}", list(versions))).collect();
+    let list =
+        |versions: &BTreeSet<&str>| versions.iter().copied().collect::<Vec<_>>().join(" and ");
+    let text: Vec<String> = versions
+        .iter()
+        .rev()
+        .map(|(name, versions)| format!("{name} {}", list(versions)))
+        .collect();
     let text = text.join(", ");
     if versions.values().any(|versions| versions.len() > 1) {
         return Condition::new(false, format!("The nodes run different versions: {text}."));
     }
     if !silent.is_empty() || machines.is_empty() {
-        return Condition::unknown(format!("The versions of these nodes are unknown: {}.", silent.join(", ")));
+        return Condition::unknown(format!(
+            "The versions of these nodes are unknown: {}.",
+            silent.join(", ")
+        ));
     }
     Condition::new(true, format!("All nodes run {text}."))
 }
@@ -256,7 +383,11 @@ mod tests {
     use super::*;
 
     fn text(condition: &Condition) -> String {
-        format!("{}: {}", condition.status.as_str().unwrap(), condition.message.as_str().unwrap())
+        format!(
+            "{}: {}",
+            condition.status.as_str().unwrap(),
+            condition.message.as_str().unwrap()
+        )
     }
 
     #[test]
@@ -266,20 +397,37 @@ mod tests {
         assert_eq!(etcd(3, 2), "False: 2 of 3 members are healthy.");
         insta::assert_snapshot!(etcd(4, 3), @"False: etcd has 4 members, 3 of them healthy, but the cluster has 3 control-plane nodes.");
         let silent = etcd_healthy(1, Err("no node responds".to_owned()));
-        assert_eq!(text(&silent), "False: etcd does not respond: no node responds.");
+        assert_eq!(
+            text(&silent),
+            "False: etcd does not respond: no node responds."
+        );
     }
 
     #[test]
     fn reports_certificates_a_month_before_they_expire() {
         let now = OffsetDateTime::from_unix_timestamp(1_800_000_000).unwrap();
         let check = |days| {
-            let expiries =
-                [("the etcd CA", now + time::Duration::days(3650)), ("the Talos CA", now + time::Duration::days(days))];
+            let expiries = [
+                ("the etcd CA", now + time::Duration::days(3650)),
+                ("the Talos CA", now + time::Duration::days(days)),
+            ];
             text(&certificates_valid(&expiries, now))
         };
-        assert_eq!(check(31), "True: The certificate of the Talos CA expires first, on 2027-02-15.");
-        assert_eq!(check(29), "False: The certificate of the Talos CA expires soon, on 2027-02-13.");
-        assert_eq!(check(-1), "False: The certificate of the Talos CA expired on 2027-01-14.");
-        assert_eq!(text(&certificates_valid(&[], now)), "Unknown: The certificates cannot be read.");
+        assert_eq!(
+            check(31),
+            "True: The certificate of the Talos CA expires first, on 2027-02-15."
+        );
+        assert_eq!(
+            check(29),
+            "False: The certificate of the Talos CA expires soon, on 2027-02-13."
+        );
+        assert_eq!(
+            check(-1),
+            "False: The certificate of the Talos CA expired on 2027-01-14."
+        );
+        assert_eq!(
+            text(&certificates_valid(&[], now)),
+            "Unknown: The certificates cannot be read."
+        );
     }
 }

@@ -24,20 +24,30 @@ use crate::cluster::state::recorder::{Apply, StateRecorder};
 use crate::ownership::{self, Decision};
 use crate::{cidr, deletion_protection, diagnostics};
 
-pub(super) async fn create(cx: &dyn Apply, plan: ClusterModel) -> Result<(ClusterModel, ClusterPrivate), Diagnostics> {
-    let region_context = RegionContext::open(cx.provider(), parse_region_id(&plan.region_id)?).await?;
+pub(super) async fn create(
+    cx: &dyn Apply,
+    plan: ClusterModel,
+) -> Result<(ClusterModel, ClusterPrivate), Diagnostics> {
+    let region_context =
+        RegionContext::open(cx.provider(), parse_region_id(&plan.region_id)?).await?;
     check_network_overlap(&region_context, &plan)?;
 
     let restore = Restore::open(cx.provider(), &plan).await?;
-    let mut plan = ClusterModel { config_contract: restore::config_contract(restore.as_ref(), &plan), ..plan };
+    let mut plan = ClusterModel {
+        config_contract: restore::config_contract(restore.as_ref(), &plan),
+        ..plan
+    };
     let planned = Spec::require(&plan)?;
     let name = planned.id.name.clone();
     let cloud = region_context.cloud.as_ref();
     check_kubernetes(cloud, planned.kubernetes_version()).await?;
     let summary = format!("Cannot create cluster `{name}`");
-    let failed = |error: clouds::Error| Diagnostics::from(diagnostics::apply_error(&summary, &error));
+    let failed =
+        |error: clouds::Error| Diagnostics::from(diagnostics::apply_error(&summary, &error));
 
-    let anchors = ownership::clusters(cloud, &region_context.anchor).await.map_err(failed)?;
+    let anchors = ownership::clusters(cloud, &region_context.anchor)
+        .await
+        .map_err(failed)?;
     let ownership_id = OwnershipId::random();
     let anchor = match ownership::decide(&anchors, &region_context.scope(), &name) {
         Decision::Finished(anchor) => {
@@ -47,13 +57,23 @@ pub(super) async fn create(cx: &dyn Apply, plan: ClusterModel) -> Result<(Cluste
         Decision::New => None,
         Decision::Adopt { anchor, duplicates } => {
             ownership::adopt(cloud, anchor, &duplicates, &ownership_id).await?;
-            Some(AnchorResource { ownership_id: Some(ownership_id.clone()), ..anchor.clone() })
+            Some(AnchorResource {
+                ownership_id: Some(ownership_id.clone()),
+                ..anchor.clone()
+            })
         }
     };
 
-    let recorder = StateRecorder::new(cx, initial_state(&region_context, &ownership_id, &plan), ClusterPrivate::default());
+    let recorder = StateRecorder::new(
+        cx,
+        initial_state(&region_context, &ownership_id, &plan),
+        ClusterPrivate::default(),
+    );
     if let Some(anchor) = &anchor {
-        recorder.set_cluster(&ClusterState { anchor_id: anchor.id.clone(), ..ClusterState::default() });
+        recorder.set_cluster(&ClusterState {
+            anchor_id: anchor.id.clone(),
+            ..ClusterState::default()
+        });
         if restore.is_none() {
             abandoned_restore::discard(cloud, anchor).await?;
         }
@@ -68,7 +88,9 @@ pub(super) async fn create(cx: &dyn Apply, plan: ClusterModel) -> Result<(Cluste
     let apply = clouds::ApplyContext::new(&ownership_id, anchor.as_ref()).observed_by(&observer);
     let apply_cluster = async { cloud.apply_cluster(&spec, &apply).await.map_err(failed) };
     let get_secrets = async {
-        let stored = Keyring::read_back(cloud, &existing).await?.map(|keyring| keyring.bundle);
+        let stored = Keyring::read_back(cloud, &existing)
+            .await?
+            .map(|keyring| keyring.bundle);
         match restore::choose_secrets(stored, restore.as_ref(), &existing)? {
             Some(bundle) => Ok(bundle),
             None => secrets::generate().await,
@@ -78,10 +100,13 @@ pub(super) async fn create(cx: &dyn Apply, plan: ClusterModel) -> Result<(Cluste
     let keyring = Keyring::new(bundle.clone(), planned.ca_generation);
     recorder.set_keyring(&keyring);
     if restore.is_some() {
-        abandoned_restore::mark(cloud, &ownership_id, &cluster.anchor_id).await.map_err(failed)?;
+        abandoned_restore::mark(cloud, &ownership_id, &cluster.anchor_id)
+            .await
+            .map_err(failed)?;
     }
 
-    // Before the nodes, because their configs have the URL. If the account does not allow it, no node is paid for.
+    // Before the nodes, because their configs have the URL. If the account does not allow it, no
+    // node is paid for.
     token_issuer::apply(&region_context, &cluster, &mut plan, &bundle).await?;
     recorder.update(|model, _| token_issuer::copy_attributes(&plan, model));
 
@@ -93,7 +118,10 @@ pub(super) async fn create(cx: &dyn Apply, plan: ClusterModel) -> Result<(Cluste
     let run = Run {
         provider: cx.provider(),
         spec: &spec,
-        mode: Mode::Create { restore: restore.as_ref(), is_resumed: anchor.is_some() },
+        mode: Mode::Create {
+            restore: restore.as_ref(),
+            is_resumed: anchor.is_some(),
+        },
         region_context: &region_context,
         cluster: &cluster,
         recorder: &recorder,
@@ -107,61 +135,124 @@ pub(super) async fn create(cx: &dyn Apply, plan: ClusterModel) -> Result<(Cluste
         store_secrets(cx.provider(), &spec, &bundle).await?;
     }
 
-    let anchor = ownership::owned_cluster(cloud, &ownership_id.0, Some(&cluster.anchor_id)).await.map_err(failed)?;
+    let anchor = ownership::owned_cluster(cloud, &ownership_id.0, Some(&cluster.anchor_id))
+        .await
+        .map_err(failed)?;
     let anchor = &anchor.ok_or_else(|| modified_by_another_run(&name))?;
-    let state =
-        final_state(ClusterModel { nodes: recorder.nodes_as_planned(&spec, &plan), ..recorder.current().0 }, keyring, facts)?;
-    deletion_protection::apply(cloud, anchor, &plan.deletion_protection).await.map_err(failed)?;
-    // Last, because the next apply can resume an unfinished cluster. A finished one that no state contains needs an import.
-    cloud.tag_anchor(anchor, &AnchorTag::Finished).await.map_err(failed)?;
+    let state = final_state(
+        ClusterModel {
+            nodes: recorder.nodes_as_planned(&spec, &plan),
+            ..recorder.current().0
+        },
+        keyring,
+        facts,
+    )?;
+    deletion_protection::apply(cloud, anchor, &plan.deletion_protection)
+        .await
+        .map_err(failed)?;
+    // Last, because the next apply can resume an unfinished cluster. A finished one that no state
+    // contains needs an import.
+    cloud
+        .tag_anchor(anchor, &AnchorTag::Finished)
+        .await
+        .map_err(failed)?;
     Ok(state)
 }
 
 /// Returns the state before the first node exists.
-fn initial_state(region_context: &RegionContext, ownership_id: &OwnershipId, plan: &ClusterModel) -> ClusterModel {
+fn initial_state(
+    region_context: &RegionContext,
+    ownership_id: &OwnershipId,
+    plan: &ClusterModel,
+) -> ClusterModel {
     ClusterModel {
         status: ownership::UNFINISHED.into(),
         ownership_id: ownership_id.0.as_str().into(),
-        id: region_context.cluster_id(plan.name.as_str().unwrap_or_default()).to_string().into(),
+        id: region_context
+            .cluster_id(plan.name.as_str().unwrap_or_default())
+            .to_string()
+            .into(),
         environment: region_context.region_id.environment.as_str().into(),
         account_id: region_context.account_id.as_str().into(),
-        provider_type: region_context.region_id.cloud_region.provider_type.as_str().into(),
-        provider_region: region_context.region_id.cloud_region.provider_region.as_str().into(),
+        provider_type: region_context
+            .region_id
+            .cloud_region
+            .provider_type
+            .as_str()
+            .into(),
+        provider_region: region_context
+            .region_id
+            .cloud_region
+            .provider_region
+            .as_str()
+            .into(),
         drift: Value::Known(Vec::new()),
         nodes: BTreeMap::new().into(),
         ..plan.clone()
     }
 }
 
-/// Refuses CIDR blocks that overlap the region's network. The plan cannot check this if the network did not exist yet.
-fn check_network_overlap(region_context: &RegionContext, plan: &ClusterModel) -> Result<(), Diagnostics> {
-    let Some(network) = region_context.region.cidr.map(|cidr| cidr.to_string()) else { return Ok(()) };
-    for (attribute, cidr_block) in [("pod_cidr", &plan.pod_cidr), ("service_cidr", &plan.service_cidr)] {
-        let Some(cidr_block) = cidr_block.as_str() else { continue };
-        cidr::check_disjoint(&[(&format!("`{attribute}`"), cidr_block), ("the region's network", &network)]).map_err(
-            |problem| {
-                Diagnostic::error("CIDR blocks overlap")
-                    .detail(format!("{problem} Nothing was created."))
-                    .at(Path::root().attribute(attribute))
-            },
-        )?;
+/// Refuses CIDR blocks that overlap the region's network. The plan cannot check this if the network
+/// did not exist yet.
+fn check_network_overlap(
+    region_context: &RegionContext,
+    plan: &ClusterModel,
+) -> Result<(), Diagnostics> {
+    let Some(network) = region_context.region.cidr.map(|cidr| cidr.to_string()) else {
+        return Ok(());
+    };
+    for (attribute, cidr_block) in [
+        ("pod_cidr", &plan.pod_cidr),
+        ("service_cidr", &plan.service_cidr),
+    ] {
+        let Some(cidr_block) = cidr_block.as_str() else {
+            continue;
+        };
+        cidr::check_disjoint(&[
+            (&format!("`{attribute}`"), cidr_block),
+            ("the region's network", &network),
+        ])
+        .map_err(|problem| {
+            Diagnostic::error("CIDR blocks overlap")
+                .detail(format!("{problem} Nothing was created."))
+                .at(Path::root().attribute(attribute))
+        })?;
     }
     Ok(())
 }
 
-/// Records the machines of an interrupted creation, and notes those with other secrets, another image or other settings.
-async fn adopt_machines(run: &Run<'_>, keyring: &Keyring, machines: &[Machine]) -> Result<(), Diagnostics> {
+/// Records the machines of an interrupted creation, and notes those with other secrets, another
+/// image or other settings.
+async fn adopt_machines(
+    run: &Run<'_>,
+    keyring: &Keyring,
+    machines: &[Machine],
+) -> Result<(), Diagnostics> {
     let spec = run.spec;
-    let types =
-        machines.iter().filter_map(|machine| Some(spec.machine_type(spec.nodes.get(&machine.name())?).to_owned())).collect();
+    let types = machines
+        .iter()
+        .filter_map(|machine| {
+            Some(
+                spec.machine_type(spec.nodes.get(&machine.name())?)
+                    .to_owned(),
+            )
+        })
+        .collect();
     let images = run.images(types).await?;
     let fingerprint = spec.configs(&keyring.bundle).bundle_fingerprint();
     for machine in machines {
-        run.recorder.set_machine(spec, machine, spec.talos_version(), spec.schematic.custom());
+        run.recorder
+            .set_machine(spec, machine, spec.talos_version(), spec.schematic.custom());
         run.journal().set_booting(machine);
-        let settings = spec.nodes.get(&machine.name()).map(|node| spec.creation_settings(node));
+        let settings = spec
+            .nodes
+            .get(&machine.name())
+            .map(|node| spec.creation_settings(node));
         if machine.bundle_fingerprint != fingerprint
-            || machine.tags.get(CREATED_WITH_TAG).is_some_and(|tag| Some(tag) != settings.as_ref())
+            || machine
+                .tags
+                .get(CREATED_WITH_TAG)
+                .is_some_and(|tag| Some(tag) != settings.as_ref())
             || generation_in(&machine.tags, CAS_TAG) != keyring.generation
             || images.get(&machine.machine_type) != Some(&machine.image_id)
         {

@@ -16,15 +16,17 @@ use crate::provider_data::ProviderData;
 use crate::values::{list_value, non_empty};
 use crate::{diagnostics, ownership, tags};
 
-/// An existing cluster and its health. Use it to refer to a cluster that another configuration manages, or in a `check` block.
+/// An existing cluster and its health. Use it to refer to a cluster that another configuration
+/// manages, or in a `check` block.
 #[derive(Model, Clone, PartialEq)]
 pub(crate) struct ClusterData {
     /// ID of the cluster: `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION_NAME/NAME`, such as
     /// `production/aws/us-east-1/nyc1/prod-nyc1`.
     #[attr(required, validate = ids::check_member)]
     id: Value<String>,
-    /// Health of the cluster by condition: `NodesReady`, `EtcdHealthy`, `ApiReachable`, `CertificatesValid` and `VersionsMatch`.
-    /// Each has a `status`, which is `True`, `False` or `Unknown`, and a `message`.
+    /// Health of the cluster by condition: `NodesReady`, `EtcdHealthy`, `ApiReachable`,
+    /// `CertificatesValid` and `VersionsMatch`. Each has a `status`, which is `True`, `False` or
+    /// `Unknown`, and a `message`.
     #[attr(computed)]
     conditions: Value<BTreeMap<String, Value<Condition>>>,
     /// Name of the cluster.
@@ -72,7 +74,8 @@ pub(crate) struct ClusterData {
     /// Address of the Talos API, with the port if it is not 50000.
     #[attr(computed)]
     talos_endpoint: Value<String>,
-    /// Certificate of the Kubernetes CA, in PEM format. Null if the cluster's secrets cannot be read.
+    /// Certificate of the Kubernetes CA, in PEM format. Null if the cluster's secrets cannot be
+    /// read.
     #[attr(computed)]
     cluster_ca_certificate: Value<String>,
     /// CIDR blocks allowed to reach the Kubernetes API.
@@ -81,18 +84,20 @@ pub(crate) struct ClusterData {
     /// CIDR blocks allowed to reach the Talos API.
     #[attr(computed)]
     talos_api_allowed_cidrs: Value<Vec<Value<String>>>,
-    /// ID of the cloud object that identifies the cluster and has its ownership ID. On AWS, it is the nodes' security group.
+    /// ID of the cloud object that identifies the cluster and has its ownership ID. On AWS, it is
+    /// the nodes' security group.
     #[attr(computed)]
     anchor_id: Value<String>,
-    /// Cluster ID for the cloud controller manager and add-ons, as in the tag `kubernetes.io/cluster/ID`. Null without
-    /// `cloud_integration`.
+    /// Cluster ID for the cloud controller manager and add-ons, as in the tag
+    /// `kubernetes.io/cluster/ID`. Null without `cloud_integration`.
     #[attr(computed)]
     cloud_cluster_id: Value<String>,
     /// URL of the issuer of service-account tokens. Null if pods cannot assume IAM roles.
     #[attr(computed)]
     oidc_issuer_url: Value<String>,
-    /// ID of the identity provider through which the cloud trusts the cluster's pods: the ARN of an IAM OIDC provider on AWS, or
-    /// the name of a workload identity pool provider on Google Cloud. Null on other clouds, and without `cloud_integration`.
+    /// ID of the identity provider through which the cloud trusts the cluster's pods: the ARN of an
+    /// IAM OIDC provider on AWS, or the name of a workload identity pool provider on Google Cloud.
+    /// Null on other clouds, and without `cloud_integration`.
     #[attr(computed)]
     oidc_provider_id: Value<String>,
     /// Nodes by name, such as `control-plane-0` or `general-0`.
@@ -124,18 +129,28 @@ impl DataSource for ClusterDataSource {
     type ProviderData = ProviderData;
     type Model = ClusterData;
 
-    async fn read(&self, cx: &ReadContext<ProviderData>, config: ClusterData) -> Result<ClusterData, Diagnostics> {
+    async fn read(
+        &self,
+        cx: &ReadContext<ProviderData>,
+        config: ClusterData,
+    ) -> Result<ClusterData, Diagnostics> {
         let id = MemberId::parse(config.id.as_str().unwrap_or_default());
         let id = id.map_err(|error| Diagnostic::error("Invalid ID").detail(error.to_string()))?;
         let mut cluster = ExistingCluster::read(&cx.provider_data, id, "`id`").await?;
         let secrets = Box::pin(cluster.secrets()).await;
-        let drift = token_issuer::drift(&*cluster.cloud, &cluster.anchor, secrets.as_ref().ok()).await;
-        let failed = |error| diagnostics::read_error(&format!("Cannot read cluster `{}`", cluster.id), &error);
+        let drift =
+            token_issuer::drift(&*cluster.cloud, &cluster.anchor, secrets.as_ref().ok()).await;
+        let failed = |error| {
+            diagnostics::read_error(&format!("Cannot read cluster `{}`", cluster.id), &error)
+        };
         cluster.state.drift.extend(drift.map_err(failed)?);
         let (health, ca) = match secrets {
             Ok(secrets) => {
                 let health = Box::pin(Health::check(&cluster, &secrets)).await;
-                (health.unwrap_or_else(|errors| Health::unknown(&errors)), Some(secrets.kubernetes_ca().to_owned()))
+                (
+                    health.unwrap_or_else(|errors| Health::unknown(&errors)),
+                    Some(secrets.kubernetes_ca().to_owned()),
+                )
             }
             Err(errors) => (Health::unknown(&errors), None),
         };
@@ -143,12 +158,23 @@ impl DataSource for ClusterDataSource {
     }
 }
 
-fn describe(id: Value<String>, cluster: &ExistingCluster, health: Health, ca: Option<String>) -> ClusterData {
+fn describe(
+    id: Value<String>,
+    cluster: &ExistingCluster,
+    health: Health,
+    ca: Option<String>,
+) -> ClusterData {
     let state = &cluster.state;
     let region = &cluster.id.region;
     let url = (!state.api_address.is_empty()).then(|| endpoint(&state.api_address));
-    let talos_endpoint = state.talos_api_address.clone().or_else(|| url.as_deref().map(|url| host(url).to_owned()));
-    let control_plane = cluster.machines.iter().find(|machine| machine.role == MachineRole::ControlPlane);
+    let talos_endpoint = state
+        .talos_api_address
+        .clone()
+        .or_else(|| url.as_deref().map(|url| host(url).to_owned()));
+    let control_plane = cluster
+        .machines
+        .iter()
+        .find(|machine| machine.role == MachineRole::ControlPlane);
     let talos_version = |machine: &Machine| health.talos_versions.get(&machine.id).cloned();
     let nodes = cluster.machines.iter().map(|machine| {
         let node = NodeData {
@@ -176,7 +202,9 @@ fn describe(id: Value<String>, cluster: &ExistingCluster, health: Health, ca: Op
         deletion_protection: cluster.anchor.is_protected().into(),
         talos_version: control_plane.and_then(talos_version).into(),
         kubernetes_version: health.kubernetes_version.clone().into(),
-        config_contract: control_plane.and_then(|machine| machine.tags.get(CONTRACT_TAG).cloned()).into(),
+        config_contract: control_plane
+            .and_then(|machine| machine.tags.get(CONTRACT_TAG).cloned())
+            .into(),
         endpoint: url.into(),
         internal_endpoint: state.internal_api_address.as_deref().map(endpoint).into(),
         talos_endpoint: talos_endpoint.into(),
@@ -184,9 +212,21 @@ fn describe(id: Value<String>, cluster: &ExistingCluster, health: Health, ca: Op
         kubernetes_api_allowed_cidrs: list_value(&state.kubernetes_api_allowed_cidrs),
         talos_api_allowed_cidrs: list_value(&state.talos_api_allowed_cidrs),
         anchor_id: non_empty(&state.anchor_id),
-        cloud_cluster_id: state.integration.as_ref().map(|integration| integration.cluster_id.clone()).into(),
-        oidc_issuer_url: state.token_issuer.as_ref().map(|issuer| issuer.url.clone()).into(),
-        oidc_provider_id: state.token_issuer.as_ref().and_then(|issuer| issuer.provider_id.clone()).into(),
+        cloud_cluster_id: state
+            .integration
+            .as_ref()
+            .map(|integration| integration.cluster_id.clone())
+            .into(),
+        oidc_issuer_url: state
+            .token_issuer
+            .as_ref()
+            .map(|issuer| issuer.url.clone())
+            .into(),
+        oidc_provider_id: state
+            .token_issuer
+            .as_ref()
+            .and_then(|issuer| issuer.provider_id.clone())
+            .into(),
         nodes: nodes.collect::<BTreeMap<_, _>>().into(),
         tags_all: tags::refresh(&Value::Null, &state.user_tags()),
         conditions: health.conditions.into(),

@@ -12,44 +12,93 @@ use crate::{deletion_protection, diagnostics};
 /// Refuses to destroy or replace a cluster with `deletion_protection`.
 pub(super) fn check_protection(prior: &ClusterModel) -> Result<(), Diagnostic> {
     let name = prior.name.as_str().unwrap_or_default();
-    deletion_protection::check_state(&format!("Cluster `{name}`"), &prior.deletion_protection, &prior.status)
+    deletion_protection::check_state(
+        &format!("Cluster `{name}`"),
+        &prior.deletion_protection,
+        &prior.status,
+    )
 }
 
-/// Deletes all nodes at once, then the load balancer and the firewall. Nodes do not leave etcd, because the last ones cannot.
-pub(super) async fn delete(cx: &dyn Apply, planned: &ReplacementKey, prior: &ClusterModel) -> Result<(), Diagnostics> {
+/// Deletes all nodes at once, then the load balancer and the firewall. Nodes do not leave etcd,
+/// because the last ones cannot.
+pub(super) async fn delete(
+    cx: &dyn Apply,
+    planned: &ReplacementKey,
+    prior: &ClusterModel,
+) -> Result<(), Diagnostics> {
     check_protection(prior)?;
     let id = prior.id.as_str().unwrap_or_default();
     if planned.keeps(&replacement_key(prior), prior.status.as_str()) {
-        tracing::info!(cluster = id, "keeping the unfinished cluster for the create that follows");
+        tracing::info!(
+            cluster = id,
+            "keeping the unfinished cluster for the create that follows"
+        );
         return Ok(());
     }
     let region_id = parse_region_id(&prior.region_id)?;
-    let connection = cx.provider().connection_for(id, &region_id.cloud_region, &prior.environment, &prior.account_id).await?;
-    let Some(ownership_id) = prior.ownership_id.as_str() else { return Ok(()) };
+    let connection = cx
+        .provider()
+        .connection_for(
+            id,
+            &region_id.cloud_region,
+            &prior.environment,
+            &prior.account_id,
+        )
+        .await?;
+    let Some(ownership_id) = prior.ownership_id.as_str() else {
+        return Ok(());
+    };
     let cloud = connection.cloud.as_ref();
     let summary = format!("Cannot delete cluster `{id}`");
     let failed = |error: clouds::Error| diagnostics::delete_error(&summary, &error);
-    let Some(anchor) = &ownership::owned_cluster(cloud, ownership_id, prior.anchor_id.as_str()).await.map_err(failed)? else {
-        tracing::info!(cluster = id, "the cluster is already deleted, or another state has adopted it");
+    let Some(anchor) = &ownership::owned_cluster(cloud, ownership_id, prior.anchor_id.as_str())
+        .await
+        .map_err(failed)?
+    else {
+        tracing::info!(
+            cluster = id,
+            "the cluster is already deleted, or another state has adopted it"
+        );
         return Ok(());
     };
     deletion_protection::check_tag(anchor)?;
-    cloud.delete_cluster(&anchor.id, &OwnershipId(ownership_id.to_owned()), volumes::policy(prior)).await.map_err(failed)?;
+    cloud
+        .delete_cluster(
+            &anchor.id,
+            &OwnershipId(ownership_id.to_owned()),
+            volumes::policy(prior),
+        )
+        .await
+        .map_err(failed)?;
     if let Some(warning) = volumes::kept_warning(cloud, prior).await {
         cx.warn(warning);
     }
     Ok(())
 }
 
-/// Returns the key of a cluster in a plan or in the state. Builds the ID from the attributes, because `id` can be unknown in a
-/// plan.
+/// Returns the key of a cluster in a plan or in the state. Builds the ID from the attributes,
+/// because `id` can be unknown in a plan.
 pub(super) fn replacement_key(model: &ClusterModel) -> ReplacementKey {
     let text = |value: &Value<String>| value.as_str().unwrap_or_default().to_owned();
     ReplacementKey::new(
-        &model.name.as_str().map(|name| format!("{}/{name}", text(&model.region_id))).unwrap_or_default(),
+        &model
+            .name
+            .as_str()
+            .map(|name| format!("{}/{name}", text(&model.region_id)))
+            .unwrap_or_default(),
         [
-            ("public_endpoint", model.public_endpoint.known().map(ToString::to_string).unwrap_or_default()),
-            ("talos_version", model.canonical_talos_version().unwrap_or_default()),
+            (
+                "public_endpoint",
+                model
+                    .public_endpoint
+                    .known()
+                    .map(ToString::to_string)
+                    .unwrap_or_default(),
+            ),
+            (
+                "talos_version",
+                model.canonical_talos_version().unwrap_or_default(),
+            ),
             ("pod_cidr", text(&model.pod_cidr)),
             ("service_cidr", text(&model.service_cidr)),
         ],

@@ -1,4 +1,5 @@
-//! What `create` and `update` share: the firewall and the load balancer before the nodes, and the credentials after them.
+//! What `create` and `update` share: the firewall and the load balancer before the nodes, and the
+//! credentials after them.
 
 use clouds::{ClusterSpec, IntegrationSpec, RegionState, Topology};
 use ipnet::Ipv4Net;
@@ -16,21 +17,36 @@ use crate::values::string_map;
 use crate::{cidr, ownership};
 
 /// Returns the planned firewall, load balancer and integration as the `clouds` crate expects them.
-pub(super) fn cluster_spec(region_context: &RegionContext, name: &str, plan: &ClusterModel) -> Result<ClusterSpec, Diagnostics> {
-    let cidrs = |attribute: &str, list: &Value<Vec<Value<String>>>| -> Result<Vec<Ipv4Net>, Diagnostics> {
-        let parse = |text: &String| {
-            cidr::parse(text).map_err(|problem| {
-                Diagnostic::error(format!("Invalid `{attribute}`")).detail(problem).at(Path::root().attribute(attribute)).into()
-            })
+pub(super) fn cluster_spec(
+    region_context: &RegionContext,
+    name: &str,
+    plan: &ClusterModel,
+) -> Result<ClusterSpec, Diagnostics> {
+    let cidrs =
+        |attribute: &str, list: &Value<Vec<Value<String>>>| -> Result<Vec<Ipv4Net>, Diagnostics> {
+            let parse = |text: &String| {
+                cidr::parse(text).map_err(|problem| {
+                    Diagnostic::error(format!("Invalid `{attribute}`"))
+                        .detail(problem)
+                        .at(Path::root().attribute(attribute))
+                        .into()
+                })
+            };
+            allowed_cidrs(list)
+                .unwrap_or_default()
+                .iter()
+                .map(parse)
+                .collect()
         };
-        allowed_cidrs(list).unwrap_or_default().iter().map(parse).collect()
-    };
     Ok(ClusterSpec {
         scope: region_context.scope(),
         name: name.to_owned(),
         region: region_context.region.clone(),
         public_api: has_public_api(&region_context.region, plan)?,
-        kubernetes_api_allowed_cidrs: cidrs("kubernetes_api_allowed_cidrs", &plan.kubernetes_api_allowed_cidrs)?,
+        kubernetes_api_allowed_cidrs: cidrs(
+            "kubernetes_api_allowed_cidrs",
+            &plan.kubernetes_api_allowed_cidrs,
+        )?,
         talos_api_allowed_cidrs: cidrs("talos_api_allowed_cidrs", &plan.talos_api_allowed_cidrs)?,
         integration: plan.has_integration().then(|| IntegrationSpec {
             control_plane_identity: plan.setting(Setting::ControlPlaneIdentity).into_known(),
@@ -43,7 +59,11 @@ pub(super) fn cluster_spec(region_context: &RegionContext, name: &str, plan: &Cl
 
 /// Returns whether the API load balancer has a public address. Fails if there is no subnet for it.
 fn has_public_api(region: &RegionState, plan: &ClusterModel) -> Result<bool, Diagnostics> {
-    let public = plan.public_endpoint.known().copied().unwrap_or(region.topology == Topology::Public);
+    let public = plan
+        .public_endpoint
+        .known()
+        .copied()
+        .unwrap_or(region.topology == Topology::Public);
     if public && region.balancer_subnets(true).is_empty() {
         return Err(no_public_subnets().into());
     }
@@ -53,14 +73,19 @@ fn has_public_api(region: &RegionState, plan: &ClusterModel) -> Result<bool, Dia
 /// Returns the error for a private region in an existing network that has no public subnets.
 pub(super) fn no_public_subnets() -> Diagnostic {
     Diagnostic::error("The region has no subnet for a public API load balancer")
-        .detail("Set `public_subnet_ids` in the `network` block of the region, or remove `public_endpoint`.")
+        .detail(
+            "Set `public_subnet_ids` in the `network` block of the region, or remove \
+             `public_endpoint`.",
+        )
         .at(path!("public_endpoint"))
 }
 
 pub(super) fn modified_by_another_run(name: &str) -> Diagnostics {
-    Diagnostic::error(format!("Cluster `{name}` was deleted or is being modified by another Terraform run"))
-        .detail("If another run is active, wait until it ends. Then plan again.")
-        .into()
+    Diagnostic::error(format!(
+        "Cluster `{name}` was deleted or is being modified by another Terraform run"
+    ))
+    .detail("If another run is active, wait until it ends. Then plan again.")
+    .into()
 }
 
 /// Returns the state of the finished cluster, with `kubeconfig` and `talosconfig`.
@@ -83,5 +108,11 @@ pub(super) fn final_state(
             model.talosconfig = talosconfig.into();
         }
     }
-    Ok((model, ClusterPrivate { facts: Some(facts), ..ClusterPrivate::new(keyring) }))
+    Ok((
+        model,
+        ClusterPrivate {
+            facts: Some(facts),
+            ..ClusterPrivate::new(keyring)
+        },
+    ))
 }

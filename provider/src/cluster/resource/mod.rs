@@ -1,4 +1,5 @@
-//! Terraform's operations on `inferadb_cluster`. They turn its values into a spec, and what `execute` has done into a state.
+//! Terraform's operations on `inferadb_cluster`. They turn its values into a spec, and what
+//! `execute` has done into a state.
 
 mod copies;
 mod create;
@@ -20,7 +21,9 @@ pub(super) mod data_source;
 
 use std::time::Duration;
 
-use tf_provider::{ApplyContext, DefaultTimeouts, Diagnostics, PlanContext, ReadContext, Resource, Timeouts, Value};
+use tf_provider::{
+    ApplyContext, DefaultTimeouts, Diagnostics, PlanContext, ReadContext, Resource, Timeouts, Value,
+};
 
 use crate::cluster::model::ClusterModel;
 use crate::cluster::state::private::{ClusterPrivate, PlannedPrivate};
@@ -59,7 +62,10 @@ impl Resource for ClusterResource {
         plan: &mut ClusterModel,
     ) -> Result<PlannedPrivate, Diagnostics> {
         semantic_equality::use_config(config, plan);
-        Ok(PlannedPrivate { replacement: Box::pin(plan::create(cx, config, plan)).await?, approval: None })
+        Ok(PlannedPrivate {
+            replacement: Box::pin(plan::create(cx, config, plan)).await?,
+            approval: None,
+        })
     }
 
     async fn plan_update(
@@ -72,9 +78,17 @@ impl Resource for ClusterResource {
     ) -> Result<PlannedPrivate, Diagnostics> {
         semantic_equality::use_config(config, plan);
         newer_versions::keep(cx, prior, plan);
-        semantic_equality::keep_equal(private.and_then(ClusterPrivate::bundle), config, prior, plan);
+        semantic_equality::keep_equal(
+            private.and_then(ClusterPrivate::bundle),
+            config,
+            prior,
+            plan,
+        );
         let approval = Box::pin(plan::update(cx, private, prior, config, plan)).await?;
-        Ok(PlannedPrivate { approval, ..PlannedPrivate::default() })
+        Ok(PlannedPrivate {
+            approval,
+            ..PlannedPrivate::default()
+        })
     }
 
     async fn plan_destroy(
@@ -114,7 +128,14 @@ impl Resource for ClusterResource {
         prior: ClusterModel,
         plan: ClusterModel,
     ) -> Result<(ClusterModel, ClusterPrivate), Diagnostics> {
-        Box::pin(update::update(cx, private.unwrap_or_default(), planned_private.approval, prior, plan)).await
+        Box::pin(update::update(
+            cx,
+            private.unwrap_or_default(),
+            planned_private.approval,
+            prior,
+            plan,
+        ))
+        .await
     }
 
     async fn delete(

@@ -31,25 +31,52 @@ pub(super) async fn read(
 ) -> Result<Option<(ClusterModel, Option<ClusterPrivate>)>, Diagnostics> {
     let id = state.id.as_str().unwrap_or_default().to_owned();
     let region_id = parse_region_id(&state.region_id)?;
-    let connection = cx.provider_data.connection_for(&id, &region_id.cloud_region, &state.environment, &state.account_id).await?;
+    let connection = cx
+        .provider_data
+        .connection_for(
+            &id,
+            &region_id.cloud_region,
+            &state.environment,
+            &state.account_id,
+        )
+        .await?;
     let cloud = connection.cloud.as_ref();
     let summary = format!("Cannot read cluster `{id}`");
-    let failed = |error: clouds::Error| Diagnostics::from(diagnostics::read_error(&summary, &error));
+    let failed =
+        |error: clouds::Error| Diagnostics::from(diagnostics::read_error(&summary, &error));
 
     let ownership_id = state.ownership_id.as_str().unwrap_or_default();
-    let Some(anchor) = &ownership::owned_cluster(cloud, ownership_id, state.anchor_id.as_str()).await.map_err(failed)? else {
-        tracing::info!(cluster = id, "the cluster no longer exists, or another state has adopted it");
+    let Some(anchor) = &ownership::owned_cluster(cloud, ownership_id, state.anchor_id.as_str())
+        .await
+        .map_err(failed)?
+    else {
+        tracing::info!(
+            cluster = id,
+            "the cluster no longer exists, or another state has adopted it"
+        );
         return Ok(None);
     };
-    let (cluster, machines) = tokio::try_join!(cloud.read_cluster(&anchor.id), cloud.machines(&anchor.id)).map_err(failed)?;
-    let Some(mut cluster) = cluster else { return Ok(None) };
-    cluster.drift.extend(deletion_protection::drift(anchor, &state.deletion_protection));
+    let (cluster, machines) =
+        tokio::try_join!(cloud.read_cluster(&anchor.id), cloud.machines(&anchor.id))
+            .map_err(failed)?;
+    let Some(mut cluster) = cluster else {
+        return Ok(None);
+    };
+    cluster.drift.extend(deletion_protection::drift(
+        anchor,
+        &state.deletion_protection,
+    ));
     let existing = machines.clone();
     let (machines, spares) = copies::select_nodes(machines, &state);
-    if let Some(warning) = copies::warning(state.name.as_str().unwrap_or_default(), &cluster.copies) {
+    if let Some(warning) = copies::warning(state.name.as_str().unwrap_or_default(), &cluster.copies)
+    {
         cx.warn(warning);
     }
-    let ClusterPrivate { keyring, facts: previous, .. } = private.unwrap_or_default();
+    let ClusterPrivate {
+        keyring,
+        facts: previous,
+        ..
+    } = private.unwrap_or_default();
     let keyring = load_keyring(cloud, keyring, &existing).await;
     cx.provider_data.planned.add_state(ownership_id);
 
@@ -62,40 +89,84 @@ pub(super) async fn read(
         state.public_endpoint = public.into();
     }
     let bundle = keyring.as_ref().map(|keyring| &keyring.bundle);
-    let has_switched = cluster.integration.as_ref().is_some_and(|integration| integration.previous_issuer.is_some());
+    let has_switched = cluster
+        .integration
+        .as_ref()
+        .is_some_and(|integration| integration.previous_issuer.is_some());
     if let (true, false, Some(bundle)) = (has_switched, state.has_integration(), bundle) {
         token_issuer::read_attributes(&mut state, &cluster, bundle)?;
     }
-    if state.has_integration() && (cluster.token_issuer.is_none() || cluster.integration.is_none()) {
-        cluster.drift.push(format!("`{}` has lost its tags for `cloud_integration`", anchor.id));
+    if state.has_integration() && (cluster.token_issuer.is_none() || cluster.integration.is_none())
+    {
+        cluster.drift.push(format!(
+            "`{}` has lost its tags for `cloud_integration`",
+            anchor.id
+        ));
     }
     if state.has_integration() && state.cloud_cluster_id.is_null() {
-        let controller = region_id.cloud_region.descriptor().cloud_controller.as_ref();
+        let controller = region_id
+            .cloud_region
+            .descriptor()
+            .cloud_controller
+            .as_ref();
         let name = state.name.as_str().unwrap_or_default();
-        state.cloud_cluster_id = controller.map(|controller| (controller.cluster_id)(&region_id.scope(), name)).into();
+        state.cloud_cluster_id = controller
+            .map(|controller| (controller.cluster_id)(&region_id.scope(), name))
+            .into();
     }
-    cluster.drift.extend(token_issuer::drift(cloud, anchor, bundle).await.map_err(failed)?);
+    cluster.drift.extend(
+        token_issuer::drift(cloud, anchor, bundle)
+            .await
+            .map_err(failed)?,
+    );
     set_drift(&mut state, &cluster, &spares);
 
     let groups = cloud.groups(&anchor.id).await.map_err(failed)?;
     let mut facts = None;
     if let Some(keyring) = keyring.as_ref().filter(|_| anchor.finished) {
-        let listed = Listed { cloud, cluster: &cluster, machines: &existing, groups: &groups };
+        let listed = Listed {
+            cloud,
+            cluster: &cluster,
+            machines: &existing,
+            groups: &groups,
+        };
         facts = Some(Box::pin(listed.survey(cx, &state, keyring, previous)).await?);
     }
     let keyring = keyring.map(|keyring| match &facts {
-        Some(facts) if keyring.is_rotating() && facts.has_rotated(&keyring) => keyring.finish_rotation(),
+        Some(facts) if keyring.is_rotating() && facts.has_rotated(&keyring) => {
+            keyring.finish_rotation()
+        }
         _ => keyring,
     });
     let observed = facts.as_ref().zip(keyring.as_ref());
-    refresh_nodes(&mut state, region_id.cloud_region.provider_type, &machines, observed);
+    refresh_nodes(
+        &mut state,
+        region_id.cloud_region.provider_type,
+        &machines,
+        observed,
+    );
     let spec = Spec::parse(&state).filter(|_| anchor.finished);
     if let (Some(spec), Some(drift)) = (&spec, state.drift.known_mut()) {
-        let of_groups = drift_of_groups(spec, keyring.as_ref().map(|keyring| &keyring.bundle), &groups);
-        drift.extend(of_groups.into_iter().chain(facts.iter().flat_map(|facts| drift_of_targets(spec, facts))).map(Value::from));
+        let of_groups = drift_of_groups(
+            spec,
+            keyring.as_ref().map(|keyring| &keyring.bundle),
+            &groups,
+        );
+        drift.extend(
+            of_groups
+                .into_iter()
+                .chain(facts.iter().flat_map(|facts| drift_of_targets(spec, facts)))
+                .map(Value::from),
+        );
     }
-    let facts = facts.zip(spec.as_ref().zip(keyring.as_ref())).map(|(facts, (spec, keyring))| facts.compact(spec, keyring));
-    let private = ClusterPrivate { keyring, facts, expiring: expiring_credentials(&state) };
+    let facts = facts
+        .zip(spec.as_ref().zip(keyring.as_ref()))
+        .map(|(facts, (spec, keyring))| facts.compact(spec, keyring));
+    let private = ClusterPrivate {
+        keyring,
+        facts,
+        expiring: expiring_credentials(&state),
+    };
     Ok(Some((state, Some(private))))
 }
 
@@ -116,23 +187,39 @@ impl Listed<'_> {
         keyring: &Keyring,
         previous: Option<Facts>,
     ) -> Result<Facts, Diagnostics> {
-        let Self { cloud, cluster, machines, groups } = *self;
+        let Self {
+            cloud,
+            cluster,
+            machines,
+            groups,
+        } = *self;
         let impaired = cloud.impaired_machines().await.unwrap_or_else(|error| {
-            cx.warn(Diagnostic::warning("Cannot check whether the cloud reports nodes as unhealthy").detail(format!("{error}.")));
+            cx.warn(
+                Diagnostic::warning("Cannot check whether the cloud reports nodes as unhealthy")
+                    .detail(format!("{error}.")),
+            );
             BTreeMap::new()
         });
         let mut targets = BTreeMap::new();
-        let failed = |error: clouds::Error| diagnostics::read_error("Cannot read the region of the cluster", &error);
-        // Behind a closed firewall, no worker serves. So only the clusters with the ingress cost calls.
+        let failed = |error: clouds::Error| {
+            diagnostics::read_error("Cannot read the region of the cluster", &error)
+        };
+        // Behind a closed firewall, no worker serves. So only the clusters with the ingress cost
+        // calls.
         if cluster.allows_ingress
-            && let Some(anchor) = ownership::region(cloud, &parse_region_id(&state.region_id)?.scope()).await.map_err(failed)?
+            && let Some(anchor) =
+                ownership::region(cloud, &parse_region_id(&state.region_id)?.scope())
+                    .await
+                    .map_err(failed)?
             && let Some(region) = cloud.read_region(&anchor.id).await.map_err(failed)?
         {
             targets = ingress_targets(cloud, &region).await?;
         }
-        let (talos, kubernetes) = keyring.connect(state.endpoint.as_str().unwrap_or(NO_ENDPOINT))?;
+        let (talos, kubernetes) =
+            keyring.connect(state.endpoint.as_str().unwrap_or(NO_ENDPOINT))?;
         let recorded = state.nodes.known().into_iter().flatten();
-        let recorded = recorded.filter_map(|(name, node)| Some((name.clone(), node.known()?.zone.known()?.clone())));
+        let recorded = recorded
+            .filter_map(|(name, node)| Some((name.clone(), node.known()?.zone.known()?.clone())));
         let survey = Survey {
             machines,
             groups,
@@ -143,14 +230,22 @@ impl Listed<'_> {
             kubernetes: state.endpoint.is_known().then_some(&kubernetes),
             booting: &BTreeSet::new(),
             records: &records_of(state),
-            zones: previous.into_iter().flat_map(|facts| facts.zones).chain(recorded).collect(),
+            zones: previous
+                .into_iter()
+                .flat_map(|facts| facts.zones)
+                .chain(recorded)
+                .collect(),
         };
         let (facts, silent) = survey.read().await;
         if let Some(name) = state.name.as_str().filter(|_| !silent.is_empty()) {
-            let summary = format!("{} of {} nodes of cluster `{name}` do not respond", silent.len(), machines.len());
+            let summary = format!(
+                "{} of {} nodes of cluster `{name}` do not respond",
+                silent.len(),
+                machines.len()
+            );
             cx.warn(Diagnostic::warning(summary).detail(format!(
-                "Their versions and machine configs in the state may be outdated. Check that the nodes run and that Terraform can \
-                 reach their Talos API.\n{}",
+                "Their versions and machine configs in the state may be outdated. Check that the \
+                 nodes run and that Terraform can reach their Talos API.\n{}",
                 silent.join("\n")
             )));
         }
@@ -159,24 +254,41 @@ impl Listed<'_> {
 }
 
 fn drift_of_targets(spec: &Spec, facts: &Facts) -> Vec<String> {
-    let workers = facts.machines.iter().filter(|machine| machine.pool.is_some() && machine.talos.is_some());
+    let workers = facts
+        .machines
+        .iter()
+        .filter(|machine| machine.pool.is_some() && machine.talos.is_some());
     let verb = if spec.ingress { "is not" } else { "is still" };
     let wrong = workers.filter(|machine| machine.is_target != spec.ingress);
-    wrong.map(|machine| format!("node `{}` {verb} a target of the ingress load balancer", machine.node())).collect()
+    wrong
+        .map(|machine| {
+            format!(
+                "node `{}` {verb} a target of the ingress load balancer",
+                machine.node()
+            )
+        })
+        .collect()
 }
 
-/// Terraform loses the private state if the provider is killed during an update. Without the secrets, a plan cannot show steps.
-async fn load_keyring(cloud: &dyn Cloud, recorded: Option<Keyring>, machines: &[Machine]) -> Option<Keyring> {
+/// Terraform loses the private state if the provider is killed during an update. Without the
+/// secrets, a plan cannot show steps.
+async fn load_keyring(
+    cloud: &dyn Cloud,
+    recorded: Option<Keyring>,
+    machines: &[Machine],
+) -> Option<Keyring> {
     let loaded = Keyring::load(cloud, recorded.clone(), machines).await;
     loaded
-        .inspect_err(|errors| tracing::warn!(%errors, "cannot read the secrets that the state lacks"))
+        .inspect_err(
+            |errors| tracing::warn!(%errors, "cannot read the secrets that the state lacks"),
+        )
         .ok()
         .flatten()
         .or(recorded)
 }
 
-/// Sets `drift` of a finished cluster. Without an API load balancer there are no endpoints, because a new one gets another
-/// address.
+/// Sets `drift` of a finished cluster. Without an API load balancer there are no endpoints, because
+/// a new one gets another address.
 fn set_drift(state: &mut ClusterModel, cluster: &ClusterState, spares: &[Machine]) {
     if state.status.as_str() != Some(ownership::READY) {
         return;

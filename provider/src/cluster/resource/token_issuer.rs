@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use clouds::{AnchorResource, Cloud, ClusterRef, ClusterState, TokenIssuer, TokenIssuerSpec, issuer_documents};
+use clouds::{
+    AnchorResource, Cloud, ClusterRef, ClusterState, TokenIssuer, TokenIssuerSpec, issuer_documents,
+};
 use talos::secrets::SecretsBundle;
 use tf_provider::{Diagnostic, Diagnostics, Value};
 
@@ -11,8 +13,8 @@ use crate::cluster::model::ClusterModel;
 use crate::diagnostics;
 use crate::values::string_map;
 
-/// Publishes the documents of the issuer and registers it with the cloud, if the cluster has `cloud_integration`. Sets its
-/// attributes in the plan.
+/// Publishes the documents of the issuer and registers it with the cloud, if the cluster has
+/// `cloud_integration`. Sets its attributes in the plan.
 pub(super) async fn apply(
     region_context: &RegionContext,
     cluster: &ClusterState,
@@ -29,14 +31,22 @@ pub(super) async fn apply(
         keys: public_keys(bundle)?,
         tags: string_map(&plan.tags_all).unwrap_or_default(),
     };
-    let cluster = ClusterRef { scope: region_context.scope(), name: name.to_owned(), anchor_id: cluster.anchor_id.clone() };
-    let issuer = region_context.cloud.apply_token_issuer(&cluster, &spec).await;
+    let cluster = ClusterRef {
+        scope: region_context.scope(),
+        name: name.to_owned(),
+        anchor_id: cluster.anchor_id.clone(),
+    };
+    let issuer = region_context
+        .cloud
+        .apply_token_issuer(&cluster, &spec)
+        .await;
     let issuer = issuer.map_err(|error| diagnostics::apply_error(&summary, &error))?;
     set_attributes(plan, &issuer, &spec.keys);
     Ok(())
 }
 
-/// Returns the out-of-band changes to the issuer. Without the secrets, the published keys cannot be compared.
+/// Returns the out-of-band changes to the issuer. Without the secrets, the published keys cannot be
+/// compared.
 pub(super) async fn drift(
     cloud: &dyn Cloud,
     anchor: &AnchorResource,
@@ -50,7 +60,9 @@ pub(super) async fn drift(
 fn public_keys(bundle: &SecretsBundle) -> Result<String, Diagnostics> {
     bundle.service_account_keys().map_err(|error| {
         Diagnostic::error("Pods of this cluster cannot assume roles")
-            .detail(format!("The cloud cannot verify their tokens: {error}. Set `cloud_integration = false`."))
+            .detail(format!(
+                "The cloud cannot verify their tokens: {error}. Set `cloud_integration = false`."
+            ))
             .at(tf_provider::path!("cloud_integration"))
             .into()
     })
@@ -59,7 +71,9 @@ fn public_keys(bundle: &SecretsBundle) -> Result<String, Diagnostics> {
 /// Sets the attributes of the issuer.
 fn set_attributes(model: &mut ClusterModel, issuer: &TokenIssuer, keys: &str) {
     let documents = issuer_documents(&issuer.url, keys).into_iter();
-    let documents: BTreeMap<String, Value<String>> = documents.map(|(path, content)| (path, content.into())).collect();
+    let documents: BTreeMap<String, Value<String>> = documents
+        .map(|(path, content)| (path, content.into()))
+        .collect();
     model.oidc_documents = documents.into();
     model.oidc_issuer_url = issuer.url.as_str().into();
     model.oidc_provider_id = issuer.provider_id.clone().into();
@@ -75,13 +89,16 @@ pub(super) fn copy_attributes(from: &ClusterModel, to: &mut ClusterModel) {
     to.previous_issuer_url = from.previous_issuer_url.clone();
 }
 
-/// Sets the same attributes to what the cloud has recorded, for an import, or after an interrupted apply has switched the issuer.
+/// Sets the same attributes to what the cloud has recorded, for an import, or after an interrupted
+/// apply has switched the issuer.
 pub(super) fn read_attributes(
     model: &mut ClusterModel,
     cluster: &ClusterState,
     bundle: &SecretsBundle,
 ) -> Result<(), Diagnostics> {
-    let (Some(issuer), Some(integration)) = (&cluster.token_issuer, &cluster.integration) else { return Ok(()) };
+    let (Some(issuer), Some(integration)) = (&cluster.token_issuer, &cluster.integration) else {
+        return Ok(());
+    };
     set_attributes(model, issuer, &public_keys(bundle)?);
     model.cloud_integration = true.into();
     model.cloud_cluster_id = integration.cluster_id.as_str().into();

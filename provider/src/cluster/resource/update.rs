@@ -22,7 +22,8 @@ use crate::cluster::state::private::ClusterPrivate;
 use crate::cluster::state::recorder::{Apply, StateRecorder};
 use crate::{deletion_protection, diagnostics, ownership};
 
-/// Updates the firewall and the load balancer, and then the nodes. `approval` is `None` if the plan has shown no steps.
+/// Updates the firewall and the load balancer, and then the nodes. `approval` is `None` if the plan
+/// has shown no steps.
 pub(super) async fn update(
     cx: &dyn Apply,
     private: ClusterPrivate,
@@ -34,20 +35,42 @@ pub(super) async fn update(
     let prior_spec = Spec::parse(&prior);
     let id = &planned.id;
     let name = &planned.id.name;
-    let connection =
-        cx.provider().connection_for(&id.to_string(), &id.region.cloud_region, &prior.environment, &prior.account_id).await?;
+    let connection = cx
+        .provider()
+        .connection_for(
+            &id.to_string(),
+            &id.region.cloud_region,
+            &prior.environment,
+            &prior.account_id,
+        )
+        .await?;
     let cloud = connection.cloud.as_ref();
     let summary = format!("Cannot update cluster `{name}`");
-    let failed = |error: clouds::Error| Diagnostics::from(diagnostics::apply_error(&summary, &error));
-    let ownership_id = OwnershipId(prior.ownership_id.known().cloned().ok_or_else(|| modified_by_another_run(name))?);
-    let anchor = ownership::owned_cluster(cloud, &ownership_id.0, prior.anchor_id.as_str()).await.map_err(failed)?;
+    let failed =
+        |error: clouds::Error| Diagnostics::from(diagnostics::apply_error(&summary, &error));
+    let ownership_id = OwnershipId(
+        prior
+            .ownership_id
+            .known()
+            .cloned()
+            .ok_or_else(|| modified_by_another_run(name))?,
+    );
+    let anchor = ownership::owned_cluster(cloud, &ownership_id.0, prior.anchor_id.as_str())
+        .await
+        .map_err(failed)?;
     let anchor = anchor.ok_or_else(|| modified_by_another_run(name))?;
-    deletion_protection::apply(cloud, &anchor, &plan.deletion_protection).await.map_err(failed)?;
+    deletion_protection::apply(cloud, &anchor, &plan.deletion_protection)
+        .await
+        .map_err(failed)?;
     // Other programs can take snapshots before the next apply does.
-    if let Some(secrets) = private.bundle().filter(|_| plan.etcd_snapshots != prior.etcd_snapshots) {
+    if let Some(secrets) = private
+        .bundle()
+        .filter(|_| plan.etcd_snapshots != prior.etcd_snapshots)
+    {
         store_secrets(cx.provider(), &planned, secrets).await?;
     }
-    // These settings do not concern the nodes. Users can change them even if etcd has lost its quorum.
+    // These settings do not concern the nodes. Users can change them even if etcd has lost its
+    // quorum.
     let with_planned_settings = ClusterModel {
         deletion_protection: plan.deletion_protection.clone(),
         delete_volumes: plan.delete_volumes.clone(),
@@ -63,12 +86,17 @@ pub(super) async fn update(
 
     let region_context = RegionContext::open(cx.provider(), id.region.clone()).await?;
     let machines = cloud.machines(&anchor.id).await.map_err(failed)?;
-    let keyring = Keyring::load(cloud, private.keyring, &machines).await?.ok_or_else(|| missing_secrets(name))?;
+    let keyring = Keyring::load(cloud, private.keyring, &machines)
+        .await?
+        .ok_or_else(|| missing_secrets(name))?;
     // The state starts with the prior values. Each step records what it has changed.
     let recorder = StateRecorder::new(cx, prior.clone(), ClusterPrivate::new(keyring.clone()));
     let observer = |cluster: &ClusterState| recorder.set_cluster(cluster);
     let apply = clouds::ApplyContext::new(&ownership_id, Some(&anchor)).observed_by(&observer);
-    let cluster = cloud.apply_cluster(&cluster_spec(&region_context, name, &plan)?, &apply).await.map_err(failed)?;
+    let cluster = cloud
+        .apply_cluster(&cluster_spec(&region_context, name, &plan)?, &apply)
+        .await
+        .map_err(failed)?;
     recorder.update(|model, _| {
         model.kubernetes_api_allowed_cidrs = plan.kubernetes_api_allowed_cidrs.clone();
         model.talos_api_allowed_cidrs = plan.talos_api_allowed_cidrs.clone();
@@ -76,7 +104,12 @@ pub(super) async fn update(
         model.tags_all = plan.tags_all.clone();
         model.drain_timeout = plan.drain_timeout.clone();
         model.delete_volumes = plan.delete_volumes.clone();
-        for setting in [Setting::ControlPlaneIdentity, Setting::WorkerIdentity, Setting::PermissionsBoundary, Setting::DiskKey] {
+        for setting in [
+            Setting::ControlPlaneIdentity,
+            Setting::WorkerIdentity,
+            Setting::PermissionsBoundary,
+            Setting::DiskKey,
+        ] {
             model.set_setting(setting, plan.setting(setting));
         }
     });
@@ -95,7 +128,8 @@ pub(super) async fn update(
     spec.ingress &= region_context.region.ingress.is_some();
     if !spec.ingress && cluster.allows_ingress {
         let is_announced = prior.ingress == plan.ingress;
-        spec.ingress = !may_leave_ingress(cx, &region_context, &spec, &anchor.id, is_announced).await?;
+        spec.ingress =
+            !may_leave_ingress(cx, &region_context, &spec, &anchor.id, is_announced).await?;
     }
     let run = Run {
         provider: cx.provider(),
@@ -104,7 +138,9 @@ pub(super) async fn update(
             prior: prior_spec.as_ref(),
             facts: private.facts.as_ref(),
             approval: &approval.unwrap_or_default(),
-            record_integration: &|| recorder.update(|model, _| token_issuer::copy_attributes(&plan, model)),
+            record_integration: &|| {
+                recorder.update(|model, _| token_issuer::copy_attributes(&plan, model))
+            },
         },
         region_context: &region_context,
         cluster: &cluster,
@@ -112,25 +148,39 @@ pub(super) async fn update(
         journal: Mutex::default(),
         deadline: cx.deadline(),
     };
-    let (keyring, facts) = Box::pin(converge(&run, keyring.for_generation(spec.ca_generation)?)).await?;
-    if prior.has_integration() && prior.setting(Setting::ControllerToken) != plan.setting(Setting::ControllerToken) {
+    let (keyring, facts) =
+        Box::pin(converge(&run, keyring.for_generation(spec.ca_generation)?)).await?;
+    if prior.has_integration()
+        && prior.setting(Setting::ControllerToken) != plan.setting(Setting::ControllerToken)
+    {
         Box::pin(replace_token(&run, &connect(&run, &keyring)?)).await?;
     }
 
     // Somebody may have removed the tag. Without it, another state could adopt the cluster.
     if !anchor.finished {
-        cloud.tag_anchor(&anchor, &AnchorTag::Finished).await.map_err(failed)?;
+        cloud
+            .tag_anchor(&anchor, &AnchorTag::Finished)
+            .await
+            .map_err(failed)?;
     }
     let nodes = recorder.nodes_as_planned(&spec, &plan);
     let drift = copies::remaining_drift(&prior.drift);
-    final_state(ClusterModel { drift, nodes, ..plan.clone() }, keyring, facts)
+    final_state(
+        ClusterModel {
+            drift,
+            nodes,
+            ..plan.clone()
+        },
+        keyring,
+        facts,
+    )
 }
 
 fn missing_secrets(name: &str) -> Diagnostics {
     Diagnostic::error(format!("The state has no secrets of cluster `{name}`"))
         .detail(
-            "They cannot be read from the user data of the control-plane nodes either. Nothing was changed. Restore a state file \
-             that has them.",
+            "They cannot be read from the user data of the control-plane nodes either. Nothing \
+             was changed. Restore a state file that has them.",
         )
         .into()
 }

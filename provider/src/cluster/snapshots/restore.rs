@@ -1,7 +1,7 @@
 //! New clusters from a snapshot of etcd.
 //!
-//! The cluster gets the secrets of the old one. etcd is bootstrapped from the snapshot, unless a control-plane node already has
-//! etcd data: then an interrupted apply has done it.
+//! The cluster gets the secrets of the old one. etcd is bootstrapped from the snapshot, unless a
+//! control-plane node already has etcd data: then an interrupted apply has done it.
 
 use clouds::{Bucket, Machine};
 use talos::secrets::{ClusterDetails, SecretsBundle};
@@ -32,49 +32,93 @@ pub(crate) struct Restore {
 }
 
 impl Restore {
-    /// Finds the snapshot and reads the secrets. Returns `None` if the plan has no `restore_from` block, or if it has unknown
-    /// values.
-    pub(crate) async fn open(provider: &ProviderData, plan: &ClusterModel) -> Result<Option<Self>, Diagnostic> {
-        let Some(settings) = plan.restore_from.known() else { return Ok(None) };
-        let (Some(name), Some(key)) = (settings.bucket.as_str(), settings.key.as_str()) else { return Ok(None) };
-        let Some(secrets_key) = secrets_key(settings, key) else { return Ok(None) };
+    /// Finds the snapshot and reads the secrets. Returns `None` if the plan has no `restore_from`
+    /// block, or if it has unknown values.
+    pub(crate) async fn open(
+        provider: &ProviderData,
+        plan: &ClusterModel,
+    ) -> Result<Option<Self>, Diagnostic> {
+        let Some(settings) = plan.restore_from.known() else {
+            return Ok(None);
+        };
+        let (Some(name), Some(key)) = (settings.bucket.as_str(), settings.key.as_str()) else {
+            return Ok(None);
+        };
+        let Some(secrets_key) = secrets_key(settings, key) else {
+            return Ok(None);
+        };
         let owner = settings.aws.setting(Setting::BucketOwner);
-        let Some(location) = location(plan, &settings.cloud_region).filter(|_| !owner.is_unknown()) else { return Ok(None) };
-        let Some(connection) = provider.connection_if_known(&location).await? else { return Ok(None) };
+        let Some(location) = location(plan, &settings.cloud_region).filter(|_| !owner.is_unknown())
+        else {
+            return Ok(None);
+        };
+        let Some(connection) = provider.connection_if_known(&location).await? else {
+            return Ok(None);
+        };
         let cloud = connection.cloud;
         let summary = format!("Cannot read the etcd snapshot in bucket `{name}`");
         let failed = |attribute: &'static str, error: &clouds::Error| {
             diagnostics::read_error(&summary, error).at(path!("restore_from").attribute(attribute))
         };
-        let bucket = cloud.bucket(name, owner.as_str()).await.map_err(|error| failed("bucket", &error))?;
-        let objects = bucket.list(key).await.map_err(|error| failed("key", &error))?;
+        let bucket = cloud
+            .bucket(name, owner.as_str())
+            .await
+            .map_err(|error| failed("bucket", &error))?;
+        let objects = bucket
+            .list(key)
+            .await
+            .map_err(|error| failed("key", &error))?;
         let Some(snapshot) = objects.iter().find(|object| object.key == key) else {
             let list = (cloud.cloud_region().descriptor().list_command)(name, "");
-            return Err(Diagnostic::error(format!("Bucket `{name}` has no object `{key}`"))
-                .detail(format!("Set `key` to the key of a snapshot. To list them, run `{list}`."))
-                .at(path!("restore_from", "key")));
+            return Err(
+                Diagnostic::error(format!("Bucket `{name}` has no object `{key}`"))
+                    .detail(format!(
+                        "Set `key` to the key of a snapshot. To list them, run `{list}`."
+                    ))
+                    .at(path!("restore_from", "key")),
+            );
         };
         SnapshotFormat::of_size(snapshot.size).map_err(|error| {
             Diagnostic::error(format!("`{key}` is not an etcd snapshot"))
-                .detail(format!("The object cannot be restored: {error}. Choose another one, or decrypt it first."))
+                .detail(format!(
+                    "The object cannot be restored: {error}. Choose another one, or decrypt it \
+                     first."
+                ))
                 .at(path!("restore_from", "key"))
         })?;
-        // A list also shows archived objects, and those whose key is disabled. Fail before the old cluster is deleted.
-        bucket.download(key).await.map_err(|error| failed("key", &error))?;
-        let file = read(&*bucket, &secrets_key).await.map_err(|error| failed("secrets_key", &error))?;
+        // A list also shows archived objects, and those whose key is disabled. Fail before the old
+        // cluster is deleted.
+        bucket
+            .download(key)
+            .await
+            .map_err(|error| failed("key", &error))?;
+        let file = read(&*bucket, &secrets_key)
+            .await
+            .map_err(|error| failed("secrets_key", &error))?;
         let (secrets, cluster) = SecretsBundle::from_file(&file).map_err(|error| {
             Diagnostic::error(format!("`{secrets_key}` has no secrets of a cluster"))
-                .detail(format!("The file is invalid: {error}. Set `secrets_key` to the key of the snapshot's `secrets.yaml`."))
+                .detail(format!(
+                    "The file is invalid: {error}. Set `secrets_key` to the key of the \
+                     snapshot's `secrets.yaml`."
+                ))
                 .at(path!("restore_from", "secrets_key"))
         })?;
-        Ok(Some(Self { bucket, key: key.to_owned(), secrets, cluster }))
+        Ok(Some(Self {
+            bucket,
+            key: key.to_owned(),
+            secrets,
+            cluster,
+        }))
     }
 }
 
 /// Returns the key of the secrets. By default, they are in the folder of the snapshot.
 fn secrets_key(settings: &RestoreFrom, key: &str) -> Option<String> {
     match &settings.secrets_key {
-        Value::Null => Some(key.rsplit_once('/').map_or_else(|| SECRETS.to_owned(), |(folder, _)| format!("{folder}/{SECRETS}"))),
+        Value::Null => Some(key.rsplit_once('/').map_or_else(
+            || SECRETS.to_owned(),
+            |(folder, _)| format!("{folder}/{SECRETS}"),
+        )),
         value => value.as_str().map(str::to_owned),
     }
 }
@@ -82,7 +126,9 @@ fn secrets_key(settings: &RestoreFrom, key: &str) -> Option<String> {
 async fn read(bucket: &dyn Bucket, key: &str) -> Result<Zeroizing<Vec<u8>>, clouds::Error> {
     let mut download = bucket.download(key).await?;
     let size = download.size().min(MAX_SECRETS);
-    let mut content = Zeroizing::new(Vec::with_capacity(usize::try_from(size).unwrap_or_default()));
+    let mut content = Zeroizing::new(Vec::with_capacity(
+        usize::try_from(size).unwrap_or_default(),
+    ));
     while let Some(part) = download.next().await? {
         if (content.len() + part.len()) as u64 > size {
             break;
@@ -92,43 +138,60 @@ async fn read(bucket: &dyn Bucket, key: &str) -> Result<Zeroizing<Vec<u8>>, clou
     Ok(content)
 }
 
-/// Returns the config contract of a new cluster. A restored one keeps that of the old cluster, which its encrypted objects in
-/// etcd depend on.
+/// Returns the config contract of a new cluster. A restored one keeps that of the old cluster,
+/// which its encrypted objects in etcd depend on.
 pub(crate) fn config_contract(restore: Option<&Restore>, plan: &ClusterModel) -> Value<String> {
-    let contract = restore.and_then(|restore| restore.cluster.config_contract.as_ref()).map(ToString::to_string);
+    let contract = restore
+        .and_then(|restore| restore.cluster.config_contract.as_ref())
+        .map(ToString::to_string);
     contract.or_else(|| plan.canonical_talos_version()).into()
 }
 
-/// Returns the secrets for the cluster, or `None` if it needs new ones. `existing` are those of the machines that an interrupted
-/// create left.
+/// Returns the secrets for the cluster, or `None` if it needs new ones. `existing` are those of the
+/// machines that an interrupted create left.
 pub(crate) fn choose_secrets(
     existing: Option<SecretsBundle>,
     restore: Option<&Restore>,
     machines: &[Machine],
 ) -> Result<Option<SecretsBundle>, Diagnostic> {
-    let Some(restore) = restore else { return Ok(existing) };
+    let Some(restore) = restore else {
+        return Ok(existing);
+    };
     // Machines with other secrets are replaced, but not if they can have etcd data.
-    let is_other = existing.is_some_and(|existing| existing.fingerprint() != restore.secrets.fingerprint());
-    if is_other && machines.iter().any(|machine| machine.tags.contains_key(BOOTSTRAP_TAG)) {
-        return Err(Diagnostic::error("Cannot restore an etcd snapshot into an existing cluster")
-            .detail(
-                "An earlier apply was interrupted after it had bootstrapped etcd for this cluster. The cluster's secrets differ from those of the \
-                 snapshot. This apply changed nothing.\n\nTo keep the cluster, remove the `restore_from` block and apply. To restore the \
-                 snapshot, destroy the cluster first.",
-            )
-            .at(path!("restore_from")));
+    let is_other =
+        existing.is_some_and(|existing| existing.fingerprint() != restore.secrets.fingerprint());
+    if is_other
+        && machines
+            .iter()
+            .any(|machine| machine.tags.contains_key(BOOTSTRAP_TAG))
+    {
+        return Err(
+            Diagnostic::error("Cannot restore an etcd snapshot into an existing cluster")
+                .detail(
+                    "An earlier apply was interrupted after it had bootstrapped etcd for this \
+                     cluster. The cluster's secrets differ from those of the snapshot. This apply \
+                     changed nothing.\n\nTo keep the cluster, remove the `restore_from` block and \
+                     apply. To restore the snapshot, destroy the cluster first.",
+                )
+                .at(path!("restore_from")),
+        );
     }
     Ok(Some(restore.secrets.clone()))
 }
 
-/// Returns an error for each attribute that does not fit the snapshot, as far as something is known about its cluster.
+/// Returns an error for each attribute that does not fit the snapshot, as far as something is known
+/// about its cluster.
 pub(crate) fn check_plan(restore: &Restore, plan: &ClusterModel) -> Diagnostics {
     let mut errors = Diagnostics::new();
     errors.extend(check_talos_version(restore, plan));
     errors.extend(check_kubernetes_version(restore, plan));
     let cidrs = [
         ("pod_cidr", &plan.pod_cidr, &restore.cluster.pod_cidr),
-        ("service_cidr", &plan.service_cidr, &restore.cluster.service_cidr),
+        (
+            "service_cidr",
+            &plan.service_cidr,
+            &restore.cluster.service_cidr,
+        ),
     ];
     for (attribute, planned, existing) in cidrs {
         if let (Some(planned), Some(existing)) = (planned.as_str(), existing)
@@ -137,7 +200,8 @@ pub(crate) fn check_plan(restore: &Restore, plan: &ClusterModel) -> Diagnostics 
             errors.push(
                 Diagnostic::error(format!("`{attribute}` does not match the snapshot"))
                     .detail(format!(
-                        "The objects in the snapshot have addresses in `{existing}`. Set `{attribute} = \"{existing}\"`."
+                        "The objects in the snapshot have addresses in `{existing}`. Set \
+                         `{attribute} = \"{existing}\"`."
                     ))
                     .at(Path::root().attribute(attribute)),
             );
@@ -156,9 +220,13 @@ fn check_kubernetes_version(restore: &Restore, plan: &ClusterModel) -> Option<Di
         None => "Kubernetes does not support a downgrade to an older minor version",
     };
     Some(
-        Diagnostic::error(format!("Kubernetes {planned} cannot restore a snapshot of Kubernetes {stored}"))
-            .detail(format!("{reason}. Set `kubernetes_version` to `{stored}`, or choose another snapshot."))
-            .at(path!("kubernetes_version")),
+        Diagnostic::error(format!(
+            "Kubernetes {planned} cannot restore a snapshot of Kubernetes {stored}"
+        ))
+        .detail(format!(
+            "{reason}. Set `kubernetes_version` to `{stored}`, or choose another snapshot."
+        ))
+        .at(path!("kubernetes_version")),
     )
 }
 
@@ -168,8 +236,8 @@ pub(crate) fn unchecked_version_warning(plan: &ClusterModel) -> Option<Diagnosti
     SnapshotVersions::of(key).kubernetes.is_none().then(|| {
         Diagnostic::warning("Cannot check the Kubernetes version of the snapshot")
             .detail(format!(
-                "The name `{key}` has no version. Make sure that `kubernetes_version` has the minor version that the cluster ran \
-                 when the snapshot was taken, or the next one."
+                "The name `{key}` has no version. Make sure that `kubernetes_version` has the \
+                 minor version that the cluster ran when the snapshot was taken, or the next one."
             ))
             .at(path!("restore_from", "key"))
     })
@@ -178,23 +246,32 @@ pub(crate) fn unchecked_version_warning(plan: &ClusterModel) -> Option<Diagnosti
 fn check_talos_version(restore: &Restore, plan: &ClusterModel) -> Option<Diagnostic> {
     let planned = TalosVersion::parse(plan.talos_version.as_str()?).ok()?;
     let refused = |version: &TalosVersion, detail: String| {
-        Diagnostic::error(format!("The snapshot needs Talos {version} or later")).detail(detail).at(path!("talos_version"))
+        Diagnostic::error(format!("The snapshot needs Talos {version} or later"))
+            .detail(detail)
+            .at(path!("talos_version"))
     };
-    if let Some(version) = SnapshotVersions::of(&restore.key).talos.filter(|version| version.etcd_minor() > planned.etcd_minor())
+    if let Some(version) = SnapshotVersions::of(&restore.key)
+        .talos
+        .filter(|version| version.etcd_minor() > planned.etcd_minor())
     {
         return Some(refused(
             &version,
             format!(
-                "Talos {version} took the snapshot with etcd 3.{}. Talos {planned} has etcd 3.{}, which cannot read that format. Set \
-                 `talos_version` to {version} or later.",
+                "Talos {version} took the snapshot with etcd 3.{}. Talos {planned} has etcd \
+                 3.{}, which cannot read that format. Set `talos_version` to {version} or later.",
                 version.etcd_minor(),
                 planned.etcd_minor()
             ),
         ));
     }
-    let contract = restore.cluster.config_contract.as_ref().filter(|contract| contract.minor() > planned.minor())?;
+    let contract = restore
+        .cluster
+        .config_contract
+        .as_ref()
+        .filter(|contract| contract.minor() > planned.minor())?;
     let detail = format!(
-        "The snapshot is of a cluster that was created with Talos {contract}. Set `talos_version` to {contract} or later."
+        "The snapshot is of a cluster that was created with Talos {contract}. Set \
+         `talos_version` to {contract} or later."
     );
     Some(refused(contract, detail))
 }

@@ -1,8 +1,9 @@
 //! Snapshots of etcd before changes that can break it.
 //!
-//! The objects of a cluster are in the folder `PREFIX/CLUSTER_ID/FINGERPRINT/`. The fingerprint is that of the cluster's secrets,
-//! which are in the same folder: a snapshot can only be restored with them. A cluster that is restored has the same secrets, so
-//! it continues the folder. A new cluster with the same name has others, so it never deletes the snapshots of the previous one.
+//! The objects of a cluster are in the folder `PREFIX/CLUSTER_ID/FINGERPRINT/`. The fingerprint is
+//! that of the cluster's secrets, which are in the same folder: a snapshot can only be restored
+//! with them. A cluster that is restored has the same secrets, so it continues the folder. A new
+//! cluster with the same name has others, so it never deletes the snapshots of the previous one.
 
 use clouds::{Bucket, Cloud, Upload};
 use talos::client::EtcdSnapshot;
@@ -30,11 +31,17 @@ pub(crate) async fn take_snapshot(
     versions: &SnapshotVersions,
     snapshot: impl Future<Output = Result<EtcdSnapshot, lifecycle::Error>>,
 ) -> Result<(), Diagnostic> {
-    let Some(settings) = &spec.snapshots else { return Ok(()) };
+    let Some(settings) = &spec.snapshots else {
+        return Ok(());
+    };
     let name = &settings.bucket;
-    let failed = |error: clouds::Error| diagnostics::read_error("Cannot store the snapshot", &error);
+    let failed =
+        |error: clouds::Error| diagnostics::read_error("Cannot store the snapshot", &error);
     let cloud = provider.connection(&settings.location).await?.cloud;
-    let bucket = &*cloud.bucket(name, settings.bucket_owner.as_deref()).await.map_err(failed)?;
+    let bucket = &*cloud
+        .bucket(name, settings.bucket_owner.as_deref())
+        .await
+        .map_err(failed)?;
     let encryption_key = encryption_key(bucket, settings)?;
     let folder = folder(settings, &spec.id, secrets);
     // Uploads of applies that were killed.
@@ -56,8 +63,12 @@ pub(crate) async fn take_snapshot(
     };
     upload.complete().await.map_err(failed)?;
     let stored = bucket.list(&folder).await.map_err(failed)?;
-    if !stored.iter().any(|object| object.key == key && object.size == size) {
-        let problem = format!("Bucket `{name}` does not have the complete object `{key}` after the upload.");
+    if !stored
+        .iter()
+        .any(|object| object.key == key && object.size == size)
+    {
+        let problem =
+            format!("Bucket `{name}` does not have the complete object `{key}` after the upload.");
         return Err(Diagnostic::error("Cannot store the snapshot").detail(problem));
     }
     tracing::info!(bucket = name, key, size, "stored an etcd snapshot");
@@ -70,21 +81,50 @@ pub(crate) async fn delete_old_snapshots(
     spec: &Spec,
     secrets: &SecretsBundle,
 ) -> Result<(), Diagnostic> {
-    let failed = |error: clouds::Error| diagnostics::read_error("Cannot delete old etcd snapshots", &error);
-    let Some(settings) = &spec.snapshots else { return Ok(()) };
+    let failed =
+        |error: clouds::Error| diagnostics::read_error("Cannot delete old etcd snapshots", &error);
+    let Some(settings) = &spec.snapshots else {
+        return Ok(());
+    };
     let cloud = provider.connection(&settings.location).await?.cloud;
-    let bucket = cloud.bucket(&settings.bucket, settings.bucket_owner.as_deref()).await.map_err(failed)?;
-    let stored = bucket.list(&folder(settings, &spec.id, secrets)).await.map_err(failed)?;
-    bucket.delete(&surplus(stored.into_iter().map(|object| object.key).collect(), settings.keep)).await.map_err(failed)
+    let bucket = cloud
+        .bucket(&settings.bucket, settings.bucket_owner.as_deref())
+        .await
+        .map_err(failed)?;
+    let stored = bucket
+        .list(&folder(settings, &spec.id, secrets))
+        .await
+        .map_err(failed)?;
+    bucket
+        .delete(&surplus(
+            stored.into_iter().map(|object| object.key).collect(),
+            settings.keep,
+        ))
+        .await
+        .map_err(failed)
 }
 
 /// Stores the secrets of a cluster for its snapshots, if it takes any.
-pub(crate) async fn store_secrets(provider: &ProviderData, spec: &Spec, secrets: &SecretsBundle) -> Result<(), Diagnostic> {
-    let Some(settings) = &spec.snapshots else { return Ok(()) };
-    let summary = format!("Cannot store the secrets of cluster `{}` in bucket `{}`", spec.id, settings.bucket);
-    let failed = |error: clouds::Error| diagnostics::apply_error(&summary, &error).at(path!("etcd_snapshots", "bucket"));
+pub(crate) async fn store_secrets(
+    provider: &ProviderData,
+    spec: &Spec,
+    secrets: &SecretsBundle,
+) -> Result<(), Diagnostic> {
+    let Some(settings) = &spec.snapshots else {
+        return Ok(());
+    };
+    let summary = format!(
+        "Cannot store the secrets of cluster `{}` in bucket `{}`",
+        spec.id, settings.bucket
+    );
+    let failed = |error: clouds::Error| {
+        diagnostics::apply_error(&summary, &error).at(path!("etcd_snapshots", "bucket"))
+    };
     let cloud = provider.connection(&settings.location).await?.cloud;
-    let bucket = cloud.bucket(&settings.bucket, settings.bucket_owner.as_deref()).await.map_err(failed)?;
+    let bucket = cloud
+        .bucket(&settings.bucket, settings.bucket_owner.as_deref())
+        .await
+        .map_err(failed)?;
     let key = format!("{}{SECRETS}", folder(settings, &spec.id, secrets));
     let cluster = &spec.input.cluster;
     let details = ClusterDetails {
@@ -92,7 +132,14 @@ pub(crate) async fn store_secrets(provider: &ProviderData, spec: &Spec, secrets:
         pod_cidr: cluster.pod_cidrs.first().map(ToString::to_string),
         service_cidr: cluster.service_cidrs.first().map(ToString::to_string),
     };
-    bucket.put(&key, secrets.to_file(&details).as_bytes(), encryption_key(&*bucket, settings)?).await.map_err(failed)
+    bucket
+        .put(
+            &key,
+            secrets.to_file(&details).as_bytes(),
+            encryption_key(&*bucket, settings)?,
+        )
+        .await
+        .map_err(failed)
 }
 
 /// Uploads the snapshot while the node sends it. Returns its size.
@@ -100,7 +147,10 @@ async fn copy(mut snapshot: EtcdSnapshot, upload: &mut dyn Upload) -> Result<u64
     let mut check = SnapshotCheck::default();
     while let Some(part) = snapshot.next().await.map_err(|error| etcd_failed(&error))? {
         check.update(&part);
-        upload.write(&part).await.map_err(|error| diagnostics::read_error("Cannot store the snapshot", &error))?;
+        upload
+            .write(&part)
+            .await
+            .map_err(|error| diagnostics::read_error("Cannot store the snapshot", &error))?;
     }
     let size = check.size();
     let problem = match check.finish() {
@@ -108,7 +158,8 @@ async fn copy(mut snapshot: EtcdSnapshot, upload: &mut dyn Upload) -> Result<u64
         Ok(SnapshotFormat::WithoutHash) => "it has no SHA-256, so it is incomplete".to_owned(),
         Err(error) => error.to_string(),
     };
-    Err(Diagnostic::error("The snapshot is invalid").detail(format!("etcd sent an invalid snapshot: {problem}.")))
+    Err(Diagnostic::error("The snapshot is invalid")
+        .detail(format!("etcd sent an invalid snapshot: {problem}.")))
 }
 
 fn etcd_failed(error: &dyn std::fmt::Display) -> Diagnostic {
@@ -116,19 +167,29 @@ fn etcd_failed(error: &dyn std::fmt::Display) -> Diagnostic {
 }
 
 /// Returns the key to encrypt snapshots and secrets with, if the bucket needs one.
-fn encryption_key<'a>(bucket: &'a dyn Bucket, settings: &'a SnapshotSettings) -> Result<Option<&'a str>, Diagnostic> {
+fn encryption_key<'a>(
+    bucket: &'a dyn Bucket,
+    settings: &'a SnapshotSettings,
+) -> Result<Option<&'a str>, Diagnostic> {
     if !bucket.needs_encryption_key() {
         return Ok(None);
     }
-    let key = settings.encryption_key.as_deref().or(bucket.encryption_key());
+    let key = settings
+        .encryption_key
+        .as_deref()
+        .or(bucket.encryption_key());
     key.map(Some).ok_or_else(|| {
-        Diagnostic::error(format!("Bucket `{}` has no customer managed KMS key", settings.bucket))
-            .detail(
-                "The provider also stores the secrets of the cluster in this bucket. Without a customer managed KMS key, \
-                 everyone who can read its objects could become an administrator of the cluster. Set `aws.kms_key_arn`, or set such \
-                 a key as the default encryption of the bucket.",
-            )
-            .at(path!("etcd_snapshots", "bucket"))
+        Diagnostic::error(format!(
+            "Bucket `{}` has no customer managed KMS key",
+            settings.bucket
+        ))
+        .detail(
+            "The provider also stores the secrets of the cluster in this bucket. Without a \
+             customer managed KMS key, everyone who can read its objects could become an \
+             administrator of the cluster. Set `aws.kms_key_arn`, or set such a key as the \
+             default encryption of the bucket.",
+        )
+        .at(path!("etcd_snapshots", "bucket"))
     })
 }
 
@@ -140,7 +201,10 @@ fn folder(settings: &SnapshotSettings, cluster_id: &MemberId, secrets: &SecretsB
 /// Returns the shell command that lists a cluster's snapshots.
 pub(crate) fn list_command(spec: &Spec) -> Option<String> {
     let settings = spec.snapshots.as_ref()?;
-    Some((settings.location.descriptor().list_command)(&settings.bucket, &format!("{}{}/", settings.prefix, spec.id)))
+    Some((settings.location.descriptor().list_command)(
+        &settings.bucket,
+        &format!("{}{}/", settings.prefix, spec.id),
+    ))
 }
 
 /// Returns the oldest snapshots, of which there are more than `keep`.
@@ -152,10 +216,14 @@ fn surplus(mut keys: Vec<String>, keep: usize) -> Vec<String> {
 }
 
 /// Returns whether a bucket can store snapshots, as far as that is known before the apply.
-pub(crate) async fn check_bucket(cloud: &dyn Cloud, settings: &SnapshotSettings) -> Result<(), Diagnostic> {
+pub(crate) async fn check_bucket(
+    cloud: &dyn Cloud,
+    settings: &SnapshotSettings,
+) -> Result<(), Diagnostic> {
     let name = &settings.bucket;
     match cloud.bucket(name, settings.bucket_owner.as_deref()).await {
-        Ok(bucket) => encryption_key(&*bucket, settings)?.map_or(Ok(()), |key| check_key_region(&*bucket, settings, key)),
+        Ok(bucket) => encryption_key(&*bucket, settings)?
+            .map_or(Ok(()), |key| check_key_region(&*bucket, settings, key)),
         // The same apply can create it.
         Err(clouds::Error::NotFound { .. }) => Ok(()),
         Err(error) => {
@@ -166,13 +234,25 @@ pub(crate) async fn check_bucket(cloud: &dyn Cloud, settings: &SnapshotSettings)
 }
 
 /// Refuses a key in another region than the bucket.
-fn check_key_region(bucket: &dyn Bucket, settings: &SnapshotSettings, key: &str) -> Result<(), Diagnostic> {
+fn check_key_region(
+    bucket: &dyn Bucket,
+    settings: &SnapshotSettings,
+    key: &str,
+) -> Result<(), Diagnostic> {
     let region = bucket.region();
-    let Some(other) = (settings.location.descriptor().key_region)(key).filter(|other| *other != region) else { return Ok(()) };
+    let Some(other) =
+        (settings.location.descriptor().key_region)(key).filter(|other| *other != region)
+    else {
+        return Ok(());
+    };
     let name = &settings.bucket;
-    Err(Diagnostic::error(format!("The KMS key is in `{other}`, but bucket `{name}` is in `{region}`"))
-        .detail(format!("A bucket needs a key in its own region. Set `aws.kms_key_arn` to one in `{region}`."))
-        .at(path!("etcd_snapshots")))
+    Err(Diagnostic::error(format!(
+        "The KMS key is in `{other}`, but bucket `{name}` is in `{region}`"
+    ))
+    .detail(format!(
+        "A bucket needs a key in its own region. Set `aws.kms_key_arn` to one in `{region}`."
+    ))
+    .at(path!("etcd_snapshots")))
 }
 
 #[cfg(test)]
@@ -181,7 +261,11 @@ mod tests {
 
     #[test]
     fn deletes_only_the_oldest_snapshots() {
-        let keys = || ["c.snapshot", "a.snapshot", "secrets.yaml", "b.snapshot"].map(str::to_owned).to_vec();
+        let keys = || {
+            ["c.snapshot", "a.snapshot", "secrets.yaml", "b.snapshot"]
+                .map(str::to_owned)
+                .to_vec()
+        };
         assert_eq!(surplus(keys(), 2), ["a.snapshot"]);
         assert!(surplus(keys(), 3).is_empty());
     }

@@ -1,4 +1,5 @@
-//! The cloud controller manager of clusters with `cloud_integration`, and what machine configs need for it.
+//! The cloud controller manager of clusters with `cloud_integration`, and what machine configs need
+//! for it.
 
 use clouds::{CloudController, ControllerInput, CredentialProvider, MachineRole, ProviderType};
 use serde_json::{Value as Json, json};
@@ -7,7 +8,8 @@ use talos::version::{KubernetesVersion, TalosVersion};
 
 use crate::cluster::model::ClusterModel;
 
-/// Since this config contract, inline manifests and credential providers have documents of their own.
+/// Since this config contract, inline manifests and credential providers have documents of their
+/// own.
 const SEPARATE_DOCUMENTS_SINCE: u16 = 14;
 
 /// The controller of a cluster.
@@ -21,12 +23,17 @@ pub(crate) struct Controller {
 
 /// Returns the controller of the cloud that a cluster runs on.
 pub(crate) fn of_cloud(model: &ClusterModel) -> Option<&'static CloudController> {
-    let cloud = ProviderType::ALL.iter().find(|cloud| Some(cloud.as_str()) == model.provider_type.as_str())?;
+    let cloud = ProviderType::ALL
+        .iter()
+        .find(|cloud| Some(cloud.as_str()) == model.provider_type.as_str())?;
     cloud.descriptor().cloud_controller.as_ref()
 }
 
 /// Returns the patch that lets the kubelet log in to the cloud's image registry.
-pub(crate) fn credential_provider_patch(provider: &CredentialProvider, contract: &TalosVersion) -> String {
+pub(crate) fn credential_provider_patch(
+    provider: &CredentialProvider,
+    contract: &TalosVersion,
+) -> String {
     let configuration: Json = serde_json::from_str(provider.config).unwrap_or_default();
     let patch = if contract.minor() >= SEPARATE_DOCUMENTS_SINCE {
         json!({ "apiVersion": "v1alpha1", "kind": "KubeCredentialProviderConfig", "configuration": configuration })
@@ -47,12 +54,18 @@ impl Controller {
             provider_region: model.provider_region.as_str()?,
         })?;
         let pulls_from_registry = model.registry_credentials.known() == Some(&true);
-        (!model.registry_credentials.is_unknown()).then_some(Self { cloud, manifest, pulls_from_registry })
+        (!model.registry_credentials.is_unknown()).then_some(Self {
+            cloud,
+            manifest,
+            pulls_from_registry,
+        })
     }
 
     /// Returns the patches for the machine config of a node. They come before those of the user.
     pub(crate) fn patches(&self, role: MachineRole, contract: &TalosVersion) -> Vec<String> {
-        let Self { cloud, manifest, .. } = self;
+        let Self {
+            cloud, manifest, ..
+        } = self;
         let manifest = (role == MachineRole::ControlPlane).then(|| {
             let patch = if contract.minor() >= SEPARATE_DOCUMENTS_SINCE {
                 json!({ "apiVersion": "v1alpha1", "kind": "KubeInlineManifestConfig", "name": cloud.name, "manifest": manifest })
@@ -61,8 +74,14 @@ impl Controller {
             };
             patch.to_string()
         });
-        let provider = cloud.credential_provider.as_ref().filter(|_| self.pulls_from_registry);
-        manifest.into_iter().chain(provider.map(|provider| credential_provider_patch(provider, contract))).collect()
+        let provider = cloud
+            .credential_provider
+            .as_ref()
+            .filter(|_| self.pulls_from_registry);
+        manifest
+            .into_iter()
+            .chain(provider.map(|provider| credential_provider_patch(provider, contract)))
+            .collect()
     }
 
     /// Returns whether the config of a control-plane node installs this version of the controller.

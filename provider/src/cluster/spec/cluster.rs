@@ -56,23 +56,36 @@ pub(crate) struct Rollout {
 }
 
 impl Spec {
-    /// Returns `None` while a value is unknown that decides what happens to nodes. The others matter only in the apply.
+    /// Returns `None` while a value is unknown that decides what happens to nodes. The others
+    /// matter only in the apply.
     pub(crate) fn parse(model: &ClusterModel) -> Option<Self> {
-        let optional = |value: &Value<String>| (!value.is_unknown()).then(|| value.known().cloned());
+        let optional =
+            |value: &Value<String>| (!value.is_unknown()).then(|| value.known().cloned());
         let rollout = |(_, name, pool): (usize, &str, &WorkerPool)| {
             Some((
                 name.to_owned(),
-                Rollout { max_surge: number(&pool.max_surge, 1)?, max_unavailable: number(&pool.max_unavailable, 1)? },
+                Rollout {
+                    max_surge: number(&pool.max_surge, 1)?,
+                    max_unavailable: number(&pool.max_unavailable, 1)?,
+                },
             ))
         };
         let node_generations = match &model.node_generations {
             Value::Null => BTreeMap::new(),
-            map => map.known()?.iter().map(|(name, value)| Some((name.clone(), number(value, 0)?))).collect::<Option<_>>()?,
+            map => map
+                .known()?
+                .iter()
+                .map(|(name, value)| Some((name.clone(), number(value, 0)?)))
+                .collect::<Option<_>>()?,
         };
         Some(Self {
-            id: MemberId { region: parse_region_id(&model.region_id).ok()?, name: model.name.known()?.clone() },
+            id: MemberId {
+                region: parse_region_id(&model.region_id).ok()?,
+                name: model.name.known()?.clone(),
+            },
             input: ConfigInput::new(model)?,
-            nodes: desired_nodes(model).filter(|nodes| nodes.values().any(DesiredNode::is_control_plane))?,
+            nodes: desired_nodes(model)
+                .filter(|nodes| nodes.values().any(DesiredNode::is_control_plane))?,
             groups: desired_groups(model)?,
             rollouts: model.pools().map(rollout).collect::<Option<_>>()?,
             node_generations,
@@ -88,7 +101,10 @@ impl Spec {
             disk_key: optional(&model.setting(Setting::DiskKey))?,
             worker_identity: optional(&model.setting(Setting::WorkerIdentity))?,
             group_role: model.setting(Setting::GroupRole).into_known(),
-            controller_token: model.setting(Setting::ControllerToken).into_known().map(Zeroizing::new),
+            controller_token: model
+                .setting(Setting::ControllerToken)
+                .into_known()
+                .map(Zeroizing::new),
             snapshots: SnapshotSettings::parse(model),
             tags: string_map(&model.tags_all).unwrap_or_default(),
         })
@@ -97,7 +113,9 @@ impl Spec {
     /// Parses the plan of an apply, in which all values are known.
     pub(crate) fn require(plan: &ClusterModel) -> Result<Self, Diagnostic> {
         Self::parse(plan).ok_or_else(|| {
-            Diagnostic::error("The configuration of the cluster is unknown during the apply").detail("No node was changed.").bug()
+            Diagnostic::error("The configuration of the cluster is unknown during the apply")
+                .detail("No node was changed.")
+                .bug()
         })
     }
 
@@ -125,30 +143,54 @@ impl Spec {
 
     /// Returns the settings of a node that take more to change than another machine config.
     pub(crate) fn creation_settings(&self, node: &DesiredNode) -> String {
-        let cloud_provider = if self.input.cluster.external_cloud_provider { "external" } else { "none" };
-        format!("{}:{cloud_provider}:{}:{}", self.kubernetes_version(), node.disk_size, node.disk_type)
+        let cloud_provider = if self.input.cluster.external_cloud_provider {
+            "external"
+        } else {
+            "none"
+        };
+        format!(
+            "{}:{cloud_provider}:{}:{}",
+            self.kubernetes_version(),
+            node.disk_size,
+            node.disk_type
+        )
     }
 
-    /// Returns the issuer of service-account tokens and the previous one, if a running cluster has got `cloud_integration`.
+    /// Returns the issuer of service-account tokens and the previous one, if a running cluster has
+    /// got `cloud_integration`.
     pub(crate) fn issuers(&self) -> Option<(&str, &str)> {
         let cluster = &self.input.cluster;
-        cluster.service_account_issuer.as_deref().zip(cluster.previous_service_account_issuer.as_deref())
+        cluster
+            .service_account_issuer
+            .as_deref()
+            .zip(cluster.previous_service_account_issuer.as_deref())
     }
 
     pub(crate) fn configs<'s>(&self, secrets: &'s SecretsBundle) -> ConfigGenerator<'s> {
         self.input.clone().with_secrets(secrets)
     }
 
-    /// Returns the settings of a node. A surplus control-plane node has those of the others, because etcd may need it.
+    /// Returns the settings of a node. A surplus control-plane node has those of the others,
+    /// because etcd may need it.
     pub(crate) fn node(&self, name: &NodeName) -> Option<DesiredNode> {
         if !name.is_control_plane() {
             return self.nodes.get(&name.to_string()).cloned();
         }
-        let first = self.nodes.get(&NodeName { index: 0, ..name.clone() }.to_string())?;
-        Some(DesiredNode { index: name.index, ..first.clone() })
+        let first = self.nodes.get(
+            &NodeName {
+                index: 0,
+                ..name.clone()
+            }
+            .to_string(),
+        )?;
+        Some(DesiredNode {
+            index: name.index,
+            ..first.clone()
+        })
     }
 
-    /// Returns a hash of the settings that are fixed when a group launches a node. Nodes with a different hash are replaced.
+    /// Returns a hash of the settings that are fixed when a group launches a node. Nodes with a
+    /// different hash are replaced.
     pub(crate) fn revision(
         &self,
         configs: &ConfigGenerator<'_>,
@@ -156,8 +198,10 @@ impl Spec {
         trust: Trust,
     ) -> Result<String, Diagnostics> {
         let config = configs.node_config(node, PLACEHOLDER_ZONE, &node.machine_type)?;
-        // Parsed again, so that patches that mean the same, such as those of an import, give the same hash.
-        let config = MachineConfig::parse(config.to_yaml(), configs.talos_version()).unwrap_or(config);
+        // Parsed again, so that patches that mean the same, such as those of an import, give the
+        // same hash.
+        let config =
+            MachineConfig::parse(config.to_yaml(), configs.talos_version()).unwrap_or(config);
         let parts = [
             config.fingerprint(),
             configs.bundle_fingerprint(),
@@ -170,10 +214,18 @@ impl Spec {
             (trust as u8).to_string(),
         ];
         let digest = Sha256::digest(parts.join("\n"));
-        Ok(digest.iter().take(8).map(|byte| format!("{byte:02x}")).collect())
+        Ok(digest
+            .iter()
+            .take(8)
+            .map(|byte| format!("{byte:02x}"))
+            .collect())
     }
 }
 
 fn number<T: TryFrom<i64>>(value: &Value<i64>, default: T) -> Option<T> {
-    if value.is_null() { Some(default) } else { T::try_from(*value.known()?).ok() }
+    if value.is_null() {
+        Some(default)
+    } else {
+        T::try_from(*value.known()?).ok()
+    }
 }

@@ -6,7 +6,11 @@ use crate::cluster::model::ClusterModel;
 
 /// Returns the URL of the Kubernetes API. The default port is 6443.
 pub(crate) fn endpoint(address: &str) -> String {
-    if address.contains(':') { format!("https://{address}") } else { format!("https://{address}:6443") }
+    if address.contains(':') {
+        format!("https://{address}")
+    } else {
+        format!("https://{address}:6443")
+    }
 }
 
 /// Returns the host of an endpoint. An IPv6 address has no brackets.
@@ -22,7 +26,11 @@ pub(crate) fn set_endpoints(model: &mut ClusterModel, cluster: &ClusterState) {
         return;
     }
     let public = endpoint(&cluster.api_address);
-    model.talos_endpoint = cluster.talos_api_address.as_deref().unwrap_or(host(&public)).into();
+    model.talos_endpoint = cluster
+        .talos_api_address
+        .as_deref()
+        .unwrap_or(host(&public))
+        .into();
     model.internal_endpoint = cluster.internal_api_address.as_deref().map(endpoint).into();
     model.node_cidr = cluster.node_cidr.map(|cidr| cidr.to_string()).into();
     model.endpoint = public.into();
@@ -38,7 +46,10 @@ mod tests {
     #[test]
     fn endpoints_have_a_port_and_hosts_no_brackets() {
         assert_eq!(endpoint("api.example.com"), "https://api.example.com:6443");
-        assert_eq!(endpoint("[2001:db8::7]:20001"), "https://[2001:db8::7]:20001");
+        assert_eq!(
+            endpoint("[2001:db8::7]:20001"),
+            "https://[2001:db8::7]:20001"
+        );
         assert_eq!(host("https://api.example.com:6443"), "api.example.com");
         assert_eq!(host("https://[2001:db8::7]:20001"), "2001:db8::7");
     }

@@ -1,6 +1,7 @@
 //! System extensions of Talos: the schematic that lists them.
 //!
-//! In the state, the schematic of the official images is null, because official AMIs before v1.12 do not report it.
+//! In the state, the schematic of the official images is null, because official AMIs before v1.12
+//! do not report it.
 
 use std::collections::BTreeSet;
 
@@ -9,31 +10,56 @@ use tf_provider::{Set, Value};
 
 use crate::cluster::model::{ClusterModel, parse_region_id};
 
-/// Returns the extensions in a set attribute. Null is an empty set. Returns `None` if a value is unknown.
+/// Returns the extensions in a set attribute. Null is an empty set. Returns `None` if a value is
+/// unknown.
 pub(crate) fn extension_names(set: &Value<Set<String>>) -> Option<BTreeSet<String>> {
     match set {
         Value::Null => Some(BTreeSet::new()),
         Value::Unknown(_) => None,
-        Value::Known(names) => names.iter().map(|name| name.as_str().map(str::to_owned)).collect(),
+        Value::Known(names) => names
+            .iter()
+            .map(|name| name.as_str().map(str::to_owned))
+            .collect(),
     }
 }
 
 /// Returns the extensions of a schematic: the given ones and those of the official images.
-pub(crate) fn with_official(installer: &TalosInstaller, names: &BTreeSet<String>) -> BTreeSet<String> {
-    names.iter().cloned().chain(installer.official_extensions.iter().map(|name| (*name).to_owned())).collect()
+pub(crate) fn with_official(
+    installer: &TalosInstaller,
+    names: &BTreeSet<String>,
+) -> BTreeSet<String> {
+    names
+        .iter()
+        .cloned()
+        .chain(
+            installer
+                .official_extensions
+                .iter()
+                .map(|name| (*name).to_owned()),
+        )
+        .collect()
 }
 
 /// Returns a schematic as it is in the state: null for the official images.
 pub(crate) fn schematic_value(cloud: ProviderType, schematic: Option<&str>) -> Value<String> {
-    let official = cloud.descriptor().talos_installer.as_ref().map(|installer| installer.official_schematic);
-    schematic.filter(|id| Some(*id) != official).map_or(Value::Null, Value::from)
+    let official = cloud
+        .descriptor()
+        .talos_installer
+        .as_ref()
+        .map(|installer| installer.official_schematic);
+    schematic
+        .filter(|id| Some(*id) != official)
+        .map_or(Value::Null, Value::from)
 }
 
 impl ClusterModel {
-    /// Returns the schematic that all nodes must run, or `None` if they keep theirs: `image` decides it, or the cloud has no
-    /// extensions.
+    /// Returns the schematic that all nodes must run, or `None` if they keep theirs: `image`
+    /// decides it, or the cloud has no extensions.
     pub(crate) fn node_schematic(&self) -> Option<Value<String>> {
-        let cloud = parse_region_id(&self.region_id).ok()?.cloud_region.provider_type;
+        let cloud = parse_region_id(&self.region_id)
+            .ok()?
+            .cloud_region
+            .provider_type;
         cloud.descriptor().talos_installer.as_ref()?;
         self.image.is_null().then(|| match &self.schematic_id {
             Value::Unknown(_) => Value::unknown(),
@@ -80,9 +106,20 @@ mod tests {
 
     #[test]
     fn the_schematic_of_official_images_is_null() {
-        let official = ProviderType::Aws.descriptor().talos_installer.as_ref().unwrap().official_schematic;
-        assert_eq!(schematic_value(ProviderType::Aws, Some(official)), Value::Null);
+        let official = ProviderType::Aws
+            .descriptor()
+            .talos_installer
+            .as_ref()
+            .unwrap()
+            .official_schematic;
+        assert_eq!(
+            schematic_value(ProviderType::Aws, Some(official)),
+            Value::Null
+        );
         assert_eq!(schematic_value(ProviderType::Aws, None), Value::Null);
-        assert_eq!(schematic_value(ProviderType::Aws, Some("0123")), "0123".into());
+        assert_eq!(
+            schematic_value(ProviderType::Aws, Some("0123")),
+            "0123".into()
+        );
     }
 }

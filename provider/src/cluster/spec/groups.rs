@@ -10,7 +10,8 @@ use super::nodes::{DesiredNode, pool_node};
 use crate::cluster::model::{ClusterModel, WorkerPool};
 use crate::values::strings;
 
-/// Node label with the name of the pool. It is the same in all zones, so that the cluster autoscaler balances them.
+/// Node label with the name of the pool. It is the same in all zones, so that the cluster
+/// autoscaler balances them.
 pub(crate) const GROUP_LABEL: &str = "inferadb.com/group";
 
 /// Label of all nodes of a spot pool, unless the pool sets its key.
@@ -50,10 +51,19 @@ impl DesiredGroup {
         let index = zones.iter().position(|other| other == zone).unwrap_or(0);
         let share = |total: u32| planner::share(total, index, zones.len());
         Self {
-            node: DesiredNode { zones: vec![zone.to_owned()], ..self.node.clone() },
-            size: GroupSize { min: share(self.size.min), max: share(self.size.max) },
+            node: DesiredNode {
+                zones: vec![zone.to_owned()],
+                ..self.node.clone()
+            },
+            size: GroupSize {
+                min: share(self.size.min),
+                max: share(self.size.max),
+            },
             initial_size: share(self.initial_size),
-            spot: self.spot.clone().map(|spot| Spot { on_demand_base: share(spot.on_demand_base), ..spot }),
+            spot: self.spot.clone().map(|spot| Spot {
+                on_demand_base: share(spot.on_demand_base),
+                ..spot
+            }),
             ..self.clone()
         }
     }
@@ -67,7 +77,10 @@ pub(crate) fn desired_groups(model: &ClusterModel) -> Option<BTreeMap<String, De
     }
     for (block_index, pool) in model.worker_pool.known()?.iter().enumerate() {
         if pool.has_groups()? {
-            let group = desired_group(pool, pool_node(block_index, pool, &strings(&model.config_patches)?)?)?;
+            let group = desired_group(
+                pool,
+                pool_node(block_index, pool, &strings(&model.config_patches)?)?,
+            )?;
             groups.insert(group.node.pool.clone(), group);
         }
     }
@@ -78,24 +91,50 @@ fn desired_group(pool: &WorkerPool, mut node: DesiredNode) -> Option<DesiredGrou
     let number = |value: &Value<i64>| u32::try_from(*value.known()?).ok();
     let count = number(&pool.count)?;
     let size = match &pool.autoscaling {
-        Value::Null => GroupSize { min: count, max: count },
-        limits => GroupSize { min: number(&limits.known()?.min)?, max: number(&limits.known()?.max)? },
+        Value::Null => GroupSize {
+            min: count,
+            max: count,
+        },
+        limits => GroupSize {
+            min: number(&limits.known()?.min)?,
+            max: number(&limits.known()?.max)?,
+        },
     };
     node.in_group = true;
-    node.labels.insert(GROUP_LABEL.to_owned(), node.pool.clone());
+    node.labels
+        .insert(GROUP_LABEL.to_owned(), node.pool.clone());
     let mut spot = None;
     let mut other_types = Vec::new();
     if !pool.spot.is_null() {
-        let block = pool.spot.known().filter(|block| !block.max_price.is_unknown())?;
-        spot = Some(Spot { on_demand_base: number(&block.on_demand_base)?, max_price: block.max_price.known().cloned() });
+        let block = pool
+            .spot
+            .known()
+            .filter(|block| !block.max_price.is_unknown())?;
+        spot = Some(Spot {
+            on_demand_base: number(&block.on_demand_base)?,
+            max_price: block.max_price.known().cloned(),
+        });
         other_types = strings(&block.instance_types)?;
-        node.labels.entry(SPOT_LABEL.0.to_owned()).or_insert_with(|| SPOT_LABEL.1.to_owned());
-        if !node.taints.iter().any(|taint| taint_key(taint) == taint_key(SPOT_TAINT)) {
+        node.labels
+            .entry(SPOT_LABEL.0.to_owned())
+            .or_insert_with(|| SPOT_LABEL.1.to_owned());
+        if !node
+            .taints
+            .iter()
+            .any(|taint| taint_key(taint) == taint_key(SPOT_TAINT))
+        {
             node.taints.push(SPOT_TAINT.to_owned());
         }
     }
     let initial_size = count.min(size.max).max(size.min);
-    Some(DesiredGroup { node, other_types, size, initial_size, spot, is_autoscaled: pool.autoscaling.is_known() })
+    Some(DesiredGroup {
+        node,
+        other_types,
+        size,
+        initial_size,
+        spot,
+        is_autoscaled: pool.autoscaling.is_known(),
+    })
 }
 
 fn taint_key(taint: &str) -> &str {
@@ -103,19 +142,38 @@ fn taint_key(taint: &str) -> &str {
 }
 
 /// Returns the labels and taints of a pool's nodes, also those from patches.
-pub(crate) fn node_template(configs: &ConfigGenerator<'_>, node: &DesiredNode) -> Result<NodeTemplate, Diagnostics> {
-    let mut inputs = configs.node_config(node, PLACEHOLDER_ZONE, &node.machine_type)?.detect_inputs();
+pub(crate) fn node_template(
+    configs: &ConfigGenerator<'_>,
+    node: &DesiredNode,
+) -> Result<NodeTemplate, Diagnostics> {
+    let mut inputs = configs
+        .node_config(node, PLACEHOLDER_ZONE, &node.machine_type)?
+        .detect_inputs();
     // The autoscaler derives them from the group.
-    inputs.labels.retain(|key, _| !key.starts_with("topology.kubernetes.io/"));
-    Ok(NodeTemplate { labels: inputs.labels, taints: inputs.taints })
+    inputs
+        .labels
+        .retain(|key, _| !key.starts_with("topology.kubernetes.io/"));
+    Ok(NodeTemplate {
+        labels: inputs.labels,
+        taints: inputs.taints,
+    })
 }
 
 /// Returns whether a machine differs from those that have this revision and one of these types.
-pub(crate) fn is_outdated(machine: &GroupMachine, revision: &str, machine_types: &[String]) -> bool {
+pub(crate) fn is_outdated(
+    machine: &GroupMachine,
+    revision: &str,
+    machine_types: &[String],
+) -> bool {
     machine.revision != revision || !machine_types.contains(&machine.machine_type)
 }
 
-/// Returns how many machines a group has above a maximum. One that replaces another for a while does not count.
+/// Returns how many machines a group has above a maximum. One that replaces another for a while
+/// does not count.
 pub(crate) fn surplus(group: &Group, max: u32) -> usize {
-    group.machines.len().min(group.desired as usize).saturating_sub(max as usize)
+    group
+        .machines
+        .len()
+        .min(group.desired as usize)
+        .saturating_sub(max as usize)
 }

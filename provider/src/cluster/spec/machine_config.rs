@@ -7,7 +7,9 @@ use sha2::{Digest, Sha256};
 use talos::config::{ClusterInput, GenerateError, MachineConfig, NodeInput, Role, generate};
 use talos::patch::Patch;
 use talos::secrets::SecretsBundle;
-use talos::validate::{Violation, forbidden_on_workers, removed_by_kubernetes, reserved_arguments, validate};
+use talos::validate::{
+    Violation, forbidden_on_workers, removed_by_kubernetes, reserved_arguments, validate,
+};
 use talos::version::{KubernetesVersion, TalosVersion};
 use tf_provider::{Diagnostic, Diagnostics, Value, path};
 
@@ -17,11 +19,14 @@ use super::nodes::{DesiredNode, is_reserved};
 use crate::cluster::model::ClusterModel;
 use crate::values::strings;
 
-/// Stands for an endpoint that is still unknown. It is as long as the longest possible one, to check the size of the user data.
-const PLACEHOLDER_HOST: &str = "inferadb-environment-region-cluster-api-0123456789abcdef.elb.provider-region-1.amazonaws.com";
+/// Stands for an endpoint that is still unknown. It is as long as the longest possible one, to
+/// check the size of the user data.
+const PLACEHOLDER_HOST: &str =
+    "inferadb-environment-region-cluster-api-0123456789abcdef.elb.provider-region-1.amazonaws.com";
 
 /// Stands for the URL of a token issuer that is still unknown.
-const PLACEHOLDER_ISSUER: &str = "https://inferadb-oidc-0123456789abcdef01234567.s3.provider-region-1.amazonaws.com";
+const PLACEHOLDER_ISSUER: &str =
+    "https://inferadb-oidc-0123456789abcdef01234567.s3.provider-region-1.amazonaws.com";
 
 /// Stands for a `node_cidr` that is still unknown.
 const PLACEHOLDER_CIDR: &str = "192.168.100.0/23";
@@ -29,7 +34,8 @@ const PLACEHOLDER_CIDR: &str = "192.168.100.0/23";
 /// Stands for a zone that is still unknown.
 pub(crate) const PLACEHOLDER_ZONE: &str = "zone-1a";
 
-/// Node label with the node's name in `nodes`, such as `general-0`. Its Kubernetes name comes from the cloud.
+/// Node label with the node's name in `nodes`, such as `general-0`. Its Kubernetes name comes from
+/// the cloud.
 pub(crate) const NODE_LABEL: &str = "inferadb.com/node";
 
 /// Node label with the machine type. On the nodes of groups, the cloud controller sets it.
@@ -59,11 +65,17 @@ impl ConfigInput {
     pub(crate) fn new(model: &ClusterModel) -> Option<Self> {
         let talos_version = TalosVersion::parse(model.talos_version.as_str()?).ok()?;
         let contract = TalosVersion::parse(model.config_contract.as_str()?).ok()?;
-        let public = model.endpoint.as_str().map_or_else(|| endpoint(PLACEHOLDER_HOST), str::to_owned);
+        let public = model
+            .endpoint
+            .as_str()
+            .map_or_else(|| endpoint(PLACEHOLDER_HOST), str::to_owned);
         let internal = model.internal_endpoint.as_str().map(str::to_owned);
-        let hosts = std::iter::once(&public).chain(&internal).map(|endpoint| host(endpoint).to_owned());
+        let hosts = std::iter::once(&public)
+            .chain(&internal)
+            .map(|endpoint| host(endpoint).to_owned());
         let cert_sans = hosts.chain(strings(&model.cert_sans)?).collect();
-        let kubernetes_version = KubernetesVersion::parse(model.kubernetes_version.as_str()?).ok()?;
+        let kubernetes_version =
+            KubernetesVersion::parse(model.kubernetes_version.as_str()?).ok()?;
         let controller = match model.cloud_integration {
             Value::Known(true) => Some(Controller::new(model, &kubernetes_version)?),
             Value::Known(false) | Value::Null => None,
@@ -80,15 +92,26 @@ impl ConfigInput {
                 service_cidrs: vec![model.service_cidr.as_str()?.parse().ok()?],
                 cert_sans,
                 schedule_on_control_planes: false,
-                service_account_issuer: model
-                    .has_integration()
-                    .then(|| model.oidc_issuer_url.as_str().unwrap_or(PLACEHOLDER_ISSUER).to_owned()),
+                service_account_issuer: model.has_integration().then(|| {
+                    model
+                        .oidc_issuer_url
+                        .as_str()
+                        .unwrap_or(PLACEHOLDER_ISSUER)
+                        .to_owned()
+                }),
                 previous_service_account_issuer: model.previous_issuer_url.known().cloned(),
                 external_cloud_provider: controller.is_some(),
             },
             controller,
-            cloud: model.provider_type.as_str().and_then(|name| name.parse().ok()),
-            node_cidr: model.node_cidr.as_str().unwrap_or(PLACEHOLDER_CIDR).to_owned(),
+            cloud: model
+                .provider_type
+                .as_str()
+                .and_then(|name| name.parse().ok()),
+            node_cidr: model
+                .node_cidr
+                .as_str()
+                .unwrap_or(PLACEHOLDER_CIDR)
+                .to_owned(),
             provider_region: model.provider_region.as_str()?.to_owned(),
             cluster_patches: model.config_patches.known().map_or(0, Vec::len),
         })
@@ -105,16 +128,27 @@ impl ConfigInput {
     }
 
     pub(crate) fn with_secrets(self, secrets: &SecretsBundle) -> ConfigGenerator<'_> {
-        ConfigGenerator { input: self, secrets }
+        ConfigGenerator {
+            input: self,
+            secrets,
+        }
     }
 }
 
 impl<'a> ConfigGenerator<'a> {
     /// Creates the generator for a state or for an applied plan, in which all values are known.
-    pub(crate) fn new(model: &ClusterModel, secrets: &'a SecretsBundle) -> Result<Self, Diagnostics> {
-        ConfigInput::new(model).map(|input| input.with_secrets(secrets)).ok_or_else(|| {
-            Diagnostic::error("Cannot generate machine configs from the state").detail("A value is missing.").bug().into()
-        })
+    pub(crate) fn new(
+        model: &ClusterModel,
+        secrets: &'a SecretsBundle,
+    ) -> Result<Self, Diagnostics> {
+        ConfigInput::new(model)
+            .map(|input| input.with_secrets(secrets))
+            .ok_or_else(|| {
+                Diagnostic::error("Cannot generate machine configs from the state")
+                    .detail("A value is missing.")
+                    .bug()
+                    .into()
+            })
     }
 
     pub(crate) fn talos_version(&self) -> &TalosVersion {
@@ -135,19 +169,32 @@ impl<'a> ConfigGenerator<'a> {
         self.input.cluster.service_account_issuer.as_deref()
     }
 
-    /// Returns the `bundle_fingerprint` of the cluster's machines: a hash of what cannot change after they have booted, which is
-    /// the secrets, the config contract, the CIDR blocks and the issuer of service-account tokens.
+    /// Returns the `bundle_fingerprint` of the cluster's machines: a hash of what cannot change
+    /// after they have booted, which is the secrets, the config contract, the CIDR blocks and the
+    /// issuer of service-account tokens.
     pub(crate) fn bundle_fingerprint(&self) -> String {
         let input = &self.input.cluster;
         let mut hash = Sha256::new();
-        let cidrs = input.pod_cidrs.iter().chain(&input.service_cidrs).map(ToString::to_string);
-        let parts = [self.secrets.fingerprint(), input.contract.to_string()].into_iter().chain(cidrs);
+        let cidrs = input
+            .pod_cidrs
+            .iter()
+            .chain(&input.service_cidrs)
+            .map(ToString::to_string);
+        let parts = [self.secrets.fingerprint(), input.contract.to_string()]
+            .into_iter()
+            .chain(cidrs);
         for part in parts.chain(input.service_account_issuer.clone()) {
             hash.update(part.as_bytes());
             hash.update([0]);
         }
         let digest = hash.finalize();
-        format!("{:016x}", digest.iter().take(8).fold(0_u64, |number, byte| number << 8 | u64::from(*byte)))
+        format!(
+            "{:016x}",
+            digest
+                .iter()
+                .take(8)
+                .fold(0_u64, |number, byte| number << 8 | u64::from(*byte))
+        )
     }
 
     /// Returns the patches for the cloud and its controller.
@@ -156,31 +203,62 @@ impl<'a> ConfigGenerator<'a> {
             is_control_plane: node.is_control_plane(),
             contract_minor: self.contract().minor(),
             node_cidr: &self.input.node_cidr,
-            pod_cidr: &self.input.cluster.pod_cidrs.first().map(ToString::to_string).unwrap_or_default(),
+            pod_cidr: &self
+                .input
+                .cluster
+                .pod_cidrs
+                .first()
+                .map(ToString::to_string)
+                .unwrap_or_default(),
         };
-        let of_cloud = self.input.cloud.map(|cloud| (cloud.descriptor().config_patches)(input));
-        let of_controller = self.controller().map(|controller| controller.patches(node.role, self.contract()));
-        of_cloud.into_iter().chain(of_controller).flatten().collect()
+        let of_cloud = self
+            .input
+            .cloud
+            .map(|cloud| (cloud.descriptor().config_patches)(input));
+        let of_controller = self
+            .controller()
+            .map(|controller| controller.patches(node.role, self.contract()));
+        of_cloud
+            .into_iter()
+            .chain(of_controller)
+            .flatten()
+            .collect()
     }
 
     /// Returns the machine config of a node.
-    pub(crate) fn node_config(&self, node: &DesiredNode, zone: &str, machine_type: &str) -> Result<MachineConfig, Diagnostics> {
+    pub(crate) fn node_config(
+        &self,
+        node: &DesiredNode,
+        zone: &str,
+        machine_type: &str,
+    ) -> Result<MachineConfig, Diagnostics> {
         let own = self.cloud_patches(node);
         let mut patches = Vec::new();
         for text in &own {
-            patches.push(Patch::parse(text, self.talos_version()).map_err(|error| generation_error(node, &error.to_string()))?);
+            patches.push(
+                Patch::parse(text, self.talos_version())
+                    .map_err(|error| generation_error(node, &error.to_string()))?,
+            );
         }
         for (index, text) in node.patches.iter().enumerate() {
             let patch = Patch::parse(text, self.talos_version());
             patches.push(patch.map_err(|error| self.patch_error(node, index, &error.to_string()))?);
         }
         let name = node.name();
-        let mut labels: BTreeMap<String, String> = default_labels(&name, &self.input.provider_region, zone, machine_type)
-            .into_iter()
-            .filter(|(key, _)| !node.in_group || ![NODE_LABEL, MACHINE_TYPE_LABEL].contains(key))
-            .map(|(key, value)| (key.to_owned(), value.to_owned()))
-            .collect();
-        labels.extend(node.labels.clone().into_iter().filter(|(key, _)| !is_reserved(key)));
+        let mut labels: BTreeMap<String, String> =
+            default_labels(&name, &self.input.provider_region, zone, machine_type)
+                .into_iter()
+                .filter(|(key, _)| {
+                    !node.in_group || ![NODE_LABEL, MACHINE_TYPE_LABEL].contains(key)
+                })
+                .map(|(key, value)| (key.to_owned(), value.to_owned()))
+                .collect();
+        labels.extend(
+            node.labels
+                .clone()
+                .into_iter()
+                .filter(|(key, _)| !is_reserved(key)),
+        );
         let role = match node.role {
             MachineRole::ControlPlane => Role::ControlPlane,
             MachineRole::Worker => Role::Worker,
@@ -204,19 +282,38 @@ impl<'a> ConfigGenerator<'a> {
     fn patch_error(&self, node: &DesiredNode, index: usize, problem: &str) -> Diagnostics {
         let path = match index.checked_sub(self.input.cluster_patches) {
             None => path!("config_patches").element(index),
-            Some(index) => node.config_path().attribute("config_patches").element(index),
+            Some(index) => node
+                .config_path()
+                .attribute("config_patches")
+                .element(index),
         };
-        Diagnostic::error(format!("Cannot apply a patch to the machine config of {}", node.group()))
-            .detail(format!("`{path}`: {}.\n\nCorrect this patch. No node was changed.", problem.trim_end_matches('.')))
-            .at(path)
-            .into()
+        Diagnostic::error(format!(
+            "Cannot apply a patch to the machine config of {}",
+            node.group()
+        ))
+        .detail(format!(
+            "`{path}`: {}.\n\nCorrect this patch. No node was changed.",
+            problem.trim_end_matches('.')
+        ))
+        .at(path)
+        .into()
     }
 
-    /// Checks that Talos and Kubernetes accept the config and, if the cloud is known, that the user data is not too large.
-    /// Returns the config.
-    pub(crate) fn check(&self, node: &DesiredNode, cloud: Option<&dyn Cloud>) -> Result<MachineConfig, Diagnostics> {
+    /// Checks that Talos and Kubernetes accept the config and, if the cloud is known, that the user
+    /// data is not too large. Returns the config.
+    pub(crate) fn check(
+        &self,
+        node: &DesiredNode,
+        cloud: Option<&dyn Cloud>,
+    ) -> Result<MachineConfig, Diagnostics> {
         let config = self.node_config(node, PLACEHOLDER_ZONE, &node.machine_type)?;
-        let lines = |violations: Vec<Violation>| violations.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n");
+        let lines = |violations: Vec<Violation>| {
+            violations
+                .iter()
+                .map(ToString::to_string)
+                .collect::<Vec<_>>()
+                .join("\n")
+        };
         let mut violations = validate(&config, self.talos_version());
         violations.extend(reserved_arguments(&config, self.talos_version()));
         if !violations.is_empty() {
@@ -252,39 +349,59 @@ pub(crate) fn default_labels<'a>(
 }
 
 /// The next step in errors about machine configs.
-const CORRECT_CONFIG: &str = "Correct this block, the cluster's attributes or the patches. No node was changed.";
+const CORRECT_CONFIG: &str =
+    "Correct this block, the cluster's attributes or the patches. No node was changed.";
 
 fn generation_error(node: &DesiredNode, problem: &str) -> Diagnostics {
-    Diagnostic::error(format!("Cannot generate the machine config of {}", node.group()))
-        .detail(format!("{}.\n\n{CORRECT_CONFIG}", problem.trim_end_matches('.')))
-        .at(node.config_path())
-        .into()
+    Diagnostic::error(format!(
+        "Cannot generate the machine config of {}",
+        node.group()
+    ))
+    .detail(format!(
+        "{}.\n\n{CORRECT_CONFIG}",
+        problem.trim_end_matches('.')
+    ))
+    .at(node.config_path())
+    .into()
 }
 
 fn invalid(judge: &str, node: &DesiredNode, problems: &str) -> Diagnostics {
-    Diagnostic::error(format!("{judge} does not accept the machine config of {}", node.group()))
-        .detail(format!("{problems}\n\n{CORRECT_CONFIG}"))
-        .at(node.config_path())
-        .into()
+    Diagnostic::error(format!(
+        "{judge} does not accept the machine config of {}",
+        node.group()
+    ))
+    .detail(format!("{problems}\n\n{CORRECT_CONFIG}"))
+    .at(node.config_path())
+    .into()
 }
 
 fn too_large(node: &DesiredNode, error: &UserDataTooLarge) -> Diagnostics {
-    Diagnostic::error(format!("The machine config of {} is too large", node.group()))
-        .detail(format!(
-            "Its user data has {} bytes without inline manifests, but the cloud allows only {}. Use smaller patches or \
-             fewer `cert_sans`. No node was changed.",
-            error.size, error.limit
-        ))
-        .at(node.config_path())
-        .into()
+    Diagnostic::error(format!(
+        "The machine config of {} is too large",
+        node.group()
+    ))
+    .detail(format!(
+        "Its user data has {} bytes without inline manifests, but the cloud allows only {}. \
+         Use smaller patches or fewer `cert_sans`. No node was changed.",
+        error.size, error.limit
+    ))
+    .at(node.config_path())
+    .into()
 }
 
-/// Returns the config that a machine boots with. It has no inline manifests if the user data would be too large.
-pub(crate) fn boot_config(cloud: &dyn Cloud, node: &DesiredNode, config: MachineConfig) -> Result<MachineConfig, Diagnostics> {
+/// Returns the config that a machine boots with. It has no inline manifests if the user data would
+/// be too large.
+pub(crate) fn boot_config(
+    cloud: &dyn Cloud,
+    node: &DesiredNode,
+    config: MachineConfig,
+) -> Result<MachineConfig, Diagnostics> {
     if cloud.check_user_data(config.to_yaml().as_bytes()).is_ok() {
         return Ok(config);
     }
     let reduced = config.without_inline_manifests();
-    cloud.check_user_data(reduced.to_yaml().as_bytes()).map_err(|error| too_large(node, &error))?;
+    cloud
+        .check_user_data(reduced.to_yaml().as_bytes())
+        .map_err(|error| too_large(node, &error))?;
     Ok(reduced)
 }

@@ -30,12 +30,14 @@ pub(crate) struct DesiredNode {
     pub(crate) taints: Vec<String>,
     /// The cluster's patches, then those of the control plane or pool.
     pub(crate) patches: Vec<String>,
-    /// Whether it stands for the nodes that a group launches, which have no names and can have several machine types.
+    /// Whether it stands for the nodes that a group launches, which have no names and can have
+    /// several machine types.
     pub(crate) in_group: bool,
 }
 
 impl DesiredNode {
-    /// Returns the name of the node, such as `control-plane-0` or `general-2`. Its machine has the same name.
+    /// Returns the name of the node, such as `control-plane-0` or `general-2`. Its machine has the
+    /// same name.
     pub(crate) fn name(&self) -> String {
         clouds::machine_name(self.role, &self.pool, self.index)
     }
@@ -46,11 +48,15 @@ impl DesiredNode {
 
     /// Returns ``the control plane`` or ``pool `NAME` `` for messages.
     pub(crate) fn group(&self) -> String {
-        if self.is_control_plane() { "the control plane".to_owned() } else { format!("pool `{}`", self.pool) }
+        if self.is_control_plane() {
+            "the control plane".to_owned()
+        } else {
+            format!("pool `{}`", self.pool)
+        }
     }
 
-    /// Returns whether a machine can be this node. One with another machine type, or in a zone that is no longer configured, has
-    /// to be replaced.
+    /// Returns whether a machine can be this node. One with another machine type, or in a zone that
+    /// is no longer configured, has to be replaced.
     pub(crate) fn fits(&self, cloud: ProviderType, machine_type: &str, zone: &str) -> bool {
         cloud.descriptor().machine_type(&self.machine_type) == machine_type
             && (self.zones.is_empty() || self.zones.iter().any(|other| other == zone))
@@ -58,11 +64,16 @@ impl DesiredNode {
 
     /// Returns the path of the node's block in the configuration.
     pub(crate) fn config_path(&self) -> Path {
-        if self.is_control_plane() { path!("control_plane") } else { path!("worker_pool").element(self.block_index) }
+        if self.is_control_plane() {
+            path!("control_plane")
+        } else {
+            path!("worker_pool").element(self.block_index)
+        }
     }
 }
 
-/// Returns all nodes by name, except for those of groups, or `None` if a value that they need is unknown.
+/// Returns all nodes by name, except for those of groups, or `None` if a value that they need is
+/// unknown.
 pub(crate) fn desired_nodes(model: &ClusterModel) -> Option<BTreeMap<String, DesiredNode>> {
     let cluster_patches = strings(&model.config_patches)?;
     let mut nodes = BTreeMap::new();
@@ -77,7 +88,11 @@ pub(crate) fn desired_nodes(model: &ClusterModel) -> Option<BTreeMap<String, Des
     Some(nodes)
 }
 
-fn add_control_plane(block: &ControlPlane, cluster_patches: &[String], nodes: &mut BTreeMap<String, DesiredNode>) -> Option<()> {
+fn add_control_plane(
+    block: &ControlPlane,
+    cluster_patches: &[String],
+    nodes: &mut BTreeMap<String, DesiredNode>,
+) -> Option<()> {
     let template = DesiredNode {
         role: MachineRole::ControlPlane,
         pool: String::new(),
@@ -90,7 +105,11 @@ fn add_control_plane(block: &ControlPlane, cluster_patches: &[String], nodes: &m
         labels: BTreeMap::new(),
         annotations: BTreeMap::new(),
         taints: Vec::new(),
-        patches: cluster_patches.iter().cloned().chain(strings(&block.config_patches)?).collect(),
+        patches: cluster_patches
+            .iter()
+            .cloned()
+            .chain(strings(&block.config_patches)?)
+            .collect(),
         in_group: false,
     };
     add_nodes(*block.count.known()?, &template, nodes)
@@ -105,11 +124,19 @@ fn add_workers(
     if pool.has_groups()? {
         return Some(());
     }
-    add_nodes(*pool.count.known()?, &pool_node(block_index, pool, cluster_patches)?, nodes)
+    add_nodes(
+        *pool.count.known()?,
+        &pool_node(block_index, pool, cluster_patches)?,
+        nodes,
+    )
 }
 
 /// Returns the first node of a pool.
-pub(crate) fn pool_node(block_index: usize, pool: &WorkerPool, cluster_patches: &[String]) -> Option<DesiredNode> {
+pub(crate) fn pool_node(
+    block_index: usize,
+    pool: &WorkerPool,
+    cluster_patches: &[String],
+) -> Option<DesiredNode> {
     Some(DesiredNode {
         role: MachineRole::Worker,
         pool: pool.name.known()?.clone(),
@@ -122,7 +149,11 @@ pub(crate) fn pool_node(block_index: usize, pool: &WorkerPool, cluster_patches: 
         labels: string_map(&pool.labels)?,
         annotations: string_map(&pool.annotations)?,
         taints: strings(&pool.taints)?,
-        patches: cluster_patches.iter().cloned().chain(strings(&pool.config_patches)?).collect(),
+        patches: cluster_patches
+            .iter()
+            .cloned()
+            .chain(strings(&pool.config_patches)?)
+            .collect(),
         in_group: false,
     })
 }
@@ -132,14 +163,28 @@ fn disk_type(value: &Value<String>) -> Option<String> {
     (!value.is_unknown()).then(|| value.known().cloned().unwrap_or_default())
 }
 
-/// Sorts the zones and removes duplicates, so that their order in the configuration does not matter.
+/// Sorts the zones and removes duplicates, so that their order in the configuration does not
+/// matter.
 fn zones(list: &Value<Vec<Value<String>>>) -> Option<Vec<String>> {
-    Some(strings(list)?.into_iter().collect::<BTreeSet<_>>().into_iter().collect())
+    Some(
+        strings(list)?
+            .into_iter()
+            .collect::<BTreeSet<_>>()
+            .into_iter()
+            .collect(),
+    )
 }
 
-fn add_nodes(count: i64, template: &DesiredNode, nodes: &mut BTreeMap<String, DesiredNode>) -> Option<()> {
+fn add_nodes(
+    count: i64,
+    template: &DesiredNode,
+    nodes: &mut BTreeMap<String, DesiredNode>,
+) -> Option<()> {
     for index in 0..u32::try_from(count).ok()? {
-        let node = DesiredNode { index, ..template.clone() };
+        let node = DesiredNode {
+            index,
+            ..template.clone()
+        };
         nodes.insert(node.name(), node);
     }
     Some(())
@@ -190,7 +235,10 @@ mod tests {
     #[test]
     fn nodes_are_unknown_if_the_count_is() {
         let mut nodes = BTreeMap::new();
-        let unknown = WorkerPool { count: Value::unknown(), ..pool(1) };
+        let unknown = WorkerPool {
+            count: Value::unknown(),
+            ..pool(1)
+        };
         assert!(add_workers(0, &unknown, &[], &mut nodes).is_none());
     }
 }

@@ -15,7 +15,11 @@ pub(crate) type Zones = BTreeMap<PoolName, Vec<String>>;
 
 impl DesiredNode {
     pub(crate) fn pool_name(&self) -> PoolName {
-        if self.is_control_plane() { PoolName::ControlPlane } else { PoolName::Workers(self.pool.clone()) }
+        if self.is_control_plane() {
+            PoolName::ControlPlane
+        } else {
+            PoolName::Workers(self.pool.clone())
+        }
     }
 }
 
@@ -23,7 +27,8 @@ impl DesiredNode {
 pub(crate) fn semver(version: &impl ToString) -> Result<planner::Version, Diagnostic> {
     let text = version.to_string();
     text.trim_start_matches('v').parse().map_err(|error| {
-        Diagnostic::error(format!("`{text}` is not a semantic version")).detail(format!("{error}. Use the version of a release."))
+        Diagnostic::error(format!("`{text}` is not a semantic version"))
+            .detail(format!("{error}. Use the version of a release."))
     })
 }
 
@@ -40,25 +45,35 @@ pub(crate) fn talos_component(component: planner::Component) -> Component {
 impl Spec {
     /// Returns one node of the control plane, and of each pool that can have nodes.
     pub(crate) fn first_nodes(&self) -> impl Iterator<Item = &DesiredNode> {
-        self.nodes.values().filter(|node| node.index == 0).chain(self.groups.values().map(|group| &group.node))
+        self.nodes
+            .values()
+            .filter(|node| node.index == 0)
+            .chain(self.groups.values().map(|group| &group.node))
     }
 
     pub(crate) fn for_planner(&self, zones: &Zones) -> Result<planner::Spec, Diagnostic> {
-        let zones_of = |node: &DesiredNode| zones.get(&node.pool_name()).cloned().unwrap_or_default();
+        let zones_of =
+            |node: &DesiredNode| zones.get(&node.pool_name()).cloned().unwrap_or_default();
         let mut pools = BTreeMap::new();
         for (name, node) in &self.nodes {
             let rollout = self.rollouts.get(&node.pool);
-            let pool = pools.entry(node.pool_name()).or_insert_with(|| planner::Pool {
-                count: 0,
-                machine_type: self.machine_type(node).to_owned(),
-                listed_zones: (!node.zones.is_empty()).then(|| node.zones.clone()),
-                zones: zones_of(node),
-                max_surge: rollout.map_or(1, |rollout| rollout.max_surge),
-                max_unavailable: rollout.map_or(1, |rollout| rollout.max_unavailable),
-                generations: BTreeMap::new(),
-            });
+            let pool = pools
+                .entry(node.pool_name())
+                .or_insert_with(|| planner::Pool {
+                    count: 0,
+                    machine_type: self.machine_type(node).to_owned(),
+                    listed_zones: (!node.zones.is_empty()).then(|| node.zones.clone()),
+                    zones: zones_of(node),
+                    max_surge: rollout.map_or(1, |rollout| rollout.max_surge),
+                    max_unavailable: rollout.map_or(1, |rollout| rollout.max_unavailable),
+                    generations: BTreeMap::new(),
+                });
             pool.count += 1;
-            pool.generations.extend(self.node_generations.get(name).map(|generation| (node.index, *generation)));
+            pool.generations.extend(
+                self.node_generations
+                    .get(name)
+                    .map(|generation| (node.index, *generation)),
+            );
         }
         let group_pools = self.groups.iter().map(|(name, group)| {
             let zones = zones_of(&group.node);
@@ -66,7 +81,13 @@ impl Spec {
                 let GroupSize { min, max } = group.in_zone(zone, &zones).size;
                 (zone.clone(), planner::Limits { min, max })
             };
-            (name.clone(), planner::GroupPool { zones: zones.iter().map(limits).collect(), initial_size: group.initial_size })
+            (
+                name.clone(),
+                planner::GroupPool {
+                    zones: zones.iter().map(limits).collect(),
+                    initial_size: group.initial_size,
+                },
+            )
         });
         Ok(planner::Spec {
             talos: semver(self.talos_version())?,

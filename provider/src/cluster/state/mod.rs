@@ -1,4 +1,5 @@
-//! What Terraform stores about a cluster. It keeps the last checkpoint if an apply fails or is interrupted.
+//! What Terraform stores about a cluster. It keeps the last checkpoint if an apply fails or is
+//! interrupted.
 
 pub(crate) mod private;
 pub(crate) mod recorder;

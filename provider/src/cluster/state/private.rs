@@ -24,7 +24,10 @@ pub(crate) struct ClusterPrivate {
 
 impl ClusterPrivate {
     pub(crate) fn new(keyring: Keyring) -> Self {
-        Self { keyring: Some(keyring), ..Self::default() }
+        Self {
+            keyring: Some(keyring),
+            ..Self::default()
+        }
     }
 
     pub(crate) fn bundle(&self) -> Option<&SecretsBundle> {

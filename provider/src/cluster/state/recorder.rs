@@ -26,7 +26,9 @@ pub(crate) trait Apply: Sync {
     fn checkpoint(&self, model: &ClusterModel, private: &ClusterPrivate);
 }
 
-impl<R: Resource<Model = ClusterModel, Private = ClusterPrivate, ProviderData = ProviderData>> Apply for ApplyContext<R> {
+impl<R: Resource<Model = ClusterModel, Private = ClusterPrivate, ProviderData = ProviderData>> Apply
+    for ApplyContext<R>
+{
     fn provider(&self) -> &ProviderData {
         &self.provider_data
     }
@@ -47,12 +49,22 @@ impl<R: Resource<Model = ClusterModel, Private = ClusterPrivate, ProviderData = 
 /// Returns what a state says about its machines.
 pub(crate) fn records_of(model: &ClusterModel) -> Records {
     let record = |node: &Node| Record {
-        talos_version: node.talos_version.as_str().and_then(|text| TalosVersion::parse(text).ok()),
+        talos_version: node
+            .talos_version
+            .as_str()
+            .and_then(|text| TalosVersion::parse(text).ok()),
         schematic: node.schematic_id.known().cloned(),
         config: node.config.known().cloned(),
     };
-    let nodes = model.nodes.known().into_iter().flatten().filter_map(|(_, node)| node.known());
-    nodes.filter_map(|node| Some((node.instance_id.known()?.clone(), record(node)))).collect()
+    let nodes = model
+        .nodes
+        .known()
+        .into_iter()
+        .flatten()
+        .filter_map(|(_, node)| node.known());
+    nodes
+        .filter_map(|node| Some((node.instance_id.known()?.clone(), record(node))))
+        .collect()
 }
 
 pub(crate) struct StateRecorder<'a> {
@@ -61,8 +73,15 @@ pub(crate) struct StateRecorder<'a> {
 }
 
 impl<'a> StateRecorder<'a> {
-    pub(crate) fn new(context: &'a dyn Apply, model: ClusterModel, private: ClusterPrivate) -> Self {
-        Self { context, state: Mutex::new((model, private)) }
+    pub(crate) fn new(
+        context: &'a dyn Apply,
+        model: ClusterModel,
+        private: ClusterPrivate,
+    ) -> Self {
+        Self {
+            context,
+            state: Mutex::new((model, private)),
+        }
     }
 
     /// Shows a warning.
@@ -108,7 +127,11 @@ impl<'a> StateRecorder<'a> {
 
     fn change_nodes(&self, change: impl FnOnce(&mut BTreeMap<String, Value<Node>>)) {
         self.update(|model, _| {
-            let mut nodes = model.nodes.known_mut().map(std::mem::take).unwrap_or_default();
+            let mut nodes = model
+                .nodes
+                .known_mut()
+                .map(std::mem::take)
+                .unwrap_or_default();
             change(&mut nodes);
             model.nodes = nodes.into();
         });
@@ -117,21 +140,40 @@ impl<'a> StateRecorder<'a> {
     /// Does nothing if the state has another machine for this node.
     fn change_node(&self, machine: &Machine, change: impl FnOnce(&mut Node)) {
         self.change_nodes(|nodes| {
-            if let Some(Value::Known(node)) = nodes.get_mut(&machine.name()).filter(|node| is_of(node, machine)) {
+            if let Some(Value::Known(node)) = nodes
+                .get_mut(&machine.name())
+                .filter(|node| is_of(node, machine))
+            {
                 change(node);
             }
         });
     }
 
     /// Records that a machine is its node, and what it runs.
-    pub(crate) fn set_machine(&self, spec: &Spec, machine: &Machine, version: &TalosVersion, schematic: Option<&str>) {
+    pub(crate) fn set_machine(
+        &self,
+        spec: &Spec,
+        machine: &Machine,
+        version: &TalosVersion,
+        schematic: Option<&str>,
+    ) {
         self.change_nodes(|nodes| {
-            let before = nodes.remove(&machine.name()).filter(|node| is_of(node, machine)).and_then(Value::into_known);
-            let (config, reboots) = before.map_or((Value::Null, 0.into()), |node| (node.config, node.reboots));
+            let before = nodes
+                .remove(&machine.name())
+                .filter(|node| is_of(node, machine))
+                .and_then(Value::into_known);
+            let (config, reboots) =
+                before.map_or((Value::Null, 0.into()), |node| (node.config, node.reboots));
             let schematic_id = schematic_value(spec.cloud(), schematic);
             nodes.insert(
                 machine.name(),
-                Node { schematic_id, config, reboots, ..node_state(machine, &version.to_string()) }.into(),
+                Node {
+                    schematic_id,
+                    config,
+                    reboots,
+                    ..node_state(machine, &version.to_string())
+                }
+                .into(),
             );
         });
     }
@@ -139,27 +181,42 @@ impl<'a> StateRecorder<'a> {
     /// Records the ID and the addresses of a machine that has kept its disks.
     pub(crate) fn set_restarted(&self, before: &Machine, after: &Machine) {
         self.change_node(before, |node| {
-            let Node { instance_id, private_ip, public_ip, .. } = node_state(after, "");
-            (node.instance_id, node.private_ip, node.public_ip) = (instance_id, private_ip, public_ip);
+            let Node {
+                instance_id,
+                private_ip,
+                public_ip,
+                ..
+            } = node_state(after, "");
+            (node.instance_id, node.private_ip, node.public_ip) =
+                (instance_id, private_ip, public_ip);
         });
     }
 
     /// Records the machine config with which a machine is healthy, or `None` while it changes.
     pub(crate) fn set_config(&self, machine: &Machine, config: Option<&MachineConfig>) {
-        self.change_node(machine, |node| node.config = config.map(MachineConfig::fingerprint).into());
+        self.change_node(machine, |node| {
+            node.config = config.map(MachineConfig::fingerprint).into()
+        });
     }
 
     pub(crate) fn count_reboot(&self, machine: &Machine) {
-        self.change_node(machine, |node| node.reboots = (node.reboots.known().copied().unwrap_or(0) + 1).into());
+        self.change_node(machine, |node| {
+            node.reboots = (node.reboots.known().copied().unwrap_or(0) + 1).into()
+        });
     }
 
     pub(crate) fn remove_machine(&self, machine: &Machine) {
         self.change_nodes(|nodes| nodes.retain(|_, node| !is_of(node, machine)));
     }
 
-    /// Returns the recorded nodes with the values that the plan knows. Terraform requires these, also if a machine was lost after
-    /// the plan and this apply has created another. The next refresh corrects them.
-    pub(crate) fn nodes_as_planned(&self, spec: &Spec, plan: &ClusterModel) -> Value<BTreeMap<String, Value<Node>>> {
+    /// Returns the recorded nodes with the values that the plan knows. Terraform requires these,
+    /// also if a machine was lost after the plan and this apply has created another. The next
+    /// refresh corrects them.
+    pub(crate) fn nodes_as_planned(
+        &self,
+        spec: &Spec,
+        plan: &ClusterModel,
+    ) -> Value<BTreeMap<String, Value<Node>>> {
         fn keep<T: Clone>(value: &mut Value<T>, planned: &Value<T>) {
             if !planned.is_unknown() {
                 *value = planned.clone();
@@ -167,7 +224,10 @@ impl<'a> StateRecorder<'a> {
         }
         let mut nodes = self.lock().0.nodes.known().cloned().unwrap_or_default();
         nodes.retain(|name, _| spec.nodes.contains_key(name));
-        for (node, planned) in nodes.iter_mut().filter_map(|(name, node)| Some((node.known_mut()?, plan.node(name)?))) {
+        for (node, planned) in nodes
+            .iter_mut()
+            .filter_map(|(name, node)| Some((node.known_mut()?, plan.node(name)?)))
+        {
             keep(&mut node.zone, &planned.zone);
             keep(&mut node.instance_id, &planned.instance_id);
             keep(&mut node.private_ip, &planned.private_ip);
@@ -182,5 +242,6 @@ impl<'a> StateRecorder<'a> {
 }
 
 fn is_of(node: &Value<Node>, machine: &Machine) -> bool {
-    node.known().is_some_and(|node| node.instance_id.as_str() == Some(&machine.id))
+    node.known()
+        .is_some_and(|node| node.instance_id.as_str() == Some(&machine.id))
 }

@@ -26,29 +26,61 @@ pub(super) async fn check_unused(
     attribute: &str,
 ) -> Result<(), Diagnostics> {
     let id = region_id(prior)?;
-    let Some(connection) = cx.provider_data.connection_if_known(&id.cloud_region).await? else { return Ok(()) };
-    let failed = |error: clouds::Error| diagnostics::read_error("Cannot list the resources in the region", &error);
+    let Some(connection) = cx
+        .provider_data
+        .connection_if_known(&id.cloud_region)
+        .await?
+    else {
+        return Ok(());
+    };
+    let failed = |error: clouds::Error| {
+        diagnostics::read_error("Cannot list the resources in the region", &error)
+    };
     let ownership_id = prior.ownership_id.as_str().unwrap_or_default();
-    let anchor = ownership::owned_region(&*connection.cloud, &id.scope(), ownership_id, prior.network_id.as_str()).await;
-    let Some(anchor) = anchor.map_err(failed)? else { return Ok(()) };
+    let anchor = ownership::owned_region(
+        &*connection.cloud,
+        &id.scope(),
+        ownership_id,
+        prior.network_id.as_str(),
+    )
+    .await;
+    let Some(anchor) = anchor.map_err(failed)? else {
+        return Ok(());
+    };
     let members = members(&*connection.cloud, &anchor).await.map_err(failed)?;
-    let Some(existing) = list_finished(&members) else { return Ok(()) };
-    Err(Diagnostic::error(format!("Region `{}` is in use and cannot be replaced", id.name))
-        .detail(format!(
-            "A change of `{attribute}` replaces the region, but it contains {existing}. Nothing was changed.\n\n\
-             Destroy these resources first, or restore `{attribute}`. If no state manages them, import them to destroy them."
-        ))
-        .at(path!(attribute))
-        .into())
+    let Some(existing) = list_finished(&members) else {
+        return Ok(());
+    };
+    Err(Diagnostic::error(format!(
+        "Region `{}` is in use and cannot be replaced",
+        id.name
+    ))
+    .detail(format!(
+        "A change of `{attribute}` replaces the region, but it contains {existing}. Nothing \
+         was changed.\n\nDestroy these resources first, or restore `{attribute}`. If no state \
+         manages them, import them to destroy them."
+    ))
+    .at(path!(attribute))
+    .into())
 }
 
 /// Warns if the DNS zone does not exist. The same apply can still create it.
-pub(super) async fn check_dns_zone(cx: &PlanContext<ProviderData>, id: &RegionId, plan: &RegionModel) -> Result<(), Diagnostic> {
+pub(super) async fn check_dns_zone(
+    cx: &PlanContext<ProviderData>,
+    id: &RegionId,
+    plan: &RegionModel,
+) -> Result<(), Diagnostic> {
     let dns = plan.dns.known().filter(|dns| dns.provider_type.is_known());
-    let Some(zone) = dns.and_then(|dns| dns.zone.as_str()) else { return Ok(()) };
+    let Some(zone) = dns.and_then(|dns| dns.zone.as_str()) else {
+        return Ok(());
+    };
     let location = external_dns::location(plan).unwrap_or_else(|| id.cloud_region.clone());
-    let Some(connection) = cx.provider_data.connection_if_known(&location).await? else { return Ok(()) };
-    if let Err(clouds::Error::NotFound { message, .. }) = connection.cloud.check_dns_zone(zone).await {
+    let Some(connection) = cx.provider_data.connection_if_known(&location).await? else {
+        return Ok(());
+    };
+    if let Err(clouds::Error::NotFound { message, .. }) =
+        connection.cloud.check_dns_zone(zone).await
+    {
         cx.warn(
             Diagnostic::warning(format!("The DNS zone `{zone}` does not exist yet"))
                 .detail(format!("Without it, the apply will fail: {message}."))
@@ -59,26 +91,40 @@ pub(super) async fn check_dns_zone(cx: &PlanContext<ProviderData>, id: &RegionId
 }
 
 /// Sets the default zones, or checks the configured ones.
-pub(super) async fn plan_zones(connection: &Connection, config: &RegionModel, plan: &mut RegionModel) -> Result<(), Diagnostics> {
-    let available = connection
-        .cloud
-        .zones()
-        .await
-        .map_err(|error| diagnostics::read_error("Cannot list the cloud region's zones", &error))?;
+pub(super) async fn plan_zones(
+    connection: &Connection,
+    config: &RegionModel,
+    plan: &mut RegionModel,
+) -> Result<(), Diagnostics> {
+    let available =
+        connection.cloud.zones().await.map_err(|error| {
+            diagnostics::read_error("Cannot list the cloud region's zones", &error)
+        })?;
     match &config.zones {
         Value::Null => {
             let types = named_machine_types(connection).await?;
-            plan.zones = Value::Known(default_zones(available, &types).into_iter().map(Value::Known).collect());
+            plan.zones = Value::Known(
+                default_zones(available, &types)
+                    .into_iter()
+                    .map(Value::Known)
+                    .collect(),
+            );
             Ok(())
         }
         Value::Unknown(_) => Ok(()),
         Value::Known(zones) => {
             let error = |(index, zone): (usize, &Value<String>)| {
-                let zone = zone.as_str().filter(|zone| !available.iter().any(|available| available == zone))?;
+                let zone = zone
+                    .as_str()
+                    .filter(|zone| !available.iter().any(|available| available == zone))?;
                 let list: Vec<String> = available.iter().map(|zone| format!("`{zone}`")).collect();
                 Some(
                     Diagnostic::error(format!("Zone `{zone}` does not exist"))
-                        .detail(format!("`{}` has the zones {}.", connection.cloud.cloud_region(), list.join(", ")))
+                        .detail(format!(
+                            "`{}` has the zones {}.",
+                            connection.cloud.cloud_region(),
+                            list.join(", ")
+                        ))
                         .at(path!("zones", [index])),
                 )
             };
@@ -95,27 +141,41 @@ pub(super) async fn plan_existing_network(
     id: &RegionId,
     plan: &mut RegionModel,
 ) -> Result<(), Diagnostics> {
-    let subnets = plan.network.known().and_then(|network| network.subnet_ids.known());
-    plan.zones =
-        subnets.map_or_else(Value::unknown, |subnets| Value::Known(subnets.keys().map(|zone| zone.as_str().into()).collect()));
-    let (Some(network), Some(topology)) = (existing_network(plan), topology(plan)) else { return Ok(()) };
+    let subnets = plan
+        .network
+        .known()
+        .and_then(|network| network.subnet_ids.known());
+    plan.zones = subnets.map_or_else(Value::unknown, |subnets| {
+        Value::Known(subnets.keys().map(|zone| zone.as_str().into()).collect())
+    });
+    let (Some(network), Some(topology)) = (existing_network(plan), topology(plan)) else {
+        return Ok(());
+    };
     let check = connection
         .cloud
         .check_network(&network, topology)
         .await
-        .map_err(|error| diagnostics::read_error(&format!("Cannot read network `{}`", network.id), &error))?;
+        .map_err(|error| {
+            diagnostics::read_error(&format!("Cannot read network `{}`", network.id), &error)
+        })?;
     if let Some(cidr_block) = check.cidr {
-        cx.provider_data.planned.add_existing_network(id, cidr_block);
+        cx.provider_data
+            .planned
+            .add_existing_network(id, cidr_block);
         plan.cidr_block = cidr_block.to_string().into();
     }
-    cx.provider_data.planned.add_free_addresses(id, check.free_addresses);
+    cx.provider_data
+        .planned
+        .add_free_addresses(id, check.free_addresses);
     let errors = check.problems.into_iter().map(|problem| {
         let attribute = match &problem.zone {
             Some(zone) if problem.in_public_subnet => path!("network", "public_subnet_ids", [zone]),
             Some(zone) => path!("network", "subnet_ids", [zone]),
             None => path!("network", "id"),
         };
-        Diagnostic::error(problem.summary).detail(problem.detail).at(attribute)
+        Diagnostic::error(problem.summary)
+            .detail(problem.detail)
+            .at(attribute)
     });
     errors.collect::<Diagnostics>().into_result()
 }
@@ -123,18 +183,38 @@ pub(super) async fn plan_existing_network(
 /// Returns the machine types with a name of InferaDB's that the cloud region offers.
 async fn named_machine_types(connection: &Connection) -> Result<Vec<MachineType>, Diagnostic> {
     let cloud = &connection.cloud;
-    let names = cloud.cloud_region().descriptor().machine_type_aliases.iter().map(|(_, name)| *name);
+    let names = cloud
+        .cloud_region()
+        .descriptor()
+        .machine_type_aliases
+        .iter()
+        .map(|(_, name)| *name);
     let types = try_join_all(names.map(|name| cloud.machine_type(name))).await;
-    let types = types.map_err(|error| diagnostics::read_error("Cannot list the zones of the machine types", &error))?;
+    let types = types.map_err(|error| {
+        diagnostics::read_error("Cannot list the zones of the machine types", &error)
+    })?;
     Ok(types.into_iter().flatten().collect())
 }
 
-/// Returns the first zones that offer all of `types`, because old zones of large regions lack new machine types. If no zone
-/// offers all of them, returns the first zones.
+/// Returns the first zones that offer all of `types`, because old zones of large regions lack new
+/// machine types. If no zone offers all of them, returns the first zones.
 fn default_zones(available: Vec<String>, types: &[MachineType]) -> Vec<String> {
-    let offers_all = |zone: &&String| types.iter().all(|machine_type| machine_type.zones.contains(zone));
-    let suitable: Vec<String> = available.iter().filter(offers_all).take(DEFAULT_ZONES).cloned().collect();
-    if suitable.is_empty() { available.into_iter().take(DEFAULT_ZONES).collect() } else { suitable }
+    let offers_all = |zone: &&String| {
+        types
+            .iter()
+            .all(|machine_type| machine_type.zones.contains(zone))
+    };
+    let suitable: Vec<String> = available
+        .iter()
+        .filter(offers_all)
+        .take(DEFAULT_ZONES)
+        .cloned()
+        .collect();
+    if suitable.is_empty() {
+        available.into_iter().take(DEFAULT_ZONES).collect()
+    } else {
+        suitable
+    }
 }
 
 /// Lists the regions in the cloud region.
@@ -153,29 +233,47 @@ pub(super) async fn check_overlap(
     cidr_block: Ipv4Net,
     anchors: &[AnchorResource],
 ) -> Result<(), Diagnostic> {
-    let networks = connection
-        .cloud
-        .networks()
-        .await
-        .map_err(|error| diagnostics::read_error("Cannot list the existing networks", &error))?;
+    let networks =
+        connection.cloud.networks().await.map_err(|error| {
+            diagnostics::read_error("Cannot list the existing networks", &error)
+        })?;
     overlap(id, cidr_block, anchors, &networks).map_or(Ok(()), Err)
 }
 
-fn overlap(id: &RegionId, cidr_block: Ipv4Net, anchors: &[AnchorResource], networks: &[(String, Ipv4Net)]) -> Option<Diagnostic> {
-    // On some clouds, the anchor is not the network itself. That of a region in an existing network has no CIDR block.
+fn overlap(
+    id: &RegionId,
+    cidr_block: Ipv4Net,
+    anchors: &[AnchorResource],
+    networks: &[(String, Ipv4Net)],
+) -> Option<Diagnostic> {
+    // On some clouds, the anchor is not the network itself. That of a region in an existing network
+    // has no CIDR block.
     let owns = |anchor: &AnchorResource, network: &str| {
-        anchor.id == network || (anchor.cidr.is_some() && anchor.network_id.as_deref() == Some(network))
+        anchor.id == network
+            || (anchor.cidr.is_some() && anchor.network_id.as_deref() == Some(network))
     };
-    let is_own = |network: &str| anchors.iter().any(|anchor| owns(anchor, network) && anchor.scope == id.scope());
-    let (network, other_block) =
-        networks.iter().find(|(network, block)| cidr::overlap(cidr_block, *block) && !is_own(network))?;
-    let owner = anchors.iter().find(|anchor| owns(anchor, network)).map_or_else(String::new, |anchor| {
-        format!(" The network belongs to region `{}` in environment `{}`.", anchor.name, anchor.scope.environment)
-    });
+    let is_own = |network: &str| {
+        anchors
+            .iter()
+            .any(|anchor| owns(anchor, network) && anchor.scope == id.scope())
+    };
+    let (network, other_block) = networks
+        .iter()
+        .find(|(network, block)| cidr::overlap(cidr_block, *block) && !is_own(network))?;
+    let owner = anchors
+        .iter()
+        .find(|anchor| owns(anchor, network))
+        .map_or_else(String::new, |anchor| {
+            format!(
+                " The network belongs to region `{}` in environment `{}`.",
+                anchor.name, anchor.scope.environment
+            )
+        });
     Some(
         Diagnostic::error("CIDR blocks overlap")
             .detail(format!(
-                "`{cidr_block}` overlaps `{other_block}` of network `{network}` in `{}`.{owner} Choose another `cidr_block`.",
+                "`{cidr_block}` overlaps `{other_block}` of network `{network}` in `{}`.{owner} \
+                 Choose another `cidr_block`.",
                 id.cloud_region
             ))
             .at(path!("cidr_block")),
@@ -197,13 +295,17 @@ pub(super) async fn check_existing(
             .cloud
             .read_region(&anchor.id)
             .await
-            .map_err(|error| diagnostics::read_error(&format!("Cannot read region `{}`", id.name), &error))?;
+            .map_err(|error| {
+                diagnostics::read_error(&format!("Cannot read region `{}`", id.name), &error)
+            })?;
         if let Some(existing) = &existing {
             outcome = adoption_outcome(plan, existing);
         }
     }
     let is_in_own_state = decision.is_in_own_state(&cx.provider_data);
-    if let Some(warning) = ownership::existing_warning(&decision, &id.to_string(), &outcome, is_in_own_state) {
+    if let Some(warning) =
+        ownership::existing_warning(&decision, &id.to_string(), &outcome, is_in_own_state)
+    {
         cx.warn(warning);
     }
     Ok(())
@@ -212,14 +314,26 @@ pub(super) async fn check_existing(
 /// Returns what the apply does with an unfinished region.
 fn adoption_outcome(plan: &RegionModel, existing: &RegionState) -> AdoptionOutcome {
     match mismatch(plan, existing) {
-        None => AdoptionOutcome::Resumes(format!("Existing: {}. This apply creates what is missing.", list_existing(existing))),
-        Some(mismatch) => AdoptionOutcome::Replaces(format!("{mismatch} The apply replaces the region.")),
+        None => AdoptionOutcome::Resumes(format!(
+            "Existing: {}. This apply creates what is missing.",
+            list_existing(existing)
+        )),
+        Some(mismatch) => {
+            AdoptionOutcome::Replaces(format!("{mismatch} The apply replaces the region."))
+        }
     }
 }
 
 /// Lists the existing parts of a region.
 fn list_existing(existing: &RegionState) -> String {
-    let mut parts = vec![if existing.in_existing_network { "a security group" } else { "the network" }.to_owned()];
+    let mut parts = vec![
+        if existing.in_existing_network {
+            "a security group"
+        } else {
+            "the network"
+        }
+        .to_owned(),
+    ];
     match existing.subnets.len() {
         0 => {}
         _ if existing.in_existing_network => {}
@@ -233,7 +347,11 @@ fn list_existing(existing: &RegionState) -> String {
         parts.push("the DNS record".to_owned());
     }
     let last = parts.pop().unwrap_or_default();
-    if parts.is_empty() { last } else { format!("{} and {last}", parts.join(", ")) }
+    if parts.is_empty() {
+        last
+    } else {
+        format!("{} and {last}", parts.join(", "))
+    }
 }
 
 #[cfg(test)]
@@ -256,7 +374,10 @@ mod tests {
         AnchorResource {
             kind: ResourceKind::Region,
             id: network.into(),
-            scope: Scope { environment: environment.into(), region: "nyc1".into() },
+            scope: Scope {
+                environment: environment.into(),
+                region: "nyc1".into(),
+            },
             name: "nyc1".into(),
             ownership_id: Some(OwnershipId("c".into())),
             finished: true,
@@ -268,7 +389,10 @@ mod tests {
 
     #[test]
     fn refuses_overlapping_cidr_blocks() {
-        let networks = [("vpc-1".to_owned(), block("10.10.0.0/16")), ("vpc-2".to_owned(), block("172.31.0.0/16"))];
+        let networks = [
+            ("vpc-1".to_owned(), block("10.10.0.0/16")),
+            ("vpc-2".to_owned(), block("172.31.0.0/16")),
+        ];
         let anchors = [anchor("vpc-1", "staging")];
         insta::assert_snapshot!(
             overlap(&id(), block("10.10.128.0/20"), &anchors, &networks).unwrap(),
@@ -278,18 +402,34 @@ mod tests {
             overlap(&id(), block("172.31.0.0/16"), &anchors, &networks).unwrap(),
             @"cidr_block: CIDR blocks overlap: `172.31.0.0/16` overlaps `172.31.0.0/16` of network `vpc-2` in `aws/us-east-1`. Choose another `cidr_block`."
         );
-        assert_eq!(overlap(&id(), block("10.11.0.0/16"), &anchors, &networks), None);
+        assert_eq!(
+            overlap(&id(), block("10.11.0.0/16"), &anchors, &networks),
+            None
+        );
     }
 
     #[test]
     fn a_region_does_not_overlap_itself() {
         let networks = [("vpc-1".to_owned(), block("10.10.0.0/16"))];
-        assert_eq!(overlap(&id(), block("10.10.0.0/16"), &[anchor("vpc-1", "production")], &networks), None);
+        assert_eq!(
+            overlap(
+                &id(),
+                block("10.10.0.0/16"),
+                &[anchor("vpc-1", "production")],
+                &networks
+            ),
+            None
+        );
     }
 
     #[test]
     fn default_zones_offer_all_named_machine_types() {
-        let zones = |letters: &str| letters.chars().map(|letter| format!("us-east-1{letter}")).collect::<Vec<_>>();
+        let zones = |letters: &str| {
+            letters
+                .chars()
+                .map(|letter| format!("us-east-1{letter}"))
+                .collect::<Vec<_>>()
+        };
         let machine_type = |letters| MachineType {
             name: "t3.medium".into(),
             architecture: "amd64".into(),
@@ -298,20 +438,36 @@ mod tests {
             zones: zones(letters),
             boots_uefi: true,
         };
-        assert_eq!(default_zones(zones("abcd"), &[machine_type("abcd"), machine_type("acd")]), zones("acd"));
-        assert_eq!(default_zones(zones("abcd"), &[machine_type("a"), machine_type("b")]), zones("abc"));
+        assert_eq!(
+            default_zones(zones("abcd"), &[machine_type("abcd"), machine_type("acd")]),
+            zones("acd")
+        );
+        assert_eq!(
+            default_zones(zones("abcd"), &[machine_type("a"), machine_type("b")]),
+            zones("abc")
+        );
         assert_eq!(default_zones(zones("abcd"), &[]), zones("abc"));
     }
 
     #[test]
     fn lists_the_existing_parts() {
-        let subnet = |zone: &str| Subnet { id: format!("subnet-{zone}"), zone: zone.into(), cidr: block("10.10.0.0/20") };
-        let mut existing = RegionState { network_id: "vpc-1".into(), ..RegionState::default() };
+        let subnet = |zone: &str| Subnet {
+            id: format!("subnet-{zone}"),
+            zone: zone.into(),
+            cidr: block("10.10.0.0/20"),
+        };
+        let mut existing = RegionState {
+            network_id: "vpc-1".into(),
+            ..RegionState::default()
+        };
         assert_eq!(list_existing(&existing), "the network");
         existing.subnets = vec![subnet("a"), subnet("b")];
         assert_eq!(list_existing(&existing), "the network and 2 subnets");
         existing.ingress = Some(IngressState::default());
         existing.dns = Some(DnsState::default());
-        assert_eq!(list_existing(&existing), "the network, 2 subnets, the ingress load balancer and the DNS record");
+        assert_eq!(
+            list_existing(&existing),
+            "the network, 2 subnets, the ingress load balancer and the DNS record"
+        );
     }
 }

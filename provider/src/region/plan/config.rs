@@ -17,7 +17,10 @@ const INGRESS_PORTS: usize = 2;
 
 /// Returns the cloud in `provider_type`.
 pub(super) fn cloud(config: &RegionModel) -> Option<ProviderType> {
-    config.provider_type.as_str().and_then(|name| name.parse().ok())
+    config
+        .provider_type
+        .as_str()
+        .and_then(|name| name.parse().ok())
 }
 
 /// Refuses attributes that the cloud does not support.
@@ -28,21 +31,59 @@ pub(in crate::region) fn check_capabilities(config: &RegionModel, diagnostics: &
         check_dns(config, cloud, diagnostics);
     }
     if public_ingress(config) == Some(false)
-        && let Some(network) = config.cidr_block.as_str().and_then(|text| text.parse().ok())
+        && let Some(network) = config
+            .cidr_block
+            .as_str()
+            .and_then(|text| text.parse().ok())
         && let Some(cidrs) = firewall::allowed_cidrs(&config.ingress_allowed_cidrs)
     {
-        diagnostics.extend(firewall::check_internal(cloud, network, &(path!("ingress_allowed_cidrs"), cidrs)).err());
+        diagnostics.extend(
+            firewall::check_internal(cloud, network, &(path!("ingress_allowed_cidrs"), cidrs))
+                .err(),
+        );
     }
     for (support, is_set, attribute) in [
         (supported.dns, !config.dns.is_null(), path!("dns")),
-        (supported.zones, config.zones.known().is_some_and(|zones| zones.len() > 1), path!("zones")),
-        (supported.existing_networks, !config.network.is_null(), path!("network")),
-        (supported.private_topology, !config.topology.is_null(), path!("topology")),
-        (supported.private_topology, !config.single_nat_gateway.is_null(), path!("single_nat_gateway")),
-        (supported.private_topology, !config.public_ingress.is_null(), path!("public_ingress")),
-        (supported.firewall, !config.ingress_allowed_cidrs.is_null(), path!("ingress_allowed_cidrs")),
-        (supported.proxy_protocol, !config.ingress_proxy_protocol.is_null(), path!("ingress_proxy_protocol")),
-        (supported.published_ports, !config.ports.is_null(), path!("ports")),
+        (
+            supported.zones,
+            config.zones.known().is_some_and(|zones| zones.len() > 1),
+            path!("zones"),
+        ),
+        (
+            supported.existing_networks,
+            !config.network.is_null(),
+            path!("network"),
+        ),
+        (
+            supported.private_topology,
+            !config.topology.is_null(),
+            path!("topology"),
+        ),
+        (
+            supported.private_topology,
+            !config.single_nat_gateway.is_null(),
+            path!("single_nat_gateway"),
+        ),
+        (
+            supported.private_topology,
+            !config.public_ingress.is_null(),
+            path!("public_ingress"),
+        ),
+        (
+            supported.firewall,
+            !config.ingress_allowed_cidrs.is_null(),
+            path!("ingress_allowed_cidrs"),
+        ),
+        (
+            supported.proxy_protocol,
+            !config.ingress_proxy_protocol.is_null(),
+            path!("ingress_proxy_protocol"),
+        ),
+        (
+            supported.published_ports,
+            !config.ports.is_null(),
+            path!("ports"),
+        ),
     ] {
         capabilities::check(cloud, support, [(is_set, attribute)], diagnostics);
     }
@@ -51,25 +92,45 @@ pub(in crate::region) fn check_capabilities(config: &RegionModel, diagnostics: &
 /// Returns the cloud that has the DNS record.
 pub(super) fn dns_cloud(config: &RegionModel) -> Option<ProviderType> {
     let name = &config.dns.known()?.provider_type;
-    if name.is_null() { cloud(config) } else { name.as_str()?.parse().ok() }
+    if name.is_null() {
+        cloud(config)
+    } else {
+        name.as_str()?.parse().ok()
+    }
 }
 
 /// Refuses what the DNS service does not support for a region on this cloud.
 fn check_dns(config: &RegionModel, cloud: ProviderType, diagnostics: &mut Diagnostics) {
-    let Some((dns, service)) = config.dns.known().zip(dns_cloud(config)) else { return };
-    let failover =
-        [(dns.failover.is_known(), path!("dns", "failover")), (dns.health_check.is_known(), path!("dns", "health_check"))];
-    capabilities::check(service, service.descriptor().capabilities.dns_failover, failover, diagnostics);
+    let Some((dns, service)) = config.dns.known().zip(dns_cloud(config)) else {
+        return;
+    };
+    let failover = [
+        (dns.failover.is_known(), path!("dns", "failover")),
+        (dns.health_check.is_known(), path!("dns", "health_check")),
+    ];
+    capabilities::check(
+        service,
+        service.descriptor().capabilities.dns_failover,
+        failover,
+        diagnostics,
+    );
     if service == cloud {
         return;
     }
     if let Err(problem) = serving_cloud(service.as_str()) {
-        diagnostics.push(Diagnostic::error("Invalid `dns.provider_type`").detail(problem).at(path!("dns", "provider_type")));
-    } else if dns.failover.as_str() == Some(Failover::Primary.as_str()) && dns.health_check.is_null() {
+        diagnostics.push(
+            Diagnostic::error("Invalid `dns.provider_type`")
+                .detail(problem)
+                .at(path!("dns", "provider_type")),
+        );
+    } else if dns.failover.as_str() == Some(Failover::Primary.as_str())
+        && dns.health_check.is_null()
+    {
         diagnostics.push(
             Diagnostic::error("The DNS record would never fail over")
                 .detail(format!(
-                    "`{service}` does not know the health of a load balancer on `{cloud}`. Add a `health_check` block."
+                    "`{service}` does not know the health of a load balancer on `{cloud}`. Add a \
+                     `health_check` block."
                 ))
                 .at(path!("dns", "failover")),
         );
@@ -80,14 +141,24 @@ fn check_dns(config: &RegionModel, cloud: ProviderType, diagnostics: &mut Diagno
 pub(in crate::region) fn validate(config: &RegionModel, diagnostics: &mut Diagnostics) {
     check_network(config, diagnostics);
     check_topology(config, diagnostics);
-    let Some(dns) = config.dns.known() else { return };
+    let Some(dns) = config.dns.known() else {
+        return;
+    };
     if let (Some(record), Some(zone)) = (dns.record.as_str(), dns.zone.as_str())
-        && (record == zone || record.strip_suffix(zone).is_some_and(|rest| rest.ends_with('.')))
+        && (record == zone
+            || record
+                .strip_suffix(zone)
+                .is_some_and(|rest| rest.ends_with('.')))
     {
-        let name = record.strip_suffix(zone).unwrap_or_default().trim_end_matches('.');
+        let name = record
+            .strip_suffix(zone)
+            .unwrap_or_default()
+            .trim_end_matches('.');
         diagnostics.push(
             Diagnostic::error("`record` includes the zone")
-                .detail(format!("The record would be `{record}.{zone}`. Set `record = \"{name}\"`."))
+                .detail(format!(
+                    "The record would be `{record}.{zone}`. Set `record = \"{name}\"`."
+                ))
                 .at(path!("dns", "record")),
         );
     }
@@ -99,21 +170,35 @@ fn check_network(config: &RegionModel, diagnostics: &mut Diagnostics) {
         if config.cidr_block.is_null() {
             diagnostics.push(
                 Diagnostic::error("The region has no network")
-                    .detail("Set `cidr_block` to create a network, or add a `network` block to use an existing one.")
+                    .detail(
+                        "Set `cidr_block` to create a network, or add a `network` block to use \
+                         an existing one.",
+                    )
                     .at(path!("cidr_block")),
             );
         }
         return;
     }
-    // Modules have a dynamic block. While they are validated, it is unknown whether there is one, and its attributes are too.
-    if !config.network.known().is_some_and(|network| network.id.is_known()) {
+    // Modules have a dynamic block. While they are validated, it is unknown whether there is one,
+    // and its attributes are too.
+    if !config
+        .network
+        .known()
+        .is_some_and(|network| network.id.is_known())
+    {
         return;
     }
-    for (is_set, attribute) in [(config.cidr_block.is_known(), path!("cidr_block")), (config.zones.is_known(), path!("zones"))] {
+    for (is_set, attribute) in [
+        (config.cidr_block.is_known(), path!("cidr_block")),
+        (config.zones.is_known(), path!("zones")),
+    ] {
         if is_set {
             diagnostics.push(
                 Diagnostic::error(format!("`{attribute}` and `network` cannot be combined"))
-                    .detail(format!("An existing network has its own CIDR block and subnets. Remove `{attribute}`."))
+                    .detail(format!(
+                        "An existing network has its own CIDR block and subnets. Remove \
+                         `{attribute}`."
+                    ))
                     .at(attribute),
             );
         }
@@ -123,7 +208,9 @@ fn check_network(config: &RegionModel, diagnostics: &mut Diagnostics) {
 /// Refuses attributes that the topology does not have.
 fn check_topology(config: &RegionModel, diagnostics: &mut Diagnostics) {
     let is_public = topology(config) == Some(Topology::Public);
-    if config.single_nat_gateway.known() == Some(&true) && (is_public || existing_network(config).is_some()) {
+    if config.single_nat_gateway.known() == Some(&true)
+        && (is_public || existing_network(config).is_some())
+    {
         let reason = if is_public {
             "In a public region, nodes have public addresses."
         } else {
@@ -142,16 +229,25 @@ fn check_topology(config: &RegionModel, diagnostics: &mut Diagnostics) {
         if is_public && !network.public_subnet_ids.is_empty() {
             diagnostics.push(
                 Diagnostic::error("`public_subnet_ids` is only for private regions")
-                    .detail("In a public region, load balancers use `subnet_ids`. Remove `public_subnet_ids`, or set `topology = \"private\"`.")
+                    .detail(
+                        "In a public region, load balancers use `subnet_ids`. Remove \
+                         `public_subnet_ids`, or set `topology = \"private\"`.",
+                    )
                     .at(path),
             );
         } else if !network.public_subnet_ids.is_empty() && !zones.eq(public_zones) {
             diagnostics.push(
                 Diagnostic::error("`public_subnet_ids` and `subnet_ids` have different zones")
-                    .detail("A load balancer only reaches nodes in its own zones. Use the same zones in both.")
+                    .detail(
+                        "A load balancer only reaches nodes in its own zones. Use the same zones \
+                         in both.",
+                    )
                     .at(path),
             );
-        } else if !is_public && network.public_subnet_ids.is_empty() && public_ingress(config) == Some(true) {
+        } else if !is_public
+            && network.public_subnet_ids.is_empty()
+            && public_ingress(config) == Some(true)
+        {
             diagnostics.push(
                 Diagnostic::error("There is no subnet for the public ingress load balancer")
                     .detail("Set `public_subnet_ids`, or remove `public_ingress`.")
@@ -159,10 +255,18 @@ fn check_topology(config: &RegionModel, diagnostics: &mut Diagnostics) {
             );
         }
     }
-    if public_ingress(config) == Some(false) && config.dns.known().is_some_and(|dns| dns.health_check.is_known()) {
+    if public_ingress(config) == Some(false)
+        && config
+            .dns
+            .known()
+            .is_some_and(|dns| dns.health_check.is_known())
+    {
         diagnostics.push(
             Diagnostic::error("The DNS health check cannot reach the ingress load balancer")
-                .detail("The load balancer is private, but health checks come from the internet. Set `public_ingress = true`, or remove `health_check`.")
+                .detail(
+                    "The load balancer is private, but health checks come from the internet. Set \
+                     `public_ingress = true`, or remove `health_check`.",
+                )
                 .at(path!("dns", "health_check")),
         );
     }
@@ -170,24 +274,42 @@ fn check_topology(config: &RegionModel, diagnostics: &mut Diagnostics) {
 
 /// Returns warnings about the values that the plan sets or changes.
 pub(super) fn warnings(prior: Option<&RegionModel>, plan: &RegionModel) -> Vec<Diagnostic> {
-    let new_cidrs = prior.is_none_or(|prior| prior.ingress_allowed_cidrs != plan.ingress_allowed_cidrs);
-    let new_health_check = new_cidrs || prior.is_none_or(|prior| prior.dns != plan.dns || prior.tags_all != plan.tags_all);
-    if new_health_check { health_check_warnings(plan) } else { Vec::new() }
+    let new_cidrs =
+        prior.is_none_or(|prior| prior.ingress_allowed_cidrs != plan.ingress_allowed_cidrs);
+    let new_health_check = new_cidrs
+        || prior.is_none_or(|prior| prior.dns != plan.dns || prior.tags_all != plan.tags_all);
+    if new_health_check {
+        health_check_warnings(plan)
+    } else {
+        Vec::new()
+    }
 }
 
-/// Returns the firewall rules of the ingress load balancer if the plan sets or changes them, and they exceed the default quota.
+/// Returns the firewall rules of the ingress load balancer if the plan sets or changes them, and
+/// they exceed the default quota.
 pub(super) fn excess_rules(prior: Option<&RegionModel>, plan: &RegionModel) -> Option<ExcessRules> {
     if prior.is_some_and(|prior| prior.ingress_allowed_cidrs == plan.ingress_allowed_cidrs) {
         return None;
     }
     let cidrs = strings(&plan.ingress_allowed_cidrs)?;
-    firewall::excess_rules(cloud(plan)?, &[(path!("ingress_allowed_cidrs"), cidrs)], INGRESS_PORTS)
+    firewall::excess_rules(
+        cloud(plan)?,
+        &[(path!("ingress_allowed_cidrs"), cidrs)],
+        INGRESS_PORTS,
+    )
 }
 
 /// Warns about limits of the DNS health check.
 fn health_check_warnings(plan: &RegionModel) -> Vec<Diagnostic> {
-    let Some(limits) = dns_cloud(plan).and_then(|cloud| cloud.descriptor().health_checks.as_ref()) else { return Vec::new() };
-    if !plan.dns.known().is_some_and(|dns| dns.health_check.is_known()) {
+    let Some(limits) = dns_cloud(plan).and_then(|cloud| cloud.descriptor().health_checks.as_ref())
+    else {
+        return Vec::new();
+    };
+    if !plan
+        .dns
+        .known()
+        .is_some_and(|dns| dns.health_check.is_known())
+    {
         return Vec::new();
     }
     let mut warnings = Vec::new();
@@ -197,17 +319,22 @@ fn health_check_warnings(plan: &RegionModel) -> Vec<Diagnostic> {
         warnings.push(
             Diagnostic::warning("The DNS health check gets only some of the tags")
                 .detail(format!(
-                    "{} The health check gets the first {max} of {tags} tags in alphabetical order. All other cloud resources get all \
-                     tags.",
+                    "{} The health check gets the first {max} of {tags} tags in alphabetical \
+                     order. All other cloud resources get all tags.",
                     limits.tag_limit_message
                 ))
                 .at(path!("tags")),
         );
     }
-    if strings(&plan.ingress_allowed_cidrs).is_some_and(|cidrs| !cidrs.iter().any(|cidr| cidr == ANYWHERE)) {
+    if strings(&plan.ingress_allowed_cidrs)
+        .is_some_and(|cidrs| !cidrs.iter().any(|cidr| cidr == ANYWHERE))
+    {
         warnings.push(
             Diagnostic::warning("`ingress_allowed_cidrs` may block the DNS health check")
-                .detail(format!("{} Otherwise, DNS treats the region as unhealthy.", limits.firewall_hint))
+                .detail(format!(
+                    "{} Otherwise, DNS treats the region as unhealthy.",
+                    limits.firewall_hint
+                ))
                 .at(path!("ingress_allowed_cidrs")),
         );
     }
@@ -216,32 +343,48 @@ fn health_check_warnings(plan: &RegionModel) -> Vec<Diagnostic> {
 
 /// Returns the cloud region of the configuration, or `None` if it is unknown.
 pub(super) fn cloud_region(config: &RegionModel) -> Result<Option<CloudRegion>, Diagnostic> {
-    let Some(cloud) = config.provider_type.as_str() else { return Ok(None) };
-    let provider_type: ProviderType = cloud
-        .parse()
-        .map_err(|problem: String| Diagnostic::error("Invalid `provider_type`").detail(problem).at(path!("provider_type")))?;
+    let Some(cloud) = config.provider_type.as_str() else {
+        return Ok(None);
+    };
+    let provider_type: ProviderType = cloud.parse().map_err(|problem: String| {
+        Diagnostic::error("Invalid `provider_type`")
+            .detail(problem)
+            .at(path!("provider_type"))
+    })?;
     let provider_region = match &config.provider_region {
         Value::Unknown(_) => return Ok(None),
         Value::Known(region) => provider_type
             .descriptor()
             .region(region)
-            .map_err(|problem| Diagnostic::error("Invalid `provider_region`").detail(problem).at(path!("provider_region")))?,
+            .map_err(|problem| {
+                Diagnostic::error("Invalid `provider_region`")
+                    .detail(problem)
+                    .at(path!("provider_region"))
+            })?,
         Value::Null => {
             if let Some(only) = provider_type.descriptor().only_region() {
-                return Ok(Some(CloudRegion { provider_type, provider_region: only.to_owned() }));
+                return Ok(Some(CloudRegion {
+                    provider_type,
+                    provider_region: only.to_owned(),
+                }));
             }
-            let Some(name) = config.name.as_str() else { return Ok(None) };
+            let Some(name) = config.name.as_str() else {
+                return Ok(None);
+            };
             provider_type.descriptor().region(name).map_err(|problem| {
                 Diagnostic::error("Unknown cloud region")
                     .detail(format!(
-                        "`provider_region` is not set, so `name` selects the cloud region. {problem}\n\nTo keep this `name`, set \
-                         `provider_region`."
+                        "`provider_region` is not set, so `name` selects the cloud region. \
+                         {problem}\n\nTo keep this `name`, set `provider_region`."
                     ))
                     .at(path!("name"))
             })?
         }
     };
-    Ok(Some(CloudRegion { provider_type, provider_region: provider_region.to_owned() }))
+    Ok(Some(CloudRegion {
+        provider_type,
+        provider_region: provider_region.to_owned(),
+    }))
 }
 
 #[cfg(test)]
@@ -252,13 +395,31 @@ mod tests {
 
     fn region(name: &str, provider_region: Value<String>) -> RegionModel {
         let id: RegionId = "production/aws/us-east-1/nyc1".parse().unwrap();
-        new_state(&RegionId { name: name.to_owned(), ..id }, provider_region)
+        new_state(
+            &RegionId {
+                name: name.to_owned(),
+                ..id
+            },
+            provider_region,
+        )
     }
 
     #[test]
     fn the_cloud_region_comes_from_provider_region_or_the_name() {
-        assert_eq!(cloud_region(&region("sfo1", Value::Null)).unwrap().unwrap().provider_region, "us-west-1");
-        assert_eq!(cloud_region(&region("blue", "lon1".into())).unwrap().unwrap().provider_region, "eu-west-2");
+        assert_eq!(
+            cloud_region(&region("sfo1", Value::Null))
+                .unwrap()
+                .unwrap()
+                .provider_region,
+            "us-west-1"
+        );
+        assert_eq!(
+            cloud_region(&region("blue", "lon1".into()))
+                .unwrap()
+                .unwrap()
+                .provider_region,
+            "eu-west-2"
+        );
         assert_eq!(cloud_region(&region("blue", Value::unknown())), Ok(None));
         insta::assert_snapshot!(cloud_region(&region("blue", Value::Null)).unwrap_err(), @"
         name: Unknown cloud region: `provider_region` is not set, so `name` selects the cloud region. `blue` is not a known region of `aws`. Use a region such as `af-south-1`, or an alias: `nyc1` (us-east-1), `sfo1` (us-west-1), `lon1` (eu-west-2).
@@ -270,12 +431,22 @@ mod tests {
     #[test]
     fn warns_about_too_many_cidr_blocks_once() {
         let with_cidrs = |count: usize| RegionModel {
-            ingress_allowed_cidrs: Value::Known((0..count).map(|number| format!("10.0.{number}.0/24").into()).collect()),
+            ingress_allowed_cidrs: Value::Known(
+                (0..count)
+                    .map(|number| format!("10.0.{number}.0/24").into())
+                    .collect(),
+            ),
             ..region("nyc1", Value::Null)
         };
         let plan = with_cidrs(31);
-        assert_eq!(excess_rules(Some(&with_cidrs(30)), &plan).unwrap().count, 62);
-        let other_tags = RegionModel { tags_all: Value::Known(BTreeMap::new()), ..plan.clone() };
+        assert_eq!(
+            excess_rules(Some(&with_cidrs(30)), &plan).unwrap().count,
+            62
+        );
+        let other_tags = RegionModel {
+            tags_all: Value::Known(BTreeMap::new()),
+            ..plan.clone()
+        };
         assert_eq!(excess_rules(Some(&other_tags), &plan), None);
     }
 }

@@ -1,7 +1,8 @@
 //! Plans of `inferadb_region`.
 //!
-//! `config` has the checks that need only the configuration, `cloud` those that read the cloud, and `topology` those of private
-//! regions. Checks pass while a value that they need is unknown. Terraform repeats them when it is known.
+//! `config` has the checks that need only the configuration, `cloud` those that read the cloud, and
+//! `topology` those of private regions. Checks pass while a value that they need is unknown.
+//! Terraform repeats them when it is known.
 
 mod cloud;
 mod config;
@@ -30,12 +31,19 @@ pub(super) async fn create(
     plan: &mut RegionModel,
 ) -> Result<ReplacementKey, Diagnostics> {
     set_computed(&cx.provider_data, config, plan);
-    check_all(&plan.tags_all, config::cloud(plan).into_iter().chain(config::dns_cloud(plan)))?;
+    check_all(
+        &plan.tags_all,
+        config::cloud(plan)
+            .into_iter()
+            .chain(config::dns_cloud(plan)),
+    )?;
     for warning in config::warnings(None, plan) {
         cx.warn(warning);
     }
     if let Some(rules) = config::excess_rules(None, plan) {
-        rules.warn(cx, cloud_region(config).ok().flatten().as_ref()).await;
+        rules
+            .warn(cx, cloud_region(config).ok().flatten().as_ref())
+            .await;
     }
     if config.topology.is_null() {
         plan.topology = Topology::Public.as_str().into();
@@ -44,35 +52,55 @@ pub(super) async fn create(
         plan.nat_addresses = Value::Known(Vec::new());
     }
     plan.environment = cx.provider_data.environment().clone();
-    let Some(cloud_region) = cloud_region(config)? else { return Ok(ReplacementKey::default()) };
+    let Some(cloud_region) = cloud_region(config)? else {
+        return Ok(ReplacementKey::default());
+    };
     if config.provider_region.is_null() {
         plan.provider_region = cloud_region.provider_region.as_str().into();
     }
     let (Some(environment), Some(name)) = (plan.environment.as_str(), plan.name.as_str()) else {
         return Ok(ReplacementKey::default());
     };
-    let id = RegionId { environment: environment.to_owned(), cloud_region, name: name.to_owned() };
+    let id = RegionId {
+        environment: environment.to_owned(),
+        cloud_region,
+        name: name.to_owned(),
+    };
     plan.id = id.to_string().into();
-    cx.provider_data.planned.add_create(ResourceKind::Region, &id.to_string())?;
+    cx.provider_data
+        .planned
+        .add_create(ResourceKind::Region, &id.to_string())?;
     if let Some(topology) = topology(plan) {
-        let has_public_subnets = plan.network.known().is_none_or(|network| !network.public_subnet_ids.is_null());
-        cx.provider_data.planned.add_topology(&id, topology, has_public_subnets);
+        let has_public_subnets = plan
+            .network
+            .known()
+            .is_none_or(|network| !network.public_subnet_ids.is_null());
+        cx.provider_data
+            .planned
+            .add_topology(&id, topology, has_public_subnets);
     }
-    let cidr_block = config.cidr_block.as_str().and_then(|text| cidr::parse(text).ok());
+    let cidr_block = config
+        .cidr_block
+        .as_str()
+        .and_then(|text| cidr::parse(text).ok());
     if let Some(cidr_block) = cidr_block
         && let Some((other, other_block)) = cx.provider_data.planned.add_network(&id, cidr_block)
     {
         return Err(Diagnostic::error("CIDR blocks overlap")
             .detail(format!(
-                "`{cidr_block}` overlaps `{other_block}` of region `{}`, which this configuration creates in `{}` too. Choose \
-                 another `cidr_block`.",
+                "`{cidr_block}` overlaps `{other_block}` of region `{}`, which this \
+                 configuration creates in `{}` too. Choose another `cidr_block`.",
                 other.name, id.cloud_region
             ))
             .at(path!("cidr_block"))
             .into());
     }
 
-    let Some(connection) = cx.provider_data.connection_if_known(&id.cloud_region).await? else {
+    let Some(connection) = cx
+        .provider_data
+        .connection_if_known(&id.cloud_region)
+        .await?
+    else {
         return Ok(ReplacementKey::default());
     };
     plan.account_id = connection.account_id.as_str().into();
@@ -105,11 +133,19 @@ pub(super) async fn update(
     plan: &mut RegionModel,
 ) -> Result<(), Diagnostics> {
     let id = prior.id.as_str().unwrap_or_default();
-    cx.provider_data.check_state_environment(id, &prior.environment)?;
+    cx.provider_data
+        .check_state_environment(id, &prior.environment)?;
     // `read` does this too, but Terraform does not call it with `-refresh=false`.
-    cx.provider_data.planned.add_state(prior.ownership_id.as_str().unwrap_or_default());
+    cx.provider_data
+        .planned
+        .add_state(prior.ownership_id.as_str().unwrap_or_default());
     set_computed(&cx.provider_data, config, plan);
-    check_all(&plan.tags_all, config::cloud(plan).into_iter().chain(config::dns_cloud(plan)))?;
+    check_all(
+        &plan.tags_all,
+        config::cloud(plan)
+            .into_iter()
+            .chain(config::dns_cloud(plan)),
+    )?;
     for warning in config::warnings(Some(prior), plan) {
         cx.warn(warning);
     }
@@ -118,7 +154,9 @@ pub(super) async fn update(
     }
     plan_provider_region(cx, prior, config, plan)?;
     if let Some(rules) = config::excess_rules(Some(prior), plan) {
-        rules.warn(cx, cloud_region(plan).ok().flatten().as_ref()).await;
+        rules
+            .warn(cx, cloud_region(plan).ok().flatten().as_ref())
+            .await;
     }
     plan_zones(cx, prior, config, plan);
     if let Some(attribute) = replacement_with_same_id(prior, config) {
@@ -132,8 +170,16 @@ pub(super) async fn update(
     if prior.ingress_address.is_null() {
         plan.ingress_address = Value::unknown();
     }
-    let subnets = prior.subnet_ids.known().map_or(0, std::collections::BTreeMap::len);
-    if config.network.is_null() && plan.zones.known().is_none_or(|zones| zones.len() != subnets) {
+    let subnets = prior
+        .subnet_ids
+        .known()
+        .map_or(0, std::collections::BTreeMap::len);
+    if config.network.is_null()
+        && plan
+            .zones
+            .known()
+            .is_none_or(|zones| zones.len() != subnets)
+    {
         plan.subnet_ids = Value::unknown();
     }
     Ok(())
@@ -143,15 +189,24 @@ pub(super) async fn update(
 fn set_computed(provider: &ProviderData, config: &RegionModel, plan: &mut RegionModel) {
     plan.status = READY.into();
     plan.drift = Value::Known(Vec::new());
-    if let Some(dns) = plan.dns.known_mut().filter(|_| config.dns.known().is_some_and(|dns| dns.provider_type.is_null())) {
+    if let Some(dns) = plan.dns.known_mut().filter(|_| {
+        config
+            .dns
+            .known()
+            .is_some_and(|dns| dns.provider_type.is_null())
+    }) {
         dns.provider_type = config.provider_type.clone();
     }
     plan.fqdn = fqdn(&plan.dns);
     plan.tags_all = provider.tags_all(&plan.tags);
     match &config.network {
         Value::Null => {}
-        Value::Unknown(_) => (plan.network_id, plan.subnet_ids) = (Value::unknown(), Value::unknown()),
-        Value::Known(network) => (plan.network_id, plan.subnet_ids) = (network.id.clone(), network.subnet_ids.clone()),
+        Value::Unknown(_) => {
+            (plan.network_id, plan.subnet_ids) = (Value::unknown(), Value::unknown())
+        }
+        Value::Known(network) => {
+            (plan.network_id, plan.subnet_ids) = (network.id.clone(), network.subnet_ids.clone())
+        }
     }
     if config.ingress_allowed_cidrs.is_null() {
         plan.ingress_allowed_cidrs = Value::Known(vec![ANYWHERE.into()]);
@@ -161,7 +216,12 @@ fn set_computed(provider: &ProviderData, config: &RegionModel, plan: &mut Region
     {
         plan.ports = match cloud.descriptor().ingress_ports {
             [] => Value::Null,
-            ports => Value::Known(ports.iter().map(|(port, host)| (port.to_string(), i64::from(*host).into())).collect()),
+            ports => Value::Known(
+                ports
+                    .iter()
+                    .map(|(port, host)| (port.to_string(), i64::from(*host).into()))
+                    .collect(),
+            ),
         };
     }
 }
@@ -172,8 +232,8 @@ fn has_same_id(prior: &RegionModel, config: &RegionModel) -> bool {
         && cloud_region(config).ok().flatten() == region_id(prior).ok().map(|id| id.cloud_region)
 }
 
-/// Returns the attribute whose change replaces the region, if the new region has the same `id`. Terraform then does not replace
-/// the clusters and backup stores in it.
+/// Returns the attribute whose change replaces the region, if the new region has the same `id`.
+/// Terraform then does not replace the clusters and backup stores in it.
 fn replacement_with_same_id(prior: &RegionModel, config: &RegionModel) -> Option<&'static str> {
     if !has_same_id(prior, config) {
         None
@@ -183,12 +243,13 @@ fn replacement_with_same_id(prior: &RegionModel, config: &RegionModel) -> Option
         Some("cidr_block")
     } else {
         let zones = strings(&config.zones)?;
-        (!config.zones.is_null() && !same_elements(&zones, &strings(&prior.zones)?)).then_some("zones")
+        (!config.zones.is_null() && !same_elements(&zones, &strings(&prior.zones)?))
+            .then_some("zones")
     }
 }
 
-/// Keeps `provider_region` as it is in the state if the configuration has another name for the same region. Otherwise replaces
-/// the resource.
+/// Keeps `provider_region` as it is in the state if the configuration has another name for the same
+/// region. Otherwise replaces the resource.
 fn plan_provider_region(
     cx: &PlanContext<ProviderData>,
     prior: &RegionModel,
@@ -202,7 +263,11 @@ fn plan_provider_region(
     if config.name != prior.name || config.provider_type != prior.provider_type {
         return Ok(());
     }
-    let existing = prior.id.as_str().and_then(|id| id.parse::<RegionId>().ok()).map(|id| id.cloud_region);
+    let existing = prior
+        .id
+        .as_str()
+        .and_then(|id| id.parse::<RegionId>().ok())
+        .map(|id| id.cloud_region);
     if cloud_region(config)?.is_some_and(|planned| existing == Some(planned)) {
         plan.provider_region = prior.provider_region.clone();
     } else {
@@ -212,11 +277,19 @@ fn plan_provider_region(
 }
 
 /// Ignores the order of `zones`, and replaces the resource if the zones differ.
-fn plan_zones(cx: &PlanContext<ProviderData>, prior: &RegionModel, config: &RegionModel, plan: &mut RegionModel) {
+fn plan_zones(
+    cx: &PlanContext<ProviderData>,
+    prior: &RegionModel,
+    config: &RegionModel,
+    plan: &mut RegionModel,
+) {
     if config.zones.is_null() {
         return;
     }
-    if strings(&config.zones).zip(strings(&prior.zones)).is_some_and(|(planned, existing)| same_elements(&planned, &existing)) {
+    if strings(&config.zones)
+        .zip(strings(&prior.zones))
+        .is_some_and(|(planned, existing)| same_elements(&planned, &existing))
+    {
         plan.zones = prior.zones.clone();
     } else {
         cx.require_replace(path!("zones"));

@@ -15,37 +15,58 @@ const SMALLEST: u8 = 23;
 const ZONES_OF_SMALLEST: usize = 5;
 
 /// Refuses a CIDR block without room for two subnets in each zone.
-pub(super) fn check_size(cidr_block: Option<Ipv4Net>, plan: &RegionModel) -> Result<(), Diagnostic> {
+pub(super) fn check_size(
+    cidr_block: Option<Ipv4Net>,
+    plan: &RegionModel,
+) -> Result<(), Diagnostic> {
     let zones = plan.zones.known().map_or(0, Vec::len);
     let is_small = cidr_block.is_some_and(|block| block.prefix_len() >= SMALLEST);
     if topology(plan) != Some(Topology::Private) || !is_small || zones <= ZONES_OF_SMALLEST {
         return Ok(());
     }
-    Err(Diagnostic::error("`cidr_block` is too small for a private region")
-        .detail(format!(
-            "A private region has two subnets in each zone. A `/{SMALLEST}` has room for {ZONES_OF_SMALLEST} zones, but there are {zones}. Use a \
-             `/{}`, or fewer `zones`.",
-            SMALLEST - 1
-        ))
-        .at(path!("cidr_block")))
+    Err(
+        Diagnostic::error("`cidr_block` is too small for a private region")
+            .detail(format!(
+                "A private region has two subnets in each zone. A `/{SMALLEST}` has room for \
+                 {ZONES_OF_SMALLEST} zones, but there are {zones}. Use a `/{}`, or fewer `zones`.",
+                SMALLEST - 1
+            ))
+            .at(path!("cidr_block")),
+    )
 }
 
 /// Warns if the account cannot allocate enough addresses for the NAT gateways.
-pub(super) async fn check_quota(cx: &PlanContext<ProviderData>, connection: &Connection, plan: &RegionModel) {
+pub(super) async fn check_quota(
+    cx: &PlanContext<ProviderData>,
+    connection: &Connection,
+    plan: &RegionModel,
+) {
     if topology(plan) != Some(Topology::Private) || !plan.network.is_null() {
         return;
     }
-    let Some(quota) = connection.cloud.cloud_region().descriptor().nat_address_quota else { return };
+    let Some(quota) = connection
+        .cloud
+        .cloud_region()
+        .descriptor()
+        .nat_address_quota
+    else {
+        return;
+    };
     let zones = plan.zones.known().map_or(0, Vec::len);
-    let needed = if plan.single_nat_gateway.known() == Some(&true) { zones.min(1) } else { zones };
+    let needed = if plan.single_nat_gateway.known() == Some(&true) {
+        zones.min(1)
+    } else {
+        zones
+    };
     match connection.cloud.free_nat_addresses().await {
         Ok(Some(free)) if free < needed => cx.warn(
             Diagnostic::warning(format!(
-                "The region needs {needed} public IP addresses, but the account can allocate only {free}"
+                "The region needs {needed} public IP addresses, but the account can allocate \
+                 only {free}"
             ))
             .detail(format!(
-                "The apply will fail, because each NAT gateway needs an address. Release unused addresses, increase the quota \
-                 \"{quota}\", or set `single_nat_gateway = true`."
+                "The apply will fail, because each NAT gateway needs an address. Release unused \
+                 addresses, increase the quota \"{quota}\", or set `single_nat_gateway = true`."
             ))
             .at(path!("topology")),
         ),
@@ -54,7 +75,8 @@ pub(super) async fn check_quota(cx: &PlanContext<ProviderData>, connection: &Con
     }
 }
 
-/// Refuses to change the topology of an existing region. Plans changes to its NAT gateways and its ingress load balancer.
+/// Refuses to change the topology of an existing region. Plans changes to its NAT gateways and its
+/// ingress load balancer.
 pub(super) fn plan_update(
     cx: &PlanContext<ProviderData>,
     prior: &RegionModel,
@@ -72,12 +94,10 @@ pub(super) fn plan_update(
         return Err(Diagnostic::error("The topology of an existing region cannot change")
             .detail(format!(
                 "Existing nodes cannot gain or lose their public addresses. To move from `{before}` to `{after}`:\n\n\
-                 1. Restore `topology = \"{before}\"`. Add a second `inferadb_region` with `topology = \"{after}\"`, another \
-                 `name` and `cidr_block`, and the same `provider_region`.\n\
+                 1. Restore `topology = \"{before}\"`. Add a second `inferadb_region` with `topology = \"{after}\"`, another `name` and `cidr_block`, and the same `provider_region`.\n\
                  2. Create a cluster in it, and deploy your workloads.\n\
                  3. Move the traffic, for example with the `dns` block. Then destroy the old cluster and this region.\n\n\
-                 To keep the Kubernetes objects, follow \"Move to another topology or network\" in the guide \
-                 \"Private and existing networks\" instead."
+                 To keep the Kubernetes objects, follow \"Move to another topology or network\" in the guide \"Private and existing networks\" instead."
             ))
             .at(path!("topology"))
             .into());
@@ -95,8 +115,10 @@ pub(super) fn plan_update(
         cx.warn(
             Diagnostic::warning("The ingress load balancer will be replaced")
                 .detail(
-                    "Changing `public_ingress` requires a new load balancer, which has a new address. The region accepts no traffic for a few \
-                     minutes. The provider updates the record in the `dns` block. Update all other references to `ingress_address` yourself.",
+                    "Changing `public_ingress` requires a new load balancer, which has a new \
+                     address. The region accepts no traffic for a few minutes. The provider \
+                     updates the record in the `dns` block. Update all other references to \
+                     `ingress_address` yourself.",
                 )
                 .at(path!("public_ingress")),
         );

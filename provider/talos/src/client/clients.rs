@@ -14,7 +14,8 @@ use super::{Client, Error, Identity, IdentityError};
 
 const PARALLEL_CALLS: usize = 64;
 
-/// The Talos API of a cluster's nodes. Keeps one client and one connection for each node. Clones share them.
+/// The Talos API of a cluster's nodes. Keeps one client and one connection for each node. Clones
+/// share them.
 #[derive(Clone)]
 pub struct Clients {
     tls: Arc<ClientConfig>,
@@ -24,16 +25,23 @@ pub struct Clients {
 impl Clients {
     /// Creates clients that authenticate with `identity`: an `os:admin` certificate of the cluster.
     pub fn new(identity: &Identity) -> Result<Self, IdentityError> {
-        Ok(Self { tls: identity.tls()?, nodes: Arc::default() })
+        Ok(Self {
+            tls: identity.tls()?,
+            nodes: Arc::default(),
+        })
     }
 
     /// Returns the client of one node. [`Client::new`] describes the address.
     pub fn node(&self, address: &str) -> Client {
         let mut nodes = self.nodes.lock().unwrap_or_else(PoisonError::into_inner);
-        nodes.entry(address.to_owned()).or_insert_with(|| Client::with_tls(address, Arc::clone(&self.tls))).clone()
+        nodes
+            .entry(address.to_owned())
+            .or_insert_with(|| Client::with_tls(address, Arc::clone(&self.tls)))
+            .clone()
     }
 
-    /// Runs `call` for each node in parallel, with a timeout for each request. Returns the results by address.
+    /// Runs `call` for each node in parallel, with a timeout for each request. Returns the results
+    /// by address.
     pub async fn each<T, F>(
         &self,
         addresses: impl IntoIterator<Item = impl AsRef<str>>,
@@ -51,6 +59,9 @@ impl Clients {
                 async move { (client.address().to_owned(), result.await) }
             })
             .collect();
-        stream::iter(calls).buffer_unordered(PARALLEL_CALLS).collect().await
+        stream::iter(calls)
+            .buffer_unordered(PARALLEL_CALLS)
+            .collect()
+            .await
     }
 }

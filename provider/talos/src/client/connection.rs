@@ -29,13 +29,14 @@ use tonic::body::Body;
 
 use super::ErrorKind;
 
-/// Metadata with the node that a call is for (Talos documentation, "talosctl": endpoints and nodes).
+/// Metadata with the node that a call is for (Talos documentation, "talosctl": endpoints and
+/// nodes).
 const TARGET: &str = "node";
 
 type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
-/// How long a call can be silent before a ping. grpc-go closes the connection after the fourth ping without data in between,
-/// so calls can be silent for up to 40 s.
+/// How long a call can be silent before a ping. grpc-go closes the connection after the fourth ping
+/// without data in between, so calls can be silent for up to 40 s.
 const PING_INTERVAL: Duration = Duration::from_secs(10);
 const PING_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -81,47 +82,78 @@ impl Connection {
         pings: Pings,
     ) -> Result<Self, ErrorKind> {
         let unreachable = |error: io::Error| ErrorKind::Unreachable(error.to_string());
-        let tcp = TcpStream::connect((host, port)).await.map_err(unreachable)?;
+        let tcp = TcpStream::connect((host, port))
+            .await
+            .map_err(unreachable)?;
         tcp.set_nodelay(true).map_err(unreachable)?;
-        let stream =
-            tls.connect(name, tcp).await.map_err(|error| certificate_error(&error).unwrap_or_else(|| unreachable(error)))?;
+        let stream = tls
+            .connect(name, tcp)
+            .await
+            .map_err(|error| certificate_error(&error).unwrap_or_else(|| unreachable(error)))?;
         let rejection = Arc::new(OnceLock::new());
-        let stream = RejectionRecorder { stream, rejection: Arc::clone(&rejection) };
+        let stream = RejectionRecorder {
+            stream,
+            rejection: Arc::clone(&rejection),
+        };
         let (sender, connection) = http2::Builder::new(TokioExecutor::new())
             .timer(TokioTimer::new())
             .keep_alive_interval((pings == Pings::Regular).then_some(PING_INTERVAL))
             .keep_alive_timeout(PING_TIMEOUT)
             .handshake(TokioIo::new(stream))
             .await
-            .map_err(|error| rejection.get().cloned().unwrap_or_else(|| ErrorKind::Unreachable(error.to_string())))?;
+            .map_err(|error| {
+                rejection
+                    .get()
+                    .cloned()
+                    .unwrap_or_else(|| ErrorKind::Unreachable(error.to_string()))
+            })?;
         let (alive, driver_ended) = watch::channel(());
         let driver = tokio::spawn(async move {
             // Calls return the error themselves.
             let _ = connection.await;
             drop(alive);
         });
-        Ok(Self { sender, driver, driver_ended, rejection, last_used: Mutex::new(Instant::now()) })
+        Ok(Self {
+            sender,
+            driver,
+            driver_ended,
+            rejection,
+            last_used: Mutex::new(Instant::now()),
+        })
     }
 
     /// Returns whether new calls can use the connection.
     pub(super) fn is_fresh(&self) -> bool {
-        let last_used = *self.last_used.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
-        !self.sender.is_closed() && self.rejection.get().is_none() && last_used.elapsed() < MAX_IDLE_TIME
+        let last_used = *self
+            .last_used
+            .lock()
+            .unwrap_or_else(std::sync::PoisonError::into_inner);
+        !self.sender.is_closed()
+            && self.rejection.get().is_none()
+            && last_used.elapsed() < MAX_IDLE_TIME
     }
 
     /// Records that the node responded.
     pub(super) fn touch(&self) {
-        *self.last_used.lock().unwrap_or_else(std::sync::PoisonError::into_inner) = Instant::now();
+        *self
+            .last_used
+            .lock()
+            .unwrap_or_else(std::sync::PoisonError::into_inner) = Instant::now();
     }
 
-    /// Returns the error if the connection ended because either side rejected the other's certificate.
+    /// Returns the error if the connection ended because either side rejected the other's
+    /// certificate.
     pub(super) fn rejection(&self) -> Option<ErrorKind> {
         self.rejection.get().cloned()
     }
 
     /// Returns the transport for one call. The node forwards the call to `target`, if there is one.
     pub(super) fn http(self: &Arc<Self>, target: Option<HeaderValue>) -> Http {
-        Http { sender: self.sender.clone(), driver_ended: self.driver_ended.clone(), target }
+        Http {
+            sender: self.sender.clone(),
+            driver_ended: self.driver_ended.clone(),
+            target,
+        }
     }
 }
 
@@ -138,7 +170,8 @@ impl tower::Service<http::Request<Body>> for Http {
     type Error = BoxError;
     type Future = Pin<Box<dyn Future<Output = Result<Self::Response, Self::Error>> + Send>>;
 
-    /// Always ready, because tonic would report an error from here as a response of the node. `call` reports it instead.
+    /// Always ready, because tonic would report an error from here as a response of the node.
+    /// `call` reports it instead.
     fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Self::Error>> {
         Poll::Ready(Ok(()))
     }
@@ -164,8 +197,8 @@ impl tower::Service<http::Request<Body>> for Http {
     }
 }
 
-/// Records that a node rejects the client certificate. In TLS 1.3, it does that only after the handshake, and HTTP/2 keeps only
-/// the text of the error.
+/// Records that a node rejects the client certificate. In TLS 1.3, it does that only after the
+/// handshake, and HTTP/2 keeps only the text of the error.
 struct RejectionRecorder {
     stream: TlsStream<TcpStream>,
     rejection: Arc<OnceLock<ErrorKind>>,
@@ -179,9 +212,13 @@ impl RejectionRecorder {
         }
     }
 
-    /// Reads the alert after a failed write. When a node rejects the certificate, writes fail with `broken pipe` before the
-    /// alert has been read.
-    fn fail_write<T>(&mut self, failure: io::Error, context: &mut Context<'_>) -> Poll<io::Result<T>> {
+    /// Reads the alert after a failed write. When a node rejects the certificate, writes fail with
+    /// `broken pipe` before the alert has been read.
+    fn fail_write<T>(
+        &mut self,
+        failure: io::Error,
+        context: &mut Context<'_>,
+    ) -> Poll<io::Result<T>> {
         loop {
             let mut space = [0; 1024];
             let mut buffer = ReadBuf::new(&mut space);
@@ -200,7 +237,11 @@ impl RejectionRecorder {
 }
 
 impl AsyncRead for RejectionRecorder {
-    fn poll_read(mut self: Pin<&mut Self>, context: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
         let polled = Pin::new(&mut self.stream).poll_read(context, buffer);
         if let Poll::Ready(Err(error)) = &polled {
             self.record(error);
@@ -210,7 +251,11 @@ impl AsyncRead for RejectionRecorder {
 }
 
 impl AsyncWrite for RejectionRecorder {
-    fn poll_write(mut self: Pin<&mut Self>, context: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
+    fn poll_write(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        bytes: &[u8],
+    ) -> Poll<io::Result<usize>> {
         match Pin::new(&mut self.stream).poll_write(context, bytes) {
             Poll::Ready(Err(failure)) => self.fail_write(failure, context),
             polled => polled,
@@ -231,7 +276,9 @@ impl AsyncWrite for RejectionRecorder {
 
 /// Returns the error if either side has rejected the other's certificate.
 fn certificate_error(error: &io::Error) -> Option<ErrorKind> {
-    let tls = error.get_ref().and_then(|inner| inner.downcast_ref::<rustls::Error>())?;
+    let tls = error
+        .get_ref()
+        .and_then(|inner| inner.downcast_ref::<rustls::Error>())?;
     match tls {
         rustls::Error::AlertReceived(
             alert @ (AlertDescription::BadCertificate
@@ -267,9 +314,17 @@ mod tests {
 
     #[test]
     fn only_alerts_about_certificates_are_rejections() {
-        let kind = |alert| certificate_error(&io::Error::other(rustls::Error::AlertReceived(alert)));
-        assert_eq!(kind(AlertDescription::UnknownCA), Some(ErrorKind::CertificateRejected("UnknownCA".to_owned())));
-        for alert in [AlertDescription::InternalError, AlertDescription::HandshakeFailure, AlertDescription::ProtocolVersion] {
+        let kind =
+            |alert| certificate_error(&io::Error::other(rustls::Error::AlertReceived(alert)));
+        assert_eq!(
+            kind(AlertDescription::UnknownCA),
+            Some(ErrorKind::CertificateRejected("UnknownCA".to_owned()))
+        );
+        for alert in [
+            AlertDescription::InternalError,
+            AlertDescription::HandshakeFailure,
+            AlertDescription::ProtocolVersion,
+        ] {
             assert_eq!(kind(alert), None);
         }
     }

@@ -24,13 +24,15 @@ pub enum ErrorKind {
     Unreachable(String),
     /// The node rejected the client certificate. Holds the TLS alert, like `UnknownCA`.
     #[error(
-        "the node rejected the client certificate (TLS alert `{0}`). The node belongs to another cluster, or its certificate authority was replaced."
+        "the node rejected the client certificate (TLS alert `{0}`). The node belongs to another \
+         cluster, or its certificate authority was replaced."
     )]
     CertificateRejected(String),
-    /// The node's certificate is not accepted: another CA has signed it, it is not valid at this time, or it is for another
-    /// address.
+    /// The node's certificate is not accepted: another CA has signed it, it is not valid at this
+    /// time, or it is for another address.
     #[error(
-        "the node's certificate is not accepted: {0}. If its issuer is unknown, the node belongs to another cluster or is in maintenance mode."
+        "the node's certificate is not accepted: {0}. If its issuer is unknown, the node belongs \
+         to another cluster or is in maintenance mode."
     )]
     Untrusted(String),
     /// The client certificate has no known user or role.
@@ -97,7 +99,14 @@ impl ErrorKind {
         match self {
             Self::Unreachable(_) | Self::DeadlineExceeded(_) | Self::Unavailable(_) => true,
             Self::Other { code, .. } => {
-                matches!(code, Code::Unknown | Code::Internal | Code::Aborted | Code::ResourceExhausted | Code::Cancelled)
+                matches!(
+                    code,
+                    Code::Unknown
+                        | Code::Internal
+                        | Code::Aborted
+                        | Code::ResourceExhausted
+                        | Code::Cancelled
+                )
             }
             _ => false,
         }

@@ -22,15 +22,22 @@ pub struct EtcdMember {
 }
 
 impl EtcdMember {
-    /// Returns whether this is the member of the node with this spec. A member has no name until it starts, and a node can have
-    /// another name or address after a reboot.
+    /// Returns whether this is the member of the node with this spec. A member has no name until it
+    /// starts, and a node can have another name or address after a reboot.
     pub fn belongs_to(&self, spec: &EtcdSpec) -> bool {
-        self.name == spec.name || spec.advertised_addresses.iter().any(|address| self.has_address(*address))
+        self.name == spec.name
+            || spec
+                .advertised_addresses
+                .iter()
+                .any(|address| self.has_address(*address))
     }
 
     /// Returns whether other members reach it at this address.
     pub fn has_address(&self, address: IpAddr) -> bool {
-        let mut peers = self.peer_urls.iter().filter_map(|url| url.strip_prefix("https://")?.parse::<SocketAddr>().ok());
+        let mut peers = self
+            .peer_urls
+            .iter()
+            .filter_map(|url| url.strip_prefix("https://")?.parse::<SocketAddr>().ok());
         peers.any(|peer| peer.ip() == address)
     }
 }
@@ -49,23 +56,35 @@ pub struct EtcdStatus {
 }
 
 impl EtcdStatus {
-    /// Returns whether the member votes and knows the leader. A full database does not count: all members report it.
+    /// Returns whether the member votes and knows the leader. A full database does not count: all
+    /// members report it.
     pub fn votes(&self) -> bool {
-        self.leader != 0 && !self.learner && self.errors.iter().all(|error| error.contains("alarm:NOSPACE"))
+        self.leader != 0
+            && !self.learner
+            && self
+                .errors
+                .iter()
+                .all(|error| error.contains("alarm:NOSPACE"))
     }
 }
 
 impl Client {
     /// Starts a new etcd cluster with this node as its only member. Returns
-    /// [`ErrorKind::AlreadyExists`](super::ErrorKind::AlreadyExists) if the node already has etcd data.
+    /// [`ErrorKind::AlreadyExists`](super::ErrorKind::AlreadyExists) if the node already has etcd
+    /// data.
     pub async fn bootstrap(&self) -> Result<(), Error> {
         self.send_bootstrap(wire::BootstrapRequest::default()).await
     }
 
-    pub(super) async fn send_bootstrap(&self, request: wire::BootstrapRequest) -> Result<(), Error> {
+    pub(super) async fn send_bootstrap(
+        &self,
+        request: wire::BootstrapRequest,
+    ) -> Result<(), Error> {
         const CALL: &str = "Bootstrap";
         let response = self
-            .machine(CALL, Retry::No, |mut api| async move { Ok(api.bootstrap(self.request(request)).await?.into_inner()) })
+            .machine(CALL, Retry::No, |mut api| async move {
+                Ok(api.bootstrap(self.request(request)).await?.into_inner())
+            })
             .await?;
         self.single_message(CALL, response.messages).map(drop)
     }
@@ -75,7 +94,12 @@ impl Client {
         const CALL: &str = "EtcdMemberList";
         let response = self
             .machine(CALL, Retry::Yes, |mut api| async move {
-                Ok(api.etcd_member_list(self.request(wire::EtcdMemberListRequest { query_local: true })).await?.into_inner())
+                Ok(api
+                    .etcd_member_list(
+                        self.request(wire::EtcdMemberListRequest { query_local: true }),
+                    )
+                    .await?
+                    .into_inner())
             })
             .await?;
         let mut members: Vec<EtcdMember> = self
@@ -98,25 +122,41 @@ impl Client {
     pub async fn etcd_status(&self) -> Result<EtcdStatus, Error> {
         const CALL: &str = "EtcdStatus";
         let response = self
-            .machine(CALL, Retry::Yes, |mut api| async move { Ok(api.etcd_status(self.request(())).await?.into_inner()) })
+            .machine(CALL, Retry::Yes, |mut api| async move {
+                Ok(api.etcd_status(self.request(())).await?.into_inner())
+            })
             .await?;
-        let status = self.single_message(CALL, response.messages)?.member_status.unwrap_or_default();
-        Ok(EtcdStatus { member: status.member_id, leader: status.leader, learner: status.is_learner, errors: status.errors })
+        let status = self
+            .single_message(CALL, response.messages)?
+            .member_status
+            .unwrap_or_default();
+        Ok(EtcdStatus {
+            member: status.member_id,
+            leader: status.leader,
+            learner: status.is_learner,
+            errors: status.errors,
+        })
     }
 
-    /// Returns whether this node's etcd is a learner, which does not vote. False if that is unknown.
+    /// Returns whether this node's etcd is a learner, which does not vote. False if that is
+    /// unknown.
     pub async fn is_etcd_learner(&self) -> bool {
-        // A learner never counts as healthy, so Talos has no ID for it. Only nodes without an ID need the slow request.
-        matches!(self.etcd_member_id().await, Ok(None)) && self.etcd_status().await.is_ok_and(|status| status.learner)
+        // A learner never counts as healthy, so Talos has no ID for it. Only nodes without an ID
+        // need the slow request.
+        matches!(self.etcd_member_id().await, Ok(None))
+            && self.etcd_status().await.is_ok_and(|status| status.learner)
     }
 
-    /// Removes the member of another node. If that node still responds, call [`Client::etcd_leave_cluster`] on it instead.
+    /// Removes the member of another node. If that node still responds, call
+    /// [`Client::etcd_leave_cluster`] on it instead.
     pub async fn etcd_remove_member(&self, id: u64) -> Result<(), Error> {
         const CALL: &str = "EtcdRemoveMemberByID";
         let response = self
             .machine(CALL, Retry::No, |mut api| async move {
                 Ok(api
-                    .etcd_remove_member_by_id(self.request(wire::EtcdRemoveMemberByIdRequest { member_id: id }))
+                    .etcd_remove_member_by_id(
+                        self.request(wire::EtcdRemoveMemberByIdRequest { member_id: id }),
+                    )
                     .await?
                     .into_inner())
             })
@@ -129,7 +169,10 @@ impl Client {
         const CALL: &str = "EtcdForfeitLeadership";
         let response = self
             .machine(CALL, Retry::No, |mut api| async move {
-                Ok(api.etcd_forfeit_leadership(self.request(wire::EtcdForfeitLeadershipRequest {})).await?.into_inner())
+                Ok(api
+                    .etcd_forfeit_leadership(self.request(wire::EtcdForfeitLeadershipRequest {}))
+                    .await?
+                    .into_inner())
             })
             .await?;
         self.single_message(CALL, response.messages).map(drop)
@@ -140,7 +183,10 @@ impl Client {
         const CALL: &str = "EtcdLeaveCluster";
         let response = self
             .machine(CALL, Retry::No, |mut api| async move {
-                Ok(api.etcd_leave_cluster(self.request(wire::EtcdLeaveClusterRequest {})).await?.into_inner())
+                Ok(api
+                    .etcd_leave_cluster(self.request(wire::EtcdLeaveClusterRequest {}))
+                    .await?
+                    .into_inner())
             })
             .await?;
         self.single_message(CALL, response.messages).map(drop)

@@ -14,8 +14,8 @@ pub enum ImageUser {
 }
 
 impl Client {
-    /// Pulls an image unless the node has it. Call it on a client [for silent calls](Client::for_silent_calls), because the node
-    /// responds only at the end.
+    /// Pulls an image unless the node has it. Call it on a client [for silent
+    /// calls](Client::for_silent_calls), because the node responds only at the end.
     pub async fn pull_image(&self, image: &str, user: ImageUser) -> Result<(), Error> {
         // Talos v1.13 deprecates this call, and v1.18 removes it.
         const CALL: &str = "ImagePull";
@@ -25,14 +25,20 @@ impl Client {
         };
         let result = self
             .machine(CALL, Retry::Yes, |mut api| {
-                let request = wire::ImagePullRequest { namespace: namespace.into(), reference: image.to_owned() };
+                let request = wire::ImagePullRequest {
+                    namespace: namespace.into(),
+                    reference: image.to_owned(),
+                };
                 async move { Ok(api.image_pull(self.request(request)).await?.into_inner()) }
             })
             .await;
         match result {
             Ok(response) => self.single_message(CALL, response.messages).map(drop),
             // The node pulls it when it starts the container.
-            Err(Error { kind: ErrorKind::Unimplemented(_), .. }) => Ok(()),
+            Err(Error {
+                kind: ErrorKind::Unimplemented(_),
+                ..
+            }) => Ok(()),
             Err(error) => Err(error),
         }
     }

@@ -1,4 +1,5 @@
-//! Calls of the machine service: version, services, machine config, reboot. Those for etcd are in `etcd`.
+//! Calls of the machine service: version, services, machine config, reboot. Those for etcd are in
+//! `etcd`.
 
 use proto::talos::machine::{self as wire, apply_configuration_request::Mode};
 use zeroize::Zeroizing;
@@ -23,18 +24,21 @@ pub struct Service {
     pub changed_at: Option<Timestamp>,
     /// Since when the service runs, by the clock of the node. `None` if it does not run.
     pub running_since: Option<Timestamp>,
-    /// When its process has exited since the service was started or last healthy, oldest first. Talos restarts it forever.
+    /// When its process has exited since the service was started or last healthy, oldest first.
+    /// Talos restarts it forever.
     pub exits: Vec<Timestamp>,
 }
 
 /// Talos' name of the volume with the data of etcd.
 const ETCD_VOLUME: &str = "ETCD";
 
-/// When a config takes effect. Talos v1.14 removed the mode `reboot`, so use [`ApplyMode::Staged`] and [`Client::reboot`].
+/// When a config takes effect. Talos v1.14 removed the mode `reboot`, so use [`ApplyMode::Staged`]
+/// and [`Client::reboot`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ApplyMode {
-    /// Immediately. Before v1.14, Talos refuses some changes in this mode with [`ErrorKind::InvalidArgument`]. Others take effect
-    /// only at the next boot: see [`crate::reboot`].
+    /// Immediately. Before v1.14, Talos refuses some changes in this mode with
+    /// [`ErrorKind::InvalidArgument`]. Others take effect only at the next boot: see
+    /// [`crate::reboot`].
     NoReboot,
     /// After the next boot.
     Staged,
@@ -44,12 +48,26 @@ impl From<wire::ServiceInfo> for Service {
     fn from(service: wire::ServiceInfo) -> Self {
         const RUNNING: &str = "Running";
         let mut events = service.events.unwrap_or_default().events;
-        let timestamp = |event: &wire::ServiceEvent| event.ts.as_ref().map(|time| (time.seconds, time.nanos));
+        let timestamp =
+            |event: &wire::ServiceEvent| event.ts.as_ref().map(|time| (time.seconds, time.nanos));
         // Health checks are events of a running service too.
-        let running_since = events.iter().rev().take_while(|event| event.state == RUNNING).last().and_then(timestamp);
-        let is_healthy = service.state == RUNNING && service.health.is_some_and(|health| health.healthy && !health.unknown);
-        let recent = events.rsplit(|event| event.state == "Preparing" || event.msg == "Health check successful").next();
-        let exits = recent.unwrap_or_default().iter().filter(|event| event.msg.contains("going to restart"));
+        let running_since = events
+            .iter()
+            .rev()
+            .take_while(|event| event.state == RUNNING)
+            .last()
+            .and_then(timestamp);
+        let is_healthy = service.state == RUNNING
+            && service
+                .health
+                .is_some_and(|health| health.healthy && !health.unknown);
+        let recent = events
+            .rsplit(|event| event.state == "Preparing" || event.msg == "Health check successful")
+            .next();
+        let exits = recent
+            .unwrap_or_default()
+            .iter()
+            .filter(|event| event.msg.contains("going to restart"));
         let exits = exits.filter_map(timestamp).collect();
         let last = events.pop().unwrap_or_default();
         Self {
@@ -69,16 +87,24 @@ impl Client {
     pub async fn version(&self) -> Result<String, Error> {
         const CALL: &str = "Version";
         let response = self
-            .machine(CALL, Retry::Yes, |mut api| async move { Ok(api.version(self.request(())).await?.into_inner()) })
+            .machine(CALL, Retry::Yes, |mut api| async move {
+                Ok(api.version(self.request(())).await?.into_inner())
+            })
             .await?;
-        Ok(self.single_message(CALL, response.messages)?.version.unwrap_or_default().tag)
+        Ok(self
+            .single_message(CALL, response.messages)?
+            .version
+            .unwrap_or_default()
+            .tag)
     }
 
     /// Returns the services of the node.
     pub async fn service_list(&self) -> Result<Vec<Service>, Error> {
         const CALL: &str = "ServiceList";
         let response = self
-            .machine(CALL, Retry::Yes, |mut api| async move { Ok(api.service_list(self.request(())).await?.into_inner()) })
+            .machine(CALL, Retry::Yes, |mut api| async move {
+                Ok(api.service_list(self.request(())).await?.into_inner())
+            })
             .await?;
         let services = self.single_message(CALL, response.messages)?.services;
         Ok(services.into_iter().map(Service::from).collect())
@@ -102,14 +128,23 @@ impl Client {
         let response = self
             .machine(CALL, Retry::No, |mut api| {
                 let request = wire::ServiceRestartRequest { id: id.to_owned() };
-                async move { Ok(api.service_restart(self.request(request)).await?.into_inner()) }
+                async move {
+                    Ok(api
+                        .service_restart(self.request(request))
+                        .await?
+                        .into_inner())
+                }
             })
             .await?;
         self.single_message(CALL, response.messages).map(drop)
     }
 
     /// Applies a machine config. Returns Talos' warnings.
-    pub async fn apply_configuration(&self, config: &str, mode: ApplyMode) -> Result<Vec<String>, Error> {
+    pub async fn apply_configuration(
+        &self,
+        config: &str,
+        mode: ApplyMode,
+    ) -> Result<Vec<String>, Error> {
         self.apply(config, mode, false).await
     }
 
@@ -119,22 +154,36 @@ impl Client {
         self.apply(config, mode, true).await.map(drop)
     }
 
-    async fn apply(&self, config: &str, mode: ApplyMode, dry_run: bool) -> Result<Vec<String>, Error> {
+    async fn apply(
+        &self,
+        config: &str,
+        mode: ApplyMode,
+        dry_run: bool,
+    ) -> Result<Vec<String>, Error> {
         const CALL: &str = "ApplyConfiguration";
         let mode = match mode {
             ApplyMode::NoReboot => Mode::NoReboot,
             ApplyMode::Staged => Mode::Staged,
         };
         let response = self
-            .machine(CALL, if dry_run { Retry::Yes } else { Retry::No }, |mut api| {
-                let request = wire::ApplyConfigurationRequest {
-                    data: config.as_bytes().to_vec(),
-                    mode: mode.into(),
-                    dry_run,
-                    try_mode_timeout: None,
-                };
-                async move { Ok(api.apply_configuration(self.request(request)).await?.into_inner()) }
-            })
+            .machine(
+                CALL,
+                if dry_run { Retry::Yes } else { Retry::No },
+                |mut api| {
+                    let request = wire::ApplyConfigurationRequest {
+                        data: config.as_bytes().to_vec(),
+                        mode: mode.into(),
+                        dry_run,
+                        try_mode_timeout: None,
+                    };
+                    async move {
+                        Ok(api
+                            .apply_configuration(self.request(request))
+                            .await?
+                            .into_inner())
+                    }
+                },
+            )
             .await?;
         // The response of a dry run also contains a diff with private keys: drop it.
         Ok(self.single_message(CALL, response.messages)?.warnings)
@@ -145,20 +194,31 @@ impl Client {
         const CALL: &str = "Reboot";
         let response = self
             .machine(CALL, Retry::No, |mut api| async move {
-                Ok(api.reboot(self.request(wire::RebootRequest::default())).await?.into_inner())
+                Ok(api
+                    .reboot(self.request(wire::RebootRequest::default()))
+                    .await?
+                    .into_inner())
             })
             .await?;
         self.single_message(CALL, response.messages).map(drop)
     }
 
-    /// Deletes the data of etcd, and reboots. The node keeps its machine config. Unless the machine config puts etcd on a
-    /// partition of its own, which it can since v1.14, this also deletes the data of all containers.
+    /// Deletes the data of etcd, and reboots. The node keeps its machine config. Unless the machine
+    /// config puts etcd on a partition of its own, which it can since v1.14, this also deletes the
+    /// data of all containers.
     pub async fn delete_etcd_data(&self) -> Result<(), Error> {
         const CALL: &str = "Reset";
-        let label = if self.is_partition(ETCD_VOLUME).await? { ETCD_VOLUME } else { "EPHEMERAL" };
+        let label = if self.is_partition(ETCD_VOLUME).await? {
+            ETCD_VOLUME
+        } else {
+            "EPHEMERAL"
+        };
         let response = self
             .machine(CALL, Retry::No, |mut api| {
-                let partition = wire::ResetPartitionSpec { label: label.to_owned(), wipe: true };
+                let partition = wire::ResetPartitionSpec {
+                    label: label.to_owned(),
+                    wipe: true,
+                };
                 let request = wire::ResetRequest {
                     reboot: true,
                     system_partitions_to_wipe: vec![partition],
@@ -177,7 +237,12 @@ impl Client {
             .map(|id| id.trim().to_owned())
             .ok()
             .filter(|id| !id.is_empty())
-            .ok_or_else(|| self.error("Read", ErrorKind::Malformed("the boot ID is not valid text".to_owned())))
+            .ok_or_else(|| {
+                self.error(
+                    "Read",
+                    ErrorKind::Malformed("the boot ID is not valid text".to_owned()),
+                )
+            })
     }
 
     /// Reads a file of the node.
@@ -185,7 +250,9 @@ impl Client {
         const CALL: &str = "Read";
         let chunks = self
             .machine(CALL, Retry::Yes, |mut api| {
-                let request = wire::ReadRequest { path: path.to_owned() };
+                let request = wire::ReadRequest {
+                    path: path.to_owned(),
+                };
                 async move {
                     let mut stream = api.read(self.request(request)).await?.into_inner();
                     let mut chunks = Vec::new();

@@ -16,12 +16,17 @@ const OWNER: &str = "k8s.ManifestController";
 const BOOTSTRAP_TOKEN: &str = "00-kubelet-bootstrapping-token";
 
 impl Client {
-    /// Returns Talos' own Kubernetes objects, such as kube-proxy and CoreDNS, as this node would install them. Leaves out inline
-    /// manifests, manifests from URLs, and the Secret with the bootstrap token.
+    /// Returns Talos' own Kubernetes objects, such as kube-proxy and CoreDNS, as this node would
+    /// install them. Leaves out inline manifests, manifests from URLs, and the Secret with the
+    /// bootstrap token.
     pub async fn bootstrap_manifests(&self) -> Result<Vec<DynamicObject>, Error> {
         let resources = self
             .state(CALL, |mut api| {
-                let request = ListRequest { namespace: "controlplane".to_owned(), r#type: MANIFESTS.to_owned(), options: None };
+                let request = ListRequest {
+                    namespace: "controlplane".to_owned(),
+                    r#type: MANIFESTS.to_owned(),
+                    options: None,
+                };
                 async move {
                     let mut stream = api.list(self.request(request)).await?.into_inner();
                     let mut resources = Vec::new();
@@ -39,8 +44,14 @@ impl Client {
             if metadata.owner != OWNER || metadata.id == BOOTSTRAP_TOKEN {
                 continue;
             }
-            let malformed = || self.error(CALL, ErrorKind::Malformed(format!("the manifest `{}` is invalid", metadata.id)));
-            let manifests: Vec<DynamicObject> = serde_saphyr::from_str(&yaml).map_err(|_| malformed())?;
+            let malformed = || {
+                self.error(
+                    CALL,
+                    ErrorKind::Malformed(format!("the manifest `{}` is invalid", metadata.id)),
+                )
+            };
+            let manifests: Vec<DynamicObject> =
+                serde_saphyr::from_str(&yaml).map_err(|_| malformed())?;
             objects.extend(manifests);
         }
         Ok(objects)

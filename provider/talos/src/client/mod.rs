@@ -1,9 +1,10 @@
 //! The Talos API: [`Client`] calls one node, [`Clients`] calls all nodes of a cluster.
 //!
-//! Calls go directly to a node, never through another one. Each call has a timeout. After a timeout the next call opens a new
-//! connection, because the old one stays half-open when a node reboots.
+//! Calls go directly to a node, never through another one. Each call has a timeout. After a timeout
+//! the next call opens a new connection, because the old one stays half-open when a node reboots.
 //!
-//! A node in maintenance mode has a temporary CA, so every call fails with [`ErrorKind::Untrusted`].
+//! A node in maintenance mode has a temporary CA, so every call fails with
+//! [`ErrorKind::Untrusted`].
 
 mod clients;
 mod connection;

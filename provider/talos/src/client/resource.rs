@@ -117,30 +117,50 @@ struct EtcdMemberSpec {
 impl Client {
     /// Returns the status of the machine.
     pub async fn machine_status(&self) -> Result<MachineStatus, Error> {
-        let spec: MachineStatusSpec = self.spec("runtime", "MachineStatuses.runtime.talos.dev", "machine").await?;
-        Ok(MachineStatus { stage: spec.stage, ready: spec.status.ready, unmet: spec.status.unmet_conditions })
+        let spec: MachineStatusSpec = self
+            .spec("runtime", "MachineStatuses.runtime.talos.dev", "machine")
+            .await?;
+        Ok(MachineStatus {
+            stage: spec.stage,
+            ready: spec.status.ready,
+            unmet: spec.status.unmet_conditions,
+        })
     }
 
-    /// Returns the name of the node in Kubernetes. [`ErrorKind::NotFound`] until its hostname is set.
+    /// Returns the name of the node in Kubernetes. [`ErrorKind::NotFound`] until its hostname is
+    /// set.
     pub async fn nodename(&self) -> Result<String, Error> {
-        let spec: NodenameSpec = self.spec("k8s", "Nodenames.kubernetes.talos.dev", "nodename").await?;
+        let spec: NodenameSpec = self
+            .spec("k8s", "Nodenames.kubernetes.talos.dev", "nodename")
+            .await?;
         Ok(spec.nodename)
     }
 
-    /// Returns the ID of the node's etcd member. `None` if the node is not a member, and also while its etcd is not healthy:
-    /// during a boot, or as long as it is a learner.
+    /// Returns the ID of the node's etcd member. `None` if the node is not a member, and also while
+    /// its etcd is not healthy: during a boot, or as long as it is a learner.
     pub async fn etcd_member_id(&self) -> Result<Option<u64>, Error> {
-        match self.spec::<EtcdMemberSpec>("etcd", "EtcdMembers.etcd.talos.dev", "local").await {
+        match self
+            .spec::<EtcdMemberSpec>("etcd", "EtcdMembers.etcd.talos.dev", "local")
+            .await
+        {
             Ok(spec) => u64::from_str_radix(&spec.member_id, 16)
                 .map(Some)
-                .map_err(|_| self.error(CALL, ErrorKind::Malformed(format!("`{}` is not a member ID", spec.member_id)))),
-            Err(Error { kind: ErrorKind::NotFound(_), .. }) => Ok(None),
+                .map_err(|_| {
+                    self.error(
+                        CALL,
+                        ErrorKind::Malformed(format!("`{}` is not a member ID", spec.member_id)),
+                    )
+                }),
+            Err(Error {
+                kind: ErrorKind::NotFound(_),
+                ..
+            }) => Ok(None),
             Err(error) => Err(error),
         }
     }
 
-    /// Returns how the node's etcd presents itself, even if it does not run. [`ErrorKind::NotFound`] until the node has an
-    /// address.
+    /// Returns how the node's etcd presents itself, even if it does not run.
+    /// [`ErrorKind::NotFound`] until the node has an address.
     pub async fn etcd_spec(&self) -> Result<EtcdSpec, Error> {
         self.spec("etcd", "EtcdSpecs.etcd.talos.dev", "etcd").await
     }
@@ -150,54 +170,90 @@ impl Client {
         self.machine_config_with_id("v1alpha1").await
     }
 
-    /// Returns the machine config for the next boot. A node writes its config to disk when one is applied, and at its first boot.
-    /// `None` if neither has happened since it booted, and always before Talos v1.10.
+    /// Returns the machine config for the next boot. A node writes its config to disk when one is
+    /// applied, and at its first boot. `None` if neither has happened since it booted, and always
+    /// before Talos v1.10.
     pub async fn next_machine_config(&self) -> Result<Option<Zeroizing<String>>, Error> {
         match self.machine_config_with_id("persistent").await {
             Ok(config) => Ok(Some(config)),
-            Err(Error { kind: ErrorKind::NotFound(_), .. }) => Ok(None),
+            Err(Error {
+                kind: ErrorKind::NotFound(_),
+                ..
+            }) => Ok(None),
             Err(error) => Err(error),
         }
     }
 
     async fn machine_config_with_id(&self, id: &str) -> Result<Zeroizing<String>, Error> {
-        let resource = self.resource("config", "MachineConfigs.config.talos.dev", id).await?;
+        let resource = self
+            .resource("config", "MachineConfigs.config.talos.dev", id)
+            .await?;
         let spec = resource.spec.unwrap_or_default();
-        let malformed = || self.error(CALL, ErrorKind::Malformed("the machine config is not valid text".to_owned()));
+        let malformed = || {
+            self.error(
+                CALL,
+                ErrorKind::Malformed("the machine config is not valid text".to_owned()),
+            )
+        };
         let yaml = if spec.proto_spec.is_empty() {
             spec.yaml_spec
         } else {
-            let config = MachineConfigSpec::decode(spec.proto_spec.as_slice()).map_err(|_| malformed())?;
+            let config =
+                MachineConfigSpec::decode(spec.proto_spec.as_slice()).map_err(|_| malformed())?;
             String::from_utf8(config.yaml_marshalled).map_err(|_| malformed())?
         };
         Ok(Zeroizing::new(yaml))
     }
 
-    /// Returns when Talos last changed the settings of the kubelet, by the clock of the node. It then restarts the kubelet.
+    /// Returns when Talos last changed the settings of the kubelet, by the clock of the node. It
+    /// then restarts the kubelet.
     pub(crate) async fn kubelet_changed_at(&self) -> Result<Option<Timestamp>, Error> {
-        match self.resource("k8s", "KubeletSpecs.kubernetes.talos.dev", "kubelet").await {
-            Ok(spec) => Ok(spec.metadata.and_then(|metadata| metadata.updated).map(|time| (time.seconds, time.nanos))),
-            Err(Error { kind: ErrorKind::NotFound(_), .. }) => Ok(None),
+        match self
+            .resource("k8s", "KubeletSpecs.kubernetes.talos.dev", "kubelet")
+            .await
+        {
+            Ok(spec) => Ok(spec
+                .metadata
+                .and_then(|metadata| metadata.updated)
+                .map(|time| (time.seconds, time.nanos))),
+            Err(Error {
+                kind: ErrorKind::NotFound(_),
+                ..
+            }) => Ok(None),
             Err(error) => Err(error),
         }
     }
 
     /// Returns whether a system volume is a partition. Otherwise it is a folder on another volume.
     pub(super) async fn is_partition(&self, volume: &str) -> Result<bool, Error> {
-        match self.spec::<VolumeStatusSpec>("runtime", "VolumeStatuses.block.talos.dev", volume).await {
+        match self
+            .spec::<VolumeStatusSpec>("runtime", "VolumeStatuses.block.talos.dev", volume)
+            .await
+        {
             Ok(status) => Ok(status.volume_type == "partition"),
             // Before v1.10, only partitions have a status.
-            Err(Error { kind: ErrorKind::NotFound(_), .. }) => Ok(false),
+            Err(Error {
+                kind: ErrorKind::NotFound(_),
+                ..
+            }) => Ok(false),
             Err(error) => Err(error),
         }
     }
 
     /// Returns the specs of all resources of a type.
-    pub(super) async fn specs<T: DeserializeOwned>(&self, namespace: &str, resource_type: &str) -> Result<Vec<T>, Error> {
+    pub(super) async fn specs<T: DeserializeOwned>(
+        &self,
+        namespace: &str,
+        resource_type: &str,
+    ) -> Result<Vec<T>, Error> {
         const CALL: &str = "cosi.resource.State/List";
         let resources: Vec<Resource> = self
             .state(CALL, |mut api| {
-                let request = ListRequest { namespace: namespace.to_owned(), r#type: resource_type.to_owned(), options: None };
+                let request = ListRequest {
+                    namespace: namespace.to_owned(),
+                    r#type: resource_type.to_owned(),
+                    options: None,
+                };
                 async move {
                     let mut stream = api.list(self.request(request)).await?.into_inner();
                     let mut resources = Vec::new();
@@ -209,14 +265,25 @@ impl Client {
             })
             .await?;
         let parse = |resource: Resource| {
-            serde_saphyr::from_str(&resource.spec.unwrap_or_default().yaml_spec)
-                .map_err(|_| self.error(CALL, ErrorKind::Malformed(format!("the spec of a `{resource_type}` is invalid"))))
+            serde_saphyr::from_str(&resource.spec.unwrap_or_default().yaml_spec).map_err(|_| {
+                self.error(
+                    CALL,
+                    ErrorKind::Malformed(format!("the spec of a `{resource_type}` is invalid")),
+                )
+            })
         };
         resources.into_iter().map(parse).collect()
     }
 
-    pub(super) async fn spec<T: DeserializeOwned>(&self, namespace: &str, resource_type: &str, id: &str) -> Result<T, Error> {
-        self.spec_and_version(namespace, resource_type, id).await.map(|(spec, _)| spec)
+    pub(super) async fn spec<T: DeserializeOwned>(
+        &self,
+        namespace: &str,
+        resource_type: &str,
+        id: &str,
+    ) -> Result<T, Error> {
+        self.spec_and_version(namespace, resource_type, id)
+            .await
+            .map(|(spec, _)| spec)
     }
 
     pub(super) async fn spec_and_version<T: DeserializeOwned>(
@@ -230,10 +297,22 @@ impl Client {
         let yaml = resource.spec.unwrap_or_default().yaml_spec;
         serde_saphyr::from_str(&yaml)
             .map(|spec| (spec, version))
-            .map_err(|_| self.error(CALL, ErrorKind::Malformed(format!("the spec of `{resource_type}` `{id}` is invalid"))))
+            .map_err(|_| {
+                self.error(
+                    CALL,
+                    ErrorKind::Malformed(format!(
+                        "the spec of `{resource_type}` `{id}` is invalid"
+                    )),
+                )
+            })
     }
 
-    async fn resource(&self, namespace: &str, resource_type: &str, id: &str) -> Result<Resource, Error> {
+    async fn resource(
+        &self,
+        namespace: &str,
+        resource_type: &str,
+        id: &str,
+    ) -> Result<Resource, Error> {
         let response = self
             .state(CALL, |mut api| {
                 let request = GetRequest {
@@ -245,6 +324,11 @@ impl Client {
                 async move { Ok(api.get(self.request(request)).await?.into_inner()) }
             })
             .await?;
-        response.resource.ok_or_else(|| self.error(CALL, ErrorKind::Malformed(format!("`{resource_type}` `{id}` is missing"))))
+        response.resource.ok_or_else(|| {
+            self.error(
+                CALL,
+                ErrorKind::Malformed(format!("`{resource_type}` `{id}` is missing")),
+            )
+        })
     }
 }

@@ -1,4 +1,5 @@
-//! Streams of etcd snapshots. They have connections of their own, because they can take many minutes.
+//! Streams of etcd snapshots. They have connections of their own, because they can take many
+//! minutes.
 
 use std::{future::pending, time::Duration};
 
@@ -34,7 +35,8 @@ pub struct EtcdSnapshot {
     client: Client,
 }
 
-/// A snapshot that is being uploaded to a node. The node deletes it if this is dropped before [`SnapshotUpload::finish`].
+/// A snapshot that is being uploaded to a node. The node deletes it if this is dropped before
+/// [`SnapshotUpload::finish`].
 pub struct SnapshotUpload {
     /// `None` is the end of the upload.
     sender: mpsc::Sender<Option<Data>>,
@@ -49,7 +51,10 @@ impl Client {
         let parts = client
             .machine(SNAPSHOT, Retry::No, |mut api| async move {
                 // Without a timeout, which would be for the whole stream.
-                Ok(api.etcd_snapshot(Request::new(wire::EtcdSnapshotRequest {})).await?.into_inner())
+                Ok(api
+                    .etcd_snapshot(Request::new(wire::EtcdSnapshotRequest {}))
+                    .await?
+                    .into_inner())
             })
             .await?;
         Ok(EtcdSnapshot { parts, client })
@@ -59,34 +64,50 @@ impl Client {
     pub fn upload_etcd_snapshot(&self) -> SnapshotUpload {
         let client = self.for_silent_calls(UPLOAD_TIMEOUT);
         let (sender, receiver) = mpsc::channel(1);
-        let parts = stream::unfold(receiver, |mut receiver: mpsc::Receiver<Option<Data>>| async move {
-            match receiver.recv().await {
-                Some(part) => Some((part?, receiver)),
-                // The upload was dropped. If the stream ended here, the node would keep an incomplete snapshot.
-                None => pending().await,
-            }
-        });
+        let parts = stream::unfold(
+            receiver,
+            |mut receiver: mpsc::Receiver<Option<Data>>| async move {
+                match receiver.recv().await {
+                    Some(part) => Some((part?, receiver)),
+                    // The upload was dropped. If the stream ended here, the node would keep an
+                    // incomplete snapshot.
+                    None => pending().await,
+                }
+            },
+        );
         let call = {
             let client = client.clone();
             async move {
                 let parts = &Mutex::new(Some(parts));
                 let response = client
                     .machine(RECOVER, Retry::No, |mut api| async move {
-                        let parts = parts.lock().await.take().ok_or_else(|| Status::aborted("the upload cannot be repeated"))?;
+                        let parts = parts
+                            .lock()
+                            .await
+                            .take()
+                            .ok_or_else(|| Status::aborted("the upload cannot be repeated"))?;
                         Ok(api.etcd_recover(Request::new(parts)).await?.into_inner())
                     })
                     .await?;
                 client.single_message(RECOVER, response.messages).map(drop)
             }
         };
-        SnapshotUpload { sender, call: tokio::spawn(call), client }
+        SnapshotUpload {
+            sender,
+            call: tokio::spawn(call),
+            client,
+        }
     }
 
-    /// Starts a new etcd cluster with the data of the uploaded snapshot and this node as its only member. `format` says whether
-    /// the snapshot ends with its SHA-256.
+    /// Starts a new etcd cluster with the data of the uploaded snapshot and this node as its only
+    /// member. `format` says whether the snapshot ends with its SHA-256.
     pub async fn bootstrap_from_snapshot(&self, format: SnapshotFormat) -> Result<(), Error> {
         let recover_skip_hash_check = format == SnapshotFormat::WithoutHash;
-        self.send_bootstrap(wire::BootstrapRequest { recover_etcd: true, recover_skip_hash_check }).await
+        self.send_bootstrap(wire::BootstrapRequest {
+            recover_etcd: true,
+            recover_skip_hash_check,
+        })
+        .await
     }
 }
 
@@ -95,7 +116,9 @@ impl EtcdSnapshot {
     pub async fn next(&mut self) -> Result<Option<Vec<u8>>, Error> {
         let client = &self.client;
         let late = |_| client.error(SNAPSHOT, ErrorKind::DeadlineExceeded(PART_TIMEOUT));
-        let part = timeout(PART_TIMEOUT, self.parts.message()).await.map_err(late)?;
+        let part = timeout(PART_TIMEOUT, self.parts.message())
+            .await
+            .map_err(late)?;
         let part = part.map_err(|status| {
             if is_local(&status) {
                 return client.error(SNAPSHOT, ErrorKind::Unreachable(root_cause(&status)));
@@ -111,7 +134,15 @@ impl EtcdSnapshot {
 impl SnapshotUpload {
     /// Uploads the next part. After an error, drop the upload: it cannot be continued or finished.
     pub async fn write(&mut self, bytes: Vec<u8>) -> Result<(), Error> {
-        match timeout(PART_TIMEOUT, self.sender.send(Some(Data { metadata: None, bytes }))).await {
+        match timeout(
+            PART_TIMEOUT,
+            self.sender.send(Some(Data {
+                metadata: None,
+                bytes,
+            })),
+        )
+        .await
+        {
             Ok(Ok(())) => Ok(()),
             // The node has ended the call.
             Ok(Err(_)) => {
@@ -138,11 +169,15 @@ impl SnapshotUpload {
     }
 
     fn ended(&self) -> Error {
-        self.client.error(RECOVER, ErrorKind::Malformed("the upload ended early".to_owned()))
+        self.client.error(
+            RECOVER,
+            ErrorKind::Malformed("the upload ended early".to_owned()),
+        )
     }
 
     fn late(&self) -> Error {
-        self.client.error(RECOVER, ErrorKind::DeadlineExceeded(PART_TIMEOUT))
+        self.client
+            .error(RECOVER, ErrorKind::DeadlineExceeded(PART_TIMEOUT))
     }
 }
 

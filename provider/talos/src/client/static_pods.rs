@@ -20,7 +20,10 @@ const NAMESPACE: &str = "controlplane";
 /// The components that run as static pods, with the COSI resources that describe them.
 const COMPONENTS: [(&str, &str); 3] = [
     (API_SERVER, API_SERVER_CONFIG),
-    ("kube-controller-manager", "ControllerManagerConfigs.kubernetes.talos.dev"),
+    (
+        "kube-controller-manager",
+        "ControllerManagerConfigs.kubernetes.talos.dev",
+    ),
     ("kube-scheduler", "SchedulerConfigs.kubernetes.talos.dev"),
 ];
 
@@ -58,70 +61,124 @@ pub(crate) struct Containers {
 }
 
 impl Client {
-    /// Returns the versions that the pod of each component must have, by component, such as `kube-apiserver`. They change with
-    /// the machine config.
-    pub async fn component_config_versions(&self) -> Result<BTreeMap<&'static str, PodVersions>, Error> {
+    /// Returns the versions that the pod of each component must have, by component, such as
+    /// `kube-apiserver`. They change with the machine config.
+    pub async fn component_config_versions(
+        &self,
+    ) -> Result<BTreeMap<&'static str, PodVersions>, Error> {
         let (config_files, secrets) = tokio::try_join!(
             self.files_version("ConfigStatuses.kubernetes.talos.dev"),
             self.files_version("SecretStatuses.kubernetes.talos.dev"),
         )?;
         let mut versions = BTreeMap::new();
         for (component, resource_type) in COMPONENTS {
-            let (spec, version) = self.component_spec::<ComponentSpec>(resource_type, component).await?;
+            let (spec, version) = self
+                .component_spec::<ComponentSpec>(resource_type, component)
+                .await?;
             if spec.enabled {
                 let config_files = config_files.clone().filter(|_| component == API_SERVER);
-                versions.insert(component, PodVersions { config: Some(version), config_files, secrets: secrets.clone() });
+                versions.insert(
+                    component,
+                    PodVersions {
+                        config: Some(version),
+                        config_files,
+                        secrets: secrets.clone(),
+                    },
+                );
             }
         }
         Ok(versions)
     }
 
-    /// Returns the version of files for the static pods, or `None` if Talos has not written them yet.
+    /// Returns the version of files for the static pods, or `None` if Talos has not written them
+    /// yet.
     async fn files_version(&self, resource_type: &str) -> Result<Option<String>, Error> {
-        match self.spec::<FilesSpec>(NAMESPACE, resource_type, "static-pods").await {
+        match self
+            .spec::<FilesSpec>(NAMESPACE, resource_type, "static-pods")
+            .await
+        {
             Ok(files) => Ok(Some(files.version)),
-            Err(Error { kind: ErrorKind::NotFound(_), .. }) => Ok(None),
+            Err(Error {
+                kind: ErrorKind::NotFound(_),
+                ..
+            }) => Ok(None),
             Err(error) => Err(error),
         }
     }
 
-    /// Returns the image in the config of a component, or `None` for the kubelet and kube-proxy, which are no static pods. Talos
-    /// takes a moment to process a new machine config.
+    /// Returns the image in the config of a component, or `None` for the kubelet and kube-proxy,
+    /// which are no static pods. Talos takes a moment to process a new machine config.
     pub async fn component_image(&self, component: &str) -> Result<Option<String>, Error> {
-        let Some((_, resource_type)) = COMPONENTS.iter().find(|(name, _)| *name == component) else { return Ok(None) };
-        self.component_spec::<ComponentSpec>(resource_type, component).await.map(|(spec, _)| Some(spec.image))
+        let Some((_, resource_type)) = COMPONENTS.iter().find(|(name, _)| *name == component)
+        else {
+            return Ok(None);
+        };
+        self.component_spec::<ComponentSpec>(resource_type, component)
+            .await
+            .map(|(spec, _)| Some(spec.image))
     }
 
-    /// Returns the description of a component, and its version, which the component's pod has as an annotation.
+    /// Returns the description of a component, and its version, which the component's pod has as an
+    /// annotation.
     ///
-    /// Since v1.14, Talos has two: one with the settings, and one that merges them with its defaults. Only the second counts: a
-    /// setting that equals the default changes no pod.
-    async fn component_spec<S: DeserializeOwned>(&self, resource_type: &str, component: &str) -> Result<(S, String), Error> {
-        match self.spec_and_version(NAMESPACE, resource_type, &format!("final-{component}")).await {
-            Err(Error { kind: ErrorKind::NotFound(_), .. }) => self.spec_and_version(NAMESPACE, resource_type, component).await,
+    /// Since v1.14, Talos has two: one with the settings, and one that merges them with its
+    /// defaults. Only the second counts: a setting that equals the default changes no pod.
+    async fn component_spec<S: DeserializeOwned>(
+        &self,
+        resource_type: &str,
+        component: &str,
+    ) -> Result<(S, String), Error> {
+        match self
+            .spec_and_version(NAMESPACE, resource_type, &format!("final-{component}"))
+            .await
+        {
+            Err(Error {
+                kind: ErrorKind::NotFound(_),
+                ..
+            }) => {
+                self.spec_and_version(NAMESPACE, resource_type, component)
+                    .await
+            }
             result => result,
         }
     }
 
-    /// Returns the status of a static pod in `kube-system`, or `None` if the node does not know it. It can be 15 s old.
+    /// Returns the status of a static pod in `kube-system`, or `None` if the node does not know it.
+    /// It can be 15 s old.
     pub async fn static_pod_status(&self, name: &str) -> Result<Option<PodStatus>, Error> {
         let id = format!("kube-system/{name}");
-        match self.spec::<corev1::PodStatus>("k8s", "StaticPodStatuses.kubernetes.talos.dev", &id).await {
+        match self
+            .spec::<corev1::PodStatus>("k8s", "StaticPodStatuses.kubernetes.talos.dev", &id)
+            .await
+        {
             Ok(status) => Ok(Some(status.into())),
-            Err(Error { kind: ErrorKind::NotFound(_), .. }) => Ok(None),
+            Err(Error {
+                kind: ErrorKind::NotFound(_),
+                ..
+            }) => Ok(None),
             Err(error) => Err(error),
         }
     }
 
-    /// Returns whether the node's API server accepts connections. Its pod has no probes, so the kubelet already reports it as
-    /// ready when the container starts, even if that exits at once.
+    /// Returns whether the node's API server accepts connections. Its pod has no probes, so the
+    /// kubelet already reports it as ready when the container starts, even if that exits at once.
     pub async fn api_server_listens(&self) -> Result<bool, Error> {
-        let port = self.component_spec::<ApiServerSpec>(API_SERVER_CONFIG, API_SERVER).await?.0.local_port;
+        let port = self
+            .component_spec::<ApiServerSpec>(API_SERVER_CONFIG, API_SERVER)
+            .await?
+            .0
+            .local_port;
         for path in ["/proc/net/tcp6", "/proc/net/tcp"] {
             match self.read(path).await {
-                Ok(sockets) if listens(&String::from_utf8_lossy(&sockets), port) => return Ok(true),
+                Ok(sockets) if listens(&String::from_utf8_lossy(&sockets), port) => {
+                    return Ok(true);
+                }
                 // The kernel may not support IPv6.
-                Ok(_) | Err(Error { kind: ErrorKind::NotFound(_), .. }) => {}
+                Ok(_)
+                | Err(Error {
+                    kind: ErrorKind::NotFound(_),
+                    ..
+                }) => {}
                 Err(error) => return Err(error),
             }
         }
@@ -130,32 +187,53 @@ impl Client {
 
     /// Returns whether the description of the API server has changed since the boot.
     pub(crate) async fn has_api_server_changed(&self) -> Result<bool, Error> {
-        Ok(self.component_spec::<ComponentSpec>(API_SERVER_CONFIG, API_SERVER).await?.1 != "1")
+        Ok(self
+            .component_spec::<ComponentSpec>(API_SERVER_CONFIG, API_SERVER)
+            .await?
+            .1
+            != "1")
     }
 
-    /// Returns the containers of each component. Fails with [`ErrorKind::NotFound`] if the kubelet deletes any container
-    /// meanwhile.
-    pub(crate) async fn component_containers(&self) -> Result<BTreeMap<&'static str, Containers>, Error> {
+    /// Returns the containers of each component. Fails with [`ErrorKind::NotFound`] if the kubelet
+    /// deletes any container meanwhile.
+    pub(crate) async fn component_containers(
+        &self,
+    ) -> Result<BTreeMap<&'static str, Containers>, Error> {
         const CALL: &str = "Containers";
         let response = self
             .machine(CALL, Retry::Yes, |mut api| {
-                let request =
-                    wire::ContainersRequest { namespace: POD_NAMESPACE.to_owned(), driver: ContainerDriver::Cri.into() };
+                let request = wire::ContainersRequest {
+                    namespace: POD_NAMESPACE.to_owned(),
+                    driver: ContainerDriver::Cri.into(),
+                };
                 async move { Ok(api.containers(self.request(request)).await?.into_inner()) }
             })
             .await?;
         let all = self.single_message(CALL, response.messages)?.containers;
         let containers = |component: &str| {
             let prefix = format!("kube-system/{component}-");
-            let own = all.iter().filter(|container| container.name == component && container.id.starts_with(&prefix));
-            let (exited, others): (Vec<_>, Vec<_>) = own.partition(|container| container.status == "CONTAINER_EXITED");
-            Containers { exited: exited.iter().map(|container| container.id.clone()).collect(), is_running: !others.is_empty() }
+            let own = all.iter().filter(|container| {
+                container.name == component && container.id.starts_with(&prefix)
+            });
+            let (exited, others): (Vec<_>, Vec<_>) =
+                own.partition(|container| container.status == "CONTAINER_EXITED");
+            Containers {
+                exited: exited
+                    .iter()
+                    .map(|container| container.id.clone())
+                    .collect(),
+                is_running: !others.is_empty(),
+            }
         };
-        Ok(COMPONENTS.into_iter().map(|(component, _)| (component, containers(component))).collect())
+        Ok(COMPONENTS
+            .into_iter()
+            .map(|(component, _)| (component, containers(component)))
+            .collect())
     }
 }
 
-/// Returns whether a table of sockets, such as `/proc/net/tcp`, contains one that listens on a port.
+/// Returns whether a table of sockets, such as `/proc/net/tcp`, contains one that listens on a
+/// port.
 fn listens(sockets: &str, port: u16) -> bool {
     const LISTEN: &str = "0A";
     let suffix = format!(":{port:04X}");

@@ -3,7 +3,8 @@
 use proto::talos::{
     common::{ContainerDriver, ContainerdInstance, ContainerdNamespace},
     machine::{
-        self as wire, image_service_client::ImageServiceClient, lifecycle_service_client::LifecycleServiceClient,
+        self as wire, image_service_client::ImageServiceClient,
+        lifecycle_service_client::LifecycleServiceClient,
         lifecycle_service_install_progress::Response,
     },
 };
@@ -40,23 +41,31 @@ struct ExtensionMetadata {
 }
 
 impl Client {
-    /// Returns the ID of the Image Factory's schematic that the node runs. `None` for images from elsewhere, such as
-    /// official AMIs before v1.12.
+    /// Returns the ID of the Image Factory's schematic that the node runs. `None` for images from
+    /// elsewhere, such as official AMIs before v1.12.
     pub async fn schematic(&self) -> Result<Option<String>, Error> {
-        let extensions: Vec<ExtensionSpec> = self.specs("runtime", "ExtensionStatuses.runtime.talos.dev").await?;
-        let schematic = extensions.into_iter().find(|extension| extension.metadata.name == SCHEMATIC);
+        let extensions: Vec<ExtensionSpec> = self
+            .specs("runtime", "ExtensionStatuses.runtime.talos.dev")
+            .await?;
+        let schematic = extensions
+            .into_iter()
+            .find(|extension| extension.metadata.name == SCHEMATIC);
         Ok(schematic.map(|extension| extension.metadata.version))
     }
 
-    /// Upgrades Talos. Once the node has pulled the image, it responds, drains itself, runs the installer and reboots. If the
-    /// installer fails, it reboots into the old version.
+    /// Upgrades Talos. Once the node has pulled the image, it responds, drains itself, runs the
+    /// installer and reboots. If the installer fails, it reboots into the old version.
     ///
-    /// For nodes up to v1.12. Later ones have [`Client::pull_installer`] and [`Client::run_installer`].
+    /// For nodes up to v1.12. Later ones have [`Client::pull_installer`] and
+    /// [`Client::run_installer`].
     pub async fn upgrade(&self, image: &str) -> Result<(), Error> {
         const CALL: &str = "Upgrade";
         let response = self
             .machine(CALL, Retry::No, |mut api| {
-                let request = wire::UpgradeRequest { image: image.to_owned(), ..wire::UpgradeRequest::default() };
+                let request = wire::UpgradeRequest {
+                    image: image.to_owned(),
+                    ..wire::UpgradeRequest::default()
+                };
                 async move { Ok(api.upgrade(self.request(request)).await?.into_inner()) }
             })
             .await?;
@@ -67,7 +76,10 @@ impl Client {
     pub async fn pull_installer(&self, image: &str) -> Result<(), Error> {
         self.call("ImageService/Pull", Retry::No, |http, origin| {
             let mut api = ImageServiceClient::with_origin(http, origin);
-            let request = wire::ImageServicePullRequest { containerd: Some(system_containerd()), image_ref: image.to_owned() };
+            let request = wire::ImageServicePullRequest {
+                containerd: Some(system_containerd()),
+                image_ref: image.to_owned(),
+            };
             async move {
                 let mut stream = api.pull(self.request(request)).await?.into_inner();
                 while stream.message().await?.is_some() {}
@@ -77,15 +89,20 @@ impl Client {
         .await
     }
 
-    /// Installs the version of a pulled installer image for the next boot, and changes nothing else. Returns
-    /// [`ErrorKind::FailedPrecondition`] while another installer runs.
+    /// Installs the version of a pulled installer image for the next boot, and changes nothing
+    /// else. Returns [`ErrorKind::FailedPrecondition`] while another installer runs.
     pub async fn run_installer(&self, image: &str) -> Result<InstallerResult, Error> {
         const CALL: &str = "LifecycleService/Upgrade";
         let responses = self
             .call(CALL, Retry::No, |http, origin| {
                 let mut api = LifecycleServiceClient::with_origin(http, origin);
-                let source = Some(wire::InstallArtifactsSource { image_name: image.to_owned() });
-                let request = wire::LifecycleServiceUpgradeRequest { containerd: Some(system_containerd()), source };
+                let source = Some(wire::InstallArtifactsSource {
+                    image_name: image.to_owned(),
+                });
+                let request = wire::LifecycleServiceUpgradeRequest {
+                    containerd: Some(system_containerd()),
+                    source,
+                };
                 async move {
                     let mut stream = api.upgrade(self.request(request)).await?.into_inner();
                     let mut responses = Vec::new();
@@ -104,14 +121,28 @@ impl Client {
                 Response::ExitCode(code) => exit_code = Some(code),
             }
         }
-        let exit_code =
-            exit_code.ok_or_else(|| self.error(CALL, ErrorKind::Malformed("the response has no exit code".to_owned())))?;
-        let lines: Vec<&str> = output.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
-        Ok(InstallerResult { exit_code, output: lines[lines.len().saturating_sub(OUTPUT_LINES)..].join("\n") })
+        let exit_code = exit_code.ok_or_else(|| {
+            self.error(
+                CALL,
+                ErrorKind::Malformed("the response has no exit code".to_owned()),
+            )
+        })?;
+        let lines: Vec<&str> = output
+            .lines()
+            .map(str::trim)
+            .filter(|line| !line.is_empty())
+            .collect();
+        Ok(InstallerResult {
+            exit_code,
+            output: lines[lines.len().saturating_sub(OUTPUT_LINES)..].join("\n"),
+        })
     }
 }
 
 /// The containerd that also has the images of etcd and the kubelet.
 fn system_containerd() -> ContainerdInstance {
-    ContainerdInstance { driver: ContainerDriver::Containerd.into(), namespace: ContainerdNamespace::NsSystem.into() }
+    ContainerdInstance {
+        driver: ContainerDriver::Containerd.into(),
+        namespace: ContainerdNamespace::NsSystem.into(),
+    }
 }

@@ -7,22 +7,50 @@ use super::{Component, MachineConfig};
 /// Default of `--node-cidr-mask-size` for IPv4.
 const NODE_MASK: u8 = 24;
 
-/// Strings that occur only in manifests that install a CNI, because it puts its plugin and config on the host.
-const CNI_MARKERS: [&str; 4] = ["/opt/cni/bin", "/etc/cni/net.d", "cni-conf", "cni-exclusive"];
+/// Strings that occur only in manifests that install a CNI, because it puts its plugin and config
+/// on the host.
+const CNI_MARKERS: [&str; 4] = [
+    "/opt/cni/bin",
+    "/etc/cni/net.d",
+    "cni-conf",
+    "cni-exclusive",
+];
 
-/// Parts of the names of CNIs. A manifest from a URL is recognized by its name or URL, because only Talos downloads it.
-const CNI_NAMES: [&str; 9] = ["cni", "flannel", "calico", "canal", "cilium", "antrea", "kube-ovn", "kube-router", "weave"];
+/// Parts of the names of CNIs. A manifest from a URL is recognized by its name or URL, because only
+/// Talos downloads it.
+const CNI_NAMES: [&str; 9] = [
+    "cni",
+    "flannel",
+    "calico",
+    "canal",
+    "cilium",
+    "antrea",
+    "kube-ovn",
+    "kube-router",
+    "weave",
+];
 
 impl MachineConfig {
-    /// Returns whether the config installs a CNI, so that nodes can become ready: flannel, Talos' default, or another one
-    /// by its manifests. Since contract v1.14, only the configs of control-plane nodes say so.
+    /// Returns whether the config installs a CNI, so that nodes can become ready: flannel, Talos'
+    /// default, or another one by its manifests. Since contract v1.14, only the configs of
+    /// control-plane nodes say so.
     pub fn installs_cni(&self) -> bool {
         let documents = self.documents();
-        let name = documents.cluster_text(&["network", "cni", "name"]).unwrap_or_default();
-        let urls = documents.cluster(&["network", "cni", "urls"]).and_then(ConfigValue::as_list).unwrap_or_default();
+        let name = documents
+            .cluster_text(&["network", "cni", "name"])
+            .unwrap_or_default();
+        let urls = documents
+            .cluster(&["network", "cni", "urls"])
+            .and_then(ConfigValue::as_list)
+            .unwrap_or_default();
         let custom = name == "custom" && !urls.is_empty();
-        let installs_cni = |manifest: &str| CNI_MARKERS.iter().any(|marker| manifest.contains(marker));
-        let names_cni = |text: &str| CNI_NAMES.iter().any(|name| text.to_lowercase().contains(name));
+        let installs_cni =
+            |manifest: &str| CNI_MARKERS.iter().any(|marker| manifest.contains(marker));
+        let names_cni = |text: &str| {
+            CNI_NAMES
+                .iter()
+                .any(|name| text.to_lowercase().contains(name))
+        };
         self.installs_flannel()
             || custom
             || documents.inline_manifests().any(installs_cni)
@@ -35,24 +63,47 @@ impl MachineConfig {
         if documents.get("KubeClusterConfig").is_some() {
             return documents.get("KubeFlannelCNIConfig").is_some();
         }
-        matches!(documents.cluster_text(&["network", "cni", "name"]), None | Some("" | "flannel"))
+        matches!(
+            documents.cluster_text(&["network", "cni", "name"]),
+            None | Some("" | "flannel")
+        )
     }
 
-    /// Returns the prefix length of the IPv4 block that each node needs for its pods, by the config of a control-plane node.
-    /// `None` unless the CNI is known to use these blocks: flannel, or Cilium with the IPAM mode `kubernetes`.
+    /// Returns the prefix length of the IPv4 block that each node needs for its pods, by the config
+    /// of a control-plane node. `None` unless the CNI is known to use these blocks: flannel, or
+    /// Cilium with the IPAM mode `kubernetes`.
     pub fn node_mask(&self) -> Option<u8> {
         let documents = self.documents();
-        let is_ipam_mode = |line: &str| line.trim().strip_prefix("ipam:").is_some_and(|mode| mode.contains("kubernetes"));
-        if !self.installs_flannel() && !documents.inline_manifests().flat_map(str::lines).any(is_ipam_mode) {
+        let is_ipam_mode = |line: &str| {
+            line.trim()
+                .strip_prefix("ipam:")
+                .is_some_and(|mode| mode.contains("kubernetes"))
+        };
+        if !self.installs_flannel()
+            && !documents
+                .inline_manifests()
+                .flat_map(str::lines)
+                .any(is_ipam_mode)
+        {
             return None;
         }
-        let argument = |name: &str| Component::ControllerManager.settings(documents)?.1.at(&["extraArgs", name]);
-        if argument("allocate-node-cidrs").is_some_and(|value| value.as_text() == Some("false") || value.as_bool() == Some(false))
+        let argument = |name: &str| {
+            Component::ControllerManager
+                .settings(documents)?
+                .1
+                .at(&["extraArgs", name])
+        };
+        if argument("allocate-node-cidrs")
+            .is_some_and(|value| value.as_text() == Some("false") || value.as_bool() == Some(false))
         {
             return None;
         }
         let mask = argument("node-cidr-mask-size-ipv4").or_else(|| argument("node-cidr-mask-size"));
-        match mask.or_else(|| documents.get("KubeNetworkConfig")?.at(&["nodeCIDRMaskSizeIPv4"])) {
+        match mask.or_else(|| {
+            documents
+                .get("KubeNetworkConfig")?
+                .at(&["nodeCIDRMaskSizeIPv4"])
+        }) {
             None => Some(NODE_MASK),
             Some(ConfigValue::Number(digits)) => digits.parse().ok(),
             Some(value) => value.as_text()?.parse().ok(),

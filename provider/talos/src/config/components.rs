@@ -23,7 +23,13 @@ pub enum Component {
 
 impl Component {
     /// All components.
-    pub const ALL: [Self; 5] = [Self::ApiServer, Self::ControllerManager, Self::Scheduler, Self::Proxy, Self::Kubelet];
+    pub const ALL: [Self; 5] = [
+        Self::ApiServer,
+        Self::ControllerManager,
+        Self::Scheduler,
+        Self::Proxy,
+        Self::Kubelet,
+    ];
 
     /// The name of the program.
     pub fn name(self) -> &'static str {
@@ -58,13 +64,19 @@ impl Component {
         }
     }
 
-    /// Returns the settings in a config, and the prefix of their paths in messages: `cluster.apiServer.` or
-    /// `KubeAPIServerConfig: `.
+    /// Returns the settings in a config, and the prefix of their paths in messages:
+    /// `cluster.apiServer.` or `KubeAPIServerConfig: `.
     pub(crate) fn settings(self, documents: &Documents) -> Option<(String, &ConfigValue)> {
         let place = self.place();
         let in_main_document = documents.main().and_then(|document| document.at(&place));
-        let separate = || documents.get(self.kind()).map(|document| (format!("{}: ", self.kind()), document));
-        in_main_document.map(|settings| (format!("{}.", place.join(".")), settings)).or_else(separate)
+        let separate = || {
+            documents
+                .get(self.kind())
+                .map(|document| (format!("{}: ", self.kind()), document))
+        };
+        in_main_document
+            .map(|settings| (format!("{}.", place.join(".")), settings))
+            .or_else(separate)
     }
 }
 
@@ -81,15 +93,19 @@ impl MachineConfig {
 
     /// Returns whether the settings of a component have this additional argument.
     pub fn has_argument(&self, component: Component, name: &str) -> bool {
-        component.settings(self.documents()).is_some_and(|(_, settings)| settings.at(&["extraArgs", name]).is_some())
+        component
+            .settings(self.documents())
+            .is_some_and(|(_, settings)| settings.at(&["extraArgs", name]).is_some())
     }
 
     /// Returns whether Talos installs kube-proxy. Some CNIs replace it.
     pub fn installs_kube_proxy(&self) -> bool {
-        Component::Proxy.settings(self.documents()).is_some_and(|(_, settings)| {
-            let flag = |key: &str| settings.at(&[key]).and_then(ConfigValue::as_bool);
-            flag("disabled") != Some(true) && flag("enabled") != Some(false)
-        })
+        Component::Proxy
+            .settings(self.documents())
+            .is_some_and(|(_, settings)| {
+                let flag = |key: &str| settings.at(&[key]).and_then(ConfigValue::as_bool);
+                flag("disabled") != Some(true) && flag("enabled") != Some(false)
+            })
     }
 
     /// Returns this config with the settings of a component from another config.
@@ -97,17 +113,32 @@ impl MachineConfig {
     pub fn with_component(&self, component: Component, other: &Self) -> Self {
         let mut documents = self.documents().clone();
         let [section, key] = component.place();
-        let settings = other.documents().main().and_then(|document| document.at(&[section, key]));
-        let main = documents.all_mut().iter_mut().find(|document| document.at(&["kind"]).is_none());
-        if let Some(section) = main.and_then(|document| document.as_map_mut()?.get_mut(section)?.as_map_mut()) {
+        let settings = other
+            .documents()
+            .main()
+            .and_then(|document| document.at(&[section, key]));
+        let main = documents
+            .all_mut()
+            .iter_mut()
+            .find(|document| document.at(&["kind"]).is_none());
+        if let Some(section) =
+            main.and_then(|document| document.as_map_mut()?.get_mut(section)?.as_map_mut())
+        {
             set(section, key, settings);
         }
         let separate = other.documents().get(component.kind()).cloned();
-        let position = documents.iter().position(|document| document.text_at(&["kind"]) == Some(component.kind()));
-        match (position.and_then(|position| documents.all_mut().get_mut(position)), separate) {
+        let position = documents
+            .iter()
+            .position(|document| document.text_at(&["kind"]) == Some(component.kind()));
+        match (
+            position.and_then(|position| documents.all_mut().get_mut(position)),
+            separate,
+        ) {
             (Some(document), Some(separate)) => *document = separate,
             (None, Some(separate)) => documents.all_mut().push(separate),
-            (Some(_), None) => documents.all_mut().retain(|document| document.text_at(&["kind"]) != Some(component.kind())),
+            (Some(_), None) => documents
+                .all_mut()
+                .retain(|document| document.text_at(&["kind"]) != Some(component.kind())),
             (None, None) => {}
         }
         Self::new(documents)
@@ -140,8 +171,9 @@ mod tests {
     #[test]
     fn takes_only_the_settings_of_one_component() {
         let old = parse(
-            "machine: {type: controlplane, kubelet: {image: 'kubelet:v1.34.1'}}\n\
-             cluster: {apiServer: {image: 'api:v1.34.1', extraArgs: {v: '2'}}, scheduler: {image: 's:v1.34.1'}}\n",
+            "machine: {type: controlplane, kubelet: {image: 'kubelet:v1.34.1'}}\ncluster: \
+             {apiServer: {image: 'api:v1.34.1', extraArgs: {v: '2'}}, scheduler: {image: \
+             's:v1.34.1'}}\n",
         );
         let new = parse(
             "machine: {type: controlplane, kubelet: {image: 'kubelet:v1.35.4'}}\n\
@@ -152,26 +184,46 @@ mod tests {
         assert_eq!(version(Component::ApiServer), "1.35.4");
         assert_eq!(version(Component::Scheduler), "1.34.1");
         assert_eq!(version(Component::Kubelet), "1.34.1");
-        assert!(!mixed.to_yaml().contains("extraArgs"), "arguments change together with the version");
-        let all = Component::ALL.into_iter().fold(old, |config, component| config.with_component(component, &new));
+        assert!(
+            !mixed.to_yaml().contains("extraArgs"),
+            "arguments change together with the version"
+        );
+        let all = Component::ALL.into_iter().fold(old, |config, component| {
+            config.with_component(component, &new)
+        });
         assert!(all.documents().is_equivalent(new.documents()));
     }
 
     #[test]
     fn replaces_separate_documents() {
         let document = |version: &str| {
-            format!("machine: {{type: worker}}\n---\napiVersion: v1alpha1\nkind: KubeletConfig\nimage: kubelet:{version}\n")
+            format!(
+                "machine: {{type: worker}}\n---\napiVersion: v1alpha1\nkind: KubeletConfig\n\
+                 image: kubelet:{version}\n"
+            )
         };
         let old = parse(&document("v1.34.1"));
         let new = parse(&document("v1.35.4"));
-        assert!(old.with_component(Component::Kubelet, &new).documents().is_equivalent(new.documents()));
-        assert!(old.with_component(Component::ApiServer, &new).documents().is_equivalent(old.documents()));
+        assert!(
+            old.with_component(Component::Kubelet, &new)
+                .documents()
+                .is_equivalent(new.documents())
+        );
+        assert!(
+            old.with_component(Component::ApiServer, &new)
+                .documents()
+                .is_equivalent(old.documents())
+        );
     }
 
     #[test]
     fn recognizes_a_replaced_kube_proxy() {
-        let installs =
-            |proxy: &str| parse(&format!("machine: {{type: controlplane}}\ncluster: {{{proxy}}}\n")).installs_kube_proxy();
+        let installs = |proxy: &str| {
+            parse(&format!(
+                "machine: {{type: controlplane}}\ncluster: {{{proxy}}}\n"
+            ))
+            .installs_kube_proxy()
+        };
         assert!(installs("proxy: {image: 'p:v1.35.4'}"));
         assert!(!installs("proxy: {image: 'p:v1.35.4', disabled: true}"));
         assert!(!installs("clusterName: x"));

@@ -1,7 +1,8 @@
-//! The config contract: the format in which a config is generated. Talos' sources call it `VersionContract`.
+//! The config contract: the format in which a config is generated. Talos' sources call it
+//! `VersionContract`.
 //!
-//! Lists only the differences between the contracts v1.8 to v1.14. Source: `pkg/machinery/config/contract.go` of
-//! Talos v1.14.1.
+//! Lists only the differences between the contracts v1.8 to v1.14. Source:
+//! `pkg/machinery/config/contract.go` of Talos v1.14.1.
 
 use crate::version::TalosVersion;
 
@@ -13,7 +14,9 @@ pub(super) struct Contract {
 
 impl Contract {
     pub(super) fn new(version: &TalosVersion) -> Self {
-        Self { minor: version.minor() }
+        Self {
+            minor: version.minor(),
+        }
     }
 
     /// Features that later versions enable by default are set explicitly.
@@ -41,7 +44,8 @@ impl Contract {
         self.minor < 13
     }
 
-    /// Kubernetes, discovery, installation, host DNS, volumes and security are configured in their own documents.
+    /// Kubernetes, discovery, installation, host DNS, volumes and security are configured in their
+    /// own documents.
     pub(super) fn uses_separate_documents(self) -> bool {
         self.minor >= 14
     }

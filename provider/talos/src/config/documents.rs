@@ -1,4 +1,5 @@
-//! The documents of a config. Settings are in the main document, or since v1.14 in documents of their own.
+//! The documents of a config. Settings are in the main document, or since v1.14 in documents of
+//! their own.
 
 use crate::value::{ConfigValue, Map};
 
@@ -22,24 +23,35 @@ impl Documents {
         self.0.len()
     }
 
-    /// Returns whether both have equivalent documents, in any order. The documents of a config are distinct.
+    /// Returns whether both have equivalent documents, in any order. The documents of a config are
+    /// distinct.
     pub(crate) fn is_equivalent(&self, other: &Self) -> bool {
-        self.len() == other.len() && self.iter().all(|document| other.iter().any(|other| is_equivalent(document, other)))
+        self.len() == other.len()
+            && self
+                .iter()
+                .all(|document| other.iter().any(|other| is_equivalent(document, other)))
     }
 
-    /// Returns the main document, with `machine` and `cluster`. It is the only one without a `kind`.
+    /// Returns the main document, with `machine` and `cluster`. It is the only one without a
+    /// `kind`.
     pub(crate) fn main(&self) -> Option<&ConfigValue> {
-        self.0.iter().find(|document| document.at(&["kind"]).is_none())
+        self.0
+            .iter()
+            .find(|document| document.at(&["kind"]).is_none())
     }
 
     /// Returns the first document of a kind.
     pub(crate) fn get(&self, kind: &str) -> Option<&ConfigValue> {
-        self.0.iter().find(|document| document.text_at(&["kind"]) == Some(kind))
+        self.0
+            .iter()
+            .find(|document| document.text_at(&["kind"]) == Some(kind))
     }
 
     /// Returns all documents of a kind.
     pub(crate) fn get_all<'d>(&'d self, kind: &'d str) -> impl Iterator<Item = &'d ConfigValue> {
-        self.0.iter().filter(move |document| document.text_at(&["kind"]) == Some(kind))
+        self.0
+            .iter()
+            .filter(move |document| document.text_at(&["kind"]) == Some(kind))
     }
 
     /// Returns a value below `machine` in the main document.
@@ -67,16 +79,29 @@ impl Documents {
             .unwrap_or_default()
             .iter()
             .filter_map(|manifest| manifest.text_at(&["contents"]));
-        let separate = self.get_all("KubeInlineManifestConfig").filter_map(|document| document.text_at(&["manifest"]));
+        let separate = self
+            .get_all("KubeInlineManifestConfig")
+            .filter_map(|document| document.text_at(&["manifest"]));
         in_main_document.chain(separate)
     }
 
-    /// Returns the URLs of the manifests that Talos downloads and, if they have documents of their own, also their names.
+    /// Returns the URLs of the manifests that Talos downloads and, if they have documents of their
+    /// own, also their names.
     pub(super) fn external_manifests(&self) -> impl Iterator<Item = &str> {
-        let in_main_document = self.cluster(&["extraManifests"]).and_then(ConfigValue::as_list).unwrap_or_default();
+        let in_main_document = self
+            .cluster(&["extraManifests"])
+            .and_then(ConfigValue::as_list)
+            .unwrap_or_default();
         let separate = self.get_all("KubeExternalManifestConfig");
-        let separate = separate.flat_map(|document| ["name", "url"].into_iter().filter_map(|key| document.text_at(&[key])));
-        in_main_document.iter().filter_map(ConfigValue::as_text).chain(separate)
+        let separate = separate.flat_map(|document| {
+            ["name", "url"]
+                .into_iter()
+                .filter_map(|key| document.text_at(&[key]))
+        });
+        in_main_document
+            .iter()
+            .filter_map(ConfigValue::as_text)
+            .chain(separate)
     }
 
     pub(crate) fn remove_inline_manifests(&mut self) {
@@ -86,15 +111,21 @@ impl Documents {
                 cluster.remove("inlineManifests");
             }
         }
-        self.0.retain(|document| document.text_at(&["kind"]) != Some("KubeInlineManifestConfig"));
+        self.0
+            .retain(|document| document.text_at(&["kind"]) != Some("KubeInlineManifestConfig"));
     }
 }
 
-/// Compares two documents. When `talosctl` patches a config, it adds empty sections to the documents of Kubernetes, such as
-/// `nodeIP: {}`. They mean nothing there (fields without `omitempty` in `pkg/machinery/config/types/k8s` of Talos).
+/// Compares two documents. When `talosctl` patches a config, it adds empty sections to the
+/// documents of Kubernetes, such as `nodeIP: {}`. They mean nothing there (fields without
+/// `omitempty` in `pkg/machinery/config/types/k8s` of Talos).
 fn is_equivalent(one: &ConfigValue, other: &ConfigValue) -> bool {
-    let is_kubernetes = one.text_at(&["kind"]).is_some_and(|kind| kind.starts_with("Kube"));
-    let (true, Some(one), Some(other)) = (is_kubernetes, one.as_map(), other.as_map()) else { return one.is_equivalent(other) };
+    let is_kubernetes = one
+        .text_at(&["kind"])
+        .is_some_and(|kind| kind.starts_with("Kube"));
+    let (true, Some(one), Some(other)) = (is_kubernetes, one.as_map(), other.as_map()) else {
+        return one.is_equivalent(other);
+    };
     let is_part_of = |part: &Map, whole: &Map| {
         part.iter().all(|(key, value)| match whole.get(key) {
             Some(other) => value.is_equivalent(other),

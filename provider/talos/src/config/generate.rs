@@ -1,5 +1,5 @@
-//! Generates the config of a node: what `talosctl gen config` generates for the same contract, plus labels, taints and
-//! other settings of cloud nodes.
+//! Generates the config of a node: what `talosctl gen config` generates for the same contract, plus
+//! labels, taints and other settings of cloud nodes.
 
 use crate::patch::ApplyError;
 use crate::secrets::SecretsBundle;
@@ -9,12 +9,16 @@ use crate::version::{TalosVersion, VersionError};
 use super::contract::Contract;
 use super::documents::Documents;
 use super::immutable_fields::{self, ImmutableFieldError};
-use super::{ClusterInput, MachineConfig, NodeInput, Role, kubernetes_documents, main_document, talos_documents};
+use super::{
+    ClusterInput, MachineConfig, NodeInput, Role, kubernetes_documents, main_document,
+    talos_documents,
+};
 
 const KUBELET_IMAGE: &str = "ghcr.io/siderolabs/kubelet";
 const KUBERNETES_IMAGES: &str = "registry.k8s.io";
 /// Label of nodes that are no targets of the load balancers of Services.
-pub(crate) const EXCLUDE_FROM_LOAD_BALANCERS: &str = "node.kubernetes.io/exclude-from-external-load-balancers";
+pub(crate) const EXCLUDE_FROM_LOAD_BALANCERS: &str =
+    "node.kubernetes.io/exclude-from-external-load-balancers";
 
 /// The kubelet argument that sets the taints of a worker.
 pub(super) const TAINTS_ARGUMENT: &str = "register-with-taints";
@@ -35,7 +39,8 @@ pub enum GenerateError {
     },
     /// An invalid taint.
     #[error(
-        "taint `{taint}` is invalid. Use `KEY=VALUE:EFFECT` or `KEY:EFFECT`, with the effect `NoSchedule`, `PreferNoSchedule` or `NoExecute`."
+        "taint `{taint}` is invalid. Use `KEY=VALUE:EFFECT` or `KEY:EFFECT`, with the effect \
+         `NoSchedule`, `PreferNoSchedule` or `NoExecute`."
     )]
     Taint {
         /// The taint.
@@ -57,10 +62,19 @@ pub enum GenerateError {
 /// Generates the config of a node and applies its patches.
 ///
 /// Does not check that Talos accepts the result: call [`validate`](crate::validate::validate).
-pub fn generate(bundle: &SecretsBundle, cluster: &ClusterInput, node: &NodeInput<'_>) -> Result<MachineConfig, GenerateError> {
-    cluster.talos_version.check_kubernetes(&cluster.kubernetes_version)?;
+pub fn generate(
+    bundle: &SecretsBundle,
+    cluster: &ClusterInput,
+    node: &NodeInput<'_>,
+) -> Result<MachineConfig, GenerateError> {
+    cluster
+        .talos_version
+        .check_kubernetes(&cluster.kubernetes_version)?;
     if cluster.contract.minor() > cluster.talos_version.minor() {
-        return Err(GenerateError::Contract { contract: cluster.contract.clone(), talos: cluster.talos_version.clone() });
+        return Err(GenerateError::Contract {
+            contract: cluster.contract.clone(),
+            talos: cluster.talos_version.clone(),
+        });
     }
     let taints = parse_taints(&node.taints)?;
     let context = Context {
@@ -83,14 +97,18 @@ pub fn generate(bundle: &SecretsBundle, cluster: &ClusterInput, node: &NodeInput
         documents.push(talos_documents::hostname());
     }
     let mut documents = Documents::new(documents);
-    if let (true, Some(issuer), Some(previous)) =
-        (context.is_control_plane, &cluster.service_account_issuer, &cluster.previous_service_account_issuer)
-    {
+    if let (true, Some(issuer), Some(previous)) = (
+        context.is_control_plane,
+        &cluster.service_account_issuer,
+        &cluster.previous_service_account_issuer,
+    ) {
         super::issuers::set(&mut documents, issuer, previous);
     }
     let unpatched = (!node.patches.is_empty()).then(|| documents.clone());
     for (index, patch) in node.patches.iter().enumerate() {
-        patch.apply(&mut documents).map_err(|source| GenerateError::Patch { index, source })?;
+        patch
+            .apply(&mut documents)
+            .map_err(|source| GenerateError::Patch { index, source })?;
     }
     if let Some(unpatched) = unpatched {
         immutable_fields::check(&unpatched, &documents)?;
@@ -123,17 +141,28 @@ impl Context<'_> {
     }
 
     pub(super) fn taints(&self) -> Map {
-        self.taints.iter().map(|(key, value_and_effect)| (key.clone(), value_and_effect.as_str().into())).collect()
+        self.taints
+            .iter()
+            .map(|(key, value_and_effect)| (key.clone(), value_and_effect.as_str().into()))
+            .collect()
     }
 
     pub(super) fn api_server_sans(&self) -> ConfigValue {
-        let host = self.contract.lists_endpoint_san().then(|| host(&self.cluster.endpoint));
-        let sans = host.into_iter().chain(self.cluster.cert_sans.iter().map(String::as_str));
+        let host = self
+            .contract
+            .lists_endpoint_san()
+            .then(|| host(&self.cluster.endpoint));
+        let sans = host
+            .into_iter()
+            .chain(self.cluster.cert_sans.iter().map(String::as_str));
         ConfigValue::List(sans.map(ConfigValue::from).collect())
     }
 
     pub(super) fn image(&self, name: &str) -> String {
-        format!("{KUBERNETES_IMAGES}/{name}:v{}", self.cluster.kubernetes_version)
+        format!(
+            "{KUBERNETES_IMAGES}/{name}:v{}",
+            self.cluster.kubernetes_version
+        )
     }
 
     pub(super) fn kubelet_image(&self) -> String {
@@ -141,13 +170,25 @@ impl Context<'_> {
     }
 }
 
-/// Workers get their taints when they register: later, the NodeRestriction admission plugin forbids kubelets to set them.
+/// Workers get their taints when they register: later, the NodeRestriction admission plugin forbids
+/// kubelets to set them.
 fn kubelet_arguments(node: &NodeInput<'_>, taints: &[(String, String)]) -> Map {
-    let mut arguments: Map = node.kubelet_arguments.iter().map(|(key, value)| (key.clone(), value.as_str().into())).collect();
+    let mut arguments: Map = node
+        .kubelet_arguments
+        .iter()
+        .map(|(key, value)| (key.clone(), value.as_str().into()))
+        .collect();
     if node.role == Role::Worker && !taints.is_empty() {
-        let existing = arguments.get(TAINTS_ARGUMENT).and_then(ConfigValue::as_text).map(str::to_owned);
+        let existing = arguments
+            .get(TAINTS_ARGUMENT)
+            .and_then(ConfigValue::as_text)
+            .map(str::to_owned);
         let taints = taints.iter().map(|(key, value_and_effect)| {
-            let separator = if value_and_effect.contains(':') { "=" } else { ":" };
+            let separator = if value_and_effect.contains(':') {
+                "="
+            } else {
+                ":"
+            };
             format!("{key}{separator}{value_and_effect}")
         });
         let taints: Vec<String> = existing.into_iter().chain(taints).collect();
@@ -161,8 +202,14 @@ fn parse_taints(taints: &[String]) -> Result<Vec<(String, String)>, GenerateErro
     taints
         .iter()
         .map(|taint| {
-            let (key, value, effect) = parse_taint(taint).ok_or_else(|| GenerateError::Taint { taint: taint.clone() })?;
-            let value_and_effect = if value.is_empty() { effect.to_owned() } else { format!("{value}:{effect}") };
+            let (key, value, effect) = parse_taint(taint).ok_or_else(|| GenerateError::Taint {
+                taint: taint.clone(),
+            })?;
+            let value_and_effect = if value.is_empty() {
+                effect.to_owned()
+            } else {
+                format!("{value}:{effect}")
+            };
             Ok((key.to_owned(), value_and_effect))
         })
         .collect()
@@ -173,16 +220,27 @@ pub(crate) fn parse_taint(taint: &str) -> Option<(&str, &str, &str)> {
     let (rest, effect) = taint.rsplit_once(':')?;
     let (key, value) = rest.split_once('=').unwrap_or((rest, ""));
     let effects = ["NoSchedule", "PreferNoSchedule", "NoExecute"];
-    (effects.contains(&effect) && crate::validate::qualified_name(key).is_ok() && crate::validate::label_value(value).is_ok())
-        .then_some((key, value, effect))
+    (effects.contains(&effect)
+        && crate::validate::qualified_name(key).is_ok()
+        && crate::validate::label_value(value).is_ok())
+    .then_some((key, value, effect))
 }
 
 /// Returns the host of `https://HOST:PORT`. An IPv6 address has no brackets.
 fn host(endpoint: &str) -> &str {
-    let authority =
-        endpoint.split_once("://").map_or(endpoint, |(_, rest)| rest).split(['/', '?', '#']).next().unwrap_or_default();
-    if let Some((address, _)) = authority.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
+    let authority = endpoint
+        .split_once("://")
+        .map_or(endpoint, |(_, rest)| rest)
+        .split(['/', '?', '#'])
+        .next()
+        .unwrap_or_default();
+    if let Some((address, _)) = authority
+        .strip_prefix('[')
+        .and_then(|rest| rest.split_once(']'))
+    {
         return address;
     }
-    authority.rsplit_once(':').map_or(authority, |(host, _)| host)
+    authority
+        .rsplit_once(':')
+        .map_or(authority, |(host, _)| host)
 }

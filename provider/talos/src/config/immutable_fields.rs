@@ -1,4 +1,5 @@
-//! Fields that patches must not change: the identity of the cluster, and settings that [`super::ClusterInput`] controls.
+//! Fields that patches must not change: the identity of the cluster, and settings that
+//! [`super::ClusterInput`] controls.
 
 use crate::value::ConfigValue;
 
@@ -37,8 +38,9 @@ const ACCEPTED_CAS: (Kind, &[&str]) = (Some("KubeAPIServerCAConfig"), &["accepte
 /// The document with the keys for secrets in etcd, since contract v1.14.
 const ENCRYPTION: &str = "KubeEtcdEncryptionConfig";
 
-/// CIDR blocks. A patch can add one of the other IP family, after the existing one: the first decides the primary IP
-/// family, and the API server exits unless its node has an address of that family.
+/// CIDR blocks. A patch can add one of the other IP family, after the existing one: the first
+/// decides the primary IP family, and the API server exits unless its node has an address of that
+/// family.
 const CIDR_BLOCKS: &[(Kind, &[&str])] = &[
     (None, &["cluster", "network", "podSubnets"]),
     (None, &["cluster", "network", "serviceSubnets"]),
@@ -64,26 +66,34 @@ const IMAGES: &[(Kind, &[&str])] = &[
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ImmutableFieldError {
     /// The node's role, or the identity or a secret of the cluster.
-    #[error("a patch changes or removes `{0}`, which only the provider sets. Remove the field from the patch.")]
+    #[error(
+        "a patch changes or removes `{0}`, which only the provider sets. Remove the field from \
+         the patch."
+    )]
     Identity(String),
     /// A key that encrypts secrets in etcd.
     #[error(
-        "a patch changes or removes a key in `{0}` that the cluster's secrets are encrypted with. Keep it in the list, and add only other keys."
+        "a patch changes or removes a key in `{0}` that the cluster's secrets are encrypted \
+         with. Keep it in the list, and add only other keys."
     )]
     EncryptionKey(String),
     /// A CIDR block of the cluster.
     #[error(
-        "a patch removes the cluster's CIDR block from `{0}`. Keep it in the list, and add only CIDR blocks of the other IP family."
+        "a patch removes the cluster's CIDR block from `{0}`. Keep it in the list, and add only \
+         CIDR blocks of the other IP family."
     )]
     CidrBlock(String),
     /// The order of the CIDR blocks.
     #[error(
-        "a patch puts another CIDR block before the cluster's in `{0}`. The first one must have the IP family of the nodes' addresses. Move the cluster's CIDR block to the start of the list."
+        "a patch puts another CIDR block before the cluster's in `{0}`. The first one must have \
+         the IP family of the nodes' addresses. Move the cluster's CIDR block to the start of the \
+         list."
     )]
     CidrOrder(String),
     /// A Kubernetes image.
     #[error(
-        "a patch changes the version of `{0}` or removes it. Use an image with the tag `{1}`, the cluster's Kubernetes version."
+        "a patch changes the version of `{0}` or removes it. Use an image with the tag `{1}`, \
+         the cluster's Kubernetes version."
     )]
     Image(String, String),
 }
@@ -97,11 +107,21 @@ pub(super) fn check(before: &Documents, after: &Documents) -> Result<(), Immutab
             return Err(ImmutableFieldError::Identity(location(*kind, path)));
         }
     }
-    if !encryption_keys(before).iter().all(|old| encryption_keys(after).iter().any(|new| new.is_equivalent(old))) {
-        return Err(ImmutableFieldError::EncryptionKey(location(Some(ENCRYPTION), &["config"])));
+    if !encryption_keys(before).iter().all(|old| {
+        encryption_keys(after)
+            .iter()
+            .any(|new| new.is_equivalent(old))
+    }) {
+        return Err(ImmutableFieldError::EncryptionKey(location(
+            Some(ENCRYPTION),
+            &["config"],
+        )));
     }
     if !keeps_elements(before, after, ACCEPTED_CAS) {
-        return Err(ImmutableFieldError::Identity(location(ACCEPTED_CAS.0, ACCEPTED_CAS.1)));
+        return Err(ImmutableFieldError::Identity(location(
+            ACCEPTED_CAS.0,
+            ACCEPTED_CAS.1,
+        )));
     }
     for (kind, path) in CIDR_BLOCKS {
         if !keeps_elements(before, after, (*kind, path)) {
@@ -113,12 +133,19 @@ pub(super) fn check(before: &Documents, after: &Documents) -> Result<(), Immutab
         }
     }
     for (kind, path) in IMAGES {
-        let tag = |documents| at(documents, *kind, path).and_then(ConfigValue::as_text).and_then(tag);
+        let tag = |documents| {
+            at(documents, *kind, path)
+                .and_then(ConfigValue::as_text)
+                .and_then(tag)
+        };
         if let Some(old) = tag(before)
             && tag(after) != Some(old)
             && !(is_removable(path, *kind) && at(after, *kind, path).is_none())
         {
-            return Err(ImmutableFieldError::Image(location(*kind, path), old.to_owned()));
+            return Err(ImmutableFieldError::Image(
+                location(*kind, path),
+                old.to_owned(),
+            ));
         }
     }
     Ok(())
@@ -126,21 +153,34 @@ pub(super) fn check(before: &Documents, after: &Documents) -> Result<(), Immutab
 
 /// Returns whether a list still has all its elements.
 fn keeps_elements(before: &Documents, after: &Documents, (kind, path): (Kind, &[&str])) -> bool {
-    let elements = |documents| at(documents, kind, path).and_then(ConfigValue::as_list).unwrap_or_default();
-    elements(before).iter().all(|old| elements(after).iter().any(|new| new.is_equivalent(old)))
+    let elements = |documents| {
+        at(documents, kind, path)
+            .and_then(ConfigValue::as_list)
+            .unwrap_or_default()
+    };
+    elements(before)
+        .iter()
+        .all(|old| elements(after).iter().any(|new| new.is_equivalent(old)))
 }
 
-/// Returns the keys with which the API server encrypts secrets in etcd. A patch can add others, but the API server needs the
-/// existing ones to read the secrets.
+/// Returns the keys with which the API server encrypts secrets in etcd. A patch can add others, but
+/// the API server needs the existing ones to read the secrets.
 fn encryption_keys(documents: &Documents) -> Vec<&ConfigValue> {
-    let Some(document) = documents.get(ENCRYPTION) else { return Vec::new() };
+    let Some(document) = documents.get(ENCRYPTION) else {
+        return Vec::new();
+    };
     let resources = list(document, &["config", "resources"]).iter();
     let providers = resources.flat_map(|resource| list(resource, &["providers"]));
-    providers.flat_map(|provider| list(provider, &["secretbox", "keys"])).collect()
+    providers
+        .flat_map(|provider| list(provider, &["secretbox", "keys"]))
+        .collect()
 }
 
 fn list<'v>(value: &'v ConfigValue, path: &[&str]) -> &'v [ConfigValue] {
-    value.at(path).and_then(ConfigValue::as_list).unwrap_or_default()
+    value
+        .at(path)
+        .and_then(ConfigValue::as_list)
+        .unwrap_or_default()
 }
 
 /// Some CNIs replace kube-proxy.

@@ -7,7 +7,8 @@ use ipnet::IpNet;
 use crate::patch::Patch;
 use crate::version::{KubernetesVersion, TalosVersion};
 
-/// The role of a node in its cluster. Talos calls it the machine type: its own roles, like `os:admin`, are for API clients.
+/// The role of a node in its cluster. Talos calls it the machine type: its own roles, like
+/// `os:admin`, are for API clients.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Debug)]
 pub enum Role {
     /// Runs etcd and the Kubernetes control plane.
@@ -35,7 +36,8 @@ pub struct ClusterInput {
     pub endpoint: String,
     /// The Talos version that the nodes run. Determines which fields patches can use.
     pub talos_version: TalosVersion,
-    /// The Talos version with which the cluster was created. Determines the format of its configs and never changes.
+    /// The Talos version with which the cluster was created. Determines the format of its configs
+    /// and never changes.
     pub contract: TalosVersion,
     /// The Kubernetes version.
     pub kubernetes_version: KubernetesVersion,
@@ -62,14 +64,15 @@ pub struct NodeInput<'a> {
     pub role: Role,
     /// The disk to install Talos on. Cloud images do not need it.
     pub install_disk: Option<String>,
-    /// The installer image. Cloud images do not need it. Since contract v1.14, it is ignored without `install_disk`.
+    /// The installer image. Cloud images do not need it. Since contract v1.14, it is ignored
+    /// without `install_disk`.
     pub install_image: Option<String>,
     /// The labels of the Kubernetes node.
     pub labels: BTreeMap<String, String>,
     /// The annotations of the Kubernetes node.
     pub annotations: BTreeMap<String, String>,
-    /// The taints of the Kubernetes node as `KEY=VALUE:EFFECT` or `KEY:EFFECT`. Workers get them only when they
-    /// register.
+    /// The taints of the Kubernetes node as `KEY=VALUE:EFFECT` or `KEY:EFFECT`. Workers get them
+    /// only when they register.
     pub taints: Vec<String>,
     /// Additional arguments of the kubelet.
     pub kubelet_arguments: BTreeMap<String, String>,

@@ -1,4 +1,5 @@
-//! The issuers of service-account tokens. An API server issues tokens with the first one, and accepts those of all.
+//! The issuers of service-account tokens. An API server issues tokens with the first one, and
+//! accepts those of all.
 
 use crate::value::{ConfigValue, Map};
 
@@ -13,21 +14,30 @@ impl MachineConfig {
     /// Returns the issuers of a control-plane node. By default, it is the endpoint of the cluster.
     pub fn service_account_issuers(&self) -> Vec<&str> {
         let documents = self.documents();
-        let settings = super::Component::ApiServer.settings(documents).map(|(_, settings)| settings);
-        if let Some(argument) = settings.and_then(|settings| settings.at(&["extraArgs", ARGUMENT])) {
+        let settings = super::Component::ApiServer
+            .settings(documents)
+            .map(|(_, settings)| settings);
+        if let Some(argument) = settings.and_then(|settings| settings.at(&["extraArgs", ARGUMENT]))
+        {
             return texts(argument);
         }
         match documents.get(DOCUMENT) {
             Some(document) => {
-                let values = [document.at(&["issuer", "issuerURL"]), document.at(&["accepted", "issuers"])];
+                let values = [
+                    document.at(&["issuer", "issuerURL"]),
+                    document.at(&["accepted", "issuers"]),
+                ];
                 values.into_iter().flatten().flat_map(texts).collect()
             }
-            None => documents.cluster_text(&["controlPlane", "endpoint"]).into_iter().collect(),
+            None => documents
+                .cluster_text(&["controlPlane", "endpoint"])
+                .into_iter()
+                .collect(),
         }
     }
 
-    /// Returns the config of a control-plane node with other issuers. The audiences of tokens stay the same. Requires Talos
-    /// v1.13.
+    /// Returns the config of a control-plane node with other issuers. The audiences of tokens stay
+    /// the same. Requires Talos v1.13.
     #[must_use]
     pub fn with_service_account_issuers(&self, issuer: &str, accepted: &str) -> Self {
         let mut documents = self.documents().clone();
@@ -38,20 +48,27 @@ impl MachineConfig {
 
 /// Returns a string, or the strings of a list.
 fn texts(value: &ConfigValue) -> Vec<&str> {
-    value.as_list().unwrap_or(std::slice::from_ref(value)).iter().filter_map(ConfigValue::as_text).collect()
+    value
+        .as_list()
+        .unwrap_or(std::slice::from_ref(value))
+        .iter()
+        .filter_map(ConfigValue::as_text)
+        .collect()
 }
 
 pub(super) fn set(documents: &mut Documents, issuer: &str, accepted: &str) {
-    let list = |texts: &[&str]| ConfigValue::List(texts.iter().map(|text| (*text).into()).collect());
+    let list =
+        |texts: &[&str]| ConfigValue::List(texts.iter().map(|text| (*text).into()).collect());
     let has_argument = |document: &ConfigValue| document.at(&["extraArgs", ARGUMENT]).is_some();
     let has_document = documents.get(DOCUMENT).is_some();
     for document in documents.all_mut() {
         match document.text_at(&["kind"]) {
             Some(DOCUMENT) => {
                 // The audience defaults to the issuer.
-                if let (None, Some(previous)) =
-                    (document.at(&["accepted", "audiences"]), document.text_at(&["issuer", "issuerURL"]))
-                {
+                if let (None, Some(previous)) = (
+                    document.at(&["accepted", "audiences"]),
+                    document.text_at(&["issuer", "issuerURL"]),
+                ) {
                     let audiences = list(&[previous]);
                     insert(document, &["accepted"], "audiences", audiences);
                 }
@@ -59,10 +76,20 @@ pub(super) fn set(documents: &mut Documents, issuer: &str, accepted: &str) {
                 insert(document, &["accepted"], "issuers", list(&[accepted]));
             }
             Some("KubeAPIServerConfig") if has_argument(document) => {
-                insert(document, &["extraArgs"], ARGUMENT, list(&[issuer, accepted]));
+                insert(
+                    document,
+                    &["extraArgs"],
+                    ARGUMENT,
+                    list(&[issuer, accepted]),
+                );
             }
             None if !has_document => {
-                insert(document, &["cluster", "apiServer", "extraArgs"], ARGUMENT, list(&[issuer, accepted]));
+                insert(
+                    document,
+                    &["cluster", "apiServer", "extraArgs"],
+                    ARGUMENT,
+                    list(&[issuer, accepted]),
+                );
             }
             _ => {}
         }
@@ -71,8 +98,12 @@ pub(super) fn set(documents: &mut Documents, issuer: &str, accepted: &str) {
 
 /// Sets a field of the map at `path`, and creates the maps that are missing.
 fn insert(document: &mut ConfigValue, path: &[&str], key: &str, value: ConfigValue) {
-    let Some(map) = document.as_map_mut() else { return };
-    let Some((first, rest)) = path.split_first() else { return map.insert(key, value) };
+    let Some(map) = document.as_map_mut() else {
+        return;
+    };
+    let Some((first, rest)) = path.split_first() else {
+        return map.insert(key, value);
+    };
     if map.get(first).and_then(ConfigValue::as_map).is_none() {
         map.insert(*first, Map::new().into());
     }

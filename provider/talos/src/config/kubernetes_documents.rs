@@ -1,4 +1,5 @@
-//! Documents that configure Kubernetes, one for each component. Before contract v1.14, most of this is in the main document.
+//! Documents that configure Kubernetes, one for each component. Before contract v1.14, most of this
+//! is in the main document.
 
 use crate::value::{ConfigValue, Map, value};
 
@@ -80,7 +81,8 @@ pub(super) fn for_control_plane(context: &Context<'_>) -> Vec<ConfigValue> {
     let cluster = context.cluster;
     let bundle = context.bundle;
     let probes = ["/livez", "/readyz", "/healthz"].map(|path| value!({ "path": path }));
-    // etcd stores the name of the key with each secret, so a different name makes the secrets of older clusters unreadable.
+    // etcd stores the name of the key with each secret, so a different name makes the secrets of
+    // older clusters unreadable.
     let secretbox = value!({
         "secretbox": { "keys": [value!({ "name": "key2", "secret": bundle.secretbox_key.as_str() })] },
     });
@@ -141,10 +143,19 @@ pub(super) fn for_control_plane(context: &Context<'_>) -> Vec<ConfigValue> {
     ]
 }
 
-/// Returns the audiences of tokens for the API server. Tokens of a previous issuer have its URL by default.
+/// Returns the audiences of tokens for the API server. Tokens of a previous issuer have its URL by
+/// default.
 fn audiences(cluster: &super::ClusterInput) -> ConfigValue {
-    let previous = cluster.previous_service_account_issuer.iter().filter(|issuer| **issuer != cluster.endpoint);
-    ConfigValue::List(std::iter::once(&cluster.endpoint).chain(previous).map(|audience| audience.as_str().into()).collect())
+    let previous = cluster
+        .previous_service_account_issuer
+        .iter()
+        .filter(|issuer| **issuer != cluster.endpoint);
+    ConfigValue::List(
+        std::iter::once(&cluster.endpoint)
+            .chain(previous)
+            .map(|audience| audience.as_str().into())
+            .collect(),
+    )
 }
 
 /// Returns the default pod security admission: enforces `baseline` except in `kube-system`.

@@ -30,7 +30,10 @@ impl Context<'_> {
         let mut machine = Map::new();
         machine.insert("type", self.node.role.as_str().into());
         machine.insert("token", self.bundle.trustd_token.as_str().into());
-        machine.insert("ca", certificate_and_key(&self.bundle.os, self.is_control_plane));
+        machine.insert(
+            "ca",
+            certificate_and_key(&self.bundle.os, self.is_control_plane),
+        );
         machine.insert("certSANs", self.cluster.cert_sans.as_slice().into());
         if !contract.uses_separate_documents() {
             machine.insert("kubelet", self.kubelet());
@@ -97,7 +100,10 @@ impl Context<'_> {
         if in_main_document {
             cluster.insert("id", bundle.cluster_id.as_str().into());
             cluster.insert("secret", bundle.cluster_secret.as_str().into());
-            cluster.insert("controlPlane", value!({ "endpoint": input.endpoint.as_str() }));
+            cluster.insert(
+                "controlPlane",
+                value!({ "endpoint": input.endpoint.as_str() }),
+            );
             cluster.insert("clusterName", input.cluster_name.as_str().into());
             cluster.insert(
                 "network",
@@ -120,7 +126,10 @@ impl Context<'_> {
             );
         }
         if self.is_control_plane {
-            cluster.insert("etcd", value!({ "ca": certificate_and_key(&bundle.etcd, true) }));
+            cluster.insert(
+                "etcd",
+                value!({ "ca": certificate_and_key(&bundle.etcd, true) }),
+            );
         }
         if input.external_cloud_provider {
             cluster.insert("externalCloudProvider", value!({ "enabled": true }));
@@ -137,10 +146,19 @@ impl Context<'_> {
             cluster.insert("ca", certificate_and_key(&bundle.kubernetes, false));
             return;
         }
-        cluster.insert("secretboxEncryptionSecret", bundle.secretbox_key.as_str().into());
+        cluster.insert(
+            "secretboxEncryptionSecret",
+            bundle.secretbox_key.as_str().into(),
+        );
         cluster.insert("ca", certificate_and_key(&bundle.kubernetes, true));
-        cluster.insert("aggregatorCA", certificate_and_key(&bundle.aggregator, true));
-        cluster.insert("serviceAccount", value!({ "key": base64(&bundle.service_account_key) }));
+        cluster.insert(
+            "aggregatorCA",
+            certificate_and_key(&bundle.aggregator, true),
+        );
+        cluster.insert(
+            "serviceAccount",
+            value!({ "key": base64(&bundle.service_account_key) }),
+        );
         let issuer = self.cluster.service_account_issuer.as_deref();
         cluster.insert(
             "apiServer",
@@ -156,9 +174,11 @@ impl Context<'_> {
                 "auditPolicy": audit_policy(),
             }),
         );
-        for (key, image) in
-            [("controllerManager", "kube-controller-manager"), ("proxy", "kube-proxy"), ("scheduler", "kube-scheduler")]
-        {
+        for (key, image) in [
+            ("controllerManager", "kube-controller-manager"),
+            ("proxy", "kube-proxy"),
+            ("scheduler", "kube-scheduler"),
+        ] {
             cluster.insert(key, value!({ "image": self.image(image) }));
         }
     }
@@ -166,7 +186,11 @@ impl Context<'_> {
 
 /// Workers get certificates of certificate authorities without their keys.
 pub(super) fn certificate_and_key(pair: &CertificateAndKey, with_key: bool) -> ConfigValue {
-    let key = if with_key { base64(&pair.key) } else { ConfigValue::text("") };
+    let key = if with_key {
+        base64(&pair.key)
+    } else {
+        ConfigValue::text("")
+    };
     value!({ "crt": base64(&pair.crt), "key": key })
 }
 
@@ -175,9 +199,17 @@ pub(super) fn base64(text: &str) -> ConfigValue {
 }
 
 pub(super) fn string_map(map: &BTreeMap<String, String>) -> ConfigValue {
-    map.iter().map(|(key, value)| (key.clone(), value.as_str().into())).collect::<Map>().into()
+    map.iter()
+        .map(|(key, value)| (key.clone(), value.as_str().into()))
+        .collect::<Map>()
+        .into()
 }
 
 pub(super) fn cidr_blocks(networks: &[IpNet]) -> ConfigValue {
-    ConfigValue::List(networks.iter().map(|network| network.to_string().into()).collect())
+    ConfigValue::List(
+        networks
+            .iter()
+            .map(|network| network.to_string().into())
+            .collect(),
+    )
 }

@@ -46,7 +46,8 @@ impl MachineConfig {
         Self { documents, text }
     }
 
-    /// Parses the config of a node. Returns an error if this Talos version does not have one of its fields.
+    /// Parses the config of a node. Returns an error if this Talos version does not have one of its
+    /// fields.
     pub fn parse(text: &str, version: &TalosVersion) -> Result<Self, ParseError> {
         let mut problems = Vec::new();
         let mut documents: Vec<ConfigValue> = Vec::new();
@@ -56,7 +57,11 @@ impl MachineConfig {
             let id = DocumentId::new(&document, version);
             if ids.contains(&id) {
                 let message = format!("the config contains the {id} twice");
-                problems.push(Problem { line: node.line, path: "kind".to_owned(), message });
+                problems.push(Problem {
+                    line: node.line,
+                    path: "kind".to_owned(),
+                    message,
+                });
             }
             ids.push(id);
             documents.push(document);
@@ -87,14 +92,19 @@ impl MachineConfig {
 
     /// Returns 16 hexadecimal digits that identify the config, regardless of the order of keys.
     ///
-    /// The fingerprint is not secret: the hash is keyed with secrets of the cluster, so values cannot be found by trial.
+    /// The fingerprint is not secret: the hash is keyed with secrets of the cluster, so values
+    /// cannot be found by trial.
     pub fn fingerprint(&self) -> String {
         let documents = &self.documents;
         let key = [
             documents.machine_text(&["token"]).unwrap_or_default(),
             documents
                 .cluster_text(&["secret"])
-                .or_else(|| documents.get("DiscoveryIdentityConfig")?.text_at(&["clusterSecret"]))
+                .or_else(|| {
+                    documents
+                        .get("DiscoveryIdentityConfig")?
+                        .text_at(&["clusterSecret"])
+                })
                 .unwrap_or_default(),
         ];
         let key = Zeroizing::new(key.join("\n"));
@@ -110,22 +120,36 @@ impl MachineConfig {
         fingerprint(digest.as_ref())
     }
 
-    /// Returns the hostname that the config sets. By default, a node gets its own from the cloud or from its hardware.
+    /// Returns the hostname that the config sets. By default, a node gets its own from the cloud or
+    /// from its hardware.
     pub fn hostname(&self) -> Option<&str> {
         let documents = &self.documents;
-        let hostname = documents.get("HostnameConfig").and_then(|document| document.text_at(&["hostname"]));
-        hostname.or_else(|| documents.machine_text(&["network", "hostname"])).filter(|name| !name.is_empty())
+        let hostname = documents
+            .get("HostnameConfig")
+            .and_then(|document| document.text_at(&["hostname"]));
+        hostname
+            .or_else(|| documents.machine_text(&["network", "hostname"]))
+            .filter(|name| !name.is_empty())
     }
 
     /// Returns whether a cloud controller manager initializes the node.
     pub fn has_external_cloud_provider(&self) -> bool {
-        self.documents.cluster(&["externalCloudProvider", "enabled"]).and_then(ConfigValue::as_bool) == Some(true)
+        self.documents
+            .cluster(&["externalCloudProvider", "enabled"])
+            .and_then(ConfigValue::as_bool)
+            == Some(true)
     }
 
     /// Returns the kubelet's `CredentialProviderConfig`.
     fn credential_providers(&self) -> Option<&ConfigValue> {
-        let separate = || self.documents.get("KubeCredentialProviderConfig")?.at(&["configuration"]);
-        self.documents.machine(&["kubelet", "credentialProviderConfig"]).or_else(separate)
+        let separate = || {
+            self.documents
+                .get("KubeCredentialProviderConfig")?
+                .at(&["configuration"])
+        };
+        self.documents
+            .machine(&["kubelet", "credentialProviderConfig"])
+            .or_else(separate)
     }
 
     /// Returns whether both configs give the kubelet the same credential providers.
@@ -135,10 +159,18 @@ impl MachineConfig {
 
     /// Returns the content of the inline manifest with this name.
     pub fn inline_manifest(&self, name: &str) -> Option<&str> {
-        let in_main_document = self.documents.cluster(&["inlineManifests"]).and_then(ConfigValue::as_list).unwrap_or_default();
-        let mut all = in_main_document.iter().chain(self.documents.get_all("KubeInlineManifestConfig"));
+        let in_main_document = self
+            .documents
+            .cluster(&["inlineManifests"])
+            .and_then(ConfigValue::as_list)
+            .unwrap_or_default();
+        let mut all = in_main_document
+            .iter()
+            .chain(self.documents.get_all("KubeInlineManifestConfig"));
         let manifest = all.find(|manifest| manifest.text_at(&["name"]) == Some(name))?;
-        manifest.text_at(&["contents"]).or_else(|| manifest.text_at(&["manifest"]))
+        manifest
+            .text_at(&["contents"])
+            .or_else(|| manifest.text_at(&["manifest"]))
     }
 
     /// Returns the config without its inline manifests, which can be too large for user data.
@@ -170,7 +202,11 @@ pub enum ParseError {
 
 impl From<Problem> for ParseError {
     fn from(problem: Problem) -> Self {
-        Self::Field { line: problem.line, path: problem.path, message: problem.message }
+        Self::Field {
+            line: problem.line,
+            path: problem.path,
+            message: problem.message,
+        }
     }
 }
 

@@ -1,4 +1,5 @@
-//! Documents that configure Talos itself. Before contract v1.14, most of this is in the main document.
+//! Documents that configure Talos itself. Before contract v1.14, most of this is in the main
+//! document.
 
 use crate::value::{ConfigValue, value};
 

@@ -7,7 +7,8 @@ use time::OffsetDateTime;
 use crate::pki;
 use crate::yaml::{self, Node, Value};
 
-/// Returns when the client certificate of a `kubeconfig` or `talosconfig` expires, or `None` if there is none.
+/// Returns when the client certificate of a `kubeconfig` or `talosconfig` expires, or `None` if
+/// there is none.
 pub fn expiry(config: &str) -> Option<OffsetDateTime> {
     let document = yaml::parse(config).ok()?.into_iter().next()?;
     let certificate = match document.get("users").map(|users| &users.value) {
@@ -22,14 +23,21 @@ pub fn expiry(config: &str) -> Option<OffsetDateTime> {
 pub fn talosconfig_nodes(config: &str) -> Option<Vec<String>> {
     let document = yaml::parse(config).ok()?.into_iter().next()?;
     match context(&document)?.get("nodes").map(|nodes| &nodes.value) {
-        Some(Value::List(nodes)) => Some(nodes.iter().filter_map(|node| node.scalar().map(str::to_owned)).collect()),
+        Some(Value::List(nodes)) => Some(
+            nodes
+                .iter()
+                .filter_map(|node| node.scalar().map(str::to_owned))
+                .collect(),
+        ),
         _ => Some(Vec::new()),
     }
 }
 
 /// Returns the current context of a `talosconfig`.
 fn context(document: &Node) -> Option<&Node> {
-    document.get("contexts")?.get(document.get("context")?.scalar()?)
+    document
+        .get("contexts")?
+        .get(document.get("context")?.scalar()?)
 }
 
 #[cfg(test)]
@@ -44,12 +52,23 @@ mod tests {
     fn reads_nodes_and_expiry() {
         let bundle = SecretsBundle::generate().unwrap();
         let nodes = ["10.0.0.4".to_owned(), "10.0.1.4".to_owned()];
-        let talosconfig = admin_talosconfig(&bundle, "demo", &["example.com".to_owned()], &nodes, Duration::HOUR).unwrap();
-        let kubeconfig = admin_kubeconfig(&bundle, "demo", "https://example.com:6443", Duration::HOUR).unwrap();
+        let talosconfig = admin_talosconfig(
+            &bundle,
+            "demo",
+            &["example.com".to_owned()],
+            &nodes,
+            Duration::HOUR,
+        )
+        .unwrap();
+        let kubeconfig =
+            admin_kubeconfig(&bundle, "demo", "https://example.com:6443", Duration::HOUR).unwrap();
         assert_eq!(talosconfig_nodes(&talosconfig).unwrap(), nodes);
         for config in [talosconfig, kubeconfig] {
             let remaining = expiry(&config).unwrap() - OffsetDateTime::now_utc();
-            assert!(remaining > Duration::minutes(59) && remaining <= Duration::HOUR, "{remaining}");
+            assert!(
+                remaining > Duration::minutes(59) && remaining <= Duration::HOUR,
+                "{remaining}"
+            );
         }
         assert_eq!(expiry("context: demo\n"), None);
     }

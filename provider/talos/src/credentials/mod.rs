@@ -24,12 +24,19 @@ pub const ADMIN_ROLE: &str = "os:admin";
 pub const ADMIN_GROUP: &str = "system:masters";
 
 /// Creates an administrator certificate for the Talos API that is valid for `lifetime`.
-pub(crate) fn talos_admin_certificate(bundle: &SecretsBundle, lifetime: Duration) -> Result<CertificateAndKey, PkiError> {
+pub(crate) fn talos_admin_certificate(
+    bundle: &SecretsBundle,
+    lifetime: Duration,
+) -> Result<CertificateAndKey, PkiError> {
     talos_certificate(bundle, &[ADMIN_ROLE.to_owned()], lifetime)
 }
 
 /// Creates a client certificate for the Talos API with these roles, valid for `lifetime`.
-pub fn talos_certificate(bundle: &SecretsBundle, roles: &[String], lifetime: Duration) -> Result<CertificateAndKey, PkiError> {
+pub fn talos_certificate(
+    bundle: &SecretsBundle,
+    roles: &[String],
+    lifetime: Duration,
+) -> Result<CertificateAndKey, PkiError> {
     let now = OffsetDateTime::now_utc();
     pki::sign_client_certificate(
         &bundle.os,
@@ -44,7 +51,8 @@ pub fn talos_certificate(bundle: &SecretsBundle, roles: &[String], lifetime: Dur
     )
 }
 
-/// Creates a `talosconfig` with one context, named after the cluster, and a new administrator certificate.
+/// Creates a `talosconfig` with one context, named after the cluster, and a new administrator
+/// certificate.
 ///
 /// `talosctl` connects to `endpoints`, and sends commands to `nodes` by default.
 pub fn admin_talosconfig(
@@ -54,7 +62,13 @@ pub fn admin_talosconfig(
     nodes: &[String],
     lifetime: Duration,
 ) -> Result<Zeroizing<String>, PkiError> {
-    Ok(talosconfig(bundle, cluster_name, endpoints, nodes, &talos_admin_certificate(bundle, lifetime)?))
+    Ok(talosconfig(
+        bundle,
+        cluster_name,
+        endpoints,
+        nodes,
+        &talos_admin_certificate(bundle, lifetime)?,
+    ))
 }
 
 /// Returns a `talosconfig` with this client certificate.
@@ -77,11 +91,15 @@ pub fn talosconfig(
 }
 
 /// Creates an administrator certificate for Kubernetes that is valid for `lifetime`.
-pub(crate) fn kubernetes_admin_certificate(bundle: &SecretsBundle, lifetime: Duration) -> Result<CertificateAndKey, PkiError> {
+pub(crate) fn kubernetes_admin_certificate(
+    bundle: &SecretsBundle,
+    lifetime: Duration,
+) -> Result<CertificateAndKey, PkiError> {
     kubernetes_certificate(bundle, &[ADMIN_GROUP.to_owned()], lifetime)
 }
 
-/// Creates a client certificate for the Kubernetes user `admin` in these groups, valid for `lifetime`.
+/// Creates a client certificate for the Kubernetes user `admin` in these groups, valid for
+/// `lifetime`.
 pub fn kubernetes_certificate(
     bundle: &SecretsBundle,
     groups: &[String],
@@ -101,19 +119,29 @@ pub fn kubernetes_certificate(
     )
 }
 
-/// Creates a `kubeconfig` like `talosctl kubeconfig`: user and context are named `admin@CLUSTER`. `server` is the URL of the
-/// Kubernetes API.
+/// Creates a `kubeconfig` like `talosctl kubeconfig`: user and context are named `admin@CLUSTER`.
+/// `server` is the URL of the Kubernetes API.
 pub fn admin_kubeconfig(
     bundle: &SecretsBundle,
     cluster_name: &str,
     server: &str,
     lifetime: Duration,
 ) -> Result<Zeroizing<String>, PkiError> {
-    Ok(kubeconfig(bundle, cluster_name, server, &kubernetes_admin_certificate(bundle, lifetime)?))
+    Ok(kubeconfig(
+        bundle,
+        cluster_name,
+        server,
+        &kubernetes_admin_certificate(bundle, lifetime)?,
+    ))
 }
 
 /// Returns a `kubeconfig` with this client certificate.
-pub fn kubeconfig(bundle: &SecretsBundle, cluster_name: &str, server: &str, client: &CertificateAndKey) -> Zeroizing<String> {
+pub fn kubeconfig(
+    bundle: &SecretsBundle,
+    cluster_name: &str,
+    server: &str,
+    client: &CertificateAndKey,
+) -> Zeroizing<String> {
     let user = format!("admin@{cluster_name}");
     let config: ConfigValue = value!({
         "apiVersion": "v1",

@@ -24,7 +24,8 @@ const FIELD_MANAGER: &str = "inferadb";
 /// Marks nodes that a drain has cordoned.
 const DRAINED_ANNOTATION: &str = "inferadb.com/drained";
 
-/// Key of the taint that keeps pods from a node until a cloud controller manager has initialized it.
+/// Key of the taint that keeps pods from a node until a cloud controller manager has initialized
+/// it.
 pub(crate) const UNINITIALIZED_TAINT: &str = "node.cloudprovider.kubernetes.io/uninitialized";
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -53,37 +54,55 @@ pub struct Node {
     pub ready_changed_at: Option<SystemTime>,
     /// Whether the node is cordoned.
     pub unschedulable: bool,
-    /// Whether a drain has cordoned it, and not someone else. Stays true after `kubectl uncordon`: see `unschedulable`.
+    /// Whether a drain has cordoned it, and not someone else. Stays true after `kubectl uncordon`:
+    /// see `unschedulable`.
     pub cordoned_by_drain: bool,
     /// The addresses of type `InternalIP`.
     pub internal_ips: Vec<String>,
     /// The version of the kubelet, like `v1.35.4`.
     pub kubelet_version: String,
-    /// The cloud's ID of its machine, such as `aws:///us-east-1a/i-0123456789abcdef0`. It cannot change once it is set.
+    /// The cloud's ID of its machine, such as `aws:///us-east-1a/i-0123456789abcdef0`. It cannot
+    /// change once it is set.
     pub provider_id: Option<String>,
-    /// Whether it has the taint that a cloud controller manager removes when it has initialized the node.
+    /// Whether it has the taint that a cloud controller manager removes when it has initialized the
+    /// node.
     pub uninitialized: bool,
     /// The labels.
     pub labels: BTreeMap<String, String>,
 }
 
 impl KubernetesClient {
-    /// Creates a client of the API at `server`, like `https://HOST:6443`. The server's certificate must be signed by the CA
-    /// of `identity`. Does not connect yet. Call it within a Tokio runtime.
+    /// Creates a client of the API at `server`, like `https://HOST:6443`. The server's certificate
+    /// must be signed by the CA of `identity`. Does not connect yet. Call it within a Tokio
+    /// runtime.
     pub fn new(server: &str, identity: &Identity) -> Result<Self, Error> {
         let setup = |error: &dyn std::fmt::Display| Error::Setup(error.to_string());
         // kube uses the default provider of the process. An error means that it is already set.
         let _ = aws_lc_rs::default_provider().install_default();
-        let mut config = Config::new(server.parse().map_err(|error: http::uri::InvalidUri| setup(&error))?);
-        config.root_cert = Some(identity.ca_certificates()?.iter().map(|certificate| certificate.to_vec()).collect());
-        config.auth_info.client_certificate_data = Some(BASE64_STANDARD.encode(identity.certificate()));
+        let mut config = Config::new(
+            server
+                .parse()
+                .map_err(|error: http::uri::InvalidUri| setup(&error))?,
+        );
+        config.root_cert = Some(
+            identity
+                .ca_certificates()?
+                .iter()
+                .map(|certificate| certificate.to_vec())
+                .collect(),
+        );
+        config.auth_info.client_certificate_data =
+            Some(BASE64_STANDARD.encode(identity.certificate()));
         config.auth_info.client_key_data = Some(BASE64_STANDARD.encode(identity.key()).into());
         config.connect_timeout = Some(CONNECT_TIMEOUT);
         config.read_timeout = Some(REQUEST_TIMEOUT);
         // kube would also retry evictions that a disruption budget blocks. Callers retry instead.
         config.default_retry = false;
         let client = Client::try_from(config).map_err(|error| setup(&error))?;
-        Ok(Self { client, server: server.to_owned() })
+        Ok(Self {
+            client,
+            server: server.to_owned(),
+        })
     }
 
     /// Returns the URL of the API server.
@@ -94,34 +113,50 @@ impl KubernetesClient {
     /// Checks `/readyz`.
     pub async fn ready(&self) -> Result<(), Error> {
         let call = || "readyz".to_owned();
-        let request = http::Request::get("/readyz").body(Vec::new()).map_err(|error| Error::Setup(error.to_string()))?;
-        self.request(call, self.client.request_text(request)).await.map(drop)
+        let request = http::Request::get("/readyz")
+            .body(Vec::new())
+            .map_err(|error| Error::Setup(error.to_string()))?;
+        self.request(call, self.client.request_text(request))
+            .await
+            .map(drop)
     }
 
     /// Returns the API server's version, like `v1.35.4`.
     pub async fn version(&self) -> Result<String, Error> {
-        let info = self.request(|| "version".to_owned(), self.client.apiserver_version()).await?;
+        let info = self
+            .request(|| "version".to_owned(), self.client.apiserver_version())
+            .await?;
         Ok(info.git_version)
     }
 
     /// Returns all Node objects by name.
     pub async fn nodes(&self) -> Result<BTreeMap<String, Node>, Error> {
         let api: Api<corev1::Node> = Api::all(self.client.clone());
-        let nodes = self.list(|| "list nodes".to_owned(), &api, ListParams::default()).await?;
-        Ok(nodes.into_iter().map(Node::from).map(|node| (node.name.clone(), node)).collect())
+        let nodes = self
+            .list(|| "list nodes".to_owned(), &api, ListParams::default())
+            .await?;
+        Ok(nodes
+            .into_iter()
+            .map(Node::from)
+            .map(|node| (node.name.clone(), node))
+            .collect())
     }
 
     /// Returns a Node object if it exists.
     pub async fn node(&self, name: &str) -> Result<Option<Node>, Error> {
         let api: Api<corev1::Node> = Api::all(self.client.clone());
-        match self.request(|| format!("get node {name}"), api.get(name)).await {
+        match self
+            .request(|| format!("get node {name}"), api.get(name))
+            .await
+        {
             Ok(node) => Ok(Some(node.into())),
             Err(error) if error.code() == Some(404) => Ok(None),
             Err(error) => Err(error),
         }
     }
 
-    /// Marks a node as unschedulable because of a drain. Returns a 404 error if the node does not exist.
+    /// Marks a node as unschedulable because of a drain. Returns a 404 error if the node does not
+    /// exist.
     pub async fn cordon(&self, name: &str) -> Result<(), Error> {
         self.set_unschedulable("cordon", name, true).await
     }
@@ -131,28 +166,63 @@ impl KubernetesClient {
         self.set_unschedulable("uncordon", name, false).await
     }
 
-    async fn set_unschedulable(&self, verb: &str, name: &str, unschedulable: bool) -> Result<(), Error> {
+    async fn set_unschedulable(
+        &self,
+        verb: &str,
+        name: &str,
+        unschedulable: bool,
+    ) -> Result<(), Error> {
         let api: Api<corev1::Node> = Api::all(self.client.clone());
         let annotations = json!({ DRAINED_ANNOTATION: unschedulable.then_some("true") });
-        let patch =
-            Patch::Merge(json!({ "metadata": { "annotations": annotations }, "spec": { "unschedulable": unschedulable } }));
-        let parameters = PatchParams { field_manager: Some(FIELD_MANAGER.to_owned()), ..PatchParams::default() };
-        self.request(|| format!("{verb} node {name}"), api.patch(name, &parameters, &patch)).await.map(drop)
+        let patch = Patch::Merge(
+            json!({ "metadata": { "annotations": annotations }, "spec": { "unschedulable": unschedulable } }),
+        );
+        let parameters = PatchParams {
+            field_manager: Some(FIELD_MANAGER.to_owned()),
+            ..PatchParams::default()
+        };
+        self.request(
+            || format!("{verb} node {name}"),
+            api.patch(name, &parameters, &patch),
+        )
+        .await
+        .map(drop)
     }
 
-    /// Sets labels of a node, and removes those without a value. Does nothing if the node does not exist.
-    pub async fn set_labels(&self, name: &str, labels: &BTreeMap<String, Option<String>>) -> Result<(), Error> {
-        self.patch_node("label", name, json!({ "metadata": { "labels": labels } })).await
+    /// Sets labels of a node, and removes those without a value. Does nothing if the node does not
+    /// exist.
+    pub async fn set_labels(
+        &self,
+        name: &str,
+        labels: &BTreeMap<String, Option<String>>,
+    ) -> Result<(), Error> {
+        self.patch_node("label", name, json!({ "metadata": { "labels": labels } }))
+            .await
     }
 
     /// Sets the provider ID of a node that has none. Does nothing if the node does not exist.
     pub async fn set_provider_id(&self, name: &str, provider_id: &str) -> Result<(), Error> {
-        self.patch_node("set the provider ID of", name, json!({ "spec": { "providerID": provider_id } })).await
+        self.patch_node(
+            "set the provider ID of",
+            name,
+            json!({ "spec": { "providerID": provider_id } }),
+        )
+        .await
     }
 
-    async fn patch_node(&self, verb: &str, name: &str, patch: serde_json::Value) -> Result<(), Error> {
+    async fn patch_node(
+        &self,
+        verb: &str,
+        name: &str,
+        patch: serde_json::Value,
+    ) -> Result<(), Error> {
         let api: Api<corev1::Node> = Api::all(self.client.clone());
-        match self.request(|| format!("{verb} node {name}"), api.patch(name, &PatchParams::default(), &Patch::Merge(patch))).await
+        match self
+            .request(
+                || format!("{verb} node {name}"),
+                api.patch(name, &PatchParams::default(), &Patch::Merge(patch)),
+            )
+            .await
         {
             Err(error) if error.code() != Some(404) => Err(error),
             _ => Ok(()),
@@ -163,10 +233,19 @@ impl KubernetesClient {
     pub async fn delete_node(&self, name: &str, uid: &str) -> Result<bool, Error> {
         let api: Api<corev1::Node> = Api::all(self.client.clone());
         let parameters = DeleteParams {
-            preconditions: Some(Preconditions { uid: Some(uid.to_owned()), resource_version: None }),
+            preconditions: Some(Preconditions {
+                uid: Some(uid.to_owned()),
+                resource_version: None,
+            }),
             ..DeleteParams::default()
         };
-        match self.request(|| format!("delete node {name}"), api.delete(name, &parameters)).await {
+        match self
+            .request(
+                || format!("delete node {name}"),
+                api.delete(name, &parameters),
+            )
+            .await
+        {
             Ok(_) => Ok(true),
             // 409: another node has this name now.
             Err(error) if matches!(error.code(), Some(404 | 409)) => Ok(false),
@@ -197,7 +276,12 @@ impl KubernetesClient {
     }
 
     /// Returns the items of all pages.
-    pub(super) async fn list<K>(&self, call: impl Fn() -> String, api: &Api<K>, parameters: ListParams) -> Result<Vec<K>, Error>
+    pub(super) async fn list<K>(
+        &self,
+        call: impl Fn() -> String,
+        api: &Api<K>,
+        parameters: ListParams,
+    ) -> Result<Vec<K>, Error>
     where
         K: Clone + std::fmt::Debug + serde::de::DeserializeOwned,
     {
@@ -234,25 +318,56 @@ impl KubernetesClient {
 impl From<corev1::Node> for Node {
     fn from(node: corev1::Node) -> Self {
         let status = node.status.unwrap_or_default();
-        let condition = status.conditions.unwrap_or_default().into_iter().find(|condition| condition.type_ == "Ready");
-        let ready = condition.as_ref().is_some_and(|condition| condition.status == "True");
-        let ready_changed_at = condition.and_then(|condition| Some(condition.last_transition_time?.0.into()));
+        let condition = status
+            .conditions
+            .unwrap_or_default()
+            .into_iter()
+            .find(|condition| condition.type_ == "Ready");
+        let ready = condition
+            .as_ref()
+            .is_some_and(|condition| condition.status == "True");
+        let ready_changed_at =
+            condition.and_then(|condition| Some(condition.last_transition_time?.0.into()));
         let internal_ips = status.addresses.unwrap_or_default().into_iter();
-        let internal_ips = internal_ips.filter(|address| address.type_ == "InternalIP").map(|address| address.address).collect();
-        // `kubectl uncordon` leaves the annotation. If a user cordons the node after that, the field has another manager.
+        let internal_ips = internal_ips
+            .filter(|address| address.type_ == "InternalIP")
+            .map(|address| address.address)
+            .collect();
+        // `kubectl uncordon` leaves the annotation. If a user cordons the node after that, the
+        // field has another manager.
         let is_cordon_of_others = |entry: &ManagedFieldsEntry| {
             entry.manager.as_deref() != Some(FIELD_MANAGER)
-                && entry.fields_v1.as_ref().is_some_and(|fields| !fields.0["f:spec"]["f:unschedulable"].is_null())
+                && entry
+                    .fields_v1
+                    .as_ref()
+                    .is_some_and(|fields| !fields.0["f:spec"]["f:unschedulable"].is_null())
         };
-        let cordoned_by_drain = node.metadata.annotations.iter().flatten().any(|(name, _)| name == DRAINED_ANNOTATION)
-            && !node.metadata.managed_fields.iter().flatten().any(is_cordon_of_others);
+        let cordoned_by_drain = node
+            .metadata
+            .annotations
+            .iter()
+            .flatten()
+            .any(|(name, _)| name == DRAINED_ANNOTATION)
+            && !node
+                .metadata
+                .managed_fields
+                .iter()
+                .flatten()
+                .any(is_cordon_of_others);
         let spec = node.spec.unwrap_or_default();
         Self {
             cordoned_by_drain,
             provider_id: spec.provider_id.filter(|id| !id.is_empty()),
-            uninitialized: spec.taints.iter().flatten().any(|taint| taint.key == UNINITIALIZED_TAINT),
+            uninitialized: spec
+                .taints
+                .iter()
+                .flatten()
+                .any(|taint| taint.key == UNINITIALIZED_TAINT),
             internal_ips,
-            kubelet_version: status.node_info.map(|info| info.kubelet_version).unwrap_or_default(),
+            kubelet_version: status
+                .node_info
+                .map(|info| info.kubelet_version)
+                .unwrap_or_default(),
             labels: node.metadata.labels.unwrap_or_default(),
             name: node.metadata.name.unwrap_or_default(),
             uid: node.metadata.uid.unwrap_or_default(),

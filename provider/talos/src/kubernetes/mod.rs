@@ -1,5 +1,5 @@
-//! A small Kubernetes client: whether the API is up, its nodes, evicting pods, and the objects that Talos installs. `removals`
-//! says what newer Kubernetes versions no longer have.
+//! A small Kubernetes client: whether the API is up, its nodes, evicting pods, and the objects that
+//! Talos installs. `removals` says what newer Kubernetes versions no longer have.
 
 mod client;
 mod error;

@@ -11,8 +11,9 @@ use super::{Error, KubernetesClient, pods::is_static};
 
 const SYSTEM_NAMESPACE: &str = "kube-system";
 
-/// What Talos has created a static pod from. The pod has each version as an annotation, so the kubelet replaces it if one changes
-/// (`ControlPlaneStaticPodController` in `internal/app/machined/pkg/controllers/k8s` of Talos).
+/// What Talos has created a static pod from. The pod has each version as an annotation, so the
+/// kubelet replaces it if one changes (`ControlPlaneStaticPodController` in
+/// `internal/app/machined/pkg/controllers/k8s` of Talos).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PodVersions {
     /// The version of the COSI resource that describes the pod.
@@ -38,12 +39,14 @@ impl PodVersions {
 pub struct PodStatus {
     /// Whether its condition `Ready` is true.
     pub ready: bool,
-    /// What the first waiting container waits for, like `CrashLoopBackOff: back-off 40s restarting failed container`.
+    /// What the first waiting container waits for, like
+    /// `CrashLoopBackOff: back-off 40s restarting failed container`.
     pub waiting: Option<String>,
     /// Since when it is ready, or not ready.
     pub since: Option<Time>,
-    /// How long the kubelet waits before it starts a crashed container again, or the longest of several. Restarts do not tell
-    /// whether a container keeps crashing, because they include those of earlier boots.
+    /// How long the kubelet waits before it starts a crashed container again, or the longest of
+    /// several. Restarts do not tell whether a container keeps crashing, because they include those
+    /// of earlier boots.
     pub back_off: Option<Duration>,
     /// When a container crashed last.
     pub crashed_at: Option<Time>,
@@ -63,20 +66,33 @@ impl KubernetesClient {
     pub async fn static_pods(&self, node: &str) -> Result<BTreeMap<String, StaticPod>, Error> {
         let parameters = ListParams::default().fields(&format!("spec.nodeName={node}"));
         let api = self.api::<corev1::Pod>(SYSTEM_NAMESPACE);
-        let pods = self.list(|| format!("list static pods on node {node}"), &api, parameters).await?;
+        let pods = self
+            .list(
+                || format!("list static pods on node {node}"),
+                &api,
+                parameters,
+            )
+            .await?;
         let static_pod = |pod: corev1::Pod| StaticPod {
             versions: PodVersions::from_annotations(pod.metadata.annotations.unwrap_or_default()),
             status: pod.status.map(PodStatus::from).unwrap_or_default(),
         };
         let pods = pods.into_iter().filter(is_static);
-        Ok(pods.filter_map(|mut pod| Some((pod.metadata.name.take()?, static_pod(pod)))).collect())
+        Ok(pods
+            .filter_map(|mut pod| Some((pod.metadata.name.take()?, static_pod(pod))))
+            .collect())
     }
 
     /// Returns what the pending pods in `kube-system` wait for, like the images of a CNI.
     pub async fn waiting_system_pods(&self) -> Result<Vec<String>, Error> {
         let api = self.api::<corev1::Pod>(SYSTEM_NAMESPACE);
-        let pods =
-            self.list(|| "list pending pods".to_owned(), &api, ListParams::default().fields("status.phase=Pending")).await?;
+        let pods = self
+            .list(
+                || "list pending pods".to_owned(),
+                &api,
+                ListParams::default().fields("status.phase=Pending"),
+            )
+            .await?;
         let describe = |pod: corev1::Pod| {
             let waiting = PodStatus::from(pod.status?).waiting?;
             Some(format!("pod `{}`: {waiting}", pod.metadata.name?))
@@ -90,8 +106,18 @@ impl KubernetesClient {
 
 impl From<corev1::PodStatus> for PodStatus {
     fn from(status: corev1::PodStatus) -> Self {
-        let condition = status.conditions.iter().flatten().find(|condition| condition.type_ == "Ready");
-        let containers = || status.init_container_statuses.iter().chain(&status.container_statuses).flatten();
+        let condition = status
+            .conditions
+            .iter()
+            .flatten()
+            .find(|condition| condition.type_ == "Ready");
+        let containers = || {
+            status
+                .init_container_statuses
+                .iter()
+                .chain(&status.container_statuses)
+                .flatten()
+        };
         let waiting = |container: &corev1::ContainerStatus| {
             let waiting = container.state.as_ref()?.waiting.as_ref()?;
             let reason = waiting.reason.as_deref().unwrap_or("waiting");
@@ -103,11 +129,21 @@ impl From<corev1::PodStatus> for PodStatus {
         };
         let back_off = |container: &corev1::ContainerStatus| {
             let waiting = container.state.as_ref()?.waiting.as_ref()?;
-            let message = waiting.message.as_deref().filter(|_| waiting.reason.as_deref() == Some("CrashLoopBackOff"))?;
+            let message = waiting
+                .message
+                .as_deref()
+                .filter(|_| waiting.reason.as_deref() == Some("CrashLoopBackOff"))?;
             go_duration::parse(message.strip_prefix("back-off ")?.split(' ').next()?)
         };
         let crashed_at = |container: &corev1::ContainerStatus| {
-            container.last_state.as_ref()?.terminated.as_ref().filter(|exit| exit.exit_code != 0)?.finished_at.clone()
+            container
+                .last_state
+                .as_ref()?
+                .terminated
+                .as_ref()
+                .filter(|exit| exit.exit_code != 0)?
+                .finished_at
+                .clone()
         };
         Self {
             ready: condition.is_some_and(|condition| condition.status == "True"),
@@ -127,25 +163,36 @@ mod tests {
 
     fn status(container: &serde_json::Value) -> PodStatus {
         let status = json!({ "conditions": [{ "type": "Ready", "status": "False" }], "containerStatuses": [container] });
-        serde_json::from_value::<corev1::PodStatus>(status).expect("a status").into()
+        serde_json::from_value::<corev1::PodStatus>(status)
+            .expect("a status")
+            .into()
     }
 
     #[test]
     fn names_the_image_of_a_container_that_is_being_created() {
-        let container =
-            json!({ "image": "cni:v1", "restartCount": 0, "state": { "waiting": { "reason": "ContainerCreating" } } });
-        assert_eq!(status(&container).waiting.as_deref(), Some("ContainerCreating, image `cni:v1`"));
+        let container = json!({ "image": "cni:v1", "restartCount": 0, "state": { "waiting": { "reason": "ContainerCreating" } } });
+        assert_eq!(
+            status(&container).waiting.as_deref(),
+            Some("ContainerCreating, image `cni:v1`")
+        );
     }
 
     #[test]
     fn reads_how_long_a_crashed_container_waits() {
         for (text, seconds) in [("10s", 10), ("1m20s", 80), ("5m0s", 300)] {
             let message = format!("back-off {text} restarting failed container=x pod=y");
-            let waiting = json!({ "waiting": { "reason": "CrashLoopBackOff", "message": message } });
+            let waiting =
+                json!({ "waiting": { "reason": "CrashLoopBackOff", "message": message } });
             let crashed = status(&json!({ "restartCount": 4, "state": waiting }));
             assert_eq!(crashed.back_off, Some(Duration::from_secs(seconds)));
-            assert_eq!(crashed.waiting, Some(format!("CrashLoopBackOff: {message}")));
+            assert_eq!(
+                crashed.waiting,
+                Some(format!("CrashLoopBackOff: {message}"))
+            );
         }
-        assert_eq!(status(&json!({ "restartCount": 4, "state": { "running": {} } })).back_off, None);
+        assert_eq!(
+            status(&json!({ "restartCount": 4, "state": { "running": {} } })).back_off,
+            None
+        );
     }
 }

@@ -5,7 +5,8 @@ use kube::api::{DeleteParams, EvictParams, ListParams, Preconditions};
 
 use super::{Error, KubernetesClient};
 
-/// Marks a mirror pod: the API object of a static pod, which the kubelet runs regardless of the API.
+/// Marks a mirror pod: the API object of a static pod, which the kubelet runs regardless of the
+/// API.
 const MIRROR_ANNOTATION: &str = "kubernetes.io/config.mirror";
 
 /// Part of the message that distinguishes this error from internal ones, which are worth a retry.
@@ -36,12 +37,19 @@ pub enum Eviction {
 }
 
 impl KubernetesClient {
-    /// Returns the pods that a drain evicts from a node: all but static pods, finished pods and those of DaemonSets.
+    /// Returns the pods that a drain evicts from a node: all but static pods, finished pods and
+    /// those of DaemonSets.
     pub async fn pods_to_evict(&self, node: &str) -> Result<Vec<Pod>, Error> {
         let parameters = ListParams::default().fields(&format!("spec.nodeName={node}"));
         let api = self.api_of_all_namespaces::<corev1::Pod>();
-        let pods = self.list(|| format!("list pods on node {node}"), &api, parameters).await?;
-        let mut pods: Vec<Pod> = pods.into_iter().filter(is_evictable).map(Pod::from).collect();
+        let pods = self
+            .list(|| format!("list pods on node {node}"), &api, parameters)
+            .await?;
+        let mut pods: Vec<Pod> = pods
+            .into_iter()
+            .filter(is_evictable)
+            .map(Pod::from)
+            .collect();
         pods.sort();
         Ok(pods)
     }
@@ -51,7 +59,10 @@ impl KubernetesClient {
         let api = self.api::<corev1::Pod>(&pod.namespace);
         let parameters = EvictParams {
             delete_options: Some(DeleteParams {
-                preconditions: Some(Preconditions { uid: Some(pod.uid.clone()), resource_version: None }),
+                preconditions: Some(Preconditions {
+                    uid: Some(pod.uid.clone()),
+                    resource_version: None,
+                }),
                 ..DeleteParams::default()
             }),
             ..EvictParams::default()
@@ -59,8 +70,12 @@ impl KubernetesClient {
         let call = || format!("evict pod {}/{}", pod.namespace, pod.name);
         match self.request(call, api.evict(&pod.name, &parameters)).await {
             Ok(_) => Ok(Eviction::Accepted),
-            Err(Error::Api { code: 429, message, .. }) => Ok(Eviction::Blocked(message)),
-            Err(Error::Api { code: 500, message, .. }) if message.contains(SEVERAL_BUDGETS) => Ok(Eviction::Impossible),
+            Err(Error::Api {
+                code: 429, message, ..
+            }) => Ok(Eviction::Blocked(message)),
+            Err(Error::Api {
+                code: 500, message, ..
+            }) if message.contains(SEVERAL_BUDGETS) => Ok(Eviction::Impossible),
             // 404: the pod is gone. 409: another pod has its name now.
             Err(error) if matches!(error.code(), Some(404 | 409)) => Ok(Eviction::Accepted),
             Err(error) => Err(error),
@@ -70,7 +85,11 @@ impl KubernetesClient {
 
 /// Returns whether this is the mirror pod of a static pod.
 pub(super) fn is_static(pod: &corev1::Pod) -> bool {
-    pod.metadata.annotations.iter().flatten().any(|(name, _)| name == MIRROR_ANNOTATION)
+    pod.metadata
+        .annotations
+        .iter()
+        .flatten()
+        .any(|(name, _)| name == MIRROR_ANNOTATION)
 }
 
 fn is_evictable(pod: &corev1::Pod) -> bool {
@@ -80,7 +99,10 @@ fn is_evictable(pod: &corev1::Pod) -> bool {
         .iter()
         .flatten()
         .any(|owner: &OwnerReference| owner.kind == "DaemonSet" && owner.controller == Some(true));
-    let phase = pod.status.as_ref().and_then(|status| status.phase.as_deref());
+    let phase = pod
+        .status
+        .as_ref()
+        .and_then(|status| status.phase.as_deref());
     !in_daemon_set && !is_static(pod) && !matches!(phase, Some("Succeeded" | "Failed"))
 }
 
@@ -103,7 +125,8 @@ mod tests {
     use super::is_evictable;
 
     fn pod(metadata: &serde_json::Value, phase: &str) -> corev1::Pod {
-        serde_json::from_value(json!({ "metadata": metadata, "status": { "phase": phase } })).expect("a pod")
+        serde_json::from_value(json!({ "metadata": metadata, "status": { "phase": phase } }))
+            .expect("a pod")
     }
 
     #[test]
@@ -113,7 +136,10 @@ mod tests {
         assert!(is_evictable(&pod(&owned_by("ReplicaSet", true), "Pending")));
         assert!(is_evictable(&pod(&owned_by("DaemonSet", false), "Running")));
         assert!(!is_evictable(&pod(&owned_by("DaemonSet", true), "Running")));
-        assert!(!is_evictable(&pod(&json!({ "annotations": { "kubernetes.io/config.mirror": "hash" } }), "Running")));
+        assert!(!is_evictable(&pod(
+            &json!({ "annotations": { "kubernetes.io/config.mirror": "hash" } }),
+            "Running"
+        )));
         assert!(!is_evictable(&pod(&json!({}), "Succeeded")));
         assert!(!is_evictable(&pod(&json!({}), "Failed")));
     }

@@ -1,8 +1,8 @@
-//! What each minor version of Kubernetes has removed. A component exits if it gets a flag, feature gate or admission plugin that
-//! it does not have.
+//! What each minor version of Kubernetes has removed. A component exits if it gets a flag, feature
+//! gate or admission plugin that it does not have.
 //!
-//! Source: the checks of `talosctl upgrade-k8s` (`kubernetes/upgrade/checks.go` of siderolabs/go-kubernetes v0.2.41), which link
-//! the change in Kubernetes for most entries.
+//! Source: the checks of `talosctl upgrade-k8s` (`kubernetes/upgrade/checks.go` of
+//! siderolabs/go-kubernetes v0.2.41), which link the change in Kubernetes for most entries.
 
 use crate::config::Component;
 
@@ -83,7 +83,11 @@ pub(crate) const REMOVALS: [Removals; 11] = [
         ],
         ..NONE
     },
-    Removals { minor: 29, resources: &[("networking.k8s.io", "v1alpha1", "clustercidrs")], ..NONE },
+    Removals {
+        minor: 29,
+        resources: &[("networking.k8s.io", "v1alpha1", "clustercidrs")],
+        ..NONE
+    },
     Removals {
         minor: 30,
         feature_gates: &[
@@ -115,7 +119,11 @@ pub(crate) const REMOVALS: [Removals; 11] = [
             "volume-host-allow-local-loopback",
             "volume-host-cidr-denylist",
         ],
-        kubelet_flags: &["iptables-drop-bit", "iptables-masquerade-bit", "keep-terminated-pod-volumes"],
+        kubelet_flags: &[
+            "iptables-drop-bit",
+            "iptables-masquerade-bit",
+            "keep-terminated-pod-volumes",
+        ],
         ..NONE
     },
     Removals {
@@ -159,13 +167,20 @@ pub(crate) const REMOVALS: [Removals; 11] = [
     },
     Removals {
         minor: 34,
-        feature_gates: &["DevicePluginCDIDevices", "LegacySidecarContainers", "PodDisruptionConditions"],
+        feature_gates: &[
+            "DevicePluginCDIDevices",
+            "LegacySidecarContainers",
+            "PodDisruptionConditions",
+        ],
         kubelet_flags: &["cloud-config"],
         ..NONE
     },
     Removals {
         minor: 35,
-        feature_gates: &["SizeMemoryBackedVolumes", "UserNamespacesHostNetworkSupport"],
+        feature_gates: &[
+            "SizeMemoryBackedVolumes",
+            "UserNamespacesHostNetworkSupport",
+        ],
         kubelet_flags: &["pod-infra-container-image"],
         ..NONE
     },
@@ -188,7 +203,10 @@ pub(crate) const REMOVALS: [Removals; 11] = [
             "PreventStaticPodAPIReferences",
             "WorkloadAwarePreemption",
         ],
-        resources: &[("scheduling.k8s.io", "v1alpha2", "podgroups"), ("scheduling.k8s.io", "v1alpha2", "workloads")],
+        resources: &[
+            ("scheduling.k8s.io", "v1alpha2", "podgroups"),
+            ("scheduling.k8s.io", "v1alpha2", "workloads"),
+        ],
         kubelet_flags: &[
             "application-metrics-count-limit",
             "boot-id-file",
@@ -222,6 +240,9 @@ mod tests {
     fn lists_each_supported_version() {
         let (oldest, _) = TalosVersion::kubernetes_minors_of(TalosVersion::OLDEST_MINOR);
         let (_, newest) = TalosVersion::kubernetes_minors_of(TalosVersion::NEWEST_MINOR);
-        assert_eq!(REMOVALS.map(|removals| removals.minor).to_vec(), (oldest + 1..=newest).collect::<Vec<_>>());
+        assert_eq!(
+            REMOVALS.map(|removals| removals.minor).to_vec(),
+            (oldest + 1..=newest).collect::<Vec<_>>()
+        );
     }
 }

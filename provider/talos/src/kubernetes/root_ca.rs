@@ -13,7 +13,8 @@ pub(crate) struct Replica {
     pub(crate) pod: Pod,
     /// The namespace, kind and name of the controller.
     pub(crate) controller: String,
-    /// Whether it belongs to a Deployment or DaemonSet, and mounts the CA, which comes with a service-account token.
+    /// Whether it belongs to a Deployment or DaemonSet, and mounts the CA, which comes with a
+    /// service-account token.
     pub(crate) is_stateless_client: bool,
     pub(crate) node: String,
     pub(crate) created_at: Time,
@@ -24,31 +25,78 @@ impl KubernetesClient {
     /// Returns since when new pods get this CA, or `None` if they get another one.
     pub(crate) async fn root_ca_since(&self, ca_pem: &str) -> Result<Option<Time>, Error> {
         let api = self.api::<corev1::ConfigMap>("kube-system");
-        let Some(map) = self.request(|| format!("get ConfigMap {CONFIG_MAP}"), api.get_opt(CONFIG_MAP)).await? else {
+        let Some(map) = self
+            .request(
+                || format!("get ConfigMap {CONFIG_MAP}"),
+                api.get_opt(CONFIG_MAP),
+            )
+            .await?
+        else {
             return Ok(None);
         };
-        let has_ca = map.data.unwrap_or_default().get("ca.crt").is_some_and(|published| published.contains(ca_pem.trim()));
-        let updates = map.metadata.managed_fields.into_iter().flatten().filter_map(|entry| entry.time);
-        Ok(updates.chain(map.metadata.creation_timestamp).max().filter(|_| has_ca))
+        let has_ca = map
+            .data
+            .unwrap_or_default()
+            .get("ca.crt")
+            .is_some_and(|published| published.contains(ca_pem.trim()));
+        let updates = map
+            .metadata
+            .managed_fields
+            .into_iter()
+            .flatten()
+            .filter_map(|entry| entry.time);
+        Ok(updates
+            .chain(map.metadata.creation_timestamp)
+            .max()
+            .filter(|_| has_ca))
     }
 
     /// Returns the unfinished pods that have a node and a controller.
     pub(crate) async fn replicas(&self) -> Result<Vec<Replica>, Error> {
         let api = self.api_of_all_namespaces::<corev1::Pod>();
-        let pods = self.list(|| "list pods".to_owned(), &api, ListParams::default()).await?;
-        Ok(pods.into_iter().filter(|pod| !is_static(pod)).filter_map(replica).collect())
+        let pods = self
+            .list(|| "list pods".to_owned(), &api, ListParams::default())
+            .await?;
+        Ok(pods
+            .into_iter()
+            .filter(|pod| !is_static(pod))
+            .filter_map(replica)
+            .collect())
     }
 }
 
 fn replica(mut pod: corev1::Pod) -> Option<Replica> {
-    let status = pod.status.take().filter(|status| !matches!(status.phase.as_deref(), Some("Succeeded" | "Failed")))?;
-    let owner = pod.metadata.owner_references.iter().flatten().find(|owner| owner.controller == Some(true))?;
+    let status = pod
+        .status
+        .take()
+        .filter(|status| !matches!(status.phase.as_deref(), Some("Succeeded" | "Failed")))?;
+    let owner = pod
+        .metadata
+        .owner_references
+        .iter()
+        .flatten()
+        .find(|owner| owner.controller == Some(true))?;
     let spec = pod.spec.take()?;
-    let mut sources = spec.volumes.iter().flatten().filter_map(|volume| volume.projected.as_ref()?.sources.as_ref()).flatten();
-    let has_ca = sources.any(|source| source.config_map.as_ref().is_some_and(|map| map.name == CONFIG_MAP));
+    let mut sources = spec
+        .volumes
+        .iter()
+        .flatten()
+        .filter_map(|volume| volume.projected.as_ref()?.sources.as_ref())
+        .flatten();
+    let has_ca = sources.any(|source| {
+        source
+            .config_map
+            .as_ref()
+            .is_some_and(|map| map.name == CONFIG_MAP)
+    });
     Some(Replica {
         is_stateless_client: has_ca && ["ReplicaSet", "DaemonSet"].contains(&owner.kind.as_str()),
-        controller: format!("{}/{}/{}", pod.metadata.namespace.as_ref()?, owner.kind, owner.name),
+        controller: format!(
+            "{}/{}/{}",
+            pod.metadata.namespace.as_ref()?,
+            owner.kind,
+            owner.name
+        ),
         node: spec.node_name?,
         created_at: pod.metadata.creation_timestamp.take()?,
         ready: PodStatus::from(status).ready,

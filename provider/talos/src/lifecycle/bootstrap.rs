@@ -20,7 +20,8 @@ const STEP: &str = "Bootstrapping etcd";
 /// Talos waits up to 5 s for time synchronization before it responds.
 const BOOTSTRAP_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// Failed preconditions that pass by themselves, unlike `bootstrap can only be performed on a control plane node`.
+/// Failed preconditions that pass by themselves, unlike
+/// `bootstrap can only be performed on a control plane node`.
 const TEMPORARY: [&str; 2] = ["bootstrap is not available yet", "time is not in sync yet"];
 
 /// Whether a call bootstrapped etcd.
@@ -35,14 +36,18 @@ pub enum Bootstrap {
 impl Operation<'_> {
     /// Bootstraps etcd on `node`.
     ///
-    /// Always pass the same node, and store which one it is before the first call: bootstrapping a second node creates a
-    /// second etcd cluster.
+    /// Always pass the same node, and store which one it is before the first call: bootstrapping a
+    /// second node creates a second etcd cluster.
     pub async fn bootstrap(&self, node: &str) -> Result<Bootstrap, Error> {
         self.bootstrap_from(node, None).await
     }
 
     /// Bootstraps etcd on `node`, with the data of an uploaded snapshot if there is one.
-    pub(super) async fn bootstrap_from(&self, node: &str, snapshot: Option<SnapshotFormat>) -> Result<Bootstrap, Error> {
+    pub(super) async fn bootstrap_from(
+        &self,
+        node: &str,
+        snapshot: Option<SnapshotFormat>,
+    ) -> Result<Bootstrap, Error> {
         let node = &self.talos.node(node).with_timeout(BOOTSTRAP_TIMEOUT);
         let retry = &Mutex::new(RetryPolicy::default());
         self.wait_until(STEP, || async move {
@@ -50,16 +55,18 @@ impl Operation<'_> {
                 None => node.bootstrap().await,
                 Some(format) => node.bootstrap_from_snapshot(format).await,
             };
-            check_response(response, &mut *retry.lock().await).map_err(|source| Error::Node { step: STEP, source })
+            check_response(response, &mut *retry.lock().await)
+                .map_err(|source| Error::Node { step: STEP, source })
         })
         .await
     }
 
-    /// Returns whether etcd has started on any of these nodes. If not, it is safe to bootstrap any of them, even if another
-    /// node was chosen before.
+    /// Returns whether etcd has started on any of these nodes. If not, it is safe to bootstrap any
+    /// of them, even if another node was chosen before.
     ///
-    /// Returns `true` as soon as one node has started etcd. Returns `false` only after every node has responded twice, because a
-    /// node that boots with etcd data also looks unbootstrapped for a moment.
+    /// Returns `true` as soon as one node has started etcd. Returns `false` only after every node
+    /// has responded twice, because a node that boots with etcd data also looks unbootstrapped for
+    /// a moment.
     pub async fn is_etcd_bootstrapped(&self, control_plane: &[String]) -> Result<bool, Error> {
         const SECOND_CHECK_AFTER: Duration = Duration::from_secs(5);
         if self.has_etcd_started(control_plane).await? {
@@ -69,15 +76,22 @@ impl Operation<'_> {
         self.has_etcd_started(control_plane).await
     }
 
-    /// Returns the address of a healthy etcd member. Waits for up to five minutes, because etcd may be booting.
+    /// Returns the address of a healthy etcd member. Waits for up to five minutes, because etcd may
+    /// be booting.
     pub async fn find_etcd_member(&self, control_plane: &[String]) -> Result<String, Error> {
         const TIMEOUT: Duration = Duration::from_mins(5);
         let operation = self.with_deadline(self.deadline.min(Instant::now() + TIMEOUT));
         operation
             .wait_until("Looking for a healthy etcd member", || async move {
-                let members =
-                    self.talos.each(control_plane, CALL_TIMEOUT, |node| async move { node.etcd_member_id().await }).await;
-                let healthy = members.into_iter().find(|(_, member)| matches!(member, Ok(Some(_))));
+                let members = self
+                    .talos
+                    .each(control_plane, CALL_TIMEOUT, |node| async move {
+                        node.etcd_member_id().await
+                    })
+                    .await;
+                let healthy = members
+                    .into_iter()
+                    .find(|(_, member)| matches!(member, Ok(Some(_))));
                 Ok(healthy.map_or_else(
                     || Check::Pending("etcd is not healthy on any node".to_owned()),
                     |(address, _)| Check::Ready(address),
@@ -99,34 +113,57 @@ impl Operation<'_> {
                 match response {
                     Err(error) => undecided.push(error.to_string()),
                     Ok((Some(_), _)) => return Ok(Check::Ready(true)),
-                    Ok((None, services)) => match services.into_iter().find(|service| service.id == ETCD) {
-                        // Talos reports this state while it waits for bootstrap.
-                        Some(etcd) if etcd.state == "Preparing" && etcd.message == "Running pre state" => {}
-                        Some(etcd) if ["Running", "Stopping", "Finished"].contains(&etcd.state.as_str()) => {
-                            return Ok(Check::Ready(true));
+                    Ok((None, services)) => {
+                        match services.into_iter().find(|service| service.id == ETCD) {
+                            // Talos reports this state while it waits for bootstrap.
+                            Some(etcd)
+                                if etcd.state == "Preparing"
+                                    && etcd.message == "Running pre state" => {}
+                            Some(etcd)
+                                if ["Running", "Stopping", "Finished"]
+                                    .contains(&etcd.state.as_str()) =>
+                            {
+                                return Ok(Check::Ready(true));
+                            }
+                            Some(etcd) => undecided.push(format!(
+                                "`{address}`: etcd is {}: {}",
+                                etcd.state, etcd.message
+                            )),
+                            None => undecided
+                                .push(format!("`{address}`: the etcd service does not exist yet")),
                         }
-                        Some(etcd) => undecided.push(format!("`{address}`: etcd is {}: {}", etcd.state, etcd.message)),
-                        None => undecided.push(format!("`{address}`: the etcd service does not exist yet")),
-                    },
+                    }
                 }
             }
-            Ok(if undecided.is_empty() { Check::Ready(false) } else { Check::Pending(first_few(&undecided)) })
+            Ok(if undecided.is_empty() {
+                Check::Ready(false)
+            } else {
+                Check::Pending(first_few(&undecided))
+            })
         });
-        self.unless_crashing(control_plane, Watch::Service(ETCD), wait).await
+        self.unless_crashing(control_plane, Watch::Service(ETCD), wait)
+            .await
     }
 }
 
-fn check_response(response: Result<(), client::Error>, retry: &mut RetryPolicy) -> Result<Check<Bootstrap>, client::Error> {
+fn check_response(
+    response: Result<(), client::Error>,
+    retry: &mut RetryPolicy,
+) -> Result<Check<Bootstrap>, client::Error> {
     let error = match response {
         Ok(()) => return Ok(Check::Ready(Bootstrap::Started)),
         Err(error) => error,
     };
     match &error.kind {
         ErrorKind::AlreadyExists(_) => Ok(Check::Ready(Bootstrap::AlreadyDone)),
-        ErrorKind::FailedPrecondition(reason) if TEMPORARY.iter().any(|known| reason.contains(known)) => {
+        ErrorKind::FailedPrecondition(reason)
+            if TEMPORARY.iter().any(|known| reason.contains(known)) =>
+        {
             Ok(Check::Pending(format!("`{}`: {reason}", error.node)))
         }
-        ErrorKind::FailedPrecondition(_) | ErrorKind::NotFound(_) | ErrorKind::Malformed(_) => Err(error),
+        ErrorKind::FailedPrecondition(_) | ErrorKind::NotFound(_) | ErrorKind::Malformed(_) => {
+            Err(error)
+        }
         _ if retry.should_retry(&error) => Ok(Check::Pending(error.to_string())),
         _ => Err(error),
     }
@@ -140,7 +177,11 @@ mod tests {
 
     /// Returns `None` if the call is retried.
     fn after(kind: ErrorKind) -> Result<Option<Bootstrap>, ErrorKind> {
-        let error = client::Error { node: "10.0.0.1".to_owned(), call: "Bootstrap", kind };
+        let error = client::Error {
+            node: "10.0.0.1".to_owned(),
+            call: "Bootstrap",
+            kind,
+        };
         match check_response(Err(error), &mut RetryPolicy::default()) {
             Ok(Check::Ready(bootstrap)) => Ok(Some(bootstrap)),
             Ok(Check::Pending(_)) => Ok(None),
@@ -163,7 +204,10 @@ mod tests {
             ErrorKind::DeadlineExceeded(BOOTSTRAP_TIMEOUT),
             ErrorKind::Unavailable("machined restarts".to_owned()),
             ErrorKind::Untrusted("not valid yet".to_owned()),
-            ErrorKind::Other { code: Code::Internal, message: String::new() },
+            ErrorKind::Other {
+                code: Code::Internal,
+                message: String::new(),
+            },
         ] {
             assert_eq!(after(kind.clone()), Ok(None), "{kind}");
         }
@@ -172,10 +216,16 @@ mod tests {
     #[test]
     fn fails_on_permanent_errors() {
         for kind in [
-            ErrorKind::FailedPrecondition("bootstrap can only be performed on a control plane node".to_owned()),
-            ErrorKind::Unimplemented("bootstrap is only available on control plane nodes".to_owned()),
+            ErrorKind::FailedPrecondition(
+                "bootstrap can only be performed on a control plane node".to_owned(),
+            ),
+            ErrorKind::Unimplemented(
+                "bootstrap is only available on control plane nodes".to_owned(),
+            ),
             ErrorKind::PermissionDenied("not authorized".to_owned()),
-            ErrorKind::InvalidArgument("etcd is not configured, bootstrap is not possible".to_owned()),
+            ErrorKind::InvalidArgument(
+                "etcd is not configured, bootstrap is not possible".to_owned(),
+            ),
         ] {
             assert_eq!(after(kind.clone()), Err(kind));
         }

@@ -19,7 +19,8 @@ pub(super) const REBOOT_POLL_TIMEOUT: Duration = Duration::from_secs(2);
 /// A reboot that has not begun after this time is requested again.
 const REBOOT_START_TIMEOUT: Duration = Duration::from_mins(1);
 
-/// Whether a config change takes a reboot. That depends on what changes and on the Talos version: see [`crate::reboot`].
+/// Whether a config change takes a reboot. That depends on what changes and on the Talos version:
+/// see [`crate::reboot`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reboot {
     /// Talos applies the config immediately.
@@ -40,17 +41,30 @@ pub enum ConfigOutcome {
 }
 
 impl Operation<'_> {
-    /// Applies `config` (YAML with all documents) to a node and waits until the node uses it. A dry run rejects an invalid
-    /// config before anything changes.
+    /// Applies `config` (YAML with all documents) to a node and waits until the node uses it. A dry
+    /// run rejects an invalid config before anything changes.
     ///
     /// Does not wait until the node is ready: see [`Operation::wait_for_machines`].
-    pub async fn apply_config(&self, node: &str, config: &str, reboot: Reboot) -> Result<ConfigOutcome, Error> {
+    pub async fn apply_config(
+        &self,
+        node: &str,
+        config: &str,
+        reboot: Reboot,
+    ) -> Result<ConfigOutcome, Error> {
         let client = &self.talos.node(node);
-        if self.poll_node(STEP, || async move { uses_config(client, config).await.map(Check::Ready) }).await? {
+        if self
+            .poll_node(STEP, || async move {
+                uses_config(client, config).await.map(Check::Ready)
+            })
+            .await?
+        {
             return Ok(ConfigOutcome::Unchanged);
         }
         let outcome = match reboot {
-            Reboot::No => ConfigOutcome::Applied(self.send_config(client, config, ApplyMode::NoReboot).await?),
+            Reboot::No => ConfigOutcome::Applied(
+                self.send_config(client, config, ApplyMode::NoReboot)
+                    .await?,
+            ),
             Reboot::Yes => {
                 let boot_id = self.boot_id(node).await?;
                 let warnings = self.send_config(client, config, ApplyMode::Staged).await?;
@@ -63,17 +77,20 @@ impl Operation<'_> {
         Ok(outcome)
     }
 
-    /// Applies `config` without a reboot, even if the node already uses it. This also replaces a config that was staged for the
-    /// next boot.
+    /// Applies `config` without a reboot, even if the node already uses it. This also replaces a
+    /// config that was staged for the next boot.
     pub async fn replace_config(&self, node: &str, config: &str) -> Result<(), Error> {
-        self.send_config(&self.talos.node(node), config, ApplyMode::NoReboot).await?;
+        self.send_config(&self.talos.node(node), config, ApplyMode::NoReboot)
+            .await?;
         self.wait_for_config(node, config).await
     }
 
-    /// Stores `config` on a node for its next boot. For nodes that cannot reboot through the Talos API, such as containers:
-    /// restart them, then call [`Operation::wait_for_config`].
+    /// Stores `config` on a node for its next boot. For nodes that cannot reboot through the Talos
+    /// API, such as containers: restart them, then call [`Operation::wait_for_config`].
     pub async fn stage_config(&self, node: &str, config: &str) -> Result<(), Error> {
-        self.send_config(&self.talos.node(node), config, ApplyMode::Staged).await.map(drop)
+        self.send_config(&self.talos.node(node), config, ApplyMode::Staged)
+            .await
+            .map(drop)
     }
 
     /// Waits until a node uses this config.
@@ -83,7 +100,9 @@ impl Operation<'_> {
             if uses_config(client, config).await? {
                 return Ok(Check::Ready(()));
             }
-            Ok(Check::Pending(format!("`{node}` still uses the previous config")))
+            Ok(Check::Pending(format!(
+                "`{node}` still uses the previous config"
+            )))
         })
         .await
     }
@@ -99,19 +118,43 @@ impl Operation<'_> {
     /// Returns the kernel's boot ID of a node, which changes with every reboot.
     pub async fn boot_id(&self, node: &str) -> Result<String, Error> {
         let client = &self.talos.node(node);
-        self.poll_node("Reading the boot ID", || async move { client.boot_id().await.map(Check::Ready) }).await
+        self.poll_node("Reading the boot ID", || async move {
+            client.boot_id().await.map(Check::Ready)
+        })
+        .await
     }
 
     /// Sends a config after a dry run. Returns Talos' warnings.
-    async fn send_config(&self, node: &Client, config: &str, mode: ApplyMode) -> Result<Vec<String>, Error> {
+    async fn send_config(
+        &self,
+        node: &Client,
+        config: &str,
+        mode: ApplyMode,
+    ) -> Result<Vec<String>, Error> {
         let node = &node.with_timeout(APPLY_TIMEOUT);
-        self.poll_node(STEP, || async move { node.dry_run_configuration(config, mode).await.map(Check::Ready) }).await?;
-        // Applying the same config twice is harmless, so this can be retried if the response is lost.
-        self.poll_node(STEP, || async move { node.apply_configuration(config, mode).await.map(Check::Ready) }).await
+        self.poll_node(STEP, || async move {
+            node.dry_run_configuration(config, mode)
+                .await
+                .map(Check::Ready)
+        })
+        .await?;
+        // Applying the same config twice is harmless, so this can be retried if the response is
+        // lost.
+        self.poll_node(STEP, || async move {
+            node.apply_configuration(config, mode)
+                .await
+                .map(Check::Ready)
+        })
+        .await
     }
 
     /// Reboots a node and waits until its boot ID is no longer `boot_id`.
-    pub(super) async fn reboot(&self, step: &'static str, node: &Client, boot_id: &str) -> Result<(), Error> {
+    pub(super) async fn reboot(
+        &self,
+        step: &'static str,
+        node: &Client,
+        boot_id: &str,
+    ) -> Result<(), Error> {
         let requested = &Mutex::new(None::<Instant>);
         self.poll_node(step, || async move {
             let reader = node.with_timeout(REBOOT_POLL_TIMEOUT);
@@ -124,7 +167,10 @@ impl Operation<'_> {
                 node.reboot().await?;
                 *requested = Some(Instant::now());
             }
-            Ok(Check::Pending(format!("`{}` is shutting down", node.address())))
+            Ok(Check::Pending(format!(
+                "`{}` is shutting down",
+                node.address()
+            )))
         })
         .await
     }
@@ -136,7 +182,8 @@ async fn uses_config(node: &Client, config: &str) -> Result<bool, client::Error>
     Ok(equal_documents(&running, config))
 }
 
-/// Compares documents regardless of key order, comments and quoting. Invalid YAML equals only itself.
+/// Compares documents regardless of key order, comments and quoting. Invalid YAML equals only
+/// itself.
 fn equal_documents(a: &str, b: &str) -> bool {
     a == b
         || matches!((yaml::parse(a), yaml::parse(b)), (Ok(a), Ok(b))
@@ -145,11 +192,20 @@ fn equal_documents(a: &str, b: &str) -> bool {
 
 fn equal_values(a: &yaml::Node, b: &yaml::Node) -> bool {
     match (&a.value, &b.value) {
-        // Talos converts scalars to the type of their field, so `1` equals `"1"`. Null does not equal `"null"`.
-        (Value::Scalar(x), Value::Scalar(y)) => a.is_null() == b.is_null() && (a.is_null() || x.text == y.text),
-        (Value::List(x), Value::List(y)) => x.len() == y.len() && x.iter().zip(y).all(|(x, y)| equal_values(x, y)),
+        // Talos converts scalars to the type of their field, so `1` equals `"1"`. Null does not
+        // equal `"null"`.
+        (Value::Scalar(x), Value::Scalar(y)) => {
+            a.is_null() == b.is_null() && (a.is_null() || x.text == y.text)
+        }
+        (Value::List(x), Value::List(y)) => {
+            x.len() == y.len() && x.iter().zip(y).all(|(x, y)| equal_values(x, y))
+        }
         (Value::Map(x), Value::Map(y)) => {
-            x.len() == y.len() && x.iter().all(|entry| b.get(&entry.key).is_some_and(|value| equal_values(&entry.value, value)))
+            x.len() == y.len()
+                && x.iter().all(|entry| {
+                    b.get(&entry.key)
+                        .is_some_and(|value| equal_values(&entry.value, value))
+                })
         }
         _ => false,
     }
@@ -161,7 +217,10 @@ mod tests {
 
     #[test]
     fn ignores_comments_order_and_quotes() {
-        assert!(equal_documents("a: 1\nb: {c: x}\n---\nkind: K\n", "# words\nb:\n    c: \"x\"\na: 1\n---\nkind: K\n"));
+        assert!(equal_documents(
+            "a: 1\nb: {c: x}\n---\nkind: K\n",
+            "# words\nb:\n    c: \"x\"\na: 1\n---\nkind: K\n"
+        ));
     }
 
     #[test]

@@ -63,8 +63,12 @@ pub enum Error {
         /// What it should run.
         wanted: String,
     },
-    /// The Kubernetes API never evicts a pod that several disruption budgets select, so its node cannot be drained.
-    #[error("Pod `{pod}` on node `{node}` cannot be evicted, because several PodDisruptionBudgets select it")]
+    /// The Kubernetes API never evicts a pod that several disruption budgets select, so its node
+    /// cannot be drained.
+    #[error(
+        "Pod `{pod}` on node `{node}` cannot be evicted, because several PodDisruptionBudgets \
+         select it"
+    )]
     SeveralBudgets {
         /// The name of the node in Kubernetes.
         node: String,

@@ -15,14 +15,28 @@ use crate::client::{self, EtcdMember, EtcdStatus};
 pub(super) type MemberLists = BTreeMap<String, Result<Vec<EtcdMember>, client::Error>>;
 
 impl Operation<'_> {
-    /// Waits until every control-plane node lists exactly `count` members and all of them vote. Returns the members.
+    /// Waits until every control-plane node lists exactly `count` members and all of them vote.
+    /// Returns the members.
     ///
     /// A joining member first has no name, then is a learner for about 15 s, then votes.
-    pub async fn wait_for_etcd(&self, control_plane: &[String], count: usize) -> Result<Vec<EtcdMember>, Error> {
-        self.unless_crashing(control_plane, Watch::Service(ETCD), self.poll_etcd(control_plane, count)).await
+    pub async fn wait_for_etcd(
+        &self,
+        control_plane: &[String],
+        count: usize,
+    ) -> Result<Vec<EtcdMember>, Error> {
+        self.unless_crashing(
+            control_plane,
+            Watch::Service(ETCD),
+            self.poll_etcd(control_plane, count),
+        )
+        .await
     }
 
-    pub(super) async fn poll_etcd(&self, control_plane: &[String], count: usize) -> Result<Vec<EtcdMember>, Error> {
+    pub(super) async fn poll_etcd(
+        &self,
+        control_plane: &[String],
+        count: usize,
+    ) -> Result<Vec<EtcdMember>, Error> {
         const STEP: &str = "Waiting for etcd";
         let retry = &Mutex::new(RetryPolicy::default());
         self.wait_until(STEP, || async move {
@@ -32,7 +46,12 @@ impl Operation<'_> {
                 match list {
                     Ok(_) => retry.end_grace_period(address),
                     Err(error) if retry.should_retry(error) => {}
-                    Err(error) => return Err(Error::Node { step: STEP, source: error.clone() }),
+                    Err(error) => {
+                        return Err(Error::Node {
+                            step: STEP,
+                            source: error.clone(),
+                        });
+                    }
                 }
             }
             Ok(check_members(&lists, count))
@@ -40,17 +59,27 @@ impl Operation<'_> {
         .await
     }
 
-    /// Waits until these nodes are healthy voters, also in the member lists of the `witnesses`. Other members may be down.
-    pub async fn wait_for_voters(&self, nodes: &[String], witnesses: &[String]) -> Result<(), Error> {
+    /// Waits until these nodes are healthy voters, also in the member lists of the `witnesses`.
+    /// Other members may be down.
+    pub async fn wait_for_voters(
+        &self,
+        nodes: &[String],
+        witnesses: &[String],
+    ) -> Result<(), Error> {
         if nodes.is_empty() {
             return Ok(());
         }
         let wait = self.poll_nodes("Waiting for etcd", nodes, Recheck::No, |node| async move {
             // Talos has the ID once etcd is healthy. Until then, calls to etcd only time out.
-            let Some(id) = node.etcd_member_id().await? else { return Ok(Check::Pending("it does not vote yet".to_owned())) };
+            let Some(id) = node.etcd_member_id().await? else {
+                return Ok(Check::Pending("it does not vote yet".to_owned()));
+            };
             let status = node.etcd_status().await?;
             let lists = self.member_lists(witnesses).await;
-            let is_listed = lists.values().flatten().all(|list| list.iter().any(|member| member.id == id && !member.learner));
+            let is_listed = lists
+                .values()
+                .flatten()
+                .all(|list| list.iter().any(|member| member.id == id && !member.learner));
             Ok(match status.errors.first() {
                 _ if status.votes() && is_listed => Check::Ready(()),
                 Some(error) => Check::Pending(error.clone()),
@@ -58,18 +87,32 @@ impl Operation<'_> {
                 None => Check::Pending("it is still a learner".to_owned()),
             })
         });
-        self.unless_crashing(nodes, Watch::Service(ETCD), Box::pin(wait)).await.map(drop)
+        self.unless_crashing(nodes, Watch::Service(ETCD), Box::pin(wait))
+            .await
+            .map(drop)
     }
 
     /// Asks each node for its own member list.
     pub(super) async fn member_lists(&self, control_plane: &[String]) -> MemberLists {
-        self.talos.each(control_plane, CALL_TIMEOUT, |node| async move { node.etcd_members().await }).await
+        self.talos
+            .each(control_plane, CALL_TIMEOUT, |node| async move {
+                node.etcd_members().await
+            })
+            .await
     }
 
-    /// Waits until etcd keeps its quorum while `node` is down, for example for a reboot: enough of the other members must
-    /// be healthy. Does not wait for a single control-plane node, whose downtime cannot be avoided.
-    pub async fn wait_for_quorum_without(&self, control_plane: &[String], node: &str) -> Result<(), Error> {
-        let others: Vec<&String> = control_plane.iter().filter(|address| *address != node).collect();
+    /// Waits until etcd keeps its quorum while `node` is down, for example for a reboot: enough of
+    /// the other members must be healthy. Does not wait for a single control-plane node, whose
+    /// downtime cannot be avoided.
+    pub async fn wait_for_quorum_without(
+        &self,
+        control_plane: &[String],
+        node: &str,
+    ) -> Result<(), Error> {
+        let others: Vec<&String> = control_plane
+            .iter()
+            .filter(|address| *address != node)
+            .collect();
         if others.is_empty() {
             return Ok(());
         }
@@ -86,20 +129,25 @@ impl Operation<'_> {
                         Check::Ready(())
                     } else {
                         Check::Pending(format!(
-                            "without `{node}`, {healthy} of {voters} voting members are healthy, but {quorum} are required"
+                            "without `{node}`, {healthy} of {voters} voting members are healthy, \
+                             but {quorum} are required"
                         ))
                     }
                 }
             })
         });
-        self.unless_crashing(&watched, Watch::Service(ETCD), wait).await
+        self.unless_crashing(&watched, Watch::Service(ETCD), wait)
+            .await
     }
 
-    /// Asks `nodes` for their view of etcd. Returns the reason if none of them responds or they disagree.
+    /// Asks `nodes` for their view of etcd. Returns the reason if none of them responds or they
+    /// disagree.
     pub(super) async fn etcd_state(&self, nodes: &[&String]) -> Result<EtcdState, String> {
         let responses = self
             .talos
-            .each(nodes, CALL_TIMEOUT, |node| async move { Ok((node.etcd_members().await?, node.etcd_status().await?)) })
+            .each(nodes, CALL_TIMEOUT, |node| async move {
+                Ok((node.etcd_members().await?, node.etcd_status().await?))
+            })
             .await;
         combine(responses)
     }
@@ -114,7 +162,8 @@ fn check_members(lists: &MemberLists, count: usize) -> Check<Vec<EtcdMember>> {
         })
         .collect();
     if let Some((_, reason)) = pending.first() {
-        let all_agree = pending.len() == lists.len() && pending.iter().all(|(_, other)| other == reason);
+        let all_agree =
+            pending.len() == lists.len() && pending.iter().all(|(_, other)| other == reason);
         let reasons = |(address, reason): &(&String, String)| match lists[*address] {
             Ok(_) => format!("`{address}`: {reason}"),
             Err(_) => reason.clone(),
@@ -130,22 +179,29 @@ fn check_members(lists: &MemberLists, count: usize) -> Check<Vec<EtcdMember>> {
     match distinct.as_slice() {
         [members] => Check::Ready((*members).clone()),
         [] => Check::Pending("there is no control-plane node to ask".to_owned()),
-        _ => Check::Pending("the nodes list different members: there is more than one etcd cluster".to_owned()),
+        _ => Check::Pending(
+            "the nodes list different members: there is more than one etcd cluster".to_owned(),
+        ),
     }
 }
 
 /// Returns why a list does not consist of `count` voting members.
 fn reason_incomplete(list: &[EtcdMember], count: usize) -> Option<String> {
     match list.len() {
-        members if members < count => return Some(format!("{members} of {count} members have joined")),
-        members if members > count => return Some(format!("there are {members} members instead of {count}")),
+        members if members < count => {
+            return Some(format!("{members} of {count} members have joined"));
+        }
+        members if members > count => {
+            return Some(format!("there are {members} members instead of {count}"));
+        }
         _ => {}
     }
-    list.iter().find_map(|member| match (member.name.as_str(), member.learner) {
-        ("", _) => Some("a member has not started yet".to_owned()),
-        (name, true) => Some(format!("member `{name}` is still a learner")),
-        _ => None,
-    })
+    list.iter()
+        .find_map(|member| match (member.name.as_str(), member.learner) {
+            ("", _) => Some("a member has not started yet".to_owned()),
+            (name, true) => Some(format!("member `{name}` is still a learner")),
+            _ => None,
+        })
 }
 
 /// Returns how many of `voters` are a majority.
@@ -157,7 +213,8 @@ pub(super) fn quorum(voters: usize) -> usize {
 pub(super) struct EtcdState {
     /// All members.
     pub(super) members: Vec<EtcdMember>,
-    /// The number of healthy members among the nodes that were asked. They vote, know the leader and report no errors.
+    /// The number of healthy members among the nodes that were asked. They vote, know the leader
+    /// and report no errors.
     pub(super) healthy: usize,
 }
 
@@ -168,7 +225,9 @@ impl EtcdState {
     }
 }
 
-fn combine(responses: BTreeMap<String, Result<(Vec<EtcdMember>, EtcdStatus), client::Error>>) -> Result<EtcdState, String> {
+fn combine(
+    responses: BTreeMap<String, Result<(Vec<EtcdMember>, EtcdStatus), client::Error>>,
+) -> Result<EtcdState, String> {
     let mut agreed: Option<Vec<EtcdMember>> = None;
     let mut healthy = 0;
     let mut errors = Vec::new();
@@ -201,16 +260,30 @@ mod tests {
     use super::*;
 
     fn member(id: u64, name: &str, learner: bool) -> EtcdMember {
-        EtcdMember { id, name: name.to_owned(), peer_urls: Vec::new(), client_urls: Vec::new(), learner }
+        EtcdMember {
+            id,
+            name: name.to_owned(),
+            peer_urls: Vec::new(),
+            client_urls: Vec::new(),
+            learner,
+        }
     }
 
     fn three_members() -> Vec<EtcdMember> {
-        vec![member(1, "a", false), member(2, "b", false), member(3, "c", false)]
+        vec![
+            member(1, "a", false),
+            member(2, "b", false),
+            member(3, "c", false),
+        ]
     }
 
     /// Returns the number of members, or the reason for waiting.
     fn check(lists: Vec<Vec<EtcdMember>>, count: usize) -> Result<usize, String> {
-        let lists = lists.into_iter().enumerate().map(|(index, list)| (format!("10.0.0.{index}"), Ok(list))).collect();
+        let lists = lists
+            .into_iter()
+            .enumerate()
+            .map(|(index, list)| (format!("10.0.0.{index}"), Ok(list)))
+            .collect();
         match check_members(&lists, count) {
             Check::Ready(members) => Ok(members.len()),
             Check::Pending(reason) => Err(reason),
@@ -219,34 +292,62 @@ mod tests {
 
     #[test]
     fn is_ready_when_all_nodes_list_all_voters() {
-        assert_eq!(check(vec![three_members(), three_members(), three_members()], 3), Ok(3));
+        assert_eq!(
+            check(vec![three_members(), three_members(), three_members()], 3),
+            Ok(3)
+        );
         assert_eq!(check(vec![vec![member(1, "a", false)]], 1), Ok(1));
     }
 
     #[test]
     fn waits_for_missing_members() {
         let two_members = || three_members()[..2].to_vec();
-        assert_eq!(check(vec![three_members(), two_members()], 3), Err("`10.0.0.1`: 2 of 3 members have joined".to_owned()));
-        assert_eq!(check(vec![two_members(), two_members()], 3), Err("2 of 3 members have joined".to_owned()));
+        assert_eq!(
+            check(vec![three_members(), two_members()], 3),
+            Err("`10.0.0.1`: 2 of 3 members have joined".to_owned())
+        );
+        assert_eq!(
+            check(vec![two_members(), two_members()], 3),
+            Err("2 of 3 members have joined".to_owned())
+        );
     }
 
     #[test]
     fn waits_for_surplus_members_to_leave() {
-        assert_eq!(check(vec![three_members()], 2), Err("there are 3 members instead of 2".to_owned()));
+        assert_eq!(
+            check(vec![three_members()], 2),
+            Err("there are 3 members instead of 2".to_owned())
+        );
     }
 
     #[test]
     fn waits_for_learners_and_members_that_have_not_started() {
-        let learner = vec![member(1, "a", false), member(2, "b", false), member(3, "c", true)];
-        assert_eq!(check(vec![learner.clone(), learner], 3), Err("member `c` is still a learner".to_owned()));
+        let learner = vec![
+            member(1, "a", false),
+            member(2, "b", false),
+            member(3, "c", true),
+        ];
+        assert_eq!(
+            check(vec![learner.clone(), learner], 3),
+            Err("member `c` is still a learner".to_owned())
+        );
         let not_started = vec![member(1, "a", false), member(2, "", false)];
-        assert_eq!(check(vec![not_started], 2), Err("a member has not started yet".to_owned()));
+        assert_eq!(
+            check(vec![not_started], 2),
+            Err("a member has not started yet".to_owned())
+        );
     }
 
     #[test]
     fn rejects_separate_etcd_clusters() {
-        let reason = check(vec![vec![member(1, "a", false)], vec![member(2, "b", false)]], 1);
-        assert_eq!(reason, Err("the nodes list different members: there is more than one etcd cluster".to_owned()));
+        let reason = check(
+            vec![vec![member(1, "a", false)], vec![member(2, "b", false)]],
+            1,
+        );
+        assert_eq!(
+            reason,
+            Err("the nodes list different members: there is more than one etcd cluster".to_owned())
+        );
     }
 
     #[test]
@@ -262,11 +363,16 @@ mod tests {
             learner,
             errors: errors.iter().map(ToString::to_string).collect(),
         };
-        let responses = [status(1, false, &[]), status(0, false, &[]), status(1, true, &[]), status(1, false, &["no space"])]
-            .into_iter()
-            .enumerate()
-            .map(|(index, status)| (index.to_string(), Ok((three_members(), status))))
-            .collect();
+        let responses = [
+            status(1, false, &[]),
+            status(0, false, &[]),
+            status(1, true, &[]),
+            status(1, false, &["no space"]),
+        ]
+        .into_iter()
+        .enumerate()
+        .map(|(index, status)| (index.to_string(), Ok((three_members(), status))))
+        .collect();
         assert_eq!(combine(responses).map(|etcd| etcd.healthy), Ok(1));
     }
 

@@ -7,14 +7,21 @@ use super::Operation;
 pub struct EtcdHealth {
     /// All members.
     pub members: usize,
-    /// The healthy members among the control-plane nodes. They vote, know the leader and report no errors.
+    /// The healthy members among the control-plane nodes. They vote, know the leader and report no
+    /// errors.
     pub healthy: usize,
 }
 
 impl Operation<'_> {
-    /// Asks the control-plane nodes once. Returns the reason if none of them responds or they disagree.
+    /// Asks the control-plane nodes once. Returns the reason if none of them responds or they
+    /// disagree.
     pub async fn etcd_health(&self, control_plane: &[String]) -> Result<EtcdHealth, String> {
-        let state = self.etcd_state(&control_plane.iter().collect::<Vec<_>>()).await?;
-        Ok(EtcdHealth { members: state.members.len(), healthy: state.healthy })
+        let state = self
+            .etcd_state(&control_plane.iter().collect::<Vec<_>>())
+            .await?;
+        Ok(EtcdHealth {
+            members: state.members.len(),
+            healthy: state.healthy,
+        })
     }
 }

@@ -3,9 +3,9 @@
 use super::{Error, NodeReadiness, Operation, crashes::Watch};
 
 impl Operation<'_> {
-    /// Waits until the cluster is healthy: every machine is ready, every control-plane node is a voting etcd member with
-    /// an API server, the Kubernetes API responds, and every node has reached `readiness`. Fails if a service or
-    /// static pod keeps crashing.
+    /// Waits until the cluster is healthy: every machine is ready, every control-plane node is a
+    /// voting etcd member with an API server, the Kubernetes API responds, and every node has
+    /// reached `readiness`. Fails if a service or static pod keeps crashing.
     pub async fn wait_for_healthy_cluster(
         &self,
         control_plane: &[String],
@@ -14,7 +14,8 @@ impl Operation<'_> {
     ) -> Result<(), Error> {
         let nodes = [control_plane, workers].concat();
         let kubernetes = async {
-            let (_, names) = tokio::try_join!(self.wait_for_kubernetes_api(), self.node_names(&nodes))?;
+            let (_, names) =
+                tokio::try_join!(self.wait_for_kubernetes_api(), self.node_names(&nodes))?;
             let names: Vec<String> = names.into_values().collect();
             self.wait_for_kubernetes_nodes(&names, readiness).await
         };

@@ -1,4 +1,5 @@
-//! Pulling images before they are needed, so that a missing one stops an upgrade before it has changed anything.
+//! Pulling images before they are needed, so that a missing one stops an upgrade before it has
+//! changed anything.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -14,8 +15,8 @@ use crate::client::{Client, ErrorKind, ImageUser};
 
 const STEP: &str = "Pulling the images";
 
-/// Timeout of a single image. Up to v1.13, Talos retries for 20 minutes, unless the image does not exist. Since v1.14, it returns
-/// every error at once.
+/// Timeout of a single image. Up to v1.13, Talos retries for 20 minutes, unless the image does not
+/// exist. Since v1.14, it returns every error at once.
 const PULL_TIMEOUT: Duration = Duration::from_mins(10);
 
 /// How long pulling all images may take, including retries when a registry does not respond.
@@ -44,16 +45,27 @@ impl Operation<'_> {
             .wait_until(STEP, || async {
                 let (remaining, retry) = &mut *state.lock().await;
                 let mut pending = Vec::new();
-                for (address, result) in self.talos.each(remaining.clone().into_keys(), PULL_TIMEOUT, &pull).await {
+                for (address, result) in self
+                    .talos
+                    .each(remaining.clone().into_keys(), PULL_TIMEOUT, &pull)
+                    .await
+                {
                     match result {
                         Ok(()) => drop(remaining.remove(&address)),
-                        Err(source) if matches!(source.kind, ErrorKind::NotFound(_)) || !retry.should_retry(&source) => {
+                        Err(source)
+                            if matches!(source.kind, ErrorKind::NotFound(_))
+                                || !retry.should_retry(&source) =>
+                        {
                             return Err(Error::Node { step: STEP, source });
                         }
                         Err(error) => pending.push(error.to_string()),
                     }
                 }
-                Ok(if pending.is_empty() { Check::Ready(()) } else { Check::Pending(first_few(&pending)) })
+                Ok(if pending.is_empty() {
+                    Check::Ready(())
+                } else {
+                    Check::Pending(first_few(&pending))
+                })
             })
             .await
     }

@@ -20,19 +20,28 @@ pub enum NodeReadiness {
 }
 
 impl NodeReadiness {
-    /// Returns the state that nodes can reach, depending on whether their machine configs install a CNI.
+    /// Returns the state that nodes can reach, depending on whether their machine configs install a
+    /// CNI.
     pub fn with_cni(installed: bool) -> Self {
-        if installed { Self::Ready } else { Self::Registered }
+        if installed {
+            Self::Ready
+        } else {
+            Self::Registered
+        }
     }
 }
 
 impl Operation<'_> {
     /// Waits until the Kubernetes API server is ready. Returns its version.
     pub async fn wait_for_kubernetes_api(&self) -> Result<String, Error> {
-        self.poll_kubernetes("Waiting for the Kubernetes API", REJECTION_GRACE_PERIOD, || async move {
-            self.kubernetes.ready().await?;
-            self.kubernetes.version().await.map(Check::Ready)
-        })
+        self.poll_kubernetes(
+            "Waiting for the Kubernetes API",
+            REJECTION_GRACE_PERIOD,
+            || async move {
+                self.kubernetes.ready().await?;
+                self.kubernetes.version().await.map(Check::Ready)
+            },
+        )
         .await
     }
 
@@ -42,27 +51,37 @@ impl Operation<'_> {
         names: &[String],
         readiness: NodeReadiness,
     ) -> Result<BTreeMap<String, Node>, Error> {
-        self.poll_kubernetes("Waiting for Kubernetes nodes", REJECTION_GRACE_PERIOD, || async move {
-            let mut nodes = self.kubernetes.nodes().await?;
-            nodes.retain(|name, _| names.contains(name));
-            Ok(match check_nodes(names, nodes, readiness) {
-                Check::Pending(reason) if readiness == NodeReadiness::Ready => {
-                    // Nodes become ready after the CNI's images are pulled.
-                    let pods = self.kubernetes.waiting_system_pods().await.unwrap_or_default();
-                    let reasons: Vec<String> = std::iter::once(reason).chain(pods).collect();
-                    Check::Pending(first_few(&reasons))
-                }
-                check => check,
-            })
-        })
+        self.poll_kubernetes(
+            "Waiting for Kubernetes nodes",
+            REJECTION_GRACE_PERIOD,
+            || async move {
+                let mut nodes = self.kubernetes.nodes().await?;
+                nodes.retain(|name, _| names.contains(name));
+                Ok(match check_nodes(names, nodes, readiness) {
+                    Check::Pending(reason) if readiness == NodeReadiness::Ready => {
+                        // Nodes become ready after the CNI's images are pulled.
+                        let pods = self
+                            .kubernetes
+                            .waiting_system_pods()
+                            .await
+                            .unwrap_or_default();
+                        let reasons: Vec<String> = std::iter::once(reason).chain(pods).collect();
+                        Check::Pending(first_few(&reasons))
+                    }
+                    check => check,
+                })
+            },
+        )
         .await
     }
 
     /// Returns all Node objects by name.
     pub async fn list_kubernetes_nodes(&self) -> Result<BTreeMap<String, Node>, Error> {
-        self.poll_kubernetes("Listing Kubernetes nodes", REJECTION_GRACE_PERIOD, || async move {
-            self.kubernetes.nodes().await.map(Check::Ready)
-        })
+        self.poll_kubernetes(
+            "Listing Kubernetes nodes",
+            REJECTION_GRACE_PERIOD,
+            || async move { self.kubernetes.nodes().await.map(Check::Ready) },
+        )
         .await
     }
 
@@ -80,36 +99,71 @@ impl Operation<'_> {
         .await
     }
 
-    /// Deletes a Node object if it exists and has this UID. A new machine can have the same node name.
+    /// Deletes a Node object if it exists and has this UID. A new machine can have the same node
+    /// name.
     pub async fn delete_kubernetes_node(&self, name: &str, uid: &str) -> Result<(), Error> {
-        self.poll_kubernetes("Deleting the Kubernetes node", Duration::ZERO, || async move {
-            self.kubernetes.delete_node(name, uid).await.map(|_| Check::Ready(()))
-        })
+        self.poll_kubernetes(
+            "Deleting the Kubernetes node",
+            Duration::ZERO,
+            || async move {
+                self.kubernetes
+                    .delete_node(name, uid)
+                    .await
+                    .map(|_| Check::Ready(()))
+            },
+        )
         .await
     }
 
     /// Sets labels of a node, and removes those without a value.
-    pub async fn set_labels(&self, name: &str, labels: &BTreeMap<String, Option<String>>) -> Result<(), Error> {
-        self.poll_kubernetes("Changing the node's labels", Duration::ZERO, || async move {
-            self.kubernetes.set_labels(name, labels).await.map(Check::Ready)
-        })
+    pub async fn set_labels(
+        &self,
+        name: &str,
+        labels: &BTreeMap<String, Option<String>>,
+    ) -> Result<(), Error> {
+        self.poll_kubernetes(
+            "Changing the node's labels",
+            Duration::ZERO,
+            || async move {
+                self.kubernetes
+                    .set_labels(name, labels)
+                    .await
+                    .map(Check::Ready)
+            },
+        )
         .await
     }
 
-    /// Replaces taints of a node: see [`KubernetesClient::replace_taints`](crate::kubernetes::KubernetesClient::replace_taints).
-    pub async fn replace_taints(&self, name: &str, previous: &[String], planned: &[String]) -> Result<(), Error> {
-        self.poll_kubernetes("Changing the node's taints", Duration::ZERO, || async move {
-            match self.kubernetes.replace_taints(name, previous, planned).await {
-                Err(error) if error.code() == Some(409) => Ok(Check::Pending(error.to_string())),
-                result => result.map(Check::Ready),
-            }
-        })
+    /// Replaces taints of a node: see
+    /// [`KubernetesClient::replace_taints`](crate::kubernetes::KubernetesClient::replace_taints).
+    pub async fn replace_taints(
+        &self,
+        name: &str,
+        previous: &[String],
+        planned: &[String],
+    ) -> Result<(), Error> {
+        self.poll_kubernetes(
+            "Changing the node's taints",
+            Duration::ZERO,
+            || async move {
+                match self
+                    .kubernetes
+                    .replace_taints(name, previous, planned)
+                    .await
+                {
+                    Err(error) if error.code() == Some(409) => {
+                        Ok(Check::Pending(error.to_string()))
+                    }
+                    result => result.map(Check::Ready),
+                }
+            },
+        )
         .await
     }
 
-    /// Repeats requests to the Kubernetes API until `check` returns [`Check::Ready`]. Retries transient errors, and for
-    /// `rejection_grace_period` also requests that the API rejects: an old API server may still respond at a load balancer's
-    /// address.
+    /// Repeats requests to the Kubernetes API until `check` returns [`Check::Ready`]. Retries
+    /// transient errors, and for `rejection_grace_period` also requests that the API rejects: an
+    /// old API server may still respond at a load balancer's address.
     pub(super) async fn poll_kubernetes<T, F>(
         &self,
         step: &'static str,
@@ -136,20 +190,34 @@ impl Operation<'_> {
                 true
             } else {
                 !matches!(error, kubernetes::Error::Setup(_))
-                    && rejected_since.get_or_insert_with(Instant::now).elapsed() < rejection_grace_period
+                    && rejected_since.get_or_insert_with(Instant::now).elapsed()
+                        < rejection_grace_period
             };
-            if retry { Ok(Check::Pending(error.to_string())) } else { Err(Error::Kubernetes { step, source: error }) }
+            if retry {
+                Ok(Check::Pending(error.to_string()))
+            } else {
+                Err(Error::Kubernetes {
+                    step,
+                    source: error,
+                })
+            }
         })
         .await
     }
 }
 
-fn check_nodes(names: &[String], nodes: BTreeMap<String, Node>, readiness: NodeReadiness) -> Check<BTreeMap<String, Node>> {
+fn check_nodes(
+    names: &[String],
+    nodes: BTreeMap<String, Node>,
+    readiness: NodeReadiness,
+) -> Check<BTreeMap<String, Node>> {
     let pending: Vec<String> = names
         .iter()
         .filter_map(|name| match nodes.get(name) {
             None => Some(format!("`{name}` is not registered")),
-            Some(node) if readiness == NodeReadiness::Ready && !node.ready => Some(format!("`{name}` is not ready")),
+            Some(node) if readiness == NodeReadiness::Ready && !node.ready => {
+                Some(format!("`{name}` is not ready"))
+            }
             Some(_) => None,
         })
         .collect();
@@ -160,5 +228,10 @@ fn check_nodes(names: &[String], nodes: BTreeMap<String, Node>, readiness: NodeR
         NodeReadiness::Registered => "registered",
         NodeReadiness::Ready => "ready",
     };
-    Check::Pending(format!("{} of {} nodes are {state}; {}", names.len() - pending.len(), names.len(), first_few(&pending)))
+    Check::Pending(format!(
+        "{} of {} nodes are {state}; {}",
+        names.len() - pending.len(),
+        names.len(),
+        first_few(&pending)
+    ))
 }

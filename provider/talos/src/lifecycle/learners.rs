@@ -1,8 +1,9 @@
 //! Learners of etcd that can never vote.
 //!
-//! Talos promotes a learner only in the boot in which it has joined, and only for ten minutes (`promoteMember` in
-//! `internal/app/machined/pkg/system/services/etcd.go`). After a reboot, the node stays a learner, and etcd accepts no other new
-//! member. A node without etcd data removes its previous member and joins again.
+//! Talos promotes a learner only in the boot in which it has joined, and only for ten minutes
+//! (`promoteMember` in `internal/app/machined/pkg/system/services/etcd.go`). After a reboot, the
+//! node stays a learner, and etcd accepts no other new member. A node without etcd data removes its
+//! previous member and joins again.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -24,19 +25,24 @@ const PROMOTION_TIMEOUT: Duration = Duration::from_mins(10);
 struct SeenLearners(BTreeMap<String, Instant>);
 
 impl Operation<'_> {
-    /// Waits until all learners vote, and returns the nodes that will not. A learner is stranded when its etcd has run for ten
-    /// minutes, or when this wait has seen it for that long. One that has rebooted is stranded earlier, but no API shows that.
-    /// Ignores nodes that do not respond.
+    /// Waits until all learners vote, and returns the nodes that will not. A learner is stranded
+    /// when its etcd has run for ten minutes, or when this wait has seen it for that long. One that
+    /// has rebooted is stranded earlier, but no API shows that. Ignores nodes that do not respond.
     pub async fn stranded_learners(&self, control_plane: &[String]) -> Result<Vec<String>, Error> {
         let seen = &Mutex::new(SeenLearners::default());
         self.wait_until("Waiting for the learners of etcd", || async move {
-            let responses = self.talos.each(control_plane, CALL_TIMEOUT, learner_uptime).await;
+            let responses = self
+                .talos
+                .each(control_plane, CALL_TIMEOUT, learner_uptime)
+                .await;
             let mut seen = seen.lock().await;
             let mut stranded = Vec::new();
             let mut joining = None;
             for (address, response) in responses {
                 match response {
-                    Ok(Some(uptime)) if seen.is_stranded(&address, uptime, Instant::now()) => stranded.push(address),
+                    Ok(Some(uptime)) if seen.is_stranded(&address, uptime, Instant::now()) => {
+                        stranded.push(address)
+                    }
                     Ok(Some(_)) => joining = Some(address),
                     Ok(None) => seen.forget(&address),
                     Err(_) => {}
@@ -50,7 +56,8 @@ impl Operation<'_> {
         .await
     }
 
-    /// Drains a node, deletes its etcd data, reboots it and uncordons it. It then joins etcd again. It keeps its machine config.
+    /// Drains a node, deletes its etcd data, reboots it and uncordons it. It then joins etcd again.
+    /// It keeps its machine config.
     pub async fn rejoin_etcd(&self, node: &str) -> Result<(), Error> {
         const STEP: &str = "Resetting etcd on a node that cannot vote";
         let names = self.node_names(&[node.to_owned()]).await?;
@@ -75,14 +82,18 @@ impl Operation<'_> {
     }
 }
 
-/// Returns whether the etcd of a node has been a learner for so long that Talos no longer promotes it. False if that is unknown.
+/// Returns whether the etcd of a node has been a learner for so long that Talos no longer promotes
+/// it. False if that is unknown.
 pub async fn is_stranded_learner(node: &Client) -> bool {
-    learner_uptime(node.clone()).await.is_ok_and(|uptime| uptime.is_some_and(|uptime| uptime >= PROMOTION_TIMEOUT))
+    learner_uptime(node.clone())
+        .await
+        .is_ok_and(|uptime| uptime.is_some_and(|uptime| uptime >= PROMOTION_TIMEOUT))
 }
 
 impl SeenLearners {
-    /// Returns whether Talos will never promote a learner whose etcd has run for `uptime`. That starts at zero when etcd
-    /// restarts, so the time for which this wait has seen the learner counts too.
+    /// Returns whether Talos will never promote a learner whose etcd has run for `uptime`. That
+    /// starts at zero when etcd restarts, so the time for which this wait has seen the learner
+    /// counts too.
     fn is_stranded(&mut self, address: &str, uptime: Duration, now: Instant) -> bool {
         let since = *self.0.entry(address.to_owned()).or_insert(now);
         uptime.max(now.duration_since(since)) >= PROMOTION_TIMEOUT
@@ -94,15 +105,24 @@ impl SeenLearners {
     }
 }
 
-/// Returns how long the etcd of a node has run, or `None` if it is not a learner. Zero if the node does not say it.
+/// Returns how long the etcd of a node has run, or `None` if it is not a learner. Zero if the node
+/// does not say it.
 async fn learner_uptime(node: Client) -> Result<Option<Duration>, client::Error> {
     if !node.is_etcd_learner().await {
         return Ok(None);
     }
-    let etcd = node.service_list().await?.into_iter().find(|service| service.id == "etcd");
+    let etcd = node
+        .service_list()
+        .await?
+        .into_iter()
+        .find(|service| service.id == "etcd");
     let started_at = etcd.and_then(|etcd| u64::try_from(etcd.running_since?.0).ok());
     let started_at = started_at.map(|seconds| UNIX_EPOCH + Duration::from_secs(seconds));
-    Ok(Some(started_at.and_then(|started_at| SystemTime::now().duration_since(started_at).ok()).unwrap_or_default()))
+    Ok(Some(
+        started_at
+            .and_then(|started_at| SystemTime::now().duration_since(started_at).ok())
+            .unwrap_or_default(),
+    ))
 }
 
 #[cfg(test)]
@@ -116,9 +136,18 @@ mod tests {
         assert!(!seen.is_stranded("a", Duration::ZERO, start));
         let later = start + PROMOTION_TIMEOUT;
         assert!(seen.is_stranded("a", Duration::ZERO, later));
-        assert!(!seen.is_stranded("b", Duration::ZERO, later), "it has just joined");
-        assert!(seen.is_stranded("c", PROMOTION_TIMEOUT, later), "it had joined before the wait");
+        assert!(
+            !seen.is_stranded("b", Duration::ZERO, later),
+            "it has just joined"
+        );
+        assert!(
+            seen.is_stranded("c", PROMOTION_TIMEOUT, later),
+            "it had joined before the wait"
+        );
         seen.forget("a");
-        assert!(!seen.is_stranded("a", Duration::ZERO, later), "it has joined again");
+        assert!(
+            !seen.is_stranded("a", Duration::ZERO, later),
+            "it has joined again"
+        );
     }
 }

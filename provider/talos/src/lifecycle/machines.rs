@@ -11,10 +11,15 @@ use super::{
 use crate::client::{ErrorKind, MachineStatus, Stage};
 
 impl Operation<'_> {
-    /// Waits until the Talos API of each node responds with a certificate of this cluster. Returns the versions by address.
+    /// Waits until the Talos API of each node responds with a certificate of this cluster. Returns
+    /// the versions by address.
     ///
-    /// Workers get their API certificate from a control-plane node, so they respond only after one of those does.
-    pub async fn wait_for_talos_api(&self, nodes: &[String]) -> Result<BTreeMap<String, String>, Error> {
+    /// Workers get their API certificate from a control-plane node, so they respond only after one
+    /// of those does.
+    pub async fn wait_for_talos_api(
+        &self,
+        nodes: &[String],
+    ) -> Result<BTreeMap<String, String>, Error> {
         self.poll_nodes(
             "Waiting for the Talos API",
             nodes,
@@ -24,35 +29,53 @@ impl Operation<'_> {
         .await
     }
 
-    /// Returns the names of the nodes in Kubernetes, by address. Waits for nodes whose hostname is not set yet.
+    /// Returns the names of the nodes in Kubernetes, by address. Waits for nodes whose hostname is
+    /// not set yet.
     pub async fn node_names(&self, nodes: &[String]) -> Result<BTreeMap<String, String>, Error> {
-        self.poll_nodes("Waiting for node names", nodes, Recheck::No, |node| async move {
-            match node.nodename().await {
-                Ok(name) => Ok(Check::Ready(name)),
-                Err(error) if matches!(error.kind, ErrorKind::NotFound(_)) => {
-                    Ok(Check::Pending("the hostname is not set yet".to_owned()))
+        self.poll_nodes(
+            "Waiting for node names",
+            nodes,
+            Recheck::No,
+            |node| async move {
+                match node.nodename().await {
+                    Ok(name) => Ok(Check::Ready(name)),
+                    Err(error) if matches!(error.kind, ErrorKind::NotFound(_)) => {
+                        Ok(Check::Pending("the hostname is not set yet".to_owned()))
+                    }
+                    Err(error) => Err(error),
                 }
-                Err(error) => Err(error),
-            }
-        })
+            },
+        )
         .await
     }
 
-    /// Waits until Talos reports all machines as running and ready at the same time. Meanwhile, starts the kubelet and extension
-    /// services again if they have failed. Fails if a service or static pod keeps crashing.
+    /// Waits until Talos reports all machines as running and ready at the same time. Meanwhile,
+    /// starts the kubelet and extension services again if they have failed. Fails if a service or
+    /// static pod keeps crashing.
     ///
-    /// A control-plane node becomes ready only after etcd is bootstrapped and the node has joined it.
-    pub async fn wait_for_machines(&self, nodes: &[String], readiness: NodeReadiness) -> Result<(), Error> {
-        let result = self.unless_crashing(nodes, Watch::Node, self.poll_machines(nodes, readiness)).await;
+    /// A control-plane node becomes ready only after etcd is bootstrapped and the node has joined
+    /// it.
+    pub async fn wait_for_machines(
+        &self,
+        nodes: &[String],
+        readiness: NodeReadiness,
+    ) -> Result<(), Error> {
+        let result = self
+            .unless_crashing(nodes, Watch::Node, self.poll_machines(nodes, readiness))
+            .await;
         self.explain_unready_nodes(result).await
     }
 
-    /// Adds what the system's pods wait for to a timeout of [`Operation::poll_machines`]. Talos does not know why a node is not
-    /// ready.
-    pub(super) async fn explain_unready_nodes(&self, mut result: Result<(), Error>) -> Result<(), Error> {
+    /// Adds what the system's pods wait for to a timeout of [`Operation::poll_machines`]. Talos
+    /// does not know why a node is not ready.
+    pub(super) async fn explain_unready_nodes(
+        &self,
+        mut result: Result<(), Error>,
+    ) -> Result<(), Error> {
         if let Err(Error::Timeout { status, .. }) = &mut result
             && status.contains("nodeReady")
-            && let Ok(Ok(pods)) = tokio::time::timeout(CALL_TIMEOUT, self.kubernetes.waiting_system_pods()).await
+            && let Ok(Ok(pods)) =
+                tokio::time::timeout(CALL_TIMEOUT, self.kubernetes.waiting_system_pods()).await
             && !pods.is_empty()
         {
             *status = format!("{status}; {}", first_few(&pods));
@@ -60,20 +83,33 @@ impl Operation<'_> {
         result
     }
 
-    pub(super) async fn poll_machines(&self, nodes: &[String], readiness: NodeReadiness) -> Result<(), Error> {
-        self.poll_nodes("Waiting for machines", nodes, Recheck::Yes, |node| async move {
-            let status = node.machine_status().await?;
-            let Some(reason) = reason_not_ready(&status, readiness) else { return Ok(Check::Ready(())) };
-            let reasons: Vec<String> =
-                std::iter::once(reason).chain(explain_and_restart_services(&node, &status).await).collect();
-            Ok(Check::Pending(reasons.join("; ")))
-        })
+    pub(super) async fn poll_machines(
+        &self,
+        nodes: &[String],
+        readiness: NodeReadiness,
+    ) -> Result<(), Error> {
+        self.poll_nodes(
+            "Waiting for machines",
+            nodes,
+            Recheck::Yes,
+            |node| async move {
+                let status = node.machine_status().await?;
+                let Some(reason) = reason_not_ready(&status, readiness) else {
+                    return Ok(Check::Ready(()));
+                };
+                let reasons: Vec<String> = std::iter::once(reason)
+                    .chain(explain_and_restart_services(&node, &status).await)
+                    .collect();
+                Ok(Check::Pending(reasons.join("; ")))
+            },
+        )
         .await
         .map(drop)
     }
 }
 
-/// Returns why a machine does not count as ready. Talos' field `ready` is not enough: it can be true during a reboot.
+/// Returns why a machine does not count as ready. Talos' field `ready` is not enough: it can be
+/// true during a reboot.
 fn reason_not_ready(status: &MachineStatus, readiness: NodeReadiness) -> Option<String> {
     if status.stage != Stage::Running {
         return Some(status.stage.text());
@@ -81,10 +117,12 @@ fn reason_not_ready(status: &MachineStatus, readiness: NodeReadiness) -> Option<
     let unmet: Vec<String> = status
         .unmet
         .iter()
-        // Without a CNI, a registered node stays `not ready`, which does not count. An unregistered node has another reason:
-        // `status is not available yet`.
+        // Without a CNI, a registered node stays `not ready`, which does not count. An unregistered
+        // node has another reason: `status is not available yet`.
         .filter(|unmet| {
-            !(readiness == NodeReadiness::Registered && unmet.name == "nodeReady" && unmet.reason.ends_with("is not ready"))
+            !(readiness == NodeReadiness::Registered
+                && unmet.name == "nodeReady"
+                && unmet.reason.ends_with("is not ready"))
         })
         .map(|unmet| format!("{}: {}", unmet.name, unmet.reason))
         .collect();
@@ -102,8 +140,15 @@ mod tests {
     use crate::client::UnmetCondition;
 
     fn status(stage: Stage, ready: bool, unmet: &[(&str, &str)]) -> MachineStatus {
-        let unmet = unmet.iter().map(|(name, reason)| UnmetCondition { name: (*name).to_owned(), reason: (*reason).to_owned() });
-        MachineStatus { stage, ready, unmet: unmet.collect() }
+        let unmet = unmet.iter().map(|(name, reason)| UnmetCondition {
+            name: (*name).to_owned(),
+            reason: (*reason).to_owned(),
+        });
+        MachineStatus {
+            stage,
+            ready,
+            unmet: unmet.collect(),
+        }
     }
 
     #[test]
@@ -116,26 +161,49 @@ mod tests {
     #[test]
     fn rejects_a_rebooting_machine_that_reports_ready() {
         let rebooting = status(Stage::Rebooting, true, &[]);
-        assert_eq!(reason_not_ready(&rebooting, NodeReadiness::Ready), Some("rebooting".to_owned()));
+        assert_eq!(
+            reason_not_ready(&rebooting, NodeReadiness::Ready),
+            Some("rebooting".to_owned())
+        );
     }
 
     #[test]
     fn accepts_a_node_that_is_not_ready_if_there_is_no_cni() {
-        let without_cni = status(Stage::Running, false, &[("nodeReady", "node \"g3\" is not ready")]);
+        let without_cni = status(
+            Stage::Running,
+            false,
+            &[("nodeReady", "node \"g3\" is not ready")],
+        );
         assert!(reason_not_ready(&without_cni, NodeReadiness::Ready).is_some());
-        assert_eq!(reason_not_ready(&without_cni, NodeReadiness::Registered), None);
+        assert_eq!(
+            reason_not_ready(&without_cni, NodeReadiness::Registered),
+            None
+        );
     }
 
     #[test]
     fn rejects_an_unregistered_node() {
-        let unregistered = status(Stage::Running, false, &[("nodeReady", "node \"g1\" status is not available yet")]);
+        let unregistered = status(
+            Stage::Running,
+            false,
+            &[("nodeReady", "node \"g1\" status is not available yet")],
+        );
         assert!(reason_not_ready(&unregistered, NodeReadiness::Registered).is_some());
     }
 
     #[test]
     fn rejects_a_control_plane_node_before_bootstrap() {
-        let waiting =
-            status(Stage::Running, false, &[("services", "etcd not running"), ("nodeReady", "node \"g1\" is not ready")]);
-        assert_eq!(reason_not_ready(&waiting, NodeReadiness::Registered), Some("services: etcd not running".to_owned()));
+        let waiting = status(
+            Stage::Running,
+            false,
+            &[
+                ("services", "etcd not running"),
+                ("nodeReady", "node \"g1\" is not ready"),
+            ],
+        );
+        assert_eq!(
+            reason_not_ready(&waiting, NodeReadiness::Registered),
+            Some("services: etcd not running".to_owned())
+        );
     }
 }

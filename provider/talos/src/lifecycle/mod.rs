@@ -1,8 +1,8 @@
-//! Procedures on a running cluster: bootstrap, health checks, config changes, drains, upgrades of Talos (`upgrade`) and
-//! Kubernetes (`components`, `manifests`). Each is a method of [`Operation`].
+//! Procedures on a running cluster: bootstrap, health checks, config changes, drains, upgrades of
+//! Talos (`upgrade`) and Kubernetes (`components`, `manifests`). Each is a method of [`Operation`].
 //!
-//! Every procedure checks the current state before it changes anything. If one fails or is interrupted, run it again: it
-//! continues where it stopped.
+//! Every procedure checks the current state before it changes anything. If one fails or is
+//! interrupted, run it again: it continues where it stopped.
 
 mod bootstrap;
 mod cloud_controller;
@@ -47,10 +47,11 @@ use crate::{client::Clients, kubernetes::KubernetesClient};
 /// Receives a line for the user whenever the status of a procedure changes.
 pub type Progress<'a> = dyn Fn(&str) + Send + Sync + 'a;
 
-/// An operation on a running cluster, such as an upgrade: its connections, its deadline, and where its progress goes.
+/// An operation on a running cluster, such as an upgrade: its connections, its deadline, and where
+/// its progress goes.
 ///
-/// The procedures are its methods. A parameter `node` or `address` is the address of a node's Talos API, and `name` is the name
-/// of the node in Kubernetes.
+/// The procedures are its methods. A parameter `node` or `address` is the address of a node's Talos
+/// API, and `name` is the name of the node in Kubernetes.
 #[derive(Clone)]
 pub struct Operation<'a> {
     /// The Talos API of every node.
@@ -69,6 +70,9 @@ impl Operation<'_> {
     /// Returns the same operation with another deadline.
     #[must_use]
     pub fn with_deadline(&self, deadline: Instant) -> Self {
-        Self { deadline, ..self.clone() }
+        Self {
+            deadline,
+            ..self.clone()
+        }
     }
 }

@@ -1,4 +1,5 @@
-//! Why a machine is not ready: services that have failed, and pods that wait. Failed services are started again.
+//! Why a machine is not ready: services that have failed, and pods that wait. Failed services are
+//! started again.
 
 use std::time::Duration;
 
@@ -16,13 +17,14 @@ use crate::client::{Client, Error, MachineStatus, Service, Stage};
 /// Includes the time to pull a new image.
 const KUBELET_TIMEOUT: Duration = Duration::from_mins(7);
 
-/// How long Talos may take to notice that a new machine config changes the settings of the kubelet. If they stay the same,
-/// nothing says so.
+/// How long Talos may take to notice that a new machine config changes the settings of the kubelet.
+/// If they stay the same, nothing says so.
 const NOTICE_TIME: Duration = Duration::from_secs(2);
 
 impl Operation<'_> {
-    /// Waits until the kubelet of a node is healthy with the current machine config, for which Talos restarts it. If Talos gives
-    /// up, for example because it cannot find the image for about two minutes, starts the kubelet again once.
+    /// Waits until the kubelet of a node is healthy with the current machine config, for which
+    /// Talos restarts it. If Talos gives up, for example because it cannot find the image for about
+    /// two minutes, starts the kubelet again once.
     pub async fn wait_for_kubelet(&self, address: &str) -> Result<(), super::Error> {
         const STEP: &str = "Waiting for the kubelet";
         let started = Instant::now();
@@ -32,16 +34,26 @@ impl Operation<'_> {
         // The failure after which the kubelet was started again.
         let first_failure = &Mutex::new(None);
         let check = || async move {
-            let (services, changed_at) = match tokio::try_join!(node.service_list(), node.kubelet_changed_at()) {
-                Ok(response) => response,
-                Err(error) if error.is_transient() => return Ok(Check::Pending(error.to_string())),
-                Err(source) => return Err(super::Error::Node { step: STEP, source }),
-            };
+            let (services, changed_at) =
+                match tokio::try_join!(node.service_list(), node.kubelet_changed_at()) {
+                    Ok(response) => response,
+                    Err(error) if error.is_transient() => {
+                        return Ok(Check::Pending(error.to_string()));
+                    }
+                    Err(source) => return Err(super::Error::Node { step: STEP, source }),
+                };
             let Some(kubelet) = services.into_iter().find(|service| service.id == KUBELET) else {
-                return Ok(Check::Pending("Talos has not started the kubelet yet".to_owned()));
+                return Ok(Check::Pending(
+                    "Talos has not started the kubelet yet".to_owned(),
+                ));
             };
-            if kubelet.running_since.is_some_and(|since| Some(since) < changed_at) {
-                return Ok(Check::Pending("Talos has not restarted the kubelet yet".to_owned()));
+            if kubelet
+                .running_since
+                .is_some_and(|since| Some(since) < changed_at)
+            {
+                return Ok(Check::Pending(
+                    "Talos has not restarted the kubelet yet".to_owned(),
+                ));
             }
             if kubelet.state == "Running" && kubelet.healthy {
                 return Ok(Check::Ready(()));
@@ -53,18 +65,30 @@ impl Operation<'_> {
                         *first_failure = Some(kubelet.changed_at);
                     }
                 } else if *first_failure != Some(kubelet.changed_at) {
-                    return Err(super::Error::Service { node: address.to_owned(), service: KUBELET, reason: message(&kubelet) });
+                    return Err(super::Error::Service {
+                        node: address.to_owned(),
+                        service: KUBELET,
+                        reason: message(&kubelet),
+                    });
                 }
             }
             Ok(Check::Pending(describe_service(&kubelet)))
         };
-        self.unless_crashing(&[address.to_owned()], Watch::Service(KUBELET), Box::pin(operation.wait_until(STEP, check))).await
+        self.unless_crashing(
+            &[address.to_owned()],
+            Watch::Service(KUBELET),
+            Box::pin(operation.wait_until(STEP, check)),
+        )
+        .await
     }
 }
 
-/// Returns what Talos says about services and static pods that keep a machine from being ready. Starts failed services again:
-/// Talos gives up if it cannot find an image for about two minutes.
-pub(super) async fn explain_and_restart_services(node: &Client, status: &MachineStatus) -> Vec<String> {
+/// Returns what Talos says about services and static pods that keep a machine from being ready.
+/// Starts failed services again: Talos gives up if it cannot find an image for about two minutes.
+pub(super) async fn explain_and_restart_services(
+    node: &Client,
+    status: &MachineStatus,
+) -> Vec<String> {
     let is_unmet = |name: &str| status.unmet.iter().any(|unmet| unmet.name == name);
     let mut reasons = Vec::new();
     // An error only means that the explanation is missing.
@@ -88,27 +112,44 @@ async fn restart_failed_services(node: &Client) -> Result<Vec<String>, Error> {
     Ok(reasons)
 }
 
-/// Starts a failed service again, if Talos lets clients start it: the kubelet and extensions. Returns whether Talos has accepted
-/// it.
+/// Starts a failed service again, if Talos lets clients start it: the kubelet and extensions.
+/// Returns whether Talos has accepted it.
 async fn restart_failed(node: &Client, service: &Service) -> bool {
     if service.state != "Failed" || !(service.id == KUBELET || service.id.starts_with("ext-")) {
         return false;
     }
     let started = node.start_service(&service.id).await;
     match &started {
-        Ok(()) => tracing::info!(node = node.address(), service = service.id, "starting the failed service again"),
+        Ok(()) => tracing::info!(
+            node = node.address(),
+            service = service.id,
+            "starting the failed service again"
+        ),
         Err(error) => tracing::warn!(%error, "cannot start the failed service again"),
     }
     started.is_ok()
 }
 
 fn describe_service(service: &Service) -> String {
-    format!("service `{}` is in state `{}`: {}", service.id, service.state, message(service))
+    format!(
+        "service `{}` is in state `{}`: {}",
+        service.id,
+        service.state,
+        message(service)
+    )
 }
 
-/// Returns the last message of a service in one line. Omits the log lines that Talos appends, which differ after every exit.
+/// Returns the last message of a service in one line. Omits the log lines that Talos appends, which
+/// differ after every exit.
 fn message(service: &Service) -> String {
-    service.message.split(" (last log ").next().unwrap_or_default().split_whitespace().collect::<Vec<_>>().join(" ")
+    service
+        .message
+        .split(" (last log ")
+        .next()
+        .unwrap_or_default()
+        .split_whitespace()
+        .collect::<Vec<_>>()
+        .join(" ")
 }
 
 async fn waiting_pods(node: &Client) -> Result<Vec<String>, Error> {
@@ -116,7 +157,11 @@ async fn waiting_pods(node: &Client) -> Result<Vec<String>, Error> {
     let mut reasons = Vec::new();
     for component in node.component_config_versions().await?.into_keys() {
         let pod = format!("{component}-{name}");
-        if let Some(status) = node.static_pod_status(&pod).await?.filter(|status| status.waiting.is_some()) {
+        if let Some(status) = node
+            .static_pod_status(&pod)
+            .await?
+            .filter(|status| status.waiting.is_some())
+        {
             reasons.push(describe(&pod, &status));
         }
     }

@@ -1,7 +1,7 @@
 //! Upgrading Talos on the disk of a node.
 //!
-//! Since v1.13, [`Operation::install_talos`] installs the new version while everything else on the node runs, and
-//! [`Operation::boot_talos`] only reboots. Before, the second step does both.
+//! Since v1.13, [`Operation::install_talos`] installs the new version while everything else on the
+//! node runs, and [`Operation::boot_talos`] only reboots. Before, the second step does both.
 
 use std::{fmt, future::Future, time::Duration};
 
@@ -23,8 +23,8 @@ use crate::{
 const INSTALL_STEP: &str = "Installing Talos";
 const REBOOT_STEP: &str = "Rebooting into the new version of Talos";
 
-/// How long pulling an installer image and running it may take together. The Image Factory builds an image when it is requested
-/// for the first time.
+/// How long pulling an installer image and running it may take together. The Image Factory builds
+/// an image when it is requested for the first time.
 const INSTALL_TIMEOUT: Duration = Duration::from_mins(15);
 
 /// How long a node may take from the request until it runs another version.
@@ -33,14 +33,16 @@ const REBOOT_TIMEOUT: Duration = Duration::from_mins(15);
 /// An upgrade that has not begun after this time is requested again.
 const START_TIMEOUT: Duration = Duration::from_mins(1);
 
-/// How long to wait for a node that boots. After that, something keeps it from finishing, which the new version may fix.
+/// How long to wait for a node that boots. After that, something keeps it from finishing, which the
+/// new version may fix.
 const BOOT_TIMEOUT: Duration = Duration::from_mins(5);
 
 /// How often to check that a node still works on a silent call, and when to give up.
 const SILENCE_CHECK_INTERVAL: Duration = Duration::from_secs(10);
 const LONGEST_SILENCE: Duration = Duration::from_mins(1);
 
-/// How long to try to move etcd's leadership. Without that, the other members elect a leader when the node is gone.
+/// How long to try to move etcd's leadership. Without that, the other members elect a leader when
+/// the node is gone.
 const LEADERSHIP_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Part of the error of nodes up to v1.12 for an image that is not an installer.
@@ -51,7 +53,8 @@ const INVALID_IMAGE: &str = "error validating installer image";
 pub struct Installation {
     /// The version.
     pub version: TalosVersion,
-    /// The ID of the Image Factory's schematic, which lists the extensions. `None` if the image is not from there.
+    /// The ID of the Image Factory's schematic, which lists the extensions. `None` if the image is
+    /// not from there.
     pub schematic: Option<String>,
 }
 
@@ -73,7 +76,9 @@ impl Operation<'_> {
         self.poll_node(STEP, || async move {
             let stage = client.machine_status().await?.stage;
             let is_settled = match stage {
-                Stage::Rebooting | Stage::ShuttingDown | Stage::Upgrading | Stage::Installing => false,
+                Stage::Rebooting | Stage::ShuttingDown | Stage::Upgrading | Stage::Installing => {
+                    false
+                }
                 Stage::Booting => started.elapsed() >= BOOT_TIMEOUT,
                 _ => true,
             };
@@ -85,22 +90,35 @@ impl Operation<'_> {
         .await
     }
 
-    /// Installs the version of an installer image for the next boot of a node. If an installer already runs, for example that of
-    /// an interrupted upgrade, waits for it first.
+    /// Installs the version of an installer image for the next boot of a node. If an installer
+    /// already runs, for example that of an interrupted upgrade, waits for it first.
     ///
     /// Only for nodes that [install without a reboot](TalosVersion::installs_for_next_boot).
     pub async fn install_talos(&self, node: &str, image: &str) -> Result<(), Error> {
         let operation = &self.with_deadline(self.deadline.min(Instant::now() + INSTALL_TIMEOUT));
         let client = &self.talos.node(node).with_timeout(CALL_TIMEOUT);
-        let boot_id = &operation.poll_node(INSTALL_STEP, || async move { client.boot_id().await.map(Check::Ready) }).await?;
+        let boot_id = &operation
+            .poll_node(INSTALL_STEP, || async move {
+                client.boot_id().await.map(Check::Ready)
+            })
+            .await?;
         let retry = &Mutex::new(RetryPolicy::default());
         (self.progress)(&format!("{INSTALL_STEP}: `{node}` pulls `{image}`"));
         operation
             .wait_until(INSTALL_STEP, || async move {
                 let silent = client.for_silent_calls(INSTALL_TIMEOUT);
-                match unless_node_goes_down(client, boot_id, "ImageService/Pull", Box::pin(silent.pull_installer(image))).await {
+                match unless_node_goes_down(
+                    client,
+                    boot_id,
+                    "ImageService/Pull",
+                    Box::pin(silent.pull_installer(image)),
+                )
+                .await
+                {
                     Ok(()) => Ok(Check::Ready(())),
-                    Err(error) if matches!(error.kind, ErrorKind::NotFound(_)) => Err(installer_error(node, image, &error)),
+                    Err(error) if matches!(error.kind, ErrorKind::NotFound(_)) => {
+                        Err(installer_error(node, image, &error))
+                    }
                     Err(error) => retry_or_fail(INSTALL_STEP, error, &mut *retry.lock().await),
                 }
             })
@@ -108,8 +126,13 @@ impl Operation<'_> {
         operation
             .wait_until(INSTALL_STEP, || async move {
                 let silent = client.for_silent_calls(INSTALL_TIMEOUT);
-                match unless_node_goes_down(client, boot_id, "LifecycleService/Upgrade", Box::pin(silent.run_installer(image)))
-                    .await
+                match unless_node_goes_down(
+                    client,
+                    boot_id,
+                    "LifecycleService/Upgrade",
+                    Box::pin(silent.run_installer(image)),
+                )
+                .await
                 {
                     Ok(result) if result.exit_code == 0 => Ok(Check::Ready(())),
                     Ok(result) => Err(Error::Installer {
@@ -118,10 +141,16 @@ impl Operation<'_> {
                         reason: format!("exit code {}\n{}", result.exit_code, result.output),
                     }),
                     Err(error) => match &error.kind {
-                        ErrorKind::FailedPrecondition(reason) if reason.contains("already in progress") => {
-                            Ok(Check::Pending(format!("`{node}` still runs another installer")))
+                        ErrorKind::FailedPrecondition(reason)
+                            if reason.contains("already in progress") =>
+                        {
+                            Ok(Check::Pending(format!(
+                                "`{node}` still runs another installer"
+                            )))
                         }
-                        ErrorKind::FailedPrecondition(_) => Err(installer_error(node, image, &error)),
+                        ErrorKind::FailedPrecondition(_) => {
+                            Err(installer_error(node, image, &error))
+                        }
                         _ => retry_or_fail(INSTALL_STEP, error, &mut *retry.lock().await),
                     },
                 }
@@ -129,19 +158,29 @@ impl Operation<'_> {
             .await
     }
 
-    /// Reboots a node into `wanted` and waits until it runs. A node before v1.13 also installs it now, from `image`; a later one
-    /// ignores `image`. The node must be drained, and etcd must keep its quorum without it.
+    /// Reboots a node into `wanted` and waits until it runs. A node before v1.13 also installs it
+    /// now, from `image`; a later one ignores `image`. The node must be drained, and etcd must keep
+    /// its quorum without it.
     ///
     /// Does nothing if the node already runs `wanted`. Does not wait until the node is ready: see
     /// [`Operation::wait_for_machines`].
-    pub async fn boot_talos(&self, node: &str, wanted: &Installation, image: &str) -> Result<(), Error> {
+    pub async fn boot_talos(
+        &self,
+        node: &str,
+        wanted: &Installation,
+        image: &str,
+    ) -> Result<(), Error> {
         let operation = &self.with_deadline(self.deadline.min(Instant::now() + REBOOT_TIMEOUT));
         let current = operation.installation(node).await?;
         if current == *wanted {
             return Ok(());
         }
         let client = &self.talos.node(node).with_timeout(CALL_TIMEOUT);
-        let boot_id = &operation.poll_node(REBOOT_STEP, || async move { client.boot_id().await.map(Check::Ready) }).await?;
+        let boot_id = &operation
+            .poll_node(REBOOT_STEP, || async move {
+                client.boot_id().await.map(Check::Ready)
+            })
+            .await?;
         let change = if current.version == wanted.version {
             format!("gets {wanted}")
         } else {
@@ -153,8 +192,11 @@ impl Operation<'_> {
         } else {
             operation.upgrade_and_reboot(client, boot_id, image).await?;
         }
-        let running =
-            operation.poll_node(REBOOT_STEP, || async move { read_installation(client).await.map(Check::Ready) }).await?;
+        let running = operation
+            .poll_node(REBOOT_STEP, || async move {
+                read_installation(client).await.map(Check::Ready)
+            })
+            .await?;
         if running == *wanted {
             return Ok(());
         }
@@ -163,11 +205,20 @@ impl Operation<'_> {
         } else {
             (running.to_string(), wanted.to_string())
         };
-        Err(Error::NotUpgraded { node: node.to_owned(), running, wanted })
+        Err(Error::NotUpgraded {
+            node: node.to_owned(),
+            running,
+            wanted,
+        })
     }
 
     /// Uses the API of nodes up to v1.12, and waits until the boot ID is no longer `boot_id`.
-    async fn upgrade_and_reboot(&self, client: &Client, boot_id: &str, image: &str) -> Result<(), Error> {
+    async fn upgrade_and_reboot(
+        &self,
+        client: &Client,
+        boot_id: &str,
+        image: &str,
+    ) -> Result<(), Error> {
         let node = client.address();
         let client = &client.with_timeout(REBOOT_POLL_TIMEOUT);
         let requested = &Mutex::new(None::<Instant>);
@@ -185,17 +236,24 @@ impl Operation<'_> {
                 Err(error) => return retry_or_fail(REBOOT_STEP, error, &mut *retry.lock().await),
             };
             let mut requested = requested.lock().await;
-            // A node can still be booting here if something keeps it from finishing: see `BOOT_TIMEOUT`.
-            if !matches!(stage, Stage::Running | Stage::Booting) || requested.is_some_and(|at| at.elapsed() < START_TIMEOUT) {
+            // A node can still be booting here if something keeps it from finishing: see
+            // `BOOT_TIMEOUT`.
+            if !matches!(stage, Stage::Running | Stage::Booting)
+                || requested.is_some_and(|at| at.elapsed() < START_TIMEOUT)
+            {
                 return Ok(Check::Pending(describe_stage(node, stage)));
             }
             let silent = client.for_silent_calls(INSTALL_TIMEOUT);
-            match unless_node_goes_down(client, boot_id, "Upgrade", Box::pin(silent.upgrade(image))).await {
+            match unless_node_goes_down(client, boot_id, "Upgrade", Box::pin(silent.upgrade(image)))
+                .await
+            {
                 Ok(()) => {
                     *requested = Some(Instant::now());
                     Ok(Check::Pending(format!("`{node}` runs the installer")))
                 }
-                Err(error) if error.to_string().contains(INVALID_IMAGE) => Err(installer_error(node, image, &error)),
+                Err(error) if error.to_string().contains(INVALID_IMAGE) => {
+                    Err(installer_error(node, image, &error))
+                }
                 // Talos also refuses while a member of etcd is not healthy.
                 Err(error) => retry_or_fail(REBOOT_STEP, error, &mut *retry.lock().await),
             }
@@ -203,8 +261,9 @@ impl Operation<'_> {
         .await
     }
 
-    /// Moves etcd's leadership away from a control-plane node before it goes down, so that the Kubernetes API does not wait for
-    /// an election. Gives up after 20 s, because the election also works.
+    /// Moves etcd's leadership away from a control-plane node before it goes down, so that the
+    /// Kubernetes API does not wait for an election. Gives up after 20 s, because the election also
+    /// works.
     pub async fn move_etcd_leadership(&self, control_plane: &[String], node: &str) {
         if control_plane.len() < 2 {
             return;
@@ -224,7 +283,8 @@ impl Operation<'_> {
             }))
         });
         if let Err(error) = moved.await {
-            tracing::warn!(node, %error, "cannot move etcd's leadership before the node reboots: etcd elects another leader during the reboot");
+            tracing::warn!(node, %error, "cannot move etcd's leadership before the node reboots: etcd elects another \
+                 leader during the reboot");
         }
     }
 }
@@ -236,11 +296,14 @@ async fn read_installation(client: &Client) -> Result<Installation, client::Erro
         call: "Version",
         kind: ErrorKind::Malformed(error.to_string()),
     };
-    Ok(Installation { version: TalosVersion::parse(&version).map_err(malformed)?, schematic })
+    Ok(Installation {
+        version: TalosVersion::parse(&version).map_err(malformed)?,
+        schematic,
+    })
 }
 
-/// Waits for a call during which the node may be silent for minutes. Fails if the node reboots or does not respond to other
-/// calls. `name` is the call in that error.
+/// Waits for a call during which the node may be silent for minutes. Fails if the node reboots or
+/// does not respond to other calls. `name` is the call in that error.
 async fn unless_node_goes_down<T>(
     client: &Client,
     boot_id: &str,
@@ -270,10 +333,25 @@ fn describe_stage(node: &str, stage: Stage) -> String {
     format!("`{node}` is {}", stage.text())
 }
 
-fn retry_or_fail<T>(step: &'static str, error: client::Error, retry: &mut RetryPolicy) -> Result<Check<T>, Error> {
-    if retry.should_retry(&error) { Ok(Check::Pending(error.to_string())) } else { Err(Error::Node { step, source: error }) }
+fn retry_or_fail<T>(
+    step: &'static str,
+    error: client::Error,
+    retry: &mut RetryPolicy,
+) -> Result<Check<T>, Error> {
+    if retry.should_retry(&error) {
+        Ok(Check::Pending(error.to_string()))
+    } else {
+        Err(Error::Node {
+            step,
+            source: error,
+        })
+    }
 }
 
 fn installer_error(node: &str, image: &str, error: &client::Error) -> Error {
-    Error::Installer { node: node.to_owned(), image: image.to_owned(), reason: error.kind.to_string() }
+    Error::Installer {
+        node: node.to_owned(),
+        image: image.to_owned(),
+        reason: error.kind.to_string(),
+    }
 }

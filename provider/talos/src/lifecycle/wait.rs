@@ -13,8 +13,8 @@ use crate::client::{self, Client, ErrorKind};
 const SHORTEST_INTERVAL: Duration = Duration::from_millis(250);
 const LONGEST_INTERVAL: Duration = Duration::from_secs(3);
 
-/// The interval is the time that has passed, divided by this. A wait then ends at most about 5 % later than it could, which adds
-/// up: a rolling update waits for every node.
+/// The interval is the time that has passed, divided by this. A wait then ends at most about 5 %
+/// later than it could, which adds up: a rolling update waits for every node.
 const INTERVAL_DIVISOR: u32 = 20;
 
 /// A status that was reported within this time is not reported again.
@@ -23,9 +23,14 @@ const REPORT_INTERVAL: Duration = Duration::from_mins(1);
 /// Timeout of a call that only reads.
 pub(super) const CALL_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How long to retry when either side rejects the other's certificate. A node whose clock is not set yet shows a certificate
-/// that is not valid yet, and an address can still belong to a machine that is shutting down.
-pub(super) const REJECTION_GRACE_PERIOD: Duration = if cfg!(test) { Duration::from_millis(100) } else { Duration::from_secs(30) };
+/// How long to retry when either side rejects the other's certificate. A node whose clock is not
+/// set yet shows a certificate that is not valid yet, and an address can still belong to a machine
+/// that is shutting down.
+pub(super) const REJECTION_GRACE_PERIOD: Duration = if cfg!(test) {
+    Duration::from_millis(100)
+} else {
+    Duration::from_secs(30)
+};
 
 /// The result of one check.
 pub(super) enum Check<T> {
@@ -45,8 +50,13 @@ pub(super) enum Recheck {
 }
 
 impl Operation<'_> {
-    /// Repeats `check` until it returns [`Check::Ready`]. The interval grows, and is reset by every new status.
-    pub(super) async fn wait_until<T, F>(&self, step: &'static str, mut check: impl FnMut() -> F) -> Result<T, Error>
+    /// Repeats `check` until it returns [`Check::Ready`]. The interval grows, and is reset by every
+    /// new status.
+    pub(super) async fn wait_until<T, F>(
+        &self,
+        step: &'static str,
+        mut check: impl FnMut() -> F,
+    ) -> Result<T, Error>
     where
         F: Future<Output = Result<Check<T>, Error>>,
     {
@@ -76,17 +86,27 @@ impl Operation<'_> {
                 Err(_) if status.is_empty() => "no response".clone_into(&mut status),
                 Err(_) => {}
             }
-            let interval = (since.elapsed() / INTERVAL_DIVISOR).clamp(SHORTEST_INTERVAL, LONGEST_INTERVAL);
+            let interval =
+                (since.elapsed() / INTERVAL_DIVISOR).clamp(SHORTEST_INTERVAL, LONGEST_INTERVAL);
             let next_check = Instant::now() + interval.mul_f64(rand::random_range(0.8..1.2));
             if next_check >= self.deadline {
-                return Err(Error::Timeout { step, elapsed: started.elapsed(), status });
+                return Err(Error::Timeout {
+                    step,
+                    elapsed: started.elapsed(),
+                    status,
+                });
             }
             sleep_until(next_check).await;
         }
     }
 
-    /// Repeats calls to a node until `check` returns [`Check::Ready`], and retries errors as [`RetryPolicy`] allows.
-    pub(super) async fn poll_node<T, F>(&self, step: &'static str, check: impl Fn() -> F) -> Result<T, Error>
+    /// Repeats calls to a node until `check` returns [`Check::Ready`], and retries errors as
+    /// [`RetryPolicy`] allows.
+    pub(super) async fn poll_node<T, F>(
+        &self,
+        step: &'static str,
+        check: impl Fn() -> F,
+    ) -> Result<T, Error>
     where
         F: Future<Output = Result<Check<T>, client::Error>>,
     {
@@ -101,7 +121,14 @@ impl Operation<'_> {
                 Err(error) => error,
             };
             let should_retry = retry.lock().await.should_retry(&error);
-            if should_retry { Ok(Check::Pending(error.to_string())) } else { Err(Error::Node { step, source: error }) }
+            if should_retry {
+                Ok(Check::Pending(error.to_string()))
+            } else {
+                Err(Error::Node {
+                    step,
+                    source: error,
+                })
+            }
         })
         .await
     }
@@ -123,7 +150,10 @@ impl Operation<'_> {
             if recheck == Recheck::Yes {
                 ready.clear();
             }
-            let unchecked: Vec<&String> = addresses.iter().filter(|address| !ready.contains_key(*address)).collect();
+            let unchecked: Vec<&String> = addresses
+                .iter()
+                .filter(|address| !ready.contains_key(*address))
+                .collect();
             let mut pending = Vec::new();
             for (address, result) in self.talos.each(unchecked, CALL_TIMEOUT, &check).await {
                 if result.is_ok() {
@@ -135,21 +165,32 @@ impl Operation<'_> {
                     }
                     Ok(Check::Pending(reason)) => pending.push(format!("`{address}`: {reason}")),
                     Err(error) if retry.should_retry(&error) => pending.push(error.to_string()),
-                    Err(error) => return Err(Error::Node { step, source: error }),
+                    Err(error) => {
+                        return Err(Error::Node {
+                            step,
+                            source: error,
+                        });
+                    }
                 }
             }
             if pending.is_empty() {
                 return Ok(Check::Ready(std::mem::take(ready)));
             }
-            Ok(Check::Pending(format!("{} of {} nodes are ready; {}", ready.len(), addresses.len(), first_few(&pending))))
+            Ok(Check::Pending(format!(
+                "{} of {} nodes are ready; {}",
+                ready.len(),
+                addresses.len(),
+                first_few(&pending)
+            )))
         })
         .await
     }
 }
 
-/// Decides which errors of nodes to retry: all except those that say that the node will never accept the call. It retries more
-/// errors than [`client::Error::is_transient`] names, because `NotFound` and `FailedPrecondition`, for example, can pass while a
-/// node boots. Rejected certificates are retried for [`REJECTION_GRACE_PERIOD`].
+/// Decides which errors of nodes to retry: all except those that say that the node will never
+/// accept the call. It retries more errors than [`client::Error::is_transient`] names, because
+/// `NotFound` and `FailedPrecondition`, for example, can pass while a node boots. Rejected
+/// certificates are retried for [`REJECTION_GRACE_PERIOD`].
 #[derive(Default)]
 pub(super) struct RetryPolicy {
     rejected_since: BTreeMap<String, Instant>,
@@ -160,7 +201,10 @@ impl RetryPolicy {
     pub(super) fn should_retry(&mut self, error: &client::Error) -> bool {
         match &error.kind {
             ErrorKind::CertificateRejected(_) | ErrorKind::Untrusted(_) => {
-                let since = *self.rejected_since.entry(error.node.clone()).or_insert_with(Instant::now);
+                let since = *self
+                    .rejected_since
+                    .entry(error.node.clone())
+                    .or_insert_with(Instant::now);
                 since.elapsed() < REJECTION_GRACE_PERIOD
             }
             ErrorKind::Unauthenticated(_)
@@ -183,7 +227,12 @@ impl RetryPolicy {
 /// Joins the first items and counts the rest.
 pub(super) fn first_few(items: &[String]) -> String {
     const SHOWN: usize = 4;
-    let shown = items.iter().take(SHOWN).cloned().collect::<Vec<_>>().join("; ");
+    let shown = items
+        .iter()
+        .take(SHOWN)
+        .cloned()
+        .collect::<Vec<_>>()
+        .join("; ");
     match items.len().saturating_sub(SHOWN) {
         0 => shown,
         more => format!("{shown}; and {more} more"),
@@ -204,8 +253,8 @@ mod tests {
 
     const NODE: &str = "10.0.0.1";
 
-    /// Runs a check that is rejected, then succeeds, and is rejected again. The first interval of the polls is longer than the
-    /// grace period.
+    /// Runs a check that is rejected, then succeeds, and is rejected again. The first interval of
+    /// the polls is longer than the grace period.
     fn run<E>(calls: &AtomicUsize, rejection: E) -> Ready<Result<Check<()>, E>> {
         ready(match calls.fetch_add(1, Ordering::SeqCst) {
             0 | 2 => Err(rejection),
@@ -225,14 +274,23 @@ mod tests {
             drain_timeout: Duration::ZERO,
             progress: &|_| {},
         };
-        let rejection =
-            || client::Error { node: NODE.to_owned(), call: "Version", kind: ErrorKind::Untrusted("not valid yet".to_owned()) };
+        let rejection = || client::Error {
+            node: NODE.to_owned(),
+            call: "Version",
+            kind: ErrorKind::Untrusted("not valid yet".to_owned()),
+        };
         let calls = &AtomicUsize::new(0);
-        operation.poll_node("Testing", || run(calls, rejection())).await.expect("one node");
+        operation
+            .poll_node("Testing", || run(calls, rejection()))
+            .await
+            .expect("one node");
 
         let calls = &AtomicUsize::new(0);
         let nodes = [NODE.to_owned()];
-        operation.poll_nodes("Testing", &nodes, Recheck::No, |_| run(calls, rejection())).await.expect("several nodes");
+        operation
+            .poll_nodes("Testing", &nodes, Recheck::No, |_| run(calls, rejection()))
+            .await
+            .expect("several nodes");
 
         let rejection = || kubernetes::Error::Api {
             call: String::new(),
@@ -242,6 +300,9 @@ mod tests {
         };
         let calls = &AtomicUsize::new(0);
         let check = || run(calls, rejection());
-        operation.poll_kubernetes("Testing", REJECTION_GRACE_PERIOD, check).await.expect("the Kubernetes API");
+        operation
+            .poll_kubernetes("Testing", REJECTION_GRACE_PERIOD, check)
+            .await
+            .expect("the Kubernetes API");
     }
 }

@@ -17,7 +17,8 @@ pub(super) struct Deletion {
     item: Option<(String, String)>,
 }
 
-/// Moves the deletions out of a patch document. Returns whether the document contained nothing else.
+/// Moves the deletions out of a patch document. Returns whether the document contained nothing
+/// else.
 pub(super) fn extract(node: &mut Node, deletions: &mut Vec<Deletion>) -> Result<bool, PatchError> {
     if walk(node, &mut Vec::new(), false, deletions)? {
         return Ok(true);
@@ -29,7 +30,12 @@ pub(super) fn extract(node: &mut Node, deletions: &mut Vec<Deletion>) -> Result<
 }
 
 /// Returns whether nothing of the node is left to merge, because its deletions were extracted.
-fn walk(node: &mut Node, path: &mut Vec<String>, in_list: bool, deletions: &mut Vec<Deletion>) -> Result<bool, PatchError> {
+fn walk(
+    node: &mut Node,
+    path: &mut Vec<String>,
+    in_list: bool,
+    deletions: &mut Vec<Deletion>,
+) -> Result<bool, PatchError> {
     let line = node.line;
     match &mut node.value {
         Value::Scalar(_) => Ok(false),
@@ -50,12 +56,22 @@ fn walk(node: &mut Node, path: &mut Vec<String>, in_list: bool, deletions: &mut 
             if entries.iter().any(is_deletion_marker) {
                 let item = if in_list {
                     Some(selector(entries).ok_or_else(|| {
-                            error(line, "`$patch: delete` does not say which list item to delete. Next to `$patch: delete`, add a field that identifies the item, such as `interface: eth0`. To change a list of strings, delete the whole list in one patch and set it in the next.")
-                        })?)
+                        error(
+                            line,
+                            "`$patch: delete` does not say which list item to delete. Next \
+                             to `$patch: delete`, add a field that identifies the item, such \
+                             as `interface: eth0`. To change a list of strings, delete the \
+                             whole list in one patch and set it in the next.",
+                        )
+                    })?)
                 } else {
                     None
                 };
-                deletions.push(Deletion { line, path: path.clone(), item });
+                deletions.push(Deletion {
+                    line,
+                    path: path.clone(),
+                    item,
+                });
                 return Ok(true);
             }
             let before = deletions.len();
@@ -72,7 +88,10 @@ fn walk(node: &mut Node, path: &mut Vec<String>, in_list: bool, deletions: &mut 
             let emptied = had_entries && remaining.is_empty();
             *entries = remaining;
             if in_list && deletions.len() > before {
-                return Err(error(line, "parts of a list item cannot be deleted. Delete the item and add it again."));
+                return Err(error(
+                    line,
+                    "parts of a list item cannot be deleted. Delete the item and add it again.",
+                ));
             }
             Ok(emptied)
         }
@@ -110,11 +129,15 @@ impl Deletion {
         for (index, key) in self.path.iter().enumerate() {
             field_type = match field_type {
                 FieldType::Struct(name) => match schema.field(name, key) {
-                    Some(expression) if !name.starts_with(PEM_TYPE_PREFIX) => FieldType::base(expression),
+                    Some(expression) if !name.starts_with(PEM_TYPE_PREFIX) => {
+                        FieldType::base(expression)
+                    }
                     field => {
                         let path = self.path[..=index].join(".");
                         let message = match field {
-                            Some(_) => "a certificate and its key can only be deleted together".to_owned(),
+                            Some(_) => {
+                                "a certificate and its key can only be deleted together".to_owned()
+                            }
                             None => schema::unknown_field(version, name, key),
                         };
                         return Some(self.problem(path, message));
@@ -126,7 +149,10 @@ impl Deletion {
                     let path = self.path[..index].join(".");
                     return Some(self.problem(
                         path,
-                        format!("this value is not a mapping, so it cannot have a field `{key}`. Correct the path."),
+                        format!(
+                            "this value is not a mapping, so it cannot have a field `{key}`. \
+                             Correct the path."
+                        ),
                     ));
                 }
             };
@@ -140,15 +166,19 @@ impl Deletion {
         let message = match item_type {
             Some(FieldType::Struct(name)) if schema.field(name, key).is_some() => return None,
             Some(FieldType::Struct(name)) => schema::unknown_field(version, name, key),
-            _ => "only list items that are mappings can be deleted. To change a list of strings, delete the whole list in one \
-                  patch and set it in the next."
+            _ => "only list items that are mappings can be deleted. To change a list of strings, \
+                 delete the whole list in one patch and set it in the next."
                 .to_owned(),
         };
         Some(self.problem(self.path.join("."), message))
     }
 
     fn problem(&self, path: String, message: String) -> Problem {
-        Problem { line: self.line, path, message }
+        Problem {
+            line: self.line,
+            path,
+            message,
+        }
     }
 
     /// Deletes from a document of the config.
@@ -159,14 +189,25 @@ impl Deletion {
         schema: Schema,
         id: &DocumentId,
     ) -> Result<(), ApplyError> {
-        let deleted = document.as_map_mut().is_some_and(|map| self.remove(map, FieldType::Struct(type_name), &self.path, schema));
+        let deleted = document
+            .as_map_mut()
+            .is_some_and(|map| self.remove(map, FieldType::Struct(type_name), &self.path, schema));
         if deleted {
             return Ok(());
         }
-        Err(ApplyError::NothingToDelete { path: self.location(), document: id.to_string() })
+        Err(ApplyError::NothingToDelete {
+            path: self.location(),
+            document: id.to_string(),
+        })
     }
 
-    fn remove(&self, map: &mut Map, field_type: FieldType<'_>, path: &[String], schema: Schema) -> bool {
+    fn remove(
+        &self,
+        map: &mut Map,
+        field_type: FieldType<'_>,
+        path: &[String],
+        schema: Schema,
+    ) -> bool {
         let Some((key, rest)) = path.split_first() else {
             return false;
         };
@@ -186,7 +227,9 @@ impl Deletion {
             };
         }
         match map.get_mut(key) {
-            Some(ConfigValue::Map(next)) => self.remove(next, FieldType::base(expression), rest, schema),
+            Some(ConfigValue::Map(next)) => {
+                self.remove(next, FieldType::base(expression), rest, schema)
+            }
             // In Go, a struct that is not a pointer always exists.
             None if is_field && matches!(FieldType::parse(expression), FieldType::Struct(_)) => {
                 self.remove(&mut Map::new(), FieldType::parse(expression), rest, schema)
@@ -200,7 +243,9 @@ fn remove_item(list: &mut ConfigValue, (key, value): &(String, String)) -> bool 
     let ConfigValue::List(items) = list else {
         return false;
     };
-    let position = items.iter().position(|item| item.text_at(&[key]) == Some(value.as_str()));
+    let position = items
+        .iter()
+        .position(|item| item.text_at(&[key]) == Some(value.as_str()));
     match position {
         Some(position) => {
             items.remove(position);

@@ -1,8 +1,10 @@
-//! Computes the patches that turn one machine config into another, to recover the patches of an existing cluster.
+//! Computes the patches that turn one machine config into another, to recover the patches of an
+//! existing cluster.
 //!
-//! A strategic merge patch is preferred. A change that merging cannot express, such as a shorter list, is deleted first and
-//! then set again. That takes two patches, because a patch can contain a key only once. Configs with one document can also
-//! use a JSON patch. Every result is verified: [`diff`] never returns patches that lead to another config.
+//! A strategic merge patch is preferred. A change that merging cannot express, such as a shorter
+//! list, is deleted first and then set again. That takes two patches, because a patch can contain a
+//! key only once. Configs with one document can also use a JSON patch. Every result is verified:
+//! [`diff`] never returns patches that lead to another config.
 
 use zeroize::Zeroizing;
 
@@ -19,28 +21,51 @@ use super::{DocumentId, Patch, merge};
 #[error("no patch of this Talos version turns the generated machine config into the existing one")]
 pub struct NoPatchError;
 
-/// Returns the patches that turn `from` into `to`, in the order in which to apply them. Usually it is one patch, and none if
-/// the configs are equivalent.
+/// Returns the patches that turn `from` into `to`, in the order in which to apply them. Usually it
+/// is one patch, and none if the configs are equivalent.
 ///
-/// The patches contain only what differs, so they do not contain the secrets that both configs share.
-pub fn diff(from: &MachineConfig, to: &MachineConfig, version: &TalosVersion) -> Result<Vec<Zeroizing<String>>, NoPatchError> {
-    let normalize = |config: &MachineConfig| MachineConfig::parse(config.to_yaml(), version).map_err(|_| NoPatchError);
+/// The patches contain only what differs, so they do not contain the secrets that both configs
+/// share.
+pub fn diff(
+    from: &MachineConfig,
+    to: &MachineConfig,
+    version: &TalosVersion,
+) -> Result<Vec<Zeroizing<String>>, NoPatchError> {
+    let normalize = |config: &MachineConfig| {
+        MachineConfig::parse(config.to_yaml(), version).map_err(|_| NoPatchError)
+    };
     let start = normalize(from)?;
     let end = normalize(to)?;
-    let changes = Diff { schema: Schema::new(version.minor()) }.documents(start.documents(), end.documents());
-    let candidates = [changes.ok().as_deref().map(merge_patches), json_patch(start.documents(), end.documents())];
+    let changes = Diff {
+        schema: Schema::new(version.minor()),
+    }
+    .documents(start.documents(), end.documents());
+    let candidates = [
+        changes.ok().as_deref().map(merge_patches),
+        json_patch(start.documents(), end.documents()),
+    ];
     candidates
         .into_iter()
         .flatten()
-        .find(|patches| apply_all(from, patches, version).is_some_and(|result| result.is_equivalent(&end, version)))
+        .find(|patches| {
+            apply_all(from, patches, version)
+                .is_some_and(|result| result.is_equivalent(&end, version))
+        })
         .ok_or(NoPatchError)
 }
 
 /// Returns the config with all patches applied, or `None` if Talos rejects one of them.
-pub fn apply_all(config: &MachineConfig, patches: &[impl AsRef<str>], version: &TalosVersion) -> Option<MachineConfig> {
+pub fn apply_all(
+    config: &MachineConfig,
+    patches: &[impl AsRef<str>],
+    version: &TalosVersion,
+) -> Option<MachineConfig> {
     let mut config = config.clone();
     for text in patches {
-        config = Patch::parse(text.as_ref(), version).ok()?.apply_to(&config).ok()?;
+        config = Patch::parse(text.as_ref(), version)
+            .ok()?
+            .apply_to(&config)
+            .ok()?;
     }
     Some(config)
 }
@@ -71,7 +96,11 @@ struct Diff {
 
 impl Diff {
     /// Returns the changes of all documents.
-    fn documents(&self, from: &Documents, to: &Documents) -> Result<Vec<DocumentChange>, NoPatchError> {
+    fn documents(
+        &self,
+        from: &Documents,
+        to: &Documents,
+    ) -> Result<Vec<DocumentChange>, NoPatchError> {
         let id = |document: &ConfigValue| DocumentId::of_document(document, self.schema);
         let mut changes = Vec::new();
         for document in from.iter() {
@@ -79,16 +108,29 @@ impl Diff {
                 None => Some(Change::Delete),
                 Some(target) => self.document(document, target)?,
             };
-            changes.extend(change.map(|change| DocumentChange { id_fields: id_fields(document), change }));
+            changes.extend(change.map(|change| DocumentChange {
+                id_fields: id_fields(document),
+                change,
+            }));
         }
-        for document in to.iter().filter(|document| !from.iter().any(|other| id(other) == id(document))) {
-            changes.push(DocumentChange { id_fields: id_fields(document), change: Change::Merge(document.clone()) });
+        for document in to
+            .iter()
+            .filter(|document| !from.iter().any(|other| id(other) == id(document)))
+        {
+            changes.push(DocumentChange {
+                id_fields: id_fields(document),
+                change: Change::Merge(document.clone()),
+            });
         }
         Ok(changes)
     }
 
     /// Returns the change of one document, or `None` if both are the same.
-    fn document(&self, from: &ConfigValue, to: &ConfigValue) -> Result<Option<Change>, NoPatchError> {
+    fn document(
+        &self,
+        from: &ConfigValue,
+        to: &ConfigValue,
+    ) -> Result<Option<Change>, NoPatchError> {
         let kind = from.text_at(&["kind"]).unwrap_or_default();
         let expression = format!("@{}", self.schema.kind(kind).ok_or(NoPatchError)?.type_name);
         match self.value(from, to, &expression) {
@@ -104,24 +146,35 @@ impl Diff {
             return None;
         }
         let change = match (FieldType::base(expression), from, to) {
-            (FieldType::Struct(_) | FieldType::Map(_) | FieldType::Any, ConfigValue::Map(from), ConfigValue::Map(to))
-                if !is_replaced(expression) =>
-            {
-                self.keys(from, to, expression)
-            }
+            (
+                FieldType::Struct(_) | FieldType::Map(_) | FieldType::Any,
+                ConfigValue::Map(from),
+                ConfigValue::Map(to),
+            ) if !is_replaced(expression) => self.keys(from, to, expression),
             // Merging appends items or merges them by key, so existing items are left out.
             (_, ConfigValue::List(from), ConfigValue::List(to)) if !is_replaced(expression) => {
-                let added = if to.len() >= from.len() && from.iter().zip(to).all(|(a, b)| a.is_equivalent(b)) {
+                let added = if to.len() >= from.len()
+                    && from.iter().zip(to).all(|(a, b)| a.is_equivalent(b))
+                {
                     to[from.len()..].to_vec()
                 } else {
-                    to.iter().filter(|item| !from.iter().any(|existing| existing.is_equivalent(item))).cloned().collect()
+                    to.iter()
+                        .filter(|item| !from.iter().any(|existing| existing.is_equivalent(item)))
+                        .cloned()
+                        .collect()
                 };
                 Change::Merge(added.into())
             }
             _ => Change::Merge(to.clone()),
         };
-        let is_correct = self.apply(from, &change, expression).is_some_and(|result| result.is_equivalent(to));
-        Some(if is_correct { change } else { Change::Replace(to.clone()) })
+        let is_correct = self
+            .apply(from, &change, expression)
+            .is_some_and(|result| result.is_equivalent(to));
+        Some(if is_correct {
+            change
+        } else {
+            Change::Replace(to.clone())
+        })
     }
 
     /// Returns the changes of a mapping's keys.
@@ -137,16 +190,27 @@ impl Diff {
         for (key, target) in to.iter().filter(|(key, _)| from.get(key).is_none()) {
             changes.push((key.to_owned(), Change::Merge(target.clone())));
         }
-        // Some fields also change if a patch does not contain them. Set these explicitly, and replace them if that is not enough.
+        // Some fields also change if a patch does not contain them. Set these explicitly, and
+        // replace them if that is not enough.
         let whole = ConfigValue::Map(from.clone());
         for _ in 0..2 {
-            let Some(ConfigValue::Map(result)) = self.apply(&whole, &Change::Keys(changes.clone()), expression) else { break };
-            let wrong = to.iter().filter(|(key, target)| !result.get(key).is_some_and(|value| value.is_equivalent(target)));
+            let Some(ConfigValue::Map(result)) =
+                self.apply(&whole, &Change::Keys(changes.clone()), expression)
+            else {
+                break;
+            };
+            let wrong = to.iter().filter(|(key, target)| {
+                !result
+                    .get(key)
+                    .is_some_and(|value| value.is_equivalent(target))
+            });
             for (key, target) in wrong {
                 let target = target.clone();
                 match changes.iter_mut().find(|(name, _)| name == key) {
                     None => changes.push((key.to_owned(), Change::Merge(target))),
-                    Some((_, change)) if from.get(key).is_some() => *change = Change::Replace(target),
+                    Some((_, change)) if from.get(key).is_some() => {
+                        *change = Change::Replace(target)
+                    }
                     Some((_, change)) => *change = Change::Merge(target),
                 }
             }
@@ -188,7 +252,9 @@ fn is_replaced(expression: &str) -> bool {
 
 /// Applies the deletions of a change.
 fn delete_keys(value: &mut ConfigValue, change: &Change) {
-    let (Change::Keys(changes), ConfigValue::Map(map)) = (change, value) else { return };
+    let (Change::Keys(changes), ConfigValue::Map(map)) = (change, value) else {
+        return;
+    };
     for (key, change) in changes {
         match change {
             Change::Delete | Change::Replace(_) => {
@@ -241,8 +307,14 @@ impl Change {
     }
 }
 
-fn collect(changes: &[(String, Change)], part: impl Fn(&Change) -> Option<ConfigValue>) -> Option<ConfigValue> {
-    let map: Map = changes.iter().filter_map(|(key, change)| Some((key.clone(), part(change)?))).collect();
+fn collect(
+    changes: &[(String, Change)],
+    part: impl Fn(&Change) -> Option<ConfigValue>,
+) -> Option<ConfigValue> {
+    let map: Map = changes
+        .iter()
+        .filter_map(|(key, change)| Some((key.clone(), part(change)?)))
+        .collect();
     (!map.is_empty()).then_some(ConfigValue::Map(map))
 }
 
@@ -250,18 +322,29 @@ fn collect(changes: &[(String, Change)], part: impl Fn(&Change) -> Option<Config
 fn id_fields(document: &ConfigValue) -> Map {
     let has_kind = document.at(&["kind"]).is_some();
     let entry = |key: &&str| Some(((*key).to_owned(), document.at(&[key])?.clone()));
-    ["apiVersion", "kind", "name"].iter().filter(|_| has_kind).filter_map(entry).collect()
+    ["apiVersion", "kind", "name"]
+        .iter()
+        .filter(|_| has_kind)
+        .filter_map(entry)
+        .collect()
 }
 
 /// Returns one strategic merge patch, or two if values are deleted and set again.
 fn merge_patches(changes: &[DocumentChange]) -> Vec<Zeroizing<String>> {
-    let two = changes.iter().any(|document| document.change.needs_two_patches());
-    let parts: &[fn(&Change) -> Option<ConfigValue>] =
-        if two { &[Change::to_delete, Change::to_merge] } else { &[Change::to_patch] };
+    let two = changes
+        .iter()
+        .any(|document| document.change.needs_two_patches());
+    let parts: &[fn(&Change) -> Option<ConfigValue>] = if two {
+        &[Change::to_delete, Change::to_merge]
+    } else {
+        &[Change::to_patch]
+    };
     let mut patches = Vec::new();
     for part in parts {
-        let documents: Vec<ConfigValue> =
-            changes.iter().filter_map(|document| with_id_fields(document, part(&document.change)?)).collect();
+        let documents: Vec<ConfigValue> = changes
+            .iter()
+            .filter_map(|document| with_id_fields(document, part(&document.change)?))
+            .collect();
         if !documents.is_empty() {
             patches.push(yaml::emit(&documents));
         }
@@ -270,7 +353,9 @@ fn merge_patches(changes: &[DocumentChange]) -> Vec<Zeroizing<String>> {
 }
 
 fn with_id_fields(document: &DocumentChange, patch: ConfigValue) -> Option<ConfigValue> {
-    let ConfigValue::Map(patch) = patch else { return None };
+    let ConfigValue::Map(patch) = patch else {
+        return None;
+    };
     let mut map = document.id_fields.clone();
     for (key, value) in patch.iter() {
         map.insert(key, value.clone());
@@ -280,13 +365,20 @@ fn with_id_fields(document: &DocumentChange, patch: ConfigValue) -> Option<Confi
 
 /// Returns a JSON patch. Talos accepts these only for configs with one document.
 fn json_patch(from: &Documents, to: &Documents) -> Option<Vec<Zeroizing<String>>> {
-    let (Some(start), Some(end), 1, 1) = (from.main(), to.main(), from.len(), to.len()) else { return None };
+    let (Some(start), Some(end), 1, 1) = (from.main(), to.main(), from.len(), to.len()) else {
+        return None;
+    };
     let mut operations = Vec::new();
     add_operations(start, end, "", &mut operations);
     Some(vec![yaml::emit([&ConfigValue::List(operations)])])
 }
 
-fn add_operations(from: &ConfigValue, to: &ConfigValue, path: &str, operations: &mut Vec<ConfigValue>) {
+fn add_operations(
+    from: &ConfigValue,
+    to: &ConfigValue,
+    path: &str,
+    operations: &mut Vec<ConfigValue>,
+) {
     let (ConfigValue::Map(start), ConfigValue::Map(end)) = (from, to) else {
         if !from.is_equivalent(to) {
             operations.push(value!({ "op": "replace", "path": path, "value": to.clone() }));

@@ -41,7 +41,10 @@ impl Operation {
         let own: Vec<&str> = self.path.parts.iter().map(String::as_str).collect();
         match &self.op {
             Op::Add(value) | Op::Replace(value) => {
-                own.starts_with(path) || path.strip_prefix(own.as_slice()).is_some_and(|rest| value.at(rest).is_some())
+                own.starts_with(path)
+                    || path
+                        .strip_prefix(own.as_slice())
+                        .is_some_and(|rest| value.at(rest).is_some())
             }
             Op::Move(_) | Op::Copy(_) => own.starts_with(path),
             Op::Remove | Op::Test(_) => false,
@@ -62,29 +65,52 @@ impl Op {
     }
 }
 
-pub(super) fn read(node: &Node, version: &TalosVersion, problems: &mut Vec<Problem>) -> Result<Vec<Operation>, PatchError> {
+pub(super) fn read(
+    node: &Node,
+    version: &TalosVersion,
+    problems: &mut Vec<Problem>,
+) -> Result<Vec<Operation>, PatchError> {
     let Value::List(items) = &node.value else {
         return Ok(Vec::new());
     };
-    items.iter().map(|item| operation(item, version, problems)).collect()
+    items
+        .iter()
+        .map(|item| operation(item, version, problems))
+        .collect()
 }
 
-fn operation(item: &Node, version: &TalosVersion, problems: &mut Vec<Problem>) -> Result<Operation, PatchError> {
+fn operation(
+    item: &Node,
+    version: &TalosVersion,
+    problems: &mut Vec<Problem>,
+) -> Result<Operation, PatchError> {
     let Value::Map(entries) = &item.value else {
-        return Err(error(item.line, "expected an operation: a mapping with `op` and `path`"));
+        return Err(error(
+            item.line,
+            "expected an operation: a mapping with `op` and `path`",
+        ));
     };
     for entry in entries {
         if !matches!(entry.key.as_str(), "op" | "path" | "from" | "value") {
-            let message = format!("unknown field `{}`. Available fields: `op`, `path`, `from`, `value`", entry.key);
+            let message = format!(
+                "unknown field `{}`. Available fields: `op`, `path`, `from`, `value`",
+                entry.key
+            );
             return Err(error(entry.line, message));
         }
     }
-    let required = |key: &str| item.get(key).ok_or_else(|| error(item.line, format!("the operation has no `{key}`")));
+    let required = |key: &str| {
+        item.get(key)
+            .ok_or_else(|| error(item.line, format!("the operation has no `{key}`")))
+    };
     let pointer = |key: &str| -> Result<Pointer, PatchError> {
         let node = required(key)?;
-        node.scalar()
-            .and_then(Pointer::parse)
-            .ok_or_else(|| error(node.line, format!("`{key}` is not a JSON pointer such as `/machine/certSANs`")))
+        node.scalar().and_then(Pointer::parse).ok_or_else(|| {
+            error(
+                node.line,
+                format!("`{key}` is not a JSON pointer such as `/machine/certSANs`"),
+            )
+        })
     };
     let path = pointer("path")?;
     let op = required("op")?;
@@ -102,13 +128,25 @@ fn operation(item: &Node, version: &TalosVersion, problems: &mut Vec<Problem>) -
         }
     };
     if matches!(op, Op::Add(_) | Op::Replace(_) | Op::Move(_) | Op::Copy(_)) {
-        check(item, &path, matches!(op, Op::Add(_) | Op::Replace(_)), version, problems);
+        check(
+            item,
+            &path,
+            matches!(op, Op::Add(_) | Op::Replace(_)),
+            version,
+            problems,
+        );
     }
     Ok(Operation { op, path })
 }
 
 /// Checks the path and the value against the schema.
-fn check(item: &Node, path: &Pointer, with_value: bool, version: &TalosVersion, problems: &mut Vec<Problem>) {
+fn check(
+    item: &Node,
+    path: &Pointer,
+    with_value: bool,
+    version: &TalosVersion,
+    problems: &mut Vec<Problem>,
+) {
     let schema = Schema::new(version.minor());
     let mut expression = MAIN_DOCUMENT;
     let mut location = String::new();
@@ -120,7 +158,11 @@ fn check(item: &Node, path: &Pointer, with_value: bool, version: &TalosVersion, 
                 location = format!("{location}{separator}{part}");
                 let Some(field) = schema.field(name, part) else {
                     let message = schema::unknown_field(version, name, part);
-                    problems.push(Problem { line, path: location, message });
+                    problems.push(Problem {
+                        line,
+                        path: location,
+                        message,
+                    });
                     return;
                 };
                 expression = field;
@@ -131,8 +173,15 @@ fn check(item: &Node, path: &Pointer, with_value: bool, version: &TalosVersion, 
             }
             FieldType::List(inner) => {
                 if part != "-" && part.parse::<usize>().is_err() {
-                    let message = format!("`{part}` is not a list index. Use a number, or `-` for the end of the list.");
-                    problems.push(Problem { line, path: location, message });
+                    let message = format!(
+                        "`{part}` is not a list index. Use a number, or `-` for the end of the \
+                         list."
+                    );
+                    problems.push(Problem {
+                        line,
+                        path: location,
+                        message,
+                    });
                     return;
                 }
                 location = format!("{location}[{part}]");
@@ -140,8 +189,15 @@ fn check(item: &Node, path: &Pointer, with_value: bool, version: &TalosVersion, 
             }
             FieldType::Any | FieldType::Format("arg") => return,
             _ => {
-                let message = format!("this value is not a mapping, so it cannot have a field `{part}`. Correct the path.");
-                problems.push(Problem { line, path: location, message });
+                let message = format!(
+                    "this value is not a mapping, so it cannot have a field `{part}`. Correct \
+                     the path."
+                );
+                problems.push(Problem {
+                    line,
+                    path: location,
+                    message,
+                });
                 return;
             }
         }
@@ -156,7 +212,10 @@ impl Pointer {
         let rest = text.strip_prefix('/')?;
         Some(Self {
             text: text.to_owned(),
-            parts: rest.split('/').map(|part| part.replace("~1", "/").replace("~0", "~")).collect(),
+            parts: rest
+                .split('/')
+                .map(|part| part.replace("~1", "/").replace("~0", "~"))
+                .collect(),
         })
     }
 
@@ -169,18 +228,24 @@ impl Pointer {
     }
 }
 
-pub(super) fn apply(operations: &[Operation], documents: &mut Documents, version: &TalosVersion) -> Result<(), ApplyError> {
+pub(super) fn apply(
+    operations: &[Operation],
+    documents: &mut Documents,
+    version: &TalosVersion,
+) -> Result<(), ApplyError> {
     let count = documents.len();
     let [document] = documents.all_mut().as_mut_slice() else {
         return Err(ApplyError::SeveralDocuments(count));
     };
     for (index, operation) in operations.iter().enumerate() {
-        operation.apply(document).map_err(|reason| ApplyError::Operation {
-            index,
-            op: operation.op.name(),
-            path: operation.path.text.clone(),
-            reason: reason.to_owned(),
-        })?;
+        operation
+            .apply(document)
+            .map_err(|reason| ApplyError::Operation {
+                index,
+                op: operation.op.name(),
+                path: operation.path.text.clone(),
+                reason: reason.to_owned(),
+            })?;
     }
     match schema::decode_again(document, version) {
         Ok(decoded) => {
@@ -204,7 +269,9 @@ impl Operation {
                 add(document, &self.path, value)
             }
             Op::Copy(from) => {
-                let value = find_mut(document, &from.parts).ok_or("the path in `from` does not exist")?.clone();
+                let value = find_mut(document, &from.parts)
+                    .ok_or("the path in `from` does not exist")?
+                    .clone();
                 add(document, &self.path, value)
             }
             Op::Test(value) => match find_mut(document, &self.path.parts) {
@@ -239,7 +306,11 @@ fn add(document: &mut ConfigValue, path: &Pointer, value: ConfigValue) -> Result
 }
 
 /// Unlike the RFC, Talos' library also accepts a key that does not exist.
-fn replace(document: &mut ConfigValue, path: &Pointer, value: ConfigValue) -> Result<(), &'static str> {
+fn replace(
+    document: &mut ConfigValue,
+    path: &Pointer,
+    value: ConfigValue,
+) -> Result<(), &'static str> {
     let (key, parents) = path.split();
     match find_mut(document, parents) {
         Some(ConfigValue::Map(map)) => map.insert(key, value),

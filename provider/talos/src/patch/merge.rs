@@ -1,8 +1,8 @@
 //! Strategic merge of documents.
 //!
-//! Structs and maps are merged key by key, lists are appended, and other values are replaced. Go's zero values (an empty
-//! string, 0) change nothing, except behind a pointer. Booleans differ: one that is not behind a pointer becomes false if the
-//! patch does not mention it.
+//! Structs and maps are merged key by key, lists are appended, and other values are replaced. Go's
+//! zero values (an empty string, 0) change nothing, except behind a pointer. Booleans differ: one
+//! that is not behind a pointer becomes false if the patch does not mention it.
 //!
 //! Source: `pkg/machinery/config/merge` of Talos and the `Merge` methods of its config types.
 
@@ -15,7 +15,12 @@ use super::ApplyError;
 const ZERO_BEHIND_POINTER: u16 = 12;
 
 /// Merges the document `right` into `left`.
-pub(super) fn document(left: &mut ConfigValue, right: &ConfigValue, type_name: &str, schema: Schema) -> Result<(), ApplyError> {
+pub(super) fn document(
+    left: &mut ConfigValue,
+    right: &ConfigValue,
+    type_name: &str,
+    schema: Schema,
+) -> Result<(), ApplyError> {
     let merge = Merge { schema };
     match (left.as_map_mut(), right.as_map()) {
         (Some(left), Some(right)) => merge.structure(left, right, type_name, ""),
@@ -24,7 +29,12 @@ pub(super) fn document(left: &mut ConfigValue, right: &ConfigValue, type_name: &
 }
 
 /// Merges a single value.
-pub(super) fn value(left: &mut ConfigValue, right: &ConfigValue, expression: &str, schema: Schema) -> Result<(), ApplyError> {
+pub(super) fn value(
+    left: &mut ConfigValue,
+    right: &ConfigValue,
+    expression: &str,
+    schema: Schema,
+) -> Result<(), ApplyError> {
     Merge { schema }.value(left, right, expression, false, "")
 }
 
@@ -33,11 +43,19 @@ struct Merge {
 }
 
 impl Merge {
-    fn structure(&self, left: &mut Map, right: &Map, type_name: &str, path: &str) -> Result<(), ApplyError> {
+    fn structure(
+        &self,
+        left: &mut Map,
+        right: &Map,
+        type_name: &str,
+        path: &str,
+    ) -> Result<(), ApplyError> {
         for (key, expression) in self.schema.fields(type_name) {
             let path = join(path, key);
             match (right.get(key), left.get_mut(key)) {
-                (Some(value), Some(existing)) => self.value(existing, value, expression, false, &path)?,
+                (Some(value), Some(existing)) => {
+                    self.value(existing, value, expression, false, &path)?
+                }
                 (Some(value), None) => {
                     let mut new = unset_value(expression);
                     self.value(&mut new, value, expression, false, &path)?;
@@ -80,10 +98,17 @@ impl Merge {
                         return Ok(());
                     }
                 }
-                self.value(left, right, inner, self.schema.at_least(ZERO_BEHIND_POINTER), path)
+                self.value(
+                    left,
+                    right,
+                    inner,
+                    self.schema.at_least(ZERO_BEHIND_POINTER),
+                    path,
+                )
             }
             FieldType::Replaced(inner) => {
-                let empty_structure = matches!(right, ConfigValue::Map(map) if map.is_empty()) && !is_pem(inner);
+                let empty_structure =
+                    matches!(right, ConfigValue::Map(map) if map.is_empty()) && !is_pem(inner);
                 if !empty_structure || *left == ConfigValue::Null {
                     *left = with_all_fields(right, inner, self.schema);
                 }
@@ -95,7 +120,9 @@ impl Merge {
             }
             FieldType::CustomMerge(rule, inner) => self.custom(left, right, rule, inner, path),
             FieldType::Struct(name) => match (left, right) {
-                (ConfigValue::Map(left), ConfigValue::Map(right)) => self.structure(left, right, name, path),
+                (ConfigValue::Map(left), ConfigValue::Map(right)) => {
+                    self.structure(left, right, name, path)
+                }
                 (left, right) => {
                     *left = right.clone();
                     Ok(())
@@ -124,7 +151,13 @@ impl Merge {
         }
     }
 
-    fn map(&self, left: &mut ConfigValue, right: &ConfigValue, inner: &str, path: &str) -> Result<(), ApplyError> {
+    fn map(
+        &self,
+        left: &mut ConfigValue,
+        right: &ConfigValue,
+        inner: &str,
+        path: &str,
+    ) -> Result<(), ApplyError> {
         let (ConfigValue::Map(left), ConfigValue::Map(right)) = (&mut *left, right) else {
             *left = right.clone();
             return Ok(());
@@ -141,10 +174,17 @@ impl Merge {
     }
 
     /// Merges free-form values, which must have the same type.
-    fn any(&self, left: &mut ConfigValue, right: &ConfigValue, path: &str) -> Result<(), ApplyError> {
+    fn any(
+        &self,
+        left: &mut ConfigValue,
+        right: &ConfigValue,
+        path: &str,
+    ) -> Result<(), ApplyError> {
         let same_type = value_type(left) == value_type(right);
         match (&*left, right) {
-            (ConfigValue::Null, _) | (_, ConfigValue::Null) | (ConfigValue::Bool(_), ConfigValue::Bool(_)) => {
+            (ConfigValue::Null, _)
+            | (_, ConfigValue::Null)
+            | (ConfigValue::Bool(_), ConfigValue::Bool(_)) => {
                 *left = right.clone();
                 Ok(())
             }
@@ -153,21 +193,37 @@ impl Merge {
                 append(left, right);
                 Ok(())
             }
-            (ConfigValue::Text(_), ConfigValue::Text(_)) | (ConfigValue::Number(_), ConfigValue::Number(_)) if same_type => {
-                let field_type = if matches!(right, ConfigValue::Text(_)) { FieldType::Text } else { FieldType::Float };
+            (ConfigValue::Text(_), ConfigValue::Text(_))
+            | (ConfigValue::Number(_), ConfigValue::Number(_))
+                if same_type =>
+            {
+                let field_type = if matches!(right, ConfigValue::Text(_)) {
+                    FieldType::Text
+                } else {
+                    FieldType::Float
+                };
                 if !is_zero(right, field_type) {
                     *left = right.clone();
                 }
                 Ok(())
             }
-            (left, right) => {
-                Err(ApplyError::Mismatch { path: path.to_owned(), patch: value_type(right), config: value_type(left) })
-            }
+            (left, right) => Err(ApplyError::Mismatch {
+                path: path.to_owned(),
+                patch: value_type(right),
+                config: value_type(left),
+            }),
         }
     }
 
     /// Merges a list or map that has its own rule.
-    fn custom(&self, left: &mut ConfigValue, right: &ConfigValue, rule: &str, inner: &str, path: &str) -> Result<(), ApplyError> {
+    fn custom(
+        &self,
+        left: &mut ConfigValue,
+        right: &ConfigValue,
+        rule: &str,
+        inner: &str,
+        path: &str,
+    ) -> Result<(), ApplyError> {
         // Each argument is replaced, not merged.
         if rule == "Args" {
             if let (ConfigValue::Map(left), ConfigValue::Map(right)) = (left, right) {
@@ -184,9 +240,14 @@ impl Merge {
             return Ok(());
         };
         for value in right {
-            match left.iter_mut().find(|existing| is_same_item(rule, existing, value)) {
+            match left
+                .iter_mut()
+                .find(|existing| is_same_item(rule, existing, value))
+            {
                 Some(existing) if rule == "ImageVerificationRules" => *existing = value.clone(),
-                Some(existing) => self.value(existing, value, item.trim_start_matches('*'), false, path)?,
+                Some(existing) => {
+                    self.value(existing, value, item.trim_start_matches('*'), false, path)?
+                }
                 None => left.push(value.clone()),
             }
         }
@@ -203,7 +264,10 @@ fn is_same_item(rule: &str, existing: &ConfigValue, value: &ConfigValue) -> bool
     let has = |key: &str| value.text_at(&[key]).is_some_and(|text| !text.is_empty());
     match rule {
         "NetworkDeviceList" if has("interface") => same("interface"),
-        "NetworkDeviceList" => match (existing.at(&["deviceSelector"]), value.at(&["deviceSelector"])) {
+        "NetworkDeviceList" => match (
+            existing.at(&["deviceSelector"]),
+            value.at(&["deviceSelector"]),
+        ) {
             // Talos compares Go structs: `physical` is a pointer, and two pointers are never equal.
             (Some(a), Some(b)) => a.is_equivalent(b) && a.at(&["physical"]).is_none(),
             _ => false,
@@ -231,7 +295,8 @@ fn is_pem(expression: &str) -> bool {
 /// Adds missing fields of a certificate or key as empty strings.
 fn with_all_fields(right: &ConfigValue, expression: &str, schema: Schema) -> ConfigValue {
     let mut value = right.clone();
-    if let (FieldType::Struct(name), ConfigValue::Map(map), true) = (FieldType::base(expression), &mut value, is_pem(expression))
+    if let (FieldType::Struct(name), ConfigValue::Map(map), true) =
+        (FieldType::base(expression), &mut value, is_pem(expression))
     {
         for (key, _) in schema.fields(name) {
             if map.get(key).is_none() {
@@ -255,13 +320,17 @@ pub(super) fn unset_value(expression: &str) -> ConfigValue {
 /// Returns whether Go cannot distinguish the value from an unset one.
 fn is_zero(value: &ConfigValue, field_type: FieldType<'_>) -> bool {
     match (value, field_type) {
-        (ConfigValue::Text(text), FieldType::Format("duration")) => text.chars().all(|c| !c.is_ascii_digit() || c == '0'),
+        (ConfigValue::Text(text), FieldType::Format("duration")) => {
+            text.chars().all(|c| !c.is_ascii_digit() || c == '0')
+        }
         (ConfigValue::Text(text), FieldType::Format(name)) => {
             let zero = Schema::values(name).and_then(<[String]>::first);
             text.is_empty() || zero.is_some_and(|zero| zero.eq_ignore_ascii_case(text))
         }
         (ConfigValue::Text(text), _) => text.is_empty(),
-        (ConfigValue::Number(number), _) => !number.contains(|c: char| matches!(c, '1'..='9' | 'a'..='f' | 'A'..='F')),
+        (ConfigValue::Number(number), _) => {
+            !number.contains(|c: char| matches!(c, '1'..='9' | 'a'..='f' | 'A'..='F'))
+        }
         _ => false,
     }
 }
@@ -279,11 +348,18 @@ fn value_type(value: &ConfigValue) -> &'static str {
     }
 }
 
-/// Merges URLs part by part, as Go does with structs: if the patch has no path, the existing path stays.
+/// Merges URLs part by part, as Go does with structs: if the patch has no path, the existing path
+/// stays.
 fn merge_urls(old: &str, new: &str) -> String {
     let old = Url::parse(old);
     let new = Url::parse(new);
-    let pick = |new: &str, old: &str| if new.is_empty() { old.to_owned() } else { new.to_owned() };
+    let pick = |new: &str, old: &str| {
+        if new.is_empty() {
+            old.to_owned()
+        } else {
+            new.to_owned()
+        }
+    };
     let scheme = pick(new.scheme, old.scheme);
     let authority = pick(new.authority, old.authority);
     let mut text = if scheme.is_empty() && authority.is_empty() {
@@ -294,7 +370,10 @@ fn merge_urls(old: &str, new: &str) -> String {
         format!("{scheme}://{authority}")
     };
     text.push_str(&pick(new.path, old.path));
-    for (mark, part) in [('?', pick(new.query, old.query)), ('#', pick(new.fragment, old.fragment))] {
+    for (mark, part) in [
+        ('?', pick(new.query, old.query)),
+        ('#', pick(new.fragment, old.fragment)),
+    ] {
         if !part.is_empty() {
             text.push(mark);
             text.push_str(&part);
@@ -316,11 +395,25 @@ impl<'t> Url<'t> {
         let (rest, fragment) = text.split_once('#').unwrap_or((text, ""));
         let (rest, query) = rest.split_once('?').unwrap_or((rest, ""));
         let (scheme, rest) = rest.split_once("://").unwrap_or(("", rest));
-        let (authority, path) = if scheme.is_empty() { ("", rest) } else { rest.split_at(rest.find('/').unwrap_or(rest.len())) };
-        Self { scheme, authority, path, query, fragment }
+        let (authority, path) = if scheme.is_empty() {
+            ("", rest)
+        } else {
+            rest.split_at(rest.find('/').unwrap_or(rest.len()))
+        };
+        Self {
+            scheme,
+            authority,
+            path,
+            query,
+            fragment,
+        }
     }
 }
 
 fn join(path: &str, key: &str) -> String {
-    if path.is_empty() { key.to_owned() } else { format!("{path}.{key}") }
+    if path.is_empty() {
+        key.to_owned()
+    } else {
+        format!("{path}.{key}")
+    }
 }

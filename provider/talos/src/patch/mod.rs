@@ -1,8 +1,8 @@
 //! Machine config patches, applied exactly like Talos does.
 //!
-//! A patch is a strategic merge patch (documents to merge into the config, with `$patch: delete`) or a JSON patch
-//! (RFC 6902). [`Patch::parse`] checks it against the schema of a Talos version. [`diff`] computes the patches that turn one
-//! config into another.
+//! A patch is a strategic merge patch (documents to merge into the config, with `$patch: delete`)
+//! or a JSON patch (RFC 6902). [`Patch::parse`] checks it against the schema of a Talos version.
+//! [`diff`] computes the patches that turn one config into another.
 
 mod delete;
 mod diff;
@@ -28,7 +28,8 @@ const REPEATED_DOCUMENTS: u16 = 14;
 pub struct PatchError {
     /// The line in the patch, from 1.
     pub line: usize,
-    /// The location in the document, like `machine.network.interfaces[0].mtu`. Empty for the document itself.
+    /// The location in the document, like `machine.network.interfaces[0].mtu`. Empty for the
+    /// document itself.
     pub path: String,
     /// What is wrong. Never contains values of the patch, which can be secret.
     pub message: String,
@@ -37,10 +38,11 @@ pub struct PatchError {
 /// A valid patch that cannot be applied to a config.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ApplyError {
-    /// Talos rejects JSON patches of configs with several documents. Every config since contract v1.12 has several.
+    /// Talos rejects JSON patches of configs with several documents. Every config since contract
+    /// v1.12 has several.
     #[error(
-        "JSON patches (RFC 6902) are not supported for configs with several documents, and this config has {0}. \
-         Use a strategic merge patch instead."
+        "JSON patches (RFC 6902) are not supported for configs with several documents, and this \
+         config has {0}. Use a strategic merge patch instead."
     )]
     SeveralDocuments(usize),
     /// `$patch: delete` of something that does not exist.
@@ -52,7 +54,9 @@ pub enum ApplyError {
         document: String,
     },
     /// Two values of different types in a free-form field.
-    #[error("`{path}`: the patch has {patch}, but the config has {config}. Use {config} in the patch.")]
+    #[error(
+        "`{path}`: the patch has {patch}, but the config has {config}. Use {config} in the patch."
+    )]
     Mismatch {
         /// The location.
         path: String,
@@ -114,11 +118,18 @@ pub(crate) struct DocumentId {
 }
 
 impl Patch {
-    /// Parses a patch. Returns the first problem if it is not valid for this Talos version; [`Patch::problems`] returns all.
+    /// Parses a patch. Returns the first problem if it is not valid for this Talos version;
+    /// [`Patch::problems`] returns all.
     pub fn parse(text: &str, version: &TalosVersion) -> Result<Self, PatchError> {
         let mut problems = Vec::new();
-        match (read_content(text, version, &mut problems), problems.into_iter().next()) {
-            (Ok(content), None) => Ok(Self { version: version.clone(), content }),
+        match (
+            read_content(text, version, &mut problems),
+            problems.into_iter().next(),
+        ) {
+            (Ok(content), None) => Ok(Self {
+                version: version.clone(),
+                content,
+            }),
             (_, Some(problem)) => Err(problem.into()),
             (Err(error), None) => Err(error),
         }
@@ -140,9 +151,14 @@ impl Patch {
         match &self.content {
             Content::Merge(documents) => documents.iter().any(|document| {
                 let is_separate = document.id.kind == "KubeCredentialProviderConfig";
-                document.rest.as_ref().is_some_and(|rest| is_separate || rest.at(PATH).is_some())
+                document
+                    .rest
+                    .as_ref()
+                    .is_some_and(|rest| is_separate || rest.at(PATH).is_some())
             }),
-            Content::Operations(operations) => operations.iter().any(|operation| operation.sets(PATH)),
+            Content::Operations(operations) => {
+                operations.iter().any(|operation| operation.sets(PATH))
+            }
         }
     }
 
@@ -157,42 +173,66 @@ impl Patch {
         match &self.content {
             Content::Merge(patch) => {
                 let schema = Schema::new(self.version.minor());
-                patch.iter().try_for_each(|document| document.apply(schema, documents))
+                patch
+                    .iter()
+                    .try_for_each(|document| document.apply(schema, documents))
             }
-            Content::Operations(operations) => json_patch::apply(operations, documents, &self.version),
+            Content::Operations(operations) => {
+                json_patch::apply(operations, documents, &self.version)
+            }
         }
     }
 }
 
 impl From<Problem> for PatchError {
     fn from(problem: Problem) -> Self {
-        Self { line: problem.line, path: problem.path, message: problem.message }
+        Self {
+            line: problem.line,
+            path: problem.path,
+            message: problem.message,
+        }
     }
 }
 
 impl From<YamlError> for PatchError {
     fn from(error: YamlError) -> Self {
-        Self { line: error.line, path: String::new(), message: format!("the patch is not valid YAML: {}", error.message) }
+        Self {
+            line: error.line,
+            path: String::new(),
+            message: format!("the patch is not valid YAML: {}", error.message),
+        }
     }
 }
 
 fn error(line: usize, message: impl Into<String>) -> PatchError {
-    PatchError { line, path: String::new(), message: message.into() }
+    PatchError {
+        line,
+        path: String::new(),
+        message: message.into(),
+    }
 }
 
-fn read_content(text: &str, version: &TalosVersion, problems: &mut Vec<Problem>) -> Result<Content, PatchError> {
+fn read_content(
+    text: &str,
+    version: &TalosVersion,
+    problems: &mut Vec<Problem>,
+) -> Result<Content, PatchError> {
     let nodes = yaml::parse(text)?;
     match nodes.as_slice() {
         // An empty patch, for example a file with only comments.
         [] => Ok(Content::Merge(Vec::new())),
-        [only] if matches!(only.value, Value::List(_)) => Ok(Content::Operations(json_patch::read(only, version, problems)?)),
+        [only] if matches!(only.value, Value::List(_)) => Ok(Content::Operations(
+            json_patch::read(only, version, problems)?,
+        )),
         _ => {
             let schema = Schema::new(version.minor());
             let mut documents: Vec<PatchDocument> = Vec::with_capacity(nodes.len());
             for mut node in nodes {
                 let line = node.line;
                 let document = PatchDocument::read(&mut node, version, schema, problems)?;
-                if !schema.at_least(REPEATED_DOCUMENTS) && documents.iter().any(|other| other.id == document.id) {
+                if !schema.at_least(REPEATED_DOCUMENTS)
+                    && documents.iter().any(|other| other.id == document.id)
+                {
                     let message = format!("the patch contains the {} twice", document.id);
                     return Err(error(line, message));
                 }
@@ -204,15 +244,25 @@ fn read_content(text: &str, version: &TalosVersion, problems: &mut Vec<Problem>)
 }
 
 impl PatchDocument {
-    fn read(node: &mut Node, version: &TalosVersion, schema: Schema, problems: &mut Vec<Problem>) -> Result<Self, PatchError> {
+    fn read(
+        node: &mut Node,
+        version: &TalosVersion,
+        schema: Schema,
+        problems: &mut Vec<Problem>,
+    ) -> Result<Self, PatchError> {
         let id = DocumentId::of_node(node, schema);
         let mut deletions = Vec::new();
         let only_deletions = delete::extract(node, &mut deletions)?;
         if deletions.iter().any(Deletion::is_whole_document) && id.kind.is_empty() {
-            let message = "the main document (with `machine` and `cluster`) cannot be deleted. Delete individual keys instead.";
+            let message = "the main document (with `machine` and `cluster`) cannot be deleted. \
+                           Delete individual keys instead.";
             return Err(error(node.line, message));
         }
-        let rest = if only_deletions { None } else { Some(schema::decode_document(node, version, problems)) };
+        let rest = if only_deletions {
+            None
+        } else {
+            Some(schema::decode_document(node, version, problems))
+        };
         if let Some(kind) = schema.kind(&id.kind) {
             for deletion in &deletions {
                 problems.extend(deletion.check(kind.type_name, version));
@@ -221,7 +271,11 @@ impl PatchDocument {
             // Reports the unknown kind.
             schema::decode_document(node, version, problems);
         }
-        Ok(Self { id, deletions, rest })
+        Ok(Self {
+            id,
+            deletions,
+            rest,
+        })
     }
 
     fn apply(&self, schema: Schema, documents: &mut Documents) -> Result<(), ApplyError> {
@@ -229,7 +283,9 @@ impl PatchDocument {
             return Ok(());
         };
         let all = documents.all_mut();
-        let mut position = all.iter().position(|document| DocumentId::of_document(document, schema) == self.id);
+        let mut position = all
+            .iter()
+            .position(|document| DocumentId::of_document(document, schema) == self.id);
         for deletion in &self.deletions {
             // Talos ignores deletions in documents that do not exist.
             let Some(index) = position else { break };
@@ -241,7 +297,9 @@ impl PatchDocument {
             }
         }
         match (position, &self.rest) {
-            (Some(index), Some(rest)) => merge::document(&mut all[index], rest, kind.type_name, schema),
+            (Some(index), Some(rest)) => {
+                merge::document(&mut all[index], rest, kind.type_name, schema)
+            }
             (None, Some(rest)) => {
                 all.push(rest.clone());
                 Ok(())
@@ -265,12 +323,20 @@ impl DocumentId {
 
     fn of_document(document: &ConfigValue, schema: Schema) -> Self {
         let kind = document.text_at(&["kind"]).unwrap_or_default().to_owned();
-        Self::of_kind_and_name(kind, document.text_at(&["name"]).unwrap_or_default(), schema)
+        Self::of_kind_and_name(
+            kind,
+            document.text_at(&["name"]).unwrap_or_default(),
+            schema,
+        )
     }
 
     fn of_kind_and_name(kind: String, name: &str, schema: Schema) -> Self {
         let named = schema.kind(&kind).is_some_and(|kind| kind.named);
-        let name = if named { name.to_owned() } else { String::new() };
+        let name = if named {
+            name.to_owned()
+        } else {
+            String::new()
+        };
         Self { kind, name }
     }
 }

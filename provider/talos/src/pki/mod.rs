@@ -1,4 +1,5 @@
-//! Keys and certificates in the formats of Talos, which uses the package `x509` of `github.com/siderolabs/crypto`.
+//! Keys and certificates in the formats of Talos, which uses the package `x509` of
+//! `github.com/siderolabs/crypto`.
 
 mod subject;
 
@@ -8,8 +9,9 @@ use aws_lc_rs::signature::{ECDSA_P256_SHA256_ASN1_SIGNING, EcdsaKeyPair, Ed25519
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use rcgen::{
-    BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyIdMethod, KeyPair,
-    KeyUsagePurpose, PKCS_ECDSA_P256_SHA256, PKCS_ED25519, SerialNumber, SigningKey,
+    BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa,
+    Issuer, KeyIdMethod, KeyPair, KeyUsagePurpose, PKCS_ECDSA_P256_SHA256, PKCS_ED25519,
+    SerialNumber, SigningKey,
 };
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs8KeyDer, PrivateSec1KeyDer};
 use serde::{Deserialize, Serialize};
@@ -80,12 +82,15 @@ impl KeyKind {
             Self::Ed25519 => {
                 let failed = |_| PkiError::Generate("key (Ed25519)");
                 // PKCS #8 version 1, without the public key, like Go.
-                let document = Ed25519KeyPair::generate().and_then(|key| key.to_pkcs8v1()).map_err(failed)?;
+                let document = Ed25519KeyPair::generate()
+                    .and_then(|key| key.to_pkcs8v1())
+                    .map_err(failed)?;
                 new_key(ED25519_KEY, document.as_ref(), "new key")
             }
             Self::EcdsaP256 => {
                 let failed = |_| PkiError::Generate("key (ECDSA P-256)");
-                let key = EcdsaKeyPair::generate(&ECDSA_P256_SHA256_ASN1_SIGNING).map_err(failed)?;
+                let key =
+                    EcdsaKeyPair::generate(&ECDSA_P256_SHA256_ASN1_SIGNING).map_err(failed)?;
                 let der: EcPrivateKeyRfc5915Der<'_> = key.private_key().as_der().map_err(failed)?;
                 new_key(EC_KEY, der.as_ref(), "new key")
             }
@@ -94,20 +99,39 @@ impl KeyKind {
 }
 
 fn new_key(label: &str, der: &[u8], what: &'static str) -> Result<NewKey, PkiError> {
-    Ok(NewKey { pem: pem_encode(label, der), pair: key_pair(label, der, what)? })
+    Ok(NewKey {
+        pem: pem_encode(label, der),
+        pair: key_pair(label, der, what)?,
+    })
 }
 
-/// Generates a self-signed certificate authority like Talos does: the subject has only an organization, if any.
-pub(crate) fn generate_ca(kind: KeyKind, organization: Option<&str>, now: OffsetDateTime) -> Result<CertificateAndKey, PkiError> {
+/// Generates a self-signed certificate authority like Talos does: the subject has only an
+/// organization, if any.
+pub(crate) fn generate_ca(
+    kind: KeyKind,
+    organization: Option<&str>,
+    now: OffsetDateTime,
+) -> Result<CertificateAndKey, PkiError> {
     let what = "new certificate authority";
     let key = kind.generate()?;
     let mut params = params(organization, None, now, now + CA_LIFETIME)?;
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     params.key_identifier_method = KeyIdMethod::PreSpecified(random::<20>()?.to_vec());
-    params.key_usages = vec![KeyUsagePurpose::DigitalSignature, KeyUsagePurpose::KeyCertSign];
-    params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
-    let certificate = params.self_signed(&key.pair).map_err(|source| PkiError::Certificate { what, source })?;
-    Ok(CertificateAndKey { crt: String::clone(&pem_encode(CERTIFICATE, certificate.der())), key: key.pem })
+    params.key_usages = vec![
+        KeyUsagePurpose::DigitalSignature,
+        KeyUsagePurpose::KeyCertSign,
+    ];
+    params.extended_key_usages = vec![
+        ExtendedKeyUsagePurpose::ServerAuth,
+        ExtendedKeyUsagePurpose::ClientAuth,
+    ];
+    let certificate = params
+        .self_signed(&key.pair)
+        .map_err(|source| PkiError::Certificate { what, source })?;
+    Ok(CertificateAndKey {
+        crt: String::clone(&pem_encode(CERTIFICATE, certificate.der())),
+        key: key.pem,
+    })
 }
 
 /// The content of a client certificate.
@@ -121,8 +145,8 @@ pub(crate) struct ClientCertificate<'a> {
     pub(crate) key_encipherment: bool,
 }
 
-/// Generates a key of the same type as the CA's, and signs a client certificate for it. `what` describes the certificate in
-/// errors.
+/// Generates a key of the same type as the CA's, and signs a client certificate for it. `what`
+/// describes the certificate in errors.
 pub(crate) fn sign_client_certificate(
     ca: &CertificateAndKey,
     client: &ClientCertificate<'_>,
@@ -134,12 +158,21 @@ pub(crate) fn sign_client_certificate(
     let (_, ca_der) = pem_decode(&ca.crt, CA)?;
     let (label, key_der) = pem_decode(&ca.key, CA_KEY)?;
     let ca_key = key_pair(&label, &key_der, CA_KEY)?;
-    let kind = if ca_key.algorithm() == &PKCS_ED25519 { KeyKind::Ed25519 } else { KeyKind::EcdsaP256 };
+    let kind = if ca_key.algorithm() == &PKCS_ED25519 {
+        KeyKind::Ed25519
+    } else {
+        KeyKind::EcdsaP256
+    };
     let issuer = Issuer::from_ca_cert_der(&CertificateDer::from(ca_der.as_slice()), ca_key)
         .map_err(|source| PkiError::Certificate { what: CA, source })?;
     let key = kind.generate()?;
     let (first, others) = client.organizations.split_first().unzip();
-    let mut params = params(first.map(String::as_str), client.common_name, client.not_before, client.not_after)?;
+    let mut params = params(
+        first.map(String::as_str),
+        client.common_name,
+        client.not_before,
+        client.not_after,
+    )?;
     params.use_authority_key_identifier_extension = true;
     params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
     if client.key_encipherment {
@@ -151,11 +184,16 @@ pub(crate) fn sign_client_certificate(
         None | Some([]) => certificate.der().to_vec(),
         Some(others) => {
             let ca_key = key_pair(&label, &key_der, CA_KEY)?;
-            subject::add_organizations(certificate.der(), others, |content| ca_key.sign(content).map_err(failed))?
-                .ok_or(PkiError::Generate("certificate"))?
+            subject::add_organizations(certificate.der(), others, |content| {
+                ca_key.sign(content).map_err(failed)
+            })?
+            .ok_or(PkiError::Generate("certificate"))?
         }
     };
-    Ok(CertificateAndKey { crt: String::clone(&pem_encode(CERTIFICATE, &certificate)), key: key.pem })
+    Ok(CertificateAndKey {
+        crt: String::clone(&pem_encode(CERTIFICATE, &certificate)),
+        key: key.pem,
+    })
 }
 
 /// Generates the key that signs service account tokens: RSA with 4096 bits, PKCS #1.
@@ -167,7 +205,8 @@ pub(crate) fn generate_service_account_key() -> Result<Zeroizing<String>, PkiErr
     Ok(pem_encode(RSA_KEY, inner))
 }
 
-/// Returns random bytes in the format of [`generate_service_account_key`], with the length of its longest keys.
+/// Returns random bytes in the format of [`generate_service_account_key`], with the length of its
+/// longest keys.
 pub(crate) fn placeholder_service_account_key() -> Result<Zeroizing<String>, PkiError> {
     Ok(pem_encode(RSA_KEY, &random::<2351>()?))
 }
@@ -178,7 +217,8 @@ pub(crate) fn check_pair(pair: &CertificateAndKey, what: &'static str) -> Result
     if label != CERTIFICATE {
         return Err(PkiError::Pem(what));
     }
-    let (_, certificate) = x509_parser::parse_x509_certificate(&der).map_err(|_| PkiError::Pem(what))?;
+    let (_, certificate) =
+        x509_parser::parse_x509_certificate(&der).map_err(|_| PkiError::Pem(what))?;
     let (label, der) = pem_decode(&pair.key, what)?;
     let key = key_pair(&label, &der, what)?;
     if certificate.public_key().subject_public_key.data.as_ref() != key.public_key_raw() {
@@ -234,12 +274,19 @@ fn params(
 fn key_pair(label: &str, der: &[u8], what: &'static str) -> Result<KeyPair, PkiError> {
     let failed = |source| PkiError::Certificate { what, source };
     match label {
-        ED25519_KEY => {
-            KeyPair::from_der_and_sign_algo(&PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(der)), &PKCS_ED25519).map_err(failed)
+        ED25519_KEY => KeyPair::from_der_and_sign_algo(
+            &PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(der)),
+            &PKCS_ED25519,
+        )
+        .map_err(failed),
+        EC_KEY => KeyPair::from_der_and_sign_algo(
+            &PrivateKeyDer::Sec1(PrivateSec1KeyDer::from(der)),
+            &PKCS_ECDSA_P256_SHA256,
+        )
+        .map_err(failed),
+        PKCS8_KEY => {
+            KeyPair::try_from(&PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(der))).map_err(failed)
         }
-        EC_KEY => KeyPair::from_der_and_sign_algo(&PrivateKeyDer::Sec1(PrivateSec1KeyDer::from(der)), &PKCS_ECDSA_P256_SHA256)
-            .map_err(failed),
-        PKCS8_KEY => KeyPair::try_from(&PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(der))).map_err(failed),
         _ => Err(PkiError::UnknownKey(what)),
     }
 }
@@ -260,7 +307,9 @@ pub(crate) fn der_element(der: &[u8], tag: u8) -> Option<(&[u8], &[u8])> {
         (usize::from(first), rest)
     } else {
         let (bytes, rest) = rest.split_at_checked(usize::from(first & 0x7f))?;
-        let length = bytes.iter().try_fold(0_usize, |length, byte| Some(length.checked_mul(256)? + usize::from(*byte)))?;
+        let length = bytes.iter().try_fold(0_usize, |length, byte| {
+            Some(length.checked_mul(256)? + usize::from(*byte))
+        })?;
         (length, rest)
     };
     (first_tag == tag).then(|| rest.split_at_checked(length))?
@@ -286,12 +335,16 @@ pub(crate) fn pem_encode(label: &str, der: &[u8]) -> Zeroizing<String> {
 }
 
 /// Returns the label and content of the first block.
-pub(crate) fn pem_decode(pem: &str, what: &'static str) -> Result<(String, Zeroizing<Vec<u8>>), PkiError> {
+pub(crate) fn pem_decode(
+    pem: &str,
+    what: &'static str,
+) -> Result<(String, Zeroizing<Vec<u8>>), PkiError> {
     let decode = || {
         let (_, rest) = pem.split_once("-----BEGIN ")?;
         let (label, rest) = rest.split_once("-----")?;
         let (body, _) = rest.split_once("-----END ")?;
-        let body: Zeroizing<String> = Zeroizing::new(body.chars().filter(|c| !c.is_whitespace()).collect());
+        let body: Zeroizing<String> =
+            Zeroizing::new(body.chars().filter(|c| !c.is_whitespace()).collect());
         let der = STANDARD.decode(body.as_bytes()).ok()?;
         Some((label.to_owned(), Zeroizing::new(der)))
     };
@@ -323,7 +376,10 @@ mod tests {
             assert_eq!(certificate.subject().to_string(), subject);
             assert_eq!(certificate.issuer().to_string(), subject);
             assert_eq!(certificate.validity().not_before.timestamp(), 1_800_000_000);
-            assert_eq!(certificate.validity().not_after.timestamp(), 1_800_000_000 + 315_360_000);
+            assert_eq!(
+                certificate.validity().not_after.timestamp(),
+                1_800_000_000 + 315_360_000
+            );
             let usage = certificate.key_usage().unwrap().unwrap().value;
             assert!(usage.digital_signature() && usage.key_cert_sign() && !usage.crl_sign());
             let extended = certificate.extended_key_usage().unwrap().unwrap().value;
@@ -365,8 +421,13 @@ mod tests {
         let (_, issuer) = parse_x509_certificate(&ca_der).unwrap();
         let (_, der) = pem_decode(&pair.crt, "client certificate").unwrap();
         let (_, certificate) = parse_x509_certificate(&der).unwrap();
-        certificate.verify_signature(Some(issuer.public_key())).unwrap();
-        assert_eq!(certificate.subject().to_string(), "O=system:masters, CN=admin");
+        certificate
+            .verify_signature(Some(issuer.public_key()))
+            .unwrap();
+        assert_eq!(
+            certificate.subject().to_string(),
+            "O=system:masters, CN=admin"
+        );
         assert_eq!(certificate.issuer().as_raw(), issuer.subject().as_raw());
         let extended = certificate.extended_key_usage().unwrap().unwrap().value;
         assert!(extended.client_auth && !extended.server_auth);
@@ -377,7 +438,13 @@ mod tests {
     fn rejects_the_key_of_another_certificate() {
         let a = generate_ca(KeyKind::EcdsaP256, Some("a"), now()).unwrap();
         let b = generate_ca(KeyKind::EcdsaP256, Some("b"), now()).unwrap();
-        let mixed = CertificateAndKey { crt: a.crt, key: b.key };
-        assert_eq!(check_pair(&mixed, "CA").unwrap_err().to_string(), "the private key of the CA belongs to another certificate");
+        let mixed = CertificateAndKey {
+            crt: a.crt,
+            key: b.key,
+        };
+        assert_eq!(
+            check_pair(&mixed, "CA").unwrap_err().to_string(),
+            "the private key of the CA belongs to another certificate"
+        );
     }
 }

@@ -11,16 +11,20 @@ const UTF8_STRING: u8 = 0x0c;
 /// The attribute type `organizationName` (2.5.4.10).
 const ORGANIZATION: &[u8] = &[0x06, 0x03, 0x55, 0x04, 0x0a];
 
-/// Position of the subject in a certificate: after version, serial number, signature algorithm, issuer and validity.
+/// Position of the subject in a certificate: after version, serial number, signature algorithm,
+/// issuer and validity.
 const SUBJECT: usize = 5;
 
-/// Adds organizations to the subject of a certificate, and signs it again. Returns `None` if the certificate is invalid.
+/// Adds organizations to the subject of a certificate, and signs it again. Returns `None` if the
+/// certificate is invalid.
 pub(super) fn add_organizations<E>(
     certificate: &[u8],
     organizations: &[String],
     sign: impl FnOnce(&[u8]) -> Result<Vec<u8>, E>,
 ) -> Result<Option<Vec<u8>>, E> {
-    let Some((content, algorithm)) = with_organizations(certificate, organizations) else { return Ok(None) };
+    let Some((content, algorithm)) = with_organizations(certificate, organizations) else {
+        return Ok(None);
+    };
     let signature = sign(&content)?;
     // The first byte is the number of unused bits.
     let signature = encode(BIT_STRING, &[&[0], &signature]);
@@ -28,8 +32,13 @@ pub(super) fn add_organizations<E>(
 }
 
 /// Returns the content to sign, and the signature algorithm.
-fn with_organizations<'c>(certificate: &'c [u8], organizations: &[String]) -> Option<(Vec<u8>, &'c [u8])> {
-    let [content, algorithm, _] = *elements(certificate)?.as_slice() else { return None };
+fn with_organizations<'c>(
+    certificate: &'c [u8],
+    organizations: &[String],
+) -> Option<(Vec<u8>, &'c [u8])> {
+    let [content, algorithm, _] = *elements(certificate)?.as_slice() else {
+        return None;
+    };
     let fields = elements(content)?;
     let mut subject: Vec<u8> = elements(fields.get(SUBJECT)?)?.concat();
     for organization in organizations {
@@ -61,7 +70,11 @@ fn encode(tag: u8, parts: &[&[u8]]) -> Vec<u8> {
     match u8::try_from(length) {
         Ok(short) if short < 0x80 => element.push(short),
         _ => {
-            let bytes: Vec<u8> = length.to_be_bytes().into_iter().skip_while(|byte| *byte == 0).collect();
+            let bytes: Vec<u8> = length
+                .to_be_bytes()
+                .into_iter()
+                .skip_while(|byte| *byte == 0)
+                .collect();
             // A `usize` has 8 bytes at most.
             element.extend(u8::try_from(bytes.len()).map(|count| 0x80 | count));
             element.extend(bytes);
@@ -76,7 +89,9 @@ mod tests {
     use time::{Duration, OffsetDateTime};
     use x509_parser::parse_x509_certificate;
 
-    use super::super::{ClientCertificate, KeyKind, check_pair, generate_ca, pem_decode, sign_client_certificate};
+    use super::super::{
+        ClientCertificate, KeyKind, check_pair, generate_ca, pem_decode, sign_client_certificate,
+    };
 
     #[test]
     fn certificates_have_all_organizations_and_a_valid_signature() {
@@ -98,12 +113,29 @@ mod tests {
             let (_, der) = pem_decode(&pair.crt, "client certificate").unwrap();
             let (rest, certificate) = parse_x509_certificate(&der).unwrap();
             assert!(rest.is_empty());
-            certificate.verify_signature(Some(parse_x509_certificate(&ca_der).unwrap().1.public_key())).unwrap();
+            certificate
+                .verify_signature(Some(
+                    parse_x509_certificate(&ca_der).unwrap().1.public_key(),
+                ))
+                .unwrap();
             let subject = certificate.subject();
-            let actual: Vec<&str> = subject.iter_organization().map(|name| name.as_str().unwrap()).collect();
+            let actual: Vec<&str> = subject
+                .iter_organization()
+                .map(|name| name.as_str().unwrap())
+                .collect();
             assert_eq!(actual, organizations);
-            assert_eq!(subject.iter_common_name().next().unwrap().as_str().unwrap(), "admin");
-            assert!(certificate.extended_key_usage().unwrap().unwrap().value.client_auth);
+            assert_eq!(
+                subject.iter_common_name().next().unwrap().as_str().unwrap(),
+                "admin"
+            );
+            assert!(
+                certificate
+                    .extended_key_usage()
+                    .unwrap()
+                    .unwrap()
+                    .value
+                    .client_auth
+            );
         }
     }
 }

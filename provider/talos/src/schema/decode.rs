@@ -6,7 +6,9 @@ use zeroize::Zeroizing;
 
 use crate::value::{ConfigValue, Map};
 use crate::version::TalosVersion;
-use crate::yaml::{Entry, Node, Scalar, Value, infer_type, is_integer, is_number, parse_bool_field};
+use crate::yaml::{
+    Entry, Node, Scalar, Value, infer_type, is_integer, is_number, parse_bool_field,
+};
 
 use super::fields::{FieldType, Schema};
 use super::formats;
@@ -32,10 +34,18 @@ pub(crate) struct TypeMeta<'n> {
 }
 
 /// Decodes a whole document. Leaves out what has problems.
-pub(crate) fn decode_document(node: &Node, version: &TalosVersion, problems: &mut Vec<Problem>) -> ConfigValue {
+pub(crate) fn decode_document(
+    node: &Node,
+    version: &TalosVersion,
+    problems: &mut Vec<Problem>,
+) -> ConfigValue {
     let mut decoder = Decoder::new(version, problems);
     let Value::Map(entries) = &node.value else {
-        decoder.problem(node.line, "", format!("expected a mapping, found {}", node.value_type()));
+        decoder.problem(
+            node.line,
+            "",
+            format!("expected a mapping, found {}", node.value_type()),
+        );
         return ConfigValue::Null;
     };
     match decoder.document_type(node) {
@@ -45,7 +55,13 @@ pub(crate) fn decode_document(node: &Node, version: &TalosVersion, problems: &mu
 }
 
 /// Collects the problems of a single value.
-pub(crate) fn check_value(node: &Node, expression: &str, path: &str, version: &TalosVersion, problems: &mut Vec<Problem>) {
+pub(crate) fn check_value(
+    node: &Node,
+    expression: &str,
+    path: &str,
+    version: &TalosVersion,
+    problems: &mut Vec<Problem>,
+) {
     if !node.is_null() {
         Decoder::new(version, problems).value(node, expression, path);
     }
@@ -57,7 +73,10 @@ pub(crate) fn unknown_field(version: &TalosVersion, type_name: &str, name: &str)
 }
 
 /// Decodes a document again after a change that did not check types.
-pub(crate) fn decode_again(document: &ConfigValue, version: &TalosVersion) -> Result<ConfigValue, Problem> {
+pub(crate) fn decode_again(
+    document: &ConfigValue,
+    version: &TalosVersion,
+) -> Result<ConfigValue, Problem> {
     let mut problems = Vec::new();
     let document = decode_document(&to_node(document), version, &mut problems);
     match problems.into_iter().next() {
@@ -67,16 +86,27 @@ pub(crate) fn decode_again(document: &ConfigValue, version: &TalosVersion) -> Re
 }
 
 fn to_node(value: &ConfigValue) -> Node {
-    let scalar = |text: &str, plain| Value::Scalar(Scalar { text: Zeroizing::new(text.to_owned()), plain });
+    let scalar = |text: &str, plain| {
+        Value::Scalar(Scalar {
+            text: Zeroizing::new(text.to_owned()),
+            plain,
+        })
+    };
     let value = match value {
         ConfigValue::Null => scalar("null", true),
         ConfigValue::Bool(value) => scalar(if *value { "true" } else { "false" }, true),
         ConfigValue::Number(number) => scalar(number, true),
         ConfigValue::Text(text) => scalar(text, false),
         ConfigValue::List(list) => Value::List(list.iter().map(to_node).collect()),
-        ConfigValue::Map(map) => {
-            Value::Map(map.iter().map(|(key, value)| Entry { key: key.to_owned(), line: 0, value: to_node(value) }).collect())
-        }
+        ConfigValue::Map(map) => Value::Map(
+            map.iter()
+                .map(|(key, value)| Entry {
+                    key: key.to_owned(),
+                    line: 0,
+                    value: to_node(value),
+                })
+                .collect(),
+        ),
     };
     Node { line: 0, value }
 }
@@ -86,9 +116,12 @@ pub(crate) fn decode_any(node: &Node) -> ConfigValue {
     match &node.value {
         Value::Scalar(scalar) => infer_type(scalar),
         Value::List(items) => ConfigValue::List(items.iter().map(decode_any).collect()),
-        Value::Map(entries) => {
-            ConfigValue::Map(entries.iter().map(|entry| (entry.key.clone(), decode_any(&entry.value))).collect())
-        }
+        Value::Map(entries) => ConfigValue::Map(
+            entries
+                .iter()
+                .map(|entry| (entry.key.clone(), decode_any(&entry.value)))
+                .collect(),
+        ),
     }
 }
 
@@ -100,11 +133,19 @@ struct Decoder<'p> {
 
 impl<'p> Decoder<'p> {
     fn new(version: &TalosVersion, problems: &'p mut Vec<Problem>) -> Self {
-        Self { schema: Schema::new(version.minor()), minor: version.minor(), problems }
+        Self {
+            schema: Schema::new(version.minor()),
+            minor: version.minor(),
+            problems,
+        }
     }
 
     fn problem(&mut self, line: usize, path: &str, message: impl Into<String>) {
-        self.problems.push(Problem { line, path: path.to_owned(), message: message.into() });
+        self.problems.push(Problem {
+            line,
+            path: path.to_owned(),
+            message: message.into(),
+        });
     }
 
     /// Returns the name of the struct that describes a document.
@@ -115,7 +156,11 @@ impl<'p> Decoder<'p> {
             if type_meta.api_version.is_empty() {
                 return self.schema.kind("").map(|kind| kind.type_name);
             }
-            self.problem(line("apiVersion"), "kind", "the document has an `apiVersion` but no `kind`");
+            self.problem(
+                line("apiVersion"),
+                "kind",
+                "the document has an `apiVersion` but no `kind`",
+            );
             return None;
         }
         let Some(kind) = self.schema.kind(type_meta.kind) else {
@@ -125,9 +170,15 @@ impl<'p> Decoder<'p> {
         };
         if type_meta.api_version != "v1alpha1" {
             let message = if type_meta.api_version.is_empty() {
-                format!("the `{}` document has no `apiVersion`. Add `apiVersion: v1alpha1`.", type_meta.kind)
+                format!(
+                    "the `{}` document has no `apiVersion`. Add `apiVersion: v1alpha1`.",
+                    type_meta.kind
+                )
             } else {
-                format!("`{}` has no version `{}`. Use `v1alpha1`.", type_meta.kind, type_meta.api_version)
+                format!(
+                    "`{}` has no version `{}`. Use `v1alpha1`.",
+                    type_meta.kind, type_meta.api_version
+                )
             };
             self.problem(line("apiVersion"), "apiVersion", message);
             return None;
@@ -146,16 +197,30 @@ impl<'p> Decoder<'p> {
     }
 
     fn unknown_field(&self, type_name: &str, name: &str, parent: &str) -> String {
-        let location = if parent.is_empty() { String::new() } else { format!(" in `{parent}`") };
+        let location = if parent.is_empty() {
+            String::new()
+        } else {
+            format!(" in `{parent}`")
+        };
         let mut message = format!("Talos v1.{} has no field `{name}`{location}", self.minor);
         let fields = || self.schema.fields(type_name).map(|(name, _)| name);
         if let Some(range) = Schema::supported_minors(Some(type_name), name) {
             message.push_str(&availability(range, self.minor));
         } else if let Some(similar) = closest_match(name, fields()) {
             let _ = write!(message, ". Did you mean `{similar}`?");
-        } else if type_name == "v1alpha1.Config" && self.schema.fields("v1alpha1.MachineConfig").any(|f| f.0 == name) {
+        } else if type_name == "v1alpha1.Config"
+            && self
+                .schema
+                .fields("v1alpha1.MachineConfig")
+                .any(|f| f.0 == name)
+        {
             let _ = write!(message, ". Did you mean `machine.{name}`?");
-        } else if type_name == "v1alpha1.Config" && self.schema.fields("v1alpha1.ClusterConfig").any(|f| f.0 == name) {
+        } else if type_name == "v1alpha1.Config"
+            && self
+                .schema
+                .fields("v1alpha1.ClusterConfig")
+                .any(|f| f.0 == name)
+        {
             let _ = write!(message, ". Did you mean `cluster.{name}`?");
         } else {
             let mut names: Vec<_> = fields().collect();
@@ -167,7 +232,13 @@ impl<'p> Decoder<'p> {
         message
     }
 
-    fn structure(&mut self, entries: &[Entry], type_name: &str, path: &str, is_document: bool) -> ConfigValue {
+    fn structure(
+        &mut self,
+        entries: &[Entry],
+        type_name: &str,
+        path: &str,
+        is_document: bool,
+    ) -> ConfigValue {
         let mut map = Map::new();
         for entry in entries {
             let here = join(path, &entry.key);
@@ -194,13 +265,19 @@ impl<'p> Decoder<'p> {
     fn value(&mut self, node: &Node, expression: &str, path: &str) -> Option<ConfigValue> {
         match (FieldType::base(expression), &node.value) {
             (FieldType::Any, _) => Some(decode_any(node)),
-            (FieldType::Struct(type_name), Value::Map(entries)) => Some(self.structure(entries, type_name, path, false)),
+            (FieldType::Struct(type_name), Value::Map(entries)) => {
+                Some(self.structure(entries, type_name, path, false))
+            }
             (FieldType::Map(inner), Value::Map(entries)) => {
                 let mut map = Map::new();
                 for entry in entries {
                     let here = join(path, &entry.key);
                     // In a map, a key without a value exists and has the zero value.
-                    let value = if entry.value.is_null() { Some(zero(inner)) } else { self.value(&entry.value, inner, &here) };
+                    let value = if entry.value.is_null() {
+                        Some(zero(inner))
+                    } else {
+                        self.value(&entry.value, inner, &here)
+                    };
                     if let Some(value) = value {
                         map.insert(entry.key.as_str(), value);
                     }
@@ -221,21 +298,28 @@ impl<'p> Decoder<'p> {
             }
             (FieldType::Format("arg"), Value::List(_)) => self.value(node, "[]s", path),
             (field_type, Value::Scalar(scalar)) => {
-                // `Err(Some(_))` says what is wrong with the format. `Err(None)` means that the value has the wrong type.
+                // `Err(Some(_))` says what is wrong with the format. `Err(None)` means that the
+                // value has the wrong type.
                 let result = match field_type {
                     FieldType::Text => Ok(ConfigValue::Text(scalar.text.clone())),
                     FieldType::Bool => parse_bool_field(scalar).map(ConfigValue::Bool).ok_or(None),
                     FieldType::Integer if scalar.plain && is_go_integer(&scalar.text) => {
                         Ok(ConfigValue::Number(scalar.text.to_string()))
                     }
-                    FieldType::Unsigned if scalar.plain && is_go_integer(&scalar.text) && !scalar.text.starts_with('-') => {
+                    FieldType::Unsigned
+                        if scalar.plain
+                            && is_go_integer(&scalar.text)
+                            && !scalar.text.starts_with('-') =>
+                    {
                         Ok(ConfigValue::Number(scalar.text.to_string()))
                     }
                     FieldType::Float if scalar.plain && is_number(&scalar.text) => {
                         Ok(ConfigValue::Number(scalar.text.to_string()))
                     }
                     // Go also accepts numbers here: nanoseconds and single ports.
-                    FieldType::Format("duration" | "network.PortRange") if scalar.plain && is_integer(&scalar.text) => {
+                    FieldType::Format("duration" | "network.PortRange")
+                        if scalar.plain && is_integer(&scalar.text) =>
+                    {
                         Ok(ConfigValue::Number(scalar.text.to_string()))
                     }
                     FieldType::Format(type_name) => match formats::check(type_name, &scalar.text) {
@@ -274,23 +358,39 @@ impl<'p> Decoder<'p> {
             FieldType::Format("arg") => "a string or a list of strings",
             _ => "a string",
         };
-        self.problem(node.line, path, format!("expected {expected}, found {}", node.value_type()));
+        self.problem(
+            node.line,
+            path,
+            format!("expected {expected}, found {}", node.value_type()),
+        );
     }
 }
 
 /// Returns the `apiVersion` and `kind` of a document. Missing ones are empty.
 pub(crate) fn type_meta(node: &Node) -> TypeMeta<'_> {
     let text = |key| node.get(key).and_then(Node::scalar).unwrap_or_default();
-    TypeMeta { api_version: text("apiVersion"), kind: text("kind") }
+    TypeMeta {
+        api_version: text("apiVersion"),
+        kind: text("kind"),
+    }
 }
 
 fn availability((first, last): (u16, u16), minor: u16) -> String {
-    if minor < first { format!(". It requires v1.{first} or later.") } else { format!(". It was removed after v1.{last}.") }
+    if minor < first {
+        format!(". It requires v1.{first} or later.")
+    } else {
+        format!(". It was removed after v1.{last}.")
+    }
 }
 
-/// Returns whether Go decodes the text into an integer field: unlike [`is_integer`], also `1.0` and `1e3`.
+/// Returns whether Go decodes the text into an integer field: unlike [`is_integer`], also `1.0` and
+/// `1e3`.
 fn is_go_integer(text: &str) -> bool {
-    is_integer(text) || (is_number(text) && text.parse::<f64>().is_ok_and(|number| number.fract() == 0.0 && number.abs() < 9e15))
+    is_integer(text)
+        || (is_number(text)
+            && text
+                .parse::<f64>()
+                .is_ok_and(|number| number.fract() == 0.0 && number.abs() < 9e15))
 }
 
 /// Returns the zero value of a type.
@@ -298,7 +398,9 @@ fn zero(expression: &str) -> ConfigValue {
     match FieldType::base(expression) {
         FieldType::Text | FieldType::Format(_) => ConfigValue::text(""),
         FieldType::Bool => ConfigValue::Bool(false),
-        FieldType::Integer | FieldType::Unsigned | FieldType::Float => ConfigValue::Number("0".to_owned()),
+        FieldType::Integer | FieldType::Unsigned | FieldType::Float => {
+            ConfigValue::Number("0".to_owned())
+        }
         FieldType::List(_) => ConfigValue::List(Vec::new()),
         FieldType::Map(_) | FieldType::Struct(_) => ConfigValue::Map(Map::new()),
         _ => ConfigValue::Null,
@@ -306,6 +408,14 @@ fn zero(expression: &str) -> ConfigValue {
 }
 
 fn join(path: &str, key: &str) -> String {
-    let key = if key.contains(['.', '[', ']']) || key.is_empty() { format!("\"{key}\"") } else { key.to_owned() };
-    if path.is_empty() { key } else { format!("{path}.{key}") }
+    let key = if key.contains(['.', '[', ']']) || key.is_empty() {
+        format!("\"{key}\"")
+    } else {
+        key.to_owned()
+    };
+    if path.is_empty() {
+        key
+    } else {
+        format!("{path}.{key}")
+    }
 }

@@ -1,5 +1,5 @@
-//! The fields of machine configs by Talos version, from the embedded file `schema/fields.json`. Its type expressions are
-//! documented in `schema/main.go`.
+//! The fields of machine configs by Talos version, from the embedded file `schema/fields.json`. Its
+//! type expressions are documented in `schema/main.go`.
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
@@ -87,14 +87,24 @@ impl Schema {
 
     /// Returns the kind with this name. The main document has an empty kind.
     pub(crate) fn kind(self, kind: &str) -> Option<Kind> {
-        let field = TABLE.documents.iter().find(|field| field.name == kind && self.has(field))?;
+        let field = TABLE
+            .documents
+            .iter()
+            .find(|field| field.name == kind && self.has(field))?;
         let type_name = field.expression.trim_start_matches([NAMED, '@']);
-        Some(Kind { type_name, named: field.expression.starts_with(NAMED) })
+        Some(Kind {
+            type_name,
+            named: field.expression.starts_with(NAMED),
+        })
     }
 
     /// Returns the names of all kinds.
     pub(crate) fn kinds(self) -> impl Iterator<Item = &'static str> {
-        TABLE.documents.iter().filter(move |field| self.has(field) && !field.name.is_empty()).map(|field| field.name.as_str())
+        TABLE
+            .documents
+            .iter()
+            .filter(move |field| self.has(field) && !field.name.is_empty())
+            .map(|field| field.name.as_str())
     }
 
     /// Returns the first and last minor version that have a kind, or a field of a struct.
@@ -110,7 +120,10 @@ impl Schema {
     }
 
     /// Returns the fields of a struct with their type expressions.
-    pub(crate) fn fields(self, type_name: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
+    pub(crate) fn fields(
+        self,
+        type_name: &str,
+    ) -> impl Iterator<Item = (&'static str, &'static str)> {
         TABLE
             .types
             .get(type_name)
@@ -123,7 +136,9 @@ impl Schema {
 
     /// Returns the type expression of a field.
     pub(crate) fn field(self, type_name: &str, name: &str) -> Option<&'static str> {
-        self.fields(type_name).find(|(field, _)| *field == name).map(|(_, expression)| expression)
+        self.fields(type_name)
+            .find(|(field, _)| *field == name)
+            .map(|(_, expression)| expression)
     }
 
     /// Returns the values of an enumeration.
@@ -150,7 +165,10 @@ impl<'t> FieldType<'t> {
             Some('!') => return Self::AlwaysReplaced(rest),
             _ => {}
         }
-        if let Some((rule, rest)) = expression.strip_prefix('%').and_then(|rest| rest.split_once(':')) {
+        if let Some((rule, rest)) = expression
+            .strip_prefix('%')
+            .and_then(|rest| rest.split_once(':'))
+        {
             return Self::CustomMerge(rule, rest);
         }
         match expression {
@@ -166,9 +184,10 @@ impl<'t> FieldType<'t> {
     /// Parses a type expression without its pointers and merge rules.
     pub(crate) fn base(expression: &'t str) -> Self {
         match Self::parse(expression) {
-            Self::Pointer(rest) | Self::CustomMerge(_, rest) | Self::Replaced(rest) | Self::AlwaysReplaced(rest) => {
-                Self::base(rest)
-            }
+            Self::Pointer(rest)
+            | Self::CustomMerge(_, rest)
+            | Self::Replaced(rest)
+            | Self::AlwaysReplaced(rest) => Self::base(rest),
             field_type => field_type,
         }
     }
@@ -180,8 +199,12 @@ mod tests {
 
     #[test]
     fn every_referenced_type_exists() {
-        let expressions =
-            TABLE.types.values().flatten().chain(&TABLE.documents).map(|field| field.expression.trim_start_matches(NAMED));
+        let expressions = TABLE
+            .types
+            .values()
+            .flatten()
+            .chain(&TABLE.documents)
+            .map(|field| field.expression.trim_start_matches(NAMED));
         let mut structs = 0;
         for expression in expressions {
             let mut rest = expression;
@@ -194,7 +217,11 @@ mod tests {
                         break;
                     }
                     FieldType::Any => {
-                        assert_eq!(rest.trim_start_matches(['*', '=', '!']), "any", "{expression}");
+                        assert_eq!(
+                            rest.trim_start_matches(['*', '=', '!']),
+                            "any",
+                            "{expression}"
+                        );
                         break;
                     }
                     _ => break,
@@ -208,11 +235,19 @@ mod tests {
     fn fields_depend_on_the_minor_version() {
         assert!(Schema::new(8).kind("HostnameConfig").is_none());
         assert!(Schema::new(12).kind("HostnameConfig").is_some());
-        assert_eq!(Schema::new(8).field("v1alpha1.KubeletConfig", "extraArgs"), Some("{}s"));
         assert_eq!(
-            Schema::new(13).field("v1alpha1.KubeletConfig", "extraArgs").map(FieldType::base),
+            Schema::new(8).field("v1alpha1.KubeletConfig", "extraArgs"),
+            Some("{}s")
+        );
+        assert_eq!(
+            Schema::new(13)
+                .field("v1alpha1.KubeletConfig", "extraArgs")
+                .map(FieldType::base),
             Some(FieldType::Map("#arg"))
         );
-        assert_eq!(Schema::supported_minors(None, "HostnameConfig"), Some((12, 14)));
+        assert_eq!(
+            Schema::supported_minors(None, "HostnameConfig"),
+            Some((12, 14))
+        );
     }
 }

@@ -1,5 +1,5 @@
-//! String formats that Talos checks while it decodes a config, such as durations. Accepts exactly what Talos accepts, also
-//! where Talos is lenient (URLs).
+//! String formats that Talos checks while it decodes a config, such as durations. Accepts exactly
+//! what Talos accepts, also where Talos is lenient (URLs).
 
 use std::net::IpAddr;
 
@@ -14,24 +14,47 @@ pub(super) fn check(type_name: &str, text: &str) -> Result<(), String> {
         if values.iter().any(|value| value.eq_ignore_ascii_case(text)) {
             return Ok(());
         }
-        let values: Vec<_> = values.iter().filter(|value| !value.is_empty()).map(String::as_str).collect();
+        let values: Vec<_> = values
+            .iter()
+            .filter(|value| !value.is_empty())
+            .map(String::as_str)
+            .collect();
         return Err(format!("is not one of `{}`", values.join("`, `")));
     }
     let (valid, expected) = match type_name {
         "address" => (address(text), "an IP address such as `10.0.0.1`"),
         "prefix" => (prefix(text), "a CIDR block such as `10.0.0.0/16`"),
-        "endpoint" => (endpoint(text), "an IP address with a port such as `10.0.0.1:51820`"),
+        "endpoint" => (
+            endpoint(text),
+            "an IP address with a port such as `10.0.0.1:51820`",
+        ),
         "duration" => (duration(text), "a duration such as `30s` or `1h30m`"),
         "url" => (url(text), "a URL such as `https://example.com`"),
-        "base64" => (STANDARD.decode(without_line_breaks(text)).is_ok(), "valid base64"),
+        "base64" => (
+            STANDARD.decode(without_line_breaks(text)).is_ok(),
+            "valid base64",
+        ),
         "block.ByteSize" => (size(text.trim_start_matches('-')), "a size such as `10GiB`"),
         "v1alpha1.DiskSize" => (size(text), "a size such as `10GB`"),
-        "block.Size" => (size(text.trim_start_matches('-')) || percentage(text), "a size such as `10GiB` or `80%`"),
-        "network.PortRange" => (port_range(text), "a port or port range such as `80` or `30000-32767`"),
-        "nethelpers.HardwareAddr" => (hardware_address(text), "a hardware address such as `00:1a:2b:3c:4d:5e`"),
+        "block.Size" => (
+            size(text.trim_start_matches('-')) || percentage(text),
+            "a size such as `10GiB` or `80%`",
+        ),
+        "network.PortRange" => (
+            port_range(text),
+            "a port or port range such as `80` or `30000-32767`",
+        ),
+        "nethelpers.HardwareAddr" => (
+            hardware_address(text),
+            "a hardware address such as `00:1a:2b:3c:4d:5e`",
+        ),
         _ => (true, ""),
     };
-    if valid { Ok(()) } else { Err(format!("is not {expected}")) }
+    if valid {
+        Ok(())
+    } else {
+        Err(format!("is not {expected}"))
+    }
 }
 
 /// Go's base64 decoder ignores line breaks.
@@ -53,12 +76,14 @@ fn endpoint(text: &str) -> bool {
     text.is_empty() || text.parse::<std::net::SocketAddr>().is_ok()
 }
 
-/// Go's format: decimal numbers with units and an optional sign. A number without a unit is in nanoseconds.
+/// Go's format: decimal numbers with units and an optional sign. A number without a unit is in
+/// nanoseconds.
 fn duration(text: &str) -> bool {
     text.parse::<i64>().is_ok() || go_duration::nanoseconds(text).is_some()
 }
 
-/// Go accepts nearly every string: it rejects control characters and invalid schemes, hosts and ports.
+/// Go accepts nearly every string: it rejects control characters and invalid schemes, hosts and
+/// ports.
 fn url(text: &str) -> bool {
     if text.chars().any(char::is_control) || text.starts_with(':') {
         return false;
@@ -67,20 +92,26 @@ fn url(text: &str) -> bool {
         return true;
     };
     let authority = rest.split(['/', '?', '#']).next().unwrap_or_default();
-    let host = authority.rsplit_once('@').map_or(authority, |(_, host)| host);
+    let host = authority
+        .rsplit_once('@')
+        .map_or(authority, |(_, host)| host);
     let port = match host.rsplit_once(']') {
         Some((_, after)) => after.strip_prefix(':'),
         None => host.rsplit_once(':').map(|(_, port)| port),
     };
     scheme.starts_with(|c: char| c.is_ascii_alphabetic())
-        && scheme.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '+' | '-' | '.'))
+        && scheme
+            .chars()
+            .all(|c| c.is_ascii_alphanumeric() || matches!(c, '+' | '-' | '.'))
         && !host.contains(' ')
         && port.is_none_or(|port| port.bytes().all(|b| b.is_ascii_digit()))
 }
 
 /// A number with an optional unit, such as `GiB`.
 fn size(text: &str) -> bool {
-    let unit_at = text.find(|c: char| !(c.is_ascii_digit() || c == '.' || c == ',')).unwrap_or(text.len());
+    let unit_at = text
+        .find(|c: char| !(c.is_ascii_digit() || c == '.' || c == ','))
+        .unwrap_or(text.len());
     let (number, unit) = text.split_at(unit_at);
     number.replace(',', "").parse::<f64>().is_ok()
         && matches!(
@@ -114,7 +145,8 @@ fn size(text: &str) -> bool {
 }
 
 fn percentage(text: &str) -> bool {
-    text.strip_suffix('%').is_some_and(|number| number.trim_start_matches('-').parse::<u64>().is_ok())
+    text.strip_suffix('%')
+        .is_some_and(|number| number.trim_start_matches('-').parse::<u64>().is_ok())
 }
 
 fn port_range(text: &str) -> bool {
@@ -129,7 +161,9 @@ fn hardware_address(text: &str) -> bool {
     let parts: Vec<_> = text.split(separator).collect();
     text.is_empty()
         || (matches!(parts.len(), 6 | 8 | 20)
-            && parts.iter().all(|part| part.len() == 2 && part.bytes().all(|b| b.is_ascii_hexdigit())))
+            && parts
+                .iter()
+                .all(|part| part.len() == 2 && part.bytes().all(|b| b.is_ascii_hexdigit())))
 }
 
 #[cfg(test)]

@@ -1,10 +1,18 @@
 //! "Did you mean" suggestions for misspelled names.
 
 /// Returns the candidate that is most similar to `name`, if one is similar enough.
-pub(crate) fn closest_match<'c>(name: &str, candidates: impl Iterator<Item = &'c str>) -> Option<&'c str> {
+pub(crate) fn closest_match<'c>(
+    name: &str,
+    candidates: impl Iterator<Item = &'c str>,
+) -> Option<&'c str> {
     let name_lowercase = name.to_ascii_lowercase();
     candidates
-        .map(|candidate| (strsim::osa_distance(&name_lowercase, &candidate.to_ascii_lowercase()), candidate))
+        .map(|candidate| {
+            (
+                strsim::osa_distance(&name_lowercase, &candidate.to_ascii_lowercase()),
+                candidate,
+            )
+        })
         .filter(|(distance, candidate)| *distance <= 1 + name.len().max(candidate.len()) / 4)
         .min_by_key(|(distance, _)| *distance)
         .map(|(_, candidate)| candidate)

@@ -35,19 +35,56 @@ impl SecretsBundle {
         let encode = |text: &str| Zeroizing::new(STANDARD.encode(text));
         let mut file = Zeroizing::new(String::with_capacity(CAPACITY));
         let mut add = |parts: &[&str]| parts.iter().for_each(|part| file.push_str(part));
-        add(&["cluster:\n    id: \"", &self.cluster_id, "\"\n    secret: \"", &self.cluster_secret, "\"\n"]);
-        add(&["secrets:\n    bootstraptoken: \"", &self.bootstrap_token, "\"\n"]);
-        add(&["    secretboxencryptionsecret: \"", &self.secretbox_key, "\"\n"]);
-        add(&["trustdinfo:\n    token: \"", &self.trustd_token, "\"\ncerts:\n"]);
-        for (name, pair) in
-            [("etcd", &self.etcd), ("k8s", &self.kubernetes), ("k8saggregator", &self.aggregator), ("os", &self.os)]
-        {
-            add(&["    ", name, ":\n        crt: ", &encode(&pair.crt), "\n        key: ", &encode(&pair.key), "\n"]);
+        add(&[
+            "cluster:\n    id: \"",
+            &self.cluster_id,
+            "\"\n    secret: \"",
+            &self.cluster_secret,
+            "\"\n",
+        ]);
+        add(&[
+            "secrets:\n    bootstraptoken: \"",
+            &self.bootstrap_token,
+            "\"\n",
+        ]);
+        add(&[
+            "    secretboxencryptionsecret: \"",
+            &self.secretbox_key,
+            "\"\n",
+        ]);
+        add(&[
+            "trustdinfo:\n    token: \"",
+            &self.trustd_token,
+            "\"\ncerts:\n",
+        ]);
+        for (name, pair) in [
+            ("etcd", &self.etcd),
+            ("k8s", &self.kubernetes),
+            ("k8saggregator", &self.aggregator),
+            ("os", &self.os),
+        ] {
+            add(&[
+                "    ",
+                name,
+                ":\n        crt: ",
+                &encode(&pair.crt),
+                "\n        key: ",
+                &encode(&pair.key),
+                "\n",
+            ]);
         }
-        add(&["    k8sserviceaccount:\n        key: ", &encode(&self.service_account_key), "\n"]);
+        add(&[
+            "    k8sserviceaccount:\n        key: ",
+            &encode(&self.service_account_key),
+            "\n",
+        ]);
         add(&[SECTION, ":\n"]);
         let contract = cluster.config_contract.as_ref().map(ToString::to_string);
-        for (name, value) in [(CONTRACT, &contract), (POD_CIDR, &cluster.pod_cidr), (SERVICE_CIDR, &cluster.service_cidr)] {
+        for (name, value) in [
+            (CONTRACT, &contract),
+            (POD_CIDR, &cluster.pod_cidr),
+            (SERVICE_CIDR, &cluster.service_cidr),
+        ] {
             if let Some(value) = value {
                 add(&["    ", name, ": \"", value, "\"\n"]);
             }
@@ -57,35 +94,58 @@ impl SecretsBundle {
 
     /// Reads a secrets file.
     pub fn from_file(file: &[u8]) -> Result<(Self, ClusterDetails), SecretsError> {
-        let text = std::str::from_utf8(file).map_err(|_| SecretsError::UnreadableFile("it is not UTF-8".to_owned()))?;
-        let documents = yaml::parse(text).map_err(|error| SecretsError::UnreadableFile(error.to_string()))?;
-        let file = documents.first().ok_or(SecretsError::Incomplete("content"))?;
+        let text = std::str::from_utf8(file)
+            .map_err(|_| SecretsError::UnreadableFile("it is not UTF-8".to_owned()))?;
+        let documents =
+            yaml::parse(text).map_err(|error| SecretsError::UnreadableFile(error.to_string()))?;
+        let file = documents
+            .first()
+            .ok_or(SecretsError::Incomplete("content"))?;
         let text = |path: &[&str], what| text_at(file, path).ok_or(SecretsError::Incomplete(what));
         let secrets = Self {
             cluster_id: text(&["cluster", "id"], "cluster ID")?.to_string(),
             cluster_secret: text(&["cluster", "secret"], "cluster secret")?,
             bootstrap_token: text(&["secrets", "bootstraptoken"], "bootstrap token")?,
-            secretbox_key: text(&["secrets", "secretboxencryptionsecret"], "secretbox encryption key")?,
+            secretbox_key: text(
+                &["secrets", "secretboxencryptionsecret"],
+                "secretbox encryption key",
+            )?,
             trustd_token: text(&["trustdinfo", "token"], "machine token")?,
             etcd: pair(file, "etcd", "certificate authority of etcd")?,
             kubernetes: pair(file, "k8s", "certificate authority of Kubernetes")?,
-            aggregator: pair(file, "k8saggregator", "certificate authority of the API aggregator")?,
+            aggregator: pair(
+                file,
+                "k8saggregator",
+                "certificate authority of the API aggregator",
+            )?,
             service_account_key: pem(file, &["certs", "k8sserviceaccount", "key"])
                 .ok_or(SecretsError::Incomplete("service account key"))?,
             os: pair(file, "os", "certificate authority of Talos")?,
         };
         let detail = |name| text_at(file, &[SECTION, name]).map(|text| text.to_string());
         let config_contract = match detail(CONTRACT) {
-            Some(text) => Some(TalosVersion::parse(&text).map_err(|_| SecretsError::UnsupportedContract(text))?),
+            Some(text) => Some(
+                TalosVersion::parse(&text).map_err(|_| SecretsError::UnsupportedContract(text))?,
+            ),
             None => None,
         };
-        Ok((secrets, ClusterDetails { config_contract, pod_cidr: detail(POD_CIDR), service_cidr: detail(SERVICE_CIDR) }))
+        Ok((
+            secrets,
+            ClusterDetails {
+                config_contract,
+                pod_cidr: detail(POD_CIDR),
+                service_cidr: detail(SERVICE_CIDR),
+            },
+        ))
     }
 }
 
 fn pair(file: &Node, name: &str, what: &'static str) -> Result<CertificateAndKey, SecretsError> {
     let part = |part| pem(file, &["certs", name, part]).ok_or(SecretsError::Incomplete(what));
-    let pair = CertificateAndKey { crt: part("crt")?.to_string(), key: part("key")? };
+    let pair = CertificateAndKey {
+        crt: part("crt")?.to_string(),
+        key: part("key")?,
+    };
     pki::check_pair(&pair, what)?;
     Ok(pair)
 }
@@ -109,16 +169,30 @@ mod tests {
         };
         let file = secrets.to_file(&cluster);
         assert!(file.len() < CAPACITY);
-        let (read, read_cluster) = SecretsBundle::from_file(file.as_bytes()).expect("the same secrets");
+        let (read, read_cluster) =
+            SecretsBundle::from_file(file.as_bytes()).expect("the same secrets");
         assert!(read == secrets);
         assert_eq!(read_cluster, cluster);
-        let of_talosctl = file.split("inferadb:").next().expect("a file without our addition");
-        assert!(SecretsBundle::from_file(of_talosctl.as_bytes()).is_ok_and(|(_, cluster)| cluster == ClusterDetails::default()));
+        let of_talosctl = file
+            .split("inferadb:")
+            .next()
+            .expect("a file without our addition");
+        assert!(
+            SecretsBundle::from_file(of_talosctl.as_bytes())
+                .is_ok_and(|(_, cluster)| cluster == ClusterDetails::default())
+        );
     }
 
     #[test]
     fn errors_name_what_is_missing() {
-        let message = |file: &str| SecretsBundle::from_file(file.as_bytes()).err().map(|error| error.to_string());
-        assert_eq!(message("cluster:\n  id: a\n").as_deref(), Some("the secrets have no cluster secret"));
+        let message = |file: &str| {
+            SecretsBundle::from_file(file.as_bytes())
+                .err()
+                .map(|error| error.to_string())
+        };
+        assert_eq!(
+            message("cluster:\n  id: a\n").as_deref(),
+            Some("the secrets have no cluster secret")
+        );
     }
 }

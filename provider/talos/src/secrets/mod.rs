@@ -41,7 +41,10 @@ pub enum SecretsError {
     #[error("the secrets have no {0}")]
     Incomplete(&'static str),
     /// The config is incomplete, or the node is a worker.
-    #[error("the machine config has no {0}. Only the config of a control-plane node contains all secrets of the cluster.")]
+    #[error(
+        "the machine config has no {0}. Only the config of a control-plane node contains all \
+         secrets of the cluster."
+    )]
     Missing(&'static str),
 }
 
@@ -58,12 +61,13 @@ pub struct SecretsBundle {
     pub(crate) cluster_id: String,
     /// The encryption key of discovery data: 32 random bytes, base64.
     pub(crate) cluster_secret: Zeroizing<String>,
-    /// The token with which kubelets join Kubernetes (`cluster.token`), like `abcdef.0123456789abcdef`.
+    /// The token with which kubelets join Kubernetes (`cluster.token`), like
+    /// `abcdef.0123456789abcdef`.
     pub(crate) bootstrap_token: Zeroizing<String>,
     /// The encryption key of Kubernetes secrets in etcd: 32 random bytes, base64.
     pub(crate) secretbox_key: Zeroizing<String>,
-    /// The token with which workers get their Talos certificate from trustd (`machine.token`), in the same format as the
-    /// bootstrap token.
+    /// The token with which workers get their Talos certificate from trustd (`machine.token`), in
+    /// the same format as the bootstrap token.
     pub(crate) trustd_token: Zeroizing<String>,
     /// The CA of etcd (ECDSA).
     pub(crate) etcd: CertificateAndKey,
@@ -89,13 +93,20 @@ pub struct CaCertificates {
 impl SecretsBundle {
     /// Returns the certificates of the Talos and Kubernetes CAs.
     pub fn ca_certificates(&self) -> CaCertificates {
-        CaCertificates { talos: self.os.crt.clone(), kubernetes: self.kubernetes.crt.clone() }
+        CaCertificates {
+            talos: self.os.crt.clone(),
+            kubernetes: self.kubernetes.crt.clone(),
+        }
     }
 
     /// Returns the same secrets with new Talos and Kubernetes CAs, like `talosctl rotate-ca`.
     pub fn with_new_cas(&self) -> Result<Self, SecretsError> {
         let Self { os, kubernetes, .. } = Self::with_service_account_key(Zeroizing::default())?;
-        Ok(Self { kubernetes, os, ..self.clone() })
+        Ok(Self {
+            kubernetes,
+            os,
+            ..self.clone()
+        })
     }
 
     /// Returns the certificate of the Kubernetes CA as PEM.
@@ -111,7 +122,10 @@ impl SecretsBundle {
             ("the etcd CA", &self.etcd),
             ("the Talos CA", &self.os),
         ];
-        authorities.into_iter().filter_map(|(name, ca)| Some((name, pki::pem_certificate_expiry(&ca.crt)?))).collect()
+        authorities
+            .into_iter()
+            .filter_map(|(name, ca)| Some((name, pki::pem_certificate_expiry(&ca.crt)?)))
+            .collect()
     }
 
     /// Generates new secrets. Their format is the same for all supported Talos versions.
@@ -121,13 +135,15 @@ impl SecretsBundle {
         Self::with_service_account_key(pki::generate_service_account_key()?)
     }
 
-    /// Generates secrets within milliseconds, to check configs and their size. No cluster can use them: instead of the RSA key,
-    /// they have random bytes of the same length.
+    /// Generates secrets within milliseconds, to check configs and their size. No cluster can use
+    /// them: instead of the RSA key, they have random bytes of the same length.
     pub fn placeholder() -> Result<Self, SecretsError> {
         Self::with_service_account_key(pki::placeholder_service_account_key()?)
     }
 
-    fn with_service_account_key(service_account_key: Zeroizing<String>) -> Result<Self, SecretsError> {
+    fn with_service_account_key(
+        service_account_key: Zeroizing<String>,
+    ) -> Result<Self, SecretsError> {
         let now = OffsetDateTime::now_utc();
         Ok(Self {
             cluster_id: URL_SAFE.encode(pki::random::<32>()?),
@@ -144,7 +160,8 @@ impl SecretsBundle {
         })
     }
 
-    /// Recovers the secrets from the machine config of a control-plane node: YAML, optionally gzipped.
+    /// Recovers the secrets from the machine config of a control-plane node: YAML, optionally
+    /// gzipped.
     pub fn from_machine_config(config: &[u8]) -> Result<Self, SecretsError> {
         let text = decompress(config)?;
         let documents = yaml::parse(&text)?;
@@ -159,13 +176,19 @@ impl SecretsBundle {
                 .main(&["cluster", "secret"])
                 .or_else(|| secrets.separate("DiscoveryIdentityConfig", &["clusterSecret"]))
                 .ok_or(SecretsError::Missing("cluster secret"))?,
-            bootstrap_token: secrets.main(&["cluster", "token"]).ok_or(SecretsError::Missing("bootstrap token"))?,
+            bootstrap_token: secrets
+                .main(&["cluster", "token"])
+                .ok_or(SecretsError::Missing("bootstrap token"))?,
             secretbox_key: secrets
                 .main(&["cluster", "secretboxEncryptionSecret"])
                 .or_else(|| secrets.secretbox())
                 .ok_or(SecretsError::Missing("secretbox encryption key"))?,
-            trustd_token: secrets.main(&["machine", "token"]).ok_or(SecretsError::Missing("machine token"))?,
-            etcd: secrets.pair(&["cluster", "etcd", "ca"]).ok_or(SecretsError::Missing("certificate authority of etcd"))?,
+            trustd_token: secrets
+                .main(&["machine", "token"])
+                .ok_or(SecretsError::Missing("machine token"))?,
+            etcd: secrets
+                .pair(&["cluster", "etcd", "ca"])
+                .ok_or(SecretsError::Missing("certificate authority of etcd"))?,
             kubernetes: secrets
                 .pair(&["cluster", "ca"])
                 .or_else(|| secrets.separate_pair("KubeAPIServerCAConfig"))
@@ -173,17 +196,24 @@ impl SecretsBundle {
             aggregator: secrets
                 .pair(&["cluster", "aggregatorCA"])
                 .or_else(|| secrets.separate_pair("KubeAggregatorCAConfig"))
-                .ok_or(SecretsError::Missing("certificate authority of the API aggregator"))?,
+                .ok_or(SecretsError::Missing(
+                    "certificate authority of the API aggregator",
+                ))?,
             service_account_key: secrets
                 .base64(&["cluster", "serviceAccount", "key"])
                 .or_else(|| secrets.separate("KubeServiceAccountConfig", &["issuer", "privateKey"]))
                 .ok_or(SecretsError::Missing("service account key"))?,
-            os: secrets.pair(&["machine", "ca"]).ok_or(SecretsError::Missing("certificate authority of Talos"))?,
+            os: secrets
+                .pair(&["machine", "ca"])
+                .ok_or(SecretsError::Missing("certificate authority of Talos"))?,
         };
         for (pair, what) in [
             (&bundle.etcd, "certificate authority of etcd"),
             (&bundle.kubernetes, "certificate authority of Kubernetes"),
-            (&bundle.aggregator, "certificate authority of the API aggregator"),
+            (
+                &bundle.aggregator,
+                "certificate authority of the API aggregator",
+            ),
             (&bundle.os, "certificate authority of Talos"),
         ] {
             pki::check_pair(pair, what)?;
@@ -191,7 +221,8 @@ impl SecretsBundle {
         Ok(bundle)
     }
 
-    /// Returns 16 hexadecimal digits that identify the secrets. They depend only on certificates, so they can be public.
+    /// Returns 16 hexadecimal digits that identify the secrets. They depend only on certificates,
+    /// so they can be public.
     pub fn fingerprint(&self) -> String {
         let mut hash = Sha256::new();
         for pair in [&self.os, &self.kubernetes, &self.etcd, &self.aggregator] {
@@ -202,24 +233,45 @@ impl SecretsBundle {
 
     /// Returns whether a text contains one of the secrets in any encoding.
     pub fn appears_in(&self, text: &str) -> bool {
-        self.secret_strings().iter().any(|secret| text.contains(secret.as_str()))
+        self.secret_strings()
+            .iter()
+            .any(|secret| text.contains(secret.as_str()))
     }
 
-    /// Returns every secret in each encoding in which it could leak: plain, base64, and lines of PEM keys.
+    /// Returns every secret in each encoding in which it could leak: plain, base64, and lines of
+    /// PEM keys.
     #[doc(hidden)]
     pub fn secret_strings(&self) -> Vec<Zeroizing<String>> {
         let mut strings = Vec::new();
-        for text in [&self.cluster_secret, &self.bootstrap_token, &self.secretbox_key, &self.trustd_token] {
+        for text in [
+            &self.cluster_secret,
+            &self.bootstrap_token,
+            &self.secretbox_key,
+            &self.trustd_token,
+        ] {
             strings.push(text.clone());
             strings.push(Zeroizing::new(STANDARD.encode(text.as_bytes())));
         }
-        for pem in [&self.etcd.key, &self.kubernetes.key, &self.aggregator.key, &self.service_account_key, &self.os.key] {
+        for pem in [
+            &self.etcd.key,
+            &self.kubernetes.key,
+            &self.aggregator.key,
+            &self.service_account_key,
+            &self.os.key,
+        ] {
             strings.push(pem.clone());
             strings.push(Zeroizing::new(STANDARD.encode(pem.as_bytes())));
-            let body: Vec<_> = pem.lines().filter(|line| !line.starts_with("-----")).collect();
+            let body: Vec<_> = pem
+                .lines()
+                .filter(|line| !line.starts_with("-----"))
+                .collect();
             strings.push(Zeroizing::new(body.concat()));
             // Leave out the last line if it is short enough to occur elsewhere.
-            strings.extend(body.iter().filter(|line| line.len() >= 32).map(|line| Zeroizing::new((*line).to_owned())));
+            strings.extend(
+                body.iter()
+                    .filter(|line| line.len() >= 32)
+                    .map(|line| Zeroizing::new((*line).to_owned())),
+            );
         }
         strings
     }
@@ -234,7 +286,8 @@ fn token() -> Result<Zeroizing<String>, PkiError> {
             token.push('.');
         }
         let [byte] = pki::random::<1>()?;
-        // 252 is the largest multiple of 36 in a byte. Higher values would make the first characters more likely.
+        // 252 is the largest multiple of 36 in a byte. Higher values would make the first
+        // characters more likely.
         if byte < 252 {
             token.push(char::from(CHARACTERS[usize::from(byte % 36)]));
         }
@@ -253,7 +306,9 @@ fn decompress(config: &[u8]) -> Result<Zeroizing<String>, SecretsError> {
     } else {
         bytes.extend_from_slice(config);
     }
-    std::str::from_utf8(&bytes).map(|text| Zeroizing::new(text.to_owned())).map_err(|_| unreadable(&"it is not UTF-8"))
+    std::str::from_utf8(&bytes)
+        .map(|text| Zeroizing::new(text.to_owned()))
+        .map_err(|_| unreadable(&"it is not UTF-8"))
 }
 
 /// Finds secrets in the documents of a config, without a schema.
@@ -262,7 +317,10 @@ struct ConfigSecrets<'n>(&'n [Node]);
 impl ConfigSecrets<'_> {
     /// Returns a string from the main document.
     fn main(&self, path: &[&str]) -> Option<Zeroizing<String>> {
-        self.0.iter().filter(|document| document.get("kind").is_none()).find_map(|document| text_at(document, path))
+        self.0
+            .iter()
+            .filter(|document| document.get("kind").is_none())
+            .find_map(|document| text_at(document, path))
     }
 
     /// Returns a string from the document of a kind.
@@ -271,7 +329,9 @@ impl ConfigSecrets<'_> {
     }
 
     fn document(&self, kind: &str) -> Option<&Node> {
-        self.0.iter().find(|document| document.get("kind").and_then(Node::scalar) == Some(kind))
+        self.0
+            .iter()
+            .find(|document| document.get("kind").and_then(Node::scalar) == Some(kind))
     }
 
     /// Returns a base64-decoded string from the main document.
@@ -282,7 +342,10 @@ impl ConfigSecrets<'_> {
 
     fn pair(&self, path: &[&str]) -> Option<CertificateAndKey> {
         let part = |name| self.base64(&[path, &[name]].concat());
-        Some(CertificateAndKey { crt: part("crt")?.to_string(), key: part("key")? })
+        Some(CertificateAndKey {
+            crt: part("crt")?.to_string(),
+            key: part("key")?,
+        })
     }
 
     fn separate_pair(&self, kind: &str) -> Option<CertificateAndKey> {
@@ -292,9 +355,14 @@ impl ConfigSecrets<'_> {
         })
     }
 
-    /// Returns the key with which Kubernetes encrypts secrets, from the document that contains it since v1.14.
+    /// Returns the key with which Kubernetes encrypts secrets, from the document that contains it
+    /// since v1.14.
     fn secretbox(&self) -> Option<Zeroizing<String>> {
-        let resources = list(self.document("KubeEtcdEncryptionConfig")?.get("config")?.get("resources")?)?;
+        let resources = list(
+            self.document("KubeEtcdEncryptionConfig")?
+                .get("config")?
+                .get("resources")?,
+        )?;
         resources
             .iter()
             .filter(|resource| {

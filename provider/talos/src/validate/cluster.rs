@@ -21,12 +21,18 @@ impl Validator<'_> {
         match non_empty(documents.cluster(&["controlPlane", "endpoint"])) {
             Some(url) => self.check("cluster.controlPlane.endpoint", endpoint(url)),
             None if has_document => {}
-            None => self.add("cluster.controlPlane.endpoint", "the endpoint of the Kubernetes API is not set"),
+            None => self.add(
+                "cluster.controlPlane.endpoint",
+                "the endpoint of the Kubernetes API is not set",
+            ),
         }
         if let Some(domain) = non_empty(documents.cluster(&["network", "dnsDomain"]))
             && !is_domain(domain)
         {
-            self.add("cluster.network.dnsDomain", format!("`{domain}` is not a valid domain name"));
+            self.add(
+                "cluster.network.dnsDomain",
+                format!("`{domain}` is not a valid domain name"),
+            );
         }
         self.external_cloud_provider();
         self.control_plane_only_fields();
@@ -34,7 +40,10 @@ impl Validator<'_> {
         self.discovery();
         self.etcd();
         let mut names = HashSet::new();
-        for (index, manifest) in list(documents.cluster(&["inlineManifests"])).iter().enumerate() {
+        for (index, manifest) in list(documents.cluster(&["inlineManifests"]))
+            .iter()
+            .enumerate()
+        {
             let path = format!("cluster.inlineManifests[{index}].name");
             let name = manifest.text_at(&["name"]).unwrap_or_default();
             if name.trim().is_empty() {
@@ -45,7 +54,9 @@ impl Validator<'_> {
         }
         for component in ["apiServer", "controllerManager", "scheduler"] {
             for kind in ["requests", "limits"] {
-                let resources = documents.cluster(&[component, "resources", kind]).and_then(ConfigValue::as_map);
+                let resources = documents
+                    .cluster(&[component, "resources", kind])
+                    .and_then(ConfigValue::as_map);
                 for (key, _) in resources.into_iter().flat_map(Map::iter) {
                     if !RESOURCES.contains(&key) {
                         let path = format!("cluster.{component}.resources.{kind}.{key}");
@@ -59,9 +70,15 @@ impl Validator<'_> {
     fn external_cloud_provider(&mut self) {
         let documents = self.documents;
         let manifests = documents.cluster(&["externalCloudProvider", "manifests"]);
-        let enabled = documents.cluster(&["externalCloudProvider", "enabled"]).and_then(ConfigValue::as_bool) == Some(true);
+        let enabled = documents
+            .cluster(&["externalCloudProvider", "enabled"])
+            .and_then(ConfigValue::as_bool)
+            == Some(true);
         if !enabled && !list(manifests).is_empty() {
-            self.add("cluster.externalCloudProvider", "`manifests` requires `enabled: true`");
+            self.add(
+                "cluster.externalCloudProvider",
+                "`manifests` requires `enabled: true`",
+            );
         }
         self.urls(manifests, "cluster.externalCloudProvider.manifests");
     }
@@ -69,7 +86,10 @@ impl Validator<'_> {
     fn control_plane_only_fields(&mut self) {
         let control_plane = self.is_control_plane();
         if !control_plane && non_empty(self.documents.cluster(&["ca", "key"])).is_some() {
-            self.add("cluster.ca.key", "a worker must not have the key of the Kubernetes CA");
+            self.add(
+                "cluster.ca.key",
+                "a worker must not have the key of the Kubernetes CA",
+            );
         }
         if !control_plane && self.documents.cluster(&["etcd"]).is_some() {
             self.add("cluster.etcd", "only control-plane nodes run etcd");
@@ -88,7 +108,9 @@ impl Validator<'_> {
         }
         let documents = self.documents;
         let path = ["network", "cni"];
-        let Some(cni) = documents.cluster(&path) else { return };
+        let Some(cni) = documents.cluster(&path) else {
+            return;
+        };
         let urls = cni.at(&["urls"]);
         match cni.text_at(&["name"]).unwrap_or_default() {
             "" | "flannel" | "none" if !list(urls).is_empty() => {
@@ -105,15 +127,27 @@ impl Validator<'_> {
 
     fn discovery(&mut self) {
         let documents = self.documents;
-        let is_set_to = |path: &[&str], value| documents.cluster(path).and_then(ConfigValue::as_bool) == Some(value);
-        if !is_set_to(&["discovery", "enabled"], true) || is_set_to(&["discovery", "registries", "service", "disabled"], true) {
+        let is_set_to = |path: &[&str], value| {
+            documents.cluster(path).and_then(ConfigValue::as_bool) == Some(value)
+        };
+        if !is_set_to(&["discovery", "enabled"], true)
+            || is_set_to(&["discovery", "registries", "service", "disabled"], true)
+        {
             return;
         }
         let service = "cluster.discovery.registries.service.endpoint";
-        if let Some(url) = non_empty(documents.cluster(&["discovery", "registries", "service", "endpoint"])) {
-            let path = url.split_once("://").and_then(|(_, rest)| rest.split_once('/')).map_or("", |(_, path)| path);
+        if let Some(url) =
+            non_empty(documents.cluster(&["discovery", "registries", "service", "endpoint"]))
+        {
+            let path = url
+                .split_once("://")
+                .and_then(|(_, rest)| rest.split_once('/'))
+                .map_or("", |(_, path)| path);
             if !path.split(['?', '#']).next().unwrap_or_default().is_empty() {
-                self.add(service, "the URL of the discovery service must not have a path");
+                self.add(
+                    service,
+                    "the URL of the discovery service must not have a path",
+                );
             }
             if !url.contains(':') && !url.starts_with('/') {
                 self.add(service, "the URL of the discovery service has no scheme");
@@ -122,14 +156,22 @@ impl Validator<'_> {
         let identity = documents.get("DiscoveryIdentityConfig").is_some();
         for key in ["id", "secret"] {
             if !identity && non_empty(documents.cluster(&[key])).is_none() {
-                self.add(format!("cluster.{key}"), "the discovery service requires `cluster.id` and `cluster.secret`");
+                self.add(
+                    format!("cluster.{key}"),
+                    "the discovery service requires `cluster.id` and `cluster.secret`",
+                );
             }
         }
     }
 
     fn etcd(&mut self) {
         let documents = self.documents;
-        let Some(etcd) = documents.cluster(&["etcd"]).filter(|_| self.is_control_plane()) else { return };
+        let Some(etcd) = documents
+            .cluster(&["etcd"])
+            .filter(|_| self.is_control_plane())
+        else {
+            return;
+        };
         if etcd.at(&["ca"]).is_none() {
             self.add("cluster.etcd.ca", "the CA of etcd is not set");
         }
@@ -138,8 +180,13 @@ impl Validator<'_> {
                 self.check(format!("cluster.etcd.{key}"), subnet(text));
             }
         }
-        if non_empty(etcd.at(&["subnet"])).is_some() && !list(etcd.at(&["advertisedSubnets"])).is_empty() {
-            self.add("cluster.etcd.subnet", "`subnet` and `advertisedSubnets` cannot be combined");
+        if non_empty(etcd.at(&["subnet"])).is_some()
+            && !list(etcd.at(&["advertisedSubnets"])).is_empty()
+        {
+            self.add(
+                "cluster.etcd.subnet",
+                "`subnet` and `advertisedSubnets` cannot be combined",
+            );
         }
     }
 }

@@ -8,16 +8,47 @@ use super::Validator;
 
 /// Kinds of documents, and the settings that cannot be combined with them.
 const CONFLICTS: &[(&str, &[&str])] = &[
-    ("HostnameConfig", &["machine.network.hostname", "machine.features.stableHostname"]),
-    ("ResolverConfig", &["machine.network.nameservers", "machine.network.searchDomains", "machine.network.disableSearchDomain"]),
+    (
+        "HostnameConfig",
+        &[
+            "machine.network.hostname",
+            "machine.features.stableHostname",
+        ],
+    ),
+    (
+        "ResolverConfig",
+        &[
+            "machine.network.nameservers",
+            "machine.network.searchDomains",
+            "machine.network.disableSearchDomain",
+        ],
+    ),
     ("KubeSpanConfig", &["machine.network.kubespan"]),
-    ("KubeAPIServerConfig", &["cluster.apiServer", "cluster.controlPlane.localAPIServerPort"]),
-    ("KubeAdmissionControlConfig", &["cluster.apiServer.admissionControl"]),
+    (
+        "KubeAPIServerConfig",
+        &[
+            "cluster.apiServer",
+            "cluster.controlPlane.localAPIServerPort",
+        ],
+    ),
+    (
+        "KubeAdmissionControlConfig",
+        &["cluster.apiServer.admissionControl"],
+    ),
     ("KubeAuditPolicyConfig", &["cluster.apiServer.auditPolicy"]),
     ("KubeAPIServerCAConfig", &["cluster.ca"]),
     ("KubeAggregatorCAConfig", &["cluster.aggregatorCA"]),
-    ("KubeClusterConfig", &["cluster.clusterName", "cluster.controlPlane.endpoint"]),
-    ("KubeControllerManagerConfig", &["cluster.controllerManager", "machine.controlPlane.controllerManager"]),
+    (
+        "KubeClusterConfig",
+        &["cluster.clusterName", "cluster.controlPlane.endpoint"],
+    ),
+    (
+        "KubeControllerManagerConfig",
+        &[
+            "cluster.controllerManager",
+            "machine.controlPlane.controllerManager",
+        ],
+    ),
     ("KubeCoreDNSConfig", &["cluster.coreDNS"]),
     ("KubeletConfig", &["machine.kubelet"]),
     ("KubePrismConfig", &["machine.features.kubePrism"]),
@@ -25,13 +56,30 @@ const CONFLICTS: &[(&str, &[&str])] = &[
     ("KubeFlannelCNIConfig", &["cluster.network"]),
     (
         "KubeNodeConfig",
-        &["cluster.allowSchedulingOnControlPlanes", "machine.nodeLabels", "machine.nodeAnnotations", "machine.nodeTaints"],
+        &[
+            "cluster.allowSchedulingOnControlPlanes",
+            "machine.nodeLabels",
+            "machine.nodeAnnotations",
+            "machine.nodeTaints",
+        ],
     ),
     ("KubeProxyConfig", &["cluster.proxy"]),
-    ("KubeSchedulerConfig", &["cluster.scheduler", "machine.controlPlane.scheduler"]),
+    (
+        "KubeSchedulerConfig",
+        &["cluster.scheduler", "machine.controlPlane.scheduler"],
+    ),
     ("KubeServiceAccountConfig", &["cluster.serviceAccount"]),
-    ("KubeTalosAPIAccessConfig", &["machine.features.kubernetesTalosAPIAccess"]),
-    ("KubeEtcdEncryptionConfig", &["cluster.secretboxEncryptionSecret", "cluster.aescbcEncryptionSecret"]),
+    (
+        "KubeTalosAPIAccessConfig",
+        &["machine.features.kubernetesTalosAPIAccess"],
+    ),
+    (
+        "KubeEtcdEncryptionConfig",
+        &[
+            "cluster.secretboxEncryptionSecret",
+            "cluster.aescbcEncryptionSecret",
+        ],
+    ),
     ("DiscoveryIdentityConfig", &["cluster.id", "cluster.secret"]),
     ("DiscoveryServiceConfig", &["cluster.discovery"]),
     ("UnattendedInstallConfig", &["machine.install"]),
@@ -66,7 +114,10 @@ impl Validator<'_> {
             for path in *paths {
                 let keys: Vec<_> = path.split('.').collect();
                 if main.at(&keys).is_some_and(is_conflicting) {
-                    let message = format!("the machine config has the document `{kind}` for this. Patch that document instead.");
+                    let message = format!(
+                        "the machine config has the document `{kind}` for this. Patch that \
+                         document instead."
+                    );
                     self.add(*path, message);
                 }
             }
@@ -75,7 +126,8 @@ impl Validator<'_> {
         if resolver.is_some_and(|resolver| resolver.at(&["hostDNS"]).is_some())
             && main.at(&["machine", "features", "hostDNS"]).is_some()
         {
-            let message = "the machine config has the document `ResolverConfig` for this. Patch that document instead.";
+            let message = "the machine config has the document `ResolverConfig` for this. Patch \
+                           that document instead.";
             self.add("machine.features.hostDNS", message);
         }
         if self.is_control_plane() {
@@ -89,7 +141,8 @@ impl Validator<'_> {
     }
 }
 
-/// Returns whether Talos reports a conflict for this value. It ignores zero values such as `false`, but not an empty mapping.
+/// Returns whether Talos reports a conflict for this value. It ignores zero values such as `false`,
+/// but not an empty mapping.
 fn is_conflicting(value: &ConfigValue) -> bool {
     match value {
         ConfigValue::Null | ConfigValue::Bool(false) => false,

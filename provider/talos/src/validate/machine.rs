@@ -24,7 +24,13 @@ const PROTECTED_KUBELET_SETTINGS: [&str; 13] = [
 ];
 
 /// The roles of Talos API clients.
-const API_ROLES: [&str; 5] = ["os:admin", "os:reader", "os:operator", "os:etcd:backup", "os:impersonator"];
+const API_ROLES: [&str; 5] = [
+    "os:admin",
+    "os:reader",
+    "os:operator",
+    "os:etcd:backup",
+    "os:impersonator",
+];
 const MAX_ANNOTATION_BYTES: usize = 256 * 1024;
 
 impl Validator<'_> {
@@ -32,20 +38,38 @@ impl Validator<'_> {
         let documents = self.documents;
         match documents.machine_text(&["type"]).unwrap_or_default() {
             "controlplane" | "init" | "worker" | "join" | "" => {}
-            other => self.add("machine.type", format!("`{other}` is not one of `controlplane`, `worker`")),
+            other => self.add(
+                "machine.type",
+                format!("`{other}` is not one of `controlplane`, `worker`"),
+            ),
         }
-        if documents.main().and_then(|document| document.at(&["persist"])).and_then(ConfigValue::as_bool) == Some(false) {
+        if documents
+            .main()
+            .and_then(|document| document.at(&["persist"]))
+            .and_then(ConfigValue::as_bool)
+            == Some(false)
+        {
             self.add("persist", "`persist` must be `true`");
         }
         self.talos_ca();
         self.features();
-        self.kubelet(documents.machine(&["kubelet"]), "extraConfig", "machine.kubelet");
+        self.kubelet(
+            documents.machine(&["kubelet"]),
+            "extraConfig",
+            "machine.kubelet",
+        );
         self.labels(documents.machine(&["nodeLabels"]), "machine.nodeLabels");
-        self.annotations(documents.machine(&["nodeAnnotations"]), "machine.nodeAnnotations");
+        self.annotations(
+            documents.machine(&["nodeAnnotations"]),
+            "machine.nodeAnnotations",
+        );
         self.taints(documents.machine(&["nodeTaints"]), "machine.nodeTaints");
         self.interfaces();
         self.installed_extensions();
-        for (index, destination) in list(documents.machine(&["logging", "destinations"])).iter().enumerate() {
+        for (index, destination) in list(documents.machine(&["logging", "destinations"]))
+            .iter()
+            .enumerate()
+        {
             let path = format!("machine.logging.destinations[{index}]");
             if non_empty(destination.at(&["endpoint"])).is_none() {
                 self.add(format!("{path}.endpoint"), "the endpoint is required");
@@ -62,33 +86,59 @@ impl Validator<'_> {
         let has = |key| ca.and_then(|ca| non_empty(ca.at(&[key]))).is_some();
         if self.is_control_plane() {
             if !has("key") {
-                self.add("machine.ca", "a control-plane node requires the CA of the Talos API with its key");
+                self.add(
+                    "machine.ca",
+                    "a control-plane node requires the CA of the Talos API with its key",
+                );
             }
         } else if has("key") {
-            self.add("machine.ca.key", "a worker must not have the key of the Talos API's CA");
+            self.add(
+                "machine.ca.key",
+                "a worker must not have the key of the Talos API's CA",
+            );
         } else if !has("crt") && !has_accepted_cas {
-            self.add("machine.ca", "the certificate of the Talos API's CA is not set");
+            self.add(
+                "machine.ca",
+                "the certificate of the Talos API's CA is not set",
+            );
         }
     }
 
     fn features(&mut self) {
         let documents = self.documents;
-        let is_enabled = |path: &[&str]| documents.machine(path).and_then(ConfigValue::as_bool) == Some(true);
-        if is_enabled(&["features", "hostDNS", "forwardKubeDNSToHost"]) && !is_enabled(&["features", "hostDNS", "enabled"]) {
-            self.add("machine.features.hostDNS", "`forwardKubeDNSToHost` requires `enabled: true`");
+        let is_enabled =
+            |path: &[&str]| documents.machine(path).and_then(ConfigValue::as_bool) == Some(true);
+        if is_enabled(&["features", "hostDNS", "forwardKubeDNSToHost"])
+            && !is_enabled(&["features", "hostDNS", "enabled"])
+        {
+            self.add(
+                "machine.features.hostDNS",
+                "`forwardKubeDNSToHost` requires `enabled: true`",
+            );
         }
         let access = "machine.features.kubernetesTalosAPIAccess";
         if is_enabled(&["features", "kubernetesTalosAPIAccess", "enabled"]) {
             if !self.is_control_plane() {
-                self.add(access, "only control-plane nodes can give Kubernetes access to the Talos API");
+                self.add(
+                    access,
+                    "only control-plane nodes can give Kubernetes access to the Talos API",
+                );
             }
-            for role in strings(documents.machine(&["features", "kubernetesTalosAPIAccess", "allowedRoles"])) {
+            for role in strings(documents.machine(&[
+                "features",
+                "kubernetesTalosAPIAccess",
+                "allowedRoles",
+            ])) {
                 if !API_ROLES.contains(&role) {
-                    self.add(format!("{access}.allowedRoles"), format!("`{role}` is not one of `{}`", API_ROLES.join("`, `")));
+                    self.add(
+                        format!("{access}.allowedRoles"),
+                        format!("`{role}` is not one of `{}`", API_ROLES.join("`, `")),
+                    );
                 }
             }
         }
-        if let Some(algorithm) = non_empty(documents.machine(&["features", "nodeAddressSortAlgorithm"]))
+        if let Some(algorithm) =
+            non_empty(documents.machine(&["features", "nodeAddressSortAlgorithm"]))
             && !["v1", "v2"].contains(&algorithm.to_ascii_lowercase().as_str())
         {
             let message = format!("`{algorithm}` is not one of `v1`, `v2`");
@@ -96,7 +146,8 @@ impl Validator<'_> {
         }
     }
 
-    /// Validates the settings of the kubelet at `path`. `settings` is the name of the field with the kubelet's own config file.
+    /// Validates the settings of the kubelet at `path`. `settings` is the name of the field with
+    /// the kubelet's own config file.
     pub(super) fn kubelet(&mut self, kubelet: Option<&ConfigValue>, settings: &str, path: &str) {
         let Some(kubelet) = kubelet else { return };
         for text in strings(kubelet.at(&["nodeIP", "validSubnets"])) {
@@ -105,7 +156,10 @@ impl Validator<'_> {
         if let Some(map) = kubelet.at(&[settings]).and_then(ConfigValue::as_map) {
             for field in PROTECTED_KUBELET_SETTINGS {
                 if map.get(field).is_some() {
-                    self.add(format!("{path}.{settings}.{field}"), "only Talos can set this field");
+                    self.add(
+                        format!("{path}.{settings}.{field}"),
+                        "only Talos can set this field",
+                    );
                 }
             }
         }
@@ -122,7 +176,13 @@ impl Validator<'_> {
         let mut bytes = 0;
         for (key, value) in entries(annotations) {
             self.check(path, qualified_name(key));
-            if ["talos.dev/owned-annotations", "talos.dev/owned-labels", "talos.dev/owned-taints"].contains(&key) {
+            if [
+                "talos.dev/owned-annotations",
+                "talos.dev/owned-labels",
+                "talos.dev/owned-taints",
+            ]
+            .contains(&key)
+            {
                 self.add(path, format!("only Talos can set the annotation `{key}`"));
             }
             bytes += key.len() + value.len();
@@ -138,17 +198,31 @@ impl Validator<'_> {
             let (value, effect) = value.rsplit_once(':').unwrap_or(("", value));
             self.check(path, label_value(value));
             if !["", "NoSchedule", "PreferNoSchedule", "NoExecute"].contains(&effect) {
-                self.add(path, format!("effect `{effect}` is not one of `NoSchedule`, `PreferNoSchedule`, `NoExecute`"));
+                self.add(
+                    path,
+                    format!(
+                        "effect `{effect}` is not one of `NoSchedule`, `PreferNoSchedule`, \
+                         `NoExecute`"
+                    ),
+                );
             }
         }
     }
 
     fn interfaces(&mut self) {
-        for (index, interface) in list(self.documents.machine(&["network", "interfaces"])).iter().enumerate() {
+        for (index, interface) in list(self.documents.machine(&["network", "interfaces"]))
+            .iter()
+            .enumerate()
+        {
             let path = format!("machine.network.interfaces[{index}]");
             let has_vip = |interface: &ConfigValue| interface.at(&["vip"]).is_some();
-            if !self.is_control_plane() && (has_vip(interface) || list(interface.at(&["vlans"])).iter().any(has_vip)) {
-                self.add(format!("{path}.vip"), "only control-plane nodes can have a virtual IP");
+            if !self.is_control_plane()
+                && (has_vip(interface) || list(interface.at(&["vlans"])).iter().any(has_vip))
+            {
+                self.add(
+                    format!("{path}.vip"),
+                    "only control-plane nodes can have a virtual IP",
+                );
             }
             if interface.at(&["bond"]).is_some() && interface.at(&["bridge"]).is_some() {
                 self.add(&path, "`bond` and `bridge` cannot be combined");
@@ -157,9 +231,16 @@ impl Validator<'_> {
                 continue;
             }
             let has_name = non_empty(interface.at(&["interface"])).is_some();
-            match (has_name, interface.at(&["deviceSelector"]).and_then(ConfigValue::as_map)) {
+            match (
+                has_name,
+                interface
+                    .at(&["deviceSelector"])
+                    .and_then(ConfigValue::as_map),
+            ) {
                 (false, None) => self.add(&path, "set `interface` or `deviceSelector`"),
-                (true, Some(_)) => self.add(&path, "`interface` and `deviceSelector` cannot be combined"),
+                (true, Some(_)) => {
+                    self.add(&path, "`interface` and `deviceSelector` cannot be combined")
+                }
                 (false, Some(selector)) if selector.is_empty() => {
                     self.add(format!("{path}.deviceSelector"), "the selector is empty");
                 }
@@ -188,13 +269,19 @@ impl Validator<'_> {
                 self.add(&path, "set `network` or `gateway`");
             }
             if let Some(network) = network.filter(|text| text.parse::<ipnet::IpNet>().is_err()) {
-                self.add(format!("{path}.network"), format!("`{network}` is not a CIDR block"));
+                self.add(
+                    format!("{path}.network"),
+                    format!("`{network}` is not a CIDR block"),
+                );
             }
             for key in ["gateway", "source"] {
                 if let Some(address) = non_empty(route.at(&[key]))
                     && address.parse::<std::net::IpAddr>().is_err()
                 {
-                    self.add(format!("{path}.{key}"), format!("`{address}` is not an IP address"));
+                    self.add(
+                        format!("{path}.{key}"),
+                        format!("`{address}` is not an IP address"),
+                    );
                 }
             }
         }
@@ -205,7 +292,10 @@ impl Validator<'_> {
         for extension in list(self.documents.machine(&["install", "extensions"])) {
             let image = extension.text_at(&["image"]).unwrap_or_default();
             if !seen.insert(image) {
-                self.add("machine.install.extensions", format!("the extension `{image}` is listed twice"));
+                self.add(
+                    "machine.install.extensions",
+                    format!("the extension `{image}` is listed twice"),
+                );
             }
         }
     }

@@ -1,9 +1,11 @@
-//! Validates machine configs: [`validate`] like Talos does, [`reserved_arguments()`], [`removed_by_kubernetes()`] and
-//! [`forbidden_on_workers()`] for settings that Talos' API accepts, but that do not work.
+//! Validates machine configs: [`validate`] like Talos does, [`reserved_arguments()`],
+//! [`removed_by_kubernetes()`] and [`forbidden_on_workers()`] for settings that Talos' API accepts,
+//! but that do not work.
 //!
-//! Talos does not start its API on a node whose user data is invalid, so configs are validated before any machine is created.
-//! [`validate`] never rejects a config that Talos accepts. It checks only what `config::generate` or a patch can get wrong.
-//! Source: the `Validate` and `V1Alpha1ConflictValidate` methods of Talos' config types, in the mode `cloud`.
+//! Talos does not start its API on a node whose user data is invalid, so configs are validated
+//! before any machine is created. [`validate`] never rejects a config that Talos accepts. It checks
+//! only what `config::generate` or a patch can get wrong. Source: the `Validate` and
+//! `V1Alpha1ConflictValidate` methods of Talos' config types, in the mode `cloud`.
 
 mod cluster;
 mod conflicts;
@@ -34,11 +36,15 @@ pub struct Violation {
     pub message: String,
 }
 
-/// Returns what this Talos version rejects in a config: all invalid settings, and the first unknown field or wrong type of each
-/// document.
+/// Returns what this Talos version rejects in a config: all invalid settings, and the first unknown
+/// field or wrong type of each document.
 pub fn validate(config: &MachineConfig, version: &TalosVersion) -> Vec<Violation> {
     let documents = config.documents();
-    let mut validator = Validator { documents, minor: version.minor(), violations: Vec::new() };
+    let mut validator = Validator {
+        documents,
+        minor: version.minor(),
+        violations: Vec::new(),
+    };
     for document in documents.iter() {
         if let Err(problem) = schema::decode_again(document, version) {
             validator.add(problem.path, problem.message);
@@ -64,7 +70,10 @@ struct Validator<'c> {
 impl Validator<'_> {
     /// Adds a violation.
     fn add(&mut self, path: impl Into<String>, message: impl Into<String>) {
-        self.violations.push(Violation { path: path.into(), message: message.into() });
+        self.violations.push(Violation {
+            path: path.into(),
+            message: message.into(),
+        });
     }
 
     /// Adds a violation if the result is an error.
@@ -75,13 +84,18 @@ impl Validator<'_> {
     }
 
     fn is_control_plane(&self) -> bool {
-        matches!(self.documents.machine_text(&["type"]), Some("controlplane" | "init"))
+        matches!(
+            self.documents.machine_text(&["type"]),
+            Some("controlplane" | "init")
+        )
     }
 }
 
 /// Returns a string that is set and not empty.
 fn non_empty(value: Option<&ConfigValue>) -> Option<&str> {
-    value.and_then(ConfigValue::as_text).filter(|text| !text.is_empty())
+    value
+        .and_then(ConfigValue::as_text)
+        .filter(|text| !text.is_empty())
 }
 
 /// Returns the items of a list. A missing list has none.
@@ -100,20 +114,33 @@ fn entries(value: Option<&ConfigValue>) -> impl Iterator<Item = (&str, &str)> {
 
 /// Returns the strings of a list.
 fn strings(value: Option<&ConfigValue>) -> impl Iterator<Item = &str> {
-    value.and_then(ConfigValue::as_list).unwrap_or_default().iter().filter_map(ConfigValue::as_text)
+    value
+        .and_then(ConfigValue::as_list)
+        .unwrap_or_default()
+        .iter()
+        .filter_map(ConfigValue::as_text)
 }
 
 /// Checks that a URL has a host and, if any, a valid port.
 fn endpoint(url: &str) -> Result<(), String> {
     let rest = url.split_once("://").map_or("", |(_, rest)| rest);
     let authority = rest.split(['/', '?', '#']).next().unwrap_or_default();
-    let authority = authority.rsplit_once('@').map_or(authority, |(_, host)| host);
-    let (host, port) = match authority.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
+    let authority = authority
+        .rsplit_once('@')
+        .map_or(authority, |(_, host)| host);
+    let (host, port) = match authority
+        .strip_prefix('[')
+        .and_then(|rest| rest.split_once(']'))
+    {
         Some((host, port)) => (host, port.strip_prefix(':')),
         None if authority.matches(':').count() > 2 => {
-            return Err("put the IPv6 address in brackets, like `https://[fd00::1]:6443`".to_owned());
+            return Err(
+                "put the IPv6 address in brackets, like `https://[fd00::1]:6443`".to_owned(),
+            );
         }
-        None => authority.rsplit_once(':').map_or((authority, None), |(host, port)| (host, Some(port))),
+        None => authority
+            .rsplit_once(':')
+            .map_or((authority, None), |(host, port)| (host, Some(port))),
     };
     if host.is_empty() {
         return Err("the URL has no host. Use a URL like `https://HOST:6443`.".to_owned());
@@ -132,5 +159,7 @@ fn subnet(text: &str) -> Result<(), String> {
     if text.parse::<ipnet::IpNet>().is_ok() || text.parse::<std::net::IpAddr>().is_ok() {
         return Ok(());
     }
-    Err(format!("`{text}` is neither an IP address nor a CIDR block"))
+    Err(format!(
+        "`{text}` is neither an IP address nor a CIDR block"
+    ))
 }

@@ -7,11 +7,14 @@ pub fn qualified_name(key: &str) -> Result<(), String> {
         None => (None, key),
     };
     if prefix.is_some_and(|prefix| !is_dns_subdomain(prefix)) {
-        return Err(format!("`{key}` has an invalid prefix. It must be a lowercase DNS name."));
+        return Err(format!(
+            "`{key}` has an invalid prefix. It must be a lowercase DNS name."
+        ));
     }
     if name.is_empty() || !is_label_text(name) {
         return Err(format!(
-            "`{key}` is not a valid key. Use 1 to 63 letters, digits, `-`, `_` and `.`, with a letter or digit at both ends."
+            "`{key}` is not a valid key. Use 1 to 63 letters, digits, `-`, `_` and `.`, with a \
+             letter or digit at both ends."
         ));
     }
     Ok(())
@@ -23,7 +26,8 @@ pub fn label_value(value: &str) -> Result<(), String> {
         return Ok(());
     }
     Err(format!(
-        "`{value}` is not a valid value. Use at most 63 letters, digits, `-`, `_` and `.`, with a letter or digit at both ends."
+        "`{value}` is not a valid value. Use at most 63 letters, digits, `-`, `_` and `.`, with \
+         a letter or digit at both ends."
     ))
 }
 
@@ -33,7 +37,9 @@ fn is_label_text(text: &str) -> bool {
     text.len() <= 63
         && edge(bytes.first())
         && edge(bytes.last())
-        && bytes.iter().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'-' | b'_' | b'.'))
+        && bytes
+            .iter()
+            .all(|b| b.is_ascii_alphanumeric() || matches!(b, b'-' | b'_' | b'.'))
 }
 
 /// Returns whether this is a lowercase DNS name, as the names of Kubernetes objects are.
@@ -43,7 +49,9 @@ pub(super) fn is_dns_subdomain(text: &str) -> bool {
         let bytes = label.as_bytes();
         edge(bytes.first())
             && edge(bytes.last())
-            && bytes.iter().all(|b| b.is_ascii_lowercase() || b.is_ascii_digit() || *b == b'-')
+            && bytes
+                .iter()
+                .all(|b| b.is_ascii_lowercase() || b.is_ascii_digit() || *b == b'-')
     };
     text.len() <= 253 && text.split('.').all(label)
 }
@@ -65,8 +73,8 @@ const KUBELET_LABELS: [&str; 11] = [
 
 /// Validates the key of a worker's label in its machine config.
 ///
-/// Talos sets these labels with the permissions of the kubelet, and the NodeRestriction admission plugin allows kubelets only
-/// some labels below `kubernetes.io`.
+/// Talos sets these labels with the permissions of the kubelet, and the NodeRestriction admission
+/// plugin allows kubelets only some labels below `kubernetes.io`.
 pub fn worker_label(key: &str) -> Result<(), String> {
     qualified_name(key)?;
     let Some((prefix, _)) = key.split_once('/') else {
@@ -76,10 +84,16 @@ pub fn worker_label(key: &str) -> Result<(), String> {
     if !within("kubernetes.io") && !within("k8s.io") {
         return Ok(());
     }
-    if KUBELET_LABELS.contains(&key) || within("kubelet.kubernetes.io") || within("node.kubernetes.io") {
+    if KUBELET_LABELS.contains(&key)
+        || within("kubelet.kubernetes.io")
+        || within("node.kubernetes.io")
+    {
         return Ok(());
     }
-    Err(format!("a patch cannot set the reserved label `{key}` on workers. Set it in `labels` of the `worker_pool` block."))
+    Err(format!(
+        "a patch cannot set the reserved label `{key}` on workers. Set it in `labels` of the \
+         `worker_pool` block."
+    ))
 }
 
 /// Returns whether this is a domain such as `cluster.local`.
@@ -89,7 +103,9 @@ pub(super) fn is_domain(name: &str) -> bool {
     let label = |label: &str| {
         (1..=63).contains(&label.len())
             && !label.starts_with('-')
-            && label.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'-' | b'_'))
+            && label
+                .bytes()
+                .all(|b| b.is_ascii_alphanumeric() || matches!(b, b'-' | b'_'))
     };
     !name.is_empty() && name.len() <= 255 && name.split('.').all(label)
 }
@@ -109,7 +125,13 @@ mod tests {
         ] {
             assert_eq!(worker_label(key), Ok(()), "{key}");
         }
-        for key in ["node-role.kubernetes.io/worker", "node-restriction.kubernetes.io/x", "app.k8s.io/x", "a/b/c", "-x"] {
+        for key in [
+            "node-role.kubernetes.io/worker",
+            "node-restriction.kubernetes.io/x",
+            "app.k8s.io/x",
+            "a/b/c",
+            "-x",
+        ] {
             assert!(worker_label(key).is_err(), "{key}");
         }
     }

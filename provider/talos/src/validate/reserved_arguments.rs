@@ -9,18 +9,25 @@ use super::Violation;
 /// The first minor version that the provider supports.
 const ALWAYS: u16 = 8;
 
-/// Returns the arguments in a config that only Talos can set. Its API accepts them, but then it does not start the component.
+/// Returns the arguments in a config that only Talos can set. Its API accepts them, but then it
+/// does not start the component.
 pub fn reserved_arguments(config: &MachineConfig, version: &TalosVersion) -> Vec<Violation> {
     let mut violations = Vec::new();
     for component in Component::ALL {
-        let Some((path_prefix, settings)) = component.settings(config.documents()) else { continue };
+        let Some((path_prefix, settings)) = component.settings(config.documents()) else {
+            continue;
+        };
         let arguments = settings.at(&["extraArgs"]).and_then(ConfigValue::as_map);
         for (argument, _) in arguments.into_iter().flat_map(Map::iter) {
-            if reserved(component).iter().any(|(name, since)| *name == argument && version.minor() >= *since) {
+            if reserved(component)
+                .iter()
+                .any(|(name, since)| *name == argument && version.minor() >= *since)
+            {
                 violations.push(Violation {
                     path: format!("{path_prefix}extraArgs.{argument}"),
                     message: format!(
-                        "only Talos can set this argument, and Talos {version} does not start {} with it",
+                        "only Talos can set this argument, and Talos {version} does not start {} \
+                         with it",
                         component.name()
                     ),
                 });
@@ -30,7 +37,8 @@ pub fn reserved_arguments(config: &MachineConfig, version: &TalosVersion) -> Vec
     violations
 }
 
-/// Returns the reserved arguments of a component, each with the first minor version of Talos that reserves it.
+/// Returns the reserved arguments of a component, each with the first minor version of Talos that
+/// reserves it.
 ///
 /// Source: the merge policies `MergeDenied` in Talos' `internal/app/machined/pkg/controllers/k8s`.
 fn reserved(component: Component) -> &'static [(&'static str, u16)] {
@@ -87,28 +95,35 @@ mod tests {
     fn reserved_in(talos: &str, text: &str) -> Vec<String> {
         let version = TalosVersion::parse(talos).unwrap();
         let config = MachineConfig::parse(text, &version).unwrap();
-        reserved_arguments(&config, &version).iter().map(ToString::to_string).collect()
+        reserved_arguments(&config, &version)
+            .iter()
+            .map(ToString::to_string)
+            .collect()
     }
 
     #[test]
     fn talos_1_14_reserves_the_tls_version() {
-        let text = "machine: {type: controlplane}\ncluster: {apiServer: {extraArgs: {profiling: 'false', tls-min-version: VersionTLS12}}}\n";
+        let text = "machine: {type: controlplane}\ncluster: {apiServer: {extraArgs: {profiling: \
+                    'false', tls-min-version: VersionTLS12}}}\n";
         assert!(reserved_in("v1.13.9", text).is_empty());
         assert_eq!(
             reserved_in("v1.14.1", text),
             [
-                "`cluster.apiServer.extraArgs.tls-min-version`: only Talos can set this argument, and Talos v1.14.1 does not start \
-              kube-apiserver with it"
+                "`cluster.apiServer.extraArgs.tls-min-version`: only Talos can set this \
+                 argument, and Talos v1.14.1 does not start kube-apiserver with it"
             ]
         );
     }
 
     #[test]
     fn finds_arguments_in_separate_documents() {
-        let text = "machine: {type: worker}\n---\napiVersion: v1alpha1\nkind: KubeletConfig\nimage: kubelet:v1.36.8\n\
-                    extraArgs: {cert-dir: /tmp, v: '2'}\n";
+        let text = "machine: {type: worker}\n---\napiVersion: v1alpha1\nkind: KubeletConfig\n\
+                    image: kubelet:v1.36.8\nextraArgs: {cert-dir: /tmp, v: '2'}\n";
         let violations = reserved_in("v1.14.1", text);
         assert_eq!(violations.len(), 1, "{violations:?}");
-        assert!(violations[0].starts_with("`KubeletConfig: extraArgs.cert-dir`: "), "{violations:?}");
+        assert!(
+            violations[0].starts_with("`KubeletConfig: extraArgs.cert-dir`: "),
+            "{violations:?}"
+        );
     }
 }

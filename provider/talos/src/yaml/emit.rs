@@ -13,7 +13,10 @@ const INDENT: usize = 4;
 pub fn emit<'a>(documents: impl IntoIterator<Item = &'a ConfigValue>) -> Zeroizing<String> {
     let documents: Vec<_> = documents.into_iter().collect();
     // A buffer that grows leaves a copy of secrets in memory, so reserve enough from the start.
-    let bytes = documents.iter().map(|document| estimated_bytes(document, 0)).sum();
+    let bytes = documents
+        .iter()
+        .map(|document| estimated_bytes(document, 0))
+        .sum();
     let mut out = Zeroizing::new(String::with_capacity(bytes));
     for (index, document) in documents.into_iter().enumerate() {
         if index > 0 {
@@ -31,7 +34,8 @@ pub fn emit<'a>(documents: impl IntoIterator<Item = &'a ConfigValue>) -> Zeroizi
     out
 }
 
-/// Estimates the size of a value as YAML. The estimate is too low only if very many characters need an escape.
+/// Estimates the size of a value as YAML. The estimate is too low only if very many characters need
+/// an escape.
 fn estimated_bytes(value: &ConfigValue, indent: usize) -> usize {
     const PUNCTUATION: usize = 16;
     // One in eight characters can need an escape.
@@ -41,10 +45,15 @@ fn estimated_bytes(value: &ConfigValue, indent: usize) -> usize {
         ConfigValue::Number(number) => text(number),
         ConfigValue::Text(value) => text(value) + value.matches('\n').count() * (indent + INDENT),
         ConfigValue::List(list) => {
-            list.iter().map(|item| indent + PUNCTUATION + estimated_bytes(item, indent + INDENT)).sum::<usize>() + PUNCTUATION
+            list.iter()
+                .map(|item| indent + PUNCTUATION + estimated_bytes(item, indent + INDENT))
+                .sum::<usize>()
+                + PUNCTUATION
         }
         ConfigValue::Map(map) => {
-            let entry = |(key, value): (&str, &ConfigValue)| indent + text(key) + estimated_bytes(value, indent + INDENT);
+            let entry = |(key, value): (&str, &ConfigValue)| {
+                indent + text(key) + estimated_bytes(value, indent + INDENT)
+            };
             map.iter().map(entry).sum::<usize>() + PUNCTUATION
         }
     }
@@ -121,7 +130,9 @@ fn write_inline(out: &mut String, value: &ConfigValue, indent: usize) {
 fn is_block(text: &str) -> bool {
     text.trim_end_matches('\n').contains('\n')
         && !text.starts_with([' ', '\t', '\n'])
-        && text.chars().all(|c| c == '\n' || c == '\t' || is_printable(c))
+        && text
+            .chars()
+            .all(|c| c == '\n' || c == '\t' || is_printable(c))
 }
 
 fn write_block(out: &mut String, text: &str, indent: usize) {
@@ -182,24 +193,35 @@ fn is_printable(c: char) -> bool {
     matches!(c, ' '..='~' | '\u{a0}'..='\u{2027}' | '\u{202a}'..='\u{d7ff}' | '\u{e000}'..='\u{fefe}' | '\u{ff00}'..='\u{fffd}' | '\u{10000}'..='\u{10ffff}')
 }
 
-/// Returns whether a string needs no quotes in YAML 1.1 and 1.2, because it is not a number, boolean, date or null.
+/// Returns whether a string needs no quotes in YAML 1.1 and 1.2, because it is not a number,
+/// boolean, date or null.
 fn is_plain(text: &str) -> bool {
     let Some(first) = text.chars().next() else {
         return false;
     };
     let letters = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '/' | '.');
-    let inside = |c: char| letters(c) || matches!(c, '-' | '+' | '=' | '@' | ':' | ',' | '(' | ')' | '%');
-    letters(first) && text.chars().all(inside) && !text.ends_with(':') && !looks_numeric(text) && !is_word(text)
+    let inside =
+        |c: char| letters(c) || matches!(c, '-' | '+' | '=' | '@' | ':' | ',' | '(' | ')' | '%');
+    letters(first)
+        && text.chars().all(inside)
+        && !text.ends_with(':')
+        && !looks_numeric(text)
+        && !is_word(text)
 }
 
 fn looks_numeric(text: &str) -> bool {
     text.starts_with(|c: char| c.is_ascii_digit() || c == '.')
         && (scalar::is_number(text)
-            || text.chars().all(|c| c.is_ascii_hexdigit() || matches!(c, '-' | '+' | '.' | ':' | '_' | 'x' | 'o' | 'T' | 'Z')))
+            || text.chars().all(|c| {
+                c.is_ascii_hexdigit()
+                    || matches!(c, '-' | '+' | '.' | ':' | '_' | 'x' | 'o' | 'T' | 'Z')
+            }))
 }
 
 fn is_word(text: &str) -> bool {
-    const WORDS: [&str; 13] = ["true", "false", "yes", "no", "on", "off", "y", "n", "null", ".inf", ".nan", "inf", "nan"];
+    const WORDS: [&str; 13] = [
+        "true", "false", "yes", "no", "on", "off", "y", "n", "null", ".inf", ".nan", "inf", "nan",
+    ];
     WORDS.iter().any(|word| text.eq_ignore_ascii_case(word))
 }
 
@@ -219,9 +241,12 @@ mod tests {
         match &node.value {
             Value::Scalar(scalar) => infer_type(scalar),
             Value::List(items) => ConfigValue::List(items.iter().map(read).collect()),
-            Value::Map(entries) => {
-                ConfigValue::Map(entries.iter().map(|entry| (entry.key.clone(), read(&entry.value))).collect())
-            }
+            Value::Map(entries) => ConfigValue::Map(
+                entries
+                    .iter()
+                    .map(|entry| (entry.key.clone(), read(&entry.value)))
+                    .collect(),
+            ),
         }
     }
 
@@ -295,10 +320,15 @@ mod tests {
     #[test]
     fn the_buffer_is_large_enough() {
         let manifest = "apiVersion: v1\nkind: Namespace\n".repeat(5_000);
-        let document = value!({ "a": { "b": [value!({ "c": manifest.as_str() })] }, "d": ["1.30", "yes"] });
+        let document =
+            value!({ "a": { "b": [value!({ "c": manifest.as_str() })] }, "d": ["1.30", "yes"] });
         let bytes = estimated_bytes(&document, 0);
         let out = emit([&document]);
-        assert!(out.len() <= bytes && bytes < 2 * out.len(), "{} of {bytes}", out.len());
+        assert!(
+            out.len() <= bytes && bytes < 2 * out.len(),
+            "{} of {bytes}",
+            out.len()
+        );
     }
 
     proptest! {

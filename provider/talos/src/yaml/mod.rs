@@ -1,7 +1,7 @@
 //! Parses and writes YAML like Talos.
 //!
-//! [`parse`] returns nodes with their lines. Scalars stay untyped, because their type depends on the field: `1.30` is a string
-//! in a string field, and a number elsewhere.
+//! [`parse`] returns nodes with their lines. Scalars stay untyped, because their type depends on
+//! the field: `1.30` is a string in a string field, and a number elsewhere.
 
 mod emit;
 mod parse;
@@ -62,7 +62,10 @@ impl Node {
     /// Returns the value of a key if this is a mapping.
     pub fn get(&self, key: &str) -> Option<&Node> {
         match &self.value {
-            Value::Map(entries) => entries.iter().find(|entry| entry.key == key).map(|entry| &entry.value),
+            Value::Map(entries) => entries
+                .iter()
+                .find(|entry| entry.key == key)
+                .map(|entry| &entry.value),
             _ => None,
         }
     }

@@ -7,7 +7,11 @@ use zeroize::Zeroizing;
 use super::{Entry, Node, Scalar, Value};
 
 /// Much larger than any machine config.
-const LIMITS: Limits = Limits { nodes: 500_000, depth: 100, repeated_bytes: 16 << 20 };
+const LIMITS: Limits = Limits {
+    nodes: 500_000,
+    depth: 100,
+    repeated_bytes: 16 << 20,
+};
 
 /// Parses all documents of a text. Leaves out empty documents.
 pub fn parse(text: &str) -> Result<Vec<Node>, YamlError> {
@@ -64,9 +68,16 @@ fn map(events: &mut Events<'_>) -> Result<Vec<Entry>, YamlError> {
             _ => return Err(YamlError::new(line, "a key cannot be a list or mapping")),
         };
         if let Some(first) = find(&mut keys, &entries, &key) {
-            return Err(YamlError::new(line, format!("duplicate key `{key}`, first used on line {}", first.line)));
+            return Err(YamlError::new(
+                line,
+                format!("duplicate key `{key}`, first used on line {}", first.line),
+            ));
         }
-        entries.push(Entry { key, line, value: next_node(events)? });
+        entries.push(Entry {
+            key,
+            line,
+            value: next_node(events)?,
+        });
     }
     for value in merged {
         let line = value.line;
@@ -76,7 +87,8 @@ fn map(events: &mut Events<'_>) -> Result<Vec<Entry>, YamlError> {
 }
 
 fn find<'e>(keys: &mut KeyIndex, entries: &'e [Entry], key: &str) -> Option<&'e Entry> {
-    keys.position(entries, key, |entry| &entry.key).and_then(|position| entries.get(position))
+    keys.position(entries, key, |entry| &entry.key)
+        .and_then(|position| entries.get(position))
 }
 
 /// Adds the entries of a merge key. Existing entries take precedence.
@@ -90,7 +102,9 @@ fn merge(entries: &mut Vec<Entry>, keys: &mut KeyIndex, value: Node) -> Result<(
             }
             Ok(())
         }
-        Value::List(items) => items.into_iter().try_for_each(|item| merge(entries, keys, item)),
+        Value::List(items) => items
+            .into_iter()
+            .try_for_each(|item| merge(entries, keys, item)),
         Value::Scalar(_) => Err("a merge key `<<` requires a mapping"),
     }
 }
@@ -110,19 +124,31 @@ mod tests {
     fn errors_have_a_line() {
         for (text, line) in [
             ("a: 1\nb: [1,\nc: 2\n", "line 2"),
-            ("a: 1\nb: 2\na: 3\n", "line 3: duplicate key `a`, first used on line 1"),
+            (
+                "a: 1\nb: 2\na: 3\n",
+                "line 3: duplicate key `a`, first used on line 1",
+            ),
             ("a: 1\n b: 2\n", "line 2"),
             ("a: !!binary aGk=\n", "line 1: unknown tag"),
             ("a: *nowhere\n", "line 1"),
-            ("? [1, 2]\n: x\n", "line 1: a key cannot be a list or mapping"),
+            (
+                "? [1, 2]\n: x\n",
+                "line 1: a key cannot be a list or mapping",
+            ),
         ] {
-            assert!(message(text).starts_with(line), "{text:?}: {}", message(text));
+            assert!(
+                message(text).starts_with(line),
+                "{text:?}: {}",
+                message(text)
+            );
         }
     }
 
     #[test]
     fn resolves_aliases_and_merge_keys() {
-        let documents = parse("base: &b {x: 1, y: 2}\nmore: {<<: *b, x: 3}\n---\n# nothing\n---\nz: ~\n").unwrap();
+        let documents =
+            parse("base: &b {x: 1, y: 2}\nmore: {<<: *b, x: 3}\n---\n# nothing\n---\nz: ~\n")
+                .unwrap();
         assert_eq!(documents.len(), 2);
         let more = documents[0].get("more").unwrap();
         assert_eq!(more.get("x").and_then(Node::scalar), Some("3"));

@@ -17,7 +17,8 @@ pub(super) fn core_bool(text: &str) -> Option<bool> {
     }
 }
 
-/// Parses a scalar in a boolean field. There, Go also accepts some words of YAML 1.1, even with quotes.
+/// Parses a scalar in a boolean field. There, Go also accepts some words of YAML 1.1, even with
+/// quotes.
 pub(crate) fn parse_bool_field(scalar: &Scalar) -> Option<bool> {
     let word = match scalar.text.as_str() {
         "y" | "Y" | "yes" | "on" => Some(true),
@@ -36,7 +37,8 @@ pub(crate) fn is_integer(text: &str) -> bool {
         Some("0b") => (&digits[2..], 2),
         _ => (digits, 10),
     };
-    digits.starts_with(|c: char| c.is_digit(radix)) && digits.chars().all(|c| c == '_' || c.is_digit(radix))
+    digits.starts_with(|c: char| c.is_digit(radix))
+        && digits.chars().all(|c| c == '_' || c.is_digit(radix))
 }
 
 /// Returns whether the text is a number.

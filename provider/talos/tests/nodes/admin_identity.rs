@@ -1,4 +1,5 @@
-//! Admin identities, which are signed with a cluster's secrets, against servers with the CAs from its machine config.
+//! Admin identities, which are signed with a cluster's secrets, against servers with the CAs from
+//! its machine config.
 
 use base64::{Engine, prelude::BASE64_STANDARD};
 use proto::talos::machine as wire;
@@ -20,7 +21,8 @@ use crate::{
 
 const LIFETIME: Duration = Duration::minutes(5);
 
-/// Returns the secrets of a new cluster, and the CAs of the Talos and Kubernetes APIs from its machine config.
+/// Returns the secrets of a new cluster, and the CAs of the Talos and Kubernetes APIs from its
+/// machine config.
 fn cluster() -> (SecretsBundle, CertificateAuthority, CertificateAuthority) {
     let talos_version = TalosVersion::parse("v1.13.9").unwrap();
     let bundle = SecretsBundle::generate().unwrap();
@@ -53,9 +55,15 @@ fn cluster() -> (SecretsBundle, CertificateAuthority, CertificateAuthority) {
 }
 
 fn version() -> GrpcResponse {
-    let version = wire::VersionInfo { tag: "v1.13.9".to_owned(), ..Default::default() };
+    let version = wire::VersionInfo {
+        tag: "v1.13.9".to_owned(),
+        ..Default::default()
+    };
     GrpcResponse::message(&wire::VersionResponse {
-        messages: vec![wire::Version { version: Some(version), ..Default::default() }],
+        messages: vec![wire::Version {
+            version: Some(version),
+            ..Default::default()
+        }],
     })
 }
 
@@ -73,10 +81,17 @@ async fn admin_identities_work_only_for_their_own_cluster() {
 
     let (_, other_talos, other_kubernetes) = cluster();
     let node = FakeNode::start(&other_talos, |_, _| version()).await;
-    let client = Client::new(&node.address, &Identity::talos_admin(&bundle, LIFETIME).unwrap()).unwrap();
+    let client = Client::new(
+        &node.address,
+        &Identity::talos_admin(&bundle, LIFETIME).unwrap(),
+    )
+    .unwrap();
     let error = client.version().await.unwrap_err();
     assert!(matches!(error.kind, ErrorKind::Untrusted(_)), "{error}");
     let api = FakeKubernetesApi::with_ca(&other_kubernetes, &admin, Vec::new()).await;
     let error = api.client.ready().await.unwrap_err();
-    assert!(matches!(error, kubernetes::Error::Untrusted { .. }), "{error}");
+    assert!(
+        matches!(error, kubernetes::Error::Untrusted { .. }),
+        "{error}"
+    );
 }

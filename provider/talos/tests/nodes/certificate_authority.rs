@@ -2,7 +2,10 @@
 
 use std::{net::Ipv4Addr, sync::Arc};
 
-use rcgen::{BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, SanType};
+use rcgen::{
+    BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
+    SanType,
+};
 use rustls::{
     RootCertStore, ServerConfig,
     crypto::aws_lc_rs,
@@ -23,10 +26,19 @@ impl CertificateAuthority {
         parameters.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         let key = KeyPair::generate().unwrap();
         // Each CA needs its own name, because certificates refer to their issuer by name.
-        let name = key.public_key_raw().iter().take(8).map(|byte| format!("{byte:02x}"));
-        parameters.distinguished_name.push(DnType::CommonName, name.collect::<String>());
+        let name = key
+            .public_key_raw()
+            .iter()
+            .take(8)
+            .map(|byte| format!("{byte:02x}"));
+        parameters
+            .distinguished_name
+            .push(DnType::CommonName, name.collect::<String>());
         let certificate = parameters.self_signed(&key).unwrap();
-        Self { pem: certificate.pem(), issuer: Issuer::new(parameters, key) }
+        Self {
+            pem: certificate.pem(),
+            issuer: Issuer::new(parameters, key),
+        }
     }
 
     /// Loads a CA from its certificate and its key in Talos' format.
@@ -52,15 +64,25 @@ impl CertificateAuthority {
     /// Returns a client certificate of this CA. The client trusts only servers of the other CA.
     pub(crate) fn identity_that_trusts(&self, other: &Self) -> Identity {
         let (certificate, key) = self.sign(ExtendedKeyUsagePurpose::ClientAuth);
-        Identity::new(other.pem.clone(), certificate.pem(), Zeroizing::new(key.serialize_pem()))
+        Identity::new(
+            other.pem.clone(),
+            certificate.pem(),
+            Zeroizing::new(key.serialize_pem()),
+        )
     }
 
-    /// Returns the TLS configuration of a server on 127.0.0.1 that accepts only clients of this CA. Like Talos, without ALPN.
+    /// Returns the TLS configuration of a server on 127.0.0.1 that accepts only clients of this CA.
+    /// Like Talos, without ALPN.
     pub(crate) fn server_config(&self) -> Arc<ServerConfig> {
         let provider = Arc::new(aws_lc_rs::default_provider());
         let mut roots = RootCertStore::empty();
-        roots.add(CertificateDer::from_pem_slice(self.pem.as_bytes()).unwrap()).unwrap();
-        let clients = WebPkiClientVerifier::builder_with_provider(Arc::new(roots), Arc::clone(&provider)).build().unwrap();
+        roots
+            .add(CertificateDer::from_pem_slice(self.pem.as_bytes()).unwrap())
+            .unwrap();
+        let clients =
+            WebPkiClientVerifier::builder_with_provider(Arc::new(roots), Arc::clone(&provider))
+                .build()
+                .unwrap();
         let (certificate, key) = self.sign(ExtendedKeyUsagePurpose::ServerAuth);
         let key = PrivateKeyDer::from(PrivatePkcs8KeyDer::from(key.serialize_der()));
         let config = ServerConfig::builder_with_provider(provider)

@@ -12,9 +12,16 @@ use crate::{
 };
 
 pub(crate) fn version() -> GrpcResponse {
-    let version = wire::VersionInfo { tag: "v1.13.9".to_owned(), arch: "amd64".to_owned(), ..Default::default() };
+    let version = wire::VersionInfo {
+        tag: "v1.13.9".to_owned(),
+        arch: "amd64".to_owned(),
+        ..Default::default()
+    };
     GrpcResponse::message(&wire::VersionResponse {
-        messages: vec![wire::Version { version: Some(version), ..Default::default() }],
+        messages: vec![wire::Version {
+            version: Some(version),
+            ..Default::default()
+        }],
     })
 }
 
@@ -32,10 +39,14 @@ async fn reports_that_the_node_rejects_the_client_certificate() {
     let theirs = CertificateAuthority::new();
     let node = FakeNode::start(&theirs, |_, _| version()).await;
     let client = Client::new(&node.address, &ours.identity_that_trusts(&theirs)).unwrap();
-    // The TLS alert arrives after the handshake, at a random moment of the call. Every call must report it.
+    // The TLS alert arrives after the handshake, at a random moment of the call. Every call must
+    // report it.
     for _ in 0..100 {
         let error = client.version().await.unwrap_err();
-        assert!(matches!(&error.kind, ErrorKind::CertificateRejected(alert) if alert == "UnknownCA"), "{error}");
+        assert!(
+            matches!(&error.kind, ErrorKind::CertificateRejected(alert) if alert == "UnknownCA"),
+            "{error}"
+        );
     }
     assert_eq!(node.calls(), Vec::<String>::new());
 }
@@ -69,15 +80,30 @@ async fn converts_grpc_codes() {
     let message = || "reason".to_owned();
     for (code, kind) in [
         (Code::Unauthenticated, ErrorKind::Unauthenticated(message())),
-        (Code::PermissionDenied, ErrorKind::PermissionDenied(message())),
+        (
+            Code::PermissionDenied,
+            ErrorKind::PermissionDenied(message()),
+        ),
         (Code::Unimplemented, ErrorKind::Unimplemented(message())),
         (Code::InvalidArgument, ErrorKind::InvalidArgument(message())),
-        (Code::FailedPrecondition, ErrorKind::FailedPrecondition(message())),
+        (
+            Code::FailedPrecondition,
+            ErrorKind::FailedPrecondition(message()),
+        ),
         (Code::AlreadyExists, ErrorKind::AlreadyExists(message())),
         (Code::NotFound, ErrorKind::NotFound(message())),
         (Code::Unavailable, ErrorKind::Unavailable(message())),
-        (Code::DeadlineExceeded, ErrorKind::DeadlineExceeded(Duration::from_secs(10))),
-        (Code::Unknown, ErrorKind::Other { code: Code::Unknown, message: message() }),
+        (
+            Code::DeadlineExceeded,
+            ErrorKind::DeadlineExceeded(Duration::from_secs(10)),
+        ),
+        (
+            Code::Unknown,
+            ErrorKind::Other {
+                code: Code::Unknown,
+                message: message(),
+            },
+        ),
     ] {
         let node = FakeNode::start(&ca, move |_, _| GrpcResponse::error(code, "reason")).await;
         let client = Client::new(&node.address, &ca.identity()).unwrap();
@@ -89,9 +115,23 @@ async fn converts_grpc_codes() {
 #[tokio::test]
 async fn returns_errors_in_the_metadata_of_successful_responses() {
     let ca = CertificateAuthority::new();
-    let metadata = |status, error: &str| Some(Metadata { hostname: String::new(), error: error.to_owned(), status });
-    let status = rpc::Status { code: Code::PermissionDenied as i32, message: "not authorized".to_owned(), details: Vec::new() };
-    let response = |metadata| GrpcResponse::message(&wire::BootstrapResponse { messages: vec![wire::Bootstrap { metadata }] });
+    let metadata = |status, error: &str| {
+        Some(Metadata {
+            hostname: String::new(),
+            error: error.to_owned(),
+            status,
+        })
+    };
+    let status = rpc::Status {
+        code: Code::PermissionDenied as i32,
+        message: "not authorized".to_owned(),
+        details: Vec::new(),
+    };
+    let response = |metadata| {
+        GrpcResponse::message(&wire::BootstrapResponse {
+            messages: vec![wire::Bootstrap { metadata }],
+        })
+    };
     let responses = vec![
         response(metadata(Some(status), "rpc error")),
         response(metadata(None, "old style")),
@@ -104,8 +144,17 @@ async fn returns_errors_in_the_metadata_of_successful_responses() {
         client.bootstrap().await.unwrap_err().kind,
         client.bootstrap().await.unwrap_err().kind,
     ];
-    assert_eq!(kinds[0], ErrorKind::PermissionDenied("not authorized".to_owned()));
-    assert_eq!(kinds[1], ErrorKind::Other { code: Code::Unknown, message: "old style".to_owned() });
+    assert_eq!(
+        kinds[0],
+        ErrorKind::PermissionDenied("not authorized".to_owned())
+    );
+    assert_eq!(
+        kinds[1],
+        ErrorKind::Other {
+            code: Code::Unknown,
+            message: "old style".to_owned()
+        }
+    );
     assert!(matches!(kinds[2], ErrorKind::Malformed(_)));
 }
 
@@ -129,7 +178,10 @@ async fn replaces_a_half_open_connection_after_a_timeout() {
     node.freeze_connections();
     let impatient = client.with_timeout(Duration::from_millis(300));
     let error = impatient.version().await.unwrap_err();
-    assert_eq!(error.kind, ErrorKind::DeadlineExceeded(Duration::from_millis(300)));
+    assert_eq!(
+        error.kind,
+        ErrorKind::DeadlineExceeded(Duration::from_millis(300))
+    );
     client.version().await.unwrap();
     assert_eq!(node.connection_count(), 2);
 }
@@ -151,8 +203,15 @@ async fn times_out_if_the_node_never_responds() {
     let ca = CertificateAuthority::new();
     let node = FakeNode::start(&ca, |_, _| GrpcResponse::Never).await;
     let client = Client::new(&node.address, &ca.identity()).unwrap();
-    let error = client.with_timeout(Duration::from_millis(200)).etcd_members().await.unwrap_err();
-    assert!(matches!(error.kind, ErrorKind::DeadlineExceeded(_)), "{error}");
+    let error = client
+        .with_timeout(Duration::from_millis(200))
+        .etcd_members()
+        .await
+        .unwrap_err();
+    assert!(
+        matches!(error.kind, ErrorKind::DeadlineExceeded(_)),
+        "{error}"
+    );
 }
 
 #[tokio::test]
@@ -160,7 +219,16 @@ async fn calls_nodes_in_parallel() {
     let ca = CertificateAuthority::new();
     let mut nodes = Vec::new();
     for index in 0..12 {
-        nodes.push(FakeNode::start(&ca, move |_, _| if index % 4 == 0 { GrpcResponse::Never } else { version() }).await);
+        nodes.push(
+            FakeNode::start(&ca, move |_, _| {
+                if index % 4 == 0 {
+                    GrpcResponse::Never
+                } else {
+                    version()
+                }
+            })
+            .await,
+        );
     }
     let clients = Clients::new(&ca.identity()).unwrap();
     let addresses: Vec<&str> = nodes.iter().map(|node| node.address.as_str()).collect();
@@ -168,9 +236,19 @@ async fn calls_nodes_in_parallel() {
     let call = |node: Client| async move { node.version().await };
     let responses = clients.each(&addresses, Duration::from_secs(1), call).await;
     // Three nodes never respond. One after another, they would take three seconds.
-    assert!(started.elapsed() < Duration::from_millis(2500), "{:?}", started.elapsed());
+    assert!(
+        started.elapsed() < Duration::from_millis(2500),
+        "{:?}",
+        started.elapsed()
+    );
     assert_eq!(responses.len(), 12);
-    assert_eq!(responses.values().filter(|response| response.is_err()).count(), 3);
+    assert_eq!(
+        responses
+            .values()
+            .filter(|response| response.is_err())
+            .count(),
+        3
+    );
 }
 
 #[tokio::test]
@@ -179,7 +257,11 @@ async fn keeps_connections_between_calls() {
     let node = FakeNode::start(&ca, |_, _| version()).await;
     let clients = Arc::new(Clients::new(&ca.identity()).unwrap());
     for _ in 0..3 {
-        let responses = clients.each([&node.address], Duration::from_secs(5), |node| async move { node.version().await }).await;
+        let responses = clients
+            .each([&node.address], Duration::from_secs(5), |node| async move {
+                node.version().await
+            })
+            .await;
         assert!(responses[&node.address].is_ok());
     }
     assert_eq!(node.connection_count(), 1);

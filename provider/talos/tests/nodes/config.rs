@@ -46,12 +46,19 @@ impl Machine {
         }
         match method {
             "Get" => self.get(&GetRequest::decode(request).unwrap().id),
-            "Read" => GrpcResponse::message(&Data { bytes: format!("boot-{}\n", self.boots).into_bytes(), ..Default::default() }),
-            "ApplyConfiguration" => self.apply(&wire::ApplyConfigurationRequest::decode(request).unwrap()),
+            "Read" => GrpcResponse::message(&Data {
+                bytes: format!("boot-{}\n", self.boots).into_bytes(),
+                ..Default::default()
+            }),
+            "ApplyConfiguration" => {
+                self.apply(&wire::ApplyConfigurationRequest::decode(request).unwrap())
+            }
             "Reboot" => {
                 self.boots += 1;
                 self.running = self.staged.take().unwrap_or_else(|| self.running.clone());
-                GrpcResponse::message(&wire::RebootResponse { messages: vec![wire::Reboot::default()] })
+                GrpcResponse::message(&wire::RebootResponse {
+                    messages: vec![wire::Reboot::default()],
+                })
             }
             _ => GrpcResponse::error(Code::Unimplemented, method),
         }
@@ -60,11 +67,21 @@ impl Machine {
     fn get(&self, id: &str) -> GrpcResponse {
         let yaml = match id {
             "v1alpha1" => self.running.clone(),
-            "machine" => "stage: running\nstatus:\n    ready: true\n    unmetConditions: []\n".to_owned(),
+            "machine" => {
+                "stage: running\nstatus:\n    ready: true\n    unmetConditions: []\n".to_owned()
+            }
             _ => return GrpcResponse::error(Code::NotFound, id),
         };
-        let spec = Some(Spec { yaml_spec: yaml, ..Default::default() });
-        GrpcResponse::message(&GetResponse { resource: Some(Resource { spec, ..Default::default() }) })
+        let spec = Some(Spec {
+            yaml_spec: yaml,
+            ..Default::default()
+        });
+        GrpcResponse::message(&GetResponse {
+            resource: Some(Resource {
+                spec,
+                ..Default::default()
+            }),
+        })
     }
 
     fn apply(&mut self, request: &wire::ApplyConfigurationRequest) -> GrpcResponse {
@@ -83,14 +100,22 @@ impl Machine {
                 mode => panic!("not every Talos version has the mode {mode:?}"),
             }
         }
-        GrpcResponse::message(&wire::ApplyConfigurationResponse { messages: vec![wire::ApplyConfiguration::default()] })
+        GrpcResponse::message(&wire::ApplyConfigurationResponse {
+            messages: vec![wire::ApplyConfiguration::default()],
+        })
     }
 }
 
 async fn start_node(ca: &CertificateAuthority) -> (FakeNode, Arc<Mutex<Machine>>) {
-    let machine = Arc::new(Mutex::new(Machine { running: OLD.to_owned(), ..Default::default() }));
+    let machine = Arc::new(Mutex::new(Machine {
+        running: OLD.to_owned(),
+        ..Default::default()
+    }));
     let state = Arc::clone(&machine);
-    let node = FakeNode::start(ca, move |method, request| state.lock().unwrap().respond(method, request)).await;
+    let node = FakeNode::start(ca, move |method, request| {
+        state.lock().unwrap().respond(method, request)
+    })
+    .await;
     (node, machine)
 }
 
@@ -100,9 +125,14 @@ async fn does_not_apply_a_config_that_the_node_already_uses() {
     let (node, machine) = start_node(&ca).await;
     let operation = node_operation(&ca, &ignore_progress);
     let with_comment = format!("# comment\n{OLD}");
-    let outcome = operation.apply_config(&node.address, &with_comment, Reboot::Yes).await;
+    let outcome = operation
+        .apply_config(&node.address, &with_comment, Reboot::Yes)
+        .await;
     assert_eq!(outcome.unwrap(), ConfigOutcome::Unchanged);
-    assert_eq!((machine.lock().unwrap().applied, node.calls()), (0, vec!["Get".to_owned()]));
+    assert_eq!(
+        (machine.lock().unwrap().applied, node.calls()),
+        (0, vec!["Get".to_owned()])
+    );
 }
 
 #[tokio::test]
@@ -121,10 +151,19 @@ async fn an_invalid_config_changes_nothing() {
     let ca = CertificateAuthority::new();
     let (node, machine) = start_node(&ca).await;
     let operation = node_operation(&ca, &ignore_progress);
-    let error = operation.apply_config(&node.address, "machine:\n    nonsense: true\n", Reboot::Yes).await.unwrap_err();
-    assert!(matches!(error, Error::Node { .. }) && error.to_string().contains("unknown keys"), "{error}");
+    let error = operation
+        .apply_config(&node.address, "machine:\n    nonsense: true\n", Reboot::Yes)
+        .await
+        .unwrap_err();
+    assert!(
+        matches!(error, Error::Node { .. }) && error.to_string().contains("unknown keys"),
+        "{error}"
+    );
     let machine = machine.lock().unwrap();
-    assert_eq!((machine.running.as_str(), machine.applied, machine.boots), (OLD, 0, 0));
+    assert_eq!(
+        (machine.running.as_str(), machine.applied, machine.boots),
+        (OLD, 0, 0)
+    );
 }
 
 #[tokio::test]
@@ -146,10 +185,17 @@ async fn reboots_only_once_if_it_is_interrupted_and_resumed() {
         };
         if !finished {
             interrupted += 1;
-            operation.apply_config(&node.address, NEW, Reboot::Yes).await.unwrap();
+            operation
+                .apply_config(&node.address, NEW, Reboot::Yes)
+                .await
+                .unwrap();
         }
         let machine = machine.lock().unwrap();
-        assert_eq!((machine.running.as_str(), machine.boots), (NEW, 1), "interrupted at call {call}");
+        assert_eq!(
+            (machine.running.as_str(), machine.boots),
+            (NEW, 1),
+            "interrupted at call {call}"
+        );
         if finished {
             break;
         }

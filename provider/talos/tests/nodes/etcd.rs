@@ -21,8 +21,8 @@ use crate::{
 #[derive(Default)]
 struct Etcd {
     members: Vec<wire::EtcdMember>,
-    /// The IDs of the nodes on which Talos does not regard etcd as healthy, for example right after a boot. They do not know
-    /// their member IDs.
+    /// The IDs of the nodes on which Talos does not regard etcd as healthy, for example right after
+    /// a boot. They do not know their member IDs.
     unhealthy: Vec<u64>,
     leader: u64,
     /// The IDs of the nodes that removed a member, in order.
@@ -41,19 +41,35 @@ impl Etcd {
         }
         match method {
             "EtcdMemberList" => GrpcResponse::message(&wire::EtcdMemberListResponse {
-                messages: vec![wire::EtcdMembers { members: self.members.clone(), ..Default::default() }],
+                messages: vec![wire::EtcdMembers {
+                    members: self.members.clone(),
+                    ..Default::default()
+                }],
             }),
             "EtcdStatus" => {
-                let leader = if self.responses_without_leader > 0 { 0 } else { self.leader };
+                let leader = if self.responses_without_leader > 0 {
+                    0
+                } else {
+                    self.leader
+                };
                 self.responses_without_leader = self.responses_without_leader.saturating_sub(1);
-                let status = wire::EtcdMemberStatus { member_id: node_id, leader, ..Default::default() };
+                let status = wire::EtcdMemberStatus {
+                    member_id: node_id,
+                    leader,
+                    ..Default::default()
+                };
                 GrpcResponse::message(&wire::EtcdStatusResponse {
-                    messages: vec![wire::EtcdStatus { member_status: Some(status), ..Default::default() }],
+                    messages: vec![wire::EtcdStatus {
+                        member_status: Some(status),
+                        ..Default::default()
+                    }],
                 })
             }
             "EtcdRemoveMemberByID" => {
                 self.removed_by.push(node_id);
-                let id = wire::EtcdRemoveMemberByIdRequest::decode(request).unwrap().member_id;
+                let id = wire::EtcdRemoveMemberByIdRequest::decode(request)
+                    .unwrap()
+                    .member_id;
                 self.members.retain(|member| member.id != id);
                 GrpcResponse::message(&wire::EtcdRemoveMemberByIdResponse {
                     messages: vec![wire::EtcdRemoveMemberById::default()],
@@ -61,27 +77,50 @@ impl Etcd {
             }
             "Get" => {
                 let yaml_spec = match GetRequest::decode(request).unwrap().r#type.as_str() {
-                    "EtcdMembers.etcd.talos.dev" if is_member && !self.unhealthy.contains(&node_id) => {
+                    "EtcdMembers.etcd.talos.dev"
+                        if is_member && !self.unhealthy.contains(&node_id) =>
+                    {
                         format!("memberID: {node_id:016x}\n")
                     }
-                    "EtcdSpecs.etcd.talos.dev" => format!("name: node-{node_id}\nadvertisedAddresses:\n    - 10.0.0.{node_id}\n"),
+                    "EtcdSpecs.etcd.talos.dev" => format!(
+                        "name: node-{node_id}\nadvertisedAddresses:\n    - 10.0.0.{node_id}\n"
+                    ),
                     _ => return GrpcResponse::error(Code::NotFound, "doesn't exist"),
                 };
-                let spec = Some(Spec { yaml_spec, ..Default::default() });
-                GrpcResponse::message(&GetResponse { resource: Some(Resource { spec, ..Default::default() }) })
+                let spec = Some(Spec {
+                    yaml_spec,
+                    ..Default::default()
+                });
+                GrpcResponse::message(&GetResponse {
+                    resource: Some(Resource {
+                        spec,
+                        ..Default::default()
+                    }),
+                })
             }
             "ServiceList" => {
-                let (state, message) =
-                    if is_member { ("Running", "Health check successful") } else { ("Preparing", "Running pre state") };
-                let event = wire::ServiceEvent { msg: message.to_owned(), ..Default::default() };
+                let (state, message) = if is_member {
+                    ("Running", "Health check successful")
+                } else {
+                    ("Preparing", "Running pre state")
+                };
+                let event = wire::ServiceEvent {
+                    msg: message.to_owned(),
+                    ..Default::default()
+                };
                 let etcd = wire::ServiceInfo {
                     id: "etcd".to_owned(),
                     state: state.to_owned(),
-                    events: Some(wire::ServiceEvents { events: vec![event] }),
+                    events: Some(wire::ServiceEvents {
+                        events: vec![event],
+                    }),
                     ..Default::default()
                 };
                 GrpcResponse::message(&wire::ServiceListResponse {
-                    messages: vec![wire::ServiceList { services: vec![etcd], ..Default::default() }],
+                    messages: vec![wire::ServiceList {
+                        services: vec![etcd],
+                        ..Default::default()
+                    }],
                 })
             }
             _ => GrpcResponse::error(Code::Unimplemented, method),
@@ -90,16 +129,33 @@ impl Etcd {
 }
 
 fn member(id: u64, name: &str) -> wire::EtcdMember {
-    wire::EtcdMember { id, hostname: name.to_owned(), peer_urls: vec![format!("https://10.0.0.{id}:2380")], ..Default::default() }
+    wire::EtcdMember {
+        id,
+        hostname: name.to_owned(),
+        peer_urls: vec![format!("https://10.0.0.{id}:2380")],
+        ..Default::default()
+    }
 }
 
 async fn cluster(ca: &CertificateAuthority, ids: &[u64]) -> (Vec<FakeNode>, Vec<String>, Shared) {
-    let members = ids.iter().map(|id| member(*id, &format!("node-{id}"))).collect();
-    let etcd = Arc::new(Mutex::new(Etcd { members, leader: ids[0], ..Default::default() }));
+    let members = ids
+        .iter()
+        .map(|id| member(*id, &format!("node-{id}")))
+        .collect();
+    let etcd = Arc::new(Mutex::new(Etcd {
+        members,
+        leader: ids[0],
+        ..Default::default()
+    }));
     let mut nodes = Vec::new();
     for id in ids.iter().copied() {
         let etcd = Arc::clone(&etcd);
-        nodes.push(FakeNode::start(ca, move |method, request| etcd.lock().unwrap().respond(id, method, request)).await);
+        nodes.push(
+            FakeNode::start(ca, move |method, request| {
+                etcd.lock().unwrap().respond(id, method, request)
+            })
+            .await,
+        );
     }
     let addresses = nodes.iter().map(|node| node.address.clone()).collect();
     (nodes, addresses, etcd)
@@ -115,10 +171,22 @@ async fn waits_until_all_members_vote() {
         lines.lock().unwrap().push(line.to_owned());
         etcd.lock().unwrap().members[2].is_learner = false;
     };
-    let members = node_operation(&ca, &progress).wait_for_etcd(&addresses, 3).await.unwrap();
-    assert_eq!(members.iter().map(|member| member.name.as_str()).collect::<Vec<_>>(), ["node-1", "node-2", "node-3"]);
+    let members = node_operation(&ca, &progress)
+        .wait_for_etcd(&addresses, 3)
+        .await
+        .unwrap();
+    assert_eq!(
+        members
+            .iter()
+            .map(|member| member.name.as_str())
+            .collect::<Vec<_>>(),
+        ["node-1", "node-2", "node-3"]
+    );
     let lines = lines.lock().unwrap();
-    assert!(lines.len() == 1 && lines[0].contains("member `node-3` is still a learner"), "{lines:?}");
+    assert!(
+        lines.len() == 1 && lines[0].contains("member `node-3` is still a learner"),
+        "{lines:?}"
+    );
 }
 
 #[tokio::test]
@@ -128,7 +196,10 @@ async fn waits_for_a_leader_before_a_reboot() {
     etcd.lock().unwrap().responses_without_leader = 2;
     let waited = Mutex::new(0);
     let progress = |_: &str| *waited.lock().unwrap() += 1;
-    node_operation(&ca, &progress).wait_for_quorum_without(&addresses, &addresses[0]).await.unwrap();
+    node_operation(&ca, &progress)
+        .wait_for_quorum_without(&addresses, &addresses[0])
+        .await
+        .unwrap();
     assert_eq!(*waited.lock().unwrap(), 1);
 }
 
@@ -164,7 +235,10 @@ async fn waits_for_an_etcd_member_that_boots() {
     let progress = |_: &str| etcd.lock().unwrap().unhealthy = vec![1];
     let operation = node_operation(&ca, &progress);
     assert!(operation.is_etcd_bootstrapped(&addresses).await.unwrap());
-    assert_eq!(operation.find_etcd_member(&addresses).await.unwrap(), addresses[1]);
+    assert_eq!(
+        operation.find_etcd_member(&addresses).await.unwrap(),
+        addresses[1]
+    );
 }
 
 #[tokio::test]
@@ -176,19 +250,38 @@ async fn deletes_the_data_of_etcd_on_the_volume_that_has_it() {
             let labels = Arc::clone(&labels);
             move |method, request| match method {
                 "Get" => {
-                    let spec = Some(Spec { yaml_spec: format!("phase: ready\ntype: {volume_type}\n"), ..Default::default() });
-                    GrpcResponse::message(&GetResponse { resource: Some(Resource { spec, ..Default::default() }) })
+                    let spec = Some(Spec {
+                        yaml_spec: format!("phase: ready\ntype: {volume_type}\n"),
+                        ..Default::default()
+                    });
+                    GrpcResponse::message(&GetResponse {
+                        resource: Some(Resource {
+                            spec,
+                            ..Default::default()
+                        }),
+                    })
                 }
                 "Reset" => {
                     let request = wire::ResetRequest::decode(request).unwrap();
-                    labels.lock().unwrap().extend(request.system_partitions_to_wipe.into_iter().map(|partition| partition.label));
-                    GrpcResponse::message(&wire::ResetResponse { messages: vec![wire::Reset::default()] })
+                    labels.lock().unwrap().extend(
+                        request
+                            .system_partitions_to_wipe
+                            .into_iter()
+                            .map(|partition| partition.label),
+                    );
+                    GrpcResponse::message(&wire::ResetResponse {
+                        messages: vec![wire::Reset::default()],
+                    })
                 }
                 _ => GrpcResponse::error(Code::Unimplemented, method),
             }
         })
         .await;
-        Client::new(&node.address, &ca.identity()).unwrap().delete_etcd_data().await.unwrap();
+        Client::new(&node.address, &ca.identity())
+            .unwrap()
+            .delete_etcd_data()
+            .await
+            .unwrap();
         assert_eq!(*labels.lock().unwrap(), [wiped]);
     }
 }

@@ -18,14 +18,26 @@ use crate::{
 
 /// Returns the kubelet in this state since a second of 1970.
 fn service(state: &str, since: u64) -> GrpcResponse {
-    let event = wire::ServiceEvent { msg: String::new(), state: state.to_owned(), ts: Some(time(since).into()) };
+    let event = wire::ServiceEvent {
+        msg: String::new(),
+        state: state.to_owned(),
+        ts: Some(time(since).into()),
+    };
     let kubelet = wire::ServiceInfo {
         id: "kubelet".to_owned(),
         state: state.to_owned(),
-        events: Some(wire::ServiceEvents { events: vec![event] }),
-        health: Some(wire::ServiceHealth { healthy: state == "Running", ..Default::default() }),
+        events: Some(wire::ServiceEvents {
+            events: vec![event],
+        }),
+        health: Some(wire::ServiceHealth {
+            healthy: state == "Running",
+            ..Default::default()
+        }),
     };
-    let messages = vec![wire::ServiceList { services: vec![kubelet], ..Default::default() }];
+    let messages = vec![wire::ServiceList {
+        services: vec![kubelet],
+        ..Default::default()
+    }];
     GrpcResponse::message(&wire::ServiceListResponse { messages })
 }
 
@@ -35,8 +47,16 @@ fn time(seconds: u64) -> SystemTime {
 
 /// Returns the settings of the kubelet, which have changed in this second.
 fn settings(changed_at: u64) -> GrpcResponse {
-    let metadata = Metadata { updated: Some(time(changed_at).into()), ..Default::default() };
-    GrpcResponse::message(&GetResponse { resource: Some(Resource { metadata: Some(metadata), spec: None }) })
+    let metadata = Metadata {
+        updated: Some(time(changed_at).into()),
+        ..Default::default()
+    };
+    GrpcResponse::message(&GetResponse {
+        resource: Some(Resource {
+            metadata: Some(metadata),
+            spec: None,
+        }),
+    })
 }
 
 #[tokio::test]
@@ -54,8 +74,17 @@ async fn waits_until_talos_has_restarted_the_kubelet() {
         _ => GrpcResponse::error(Code::Unimplemented, method),
     })
     .await;
-    node_operation(&ca, &ignore_progress).wait_for_kubelet(&node.address).await.unwrap();
-    assert_eq!(node.calls().iter().filter(|call| *call == "ServiceList").count(), 2);
+    node_operation(&ca, &ignore_progress)
+        .wait_for_kubelet(&node.address)
+        .await
+        .unwrap();
+    assert_eq!(
+        node.calls()
+            .iter()
+            .filter(|call| *call == "ServiceList")
+            .count(),
+        2
+    );
 }
 
 #[tokio::test]
@@ -72,12 +101,23 @@ async fn starts_the_kubelet_again_until_talos_accepts_it() {
                 if *starts == 1 {
                     return GrpcResponse::error(Code::Unavailable, "connection error");
                 }
-                GrpcResponse::message(&wire::ServiceStartResponse { messages: vec![wire::ServiceStart::default()] })
+                GrpcResponse::message(&wire::ServiceStartResponse {
+                    messages: vec![wire::ServiceStart::default()],
+                })
             }
             _ => GrpcResponse::error(Code::Unimplemented, method),
         }
     })
     .await;
-    node_operation(&ca, &ignore_progress).wait_for_kubelet(&node.address).await.unwrap();
-    assert_eq!(node.calls().iter().filter(|call| *call == "ServiceStart").count(), 2);
+    node_operation(&ca, &ignore_progress)
+        .wait_for_kubelet(&node.address)
+        .await
+        .unwrap();
+    assert_eq!(
+        node.calls()
+            .iter()
+            .filter(|call| *call == "ServiceStart")
+            .count(),
+        2
+    );
 }

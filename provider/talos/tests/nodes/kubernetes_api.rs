@@ -27,7 +27,11 @@ pub(crate) struct FakePod {
 
 impl FakePod {
     pub(crate) fn new(name: &'static str) -> Self {
-        Self { name, metadata: json!({}), blocked_evictions: 0 }
+        Self {
+            name,
+            metadata: json!({}),
+            blocked_evictions: 0,
+        }
     }
 }
 
@@ -46,7 +50,8 @@ pub(crate) struct State {
     pub(crate) changes: Vec<String>,
     /// The status codes of the next responses, the last one first.
     pub(crate) next_errors: Vec<u16>,
-    /// The number of objects of an API that Kubernetes 1.32 has removed. `None` if the API is disabled.
+    /// The number of objects of an API that Kubernetes 1.32 has removed. `None` if the API is
+    /// disabled.
     pub(crate) pod_scheduling_contexts: Option<usize>,
 }
 
@@ -69,10 +74,17 @@ impl FakeKubernetesApi {
     }
 
     /// Starts a server with a certificate of this CA, and a client with this identity.
-    pub(crate) async fn with_ca(ca: &CertificateAuthority, identity: &Identity, pods: Vec<FakePod>) -> Self {
+    pub(crate) async fn with_ca(
+        ca: &CertificateAuthority,
+        identity: &Identity,
+        pods: Vec<FakePod>,
+    ) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let server = format!("https://{}", listener.local_addr().unwrap());
-        let state = Arc::new(Mutex::new(State { pods, ..Default::default() }));
+        let state = Arc::new(Mutex::new(State {
+            pods,
+            ..Default::default()
+        }));
         let tls = TlsAcceptor::from(ca.server_config());
         let listener = tokio::spawn({
             let state = Arc::clone(&state);
@@ -81,23 +93,40 @@ impl FakeKubernetesApi {
                     let tls = tls.clone();
                     let state = Arc::clone(&state);
                     tokio::spawn(async move {
-                        let Ok(stream) = tls.accept(tcp).await else { return };
-                        let service = service_fn(move |request| respond(request, Arc::clone(&state)));
-                        let _ = http1::Builder::new().serve_connection(TokioIo::new(stream), service).await;
+                        let Ok(stream) = tls.accept(tcp).await else {
+                            return;
+                        };
+                        let service =
+                            service_fn(move |request| respond(request, Arc::clone(&state)));
+                        let _ = http1::Builder::new()
+                            .serve_connection(TokioIo::new(stream), service)
+                            .await;
                     });
                 }
             }
         });
         let client = KubernetesClient::new(&server, identity).unwrap();
-        Self { client, state, listener }
+        Self {
+            client,
+            state,
+            listener,
+        }
     }
 }
 
-async fn respond(request: Request<Incoming>, state: Arc<Mutex<State>>) -> Result<Response<Full<Bytes>>, Infallible> {
+async fn respond(
+    request: Request<Incoming>,
+    state: Arc<Mutex<State>>,
+) -> Result<Response<Full<Bytes>>, Infallible> {
     let method = request.method().clone();
     let path = request.uri().path().to_owned();
     let query = request.uri().query().unwrap_or_default().to_owned();
-    let body = request.into_body().collect().await.map(http_body_util::Collected::to_bytes).unwrap_or_default();
+    let body = request
+        .into_body()
+        .collect()
+        .await
+        .map(http_body_util::Collected::to_bytes)
+        .unwrap_or_default();
     let (code, object) = state.lock().unwrap().respond(&method, &path, &query, &body);
     let response = Response::builder()
         .status(StatusCode::from_u16(code).unwrap())
@@ -108,7 +137,10 @@ async fn respond(request: Request<Incoming>, state: Arc<Mutex<State>>) -> Result
 }
 
 fn error(code: u16, message: &str) -> (u16, Value) {
-    (code, json!({ "kind": "Status", "apiVersion": "v1", "status": "Failure", "code": code, "message": message, "reason": "" }))
+    (
+        code,
+        json!({ "kind": "Status", "apiVersion": "v1", "status": "Failure", "code": code, "message": message, "reason": "" }),
+    )
 }
 
 impl State {
@@ -120,15 +152,22 @@ impl State {
         match (method.as_str(), segments.as_slice()) {
             ("GET", ["readyz"]) => (200, json!("ok")),
             ("GET", ["version"]) => (200, version()),
-            (_, ["api", "v1", "nodes", "worker"]) if self.deleted => error(404, "nodes \"worker\" not found"),
-            ("GET", ["api", "v1", "nodes", "worker"]) => (200, self.node()),
-            ("GET", ["api", "v1", "nodes"]) => {
-                (200, json!({ "kind": "NodeList", "apiVersion": "v1", "metadata": {}, "items": [self.node()] }))
+            (_, ["api", "v1", "nodes", "worker"]) if self.deleted => {
+                error(404, "nodes \"worker\" not found")
             }
+            ("GET", ["api", "v1", "nodes", "worker"]) => (200, self.node()),
+            ("GET", ["api", "v1", "nodes"]) => (
+                200,
+                json!({ "kind": "NodeList", "apiVersion": "v1", "metadata": {}, "items": [self.node()] }),
+            ),
             ("PATCH", ["api", "v1", "nodes", "worker"]) => {
                 let change: Value = serde_json::from_slice(body).unwrap();
                 self.cordoned = change["spec"]["unschedulable"] == json!(true);
-                for (name, value) in change["metadata"]["annotations"].as_object().into_iter().flatten() {
+                for (name, value) in change["metadata"]["annotations"]
+                    .as_object()
+                    .into_iter()
+                    .flatten()
+                {
                     match value.as_str() {
                         Some(value) => self.annotations.insert(name.clone(), value.to_owned()),
                         None => self.annotations.remove(name),
@@ -139,7 +178,10 @@ impl State {
             }
             ("DELETE", ["api", "v1", "nodes", "worker"]) => {
                 let options: Value = serde_json::from_slice(body).unwrap();
-                if options["preconditions"]["uid"].as_str().is_some_and(|uid| uid != "node-uid") {
+                if options["preconditions"]["uid"]
+                    .as_str()
+                    .is_some_and(|uid| uid != "node-uid")
+                {
                     return error(409, "the UID in the precondition does not match");
                 }
                 self.deleted = true;
@@ -150,11 +192,31 @@ impl State {
                 assert!(query.contains("spec.nodeName%3Dworker"), "{query}");
                 (200, self.list())
             }
-            ("GET", ["api", "v1", "namespaces", "kube-system", "pods"]) => {
-                (200, json!({ "kind": "PodList", "apiVersion": "v1", "metadata": {}, "items": self.system_pods }))
-            }
-            ("POST", ["api", "v1", "namespaces", "default", "pods", name, "eviction"]) => self.evict(name),
-            ("GET", ["apis", "resource.k8s.io", "v1alpha3", "podschedulingcontexts"]) => match self.pod_scheduling_contexts {
+            ("GET", ["api", "v1", "namespaces", "kube-system", "pods"]) => (
+                200,
+                json!({ "kind": "PodList", "apiVersion": "v1", "metadata": {}, "items": self.system_pods }),
+            ),
+            (
+                "POST",
+                [
+                    "api",
+                    "v1",
+                    "namespaces",
+                    "default",
+                    "pods",
+                    name,
+                    "eviction",
+                ],
+            ) => self.evict(name),
+            (
+                "GET",
+                [
+                    "apis",
+                    "resource.k8s.io",
+                    "v1alpha3",
+                    "podschedulingcontexts",
+                ],
+            ) => match self.pod_scheduling_contexts {
                 Some(count) => (200, json!({ "items": vec![json!({}); count] })),
                 None => error(404, "the server could not find the requested resource"),
             },
@@ -170,11 +232,24 @@ impl State {
 
     /// Returns which client has set which field.
     fn managed_fields(&self) -> Value {
-        let annotations: Value = self.annotations.keys().map(|name| (format!("f:{name}"), json!({}))).collect();
-        let spec = |is_manager| if self.cordoned && is_manager { json!({ "f:unschedulable": {} }) } else { json!({}) };
+        let annotations: Value = self
+            .annotations
+            .keys()
+            .map(|name| (format!("f:{name}"), json!({})))
+            .collect();
+        let spec = |is_manager| {
+            if self.cordoned && is_manager {
+                json!({ "f:unschedulable": {} })
+            } else {
+                json!({})
+            }
+        };
         let entry = |manager: &str, fields: Value| json!({ "manager": manager, "operation": "Update", "apiVersion": "v1", "fieldsType": "FieldsV1", "fieldsV1": fields });
         json!([
-            entry("inferadb", json!({ "f:metadata": { "f:annotations": annotations }, "f:spec": spec(!self.cordoned_by_user) })),
+            entry(
+                "inferadb",
+                json!({ "f:metadata": { "f:annotations": annotations }, "f:spec": spec(!self.cordoned_by_user) })
+            ),
             entry("kubectl", json!({ "f:spec": spec(self.cordoned_by_user) })),
         ])
     }
@@ -212,10 +287,16 @@ impl State {
         };
         if pod.blocked_evictions > 0 {
             pod.blocked_evictions -= 1;
-            return error(429, "Cannot evict pod as it would violate the pod's disruption budget.");
+            return error(
+                429,
+                "Cannot evict pod as it would violate the pod's disruption budget.",
+            );
         }
         self.pods.retain(|pod| pod.name != name);
-        (201, json!({ "kind": "Status", "apiVersion": "v1", "status": "Success", "code": 201 }))
+        (
+            201,
+            json!({ "kind": "Status", "apiVersion": "v1", "status": "Success", "code": 201 }),
+        )
     }
 }
 

@@ -39,19 +39,30 @@ impl<'a> MakeWriter<'a> for Log {
 #[tokio::test]
 async fn logs_contain_no_machine_config() {
     let log = Log::default();
-    let subscriber = tracing_subscriber::fmt().with_max_level(tracing::Level::TRACE).with_writer(log.clone()).finish();
+    let subscriber = tracing_subscriber::fmt()
+        .with_max_level(tracing::Level::TRACE)
+        .with_writer(log.clone())
+        .finish();
     let _guard = tracing::subscriber::set_default(subscriber);
     let ca = CertificateAuthority::new();
     let node = FakeNode::start(&ca, |_, _| {
         // The response of a dry run contains a diff with private keys.
         let diff = "+ key: topsecretvalue".to_owned();
-        let message = wire::ApplyConfiguration { mode_details: diff, ..Default::default() };
-        GrpcResponse::message(&wire::ApplyConfigurationResponse { messages: vec![message] })
+        let message = wire::ApplyConfiguration {
+            mode_details: diff,
+            ..Default::default()
+        };
+        GrpcResponse::message(&wire::ApplyConfigurationResponse {
+            messages: vec![message],
+        })
     })
     .await;
     let client = Client::new(&node.address, &ca.identity()).unwrap();
     let config = "machine:\n    ca:\n        key: topsecretvalue\n";
-    client.dry_run_configuration(config, ApplyMode::Staged).await.unwrap();
+    client
+        .dry_run_configuration(config, ApplyMode::Staged)
+        .await
+        .unwrap();
     let log = String::from_utf8_lossy(&log.0.lock().unwrap()).into_owned();
     assert!(log.contains("TRACE"), "the log is empty");
     assert!(!log.contains("topsecretvalue"), "{log}");

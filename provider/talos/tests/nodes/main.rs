@@ -1,7 +1,9 @@
-//! Tests the clients of the Talos and Kubernetes APIs, and the lifecycle procedures, with scripted servers on localhost.
+//! Tests the clients of the Talos and Kubernetes APIs, and the lifecycle procedures, with scripted
+//! servers on localhost.
 //!
-//! The acceptance tests run the same code in the sandbox, which always behaves like real nodes. The servers here can do what the
-//! sandbox must not do: return any response, close connections at any time, and freeze them, as if the node had lost power.
+//! The acceptance tests run the same code in the sandbox, which always behaves like real nodes. The
+//! servers here can do what the sandbox must not do: return any response, close connections at any
+//! time, and freeze them, as if the node had lost power.
 
 #![allow(clippy::unwrap_used, clippy::panic, reason = "tests panic")]
 
@@ -44,14 +46,28 @@ fn node_operation<'a>(ca: &CertificateAuthority, progress: &'a Progress<'a>) -> 
 
 /// Returns an operation on a Kubernetes API. There are no Talos nodes.
 fn kubernetes_operation<'a>(api: &FakeKubernetesApi, progress: &'a Progress<'a>) -> Operation<'a> {
-    operation(&CertificateAuthority::new().identity(), api.client.clone(), progress)
+    operation(
+        &CertificateAuthority::new().identity(),
+        api.client.clone(),
+        progress,
+    )
 }
 
-fn operation<'a>(identity: &Identity, kubernetes: KubernetesClient, progress: &'a Progress<'a>) -> Operation<'a> {
+fn operation<'a>(
+    identity: &Identity,
+    kubernetes: KubernetesClient,
+    progress: &'a Progress<'a>,
+) -> Operation<'a> {
     let talos = Clients::new(identity).unwrap();
     // Longer than any test takes.
     let deadline = Instant::now() + Duration::from_secs(20);
-    Operation { talos, kubernetes, deadline, drain_timeout: Duration::from_mins(1), progress }
+    Operation {
+        talos,
+        kubernetes,
+        deadline,
+        drain_timeout: Duration::from_mins(1),
+        progress,
+    }
 }
 
 fn ignore_progress(_: &str) {}

@@ -1,4 +1,5 @@
-//! A Talos node: a gRPC server with mutual TLS. The test decides how it responds, and can close or freeze its connections.
+//! A Talos node: a gRPC server with mutual TLS. The test decides how it responds, and can close or
+//! freeze its connections.
 
 use std::{
     collections::VecDeque,
@@ -81,7 +82,8 @@ impl Drop for FakeNode {
 }
 
 impl FakeNode {
-    /// Starts a node that responds with `handler`, which gets the name of the method and the encoded request.
+    /// Starts a node that responds with `handler`, which gets the name of the method and the
+    /// encoded request.
     pub(crate) async fn start(
         ca: &CertificateAuthority,
         handler: impl Fn(&str, &[u8]) -> GrpcResponse + Send + Sync + 'static,
@@ -106,15 +108,26 @@ impl FakeNode {
                 }
             }
         });
-        Self { address, shared, listener }
+        Self {
+            address,
+            shared,
+            listener,
+        }
     }
 
     /// Starts a node that returns these responses in order, and then repeats the last one.
-    pub(crate) async fn with_responses(ca: &CertificateAuthority, responses: Vec<GrpcResponse>) -> Self {
+    pub(crate) async fn with_responses(
+        ca: &CertificateAuthority,
+        responses: Vec<GrpcResponse>,
+    ) -> Self {
         let responses = Mutex::new(VecDeque::from(responses));
         Self::start(ca, move |_, _| {
             let mut responses = responses.lock().unwrap();
-            let response = if responses.len() > 1 { responses.pop_front() } else { responses.front().cloned() };
+            let response = if responses.len() > 1 {
+                responses.pop_front()
+            } else {
+                responses.front().cloned()
+            };
             response.unwrap_or(GrpcResponse::Never)
         })
         .await
@@ -135,7 +148,8 @@ impl FakeNode {
         self.shared.open_connections.lock().unwrap().abort_all();
     }
 
-    /// Leaves all connections half-open: no data arrives, but they are not closed. This happens if a node loses power.
+    /// Leaves all connections half-open: no data arrives, but they are not closed. This happens if
+    /// a node loses power.
     pub(crate) fn freeze_connections(&self) {
         self.shared.freezes.fetch_add(1, Ordering::SeqCst);
     }
@@ -143,17 +157,39 @@ impl FakeNode {
 
 async fn serve(tcp: TcpStream, tls: TlsAcceptor, shared: Arc<Shared>) {
     let freezes = shared.freezes.load(Ordering::SeqCst);
-    let tcp = FreezableStream { tcp, freezes, shared: Arc::clone(&shared) };
-    let Ok(stream) = tls.accept(tcp).await else { return };
+    let tcp = FreezableStream {
+        tcp,
+        freezes,
+        shared: Arc::clone(&shared),
+    };
+    let Ok(stream) = tls.accept(tcp).await else {
+        return;
+    };
     let service = service_fn(move |request| respond(request, Arc::clone(&shared)));
-    let _ = http2::Builder::new(TokioExecutor::new()).serve_connection(TokioIo::new(stream), service).await;
+    let _ = http2::Builder::new(TokioExecutor::new())
+        .serve_connection(TokioIo::new(stream), service)
+        .await;
 }
 
 type Body = UnsyncBoxBody<Bytes, Infallible>;
 
-async fn respond(request: Request<Incoming>, shared: Arc<Shared>) -> Result<Response<Body>, Infallible> {
-    let method = request.uri().path().rsplit('/').next().unwrap_or_default().to_owned();
-    let body = request.into_body().collect().await.map(http_body_util::Collected::to_bytes).unwrap_or_default();
+async fn respond(
+    request: Request<Incoming>,
+    shared: Arc<Shared>,
+) -> Result<Response<Body>, Infallible> {
+    let method = request
+        .uri()
+        .path()
+        .rsplit('/')
+        .next()
+        .unwrap_or_default()
+        .to_owned();
+    let body = request
+        .into_body()
+        .collect()
+        .await
+        .map(http_body_util::Collected::to_bytes)
+        .unwrap_or_default();
     shared.calls.lock().unwrap().push(method.clone());
     // The first five bytes contain the length of the message.
     let request = body.get(5..).unwrap_or_default();
@@ -164,7 +200,10 @@ async fn respond(request: Request<Incoming>, shared: Arc<Shared>) -> Result<Resp
     };
     let mut trailers = HeaderMap::new();
     trailers.insert("grpc-status", HeaderValue::from(code as i32));
-    trailers.insert("grpc-message", HeaderValue::try_from(text.replace('%', "%25").replace('\n', "%0A")).unwrap());
+    trailers.insert(
+        "grpc-message",
+        HeaderValue::try_from(text.replace('%', "%25").replace('\n', "%0A")).unwrap(),
+    );
     let frames = messages
         .into_iter()
         .map(|message| {
@@ -177,7 +216,10 @@ async fn respond(request: Request<Incoming>, shared: Arc<Shared>) -> Result<Resp
         .chain([Ok(Frame::trailers(trailers))])
         .collect::<Vec<Result<_, Infallible>>>();
     let body = StreamBody::new(stream::iter(frames)).boxed_unsync();
-    Ok(Response::builder().header("content-type", "application/grpc").body(body).unwrap())
+    Ok(Response::builder()
+        .header("content-type", "application/grpc")
+        .body(body)
+        .unwrap())
 }
 
 /// A TCP stream that the test can freeze.
@@ -195,7 +237,11 @@ impl FreezableStream {
 }
 
 impl AsyncRead for FreezableStream {
-    fn poll_read(mut self: Pin<&mut Self>, context: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
         let polled = Pin::new(&mut self.tcp).poll_read(context, buffer);
         if self.is_frozen() {
             buffer.clear();
@@ -206,7 +252,11 @@ impl AsyncRead for FreezableStream {
 }
 
 impl AsyncWrite for FreezableStream {
-    fn poll_write(mut self: Pin<&mut Self>, context: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
+    fn poll_write(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        bytes: &[u8],
+    ) -> Poll<io::Result<usize>> {
         if self.is_frozen() {
             return Poll::Pending;
         }

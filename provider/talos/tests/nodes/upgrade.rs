@@ -7,7 +7,9 @@ use proto::{
     cosi::resource::{GetResponse, ListRequest, ListResponse, Resource, Spec},
     talos::{
         common::Data,
-        machine::{self as wire, image_service_pull_response, lifecycle_service_install_progress::Response},
+        machine::{
+            self as wire, image_service_pull_response, lifecycle_service_install_progress::Response,
+        },
     },
 };
 use talos::{
@@ -44,7 +46,15 @@ struct Machine {
 
 impl Machine {
     fn new(version: &'static str) -> Self {
-        Self { version, next: version, boots: 1, installed: 0, busy: 0, exit_code: 0, interrupt: None }
+        Self {
+            version,
+            next: version,
+            boots: 1,
+            installed: 0,
+            busy: 0,
+            exit_code: 0,
+            interrupt: None,
+        }
     }
 
     fn respond(&mut self, method: &str, request: &[u8]) -> GrpcResponse {
@@ -55,48 +65,89 @@ impl Machine {
                 self.interrupt = None;
             }
         }
-        let resource =
-            |yaml: String| Some(Resource { spec: Some(Spec { yaml_spec: yaml, ..Default::default() }), ..Default::default() });
+        let resource = |yaml: String| {
+            Some(Resource {
+                spec: Some(Spec {
+                    yaml_spec: yaml,
+                    ..Default::default()
+                }),
+                ..Default::default()
+            })
+        };
         match method {
             "Version" => {
-                let version = Some(wire::VersionInfo { tag: self.version.to_owned(), ..Default::default() });
-                GrpcResponse::message(&wire::VersionResponse { messages: vec![wire::Version { version, ..Default::default() }] })
+                let version = Some(wire::VersionInfo {
+                    tag: self.version.to_owned(),
+                    ..Default::default()
+                });
+                GrpcResponse::message(&wire::VersionResponse {
+                    messages: vec![wire::Version {
+                        version,
+                        ..Default::default()
+                    }],
+                })
             }
             "List" => {
-                assert_eq!(ListRequest::decode(request).unwrap().r#type, "ExtensionStatuses.runtime.talos.dev");
-                let yaml = "image: 0.sqsh\nmetadata:\n    name: schematic\n    version: \"0123\"\n".to_owned();
-                GrpcResponse::message(&ListResponse { resource: resource(yaml) })
+                assert_eq!(
+                    ListRequest::decode(request).unwrap().r#type,
+                    "ExtensionStatuses.runtime.talos.dev"
+                );
+                let yaml = "image: 0.sqsh\nmetadata:\n    name: schematic\n    version: \"0123\"\n"
+                    .to_owned();
+                GrpcResponse::message(&ListResponse {
+                    resource: resource(yaml),
+                })
             }
             "Get" => {
-                let yaml = "stage: running\nstatus:\n    ready: true\n    unmetConditions: []\n".to_owned();
-                GrpcResponse::message(&GetResponse { resource: resource(yaml) })
+                let yaml = "stage: running\nstatus:\n    ready: true\n    unmetConditions: []\n"
+                    .to_owned();
+                GrpcResponse::message(&GetResponse {
+                    resource: resource(yaml),
+                })
             }
-            "Read" => GrpcResponse::message(&Data { bytes: format!("boot-{}\n", self.boots).into_bytes(), ..Default::default() }),
+            "Read" => GrpcResponse::message(&Data {
+                bytes: format!("boot-{}\n", self.boots).into_bytes(),
+                ..Default::default()
+            }),
             "Pull" => {
-                let response = Some(image_service_pull_response::Response::Name(IMAGE.to_owned()));
+                let response = Some(image_service_pull_response::Response::Name(
+                    IMAGE.to_owned(),
+                ));
                 GrpcResponse::message(&wire::ImageServicePullResponse { response })
             }
             "Upgrade" if self.version.starts_with("v1.12") => {
                 self.install();
                 self.boot();
-                GrpcResponse::message(&wire::UpgradeResponse { messages: vec![wire::Upgrade::default()] })
+                GrpcResponse::message(&wire::UpgradeResponse {
+                    messages: vec![wire::Upgrade::default()],
+                })
             }
             "Upgrade" if self.busy > 0 => {
                 self.busy -= 1;
-                GrpcResponse::error(Code::FailedPrecondition, "another installation/upgrade is already in progress")
+                GrpcResponse::error(
+                    Code::FailedPrecondition,
+                    "another installation/upgrade is already in progress",
+                )
             }
             "Upgrade" => {
                 self.install();
                 let message = |response| {
-                    let progress = Some(wire::LifecycleServiceInstallProgress { response: Some(response) });
+                    let progress = Some(wire::LifecycleServiceInstallProgress {
+                        response: Some(response),
+                    });
                     wire::LifecycleServiceUpgradeResponse { progress }.encode_to_vec()
                 };
                 let output = Response::Message("checking\nno space left on device\n".to_owned());
-                GrpcResponse::Messages(vec![message(output), message(Response::ExitCode(self.exit_code))])
+                GrpcResponse::Messages(vec![
+                    message(output),
+                    message(Response::ExitCode(self.exit_code)),
+                ])
             }
             "Reboot" => {
                 self.boot();
-                GrpcResponse::message(&wire::RebootResponse { messages: vec![wire::Reboot::default()] })
+                GrpcResponse::message(&wire::RebootResponse {
+                    messages: vec![wire::Reboot::default()],
+                })
             }
             _ => GrpcResponse::error(Code::Unimplemented, method),
         }
@@ -115,15 +166,24 @@ impl Machine {
     }
 }
 
-async fn start_node(ca: &CertificateAuthority, machine: Machine) -> (FakeNode, Arc<Mutex<Machine>>) {
+async fn start_node(
+    ca: &CertificateAuthority,
+    machine: Machine,
+) -> (FakeNode, Arc<Mutex<Machine>>) {
     let machine = Arc::new(Mutex::new(machine));
     let state = Arc::clone(&machine);
-    let node = FakeNode::start(ca, move |method, request| state.lock().unwrap().respond(method, request)).await;
+    let node = FakeNode::start(ca, move |method, request| {
+        state.lock().unwrap().respond(method, request)
+    })
+    .await;
     (node, machine)
 }
 
 fn wanted() -> Installation {
-    Installation { version: TalosVersion::parse("v1.14.1").unwrap(), schematic: Some("0123".to_owned()) }
+    Installation {
+        version: TalosVersion::parse("v1.14.1").unwrap(),
+        schematic: Some("0123".to_owned()),
+    }
 }
 
 /// Does what an upgrade does with each node.
@@ -156,7 +216,11 @@ async fn reboots_once_if_it_is_interrupted_at_any_call_and_resumed() {
                 upgrade(&operation, &node.address).await.unwrap();
             }
             let machine = machine.lock().unwrap();
-            assert_eq!((machine.version, machine.boots), ("v1.14.1", 2), "{version}, interrupted at call {call}");
+            assert_eq!(
+                (machine.version, machine.boots),
+                ("v1.14.1", 2),
+                "{version}, interrupted at call {call}"
+            );
             if finished {
                 assert!(call > 8, "{version}: {call}");
                 break;
@@ -168,24 +232,68 @@ async fn reboots_once_if_it_is_interrupted_at_any_call_and_resumed() {
 #[tokio::test]
 async fn waits_for_an_installer_that_already_runs() {
     let ca = CertificateAuthority::new();
-    let (node, machine) = start_node(&ca, Machine { busy: 2, ..Machine::new("v1.13.9") }).await;
+    let (node, machine) = start_node(
+        &ca,
+        Machine {
+            busy: 2,
+            ..Machine::new("v1.13.9")
+        },
+    )
+    .await;
     let lines = Mutex::new(Vec::new());
     let progress = |line: &str| lines.lock().unwrap().push(line.to_owned());
-    node_operation(&ca, &progress).install_talos(&node.address, IMAGE).await.unwrap();
+    node_operation(&ca, &progress)
+        .install_talos(&node.address, IMAGE)
+        .await
+        .unwrap();
     let machine = machine.lock().unwrap();
     assert_eq!((machine.installed, machine.boots), (1, 1));
-    assert!(lines.lock().unwrap().iter().any(|line| line.contains("still runs another installer")));
+    assert!(
+        lines
+            .lock()
+            .unwrap()
+            .iter()
+            .any(|line| line.contains("still runs another installer"))
+    );
 }
 
 #[tokio::test]
 async fn reports_why_an_installer_has_failed() {
     let ca = CertificateAuthority::new();
-    let (node, _) = start_node(&ca, Machine { exit_code: 1, ..Machine::new("v1.13.9") }).await;
-    let error = node_operation(&ca, &ignore_progress).install_talos(&node.address, IMAGE).await.unwrap_err();
+    let (node, _) = start_node(
+        &ca,
+        Machine {
+            exit_code: 1,
+            ..Machine::new("v1.13.9")
+        },
+    )
+    .await;
+    let error = node_operation(&ca, &ignore_progress)
+        .install_talos(&node.address, IMAGE)
+        .await
+        .unwrap_err();
     assert!(matches!(error, Error::Installer { .. }));
-    assert!(error.to_string().ends_with("exit code 1\nchecking\nno space left on device"), "{error}");
+    assert!(
+        error
+            .to_string()
+            .ends_with("exit code 1\nchecking\nno space left on device"),
+        "{error}"
+    );
 
-    let (node, _) = start_node(&ca, Machine { exit_code: 1, ..Machine::new("v1.12.0") }).await;
-    let error = upgrade(&node_operation(&ca, &ignore_progress), &node.address).await.unwrap_err().to_string();
-    assert!(error.contains("runs Talos v1.12.0 instead of v1.14.1 after its reboot"), "{error}");
+    let (node, _) = start_node(
+        &ca,
+        Machine {
+            exit_code: 1,
+            ..Machine::new("v1.12.0")
+        },
+    )
+    .await;
+    let error = upgrade(&node_operation(&ca, &ignore_progress), &node.address)
+        .await
+        .unwrap_err()
+        .to_string();
+    assert!(
+        error.contains("runs Talos v1.12.0 instead of v1.14.1 after its reboot"),
+        "{error}"
+    );
 }

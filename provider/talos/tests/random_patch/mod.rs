@@ -12,7 +12,10 @@ pub(crate) struct Fields {
 impl Fields {
     pub(crate) fn new(minor: u16) -> Self {
         let table = serde_json::from_str(include_str!("../../schema/fields.json")).unwrap();
-        Self { table, minor: minor.into() }
+        Self {
+            table,
+            minor: minor.into(),
+        }
     }
 
     fn available<'t>(&self, entries: &'t Value) -> Vec<(&'t str, &'t str)> {
@@ -29,14 +32,21 @@ impl Fields {
     /// Generates a patch of one document.
     pub(crate) fn patch(&self, random: &mut Random) -> String {
         let kinds = self.available(&self.table["documents"]);
-        let (kind, expression) = if random.chance(50) { kinds[0] } else { *random.pick(&kinds) };
+        let (kind, expression) = if random.chance(50) {
+            kinds[0]
+        } else {
+            *random.pick(&kinds)
+        };
         let type_name = expression.trim_start_matches(['&', '@']);
         let mut document = self.structure(random, type_name, 0);
         if !kind.is_empty() {
             document.insert("apiVersion".to_owned(), json!("v1alpha1"));
             document.insert("kind".to_owned(), json!(kind));
             if expression.starts_with('&') {
-                document.insert("name".to_owned(), json!(*random.pick(&["a", "b", "EPHEMERAL"])));
+                document.insert(
+                    "name".to_owned(),
+                    json!(*random.pick(&["a", "b", "EPHEMERAL"])),
+                );
             }
         }
         Value::Object(document).to_string()
@@ -56,7 +66,9 @@ impl Fields {
             let value = if random.chance(4) {
                 json!({"$patch": "delete"})
             } else if random.chance(3) {
-                random.pick(&[json!(null), json!("text"), json!(7), json!([]), json!({})]).clone()
+                random
+                    .pick(&[json!(null), json!("text"), json!(7), json!([]), json!({})])
+                    .clone()
             } else {
                 self.value(random, expression, depth + 1)
             };
@@ -76,7 +88,11 @@ impl Fields {
         }
         if let Some(inner) = expression.strip_prefix("[]") {
             let count = random.below(3);
-            return Value::Array((0..count).map(|_| self.value(random, inner, depth + 1)).collect());
+            return Value::Array(
+                (0..count)
+                    .map(|_| self.value(random, inner, depth + 1))
+                    .collect(),
+            );
         }
         if let Some(inner) = expression.strip_prefix("{}") {
             let count = random.below(3);
@@ -99,7 +115,15 @@ impl Fields {
             "f" => json!(*random.pick(&[0.0, 0.5])),
             "any" => any(random, depth),
             _ => random
-                .pick(&[json!("x"), json!("y"), json!(""), json!("yes"), json!(1.5), json!(true), json!("multi\nline\n")])
+                .pick(&[
+                    json!("x"),
+                    json!("y"),
+                    json!(""),
+                    json!("yes"),
+                    json!(1.5),
+                    json!(true),
+                    json!("multi\nline\n"),
+                ])
                 .clone(),
         }
     }
@@ -111,20 +135,42 @@ impl Fields {
         }
         let choices: &[Value] = &match name {
             "address" => [json!("10.0.0.1"), json!("fd00::1"), json!("10.0.0.2")],
-            "prefix" => [json!("10.0.0.0/8"), json!("fd00::/64"), json!("10.1.0.5/16")],
-            "endpoint" => [json!("10.0.0.1:80"), json!("[fd00::1]:80"), json!("10.0.0.2:1")],
+            "prefix" => [
+                json!("10.0.0.0/8"),
+                json!("fd00::/64"),
+                json!("10.1.0.5/16"),
+            ],
+            "endpoint" => [
+                json!("10.0.0.1:80"),
+                json!("[fd00::1]:80"),
+                json!("10.0.0.2:1"),
+            ],
             "duration" => [json!("30s"), json!("1h30m"), json!("0s")],
-            "url" => [json!("https://a.example.com/path?q=1"), json!("udp://10.0.0.1:514"), json!("https://b.example.com:6443")],
+            "url" => [
+                json!("https://a.example.com/path?q=1"),
+                json!("udp://10.0.0.1:514"),
+                json!("https://b.example.com:6443"),
+            ],
             "base64" => [json!("aGk="), json!(""), json!("eA==")],
             "arg" => [json!("x"), json!(["x", "y"]), json!(5)],
-            "block.ByteSize" | "v1alpha1.DiskSize" | "block.Size" => [json!("10GiB"), json!("1MB"), json!("5GB")],
+            "block.ByteSize" | "v1alpha1.DiskSize" | "block.Size" => {
+                [json!("10GiB"), json!("1MB"), json!("5GB")]
+            }
             "block.PercentageSize" => [json!("10%"), json!("50%"), json!("5%")],
             "network.PortRange" => [json!(80), json!("1000-2000"), json!(22)],
-            "nethelpers.HardwareAddr" => [json!("00:1a:2b:3c:4d:5e"), json!("00:1a:2b:3c:4d:5f"), json!("00:1a:2b:3c:4d:60")],
+            "nethelpers.HardwareAddr" => [
+                json!("00:1a:2b:3c:4d:5e"),
+                json!("00:1a:2b:3c:4d:5f"),
+                json!("00:1a:2b:3c:4d:60"),
+            ],
             "nethelpers.RoutingTable" => [json!("main"), json!("local"), json!("100")],
             "v1alpha1.InstallDiskSizeMatcher" => [json!(">= 10GB"), json!("<= 1TB"), json!("4GB")],
             "v1alpha1.InstallDiskType" => [json!("nvme"), json!("ssd"), json!("hdd")],
-            _ => [json!("disk.size > 10u"), json!("true"), json!("!system_disk")],
+            _ => [
+                json!("disk.size > 10u"),
+                json!("true"),
+                json!("!system_disk"),
+            ],
         };
         random.pick(choices).clone()
     }

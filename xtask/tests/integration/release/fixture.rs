@@ -15,7 +15,8 @@ pub(super) const PLUGIN: &str = "flux-inferadb";
 
 /// The headers of programs, as far as the task reads them.
 pub(super) const MACH_O_ARM64: &[u8] = b"\xcf\xfa\xed\xfe\x0c\x00\x00\x01 and so on";
-pub(super) const ELF_AMD64: &[u8] = b"\x7fELF\x02\x01\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\x3e\x00 and so on";
+pub(super) const ELF_AMD64: &[u8] =
+    b"\x7fELF\x02\x01\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\x3e\x00 and so on";
 
 pub(super) fn exe_amd64() -> Vec<u8> {
     let mut bytes = vec![0; 0x90];
@@ -60,14 +61,20 @@ impl Fixture {
     /// Returns the command that packages `programs` into `release`.
     pub(super) fn package(&self) -> Command {
         let mut command = xtask(repository(), &["release", "package"]);
-        command.arg("--programs").arg(self.path("programs")).arg("--release").arg(self.path("release"));
+        command
+            .arg("--programs")
+            .arg(self.path("programs"))
+            .arg("--release")
+            .arg(self.path("release"));
         command
     }
 }
 
 pub(super) fn names(folder: &Path) -> Vec<String> {
-    let mut names: Vec<_> =
-        fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
+    let mut names: Vec<_> = fs::read_dir(folder)
+        .unwrap()
+        .map(|entry| entry.unwrap().file_name().into_string().unwrap())
+        .collect();
     names.sort();
     names
 }

@@ -1,4 +1,5 @@
-//! Other programs accept a release: gpg its signature, Terraform and OpenTofu the provider, and tar the plugin.
+//! Other programs accept a release: gpg its signature, Terraform and OpenTofu the provider, and tar
+//! the plugin.
 
 use std::fs;
 use std::path::Path;
@@ -14,7 +15,10 @@ struct Agent<'a>(&'a Path);
 
 impl Drop for Agent<'_> {
     fn drop(&mut self) {
-        let _ = Command::new("gpgconf").args(["--kill", "gpg-agent"]).env("GNUPGHOME", self.0).status();
+        let _ = Command::new("gpgconf")
+            .args(["--kill", "gpg-agent"])
+            .env("GNUPGHOME", self.0)
+            .status();
     }
 }
 
@@ -26,10 +30,22 @@ fn signs_the_checksums_with_a_key_that_the_registries_accept() {
     let _agent = Agent(home.path());
     let gpg = |arguments: &[&str]| {
         let mut gpg = Command::new("gpg");
-        succeeds(gpg.arg("--batch").args(arguments).env("GNUPGHOME", home.path()).current_dir(fixture.path("")))
+        succeeds(
+            gpg.arg("--batch")
+                .args(arguments)
+                .env("GNUPGHOME", home.path())
+                .current_dir(fixture.path("")),
+        )
     };
     for algorithm in ["rsa2048", "ed25519"] {
-        gpg(&["--passphrase", "", "--quick-generate-key", &format!("{algorithm}@example.com"), algorithm, "sign"]);
+        gpg(&[
+            "--passphrase",
+            "",
+            "--quick-generate-key",
+            &format!("{algorithm}@example.com"),
+            algorithm,
+            "sign",
+        ]);
     }
     let package = |key: &str| {
         let mut command = fixture.package();
@@ -43,13 +59,29 @@ fn signs_the_checksums_with_a_key_that_the_registries_accept() {
     let checksums = format!("release/provider/{PROVIDER}_{VERSION}_SHA256SUMS");
     let signature = format!("{checksums}.sig");
     gpg(&["--verify", &signature, &checksums]);
-    assert!(!fs::read(fixture.path(&signature)).unwrap().starts_with(b"-----"), "the registries need a binary signature");
+    assert!(
+        !fs::read(fixture.path(&signature))
+            .unwrap()
+            .starts_with(b"-----"),
+        "the registries need a binary signature"
+    );
 }
 
 /// Packages the programs that were built, and returns the platform of this machine.
 fn package_built_programs(fixture: &Fixture) -> String {
-    let os = if cfg!(target_os = "macos") { "darwin" } else { "linux" };
-    let platform = format!("{os}_{}", if cfg!(target_arch = "aarch64") { "arm64" } else { "amd64" });
+    let os = if cfg!(target_os = "macos") {
+        "darwin"
+    } else {
+        "linux"
+    };
+    let platform = format!(
+        "{os}_{}",
+        if cfg!(target_arch = "aarch64") {
+            "arm64"
+        } else {
+            "amd64"
+        }
+    );
     let folder = fixture.path("programs").join(&platform);
     fs::create_dir_all(&folder).unwrap();
     for program in [PROVIDER, PLUGIN] {
@@ -67,19 +99,47 @@ fn installs_both_programs(tool: &Path, registry: &str) {
     let archive = format!("{PROVIDER}_{VERSION}_{platform}.zip");
     let mirror = fixture.path(&format!("mirror/{registry}/inferadb/inferadb"));
     fs::create_dir_all(&mirror).unwrap();
-    fs::rename(fixture.path("release/provider").join(&archive), mirror.join(&archive)).unwrap();
-    fs::copy(repository().join("terraform/environments/dev/versions.tf"), fixture.path("versions.tf")).unwrap();
-    fixture.write("main.tf", "provider \"inferadb\" {\n  environment = \"test\"\n}\n");
+    fs::rename(
+        fixture.path("release/provider").join(&archive),
+        mirror.join(&archive),
+    )
+    .unwrap();
+    fs::copy(
+        repository().join("terraform/environments/dev/versions.tf"),
+        fixture.path("versions.tf"),
+    )
+    .unwrap();
+    fixture.write(
+        "main.tf",
+        "provider \"inferadb\" {\n  environment = \"test\"\n}\n",
+    );
     let config = fixture.write("cli.tfrc", "disable_checkpoint = true\n");
     let run = |program: &Path, arguments: &[&str]| {
-        succeeds(Command::new(program).args(arguments).env("TF_CLI_CONFIG_FILE", &config).current_dir(fixture.path("")))
+        succeeds(
+            Command::new(program)
+                .args(arguments)
+                .env("TF_CLI_CONFIG_FILE", &config)
+                .current_dir(fixture.path("")),
+        )
     };
     let initialized = run(tool, &["init", "-no-color", "-plugin-dir=mirror"]);
-    assert!(initialized.contains(&format!("Installed inferadb/inferadb v{VERSION}")), "{initialized}");
+    assert!(
+        initialized.contains(&format!("Installed inferadb/inferadb v{VERSION}")),
+        "{initialized}"
+    );
     run(tool, &["validate", "-no-color"]);
 
-    run(Path::new("tar"), &["-xzf", &format!("release/plugin/{PLUGIN}_{VERSION}_{platform}.tar.gz")]);
-    assert_eq!(run(&fixture.path(PLUGIN), &["--version"]), format!("{PLUGIN} {VERSION}\n"));
+    run(
+        Path::new("tar"),
+        &[
+            "-xzf",
+            &format!("release/plugin/{PLUGIN}_{VERSION}_{platform}.tar.gz"),
+        ],
+    );
+    assert_eq!(
+        run(&fixture.path(PLUGIN), &["--version"]),
+        format!("{PLUGIN} {VERSION}\n")
+    );
 }
 
 mod slow {

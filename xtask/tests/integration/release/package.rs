@@ -7,7 +7,9 @@ use std::process::Command;
 use serde_json::{Value as Json, json};
 use sha2::{Digest as _, Sha256};
 
-use super::fixture::{ELF_AMD64, Fixture, MACH_O_ARM64, PLUGIN, PROVIDER, VERSION, exe_amd64, names};
+use super::fixture::{
+    ELF_AMD64, Fixture, MACH_O_ARM64, PLUGIN, PROVIDER, VERSION, exe_amd64, names,
+};
 use crate::checkout::read;
 use crate::task::{fails, succeeds};
 
@@ -18,11 +20,17 @@ fn manifest(fixture: &Fixture) -> Json {
 }
 
 fn sha256(path: &Path) -> String {
-    Sha256::digest(fs::read(path).unwrap()).iter().map(|byte| format!("{byte:02x}")).collect()
+    Sha256::digest(fs::read(path).unwrap())
+        .iter()
+        .map(|byte| format!("{byte:02x}"))
+        .collect()
 }
 
 fn checksums(folder: &Path, files: &[String]) -> String {
-    files.iter().map(|file| format!("{}  {file}\n", sha256(&folder.join(file)))).collect()
+    files
+        .iter()
+        .map(|file| format!("{}  {file}\n", sha256(&folder.join(file))))
+        .collect()
 }
 
 /// Returns the name and the mode of each file.
@@ -30,7 +38,10 @@ fn zip_entries(path: &Path) -> Vec<(String, u32)> {
     let mut archive = zip::ZipArchive::new(fs::File::open(path).unwrap()).unwrap();
     let entry = |index| {
         let file = archive.by_index(index).unwrap();
-        (String::from_utf8(file.name_raw().to_vec()).unwrap(), file.unix_mode().unwrap() & 0o777)
+        (
+            String::from_utf8(file.name_raw().to_vec()).unwrap(),
+            file.unix_mode().unwrap() & 0o777,
+        )
     };
     (0..2).map(entry).collect()
 }
@@ -39,12 +50,32 @@ fn zip_entries(path: &Path) -> Vec<(String, u32)> {
 #[test]
 fn packages_the_plugin_for_each_platform_with_checksums_and_manifest() {
     let fixture = Fixture::with_three_platforms();
-    succeeds(fixture.package().args(["--repository", "https://example.com/a/b"]));
+    succeeds(
+        fixture
+            .package()
+            .args(["--repository", "https://example.com/a/b"]),
+    );
     let folder = fixture.path("release/plugin");
     let file = |end: &str| format!("{PLUGIN}_{VERSION}_{end}");
-    let archives = ["darwin_arm64.tar.gz", "linux_amd64.tar.gz", "windows_amd64.zip"].map(file);
-    assert_eq!(names(&folder), [&[file("checksums.txt")], &archives[..], &["inferadb.yaml".to_owned()]].concat());
-    assert_eq!(fs::read_to_string(folder.join(file("checksums.txt"))).unwrap(), checksums(&folder, &archives));
+    let archives = [
+        "darwin_arm64.tar.gz",
+        "linux_amd64.tar.gz",
+        "windows_amd64.zip",
+    ]
+    .map(file);
+    assert_eq!(
+        names(&folder),
+        [
+            &[file("checksums.txt")],
+            &archives[..],
+            &["inferadb.yaml".to_owned()]
+        ]
+        .concat()
+    );
+    assert_eq!(
+        fs::read_to_string(folder.join(file("checksums.txt"))).unwrap(),
+        checksums(&folder, &archives)
+    );
 
     let download = |os: &str, arch: &str, archive: &str| {
         let url = format!("https://example.com/a/b/releases/download/v{VERSION}/{archive}");
@@ -68,8 +99,18 @@ fn packages_the_plugin_for_each_platform_with_checksums_and_manifest() {
     });
     assert_eq!(manifest, expected);
 
-    assert_eq!(zip_entries(&folder.join(&archives[2])), [("LICENSE".to_owned(), 0o644), (format!("{PLUGIN}.exe"), 0o755)]);
-    succeeds(Command::new("tar").args(["-xzf", &archives[0]]).current_dir(&folder));
+    assert_eq!(
+        zip_entries(&folder.join(&archives[2])),
+        [
+            ("LICENSE".to_owned(), 0o644),
+            (format!("{PLUGIN}.exe"), 0o755)
+        ]
+    );
+    succeeds(
+        Command::new("tar")
+            .args(["-xzf", &archives[0]])
+            .current_dir(&folder),
+    );
     assert_eq!(fs::read(folder.join(PLUGIN)).unwrap(), MACH_O_ARM64);
     assert_eq!(fixture.text("release/plugin/LICENSE"), read("LICENSE"));
 }
@@ -78,16 +119,41 @@ fn packages_the_plugin_for_each_platform_with_checksums_and_manifest() {
 fn packages_the_provider_for_the_registries_and_replaces_the_last_release() {
     let fixture = Fixture::with_three_platforms();
     let file = |end: &str| format!("{PROVIDER}_{VERSION}_{end}");
-    fixture.write(&format!("release/provider/{}", file("SHA256SUMS.sig")), "of other checksums");
+    fixture.write(
+        &format!("release/provider/{}", file("SHA256SUMS.sig")),
+        "of other checksums",
+    );
     succeeds(&mut fixture.package());
     let folder = fixture.path("release/provider");
-    let files = ["SHA256SUMS", "darwin_arm64.zip", "linux_amd64.zip", "manifest.json"].map(file);
+    let files = [
+        "SHA256SUMS",
+        "darwin_arm64.zip",
+        "linux_amd64.zip",
+        "manifest.json",
+    ]
+    .map(file);
     assert_eq!(names(&folder), files);
-    assert_eq!(fs::read_to_string(folder.join(&files[0])).unwrap(), checksums(&folder, &files[1..]));
-    assert_eq!(zip_entries(&folder.join(&files[1])), [("LICENSE".to_owned(), 0o644), (format!("{PROVIDER}_v{VERSION}"), 0o755)]);
-    let registry: Json = serde_json::from_slice(&fs::read(folder.join(&files[3])).unwrap()).unwrap();
-    assert_eq!(registry, json!({"version": 1, "metadata": {"protocol_versions": ["5.0"]}}));
-    assert_eq!(manifest(&fixture)["source"], "https://github.com/inferadb/deploy");
+    assert_eq!(
+        fs::read_to_string(folder.join(&files[0])).unwrap(),
+        checksums(&folder, &files[1..])
+    );
+    assert_eq!(
+        zip_entries(&folder.join(&files[1])),
+        [
+            ("LICENSE".to_owned(), 0o644),
+            (format!("{PROVIDER}_v{VERSION}"), 0o755)
+        ]
+    );
+    let registry: Json =
+        serde_json::from_slice(&fs::read(folder.join(&files[3])).unwrap()).unwrap();
+    assert_eq!(
+        registry,
+        json!({"version": 1, "metadata": {"protocol_versions": ["5.0"]}})
+    );
+    assert_eq!(
+        manifest(&fixture)["source"],
+        "https://github.com/inferadb/deploy"
+    );
 }
 
 #[test]
@@ -95,7 +161,10 @@ fn creates_identical_files_from_identical_programs() {
     let one = Fixture::with_three_platforms();
     let two = Fixture::with_three_platforms();
     for program in [PROVIDER, PLUGIN] {
-        let file = fs::File::options().append(true).open(two.path("programs/linux_amd64").join(program)).unwrap();
+        let file = fs::File::options()
+            .append(true)
+            .open(two.path("programs/linux_amd64").join(program))
+            .unwrap();
         file.set_modified(std::time::UNIX_EPOCH).unwrap();
     }
     succeeds(one.package().env("TZ", "UTC"));
@@ -113,10 +182,25 @@ fn keeps_earlier_versions_with_the_newest_first_and_prereleases_last() {
     succeeds(&mut fixture.package());
     let mut previous = manifest(&fixture);
     let own = previous["versions"][0].to_string();
-    let release = |version: &str| serde_json::from_str::<Json>(&own.replace(VERSION, version)).unwrap();
-    previous["versions"] = json!(["99.0.0-rc.9", "0.0.9", "99.1.0", "0.0.10", "99.0.0-rc.10"].map(release));
-    succeeds(fixture.package().arg("--previous").arg(fixture.write("previous.yaml", previous.to_string())));
-    let expected = ["99.1.0", VERSION, "0.0.10", "0.0.9", "99.0.0-rc.10", "99.0.0-rc.9"].map(release);
+    let release =
+        |version: &str| serde_json::from_str::<Json>(&own.replace(VERSION, version)).unwrap();
+    previous["versions"] =
+        json!(["99.0.0-rc.9", "0.0.9", "99.1.0", "0.0.10", "99.0.0-rc.10"].map(release));
+    succeeds(
+        fixture
+            .package()
+            .arg("--previous")
+            .arg(fixture.write("previous.yaml", previous.to_string())),
+    );
+    let expected = [
+        "99.1.0",
+        VERSION,
+        "0.0.10",
+        "0.0.9",
+        "99.0.0-rc.10",
+        "99.0.0-rc.9",
+    ]
+    .map(release);
     assert_eq!(manifest(&fixture)["versions"], json!(expected));
 }
 
@@ -134,10 +218,20 @@ fn refuses_invalid_options_and_writes_nothing() {
         ("--repository", "http://example.com/a", "https://"),
         ("--repository", "https://example.com/a/", "without a slash"),
         ("--previous", other.to_str().unwrap(), "not a manifest"),
-        ("--previous", same.to_str().unwrap(), "already has the version"),
+        (
+            "--previous",
+            same.to_str().unwrap(),
+            "already has the version",
+        ),
         ("--key", "nobody@example.invalid", "no secret key"),
     ] {
-        fails(fixture.package().args([option, value]).env("GNUPGHOME", fixture.path("nowhere")), message);
+        fails(
+            fixture
+                .package()
+                .args([option, value])
+                .env("GNUPGHOME", fixture.path("nowhere")),
+            message,
+        );
         assert!(!fixture.path("release").exists(), "{option} {value}");
     }
 }
@@ -147,12 +241,42 @@ fn refuses_missing_and_misplaced_programs_and_writes_nothing() {
     fails(&mut Fixture::empty().package(), "cargo xtask release build");
     for (platform, program, content, message) in [
         ("linux_arm64", PLUGIN, ELF_AMD64, "does not exist"),
-        ("linux_arm64", PROVIDER, ELF_AMD64, "is a program for linux_amd64"),
-        ("darwin_amd64", PROVIDER, MACH_O_ARM64, "is a program for darwin_arm64"),
-        ("windows_arm64", "flux-inferadb.exe", &exe_amd64(), "is a program for windows_amd64"),
-        ("linux_amd64", PLUGIN, b"#!/bin/sh", "not a program for a known platform"),
-        ("linux_amd64", PLUGIN, b"\x7fELF", "not a program for a known platform"),
-        ("windows_amd64", "flux-inferadb.exe", b"MZ", "not a program for a known platform"),
+        (
+            "linux_arm64",
+            PROVIDER,
+            ELF_AMD64,
+            "is a program for linux_amd64",
+        ),
+        (
+            "darwin_amd64",
+            PROVIDER,
+            MACH_O_ARM64,
+            "is a program for darwin_arm64",
+        ),
+        (
+            "windows_arm64",
+            "flux-inferadb.exe",
+            &exe_amd64(),
+            "is a program for windows_amd64",
+        ),
+        (
+            "linux_amd64",
+            PLUGIN,
+            b"#!/bin/sh",
+            "not a program for a known platform",
+        ),
+        (
+            "linux_amd64",
+            PLUGIN,
+            b"\x7fELF",
+            "not a program for a known platform",
+        ),
+        (
+            "windows_amd64",
+            "flux-inferadb.exe",
+            b"MZ",
+            "not a program for a known platform",
+        ),
         ("linux_riscv64", PLUGIN, ELF_AMD64, "is not a platform"),
     ] {
         let fixture = Fixture::with_three_platforms();

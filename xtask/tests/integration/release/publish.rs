@@ -8,7 +8,8 @@ use super::fixture::{Fixture, PROVIDER, VERSION, names};
 use crate::checkout::git;
 use crate::task::{fails, succeeds, xtask};
 
-/// Keeps the arguments of each release in a file with the name of the repository. `$5` is the repository.
+/// Keeps the arguments of each release in a file with the name of the repository. `$5` is the
+/// repository.
 const GH: &str = r#"#!/bin/sh
 release=$RELEASES/${5#*/}
 case $2 in
@@ -19,20 +20,46 @@ esac
 "#;
 
 fn publish(fixture: &Fixture) -> Command {
-    let mut command = xtask(&fixture.path("clone"), &["release", "publish", "--release", "../release", "--sbom", "../sbom.json"]);
-    command.env("PATH", format!("{}:{}", fixture.path("bin").display(), env::var("PATH").unwrap()));
-    command.env("RELEASES", fixture.path("")).env("GIT_CONFIG_GLOBAL", fixture.path("gitconfig"));
+    let mut command = xtask(
+        &fixture.path("clone"),
+        &[
+            "release",
+            "publish",
+            "--release",
+            "../release",
+            "--sbom",
+            "../sbom.json",
+        ],
+    );
+    command.env(
+        "PATH",
+        format!(
+            "{}:{}",
+            fixture.path("bin").display(),
+            env::var("PATH").unwrap()
+        ),
+    );
+    command
+        .env("RELEASES", fixture.path(""))
+        .env("GIT_CONFIG_GLOBAL", fixture.path("gitconfig"));
     command
 }
 
 #[test]
 fn publishes_only_a_complete_release_and_resumes_after_a_failure() {
     let fixture = Fixture::with_three_platforms();
-    fs::set_permissions(fixture.write("bin/gh", GH), fs::Permissions::from_mode(0o755)).unwrap();
+    fs::set_permissions(
+        fixture.write("bin/gh", GH),
+        fs::Permissions::from_mode(0o755),
+    )
+    .unwrap();
     let clone = fixture.path("clone");
     let remote = fixture.path("remote.git");
     let url = format!("https://github.com/inferadb/{PROVIDER}.git");
-    fixture.write("gitconfig", format!("[url \"{}\"]\ninsteadOf = {url}\n", remote.display()));
+    fixture.write(
+        "gitconfig",
+        format!("[url \"{}\"]\ninsteadOf = {url}\n", remote.display()),
+    );
     for file in ["versions.yaml", "LICENSE", "docs/index.md"] {
         fixture.write(&format!("clone/{file}"), file);
     }
@@ -43,23 +70,53 @@ fn publishes_only_a_complete_release_and_resumes_after_a_failure() {
 
     succeeds(&mut fixture.package());
     fails(&mut publish(&fixture), "has no signature");
-    fixture.write(&format!("release/provider/{PROVIDER}_{VERSION}_SHA256SUMS.sig"), "signature");
+    fixture.write(
+        &format!("release/provider/{PROVIDER}_{VERSION}_SHA256SUMS.sig"),
+        "signature",
+    );
     fails(&mut publish(&fixture), "make sbom");
     fixture.write("sbom.json", "{}");
-    fails(publish(&fixture).args(["--tag", "v99.0.0"]), "Cargo.toml has the version");
+    fails(
+        publish(&fixture).args(["--tag", "v99.0.0"]),
+        "Cargo.toml has the version",
+    );
     assert_eq!(git(&remote, &["tag"]), "");
 
-    fails(publish(&fixture).env("UNAVAILABLE", "inferadb/deploy"), "gh release create");
+    fails(
+        publish(&fixture).env("UNAVAILABLE", "inferadb/deploy"),
+        "gh release create",
+    );
     assert!(fixture.path(PROVIDER).exists() && !fixture.path("deploy").exists());
     succeeds(publish(&fixture).env("TZ", "Asia/Tokyo"));
     succeeds(&mut publish(&fixture));
 
-    assert_eq!(git(&remote, &["ls-tree", "-r", "--name-only", &format!("v{VERSION}")]), "LICENSE\ndocs/index.md\n");
-    for (repository, folder, more) in [(PROVIDER, "release/provider", None), ("deploy", "release/plugin", Some("sbom.json"))] {
+    assert_eq!(
+        git(
+            &remote,
+            &["ls-tree", "-r", "--name-only", &format!("v{VERSION}")]
+        ),
+        "LICENSE\ndocs/index.md\n"
+    );
+    for (repository, folder, more) in [
+        (PROVIDER, "release/provider", None),
+        ("deploy", "release/plugin", Some("sbom.json")),
+    ] {
         let arguments = fixture.text(repository);
-        assert!(arguments.starts_with(&format!("release\ncreate\nv{VERSION}\n--repo\ninferadb/{repository}\n--verify-tag\n")));
-        let uploaded: Vec<&str> =
-            arguments.lines().filter(|it| it.contains("../")).filter_map(|it| it.rsplit('/').next()).collect();
-        assert_eq!(uploaded, names(&fixture.path(folder)).iter().map(String::as_str).chain(more).collect::<Vec<_>>());
+        assert!(arguments.starts_with(&format!(
+            "release\ncreate\nv{VERSION}\n--repo\ninferadb/{repository}\n--verify-tag\n"
+        )));
+        let uploaded: Vec<&str> = arguments
+            .lines()
+            .filter(|it| it.contains("../"))
+            .filter_map(|it| it.rsplit('/').next())
+            .collect();
+        assert_eq!(
+            uploaded,
+            names(&fixture.path(folder))
+                .iter()
+                .map(String::as_str)
+                .chain(more)
+                .collect::<Vec<_>>()
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! `scripts/install.sh` installs a packaged release from a server on loopback, and builds only if there is none.
+//! `scripts/install.sh` installs a packaged release from a server on loopback, and builds only if
+//! there is none.
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::TcpListener;
@@ -33,34 +34,69 @@ impl Release {
         let root = fixture.path("release");
         thread::spawn(move || {
             for mut stream in listener.incoming().flatten() {
-                let head: Vec<_> =
-                    BufReader::new(&stream).lines().map_while(Result::ok).take_while(|line| !line.is_empty()).collect();
+                let head: Vec<_> = BufReader::new(&stream)
+                    .lines()
+                    .map_while(Result::ok)
+                    .take_while(|line| !line.is_empty())
+                    .collect();
                 let path = head[0].split(' ').nth(1).unwrap();
-                let file = [("deploy", "plugin"), (PROVIDER, "provider")].into_iter().find_map(|(repository, folder)| {
-                    let name = path.strip_prefix(&format!("/inferadb/{repository}/releases/download/v{VERSION}/"))?;
-                    fs::read(root.join(folder).join(name)).ok()
-                });
-                let status = if path.starts_with("/outage/") { 503 } else { file.as_ref().map_or(404, |_| 200) };
+                let file = [("deploy", "plugin"), (PROVIDER, "provider")]
+                    .into_iter()
+                    .find_map(|(repository, folder)| {
+                        let name = path.strip_prefix(&format!(
+                            "/inferadb/{repository}/releases/download/v{VERSION}/"
+                        ))?;
+                        fs::read(root.join(folder).join(name)).ok()
+                    });
+                let status = if path.starts_with("/outage/") {
+                    503
+                } else {
+                    file.as_ref().map_or(404, |_| 200)
+                };
                 let body = file.unwrap_or_default();
-                write!(stream, "HTTP/1.1 {status} -\r\nContent-Length: {}\r\nConnection: close\r\n\r\n", body.len()).unwrap();
+                write!(
+                    stream,
+                    "HTTP/1.1 {status} -\r\nContent-Length: {}\r\nConnection: close\r\n\r\n",
+                    body.len()
+                )
+                .unwrap();
                 stream.write_all(&body).unwrap();
             }
         });
         Self { fixture, url }
     }
 
-    /// Returns the command that runs a script into the folder `my programs`, on a machine for which `uname` prints these words.
+    /// Returns the command that runs a script into the folder `my programs`, on a machine for which
+    /// `uname` prints these words.
     fn command(&self, script: &str, [system, machine]: [&str; 2]) -> Command {
-        let uname = format!("#!/bin/sh\nif [ \"$1\" = -s ]; then echo {system}; else echo {machine}; fi\n");
-        // A child process writes them: a file that this process has open for writing cannot be run by another test's child.
+        let uname =
+            format!("#!/bin/sh\nif [ \"$1\" = -s ]; then echo {system}; else echo {machine}; fi\n");
+        // A child process writes them: a file that this process has open for writing cannot be run
+        // by another test's child.
         for (name, text) in [("cargo", CARGO), ("uname", &uname)] {
             let draft = self.fixture.write("bin/draft", text);
-            succeeds(Command::new("install").arg(draft).arg(self.fixture.path("bin").join(name)));
+            succeeds(
+                Command::new("install")
+                    .arg(draft)
+                    .arg(self.fixture.path("bin").join(name)),
+            );
         }
         let mut command = Command::new(repository().join("scripts").join(script));
-        command.arg("my programs").current_dir(self.fixture.path("")).env_clear();
-        command.env("PATH", format!("{}:{}", self.fixture.path("bin").display(), env::var("PATH").unwrap()));
-        command.env("INFERADB_RELEASES", &self.url).env("CARGO_TARGET_DIR", self.fixture.path("target"));
+        command
+            .arg("my programs")
+            .current_dir(self.fixture.path(""))
+            .env_clear();
+        command.env(
+            "PATH",
+            format!(
+                "{}:{}",
+                self.fixture.path("bin").display(),
+                env::var("PATH").unwrap()
+            ),
+        );
+        command
+            .env("INFERADB_RELEASES", &self.url)
+            .env("CARGO_TARGET_DIR", self.fixture.path("target"));
         command
     }
 
@@ -70,11 +106,18 @@ impl Release {
 
     fn installed(&self) -> Vec<(String, Vec<u8>)> {
         let folder = self.fixture.path("my programs");
-        names(&folder).into_iter().map(|name| (name.clone(), fs::read(folder.join(name)).unwrap())).collect()
+        names(&folder)
+            .into_iter()
+            .map(|name| (name.clone(), fs::read(folder.join(name)).unwrap()))
+            .collect()
     }
 
     fn cargo_calls(&self) -> Vec<String> {
-        fs::read_to_string(self.fixture.path("target.log")).unwrap_or_default().lines().map(str::to_owned).collect()
+        fs::read_to_string(self.fixture.path("target.log"))
+            .unwrap_or_default()
+            .lines()
+            .map(str::to_owned)
+            .collect()
     }
 }
 
@@ -86,11 +129,21 @@ fn both(content: &[u8]) -> [(String, Vec<u8>); 2] {
 #[ignore = "needs curl and unzip"]
 fn installs_the_release_for_the_platform_without_rust() {
     let release = Release::serve();
-    for (machine, program) in [(["Linux", "x86_64"], ELF_AMD64), (["Darwin", "arm64"], MACH_O_ARM64)] {
+    for (machine, program) in [
+        (["Linux", "x86_64"], ELF_AMD64),
+        (["Darwin", "arm64"], MACH_O_ARM64),
+    ] {
         succeeds(&mut release.command("install.sh", machine));
         assert_eq!(release.installed(), both(program));
     }
-    assert_eq!(fs::metadata(release.fixture.path("my programs").join(PROVIDER)).unwrap().permissions().mode() & 0o777, 0o755);
+    assert_eq!(
+        fs::metadata(release.fixture.path("my programs").join(PROVIDER))
+            .unwrap()
+            .permissions()
+            .mode()
+            & 0o777,
+        0o755
+    );
     assert!(release.cargo_calls().is_empty());
 }
 
@@ -99,22 +152,46 @@ fn installs_the_release_for_the_platform_without_rust() {
 fn a_damaged_release_or_an_outage_changes_nothing() {
     let release = Release::serve();
     for program in [PLUGIN, PROVIDER] {
-        release.fixture.write(&format!("my programs/{program}"), "earlier");
+        release
+            .fixture
+            .write(&format!("my programs/{program}"), "earlier");
     }
-    for (folder, extension, program) in [("plugin", "tar.gz", PLUGIN), ("provider", "zip", PROVIDER)] {
-        let path = |platform: &str| release.fixture.path(&format!("release/{folder}/{program}_{VERSION}_{platform}.{extension}"));
+    for (folder, extension, program) in
+        [("plugin", "tar.gz", PLUGIN), ("provider", "zip", PROVIDER)]
+    {
+        let path = |platform: &str| {
+            release.fixture.path(&format!(
+                "release/{folder}/{program}_{VERSION}_{platform}.{extension}"
+            ))
+        };
         let archive = path("linux_amd64");
         let original = fs::read(path("linux_amd64")).unwrap();
         // A valid archive with the right file names.
         fs::copy(path("darwin_arm64"), &archive).unwrap();
-        fails(&mut release.install(), "does not have the checksum of the release");
+        fails(
+            &mut release.install(),
+            "does not have the checksum of the release",
+        );
         fs::remove_file(&archive).unwrap();
         fails(&mut release.install(), "lacks");
         fs::write(&archive, original).unwrap();
     }
-    fails(release.install().env("INFERADB_RELEASES", format!("{}/outage", release.url)), "503. Try again");
-    fails(release.install().env("INFERADB_RELEASES", "http://127.0.0.1:1"), "no answer. Try again");
-    release.fixture.write(&format!("release/provider/{PROVIDER}_{VERSION}_SHA256SUMS"), "<html>Log in to the proxy</html>");
+    fails(
+        release
+            .install()
+            .env("INFERADB_RELEASES", format!("{}/outage", release.url)),
+        "503. Try again",
+    );
+    fails(
+        release
+            .install()
+            .env("INFERADB_RELEASES", "http://127.0.0.1:1"),
+        "no answer. Try again",
+    );
+    release.fixture.write(
+        &format!("release/provider/{PROVIDER}_{VERSION}_SHA256SUMS"),
+        "<html>Log in to the proxy</html>",
+    );
     fails(&mut release.install(), "has no checksums");
     assert_eq!(release.installed(), both(b"earlier"));
     assert!(release.cargo_calls().is_empty());
@@ -124,13 +201,33 @@ fn a_damaged_release_or_an_outage_changes_nothing() {
 #[ignore = "needs curl and unzip"]
 fn builds_the_clouds_in_use_if_there_is_no_release() {
     let release = Release::serve();
-    let build = format!("build --locked --profile laptop --no-default-features --package {PLUGIN} --package {PROVIDER}");
+    let build = format!(
+        "build --locked --profile laptop --no-default-features --package {PLUGIN} --package \
+         {PROVIDER}"
+    );
     let [aws, docker] = ["aws", "docker"].map(|cloud| format!("--features {PROVIDER}/{cloud}"));
 
-    fails(release.command("install.sh", ["Linux", "aarch64"]).env("FROM", "release"), "no release");
-    fails(release.install().env("FROM", "source").env("CLOUDS", "azure"), "`azure` is not a cloud");
+    fails(
+        release
+            .command("install.sh", ["Linux", "aarch64"])
+            .env("FROM", "release"),
+        "no release",
+    );
+    fails(
+        release
+            .install()
+            .env("FROM", "source")
+            .env("CLOUDS", "azure"),
+        "`azure` is not a cloud",
+    );
     succeeds(&mut release.command("install.sh", ["Linux", "aarch64"]));
-    assert_eq!(release.cargo_calls(), ["xtask preflight".to_owned(), format!("{build} {aws} {docker}")]);
+    assert_eq!(
+        release.cargo_calls(),
+        [
+            "xtask preflight".to_owned(),
+            format!("{build} {aws} {docker}")
+        ]
+    );
     assert_eq!(release.installed(), both(b"built\n"));
 
     // A released plugin must not be combined with a built provider.
@@ -145,7 +242,10 @@ fn builds_the_clouds_in_use_if_there_is_no_release() {
 fn the_mirror_has_the_released_provider() {
     let release = Release::serve();
     succeeds(&mut release.command("mirror.sh", ["Linux", "x86_64"]));
-    let program = format!("my programs/registry.terraform.io/inferadb/inferadb/{VERSION}/linux_amd64/{PROVIDER}_v{VERSION}");
+    let program = format!(
+        "my \
+         programs/registry.terraform.io/inferadb/inferadb/{VERSION}/linux_amd64/{PROVIDER}_v{VERSION}"
+    );
     assert_eq!(fs::read(release.fixture.path(&program)).unwrap(), ELF_AMD64);
     assert!(release.cargo_calls().is_empty());
 }

@@ -1,7 +1,8 @@
-//! moto's responses to reads, until the next write. Most requests are polls and refreshes, and moto needs milliseconds for each.
+//! moto's responses to reads, until the next write. Most requests are polls and refreshes, and moto
+//! needs milliseconds for each.
 //!
-//! moto's state does not depend on time. Delays and eventual consistency are added to its responses later, so the cache does not
-//! hide them.
+//! moto's state does not depend on time. Delays and eventual consistency are added to its responses
+//! later, so the cache does not hide them.
 
 use std::collections::HashMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -19,8 +20,8 @@ struct State {
     responses: HashMap<Key, Response>,
     /// Number of writes that have started.
     started: u64,
-    /// Number of writes that moto has answered. If a client cancels a write, moto can still apply it later: nothing is cached
-    /// after that.
+    /// Number of writes that moto has answered. If a client cancels a write, moto can still apply
+    /// it later: nothing is cached after that.
     answered: u64,
 }
 
@@ -50,7 +51,9 @@ impl Cache {
             self.state().answered += 1;
             return Ok(response);
         }
-        let Some(key) = key(&request) else { return send(request).await };
+        let Some(key) = key(&request) else {
+            return send(request).await;
+        };
         let answered = {
             let state = self.state();
             if let Some(response) = state.responses.get(&key) {
@@ -80,19 +83,33 @@ impl Cache {
 
 fn is_read(request: &http::Request<Bytes>) -> bool {
     if request.method() == Method::POST && request.uri() == "/" {
-        let action = request.body().split(|&byte| byte == b'&').find_map(|pair| pair.strip_prefix(b"Action="));
-        return action.is_some_and(|action| ["Describe", "Get", "List"].iter().any(|verb| action.starts_with(verb.as_bytes())));
+        let action = request
+            .body()
+            .split(|&byte| byte == b'&')
+            .find_map(|pair| pair.strip_prefix(b"Action="));
+        return action.is_some_and(|action| {
+            ["Describe", "Get", "List"]
+                .iter()
+                .any(|verb| action.starts_with(verb.as_bytes()))
+        });
     }
     [Method::GET, Method::HEAD].contains(request.method())
 }
 
-/// Returns `None` for reads that depend on other headers: those of STS and of S3's objects, and those without a signature.
+/// Returns `None` for reads that depend on other headers: those of STS and of S3's objects, and
+/// those without a signature.
 fn key(request: &http::Request<Bytes>) -> Option<Key> {
     let headers = request.headers();
     // `Credential=KEY/DATE/REGION/SERVICE/aws4_request`
-    let mut parts = headers.get(header::AUTHORIZATION)?.to_str().ok()?.split('/').skip(2);
+    let mut parts = headers
+        .get(header::AUTHORIZATION)?
+        .to_str()
+        .ok()?
+        .split('/')
+        .skip(2);
     let (region, service) = parts.next().zip(parts.next())?;
-    if service == "sts" || (service == "s3" && request.uri().path().trim_matches('/').contains('/')) {
+    if service == "sts" || (service == "s3" && request.uri().path().trim_matches('/').contains('/'))
+    {
         return None;
     }
     Some(Key {

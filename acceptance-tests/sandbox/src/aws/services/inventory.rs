@@ -20,10 +20,11 @@ use crate::xml::Element;
 /// A cloud resource.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Object {
-    /// `vpc`, `subnet`, `internet-gateway`, `route-table`, `security-group`, `instance`, `volume`, `network-interface`,
-    /// `nat-gateway`, `elastic-ip`, `vpc-endpoint`, `snapshot`, `image`, `load-balancer`, `listener`, `target-group`, `record`,
-    /// `hosted-zone`, `auto-scaling-group`, `launch-template`, `health-check`, `bucket`, `role`, `instance-profile`,
-    /// `oidc-provider`, `classic-load-balancer`, `budget`.
+    /// `vpc`, `subnet`, `internet-gateway`, `route-table`, `security-group`, `instance`, `volume`,
+    /// `network-interface`, `nat-gateway`, `elastic-ip`, `vpc-endpoint`, `snapshot`, `image`,
+    /// `load-balancer`, `listener`, `target-group`, `record`, `hosted-zone`, `auto-scaling-group`,
+    /// `launch-template`, `health-check`, `bucket`, `role`, `instance-profile`, `oidc-provider`,
+    /// `classic-load-balancer`, `budget`.
     pub kind: String,
     /// ID in the cloud: `vpc-…`, an ARN or the name of a bucket.
     pub id: String,
@@ -52,7 +53,13 @@ fn flagged(item: &Element, name: &str) -> bool {
 }
 
 const LISTINGS: &[Listing] = &[
-    Listing { kind: "vpc", action: "DescribeVpcs", set: "vpcSet", id: "vpcId", is_default: |item| flagged(item, "isDefault") },
+    Listing {
+        kind: "vpc",
+        action: "DescribeVpcs",
+        set: "vpcSet",
+        id: "vpcId",
+        is_default: |item| flagged(item, "isDefault"),
+    },
     Listing {
         kind: "subnet",
         action: "DescribeSubnets",
@@ -72,7 +79,11 @@ const LISTINGS: &[Listing] = &[
         action: "DescribeRouteTables",
         set: "routeTableSet",
         id: "routeTableId",
-        is_default: |item| item.all("main").iter().any(|main| main.text().eq_ignore_ascii_case("true")),
+        is_default: |item| {
+            item.all("main")
+                .iter()
+                .any(|main| main.text().eq_ignore_ascii_case("true"))
+        },
     },
     Listing {
         kind: "security-group",
@@ -81,7 +92,13 @@ const LISTINGS: &[Listing] = &[
         id: "groupId",
         is_default: |item| item.text_of("groupName") == "default",
     },
-    Listing { kind: "volume", action: "DescribeVolumes", set: "volumeSet", id: "volumeId", is_default: |_| false },
+    Listing {
+        kind: "volume",
+        action: "DescribeVolumes",
+        set: "volumeSet",
+        id: "volumeId",
+        is_default: |_| false,
+    },
     Listing {
         kind: "network-interface",
         action: "DescribeNetworkInterfaces",
@@ -103,7 +120,13 @@ const LISTINGS: &[Listing] = &[
         id: "vpcEndpointId",
         is_default: |item| item.text_of("state") == "deleted",
     },
-    Listing { kind: "elastic-ip", action: "DescribeAddresses", set: "addressesSet", id: "allocationId", is_default: |_| false },
+    Listing {
+        kind: "elastic-ip",
+        action: "DescribeAddresses",
+        set: "addressesSet",
+        id: "allocationId",
+        is_default: |_| false,
+    },
 ];
 
 /// Returns all resources in moto, sorted by kind and ID.
@@ -118,15 +141,32 @@ pub(crate) async fn list(cloud: &Cloud) -> Result<Vec<Object>, Error> {
         add_groups(cloud, caller, &mut objects).await?;
         add_load_balancers(cloud, caller, &mut objects).await?;
     }
-    let accounts: BTreeSet<&str> = cloud.config.credentials.iter().map(|known| known.account.as_str()).collect();
+    let accounts: BTreeSet<&str> = cloud
+        .config
+        .credentials
+        .iter()
+        .map(|known| known.account.as_str())
+        .collect();
     for account in accounts {
-        let caller = Caller { account, region: "us-east-1" };
+        let caller = Caller {
+            account,
+            region: "us-east-1",
+        };
         add_roles(cloud, caller, &mut objects).await?;
         add_dns(cloud, caller, &mut objects).await?;
         add_buckets(cloud, caller, &mut objects).await?;
     }
     for ((account, name), budget) in &cloud.state().budgets {
-        objects.push(object("budget", Caller { account, region: "" }, &budgets::arn(account, name), name, budget.tags.clone()));
+        objects.push(object(
+            "budget",
+            Caller {
+                account,
+                region: "",
+            },
+            &budgets::arn(account, name),
+            name,
+            budget.tags.clone(),
+        ));
     }
     objects.sort();
     Ok(objects)
@@ -134,15 +174,36 @@ pub(crate) async fn list(cloud: &Cloud) -> Result<Vec<Object>, Error> {
 
 fn rejected(call: &str) -> impl FnOnce(AwsError) -> Error {
     let call = call.to_owned();
-    move |error| Error::Rejected { call, code: error.code, message: error.message }
+    move |error| Error::Rejected {
+        call,
+        code: error.code,
+        message: error.message,
+    }
 }
 
-fn pairs<'a>(items: impl IntoIterator<Item = &'a Element>, key: &str, value: &str) -> BTreeMap<String, String> {
-    items.into_iter().map(|tag| (tag.text_of(key).to_owned(), tag.text_of(value).to_owned())).collect()
+fn pairs<'a>(
+    items: impl IntoIterator<Item = &'a Element>,
+    key: &str,
+    value: &str,
+) -> BTreeMap<String, String> {
+    items
+        .into_iter()
+        .map(|tag| (tag.text_of(key).to_owned(), tag.text_of(value).to_owned()))
+        .collect()
 }
 
-fn object(kind: &str, caller: Caller<'_>, id: &str, name: &str, tags: BTreeMap<String, String>) -> Object {
-    let name = if name.is_empty() { tags.get("Name").cloned().unwrap_or_default() } else { name.to_owned() };
+fn object(
+    kind: &str,
+    caller: Caller<'_>,
+    id: &str,
+    name: &str,
+    tags: BTreeMap<String, String>,
+) -> Object {
+    let name = if name.is_empty() {
+        tags.get("Name").cloned().unwrap_or_default()
+    } else {
+        name.to_owned()
+    };
     Object {
         kind: kind.to_owned(),
         id: id.to_owned(),
@@ -154,129 +215,303 @@ fn object(kind: &str, caller: Caller<'_>, id: &str, name: &str, tags: BTreeMap<S
 }
 
 fn ec2_tags(item: &Element) -> BTreeMap<String, String> {
-    item.child("tagSet").map(|set| pairs(set.elements(), "key", "value")).unwrap_or_default()
+    item.child("tagSet")
+        .map(|set| pairs(set.elements(), "key", "value"))
+        .unwrap_or_default()
 }
 
-async fn add_network(cloud: &Cloud, caller: Caller<'_>, objects: &mut Vec<Object>) -> Result<(), Error> {
+async fn add_network(
+    cloud: &Cloud,
+    caller: Caller<'_>,
+    objects: &mut Vec<Object>,
+) -> Result<(), Error> {
     for listing in LISTINGS {
-        let tree = cloud.moto.ec2(caller, listing.action, &[]).await.map_err(rejected(listing.action))?;
-        let Some(set) = tree.child(listing.set) else { continue };
+        let tree = cloud
+            .moto
+            .ec2(caller, listing.action, &[])
+            .await
+            .map_err(rejected(listing.action))?;
+        let Some(set) = tree.child(listing.set) else {
+            continue;
+        };
         for item in set.elements().filter(|item| !(listing.is_default)(item)) {
-            objects.push(object(listing.kind, caller, item.text_of(listing.id), item.text_of("groupName"), ec2_tags(item)));
+            objects.push(object(
+                listing.kind,
+                caller,
+                item.text_of(listing.id),
+                item.text_of("groupName"),
+                ec2_tags(item),
+            ));
         }
     }
     Ok(())
 }
 
-async fn add_instances(cloud: &Cloud, caller: Caller<'_>, objects: &mut Vec<Object>) -> Result<(), Error> {
-    let tree = cloud.moto.ec2(caller, "DescribeInstances", &[]).await.map_err(rejected("DescribeInstances"))?;
+async fn add_instances(
+    cloud: &Cloud,
+    caller: Caller<'_>,
+    objects: &mut Vec<Object>,
+) -> Result<(), Error> {
+    let tree = cloud
+        .moto
+        .ec2(caller, "DescribeInstances", &[])
+        .await
+        .map_err(rejected("DescribeInstances"))?;
     let state = cloud.state();
-    for item in tree.all("instancesSet").iter().flat_map(|set| set.elements()) {
+    for item in tree
+        .all("instancesSet")
+        .iter()
+        .flat_map(|set| set.elements())
+    {
         let id = item.text_of("instanceId");
-        if state.instances.get(id).is_none_or(|instance| instance.phase != Phase::Terminated) {
+        if state
+            .instances
+            .get(id)
+            .is_none_or(|instance| instance.phase != Phase::Terminated)
+        {
             objects.push(object("instance", caller, id, "", ec2_tags(item)));
         }
     }
     Ok(())
 }
 
-async fn add_images(cloud: &Cloud, caller: Caller<'_>, objects: &mut Vec<Object>) -> Result<(), Error> {
+async fn add_images(
+    cloud: &Cloud,
+    caller: Caller<'_>,
+    objects: &mut Vec<Object>,
+) -> Result<(), Error> {
     let mut resources: Vec<(&str, String, String)> = Vec::new();
     {
         let state = cloud.state();
-        let own = |account: &str, region: &str| account == caller.account && region == caller.region;
-        let snapshots = state.snapshots.iter().filter(|(_, it)| own(&it.account, &it.region));
+        let own =
+            |account: &str, region: &str| account == caller.account && region == caller.region;
+        let snapshots = state
+            .snapshots
+            .iter()
+            .filter(|(_, it)| own(&it.account, &it.region));
         resources.extend(snapshots.map(|(id, _)| ("snapshot", id.clone(), String::new())));
-        let images = state.own_images.iter().filter(|(_, it)| own(&it.account, &it.region));
+        let images = state
+            .own_images
+            .iter()
+            .filter(|(_, it)| own(&it.account, &it.region));
         resources.extend(images.map(|(id, image)| ("image", id.clone(), image.name.clone())));
     }
     for (kind, id, name) in resources {
-        let tags = tags::of(cloud, caller, &id).await.map_err(rejected("DescribeTags"))?;
+        let tags = tags::of(cloud, caller, &id)
+            .await
+            .map_err(rejected("DescribeTags"))?;
         objects.push(object(kind, caller, &id, &name, tags));
     }
     Ok(())
 }
 
-async fn add_groups(cloud: &Cloud, caller: Caller<'_>, objects: &mut Vec<Object>) -> Result<(), Error> {
+async fn add_groups(
+    cloud: &Cloud,
+    caller: Caller<'_>,
+    objects: &mut Vec<Object>,
+) -> Result<(), Error> {
     let own = |account: &str, region: &str| account == caller.account && region == caller.region;
-    for ((_, _, name), group) in cloud.state().groups.iter().filter(|((account, region, _), _)| own(account, region)) {
-        let tags = group.tags.iter().map(|(key, (value, _))| (key.clone(), value.clone())).collect();
+    for ((_, _, name), group) in cloud
+        .state()
+        .groups
+        .iter()
+        .filter(|((account, region, _), _)| own(account, region))
+    {
+        let tags = group
+            .tags
+            .iter()
+            .map(|(key, (value, _))| (key.clone(), value.clone()))
+            .collect();
         objects.push(object("auto-scaling-group", caller, name, name, tags));
     }
     let templates = cloud.state().launch_templates.clone();
-    for (id, template) in templates.iter().filter(|(_, it)| own(&it.account, &it.region)) {
-        let tags = tags::of(cloud, caller, id).await.map_err(rejected("DescribeTags"))?;
+    for (id, template) in templates
+        .iter()
+        .filter(|(_, it)| own(&it.account, &it.region))
+    {
+        let tags = tags::of(cloud, caller, id)
+            .await
+            .map_err(rejected("DescribeTags"))?;
         objects.push(object("launch-template", caller, id, &template.name, tags));
     }
     Ok(())
 }
 
-async fn add_load_balancers(cloud: &Cloud, caller: Caller<'_>, objects: &mut Vec<Object>) -> Result<(), Error> {
+async fn add_load_balancers(
+    cloud: &Cloud,
+    caller: Caller<'_>,
+    objects: &mut Vec<Object>,
+) -> Result<(), Error> {
     let mut resources: Vec<(&str, String, String)> = Vec::new();
     {
         let state = cloud.state();
-        let own = |account: &str, region: &str| account == caller.account && region == caller.region;
-        for (arn, load_balancer) in
-            state.load_balancers.iter().filter(|(_, load_balancer)| own(&load_balancer.account, &load_balancer.region))
+        let own =
+            |account: &str, region: &str| account == caller.account && region == caller.region;
+        for (arn, load_balancer) in state
+            .load_balancers
+            .iter()
+            .filter(|(_, load_balancer)| own(&load_balancer.account, &load_balancer.region))
         {
             resources.push(("load-balancer", arn.clone(), load_balancer.name.clone()));
-            resources.extend(load_balancer.listeners.keys().map(|listener| ("listener", listener.clone(), String::new())));
+            resources.extend(
+                load_balancer
+                    .listeners
+                    .keys()
+                    .map(|listener| ("listener", listener.clone(), String::new())),
+            );
         }
-        for (_, _, name) in state.classic_load_balancers.keys().filter(|(account, region, _)| own(account, region)) {
-            objects.push(object("classic-load-balancer", caller, name, name, BTreeMap::new()));
+        for (_, _, name) in state
+            .classic_load_balancers
+            .keys()
+            .filter(|(account, region, _)| own(account, region))
+        {
+            objects.push(object(
+                "classic-load-balancer",
+                caller,
+                name,
+                name,
+                BTreeMap::new(),
+            ));
         }
-        for (arn, group) in state.target_groups.iter().filter(|(_, group)| own(&group.account, &group.region)) {
+        for (arn, group) in state
+            .target_groups
+            .iter()
+            .filter(|(_, group)| own(&group.account, &group.region))
+        {
             resources.push(("target-group", arn.clone(), group.name.clone()));
         }
     }
     for (kind, arn, name) in resources {
-        let query = Parameters::of("DescribeTags", ELBV2_VERSION, &[("ResourceArns.member.1", &arn)]);
-        let tree = cloud.moto.query("elasticloadbalancing", caller, &query).await.map_err(rejected("DescribeTags"))?;
-        let tags = tree.all("Tags").first().map(|list| pairs(list.elements(), "Key", "Value")).unwrap_or_default();
+        let query = Parameters::of(
+            "DescribeTags",
+            ELBV2_VERSION,
+            &[("ResourceArns.member.1", &arn)],
+        );
+        let tree = cloud
+            .moto
+            .query("elasticloadbalancing", caller, &query)
+            .await
+            .map_err(rejected("DescribeTags"))?;
+        let tags = tree
+            .all("Tags")
+            .first()
+            .map(|list| pairs(list.elements(), "Key", "Value"))
+            .unwrap_or_default();
         objects.push(object(kind, caller, &to_aws_arn(&arn), &name, tags));
     }
     Ok(())
 }
 
-async fn add_roles(cloud: &Cloud, caller: Caller<'_>, objects: &mut Vec<Object>) -> Result<(), Error> {
-    let global = Caller { region: "", ..caller };
+async fn add_roles(
+    cloud: &Cloud,
+    caller: Caller<'_>,
+    objects: &mut Vec<Object>,
+) -> Result<(), Error> {
+    let global = Caller {
+        region: "",
+        ..caller
+    };
     let query = Parameters::of("ListRoles", IAM_VERSION, &[]);
-    let tree = cloud.moto.query("iam", caller, &query).await.map_err(rejected("ListRoles"))?;
+    let tree = cloud
+        .moto
+        .query("iam", caller, &query)
+        .await
+        .map_err(rejected("ListRoles"))?;
     for role in tree.all("Roles").iter().flat_map(|list| list.elements()) {
         let name = role.text_of("RoleName");
         let query = Parameters::of("ListRoleTags", IAM_VERSION, &[("RoleName", name)]);
-        let tags = cloud.moto.query("iam", caller, &query).await.map_err(rejected("ListRoleTags"))?;
-        let tags = tags.all("Tags").first().map(|list| pairs(list.elements(), "Key", "Value")).unwrap_or_default();
+        let tags = cloud
+            .moto
+            .query("iam", caller, &query)
+            .await
+            .map_err(rejected("ListRoleTags"))?;
+        let tags = tags
+            .all("Tags")
+            .first()
+            .map(|list| pairs(list.elements(), "Key", "Value"))
+            .unwrap_or_default();
         objects.push(object("role", global, role.text_of("Arn"), name, tags));
     }
     let query = Parameters::of("ListInstanceProfiles", IAM_VERSION, &[]);
-    let tree = cloud.moto.query("iam", caller, &query).await.map_err(rejected("ListInstanceProfiles"))?;
-    for profile in tree.all("InstanceProfiles").iter().flat_map(|list| list.elements()) {
-        let tags = profile.child("Tags").map(|list| pairs(list.elements(), "Key", "Value")).unwrap_or_default();
-        objects.push(object("instance-profile", global, profile.text_of("Arn"), profile.text_of("InstanceProfileName"), tags));
+    let tree = cloud
+        .moto
+        .query("iam", caller, &query)
+        .await
+        .map_err(rejected("ListInstanceProfiles"))?;
+    for profile in tree
+        .all("InstanceProfiles")
+        .iter()
+        .flat_map(|list| list.elements())
+    {
+        let tags = profile
+            .child("Tags")
+            .map(|list| pairs(list.elements(), "Key", "Value"))
+            .unwrap_or_default();
+        objects.push(object(
+            "instance-profile",
+            global,
+            profile.text_of("Arn"),
+            profile.text_of("InstanceProfileName"),
+            tags,
+        ));
     }
     let query = Parameters::of("ListOpenIDConnectProviders", IAM_VERSION, &[]);
-    let tree = cloud.moto.query("iam", caller, &query).await.map_err(rejected("ListOpenIDConnectProviders"))?;
+    let tree = cloud
+        .moto
+        .query("iam", caller, &query)
+        .await
+        .map_err(rejected("ListOpenIDConnectProviders"))?;
     for provider in tree.all("Arn") {
-        objects.push(object("oidc-provider", global, provider.text(), "", BTreeMap::new()));
+        objects.push(object(
+            "oidc-provider",
+            global,
+            provider.text(),
+            "",
+            BTreeMap::new(),
+        ));
     }
     Ok(())
 }
 
-async fn add_dns(cloud: &Cloud, caller: Caller<'_>, objects: &mut Vec<Object>) -> Result<(), Error> {
-    let global = Caller { region: "", ..caller };
+async fn add_dns(
+    cloud: &Cloud,
+    caller: Caller<'_>,
+    objects: &mut Vec<Object>,
+) -> Result<(), Error> {
+    let global = Caller {
+        region: "",
+        ..caller
+    };
     let get = async |target: String, call: &str| {
-        cloud.moto.rest("route53", caller, Method::GET, &target, String::new()).await.map_err(rejected(call))
+        cloud
+            .moto
+            .rest("route53", caller, Method::GET, &target, String::new())
+            .await
+            .map_err(rejected(call))
     };
     let tags = async |kind: &str, id: &str| -> Result<BTreeMap<String, String>, Error> {
-        let tree = get(format!("/2013-04-01/tags/{kind}/{id}"), "ListTagsForResource").await?;
+        let tree = get(
+            format!("/2013-04-01/tags/{kind}/{id}"),
+            "ListTagsForResource",
+        )
+        .await?;
         Ok(pairs(tree.all("Tag"), "Key", "Value"))
     };
     let zones = get("/2013-04-01/hostedzone".to_owned(), "ListHostedZones").await?;
     for zone in zones.all("HostedZone") {
         let id = zone.text_of("Id").rsplit('/').next().unwrap_or_default();
-        objects.push(object("hosted-zone", global, id, zone.text_of("Name"), tags("hostedzone", id).await?));
-        let records = get(format!("/2013-04-01/hostedzone/{id}/rrset?maxitems=300"), "ListResourceRecordSets").await?;
+        objects.push(object(
+            "hosted-zone",
+            global,
+            id,
+            zone.text_of("Name"),
+            tags("hostedzone", id).await?,
+        ));
+        let records = get(
+            format!("/2013-04-01/hostedzone/{id}/rrset?maxitems=300"),
+            "ListResourceRecordSets",
+        )
+        .await?;
         for record in records.all("ResourceRecordSet") {
             let name = record.text_of("Name");
             let kind = record.text_of("Type");
@@ -289,18 +524,46 @@ async fn add_dns(cloud: &Cloud, caller: Caller<'_>, objects: &mut Vec<Object>) -
     let checks = get("/2013-04-01/healthcheck".to_owned(), "ListHealthChecks").await?;
     for check in checks.all("HealthCheck") {
         let id = check.text_of("Id");
-        objects.push(object("health-check", global, id, "", tags("healthcheck", id).await?));
+        objects.push(object(
+            "health-check",
+            global,
+            id,
+            "",
+            tags("healthcheck", id).await?,
+        ));
     }
     Ok(())
 }
 
-async fn add_buckets(cloud: &Cloud, caller: Caller<'_>, objects: &mut Vec<Object>) -> Result<(), Error> {
-    let tree = cloud.moto.rest("s3", caller, Method::GET, "/", String::new()).await.map_err(rejected("ListBuckets"))?;
+async fn add_buckets(
+    cloud: &Cloud,
+    caller: Caller<'_>,
+    objects: &mut Vec<Object>,
+) -> Result<(), Error> {
+    let tree = cloud
+        .moto
+        .rest("s3", caller, Method::GET, "/", String::new())
+        .await
+        .map_err(rejected("ListBuckets"))?;
     for bucket in tree.all("Bucket") {
         let name = bucket.text_of("Name");
-        let region = cloud.state().buckets.get(name).map(|bucket| bucket.region.clone()).unwrap_or_default();
+        let region = cloud
+            .state()
+            .buckets
+            .get(name)
+            .map(|bucket| bucket.region.clone())
+            .unwrap_or_default();
         let tags = s3::tags::of(cloud, caller, name).await;
-        objects.push(object("bucket", Caller { region: &region, ..caller }, name, name, tags));
+        objects.push(object(
+            "bucket",
+            Caller {
+                region: &region,
+                ..caller
+            },
+            name,
+            name,
+            tags,
+        ));
     }
     Ok(())
 }

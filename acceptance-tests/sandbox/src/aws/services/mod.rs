@@ -1,7 +1,9 @@
-//! The services of AWS. Each forwards requests to moto and corrects the responses, or answers them itself.
+//! The services of AWS. Each forwards requests to moto and corrects the responses, or answers them
+//! itself.
 //!
-//! They add what moto lacks: client tokens, limits, dependencies between resources, state changes that take time, and eventual
-//! consistency. A service uses another only as AWS does, and never both ways: Auto Scaling launches instances of EC2.
+//! They add what moto lacks: client tokens, limits, dependencies between resources, state changes
+//! that take time, and eventual consistency. A service uses another only as AWS does, and never
+//! both ways: Auto Scaling launches instances of EC2.
 
 pub(crate) mod autoscaling;
 pub(crate) mod budgets;

@@ -1,5 +1,5 @@
-//! Service Quotas: `GetServiceQuota` for the virtual CPUs of standard On-Demand and Spot Instances, and for the rules of a
-//! security group.
+//! Service Quotas: `GetServiceQuota` for the virtual CPUs of standard On-Demand and Spot Instances,
+//! and for the rules of a security group.
 
 use bytes::Bytes;
 use http::{HeaderMap, StatusCode};
@@ -11,7 +11,8 @@ use crate::aws::wire::response::Response;
 
 /// Name of the service in signatures.
 pub(crate) const SERVICE: &str = "servicequotas";
-/// Codes of the quotas for On-Demand and for Spot Instances. The limit on instances applies to both.
+/// Codes of the quotas for On-Demand and for Spot Instances. The limit on instances applies to
+/// both.
 const CODES: [&str; 2] = ["L-1216C47A", "L-34B43A08"];
 /// The quota of accounts without a limit on instances. No test reaches it.
 const UNLIMITED: usize = 100_000;
@@ -20,21 +21,35 @@ const RULES_CODE: &str = "L-0EA8095F";
 /// Its default, which moto enforces.
 const DEFAULT_RULES: usize = 60;
 
-/// Returns a quota. That of virtual CPUs is as errors of `RunInstances` report it: two for each allowed instance.
+/// Returns a quota. That of virtual CPUs is as errors of `RunInstances` report it: two for each
+/// allowed instance.
 pub(crate) fn get(cloud: &Cloud, request: &Request) -> Response {
     let input: Json = serde_json::from_slice(&request.body).unwrap_or_default();
     let code = input["QuotaCode"].as_str().unwrap_or_default();
     let (status, body) = if input["ServiceCode"] == "ec2" && CODES.contains(&code) {
-        let value = cloud.state().instance_quota.map_or(UNLIMITED, |instances| instances * 2);
-        (StatusCode::OK, json!({ "Quota": { "ServiceCode": "ec2", "QuotaCode": code, "Value": value } }))
+        let value = cloud
+            .state()
+            .instance_quota
+            .map_or(UNLIMITED, |instances| instances * 2);
+        (
+            StatusCode::OK,
+            json!({ "Quota": { "ServiceCode": "ec2", "QuotaCode": code, "Value": value } }),
+        )
     } else if input["ServiceCode"] == "vpc" && code == RULES_CODE {
         let value = cloud.state().rule_quota.unwrap_or(DEFAULT_RULES);
-        (StatusCode::OK, json!({ "Quota": { "ServiceCode": "vpc", "QuotaCode": code, "Value": value } }))
+        (
+            StatusCode::OK,
+            json!({ "Quota": { "ServiceCode": "vpc", "QuotaCode": code, "Value": value } }),
+        )
     } else {
         (
             StatusCode::BAD_REQUEST,
             json!({ "__type": "NoSuchResourceException", "Message": "The specified quota does not exist." }),
         )
     };
-    Response { status, headers: HeaderMap::new(), body: Bytes::from(body.to_string()) }
+    Response {
+        status,
+        headers: HeaderMap::new(),
+        body: Bytes::from(body.to_string()),
+    }
 }

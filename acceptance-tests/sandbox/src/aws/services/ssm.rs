@@ -1,5 +1,6 @@
-//! Systems Manager: the public parameters that name the latest Amazon Linux images (user guide, "Calling AMI public parameters in
-//! Parameter Store"). moto has the parameters of accounts. Its public ones name images that the sandbox does not have.
+//! Systems Manager: the public parameters that name the latest Amazon Linux images (user guide,
+//! "Calling AMI public parameters in Parameter Store"). moto has the parameters of accounts. Its
+//! public ones name images that the sandbox does not have.
 
 use serde_json::json;
 
@@ -12,10 +13,17 @@ const AMAZON_LINUX: &str = "/aws/service/ami-amazon-linux-latest/";
 
 /// Whether a request reads a parameter of Amazon Linux.
 pub(crate) fn reads_image(request: &Request) -> bool {
-    request.action == "GetParameter" && request.json()["Name"].as_str().is_some_and(|name| name.starts_with(AMAZON_LINUX))
+    request.action == "GetParameter"
+        && request.json()["Name"]
+            .as_str()
+            .is_some_and(|name| name.starts_with(AMAZON_LINUX))
 }
 
-pub(crate) async fn execute(cloud: &Cloud, request: &Request, account: &str) -> Result<Response, AwsError> {
+pub(crate) async fn execute(
+    cloud: &Cloud,
+    request: &Request,
+    account: &str,
+) -> Result<Response, AwsError> {
     if !reads_image(request) {
         return cloud.moto.forward(request, account).await;
     }
@@ -23,7 +31,12 @@ pub(crate) async fn execute(cloud: &Cloud, request: &Request, account: &str) -> 
     let name = input["Name"].as_str().unwrap_or_default();
     let image = cloud.images.iter().find(|image| {
         let is_amazon_linux = image.owner == AMAZON_OWNER && image.region == request.region;
-        is_amazon_linux && name == format!("{AMAZON_LINUX}al2023-ami-kernel-default-{}", image.architecture)
+        is_amazon_linux
+            && name
+                == format!(
+                    "{AMAZON_LINUX}al2023-ami-kernel-default-{}",
+                    image.architecture
+                )
     });
     let image = image.ok_or_else(|| AwsError::new("ParameterNotFound", ""))?;
     let arn = format!("arn:aws:ssm:{}::parameter{name}", request.region);

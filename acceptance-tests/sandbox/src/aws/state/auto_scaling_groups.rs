@@ -101,18 +101,37 @@ pub(crate) struct Hook {
 }
 
 impl Hook {
-    /// Returns a hook with its name. The limits and defaults are from the API reference, `LifecycleHookSpecification`.
+    /// Returns a hook with its name. The limits and defaults are from the API reference,
+    /// `LifecycleHookSpecification`.
     pub(crate) fn parse(parameters: &Parameters) -> Result<(String, Self), AwsError> {
-        let name = parameters.get("LifecycleHookName").ok_or_else(|| invalid("LifecycleHookName must not be null"))?;
-        let transition = parameters.get("LifecycleTransition").filter(|transition| *transition == TERMINATING);
-        let transition = transition.ok_or_else(|| invalid(format!("The sandbox only has the transition {TERMINATING}")))?;
-        let seconds = parameters.get("HeartbeatTimeout").unwrap_or("3600").parse().ok().filter(|it| (30..=7200).contains(it));
-        let seconds = seconds.ok_or_else(|| invalid("HeartbeatTimeout must be between 30 and 7200"))?;
+        let name = parameters
+            .get("LifecycleHookName")
+            .ok_or_else(|| invalid("LifecycleHookName must not be null"))?;
+        let transition = parameters
+            .get("LifecycleTransition")
+            .filter(|transition| *transition == TERMINATING);
+        let transition = transition
+            .ok_or_else(|| invalid(format!("The sandbox only has the transition {TERMINATING}")))?;
+        let seconds = parameters
+            .get("HeartbeatTimeout")
+            .unwrap_or("3600")
+            .parse()
+            .ok()
+            .filter(|it| (30..=7200).contains(it));
+        let seconds =
+            seconds.ok_or_else(|| invalid("HeartbeatTimeout must be between 30 and 7200"))?;
         let default_result = parameters.get("DefaultResult").unwrap_or("ABANDON");
         if !["CONTINUE", "ABANDON"].contains(&default_result) {
             return Err(invalid("DefaultResult must be CONTINUE or ABANDON"));
         }
-        Ok((name.to_owned(), Self { transition: transition.to_owned(), seconds, default_result: default_result.to_owned() }))
+        Ok((
+            name.to_owned(),
+            Self {
+                transition: transition.to_owned(),
+                seconds,
+                default_result: default_result.to_owned(),
+            },
+        ))
     }
 }
 
@@ -121,20 +140,32 @@ impl Group {
     pub(crate) fn set_tag(&mut self, tag: &Parameters) -> Result<(), AwsError> {
         let key = tag.get("Key").unwrap_or_default();
         let value = tag.get("Value").unwrap_or_default();
-        if !(1..=128).contains(&key.chars().count()) || value.chars().count() > 256 || key.starts_with("aws:") {
+        if !(1..=128).contains(&key.chars().count())
+            || value.chars().count() > 256
+            || key.starts_with("aws:")
+        {
             return Err(invalid(format!("The tag '{key}' is not valid")));
         }
-        let propagates = tag.get("PropagateAtLaunch").ok_or_else(|| invalid("Incomplete tags information for these tags"))?;
-        self.tags.insert(key.to_owned(), (value.to_owned(), propagates == "true"));
+        let propagates = tag
+            .get("PropagateAtLaunch")
+            .ok_or_else(|| invalid("Incomplete tags information for these tags"))?;
+        self.tags
+            .insert(key.to_owned(), (value.to_owned(), propagates == "true"));
         if self.tags.len() > 50 {
-            return Err(AwsError::new("LimitExceeded", "You may not have more than 50 tags for an Auto Scaling group"));
+            return Err(AwsError::new(
+                "LimitExceeded",
+                "You may not have more than 50 tags for an Auto Scaling group",
+            ));
         }
         Ok(())
     }
 
     /// Returns a number in the instances distribution.
     pub(crate) fn distribution_number(&self, name: &str) -> usize {
-        self.distribution.get(name).and_then(|text| text.parse().ok()).unwrap_or(0)
+        self.distribution
+            .get(name)
+            .and_then(|text| text.parse().ok())
+            .unwrap_or(0)
     }
 }
 

@@ -1,4 +1,5 @@
-//! Security group rules for connections from clients to load balancers, and from load balancers to instances.
+//! Security group rules for connections from clients to load balancers, and from load balancers to
+//! instances.
 
 use std::collections::HashMap;
 use std::net::Ipv4Addr;
@@ -32,19 +33,36 @@ pub(crate) struct Firewall(HashMap<String, Group>);
 fn rule(item: &Element) -> Option<Rule> {
     let (from, to) = match item.text_of("ipProtocol") {
         "-1" => (0, u16::MAX),
-        "tcp" | "6" => (item.text_of("fromPort").parse().ok()?, item.text_of("toPort").parse().ok()?),
+        "tcp" | "6" => (
+            item.text_of("fromPort").parse().ok()?,
+            item.text_of("toPort").parse().ok()?,
+        ),
         _ => return None,
     };
-    let cidr_blocks =
-        item.child("ipRanges").map(|set| set.elements().filter_map(|range| range.text_of("cidrIp").parse().ok()).collect());
-    let groups = item.child("groups").map(|set| set.elements().map(|pair| pair.text_of("groupId").to_owned()).collect());
-    Some(Rule { from, to, cidr_blocks: cidr_blocks.unwrap_or_default(), groups: groups.unwrap_or_default() })
+    let cidr_blocks = item.child("ipRanges").map(|set| {
+        set.elements()
+            .filter_map(|range| range.text_of("cidrIp").parse().ok())
+            .collect()
+    });
+    let groups = item.child("groups").map(|set| {
+        set.elements()
+            .map(|pair| pair.text_of("groupId").to_owned())
+            .collect()
+    });
+    Some(Rule {
+        from,
+        to,
+        cidr_blocks: cidr_blocks.unwrap_or_default(),
+        groups: groups.unwrap_or_default(),
+    })
 }
 
 impl Rule {
     fn allows(&self, port: u16, cidr_blocks: &[Ipv4Net], groups: &[String]) -> bool {
         (self.from..=self.to).contains(&port)
-            && (cidr_blocks.iter().any(|peer| self.cidr_blocks.iter().any(|own| own.contains(peer)))
+            && (cidr_blocks
+                .iter()
+                .any(|peer| self.cidr_blocks.iter().any(|own| own.contains(peer)))
                 || groups.iter().any(|peer| self.groups.contains(peer)))
     }
 }
@@ -52,14 +70,31 @@ impl Rule {
 impl Firewall {
     /// Updates the security groups in a response to `DescribeSecurityGroups`.
     pub(crate) fn update(&mut self, response: &Element) {
-        for item in response.child("securityGroupInfo").into_iter().flat_map(Element::elements) {
-            let rules = |name: &str| item.child(name).map(|set| set.elements().filter_map(rule).collect()).unwrap_or_default();
-            let group = Group { ingress: rules("ipPermissions"), egress: rules("ipPermissionsEgress") };
+        for item in response
+            .child("securityGroupInfo")
+            .into_iter()
+            .flat_map(Element::elements)
+        {
+            let rules = |name: &str| {
+                item.child(name)
+                    .map(|set| set.elements().filter_map(rule).collect())
+                    .unwrap_or_default()
+            };
+            let group = Group {
+                ingress: rules("ipPermissions"),
+                egress: rules("ipPermissionsEgress"),
+            };
             self.0.insert(item.text_of("groupId").to_owned(), group);
         }
     }
 
-    fn ingress(&self, groups: &[String], port: u16, cidr_blocks: &[Ipv4Net], peers: &[String]) -> bool {
+    fn ingress(
+        &self,
+        groups: &[String],
+        port: u16,
+        cidr_blocks: &[Ipv4Net],
+        peers: &[String],
+    ) -> bool {
         groups
             .iter()
             .filter_map(|id| self.0.get(id))
@@ -67,7 +102,13 @@ impl Firewall {
             .any(|rule| rule.allows(port, cidr_blocks, peers))
     }
 
-    fn egress(&self, groups: &[String], port: u16, cidr_blocks: &[Ipv4Net], peers: &[String]) -> bool {
+    fn egress(
+        &self,
+        groups: &[String],
+        port: u16,
+        cidr_blocks: &[Ipv4Net],
+        peers: &[String],
+    ) -> bool {
         groups
             .iter()
             .filter_map(|id| self.0.get(id))
@@ -76,12 +117,19 @@ impl Firewall {
     }
 
     /// Whether a client can connect to a load balancer. Without security groups, everybody can.
-    pub(crate) fn allows_client(&self, load_balancer: &LoadBalancer, client: Ipv4Addr, port: u16) -> bool {
-        !load_balancer.created_with_groups || self.ingress(&load_balancer.groups, port, &[client.into()], &[])
+    pub(crate) fn allows_client(
+        &self,
+        load_balancer: &LoadBalancer,
+        client: Ipv4Addr,
+        port: u16,
+    ) -> bool {
+        !load_balancer.created_with_groups
+            || self.ingress(&load_balancer.groups, port, &[client.into()], &[])
     }
 
-    /// Whether a load balancer can connect to an instance. `client` is the source address of the connection if the load
-    /// balancer preserves it. `None` means the load balancer's own address, as in health checks.
+    /// Whether a load balancer can connect to an instance. `client` is the source address of the
+    /// connection if the load balancer preserves it. `None` means the load balancer's own address,
+    /// as in health checks.
     pub(crate) fn allows_load_balancer(
         &self,
         load_balancer: &LoadBalancer,
@@ -90,8 +138,12 @@ impl Firewall {
         port: u16,
         client: Option<Ipv4Addr>,
     ) -> bool {
-        let out = !load_balancer.created_with_groups || self.egress(&load_balancer.groups, port, &[target.into()], target_groups);
-        let sender: Vec<Ipv4Net> = client.map_or_else(|| load_balancer.cidr_blocks.clone(), |client| vec![client.into()]);
+        let out = !load_balancer.created_with_groups
+            || self.egress(&load_balancer.groups, port, &[target.into()], target_groups);
+        let sender: Vec<Ipv4Net> = client.map_or_else(
+            || load_balancer.cidr_blocks.clone(),
+            |client| vec![client.into()],
+        );
         out && self.ingress(target_groups, port, &sender, &load_balancer.groups)
     }
 }
@@ -101,16 +153,32 @@ mod tests {
     use super::*;
 
     fn rule(range: &str, group: &str) -> Rule {
-        Rule { from: 6443, to: 6443, cidr_blocks: range.parse().into_iter().collect(), groups: vec![group.to_owned()] }
+        Rule {
+            from: 6443,
+            to: 6443,
+            cidr_blocks: range.parse().into_iter().collect(),
+            groups: vec![group.to_owned()],
+        }
     }
 
     fn firewall(ingress: Rule) -> Firewall {
-        Firewall(HashMap::from([("sg-own".to_owned(), Group { ingress: vec![ingress], egress: Vec::new() })]))
+        Firewall(HashMap::from([(
+            "sg-own".to_owned(),
+            Group {
+                ingress: vec![ingress],
+                egress: Vec::new(),
+            },
+        )]))
     }
 
     fn allows(firewall: &Firewall, port: u16, peer: &str, groups: &[&str]) -> bool {
         let groups: Vec<String> = groups.iter().map(|group| (*group).to_owned()).collect();
-        firewall.ingress(&["sg-own".to_owned()], port, &[peer.parse().expect("range")], &groups)
+        firewall.ingress(
+            &["sg-own".to_owned()],
+            port,
+            &[peer.parse().expect("range")],
+            &groups,
+        )
     }
 
     #[test]

@@ -89,10 +89,15 @@ const TODAY: &str = "2026-11-01T00:00:00.000Z";
 
 /// Returns the creation date of an official image. The oldest version is more than two years old.
 fn created(version: &str) -> &'static str {
-    if version.starts_with("v1.8.") { "2024-09-23T10:00:00.000Z" } else { "2026-01-10T10:00:00.000Z" }
+    if version.starts_with("v1.8.") {
+        "2024-09-23T10:00:00.000Z"
+    } else {
+        "2026-01-10T10:00:00.000Z"
+    }
 }
 
-/// AWS deprecates public images two years after their creation (EC2 user guide, "Deprecate an AMI").
+/// AWS deprecates public images two years after their creation (EC2 user guide, "Deprecate an
+/// AMI").
 fn two_years_after(created: &str) -> String {
     let (year, rest) = created.split_at(4);
     format!("{}{rest}", year.parse::<u32>().map_or(0, |year| year + 2))
@@ -114,15 +119,22 @@ pub(crate) const ROOT_DEVICE: &str = "/dev/xvda";
 /// Size of the root volume in the images of Talos.
 const TALOS_DISK_GIB: u32 = 20;
 
-/// Returns the public images of each region and architecture: Amazon Linux, and each version of Talos from both owners.
+/// Returns the public images of each region and architecture: Amazon Linux, and each version of
+/// Talos from both owners.
 pub(crate) fn all_images(versions: &[String], regions: &[String]) -> Vec<Image> {
     let mut images = Vec::new();
     for region in regions {
-        images.extend([("x86_64", "uefi-preferred"), ("arm64", "uefi")].map(|(it, mode)| Image::amazon_linux(region, it, mode)));
+        images.extend(
+            [("x86_64", "uefi-preferred"), ("arm64", "uefi")]
+                .map(|(it, mode)| Image::amazon_linux(region, it, mode)),
+        );
         for version in versions {
             for (suffix, architecture) in [("amd64", "x86_64"), ("arm64", "arm64")] {
                 let name = format!("talos-{version}-{region}-{suffix}");
-                let owners = [(OFFICIAL_OWNER, created(version)), (LOOK_ALIKE_OWNER, "2026-02-20T10:00:00.000Z")];
+                let owners = [
+                    (OFFICIAL_OWNER, created(version)),
+                    (LOOK_ALIKE_OWNER, "2026-02-20T10:00:00.000Z"),
+                ];
                 for (owner, created) in owners {
                     let hash = hex(format!("{owner}/{name}").as_bytes());
                     images.push(Image {
@@ -147,7 +159,9 @@ pub(crate) fn all_images(versions: &[String], regions: &[String]) -> Vec<Image> 
 
 /// Returns an image by its ID, if it exists in the region.
 pub(crate) fn find<'a>(images: &'a [Image], id: &str, region: &str) -> Option<&'a Image> {
-    images.iter().find(|image| image.id == id && image.region == region)
+    images
+        .iter()
+        .find(|image| image.id == id && image.region == region)
 }
 
 /// A registered image.
@@ -182,16 +196,30 @@ mod tests {
 
     #[test]
     fn deprecates_images_after_two_years() {
-        let images = all_images(&["v1.8.0".to_owned(), "v1.13.9".to_owned()], &["us-east-1".to_owned()]);
-        let deprecated: Vec<_> = images.iter().filter(|image| image.is_deprecated()).collect();
+        let images = all_images(
+            &["v1.8.0".to_owned(), "v1.13.9".to_owned()],
+            &["us-east-1".to_owned()],
+        );
+        let deprecated: Vec<_> = images
+            .iter()
+            .filter(|image| image.is_deprecated())
+            .collect();
         assert!(!deprecated.is_empty());
-        assert!(deprecated.iter().all(|image| image.talos_version.as_deref() == Some("v1.8.0") && image.owner == OFFICIAL_OWNER));
+        assert!(
+            deprecated
+                .iter()
+                .all(|image| image.talos_version.as_deref() == Some("v1.8.0")
+                    && image.owner == OFFICIAL_OWNER)
+        );
     }
 
     #[test]
     fn every_image_name_exists_twice() {
         let images = all_images(&["v1.13.9".to_owned()], &["us-east-1".to_owned()]);
-        let parameter: Vec<_> = images.iter().filter(|image| image.name == "talos-v1.13.9-us-east-1-amd64").collect();
+        let parameter: Vec<_> = images
+            .iter()
+            .filter(|image| image.name == "talos-v1.13.9-us-east-1-amd64")
+            .collect();
         assert_eq!(parameter.len(), 2);
         assert_ne!(parameter[0].id, parameter[1].id);
     }

@@ -45,7 +45,9 @@ impl Phase {
     }
 
     pub(crate) fn state(self, name: &str) -> Element {
-        Element::new(name).leaf("code", self.code()).leaf("name", self.name())
+        Element::new(name)
+            .leaf("code", self.code())
+            .leaf("name", self.name())
     }
 }
 
@@ -69,7 +71,8 @@ pub(crate) struct Instance {
     pub(crate) interfaces: Vec<String>,
     /// Whether termination protection is enabled.
     pub(crate) protected: bool,
-    /// Client token of the request that created it. AWS' SDKs send a random one if the caller sends none.
+    /// Client token of the request that created it. AWS' SDKs send a random one if the caller sends
+    /// none.
     pub(crate) client_token: String,
     pub(crate) profile: Option<Association>,
     /// Whether its hostname is its ID, instead of being derived from its address.
@@ -96,7 +99,11 @@ pub(crate) struct Association {
 
 impl Association {
     pub(crate) fn new(profile: &str, visible_from: Instant) -> Self {
-        Self { id: format!("iip-assoc-{:017x}", rand::random::<u64>()), profile: profile.to_owned(), visible_from }
+        Self {
+            id: format!("iip-assoc-{:017x}", rand::random::<u64>()),
+            profile: profile.to_owned(),
+            visible_from,
+        }
     }
 
     pub(crate) fn is_visible(&self) -> bool {
@@ -104,6 +111,9 @@ impl Association {
     }
 
     pub(crate) fn element(&self, account: &str) -> Element {
-        Element::new("iamInstanceProfile").leaf("arn", &format!("arn:aws:iam::{account}:instance-profile/{}", self.profile))
+        Element::new("iamInstanceProfile").leaf(
+            "arn",
+            &format!("arn:aws:iam::{account}:instance-profile/{}", self.profile),
+        )
     }
 }

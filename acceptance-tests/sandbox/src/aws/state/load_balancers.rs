@@ -37,7 +37,10 @@ pub(crate) struct LoadBalancer {
 impl LoadBalancer {
     pub(crate) fn interfaces(&self, arn: &str) -> Interfaces {
         let arn = to_aws_arn(arn);
-        let description = arn.split_once(":loadbalancer/").map(|(_, tail)| format!("ELB {tail}")).unwrap_or_default();
+        let description = arn
+            .split_once(":loadbalancer/")
+            .map(|(_, tail)| format!("ELB {tail}"))
+            .unwrap_or_default();
         Interfaces {
             vpc: self.vpc.clone(),
             subnets: self.subnets.clone(),

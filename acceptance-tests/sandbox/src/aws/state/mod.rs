@@ -129,7 +129,8 @@ pub(crate) struct State {
     pub(crate) replicable_from: HashMap<String, Instant>,
     /// By name.
     pub(crate) buckets: BTreeMap<String, Bucket>,
-    /// Checksum algorithms of multipart uploads by upload ID, such as `crc32`. Empty if an upload has none.
+    /// Checksum algorithms of multipart uploads by upload ID, such as `crc32`. Empty if an upload
+    /// has none.
     pub(crate) upload_checksums: HashMap<String, String>,
     /// Original bucket policies by bucket.
     pub(crate) bucket_policies: HashMap<String, Bytes>,
@@ -146,7 +147,10 @@ pub(crate) struct State {
 
 impl State {
     pub(crate) fn new(config: &Config) -> Self {
-        Self { last_load_balancer: config.load_balancer_base.into(), ..Self::default() }
+        Self {
+            last_load_balancer: config.load_balancer_base.into(),
+            ..Self::default()
+        }
     }
 
     /// Returns a loopback address for a new load balancer.
@@ -158,19 +162,37 @@ impl State {
     /// Records a created resource.
     pub(crate) fn record_created(&mut self, action: &str, id: &str, visible_from: Instant) {
         self.visible_from.insert(id.to_owned(), visible_from);
-        self.created.entry(action.to_owned()).or_default().push(id.to_owned());
+        self.created
+            .entry(action.to_owned())
+            .or_default()
+            .push(id.to_owned());
     }
 
     /// Whether a request with this client token created the instance.
-    pub(crate) fn is_created_with(&self, account: &str, region: &str, text: &str, id: &str) -> bool {
-        let is_token =
-            |token: &Token| (token.account.as_str(), token.region.as_str(), token.text.as_str()) == (account, region, text);
-        self.tokens.iter().any(|(token, used)| is_token(token) && used.instance_ids.iter().any(|created| created == id))
+    pub(crate) fn is_created_with(
+        &self,
+        account: &str,
+        region: &str,
+        text: &str,
+        id: &str,
+    ) -> bool {
+        let is_token = |token: &Token| {
+            (
+                token.account.as_str(),
+                token.region.as_str(),
+                token.text.as_str(),
+            ) == (account, region, text)
+        };
+        self.tokens.iter().any(|(token, used)| {
+            is_token(token) && used.instance_ids.iter().any(|created| created == id)
+        })
     }
 
     /// Whether a resource is not visible yet.
     pub(crate) fn is_hidden(&self, id: &str) -> bool {
-        self.visible_from.get(id).is_some_and(|from| *from > Instant::now())
+        self.visible_from
+            .get(id)
+            .is_some_and(|from| *from > Instant::now())
     }
 }
 
@@ -190,15 +212,24 @@ impl State {
         let existing = self
             .load_balancers
             .iter()
-            .filter(move |(_, load_balancer)| load_balancer.account == account && load_balancer.region == region)
+            .filter(move |(_, load_balancer)| {
+                load_balancer.account == account && load_balancer.region == region
+            })
             .map(|(arn, load_balancer)| load_balancer.interfaces(arn));
         let now = Instant::now();
         let remaining = self
             .remaining_interfaces
             .iter()
-            .filter(move |remaining| remaining.account == account && remaining.region == region && remaining.until > now)
+            .filter(move |remaining| {
+                remaining.account == account && remaining.region == region && remaining.until > now
+            })
             .map(|remaining| remaining.interfaces.clone());
-        let classic = self.classic_load_balancers.iter().filter(move |(key, _)| key.0 == account && key.1 == region);
-        existing.chain(classic.map(|(_, interfaces)| interfaces.clone())).chain(remaining)
+        let classic = self
+            .classic_load_balancers
+            .iter()
+            .filter(move |(key, _)| key.0 == account && key.1 == region);
+        existing
+            .chain(classic.map(|(_, interfaces)| interfaces.clone()))
+            .chain(remaining)
     }
 }

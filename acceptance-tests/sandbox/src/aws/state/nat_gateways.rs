@@ -28,6 +28,7 @@ impl NatGateway {
 
     /// Whether it has its address. It keeps it for a while after its deletion.
     pub(crate) fn has_address(&self, remains: Duration) -> bool {
-        self.deleted_from.is_none_or(|deleted| deleted + remains > Instant::now())
+        self.deleted_from
+            .is_none_or(|deleted| deleted + remains > Instant::now())
     }
 }

@@ -24,11 +24,13 @@ pub(crate) struct Snapshot {
 impl Snapshot {
     /// Whether the snapshot is complete, so that volumes and images can use it.
     pub(crate) fn is_completed(&self) -> bool {
-        self.completed_from.is_some_and(|from| from <= Instant::now())
+        self.completed_from
+            .is_some_and(|from| from <= Instant::now())
     }
 
-    /// Returns the disk of a volume from this snapshot, if a node can boot from it. On encrypted volumes, blocks that were never
-    /// written read as random data, even if the snapshot is not encrypted (README of awslabs/coldsnap, `--omit-zero-blocks`).
+    /// Returns the disk of a volume from this snapshot, if a node can boot from it. On encrypted
+    /// volumes, blocks that were never written read as random data, even if the snapshot is not
+    /// encrypted (README of awslabs/coldsnap, `--omit-zero-blocks`).
     pub(crate) fn disk(&self, is_volume_encrypted: bool) -> Option<Disk> {
         static ZEROS: [u8; BLOCK_SIZE] = [0; BLOCK_SIZE];
         Disk::read(|index| {

@@ -54,11 +54,20 @@ impl Target {
     }
 
     /// Records the result of a check.
-    pub(crate) fn record_check(&mut self, passed: bool, healthy_threshold: u32, unhealthy_threshold: u32) {
+    pub(crate) fn record_check(
+        &mut self,
+        passed: bool,
+        healthy_threshold: u32,
+        unhealthy_threshold: u32,
+    ) {
         self.checks += 1;
         let (agrees, threshold, next) = match (self.state, passed) {
-            (TargetState::Healthy | TargetState::Initial, false) => (false, unhealthy_threshold, TargetState::Unhealthy),
-            (TargetState::Unhealthy | TargetState::Initial, true) => (false, healthy_threshold, TargetState::Healthy),
+            (TargetState::Healthy | TargetState::Initial, false) => {
+                (false, unhealthy_threshold, TargetState::Unhealthy)
+            }
+            (TargetState::Unhealthy | TargetState::Initial, true) => {
+                (false, healthy_threshold, TargetState::Healthy)
+            }
             _ => (true, 0, self.state),
         };
         if agrees {
@@ -107,7 +116,10 @@ mod tests {
 
     #[test]
     fn a_successful_check_resets_the_failures() {
-        let mut target = Target { state: TargetState::Healthy, ..target() };
+        let mut target = Target {
+            state: TargetState::Healthy,
+            ..target()
+        };
         for passed in [false, false, true, false, false] {
             target.record_check(passed, 2, 3);
         }

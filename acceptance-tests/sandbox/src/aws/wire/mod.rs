@@ -1,4 +1,5 @@
-//! What goes over the wire: requests, responses and their formats. Nothing here knows the cloud's state.
+//! What goes over the wire: requests, responses and their formats. Nothing here knows the cloud's
+//! state.
 
 pub(crate) mod ebs_actions;
 pub(crate) mod paging;

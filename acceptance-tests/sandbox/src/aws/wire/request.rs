@@ -59,10 +59,19 @@ pub(crate) enum InvalidRequest {
 }
 
 impl Request {
-    pub(crate) fn read(method: Method, target: &str, headers: HeaderMap, body: Bytes) -> Result<Self, InvalidRequest> {
+    pub(crate) fn read(
+        method: Method,
+        target: &str,
+        headers: HeaderMap,
+        body: Bytes,
+    ) -> Result<Self, InvalidRequest> {
         let (path, query) = target.split_once('?').unwrap_or((target, ""));
-        let is_web_identity = || body.windows(WEB_IDENTITY.len()).any(|part| part == WEB_IDENTITY.as_bytes());
-        let scope = Scope::read(&headers, query).or_else(|| is_web_identity().then(Scope::without_credentials));
+        let is_web_identity = || {
+            body.windows(WEB_IDENTITY.len())
+                .any(|part| part == WEB_IDENTITY.as_bytes())
+        };
+        let scope = Scope::read(&headers, query)
+            .or_else(|| is_web_identity().then(Scope::without_credentials));
         let scope = scope.ok_or(InvalidRequest::Unsigned)?;
         let mut request = Self {
             service: scope.service(),
@@ -80,13 +89,23 @@ impl Request {
         };
         match request.service {
             Service::S3 => request.read_s3(path, query),
-            Service::Route53 => route53_actions::name(&request.method, path).clone_into(&mut request.action),
-            Service::Ebs => ebs_actions::name(&request.method, path).clone_into(&mut request.action),
-            Service::Budgets | Service::CostExplorer | Service::Ssm | Service::Other => request.read_other(),
+            Service::Route53 => {
+                route53_actions::name(&request.method, path).clone_into(&mut request.action)
+            }
+            Service::Ebs => {
+                ebs_actions::name(&request.method, path).clone_into(&mut request.action)
+            }
+            Service::Budgets | Service::CostExplorer | Service::Ssm | Service::Other => {
+                request.read_other()
+            }
             _ => {
                 let body = String::from_utf8_lossy(&request.body).into_owned();
                 request.parameters = Parameters::parse(if body.is_empty() { query } else { &body });
-                request.parameters.get("Action").ok_or(InvalidRequest::NoAction)?.clone_into(&mut request.action);
+                request
+                    .parameters
+                    .get("Action")
+                    .ok_or(InvalidRequest::NoAction)?
+                    .clone_into(&mut request.action);
             }
         }
         Ok(request)
@@ -99,24 +118,40 @@ impl Request {
             (self.action, self.bucket) = (action.to_owned(), bucket.to_owned());
             return;
         }
-        let host = self.headers.get(http::header::HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
+        let host = self
+            .headers
+            .get(http::header::HOST)
+            .and_then(|host| host.to_str().ok())
+            .unwrap_or_default();
         let host = host.rsplit_once(':').map_or(host, |(host, _)| host);
         // Virtual-hosted style: `BUCKET.localhost` or `BUCKET.127.0.0.1`.
-        let virtual_bucket = host.strip_suffix(".localhost").or_else(|| host.strip_suffix(".127.0.0.1"));
+        let virtual_bucket = host
+            .strip_suffix(".localhost")
+            .or_else(|| host.strip_suffix(".127.0.0.1"));
         if let Some(bucket) = virtual_bucket {
             let question = if query.is_empty() { "" } else { "?" };
             self.target = format!("/{bucket}{path}{question}{query}");
         }
-        let path = self.target.split('?').next().unwrap_or_default().trim_start_matches('/').to_owned();
+        let path = self
+            .target
+            .split('?')
+            .next()
+            .unwrap_or_default()
+            .trim_start_matches('/')
+            .to_owned();
         let (bucket, key) = path.split_once('/').unwrap_or((&path, ""));
         self.bucket = decode_path(bucket);
         self.key = decode_path(key);
-        s3_actions::name(&self.method, &self.bucket, &self.key, query, &self.headers).clone_into(&mut self.action);
+        s3_actions::name(&self.method, &self.bucket, &self.key, query, &self.headers)
+            .clone_into(&mut self.action);
     }
 
     /// JSON protocols have the action in a header. Otherwise, uses the method and path.
     fn read_other(&mut self) {
-        let header = self.headers.get("x-amz-target").and_then(|target| target.to_str().ok());
+        let header = self
+            .headers
+            .get("x-amz-target")
+            .and_then(|target| target.to_str().ok());
         self.action = match header.and_then(|target| target.rsplit('.').next()) {
             Some(action) => action.to_owned(),
             None => match Parameters::parse(&String::from_utf8_lossy(&self.body)).get("Action") {
@@ -128,7 +163,9 @@ impl Request {
 
     /// Whether the action only reads.
     pub(crate) fn is_read(&self) -> bool {
-        ["Describe", "Get", "List", "Head"].iter().any(|verb| self.action.starts_with(verb))
+        ["Describe", "Get", "List", "Head"]
+            .iter()
+            .any(|verb| self.action.starts_with(verb))
     }
 
     /// Returns the parameters for the ledger. Hashes user data and omits the content of objects.
@@ -139,7 +176,11 @@ impl Request {
             if key == "Action" || key == "Version" {
                 continue;
             }
-            let value = if key.ends_with("UserData") { digest(value.as_bytes()) } else { value.to_owned() };
+            let value = if key.ends_with("UserData") {
+                digest(value.as_bytes())
+            } else {
+                value.to_owned()
+            };
             detail.insert(key.to_owned(), value.into());
         }
         match self.service {
@@ -148,7 +189,10 @@ impl Request {
                 if !self.key.is_empty() {
                     detail.insert("Key".to_owned(), self.key.clone().into());
                 } else if !self.body.is_empty() {
-                    detail.insert("Body".to_owned(), String::from_utf8_lossy(&self.body).into());
+                    detail.insert(
+                        "Body".to_owned(),
+                        String::from_utf8_lossy(&self.body).into(),
+                    );
                 }
             }
             Service::Ebs => {
@@ -157,7 +201,10 @@ impl Request {
             Service::Route53 => {
                 detail.insert("Path".to_owned(), self.target.clone().into());
                 if !self.body.is_empty() {
-                    detail.insert("Body".to_owned(), String::from_utf8_lossy(&self.body).into());
+                    detail.insert(
+                        "Body".to_owned(),
+                        String::from_utf8_lossy(&self.body).into(),
+                    );
                 }
             }
             _ => {}
@@ -167,7 +214,11 @@ impl Request {
 
     /// Returns a hash of the parameters, except for the given keys.
     pub(crate) fn fingerprint(&self, without: &[&str]) -> String {
-        let kept: BTreeMap<&str, &str> = self.parameters.iter().filter(|(key, _)| !without.contains(key)).collect();
+        let kept: BTreeMap<&str, &str> = self
+            .parameters
+            .iter()
+            .filter(|(key, _)| !without.contains(key))
+            .collect();
         digest(format!("{kept:?}").as_bytes())
     }
 
@@ -205,13 +256,23 @@ impl Scope {
             None => Parameters::parse(query).get("X-Amz-Credential")?.to_owned(),
         };
         let parts: Vec<&str> = credential.split('/').collect();
-        let [access_key, _, region, service, _] = parts.as_slice() else { return None };
-        Some(Self { access_key: (*access_key).to_owned(), region: (*region).to_owned(), service: (*service).to_owned() })
+        let [access_key, _, region, service, _] = parts.as_slice() else {
+            return None;
+        };
+        Some(Self {
+            access_key: (*access_key).to_owned(),
+            region: (*region).to_owned(),
+            service: (*service).to_owned(),
+        })
     }
 
     /// The scope of requests whose credentials are in their parameters.
     fn without_credentials() -> Self {
-        Self { access_key: String::new(), region: "us-east-1".to_owned(), service: "sts".to_owned() }
+        Self {
+            access_key: String::new(),
+            region: "us-east-1".to_owned(),
+            service: "sts".to_owned(),
+        }
     }
 
     fn service(&self) -> Service {

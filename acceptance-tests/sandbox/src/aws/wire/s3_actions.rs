@@ -6,26 +6,115 @@ use super::parameters::Parameters;
 
 /// Query key, and the actions for GET, PUT, DELETE and POST on a bucket.
 const BUCKET: &[(&str, [&str; 4])] = &[
-    ("accelerate", ["GetBucketAccelerateConfiguration", "PutBucketAccelerateConfiguration", "", ""]),
+    (
+        "accelerate",
+        [
+            "GetBucketAccelerateConfiguration",
+            "PutBucketAccelerateConfiguration",
+            "",
+            "",
+        ],
+    ),
     ("acl", ["GetBucketAcl", "PutBucketAcl", "", ""]),
-    ("cors", ["GetBucketCors", "PutBucketCors", "DeleteBucketCors", ""]),
+    (
+        "cors",
+        ["GetBucketCors", "PutBucketCors", "DeleteBucketCors", ""],
+    ),
     ("delete", ["", "", "", "DeleteObjects"]),
-    ("encryption", ["GetBucketEncryption", "PutBucketEncryption", "DeleteBucketEncryption", ""]),
-    ("lifecycle", ["GetBucketLifecycleConfiguration", "PutBucketLifecycleConfiguration", "DeleteBucketLifecycle", ""]),
+    (
+        "encryption",
+        [
+            "GetBucketEncryption",
+            "PutBucketEncryption",
+            "DeleteBucketEncryption",
+            "",
+        ],
+    ),
+    (
+        "lifecycle",
+        [
+            "GetBucketLifecycleConfiguration",
+            "PutBucketLifecycleConfiguration",
+            "DeleteBucketLifecycle",
+            "",
+        ],
+    ),
     ("location", ["GetBucketLocation", "", "", ""]),
     ("logging", ["GetBucketLogging", "PutBucketLogging", "", ""]),
-    ("object-lock", ["GetObjectLockConfiguration", "PutObjectLockConfiguration", "", ""]),
-    ("ownershipControls", ["GetBucketOwnershipControls", "PutBucketOwnershipControls", "DeleteBucketOwnershipControls", ""]),
-    ("policy", ["GetBucketPolicy", "PutBucketPolicy", "DeleteBucketPolicy", ""]),
+    (
+        "object-lock",
+        [
+            "GetObjectLockConfiguration",
+            "PutObjectLockConfiguration",
+            "",
+            "",
+        ],
+    ),
+    (
+        "ownershipControls",
+        [
+            "GetBucketOwnershipControls",
+            "PutBucketOwnershipControls",
+            "DeleteBucketOwnershipControls",
+            "",
+        ],
+    ),
+    (
+        "policy",
+        [
+            "GetBucketPolicy",
+            "PutBucketPolicy",
+            "DeleteBucketPolicy",
+            "",
+        ],
+    ),
     ("policyStatus", ["GetBucketPolicyStatus", "", "", ""]),
-    ("publicAccessBlock", ["GetPublicAccessBlock", "PutPublicAccessBlock", "DeletePublicAccessBlock", ""]),
-    ("replication", ["GetBucketReplication", "PutBucketReplication", "DeleteBucketReplication", ""]),
-    ("requestPayment", ["GetBucketRequestPayment", "PutBucketRequestPayment", "", ""]),
-    ("tagging", ["GetBucketTagging", "PutBucketTagging", "DeleteBucketTagging", ""]),
+    (
+        "publicAccessBlock",
+        [
+            "GetPublicAccessBlock",
+            "PutPublicAccessBlock",
+            "DeletePublicAccessBlock",
+            "",
+        ],
+    ),
+    (
+        "replication",
+        [
+            "GetBucketReplication",
+            "PutBucketReplication",
+            "DeleteBucketReplication",
+            "",
+        ],
+    ),
+    (
+        "requestPayment",
+        ["GetBucketRequestPayment", "PutBucketRequestPayment", "", ""],
+    ),
+    (
+        "tagging",
+        [
+            "GetBucketTagging",
+            "PutBucketTagging",
+            "DeleteBucketTagging",
+            "",
+        ],
+    ),
     ("uploads", ["ListMultipartUploads", "", "", ""]),
-    ("versioning", ["GetBucketVersioning", "PutBucketVersioning", "", ""]),
+    (
+        "versioning",
+        ["GetBucketVersioning", "PutBucketVersioning", "", ""],
+    ),
     ("versions", ["ListObjectVersions", "", "", ""]),
-    ("website", ["GetBucketWebsite", "PutBucketWebsite", "DeleteBucketWebsite", ""]),
+    (
+        "website",
+        [
+            "GetBucketWebsite",
+            "PutBucketWebsite",
+            "DeleteBucketWebsite",
+            "",
+        ],
+    ),
     ("list-type", ["ListObjectsV2", "", "", ""]),
     ("", ["ListObjects", "CreateBucket", "DeleteBucket", ""]),
 ];
@@ -33,9 +122,25 @@ const BUCKET: &[(&str, [&str; 4])] = &[
 /// The same for objects.
 const OBJECT: &[(&str, [&str; 4])] = &[
     ("acl", ["GetObjectAcl", "PutObjectAcl", "", ""]),
-    ("tagging", ["GetObjectTagging", "PutObjectTagging", "DeleteObjectTagging", ""]),
+    (
+        "tagging",
+        [
+            "GetObjectTagging",
+            "PutObjectTagging",
+            "DeleteObjectTagging",
+            "",
+        ],
+    ),
     ("uploads", ["", "", "", "CreateMultipartUpload"]),
-    ("uploadId", ["ListParts", "UploadPart", "AbortMultipartUpload", "CompleteMultipartUpload"]),
+    (
+        "uploadId",
+        [
+            "ListParts",
+            "UploadPart",
+            "AbortMultipartUpload",
+            "CompleteMultipartUpload",
+        ],
+    ),
     ("attributes", ["GetObjectAttributes", "", "", ""]),
     ("", ["GetObject", "PutObject", "DeleteObject", ""]),
 ];
@@ -44,9 +149,19 @@ const OBJECT: &[(&str, [&str; 4])] = &[
 pub(crate) const ACCOUNT_BLOCK: &str = "GetAccountPublicAccessBlock";
 
 /// Returns the name of an action, or `Unknown`.
-pub(crate) fn name(method: &Method, bucket: &str, key: &str, query: &str, headers: &HeaderMap) -> &'static str {
+pub(crate) fn name(
+    method: &Method,
+    bucket: &str,
+    key: &str,
+    query: &str,
+    headers: &HeaderMap,
+) -> &'static str {
     if *method == Method::HEAD {
-        return if key.is_empty() { "HeadBucket" } else { "HeadObject" };
+        return if key.is_empty() {
+            "HeadBucket"
+        } else {
+            "HeadObject"
+        };
     }
     if *method == Method::GET && format!("/{bucket}/{key}") == ACCOUNT {
         return ACCOUNT_BLOCK;
@@ -54,7 +169,11 @@ pub(crate) fn name(method: &Method, bucket: &str, key: &str, query: &str, header
     if bucket.is_empty() {
         return "ListBuckets";
     }
-    if *method == Method::PUT && !key.is_empty() && query.is_empty() && headers.contains_key("x-amz-copy-source") {
+    if *method == Method::PUT
+        && !key.is_empty()
+        && query.is_empty()
+        && headers.contains_key("x-amz-copy-source")
+    {
         return "CopyObject";
     }
     let column = match method.as_str() {
@@ -68,7 +187,9 @@ pub(crate) fn name(method: &Method, bucket: &str, key: &str, query: &str, header
     let table = if key.is_empty() { BUCKET } else { OBJECT };
     table
         .iter()
-        .find(|(requested, names)| (requested.is_empty() || query.get(requested).is_some()) && !names[column].is_empty())
+        .find(|(requested, names)| {
+            (requested.is_empty() || query.get(requested).is_some()) && !names[column].is_empty()
+        })
         .map_or("Unknown", |(_, names)| names[column])
 }
 
@@ -81,6 +202,8 @@ pub(crate) const TAGS: [&str; 3] = ["ListTagsForResource", "TagResource", "Untag
 /// Returns the action and the bucket of a request to S3 Control for the tags of a bucket.
 pub(crate) fn on_tags<'p>(method: &Method, path: &'p str) -> Option<(&'static str, &'p str)> {
     let bucket = path.strip_prefix("/v20180820/tags/arn:aws:s3:::")?;
-    let column = [Method::GET, Method::POST, Method::DELETE].iter().position(|known| known == method)?;
+    let column = [Method::GET, Method::POST, Method::DELETE]
+        .iter()
+        .position(|known| known == method)?;
     Some((TAGS[column], bucket))
 }

@@ -10,7 +10,10 @@ pub(crate) fn glob(pattern: &str, text: &str) -> bool {
             Some((letter, rest)) => text.first() == Some(letter) && matches(rest, &text[1..]),
         }
     }
-    matches(&pattern.chars().collect::<Vec<_>>(), &text.chars().collect::<Vec<_>>())
+    matches(
+        &pattern.chars().collect::<Vec<_>>(),
+        &text.chars().collect::<Vec<_>>(),
+    )
 }
 
 #[cfg(test)]
@@ -19,7 +22,10 @@ mod tests {
 
     #[test]
     fn matches_wildcards_like_ec2() {
-        assert!(glob("talos-v1.13.9-*-amd64", "talos-v1.13.9-us-east-1-amd64"));
+        assert!(glob(
+            "talos-v1.13.9-*-amd64",
+            "talos-v1.13.9-us-east-1-amd64"
+        ));
         assert!(glob("a?c", "abc"));
         assert!(!glob("a?c", "ac"));
         assert!(!glob("talos", "talos-v1"));

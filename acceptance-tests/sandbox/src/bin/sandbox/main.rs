@@ -40,7 +40,10 @@ async fn run(options: Options) -> Result<(), Box<dyn std::error::Error>> {
         sandbox::python::interpreter().await?;
         return Ok(());
     }
-    let mut config = SandboxConfig { number: options.number, ..SandboxConfig::default() };
+    let mut config = SandboxConfig {
+        number: options.number,
+        ..SandboxConfig::default()
+    };
     config.aws.port = options.port;
     config.aws.timing.latency = options.latency();
     let mut interrupt = signal(SignalKind::interrupt())?;
@@ -57,9 +60,18 @@ async fn run(options: Options) -> Result<(), Box<dyn std::error::Error>> {
     let mut env = sandbox.env_of_all_clouds();
     env.push(("SANDBOX_CONTROL_URL".to_owned(), control.url()));
     env.push(("SANDBOX_NETWORK".to_owned(), sandbox.vpc_cidr().to_string()));
-    env.extend(cli_config.iter().map(|path| ("TF_CLI_CONFIG_FILE".to_owned(), path.display().to_string())));
+    env.extend(
+        cli_config
+            .iter()
+            .map(|path| ("TF_CLI_CONFIG_FILE".to_owned(), path.display().to_string())),
+    );
     folder.write_script(&env)?;
-    print(&instructions(&sandbox, &control, &folder, cli_config.is_some()));
+    print(&instructions(
+        &sandbox,
+        &control,
+        &folder,
+        cli_config.is_some(),
+    ));
 
     tokio::select! {
         _ = interrupt.recv() => {}
@@ -75,9 +87,15 @@ fn print(text: &str) {
     let _ = out.flush();
 }
 
-fn instructions(sandbox: &Sandbox, control: &Control, folder: &StateFolder, has_provider: bool) -> String {
+fn instructions(
+    sandbox: &Sandbox,
+    control: &Control,
+    folder: &StateFolder,
+    has_provider: bool,
+) -> String {
     let provider = if has_provider {
-        "The script also configures Terraform and OpenTofu to use the provider from this build. Skip `terraform init`."
+        "The script also configures Terraform and OpenTofu to use the provider from this build. \
+         Skip `terraform init`."
     } else {
         "The provider is not built: run `make build` and start the sandbox again."
     };

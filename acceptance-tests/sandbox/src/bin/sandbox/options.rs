@@ -13,9 +13,11 @@ Differences from the real clouds:
   - Plain HTTP counts as TLS, for example in bucket policies.
   - Security groups apply to load balancers and their targets, not to direct connections to nodes.";
 
-/// Simulate AWS, DigitalOcean, Google Cloud and Talos nodes on this computer, for Terraform and OpenTofu
+/// Simulate AWS, DigitalOcean, Google Cloud and Talos nodes on this computer, for Terraform and
+/// OpenTofu
 ///
-/// The sandbox runs until Ctrl-C. It writes `env.sh`, a script that sets up Terraform and the AWS CLI to use it.
+/// The sandbox runs until Ctrl-C. It writes `env.sh`, a script that sets up Terraform and the AWS
+/// CLI to use it.
 #[derive(Debug, Parser)]
 #[command(name = "sandbox", after_help = DIFFERENCES)]
 pub(crate) struct Options {
@@ -73,8 +75,14 @@ mod tests {
     fn parses_options() {
         let options = parse("--state-dir /tmp --port 8080 --number 49 --latency-ms 20").unwrap();
         assert_eq!(options.state_dir, Some(PathBuf::from("/tmp")));
-        assert_eq!((options.port, options.control_port, options.number), (8080, 0, Some(49)));
-        assert_eq!((options.latency(), options.prepare), (Duration::from_millis(20), false));
+        assert_eq!(
+            (options.port, options.control_port, options.number),
+            (8080, 0, Some(49))
+        );
+        assert_eq!(
+            (options.latency(), options.prepare),
+            (Duration::from_millis(20), false)
+        );
     }
 
     #[test]

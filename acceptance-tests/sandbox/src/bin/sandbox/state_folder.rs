@@ -23,7 +23,8 @@ impl Drop for StateFolder {
 }
 
 impl StateFolder {
-    /// Opens the chosen folder, or a temporary one. Deletes the script of an earlier sandbox that was killed.
+    /// Opens the chosen folder, or a temporary one. Deletes the script of an earlier sandbox that
+    /// was killed.
     pub(crate) fn open(path: Option<PathBuf>) -> io::Result<Self> {
         let (path, temporary) = if let Some(path) = path {
             if !path.is_dir() {
@@ -31,10 +32,15 @@ impl StateFolder {
             }
             (path, None)
         } else {
-            let temporary = tempfile::Builder::new().prefix("inferadb-sandbox-").tempdir()?;
+            let temporary = tempfile::Builder::new()
+                .prefix("inferadb-sandbox-")
+                .tempdir()?;
             (temporary.path().to_owned(), Some(temporary))
         };
-        let folder = Self { path, _temporary: temporary };
+        let folder = Self {
+            path,
+            _temporary: temporary,
+        };
         match fs::remove_file(folder.script()) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
             _ => Ok(folder),
@@ -46,7 +52,8 @@ impl StateFolder {
         self.path.join("env.sh")
     }
 
-    /// Writes a Terraform CLI configuration that uses the provider next to this program. Returns `None` if it is not built.
+    /// Writes a Terraform CLI configuration that uses the provider next to this program. Returns
+    /// `None` if it is not built.
     pub(crate) fn write_cli_config(&self) -> Result<Option<PathBuf>, Error> {
         match cli_config::linked_dev_overrides(&self.path) {
             Ok(path) => Ok(Some(path)),
@@ -65,7 +72,10 @@ impl StateFolder {
 
 fn script(env: &[(String, String)]) -> String {
     let exports = env.iter().map(|(name, value)| export(name, value));
-    format!("# Source this file to use the sandbox in a shell.\n{}", exports.collect::<String>())
+    format!(
+        "# Source this file to use the sandbox in a shell.\n{}",
+        exports.collect::<String>()
+    )
 }
 
 fn export(name: &str, value: &str) -> String {
@@ -83,7 +93,10 @@ mod tests {
 
     #[test]
     fn quotes_values_for_the_shell() {
-        assert_eq!(export("A", "http://127.0.0.1:1"), "export A=http://127.0.0.1:1\n");
+        assert_eq!(
+            export("A", "http://127.0.0.1:1"),
+            "export A=http://127.0.0.1:1\n"
+        );
         assert_eq!(export("A", "it's here"), "export A='it'\\''s here'\n");
         assert_eq!(export("A", ""), "export A=''\n");
     }

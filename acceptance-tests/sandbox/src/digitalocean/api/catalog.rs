@@ -21,7 +21,9 @@ pub(super) fn account(state: &State) -> Json {
 
 pub(super) fn region(slug: &Json) -> Result<Json, Refusal> {
     require(REGIONS.contains(&text(slug)), "Region is not available")?;
-    Ok(json!({ "slug": slug, "name": slug, "features": ["metadata"], "available": true, "sizes": [] }))
+    Ok(
+        json!({ "slug": slug, "name": slug, "features": ["metadata"], "available": true, "sizes": [] }),
+    )
 }
 
 pub(super) fn sizes() -> Vec<Json> {

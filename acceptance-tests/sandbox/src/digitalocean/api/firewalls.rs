@@ -1,4 +1,5 @@
-//! Firewalls. Their tags select Droplets, and they block what no rule allows, in both directions (API).
+//! Firewalls. Their tags select Droplets, and they block what no rule allows, in both directions
+//! (API).
 
 use serde_json::{Value as Json, json};
 
@@ -19,28 +20,51 @@ pub(super) fn update(state: &mut State, id: &str, body: &Json) -> Result<Json, R
 }
 
 fn build(state: &mut State, id: &str, body: &Json) -> Result<Json, Refusal> {
-    let rules = [items(&body["inbound_rules"]), items(&body["outbound_rules"])].concat();
+    let rules = [
+        items(&body["inbound_rules"]),
+        items(&body["outbound_rules"]),
+    ]
+    .concat();
     // Limits from the docs.
-    require((1..=50).contains(&rules.len()) && items(&body["tags"]).len() <= 5, "too many or too few rules or tags")?;
+    require(
+        (1..=50).contains(&rules.len()) && items(&body["tags"]).len() <= 5,
+        "too many or too few rules or tags",
+    )?;
     for selector in rules.iter().map(|rule| &rule["sources"]).chain([body]) {
-        items(&selector["tags"]).iter().try_for_each(|tag| tags::require_existing(state, tag))?;
+        items(&selector["tags"])
+            .iter()
+            .try_for_each(|tag| tags::require_existing(state, tag))?;
         let balancers = items(&selector["load_balancer_uids"]);
-        require(balancers.iter().all(|id| state.get("load_balancer", text(id)).is_some()), "load balancer does not exist")?;
+        require(
+            balancers
+                .iter()
+                .all(|id| state.get("load_balancer", text(id)).is_some()),
+            "load balancer does not exist",
+        )?;
     }
-    let mut firewall = json!({ "tags": [], "droplet_ids": null, "inbound_rules": [], "outbound_rules": [] });
+    let mut firewall =
+        json!({ "tags": [], "droplet_ids": null, "inbound_rules": [], "outbound_rules": [] });
     merge(&mut firewall, body);
     for direction in ["inbound_rules", "outbound_rules"] {
-        firewall[direction].as_array_mut().into_iter().flatten().try_for_each(store_ports)?;
+        firewall[direction]
+            .as_array_mut()
+            .into_iter()
+            .flatten()
+            .try_for_each(store_ports)?;
     }
     merge(&mut firewall, &json!({ "id": id, "status": "waiting" }));
     state.complete_later("firewall", id.to_owned(), json!({ "status": "succeeded" }));
     Ok(firewall)
 }
 
-/// Responses have `0` for all ports, which requests must not (digitalocean/api-v2#171). ICMP takes none (digitalocean/doctl#278).
+/// Responses have `0` for all ports, which requests must not (digitalocean/api-v2#171). ICMP takes
+/// none (digitalocean/doctl#278).
 fn store_ports(rule: &mut Json) -> Result<(), Refusal> {
     let ports = text(&rule["ports"]);
-    require(ports != "0" && ports.is_empty() == (rule["protocol"] == "icmp"), "You must specify a positive value for ports.")?;
+    require(
+        ports != "0" && ports.is_empty() == (rule["protocol"] == "icmp"),
+        "You must specify a positive value for ports.",
+    )?;
     if matches!(ports, "" | "all") {
         rule["ports"] = "0".into();
     }
@@ -48,17 +72,26 @@ fn store_ports(rule: &mut Json) -> Result<(), Refusal> {
 }
 
 pub(super) fn allows_outbound(state: &State, droplet: &Json, port: (&str, u16)) -> bool {
-    allows(state, droplet, "outbound_rules", port, |rule| is_everyone(&rule["destinations"]))
+    allows(state, droplet, "outbound_rules", port, |rule| {
+        is_everyone(&rule["destinations"])
+    })
 }
 
-pub(in crate::digitalocean) fn allows_load_balancer(state: &State, droplet: &Json, id: &Json, port: u16) -> bool {
+pub(in crate::digitalocean) fn allows_load_balancer(
+    state: &State,
+    droplet: &Json,
+    id: &Json,
+    port: u16,
+) -> bool {
     allows(state, droplet, "inbound_rules", ("tcp", port), |rule| {
         is_everyone(&rule["sources"]) || items(&rule["sources"]["load_balancer_uids"]).contains(id)
     })
 }
 
 fn is_everyone(peers: &Json) -> bool {
-    items(&peers["addresses"]).iter().any(|address| address == "0.0.0.0/0")
+    items(&peers["addresses"])
+        .iter()
+        .any(|address| address == "0.0.0.0/0")
 }
 
 fn allows(
@@ -68,10 +101,20 @@ fn allows(
     (protocol, port): (&str, u16),
     has_peer: impl Fn(&Json) -> bool,
 ) -> bool {
-    let applies = |firewall: &&Json| items(&firewall["tags"]).iter().any(|tag| items(&droplet["tags"]).contains(tag));
+    let applies = |firewall: &&Json| {
+        items(&firewall["tags"])
+            .iter()
+            .any(|tag| items(&droplet["tags"]).contains(tag))
+    };
     let mut firewalls = state.all("firewall").filter(applies).peekable();
-    let has_port =
-        |rule: &Json| rule["protocol"] == protocol && text(&rule["ports"]).parse().is_ok_and(|own: u16| own == 0 || own == port);
+    let has_port = |rule: &Json| {
+        rule["protocol"] == protocol
+            && text(&rule["ports"])
+                .parse()
+                .is_ok_and(|own: u16| own == 0 || own == port)
+    };
     firewalls.peek().is_none()
-        || firewalls.flat_map(|firewall| items(&firewall[direction])).any(|rule| has_port(rule) && has_peer(rule))
+        || firewalls
+            .flat_map(|firewall| items(&firewall[direction]))
+            .any(|rule| has_port(rule) && has_peer(rule))
 }

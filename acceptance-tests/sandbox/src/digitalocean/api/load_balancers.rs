@@ -29,7 +29,11 @@ pub(super) fn update(state: &mut State, id: &str, body: &Json) -> Result<Json, R
     let existing = state.get_mut(KIND, id)?;
     // digitalocean/openapi#1173.
     if existing["status"] != "active" {
-        return Err(Refusal::new(403, "forbidden", "Load Balancer can't be updated while it processes previous actions"));
+        return Err(Refusal::new(
+            403,
+            "forbidden",
+            "Load Balancer can't be updated while it processes previous actions",
+        ));
     }
     merge(&mut balancer, &json!({ "id": id, "ip": existing["ip"] }));
     existing.clone_from(&balancer);
@@ -40,15 +44,27 @@ pub(super) fn update(state: &mut State, id: &str, body: &Json) -> Result<Json, R
 fn build(state: &State, body: &Json) -> Result<Json, Refusal> {
     vpcs::of_member(state, body)?;
     tags::require_existing(state, &body["tag"])?;
-    require(body["droplet_ids"].is_null(), "tag and droplet_ids are mutually exclusive")?;
+    require(
+        body["droplet_ids"].is_null(),
+        "tag and droplet_ids are mutually exclusive",
+    )?;
     let mut balancer = json!({ "type": "REGIONAL", "size_unit": 1, "enable_proxy_protocol": false, "firewall": {} });
     merge(&mut balancer, body);
-    merge(&mut balancer, &json!({ "region": catalog::region(&body["region"])?, "status": "new" }));
-    require(balancer["type"] == "REGIONAL", "The sandbox has no network load balancers, whose packets Talos would drop")?;
+    merge(
+        &mut balancer,
+        &json!({ "region": catalog::region(&body["region"])?, "status": "new" }),
+    );
+    require(
+        balancer["type"] == "REGIONAL",
+        "The sandbox has no network load balancers, whose packets Talos would drop",
+    )?;
     let rules = items(&body["forwarding_rules"]);
     let check = &body["health_check"];
     let is_tcp = |rule: &Json| rule["entry_protocol"] == "tcp" && rule["target_protocol"] == "tcp";
-    require(!rules.is_empty() && rules.iter().all(is_tcp) && check["protocol"] == "tcp", "The sandbox has only TCP")?;
+    require(
+        !rules.is_empty() && rules.iter().all(is_tcp) && check["protocol"] == "tcp",
+        "The sandbox has only TCP",
+    )?;
     // Limits from TFD.
     for (field, range) in [
         ("check_interval_seconds", 3..=300),
@@ -56,7 +72,12 @@ fn build(state: &State, body: &Json) -> Result<Json, Refusal> {
         ("healthy_threshold", 2..=10),
         ("unhealthy_threshold", 2..=10),
     ] {
-        require(check[field].as_u64().is_none_or(|value| range.contains(&value)), &format!("{field} is out of range"))?;
+        require(
+            check[field]
+                .as_u64()
+                .is_none_or(|value| range.contains(&value)),
+            &format!("{field} is out of range"),
+        )?;
     }
     Ok(balancer)
 }

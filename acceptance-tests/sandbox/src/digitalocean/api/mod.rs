@@ -46,59 +46,239 @@ pub(super) struct Route {
     handler: Handler,
 }
 
-const fn on(method: &'static str, path: &'static str, status: u16, kind: &'static str, handler: Handler) -> Route {
-    Route { method, path, status, kind, handler }
+const fn on(
+    method: &'static str,
+    path: &'static str,
+    status: u16,
+    kind: &'static str,
+    handler: Handler,
+) -> Route {
+    Route {
+        method,
+        path,
+        status,
+        kind,
+        handler,
+    }
 }
 
 const ROUTES: &[Route] = &[
-    on("GET", "/v2/account", 200, "account", Object(|state, _, _| Ok(catalog::account(state)))),
-    on("GET", "/v2/sizes", 200, "size", ListOf(|_, _| Ok(catalog::sizes()))),
+    on(
+        "GET",
+        "/v2/account",
+        200,
+        "account",
+        Object(|state, _, _| Ok(catalog::account(state))),
+    ),
+    on(
+        "GET",
+        "/v2/sizes",
+        200,
+        "size",
+        ListOf(|_, _| Ok(catalog::sizes())),
+    ),
     on("GET", "/v2/account/keys", 200, "ssh_key", List),
-    on("POST", "/v2/account/keys", 201, "ssh_key", Create(droplets::create_ssh_key)),
-    on("DELETE", "/v2/account/keys/{ssh_key_identifier}", 204, "ssh_key", Delete),
-    on("GET", "/v2/domains/{domain_name}/records", 200, "domain_record", ListOf(domains::records)),
-    on("POST", "/v2/domains/{domain_name}/records", 201, "domain_record", Object(domains::create_record)),
-    on("DELETE", "/v2/domains/{domain_name}/records/{domain_record_id}", 204, "domain_record", Delete),
+    on(
+        "POST",
+        "/v2/account/keys",
+        201,
+        "ssh_key",
+        Create(droplets::create_ssh_key),
+    ),
+    on(
+        "DELETE",
+        "/v2/account/keys/{ssh_key_identifier}",
+        204,
+        "ssh_key",
+        Delete,
+    ),
+    on(
+        "GET",
+        "/v2/domains/{domain_name}/records",
+        200,
+        "domain_record",
+        ListOf(domains::records),
+    ),
+    on(
+        "POST",
+        "/v2/domains/{domain_name}/records",
+        201,
+        "domain_record",
+        Object(domains::create_record),
+    ),
+    on(
+        "DELETE",
+        "/v2/domains/{domain_name}/records/{domain_record_id}",
+        204,
+        "domain_record",
+        Delete,
+    ),
     on("GET", "/v2/droplets", 200, "droplet", List),
-    on("POST", "/v2/droplets", 202, "droplet", Create(droplets::create)),
+    on(
+        "POST",
+        "/v2/droplets",
+        202,
+        "droplet",
+        Create(droplets::create),
+    ),
     on("GET", "/v2/droplets/{droplet_id}", 200, "droplet", Get),
-    on("DELETE", "/v2/droplets/{droplet_id}", 204, "droplet", Object(droplets::delete)),
-    on("POST", "/v2/droplets/{droplet_id}/actions", 201, "action", Object(droplets::act)),
+    on(
+        "DELETE",
+        "/v2/droplets/{droplet_id}",
+        204,
+        "droplet",
+        Object(droplets::delete),
+    ),
+    on(
+        "POST",
+        "/v2/droplets/{droplet_id}/actions",
+        201,
+        "action",
+        Object(droplets::act),
+    ),
     on("GET", "/v2/firewalls", 200, "firewall", List),
-    on("POST", "/v2/firewalls", 202, "firewall", Create(firewalls::create)),
-    on("PUT", "/v2/firewalls/{firewall_id}", 200, "firewall", Object(firewalls::update)),
-    on("DELETE", "/v2/firewalls/{firewall_id}", 204, "firewall", Delete),
+    on(
+        "POST",
+        "/v2/firewalls",
+        202,
+        "firewall",
+        Create(firewalls::create),
+    ),
+    on(
+        "PUT",
+        "/v2/firewalls/{firewall_id}",
+        200,
+        "firewall",
+        Object(firewalls::update),
+    ),
+    on(
+        "DELETE",
+        "/v2/firewalls/{firewall_id}",
+        204,
+        "firewall",
+        Delete,
+    ),
     on("GET", "/v2/images", 200, "image", List),
     on("POST", "/v2/images", 202, "image", Create(images::create)),
     on("GET", "/v2/images/{image_id}", 200, "image", Get),
-    on("DELETE", "/v2/images/{image_id}", 204, "image", Object(images::delete)),
+    on(
+        "DELETE",
+        "/v2/images/{image_id}",
+        204,
+        "image",
+        Object(images::delete),
+    ),
     on("GET", "/v2/load_balancers", 200, "load_balancer", List),
-    on("POST", "/v2/load_balancers", 202, "load_balancer", Create(load_balancers::create)),
-    on("PUT", "/v2/load_balancers/{lb_id}", 200, "load_balancer", Object(load_balancers::update)),
-    on("DELETE", "/v2/load_balancers/{lb_id}", 204, "load_balancer", Delete),
+    on(
+        "POST",
+        "/v2/load_balancers",
+        202,
+        "load_balancer",
+        Create(load_balancers::create),
+    ),
+    on(
+        "PUT",
+        "/v2/load_balancers/{lb_id}",
+        200,
+        "load_balancer",
+        Object(load_balancers::update),
+    ),
+    on(
+        "DELETE",
+        "/v2/load_balancers/{lb_id}",
+        204,
+        "load_balancer",
+        Delete,
+    ),
     on("GET", "/v2/tags", 200, "tag", List),
-    on("POST", "/v2/tags", 201, "tag", Create(|state, body| tags::ensure(state, &body["name"]))),
-    on("DELETE", "/v2/tags/{tag_id}", 204, "tag", Object(tags::delete)),
-    on("POST", "/v2/tags/{tag_id}/resources", 204, "tag", Object(|state, name, body| tags::assign(state, name, body, true))),
-    on("DELETE", "/v2/tags/{tag_id}/resources", 204, "tag", Object(|state, name, body| tags::assign(state, name, body, false))),
+    on(
+        "POST",
+        "/v2/tags",
+        201,
+        "tag",
+        Create(|state, body| tags::ensure(state, &body["name"])),
+    ),
+    on(
+        "DELETE",
+        "/v2/tags/{tag_id}",
+        204,
+        "tag",
+        Object(tags::delete),
+    ),
+    on(
+        "POST",
+        "/v2/tags/{tag_id}/resources",
+        204,
+        "tag",
+        Object(|state, name, body| tags::assign(state, name, body, true)),
+    ),
+    on(
+        "DELETE",
+        "/v2/tags/{tag_id}/resources",
+        204,
+        "tag",
+        Object(|state, name, body| tags::assign(state, name, body, false)),
+    ),
     on("GET", "/v2/volumes", 200, "volume", List),
-    on("POST", "/v2/volumes", 201, "volume", Create(volumes::create)),
-    on("POST", "/v2/volumes/{volume_id}/actions", 202, "action", Object(volumes::attach)),
-    on("DELETE", "/v2/volumes/{volume_id}", 204, "volume", Object(volumes::delete)),
+    on(
+        "POST",
+        "/v2/volumes",
+        201,
+        "volume",
+        Create(volumes::create),
+    ),
+    on(
+        "POST",
+        "/v2/volumes/{volume_id}/actions",
+        202,
+        "action",
+        Object(volumes::attach),
+    ),
+    on(
+        "DELETE",
+        "/v2/volumes/{volume_id}",
+        204,
+        "volume",
+        Object(volumes::delete),
+    ),
     on("GET", "/v2/vpcs", 200, "vpc", List),
     on("POST", "/v2/vpcs", 201, "vpc", Create(vpcs::create)),
-    on("PATCH", "/v2/vpcs/{vpc_id}", 200, "vpc", Object(vpcs::update)),
-    on("DELETE", "/v2/vpcs/{vpc_id}", 204, "vpc", Object(vpcs::delete)),
+    on(
+        "PATCH",
+        "/v2/vpcs/{vpc_id}",
+        200,
+        "vpc",
+        Object(vpcs::update),
+    ),
+    on(
+        "DELETE",
+        "/v2/vpcs/{vpc_id}",
+        204,
+        "vpc",
+        Object(vpcs::delete),
+    ),
 ];
 
 /// Returns the operation, and the parameters in the path.
 pub(super) fn route<'a>(method: &str, path: &'a str) -> Option<(&'static Route, Vec<&'a str>)> {
-    ROUTES.iter().filter(|route| route.method == method && route.path.split('/').count() == path.split('/').count()).find_map(
-        |route| {
-            let different = route.path.split('/').zip(path.split('/')).filter(|(expected, actual)| expected != actual);
-            Some((route, different.map(|(expected, actual)| expected.starts_with('{').then_some(actual)).collect::<Option<_>>()?))
-        },
-    )
+    ROUTES
+        .iter()
+        .filter(|route| {
+            route.method == method && route.path.split('/').count() == path.split('/').count()
+        })
+        .find_map(|route| {
+            let different = route
+                .path
+                .split('/')
+                .zip(path.split('/'))
+                .filter(|(expected, actual)| expected != actual);
+            Some((
+                route,
+                different
+                    .map(|(expected, actual)| expected.starts_with('{').then_some(actual))
+                    .collect::<Option<_>>()?,
+            ))
+        })
 }
 
 impl Route {
@@ -106,8 +286,15 @@ impl Route {
         let id = request.ids.last().copied().unwrap_or_default();
         let object = match self.handler {
             List => {
-                let listed = state.objects.iter().filter(|(key, _)| key.0 == self.kind && !state.unlisted.contains(key));
-                return Ok(self.page(state, request, &listed.map(|(_, object)| object.clone()).collect::<Vec<_>>()));
+                let listed = state
+                    .objects
+                    .iter()
+                    .filter(|(key, _)| key.0 == self.kind && !state.unlisted.contains(key));
+                return Ok(self.page(
+                    state,
+                    request,
+                    &listed.map(|(_, object)| object.clone()).collect::<Vec<_>>(),
+                ));
             }
             ListOf(list) => return Ok(self.page(state, request, &list(state, id)?)),
             Get => state.get_mut(self.kind, id)?.clone(),
@@ -123,8 +310,14 @@ impl Route {
     }
 
     fn page(&self, state: &State, request: &Request<'_>, all: &[Json]) -> Json {
-        let number =
-            |name: &str, default: usize| request.query.get(name).and_then(|text| text.parse().ok()).unwrap_or(default).max(1);
+        let number = |name: &str, default: usize| {
+            request
+                .query
+                .get(name)
+                .and_then(|text| text.parse().ok())
+                .unwrap_or(default)
+                .max(1)
+        };
         let page = number("page", 1);
         let size = number("per_page", 20).min(state.config.page_size);
         let mut links = json!({});

@@ -22,7 +22,10 @@ pub(super) fn create(state: &mut State, body: &Json) -> Result<Json, Refusal> {
 }
 
 pub(super) fn attach(state: &mut State, id: &str, body: &Json) -> Result<Json, Refusal> {
-    require(body["type"] == "attach", "The sandbox only attaches volumes")?;
+    require(
+        body["type"] == "attach",
+        "The sandbox only attaches volumes",
+    )?;
     state.get_mut("droplet", &id_text(&body["droplet_id"]))?;
     state.get_mut("volume", id)?["droplet_ids"] = json!([body["droplet_id"]]);
     Ok(json!({ "id": state.numeric_id(), "status": "completed", "type": "attach_volume" }))
@@ -30,7 +33,11 @@ pub(super) fn attach(state: &mut State, id: &str, body: &Json) -> Result<Json, R
 
 pub(super) fn delete(state: &mut State, id: &str, _: &Json) -> Result<Json, Refusal> {
     if !items(&state.get_mut("volume", id)?["droplet_ids"]).is_empty() {
-        return Err(Refusal::new(409, "conflict", "A volume that's attached to a Droplet cannot be deleted."));
+        return Err(Refusal::new(
+            409,
+            "conflict",
+            "A volume that's attached to a Droplet cannot be deleted.",
+        ));
     }
     state.remove("volume", id)
 }

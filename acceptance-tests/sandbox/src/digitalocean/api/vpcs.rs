@@ -23,32 +23,59 @@ pub(super) fn of_member<'s>(state: &'s State, body: &Json) -> Result<&'s Json, R
 
 pub(super) fn create(state: &mut State, body: &Json) -> Result<Json, Refusal> {
     catalog::region(&body["region"])?;
-    require(state.all("vpc").all(|other| other["name"] != body["name"]), "a VPC with the same name already exists")?;
-    require(text(&body["description"]).len() <= 255, "description is too long")?;
+    require(
+        state.all("vpc").all(|other| other["name"] != body["name"]),
+        "a VPC with the same name already exists",
+    )?;
+    require(
+        text(&body["description"]).len() <= 255,
+        "description is too long",
+    )?;
     // In all regions.
-    let is_free =
-        |block: &Ipv4Net| state.all("vpc").filter_map(range).all(|other| !other.contains(block) && !block.contains(&other));
-    let automatic = || (116..=255).map(|byte| Ipv4Net::new_assert(Ipv4Addr::new(10, byte, 0, 0), 20)).find(is_free);
+    let is_free = |block: &Ipv4Net| {
+        state
+            .all("vpc")
+            .filter_map(range)
+            .all(|other| !other.contains(block) && !block.contains(&other))
+    };
+    let automatic = || {
+        (116..=255)
+            .map(|byte| Ipv4Net::new_assert(Ipv4Addr::new(10, byte, 0, 0), 20))
+            .find(is_free)
+    };
     let block = range(body)
         .or_else(automatic)
         .filter(is_free)
-        .ok_or_else(|| Refusal::invalid("This range overlaps with another VPC network in your account"))?;
+        .ok_or_else(|| {
+            Refusal::invalid("This range overlaps with another VPC network in your account")
+        })?;
     require(
-        (block.addr().is_private() || block.addr().is_loopback()) && (16..=28).contains(&block.prefix_len()),
+        (block.addr().is_private() || block.addr().is_loopback())
+            && (16..=28).contains(&block.prefix_len()),
         "invalid ip_range",
     )?;
-    let is_first = state.all("vpc").all(|other| other["region"] != body["region"]);
-    let mut vpc = json!({ "id": state.uuid(), "description": "", "ip_range": block, "default": is_first });
+    let is_first = state
+        .all("vpc")
+        .all(|other| other["region"] != body["region"]);
+    let mut vpc =
+        json!({ "id": state.uuid(), "description": "", "ip_range": block, "default": is_first });
     merge(&mut vpc, body);
     Ok(state.insert("vpc", vpc))
 }
 
 pub(super) fn update(state: &mut State, id: &str, body: &Json) -> Result<Json, Refusal> {
     require(body["default"] != false, "default cannot be unset")?;
-    require(text(&body["description"]).len() <= 255, "description is too long")?;
+    require(
+        text(&body["description"]).len() <= 255,
+        "description is too long",
+    )?;
     let region = state.get_mut("vpc", id)?["region"].clone();
     if body["default"] == true {
-        for (_, other) in state.objects.iter_mut().filter(|(key, other)| key.0 == "vpc" && other["region"] == region) {
+        for (_, other) in state
+            .objects
+            .iter_mut()
+            .filter(|(key, other)| key.0 == "vpc" && other["region"] == region)
+        {
             other["default"] = false.into();
         }
     }
@@ -59,13 +86,27 @@ pub(super) fn update(state: &mut State, id: &str, body: &Json) -> Result<Json, R
 
 pub(super) fn delete(state: &mut State, id: &str, _: &Json) -> Result<Json, Refusal> {
     if state.get_mut("vpc", id)?["default"] == true {
-        return Err(Refusal::new(403, "forbidden", "Can not delete default VPCs"));
+        return Err(Refusal::new(
+            403,
+            "forbidden",
+            "Can not delete default VPCs",
+        ));
     }
     // Deleted members count for a while (TFD).
-    if state.objects.values().any(|member| member["vpc_uuid"] == id)
-        || state.busy_vpcs.get(id).is_some_and(|until| *until > Instant::now())
+    if state
+        .objects
+        .values()
+        .any(|member| member["vpc_uuid"] == id)
+        || state
+            .busy_vpcs
+            .get(id)
+            .is_some_and(|until| *until > Instant::now())
     {
-        return Err(Refusal::new(403, "forbidden", "Can not delete VPC with members"));
+        return Err(Refusal::new(
+            403,
+            "forbidden",
+            "Can not delete VPC with members",
+        ));
     }
     state.remove("vpc", id)
 }

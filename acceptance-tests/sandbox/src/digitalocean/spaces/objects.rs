@@ -20,9 +20,13 @@ impl Bucket {
     /// Writes an object, or deletes it.
     fn write(&mut self, key: &str, content: Option<Bytes>) {
         if self.is_versioned {
-            self.objects.entry(key.to_owned()).or_default().push((random_id(), content));
+            self.objects
+                .entry(key.to_owned())
+                .or_default()
+                .push((random_id(), content));
         } else if content.is_some() {
-            self.objects.insert(key.to_owned(), vec![("null".to_owned(), content)]);
+            self.objects
+                .insert(key.to_owned(), vec![("null".to_owned(), content)]);
         } else {
             self.objects.remove(key);
         }
@@ -40,35 +44,60 @@ pub(super) fn execute(bucket: &mut Bucket, request: &Request<'_>, page_size: usi
             bucket.write(key, Some(request.body.clone()));
             Ok(with_etag(Bytes::new(), request.body))
         }
-        "GetObject" | "HeadObject" => {
-            bucket.current(key).map_or_else(|| refuse(404, "NoSuchKey"), |content| get(content, request))
-        }
+        "GetObject" | "HeadObject" => bucket
+            .current(key)
+            .map_or_else(|| refuse(404, "NoSuchKey"), |content| get(content, request)),
         "ListObjects" => {
-            let keys = bucket.objects.keys().filter(|key| key.starts_with(prefix) && key.as_str() > request.parameter("marker"));
+            let keys = bucket.objects.keys().filter(|key| {
+                key.starts_with(prefix) && key.as_str() > request.parameter("marker")
+            });
             let entries = keys.filter_map(|key| {
-                Some(Element::new("Contents").leaf("Key", key).leaf("Size", &bucket.current(key)?.len().to_string()))
+                Some(
+                    Element::new("Contents")
+                        .leaf("Key", key)
+                        .leaf("Size", &bucket.current(key)?.len().to_string()),
+                )
             });
             Ok(page("ListBucketResult", entries, page_size))
         }
         "ListObjectVersions" => {
-            let versions = bucket.objects.iter().flat_map(|(key, versions)| versions.iter().map(move |version| (key, version)));
+            let versions = bucket
+                .objects
+                .iter()
+                .flat_map(|(key, versions)| versions.iter().map(move |version| (key, version)));
             let entries = versions.map(|(key, (id, content))| {
-                Element::new(if content.is_some() { "Version" } else { "DeleteMarker" }).leaf("Key", key).leaf("VersionId", id)
+                Element::new(if content.is_some() {
+                    "Version"
+                } else {
+                    "DeleteMarker"
+                })
+                .leaf("Key", key)
+                .leaf("VersionId", id)
             });
             Ok(page("ListVersionsResult", entries, page_size))
         }
         "DeleteObjects" => delete(bucket, &request.document()?),
         "ListMultipartUploads" => {
-            let uploads = bucket.uploads.iter().filter(|(_, (key, _))| key.starts_with(prefix));
-            let entries = uploads.map(|(id, (key, _))| Element::new("Upload").leaf("Key", key).leaf("UploadId", id));
+            let uploads = bucket
+                .uploads
+                .iter()
+                .filter(|(_, (key, _))| key.starts_with(prefix));
+            let entries = uploads
+                .map(|(id, (key, _))| Element::new("Upload").leaf("Key", key).leaf("UploadId", id));
             Ok(page("ListMultipartUploadsResult", entries, page_size))
         }
         "CreateMultipartUpload" => {
             let id = random_id();
-            bucket.uploads.insert(id.clone(), (key.clone(), BTreeMap::new()));
-            Ok(xml(&Element::new("InitiateMultipartUploadResult").leaf("UploadId", &id)))
+            bucket
+                .uploads
+                .insert(id.clone(), (key.clone(), BTreeMap::new()));
+            Ok(xml(
+                &Element::new("InitiateMultipartUploadResult").leaf("UploadId", &id)
+            ))
         }
-        "UploadPart" | "CompleteMultipartUpload" | "AbortMultipartUpload" => continue_upload(bucket, request),
+        "UploadPart" | "CompleteMultipartUpload" | "AbortMultipartUpload" => {
+            continue_upload(bucket, request)
+        }
         _ => refuse(400, "NotImplemented"),
     }
 }
@@ -78,9 +107,15 @@ fn get(content: &Bytes, request: &Request<'_>) -> Reply {
     if !["", etag(content).trim_matches('"')].contains(&request.header("if-match")) {
         return refuse(412, "PreconditionFailed");
     }
-    let Some(range) = request.header("range").strip_prefix("bytes=") else { return Ok(with_etag(content.clone(), content)) };
-    let part = range.split_once('-').and_then(|(first, last)| content.get(first.parse::<usize>().ok()?..=last.parse().ok()?));
-    let Some(part) = part else { return refuse(416, "InvalidRange") };
+    let Some(range) = request.header("range").strip_prefix("bytes=") else {
+        return Ok(with_etag(content.clone(), content));
+    };
+    let part = range
+        .split_once('-')
+        .and_then(|(first, last)| content.get(first.parse::<usize>().ok()?..=last.parse().ok()?));
+    let Some(part) = part else {
+        return refuse(416, "InvalidRange");
+    };
     let mut response = with_etag(content.slice_ref(part), content);
     *response.status_mut() = StatusCode::PARTIAL_CONTENT;
     Ok(response)
@@ -94,7 +129,11 @@ fn delete(bucket: &mut Bucket, document: &Element) -> Reply {
     for object in objects {
         match (object.text_of("Key"), object.text_of("VersionId")) {
             (key, "") => bucket.write(key, None),
-            (key, version) => bucket.objects.entry(key.to_owned()).or_default().retain(|(id, _)| id != version),
+            (key, version) => bucket
+                .objects
+                .entry(key.to_owned())
+                .or_default()
+                .retain(|(id, _)| id != version),
         }
     }
     bucket.objects.retain(|_, versions| !versions.is_empty());
@@ -103,22 +142,43 @@ fn delete(bucket: &mut Bucket, document: &Element) -> Reply {
 
 fn continue_upload(bucket: &mut Bucket, request: &Request<'_>) -> Reply {
     let id = request.parameter("uploadId");
-    let Some((_, parts)) = bucket.uploads.get_mut(id).filter(|(key, _)| *key == request.key) else {
+    let Some((_, parts)) = bucket
+        .uploads
+        .get_mut(id)
+        .filter(|(key, _)| *key == request.key)
+    else {
         return refuse(404, "NoSuchUpload");
     };
     if request.action() == "UploadPart" {
-        parts.insert(request.parameter("partNumber").to_owned(), request.body.clone());
+        parts.insert(
+            request.parameter("partNumber").to_owned(),
+            request.body.clone(),
+        );
         return Ok(with_etag(Bytes::new(), request.body));
     }
     let mut response = Response::default();
     if request.action() == "CompleteMultipartUpload" {
         let find = |part: &Element| {
-            parts.get(part.text_of("PartNumber")).filter(|content| etag(content) == part.text_of("ETag")).cloned()
+            parts
+                .get(part.text_of("PartNumber"))
+                .filter(|content| etag(content) == part.text_of("ETag"))
+                .cloned()
         };
-        let Some(listed) = request.document()?.all("Part").into_iter().map(find).collect::<Option<Vec<_>>>() else {
+        let Some(listed) = request
+            .document()?
+            .all("Part")
+            .into_iter()
+            .map(find)
+            .collect::<Option<Vec<_>>>()
+        else {
             return refuse(400, "InvalidPart");
         };
-        if listed.iter().rev().skip(1).any(|part| part.len() < MIN_PART_SIZE) {
+        if listed
+            .iter()
+            .rev()
+            .skip(1)
+            .any(|part| part.len() < MIN_PART_SIZE)
+        {
             return refuse(400, "EntityTooSmall");
         }
         bucket.write(&request.key, Some(listed.concat().into()));
@@ -129,7 +189,10 @@ fn continue_upload(bucket: &mut Bucket, request: &Request<'_>) -> Reply {
 }
 
 fn page(root: &str, mut entries: impl Iterator<Item = Element>, size: usize) -> Response<Bytes> {
-    let list = entries.by_ref().take(size).fold(Element::new(root), Element::node);
+    let list = entries
+        .by_ref()
+        .take(size)
+        .fold(Element::new(root), Element::node);
     xml(&list.leaf("IsTruncated", &entries.next().is_some().to_string()))
 }
 
@@ -138,7 +201,11 @@ fn etag(content: &[u8]) -> String {
 }
 
 fn with_etag(body: Bytes, content: &[u8]) -> Response<Bytes> {
-    Response::builder().header("etag", etag(content)).header("content-length", body.len()).body(body).unwrap_or_default()
+    Response::builder()
+        .header("etag", etag(content))
+        .header("content-length", body.len())
+        .body(body)
+        .unwrap_or_default()
 }
 
 fn random_id() -> String {

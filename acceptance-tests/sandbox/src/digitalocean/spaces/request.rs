@@ -32,14 +32,34 @@ pub(in crate::digitalocean) struct Request<'a> {
 
 impl<'a> Request<'a> {
     /// Returns `None` if the request is not for Spaces.
-    pub(in crate::digitalocean) fn parse(parts: &'a Parts, query: &'a BTreeMap<String, String>, body: &'a Bytes) -> Option<Self> {
-        let mut path = parts.uri.path().strip_prefix("/spaces/")?.splitn(3, '/').map(decode);
+    pub(in crate::digitalocean) fn parse(
+        parts: &'a Parts,
+        query: &'a BTreeMap<String, String>,
+        body: &'a Bytes,
+    ) -> Option<Self> {
+        let mut path = parts
+            .uri
+            .path()
+            .strip_prefix("/spaces/")?
+            .splitn(3, '/')
+            .map(decode);
         let mut next = || path.next().unwrap_or_default();
-        Some(Self { parts, query, body, region: next(), bucket: next(), key: next() })
+        Some(Self {
+            parts,
+            query,
+            body,
+            region: next(),
+            bucket: next(),
+            key: next(),
+        })
     }
 
     pub(super) fn header(&self, name: &str) -> &str {
-        self.parts.headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default()
+        self.parts
+            .headers
+            .get(name)
+            .and_then(|value| value.to_str().ok())
+            .unwrap_or_default()
     }
 
     pub(super) fn parameter(&self, name: &str) -> &str {
@@ -54,10 +74,21 @@ impl<'a> Request<'a> {
     }
 
     pub(in crate::digitalocean) fn action(&self) -> &'static str {
-        let is_option = |name: &str| ["prefix", "marker", "partNumber", "encoding-type"].contains(&name);
-        let subresource = self.query.keys().find(|name| !is_option(name)).map_or("", String::as_str);
-        let target = [("object", &self.key), ("bucket", &self.bucket)].into_iter().find(|(_, name)| !name.is_empty());
-        match (self.parts.method.as_str(), target.map_or("", |(target, _)| target), subresource) {
+        let is_option =
+            |name: &str| ["prefix", "marker", "partNumber", "encoding-type"].contains(&name);
+        let subresource = self
+            .query
+            .keys()
+            .find(|name| !is_option(name))
+            .map_or("", String::as_str);
+        let target = [("object", &self.key), ("bucket", &self.bucket)]
+            .into_iter()
+            .find(|(_, name)| !name.is_empty());
+        match (
+            self.parts.method.as_str(),
+            target.map_or("", |(target, _)| target),
+            subresource,
+        ) {
             ("GET", "", "") => "ListBuckets",
             ("PUT", "bucket", "") => "CreateBucket",
             ("HEAD", "bucket", "") => "HeadBucket",

@@ -22,20 +22,46 @@ pub(super) fn policy(policy: &mut Json) -> Outcome<()> {
     let rules = items(&policy["rules"]);
     let mut priorities = BTreeSet::new();
     for rule in rules {
-        require(priorities.insert(number(&rule["priority"])), "Cannot have rules with the same priorities.")?;
-        // Actions such as `deny(403)` are for HTTP (`gcloud compute security-policies rules create --help`).
-        require(["allow", "deny"].contains(&text(&rule["action"])), "TCP proxies take the actions 'allow' and 'deny'.")?;
-        require(rule["match"]["versionedExpr"] == "SRC_IPS_V1", "The sandbox has only rules with 'SRC_IPS_V1'.")?;
-        require((1..=10).contains(&ranges(rule).len()), "A rule must have 1 to 10 IP ranges.")?;
-        require(ranges(rule).iter().all(|range| range == "*" || block(range).is_some()), "Invalid IP range.")?;
+        require(
+            priorities.insert(number(&rule["priority"])),
+            "Cannot have rules with the same priorities.",
+        )?;
+        // Actions such as `deny(403)` are for HTTP
+        // (`gcloud compute security-policies rules create --help`).
+        require(
+            ["allow", "deny"].contains(&text(&rule["action"])),
+            "TCP proxies take the actions 'allow' and 'deny'.",
+        )?;
+        require(
+            rule["match"]["versionedExpr"] == "SRC_IPS_V1",
+            "The sandbox has only rules with 'SRC_IPS_V1'.",
+        )?;
+        require(
+            (1..=10).contains(&ranges(rule).len()),
+            "A rule must have 1 to 10 IP ranges.",
+        )?;
+        require(
+            ranges(rule)
+                .iter()
+                .all(|range| range == "*" || block(range).is_some()),
+            "Invalid IP range.",
+        )?;
     }
-    let has_default = rules.iter().any(|rule| rule["priority"] == DEFAULT_PRIORITY && ranges(rule) == ["*"]);
-    require(has_default, "Every security policy must have a default rule at priority 2147483647 with match condition *.")
+    let has_default = rules
+        .iter()
+        .any(|rule| rule["priority"] == DEFAULT_PRIORITY && ranges(rule) == ["*"]);
+    require(
+        has_default,
+        "Every security policy must have a default rule at priority 2147483647 with match \
+         condition *.",
+    )
 }
 
 pub(super) fn act(object: &mut Json, verb: &str, request: &Request) -> Outcome<()> {
     let mut rules = items(&object["rules"]).to_vec();
-    let index = rules.iter().position(|rule| request.parameter("priority").parse() == Ok(number(&rule["priority"])));
+    let index = rules
+        .iter()
+        .position(|rule| request.parameter("priority").parse() == Ok(number(&rule["priority"])));
     let index = index.ok_or_else(|| Refusal::invalid("The policy has no rule with this priority."));
     match verb {
         "addRule" => rules.push(request.body.clone()),
@@ -49,7 +75,12 @@ pub(super) fn act(object: &mut Json, verb: &str, request: &Request) -> Outcome<(
 
 /// Without a policy, everyone is allowed.
 pub(super) fn allows(policy: &Json, client: IpAddr) -> bool {
-    let contains = |range: &Json| range == "*" || block(range).is_some_and(|range| range.contains(&client));
-    let matching = items(&policy["rules"]).iter().filter(|rule| rule["preview"] != true && ranges(rule).iter().any(contains));
-    matching.min_by_key(|rule| number(&rule["priority"])).is_none_or(|rule| rule["action"] == "allow")
+    let contains =
+        |range: &Json| range == "*" || block(range).is_some_and(|range| range.contains(&client));
+    let matching = items(&policy["rules"])
+        .iter()
+        .filter(|rule| rule["preview"] != true && ranges(rule).iter().any(contains));
+    matching
+        .min_by_key(|rule| number(&rule["priority"]))
+        .is_none_or(|rule| rule["action"] == "allow")
 }

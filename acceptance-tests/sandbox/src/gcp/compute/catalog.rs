@@ -26,7 +26,11 @@ const REGIONS: [(&str, &str); 14] = [
 ];
 
 fn zones() -> impl Iterator<Item = String> {
-    REGIONS.iter().flat_map(|(region, letters)| letters.chars().map(move |letter| format!("zones/{region}-{letter}")))
+    REGIONS.iter().flat_map(|(region, letters)| {
+        letters
+            .chars()
+            .map(move |letter| format!("zones/{region}-{letter}"))
+    })
 }
 
 /// Returns the name of the region of a scope. Empty for `global`.
@@ -43,29 +47,61 @@ pub(super) fn check_scope(scope: &str) -> Outcome<()> {
         Some(_) => zones().any(|zone| zone == scope),
         None => true,
     };
-    require(is_known, &format!("Invalid value '{}'. Unknown zone or region.", last_part(scope)))
+    require(
+        is_known,
+        &format!(
+            "Invalid value '{}'. Unknown zone or region.",
+            last_part(scope)
+        ),
+    )
 }
 
 /// Returns the objects of a collection that Google manages, in one scope or in all.
 pub(super) fn list(kind: &str, scope: Option<&str>) -> Option<Vec<Json>> {
     let place = |key: &str, field: &str, value: Json| json!({ "name": last_part(key), "selfLink": link(key), "status": "UP", field: value });
-    let zones_of = |region: &str| zones().filter(|zone| region_of(zone) == region).map(|zone| link(&zone)).collect();
+    let zones_of = |region: &str| {
+        zones()
+            .filter(|zone| region_of(zone) == region)
+            .map(|zone| link(&zone))
+            .collect()
+    };
     Some(match kind {
-        "regions" => REGIONS.iter().map(|(name, _)| place(&format!("regions/{name}"), "zones", zones_of(name))).collect(),
-        "zones" => zones().map(|zone| place(&zone, "region", link(&format!("regions/{}", region_of(&zone))).into())).collect(),
-        "machineTypes" => {
-            zones().filter(|zone| scope.is_none_or(|it| it == zone)).flat_map(|zone| machine_types(&zone)).collect()
-        }
+        "regions" => REGIONS
+            .iter()
+            .map(|(name, _)| place(&format!("regions/{name}"), "zones", zones_of(name)))
+            .collect(),
+        "zones" => zones()
+            .map(|zone| {
+                place(
+                    &zone,
+                    "region",
+                    link(&format!("regions/{}", region_of(&zone))).into(),
+                )
+            })
+            .collect(),
+        "machineTypes" => zones()
+            .filter(|zone| scope.is_none_or(|it| it == zone))
+            .flat_map(|zone| machine_types(&zone))
+            .collect(),
         _ => return None,
     })
 }
 
 /// Zones `c` have no Arm machines, so that zones differ.
 pub(super) fn machine_types(zone: &str) -> Vec<Json> {
-    let mut types = vec![("e2-micro".to_owned(), 2, 1), ("e2-small".to_owned(), 2, 2), ("e2-medium".to_owned(), 2, 4)];
-    for (series, memory) in
-        [("e2-standard", 4), ("n2-standard", 4), ("n2-highmem", 8), ("n2d-standard", 4), ("n4-standard", 4), ("t2a-standard", 4)]
-    {
+    let mut types = vec![
+        ("e2-micro".to_owned(), 2, 1),
+        ("e2-small".to_owned(), 2, 2),
+        ("e2-medium".to_owned(), 2, 4),
+    ];
+    for (series, memory) in [
+        ("e2-standard", 4),
+        ("n2-standard", 4),
+        ("n2-highmem", 8),
+        ("n2d-standard", 4),
+        ("n4-standard", 4),
+        ("t2a-standard", 4),
+    ] {
         types.extend([2, 4, 8, 16].map(|cpus| (format!("{series}-{cpus}"), cpus, cpus * memory)));
     }
     types.retain(|(name, ..)| !(name.starts_with("t2a") && zone.ends_with('c')));
@@ -79,8 +115,13 @@ pub(super) fn machine_types(zone: &str) -> Vec<Json> {
 }
 
 pub(super) fn used_cpus(state: &State, region: &str) -> u64 {
-    let instances = state.all("instances").filter(|(key, _)| region_of(scope_of(key)) == region_of(region));
-    let types = instances
-        .filter_map(|(key, it)| machine_types(scope_of(key)).into_iter().find(|one| one["selfLink"] == it["machineType"]));
+    let instances = state
+        .all("instances")
+        .filter(|(key, _)| region_of(scope_of(key)) == region_of(region));
+    let types = instances.filter_map(|(key, it)| {
+        machine_types(scope_of(key))
+            .into_iter()
+            .find(|one| one["selfLink"] == it["machineType"])
+    });
     types.map(|machine| number(&machine["guestCpus"])).sum()
 }

@@ -1,4 +1,5 @@
-//! Compute Engine. This file has what all collections share, and the modules have the rules of each.
+//! Compute Engine. This file has what all collections share, and the modules have the rules of
+//! each.
 
 mod addresses;
 mod armor;
@@ -20,14 +21,17 @@ use self::links::{key_of, ready};
 use self::resources::check_fingerprint;
 use super::filter;
 use super::state::{State, full_name, kind_of, scope_of};
-use super::wire::{self, Outcome, Refusal, Request, check_labels, check_project, fingerprint, require};
+use super::wire::{
+    self, Outcome, Refusal, Request, check_labels, check_project, fingerprint, require,
+};
 use crate::json::{items, merge, text};
 
 /// A request to Compute Engine.
 pub(super) struct Call<'a> {
     request: &'a Request,
     project: &'a str,
-    /// `global`, `aggregated`, `regions/NAME` or `zones/NAME`. Empty for regions and zones themselves.
+    /// `global`, `aggregated`, `regions/NAME` or `zones/NAME`. Empty for regions and zones
+    /// themselves.
     scope: String,
     kind: &'a str,
     pub(super) name: &'a str,
@@ -36,7 +40,10 @@ pub(super) struct Call<'a> {
 
 impl<'a> Call<'a> {
     pub(super) fn parse(request: &'a Request) -> Option<Self> {
-        let (project, path) = request.path.strip_prefix("/compute/v1/projects/")?.split_once('/')?;
+        let (project, path) = request
+            .path
+            .strip_prefix("/compute/v1/projects/")?
+            .split_once('/')?;
         let parts: Vec<&str> = path.split('/').collect();
         let (scope, rest) = parts.split_at(match parts[..] {
             ["global" | "aggregated", ..] => 1,
@@ -44,7 +51,15 @@ impl<'a> Call<'a> {
             _ => 0,
         });
         let (kind, name, verb) = match (request.method.as_str(), rest) {
-            ("GET", &[kind]) => (kind, "", if scope == ["aggregated"] { "aggregatedList" } else { "list" }),
+            ("GET", &[kind]) => (
+                kind,
+                "",
+                if scope == ["aggregated"] {
+                    "aggregatedList"
+                } else {
+                    "list"
+                },
+            ),
             ("POST", &[kind]) => (kind, text(&request.body["name"]), "insert"),
             ("GET", &[kind, name]) => (kind, name, "get"),
             ("PATCH", &[kind, name]) => (kind, name, "patch"),
@@ -53,7 +68,14 @@ impl<'a> Call<'a> {
             (_, &[kind, name, verb]) => (kind, name, verb),
             _ => return None,
         };
-        Some(Self { request, project, scope: scope.join("/"), kind, name, verb })
+        Some(Self {
+            request,
+            project,
+            scope: scope.join("/"),
+            kind,
+            name,
+            verb,
+        })
     }
 
     /// Returns the name of the method in the discovery document.
@@ -61,7 +83,11 @@ impl<'a> Call<'a> {
         let prefix = match (self.scope.split('/').next(), self.kind) {
             (Some("global"), "addresses" | "forwardingRules" | "operations") => "global",
             (Some("zones"), "operations") => "zone",
-            (Some("regions"), kind) if !["addresses", "forwardingRules", "routers", "subnetworks"].contains(&kind) => "region",
+            (Some("regions"), kind)
+                if !["addresses", "forwardingRules", "routers", "subnetworks"].contains(&kind) =>
+            {
+                "region"
+            }
             _ => return format!("{}.{}", self.kind, self.verb),
         };
         let (first, rest) = self.kind.split_at_checked(1).unwrap_or_default();
@@ -73,7 +99,8 @@ impl<'a> Call<'a> {
         catalog::check_scope(&self.scope)?;
         let key = &format!("{}/{}/{}", self.scope, self.kind, self.name);
         let request = self.request;
-        let page = |name: &str, all: Vec<Json>| Ok(request.page(name, &all, state.config.page_size));
+        let page =
+            |name: &str, all: Vec<Json>| Ok(request.page(name, &all, state.config.page_size));
         match (self.kind, self.verb) {
             (_, "list" | "aggregatedList") => self.list(state),
             ("operations", "get" | "wait") => state.operation(key),
@@ -86,20 +113,38 @@ impl<'a> Call<'a> {
                 None => Ok(view(state, state.get(key)?.clone())),
             },
             ("instanceGroups", "listInstances") => page("items", groups::instances(state, key)?),
-            ("instanceGroupManagers", "listManagedInstances") => page("managedInstances", managers::instances(state, key)?),
+            ("instanceGroupManagers", "listManagedInstances") => {
+                page("managedInstances", managers::instances(state, key)?)
+            }
             ("instanceGroupManagers", "listErrors") => page("items", managers::errors(state, key)?),
             ("backendServices", "getHealth") => traffic::health(state, key, &request.body),
-            _ => operations::run(state, key, self.verb, request.parameter("requestId"), |state| self.change(state, key)),
+            _ => operations::run(
+                state,
+                key,
+                self.verb,
+                request.parameter("requestId"),
+                |state| self.change(state, key),
+            ),
         }
     }
 
     fn list(&self, state: &State) -> Outcome {
         let scope = (self.verb == "list").then_some(self.scope.as_str());
-        let stored = || state.listed(self.kind, scope).into_iter().map(|object| view(state, object)).collect();
-        let all = filter::apply(self.request.parameter("filter"), catalog::list(self.kind, scope).unwrap_or_else(stored))?;
+        let stored = || {
+            state
+                .listed(self.kind, scope)
+                .into_iter()
+                .map(|object| view(state, object))
+                .collect()
+        };
+        let all = filter::apply(
+            self.request.parameter("filter"),
+            catalog::list(self.kind, scope).unwrap_or_else(stored),
+        )?;
         let mut page = self.request.page("items", &all, state.config.page_size);
         if scope.is_none() {
-            let mut scopes = json!({ "zones/me-west1-a": { "warning": { "code": "NO_RESULTS_ON_PAGE" } } });
+            let mut scopes =
+                json!({ "zones/me-west1-a": { "warning": { "code": "NO_RESULTS_ON_PAGE" } } });
             for object in items(&page["items"]) {
                 let list = &mut scopes[scope_of(key_of(&object["selfLink"]))][self.kind];
                 *list = items(list).iter().chain([object]).cloned().collect();
@@ -121,13 +166,16 @@ impl<'a> Call<'a> {
             (_, "setLabels") => {
                 check_fingerprint(&object["labelFingerprint"], &body["labelFingerprint"])?;
                 check_labels(&body["labels"])?;
-                (object["labels"], object["labelFingerprint"]) = (body["labels"].take(), fingerprint());
+                (object["labels"], object["labelFingerprint"]) =
+                    (body["labels"].take(), fingerprint());
             }
             (_, "patch" | "update") => object = self.update(state, key, &object, body)?,
             ("instances", verb) => instances::act(state, key, &mut object, verb, &body)?,
             ("disks", "resize") => disks::resize(&mut object, &body)?,
             ("instanceGroups", verb) => groups::act(state, key, &mut object, verb, &body)?,
-            ("instanceGroupManagers", verb) => managers::act(state, &mut object, verb, self.request)?,
+            ("instanceGroupManagers", verb) => {
+                managers::act(state, &mut object, verb, self.request)?
+            }
             ("securityPolicies", verb) => armor::act(&mut object, verb, self.request)?,
             (_, verb) => load_balancers::act(state, key, &mut object, verb, body)?,
         }
@@ -155,11 +203,22 @@ impl<'a> Call<'a> {
         check_fingerprint(&old["fingerprint"], &body["fingerprint"])?;
         links::resolve(state, &mut body)?;
         for field in immutable.iter().chain(&["name"]) {
-            require(body[field].is_null() || body[field] == old[field], &format!("The field 'resource.{field}' cannot change."))?;
+            require(
+                body[field].is_null() || body[field] == old[field],
+                &format!("The field 'resource.{field}' cannot change."),
+            )?;
         }
-        let mut new = if self.verb == "patch" { old.clone() } else { json!({}) };
+        let mut new = if self.verb == "patch" {
+            old.clone()
+        } else {
+            json!({})
+        };
         wire::patch(&mut new, &body);
-        for field in resources::OUTPUT_ONLY.iter().chain(immutable).chain(&["name", "labels"]) {
+        for field in resources::OUTPUT_ONLY
+            .iter()
+            .chain(immutable)
+            .chain(&["name", "labels"])
+        {
             new[field] = old[field].clone();
         }
         wire::prune(&mut new);
@@ -184,9 +243,13 @@ fn prepare(state: &mut State, key: &str, object: &mut Json) -> Outcome<()> {
         ("zones", "instanceGroupManagers") => managers::prepare(state, key, object),
         ("global", "securityPolicies") => armor::policy(object),
         ("global" | "regions", "healthChecks") => load_balancers::health_check(object),
-        ("global" | "regions", "backendServices") => load_balancers::backend_service(state, key, object),
+        ("global" | "regions", "backendServices") => {
+            load_balancers::backend_service(state, key, object)
+        }
         ("global" | "regions", "targetTcpProxies") => load_balancers::proxy(state, key, object),
-        ("global" | "regions", "forwardingRules") => load_balancers::forwarding_rule(state, key, object),
+        ("global" | "regions", "forwardingRules") => {
+            load_balancers::forwarding_rule(state, key, object)
+        }
         _ => Err(Refusal::unsupported("this collection")),
     }
 }
@@ -205,11 +268,21 @@ fn delete(state: &mut State, key: &str) -> Outcome<()> {
 /// Adds the fields that depend on other objects.
 fn view(state: &State, mut object: Json) -> Json {
     let key = &key_of(&object["selfLink"]).to_owned();
-    let users = || links::users(state, key).map(|user| links::link(user)).collect::<Vec<_>>();
+    let users = || {
+        links::users(state, key)
+            .map(|user| links::link(user))
+            .collect::<Vec<_>>()
+    };
     let computed = match kind_of(key) {
-        "networks" => json!({ "subnetworks": users().iter().filter(|user| kind_of(user) == "subnetworks").collect::<Vec<_>>() }),
-        "addresses" => json!({ "users": users(), "status": if users().is_empty() { "RESERVED" } else { "IN_USE" } }),
-        "regions" => json!({ "quotas": [{ "metric": "CPUS", "limit": 2400, "usage": catalog::used_cpus(state, key) }] }),
+        "networks" => {
+            json!({ "subnetworks": users().iter().filter(|user| kind_of(user) == "subnetworks").collect::<Vec<_>>() })
+        }
+        "addresses" => {
+            json!({ "users": users(), "status": if users().is_empty() { "RESERVED" } else { "IN_USE" } })
+        }
+        "regions" => {
+            json!({ "quotas": [{ "metric": "CPUS", "limit": 2400, "usage": catalog::used_cpus(state, key) }] })
+        }
         "disks" => json!({ "users": users() }),
         "instances" => json!({ "disks": disks::attached(state, &object) }),
         "instanceGroups" => json!({ "size": state.members(key).count() }),

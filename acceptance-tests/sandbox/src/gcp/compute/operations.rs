@@ -7,7 +7,8 @@ use crate::gcp::state::{State, scope_of};
 use crate::gcp::wire::{Outcome, Refusal, now, require};
 use crate::json::merge;
 
-/// Starts a change. A repeated `requestId` returns the first operation, even if that failed or its object is gone.
+/// Starts a change. A repeated `requestId` returns the first operation, even if that failed or its
+/// object is gone.
 pub(super) fn run(
     state: &mut State,
     target: &str,
@@ -16,15 +17,24 @@ pub(super) fn run(
     change: impl FnOnce(&mut State) -> Outcome<()>,
 ) -> Outcome {
     if !request_id.is_empty() {
-        let is_number = u128::from_str_radix(&request_id.replace('-', ""), 16).is_ok_and(|number| number != 0);
-        require(is_number && request_id.split('-').map(str::len).eq([8, 4, 4, 4, 12]), "The request ID must be a valid UUID.")?;
+        let is_number =
+            u128::from_str_radix(&request_id.replace('-', ""), 16).is_ok_and(|number| number != 0);
+        require(
+            is_number && request_id.split('-').map(str::len).eq([8, 4, 4, 4, 12]),
+            "The request ID must be a valid UUID.",
+        )?;
         if let Some(key) = state.hidden.requests.get(request_id) {
             return state.operation(key);
         }
     }
     let result = match change(state) {
         Ok(()) => json!({}),
-        Err(Refusal { status, reason, message, is_late: true }) => json!({
+        Err(Refusal {
+            status,
+            reason,
+            message,
+            is_late: true,
+        }) => json!({
             "error": { "errors": [{ "code": reason, "message": message }] },
             "httpErrorStatusCode": status,
             "httpErrorMessage": http::StatusCode::from_u16(status).ok().and_then(|it| it.canonical_reason()).map(str::to_uppercase),
@@ -41,10 +51,16 @@ pub(super) fn run(
         "zone": scope.starts_with("zones/").then(|| link(scope)),
         "region": scope.starts_with("regions/").then(|| link(scope)),
     });
-    state.hidden.operations.insert(key.clone(), operation.clone());
+    state
+        .hidden
+        .operations
+        .insert(key.clone(), operation.clone());
     state.later(&key, move |state, key| {
         if let Some(operation) = state.hidden.operations.get_mut(key) {
-            merge(operation, &json!({ "status": "DONE", "progress": 100, "endTime": now() }));
+            merge(
+                operation,
+                &json!({ "status": "DONE", "progress": 100, "endTime": now() }),
+            );
             merge(operation, &result);
         }
     });

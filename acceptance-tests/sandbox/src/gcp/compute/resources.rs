@@ -7,9 +7,18 @@ use crate::gcp::state::{State, kind_of, scope_of};
 use crate::gcp::wire::{Outcome, Refusal, check_labels, fingerprint, is_name, now, prune, require};
 use crate::json::{merge, text};
 
-/// Requests cannot set these. A backend service gets its `securityPolicy` only from `setSecurityPolicy` (Disc).
-pub(super) const OUTPUT_ONLY: [&str; 8] =
-    ["id", "creationTimestamp", "selfLink", "zone", "region", "fingerprint", "labelFingerprint", "securityPolicy"];
+/// Requests cannot set these. A backend service gets its `securityPolicy` only from
+/// `setSecurityPolicy` (Disc).
+pub(super) const OUTPUT_ONLY: [&str; 8] = [
+    "id",
+    "creationTimestamp",
+    "selfLink",
+    "zone",
+    "region",
+    "fingerprint",
+    "labelFingerprint",
+    "securityPolicy",
+];
 /// Collections whose labels "can only be added or modified by the setLabels method" (Disc).
 const LABELED_LATER: [&str; 3] = ["addresses", "forwardingRules", "securityPolicies"];
 const LABELED: [&str; 3] = ["disks", "images", "instances"];
@@ -23,7 +32,8 @@ const WITH_FINGERPRINT: [&str; 7] = [
     "subnetworks",
 ];
 
-/// Creates an object, which `prepare` checks and completes. It is not ready until its operation ends.
+/// Creates an object, which `prepare` checks and completes. It is not ready until its operation
+/// ends.
 pub(super) fn insert(
     state: &mut State,
     key: &str,
@@ -33,8 +43,14 @@ pub(super) fn insert(
     let kind = kind_of(key);
     let scope = scope_of(key);
     let name = text(&object["name"]);
-    require(is_name(name), &format!("Invalid value for field 'resource.name': '{name}'. Must comply with RFC 1035."))?;
-    require(text(&object["description"]).len() <= 2048, "The description must have at most 2048 characters.")?;
+    require(
+        is_name(name),
+        &format!("Invalid value for field 'resource.name': '{name}'. Must comply with RFC 1035."),
+    )?;
+    require(
+        text(&object["description"]).len() <= 2048,
+        "The description must have at most 2048 characters.",
+    )?;
     check_labels(&object["labels"])?;
     state.check_unused(key)?;
     let generated = json!({
@@ -49,7 +65,11 @@ pub(super) fn insert(
     prune(&mut object);
     links::resolve(state, &mut object)?;
     if state.config.failing_kind == Some(kind) {
-        return Err(Refusal::late(503, "INTERNAL_ERROR", "Internal error. Please try again or contact Google Support."));
+        return Err(Refusal::late(
+            503,
+            "INTERNAL_ERROR",
+            "Internal error. Please try again or contact Google Support.",
+        ));
     }
     prepare(state, key, &mut object)?;
     state.occupy(key);
@@ -62,10 +82,15 @@ pub(super) fn delete(state: &mut State, key: &str) {
     state.occupy(key);
 }
 
-/// "An up-to-date fingerprint must be provided …, otherwise the request will fail with error 412" (Disc).
+/// "An up-to-date fingerprint must be provided …, otherwise the request will fail with error 412"
+/// (Disc).
 pub(super) fn check_fingerprint(current: &Json, given: &Json) -> Outcome<()> {
     if text(current) == text(given).replace('+', "-").replace('/', "_") {
         return Ok(());
     }
-    Err(Refusal::new(412, "conditionNotMet", "Supplied fingerprint does not match current fingerprint."))
+    Err(Refusal::new(
+        412,
+        "conditionNotMet",
+        "Supplied fingerprint does not match current fingerprint.",
+    ))
 }

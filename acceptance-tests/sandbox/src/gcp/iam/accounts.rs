@@ -1,4 +1,5 @@
-//! Service accounts. A new one cannot be read or used at once (TFG, `resource_google_service_account.go`).
+//! Service accounts. A new one cannot be read or used at once (TFG,
+//! `resource_google_service_account.go`).
 
 use serde_json::{Value as Json, json};
 
@@ -7,14 +8,23 @@ use crate::gcp::wire::{Outcome, PROJECT, Refusal, Request, is_name, last_part, r
 use crate::json::{merge, text};
 
 pub(in crate::gcp) fn is_known(state: &State, email: &str) -> bool {
-    state.listed("serviceAccounts", None).iter().any(|account| account["email"] == email)
+    state
+        .listed("serviceAccounts", None)
+        .iter()
+        .any(|account| account["email"] == email)
 }
 
 pub(in crate::gcp) fn create(state: &mut State, request: &Request, _: &str) -> Outcome {
     let id = text(&request.body["accountId"]);
     let given = &request.body["serviceAccount"];
-    require((6..=30).contains(&id.len()) && is_name(id), "The account ID must have 6 to 30 characters of RFC 1035.")?;
-    require(text(&given["displayName"]).len() <= 100 && text(&given["description"]).len() <= 256, "A text is too long.")?;
+    require(
+        (6..=30).contains(&id.len()) && is_name(id),
+        "The account ID must have 6 to 30 characters of RFC 1035.",
+    )?;
+    require(
+        text(&given["displayName"]).len() <= 100 && text(&given["description"]).len() <= 256,
+        "A text is too long.",
+    )?;
     let key = format!("serviceAccounts/{id}@{PROJECT}.iam.gserviceaccount.com");
     let mut account = json!({ "name": full_name(&key), "projectId": PROJECT, "email": last_part(&key), "uniqueId": state.id() });
     merge(&mut account, given);
@@ -22,19 +32,39 @@ pub(in crate::gcp) fn create(state: &mut State, request: &Request, _: &str) -> O
 }
 
 pub(in crate::gcp) fn list(state: &State, request: &Request) -> Json {
-    request.page("accounts", &state.listed("serviceAccounts", None), state.config.page_size)
+    request.page(
+        "accounts",
+        &state.listed("serviceAccounts", None),
+        state.config.page_size,
+    )
 }
 
 pub(in crate::gcp) fn get(state: &mut State, _: &Request, key: &str) -> Outcome {
-    if is_known(state, last_part(key)) { state.get(key).cloned() } else { Err(Refusal::not_found(key)) }
+    if is_known(state, last_part(key)) {
+        state.get(key).cloned()
+    } else {
+        Err(Refusal::not_found(key))
+    }
 }
 
 /// Its bindings stay, under another name (Disc, `Binding.members`).
 pub(in crate::gcp) fn delete(state: &mut State, request: &Request, key: &str) -> Outcome {
     let member = format!("serviceAccount:{}", last_part(key));
-    let deleted = format!("deleted:{member}?uid={}", text(&get(state, request, key)?["uniqueId"]));
-    let bindings = state.hidden.policies.values_mut().filter_map(|policy| policy["bindings"].as_array_mut()).flatten();
-    for other in bindings.filter_map(|binding| binding["members"].as_array_mut()).flatten().filter(|other| **other == member) {
+    let deleted = format!(
+        "deleted:{member}?uid={}",
+        text(&get(state, request, key)?["uniqueId"])
+    );
+    let bindings = state
+        .hidden
+        .policies
+        .values_mut()
+        .filter_map(|policy| policy["bindings"].as_array_mut())
+        .flatten();
+    for other in bindings
+        .filter_map(|binding| binding["members"].as_array_mut())
+        .flatten()
+        .filter(|other| **other == member)
+    {
         *other = deleted.as_str().into();
     }
     state.remove(key);

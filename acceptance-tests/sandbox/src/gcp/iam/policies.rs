@@ -22,9 +22,20 @@ pub(in crate::gcp) fn project() -> Json {
 
 /// Returns the roles and members that were added to the project.
 pub(in crate::gcp) fn grants(state: &State) -> Vec<(&str, &str)> {
-    let bindings = state.hidden.policies.get("").into_iter().flat_map(|policy| items(&policy["bindings"]));
+    let bindings = state
+        .hidden
+        .policies
+        .get("")
+        .into_iter()
+        .flat_map(|policy| items(&policy["bindings"]));
     let added = bindings.filter(|binding| !bindings_of_others().contains(binding));
-    added.flat_map(|binding| items(&binding["members"]).iter().map(|member| (text(&binding["role"]), text(member)))).collect()
+    added
+        .flat_map(|binding| {
+            items(&binding["members"])
+                .iter()
+                .map(|member| (text(&binding["role"]), text(member)))
+        })
+        .collect()
 }
 
 fn current(state: &mut State, request: &Request, key: &str) -> Outcome {
@@ -39,9 +50,16 @@ fn current(state: &mut State, request: &Request, key: &str) -> Outcome {
 /// Only version 3 has conditions (docs, "Understanding allow policies").
 pub(in crate::gcp) fn get(state: &mut State, request: &Request, key: &str) -> Outcome {
     let mut policy = current(state, request, key)?;
-    if request.body["options"]["requestedPolicyVersion"] != 3 && request.parameter("options.requestedPolicyVersion") != "3" {
+    if request.body["options"]["requestedPolicyVersion"] != 3
+        && request.parameter("options.requestedPolicyVersion") != "3"
+    {
         policy["version"] = 1.into();
-        for binding in policy["bindings"].as_array_mut().into_iter().flatten().filter(|it| it["condition"].is_object()) {
+        for binding in policy["bindings"]
+            .as_array_mut()
+            .into_iter()
+            .flatten()
+            .filter(|it| it["condition"].is_object())
+        {
             *binding = json!({ "role": format!("{}_withcond_0123", text(&binding["role"])), "members": binding["members"] });
         }
     }
@@ -58,21 +76,46 @@ pub(in crate::gcp) fn set(state: &mut State, request: &Request, key: &str) -> Ou
             "There were concurrent policy changes. Please retry the whole read-modify-write.",
         ));
     }
-    let bindings: Vec<&Json> = items(&given["bindings"]).iter().filter(|it| !items(&it["members"]).is_empty()).collect();
+    let bindings: Vec<&Json> = items(&given["bindings"])
+        .iter()
+        .filter(|it| !items(&it["members"]).is_empty())
+        .collect();
     for binding in &bindings {
         let role = text(&binding["role"]);
-        let is_custom = state.listed("roles", None).iter().any(|custom| custom["name"] == role);
+        let is_custom = state
+            .listed("roles", None)
+            .iter()
+            .any(|custom| custom["name"] == role);
         let exists = is_custom || (role.starts_with("roles/") && !role.contains("_withcond_"));
-        require(exists, &format!("Role ({role}) does not exist in the resource's hierarchy."))?;
-        require(binding["condition"].is_null() || given["version"] == 3, "Conditions need policy version 3.")?;
-        for email in items(&binding["members"]).iter().filter_map(|member| text(member).strip_prefix("serviceAccount:")) {
-            require(accounts::is_known(state, email), &format!("Service account {email} does not exist."))?;
+        require(
+            exists,
+            &format!("Role ({role}) does not exist in the resource's hierarchy."),
+        )?;
+        require(
+            binding["condition"].is_null() || given["version"] == 3,
+            "Conditions need policy version 3.",
+        )?;
+        for email in items(&binding["members"])
+            .iter()
+            .filter_map(|member| text(member).strip_prefix("serviceAccount:"))
+        {
+            require(
+                accounts::is_known(state, email),
+                &format!("Service account {email} does not exist."),
+            )?;
         }
     }
-    if key.is_empty() && !bindings_of_others().iter().all(|binding| bindings.contains(&binding)) {
-        state.violations.push("`setIamPolicy` has changed the bindings of others".to_owned());
+    if key.is_empty()
+        && !bindings_of_others()
+            .iter()
+            .all(|binding| bindings.contains(&binding))
+    {
+        state
+            .violations
+            .push("`setIamPolicy` has changed the bindings of others".to_owned());
     }
-    let policy = json!({ "version": given["version"], "bindings": bindings, "etag": fingerprint() });
+    let policy =
+        json!({ "version": given["version"], "bindings": bindings, "etag": fingerprint() });
     state.hidden.policies.insert(key.to_owned(), policy.clone());
     Ok(policy)
 }

@@ -1,9 +1,12 @@
-//! Workload identity pools and their providers. A deleted one keeps its ID for 30 days, and can be restored (Disc).
+//! Workload identity pools and their providers. A deleted one keeps its ID for 30 days, and can be
+//! restored (Disc).
 
 use serde_json::{Value as Json, json};
 
 use crate::gcp::state::{State, kind_of, scope_of};
-use crate::gcp::wire::{Outcome, PROJECT_NUMBER, Refusal, Request, is_lower_case, prune, require, update};
+use crate::gcp::wire::{
+    Outcome, PROJECT_NUMBER, Refusal, Request, is_lower_case, prune, require, update,
+};
 use crate::json::{fields, items, merge, text};
 
 const MUTABLE: [&str; 9] = [
@@ -19,33 +22,66 @@ const MUTABLE: [&str; 9] = [
 ];
 
 fn in_state(state: &State, key: &str, expected: &str) -> Outcome {
-    let object = Some(state.get(key)?).filter(|object| object["state"] == expected).cloned();
-    object.ok_or_else(|| Refusal::new(400, "failedPrecondition", format!("The state of '{key}' is not {expected}.")))
+    let object = Some(state.get(key)?)
+        .filter(|object| object["state"] == expected)
+        .cloned();
+    object.ok_or_else(|| {
+        Refusal::new(
+            400,
+            "failedPrecondition",
+            format!("The state of '{key}' is not {expected}."),
+        )
+    })
 }
 
 fn check_provider(provider: &Json) -> Outcome<()> {
-    require(provider["attributeMapping"]["google.subject"].is_string(), "The mapping must include 'google.subject'.")?;
-    require(text(&provider["oidc"]["issuerUri"]).starts_with("https://"), "The issuer must be an HTTPS endpoint.")?;
-    let Some(keys) = provider["oidc"]["jwksJson"].as_str() else { return Ok(()) };
+    require(
+        provider["attributeMapping"]["google.subject"].is_string(),
+        "The mapping must include 'google.subject'.",
+    )?;
+    require(
+        text(&provider["oidc"]["issuerUri"]).starts_with("https://"),
+        "The issuer must be an HTTPS endpoint.",
+    )?;
+    let Some(keys) = provider["oidc"]["jwksJson"].as_str() else {
+        return Ok(());
+    };
     let keys = keys.parse::<Json>().unwrap_or_default();
-    let is_supported = |name: &str| ["kty", "alg", "use", "kid", "n", "e", "x", "y", "crv"].contains(&name);
+    let is_supported =
+        |name: &str| ["kty", "alg", "use", "kid", "n", "e", "x", "y", "crv"].contains(&name);
     let keys = items(&keys["keys"]);
-    require(!keys.is_empty() && keys.iter().flat_map(fields).all(|(name, _)| is_supported(name)), "Invalid 'jwksJson'.")
+    require(
+        !keys.is_empty()
+            && keys
+                .iter()
+                .flat_map(fields)
+                .all(|(name, _)| is_supported(name)),
+        "Invalid 'jwksJson'.",
+    )
 }
 
 /// Starts an operation. The change is visible when it is done.
 fn store(state: &mut State, key: &str, mut object: Json, new_state: &str) -> Outcome {
-    require(text(&object["displayName"]).len() <= 32 && text(&object["description"]).len() <= 256, "A text is too long.")?;
+    require(
+        text(&object["displayName"]).len() <= 32 && text(&object["description"]).len() <= 256,
+        "A text is too long.",
+    )?;
     if kind_of(key) == "providers" {
         in_state(state, scope_of(key), "ACTIVE")?;
         check_provider(&object)?;
     }
-    merge(&mut object, &json!({ "name": format!("projects/{PROJECT_NUMBER}/{key}"), "state": new_state }));
+    merge(
+        &mut object,
+        &json!({ "name": format!("projects/{PROJECT_NUMBER}/{key}"), "state": new_state }),
+    );
     prune(&mut object);
     let name = format!("{key}/operations/{}", state.id());
     let operation = json!({ "name": format!("projects/{PROJECT_NUMBER}/{name}") });
     let done = json!({ "name": operation["name"], "done": true, "response": object });
-    state.hidden.operations.insert(name.clone(), operation.clone());
+    state
+        .hidden
+        .operations
+        .insert(name.clone(), operation.clone());
     state.later(key, move |state, key| {
         state.objects.insert(key.to_owned(), object);
         state.hidden.operations.insert(name, done);
@@ -59,8 +95,12 @@ pub(in crate::gcp) fn create(state: &mut State, request: &Request, parent: &str)
     } else {
         "workloadIdentityPoolId"
     });
-    let is_valid = (4..=32).contains(&id.len()) && is_lower_case(id, "-") && !id.starts_with("gcp-");
-    require(is_valid, "The ID must have 4 to 32 characters [a-z0-9-], and not start with 'gcp-'.")?;
+    let is_valid =
+        (4..=32).contains(&id.len()) && is_lower_case(id, "-") && !id.starts_with("gcp-");
+    require(
+        is_valid,
+        "The ID must have 4 to 32 characters [a-z0-9-], and not start with 'gcp-'.",
+    )?;
     let key = format!("{parent}/{id}");
     state.check_unused(&key)?;
     store(state, &key, request.body.clone(), "ACTIVE")
@@ -68,7 +108,12 @@ pub(in crate::gcp) fn create(state: &mut State, request: &Request, parent: &str)
 
 pub(in crate::gcp) fn patch(state: &mut State, request: &Request, key: &str) -> Outcome {
     let mut object = in_state(state, key, "ACTIVE")?;
-    update(&mut object, &request.body, request.parameter("updateMask"), &MUTABLE)?;
+    update(
+        &mut object,
+        &request.body,
+        request.parameter("updateMask"),
+        &MUTABLE,
+    )?;
     store(state, key, object, "ACTIVE")
 }
 

@@ -3,7 +3,10 @@
 use serde_json::{Value as Json, json};
 
 use crate::gcp::state::State;
-use crate::gcp::wire::{self, Outcome, PROJECT_NUMBER, Refusal, Request, check_labels, check_project, is_lower_case, require};
+use crate::gcp::wire::{
+    self, Outcome, PROJECT_NUMBER, Refusal, Request, check_labels, check_project, is_lower_case,
+    require,
+};
 use crate::json::{merge, number, set_defaults, text};
 
 pub(in crate::gcp) fn insert(state: &mut State, request: &Request, _: &str) -> Outcome {
@@ -11,40 +14,67 @@ pub(in crate::gcp) fn insert(state: &mut State, request: &Request, _: &str) -> O
     let name = text(&request.body["name"]);
     let mut bucket = request.body.clone();
     // Docs, "Bucket names". A name with dots needs a verified domain.
-    let is_valid = (3..=63).contains(&name.len()) && is_lower_case(name, "-_") && name.trim_matches(['-', '_']) == name;
-    require(is_valid && !name.starts_with("goog") && !name.contains("google"), &format!("Invalid bucket name: '{name}'"))?;
+    let is_valid = (3..=63).contains(&name.len())
+        && is_lower_case(name, "-_")
+        && name.trim_matches(['-', '_']) == name;
+    require(
+        is_valid && !name.starts_with("goog") && !name.contains("google"),
+        &format!("Invalid bucket name: '{name}'"),
+    )?;
     check_labels(&bucket["labels"])?;
     set_defaults(
         &mut bucket,
         &json!({ "storageClass": "STANDARD", "softDeletePolicy": { "retentionDurationSeconds": "604800" } }),
     );
     let location = bucket["location"].as_str().unwrap_or("us").to_uppercase();
-    merge(&mut bucket, &json!({ "id": name, "location": location, "projectNumber": PROJECT_NUMBER, "metageneration": "1" }));
-    let taken = |_| Refusal::new(409, "conflict", "The requested bucket name is not available.");
+    merge(
+        &mut bucket,
+        &json!({ "id": name, "location": location, "projectNumber": PROJECT_NUMBER, "metageneration": "1" }),
+    );
+    let taken = |_| {
+        Refusal::new(
+            409,
+            "conflict",
+            "The requested bucket name is not available.",
+        )
+    };
     state.insert(&format!("b/{name}"), bucket).map_err(taken)
 }
 
 /// Lists are strongly consistent (docs, "Cloud Storage consistency").
 pub(in crate::gcp) fn list(state: &mut State, request: &Request, _: &str) -> Outcome {
     check_project(request.parameter("project"))?;
-    let own = state.all("b").map(|(_, bucket)| bucket).filter(|bucket| bucket["projectNumber"] == PROJECT_NUMBER);
-    let buckets: Vec<Json> =
-        own.filter(|bucket| text(&bucket["name"]).starts_with(request.parameter("prefix"))).cloned().collect();
+    let own = state
+        .all("b")
+        .map(|(_, bucket)| bucket)
+        .filter(|bucket| bucket["projectNumber"] == PROJECT_NUMBER);
+    let buckets: Vec<Json> = own
+        .filter(|bucket| text(&bucket["name"]).starts_with(request.parameter("prefix")))
+        .cloned()
+        .collect();
     Ok(request.page("items", &buckets, state.config.page_size))
 }
 
-/// Checks a parameter such as `ifGenerationMatch`. An object that does not exist has the generation 0.
+/// Checks a parameter such as `ifGenerationMatch`. An object that does not exist has the
+/// generation 0.
 pub(super) fn check_precondition(current: &Json, given: &str) -> Outcome<()> {
     if given.is_empty() || given.parse() == Ok(number(current)) {
         return Ok(());
     }
-    Err(Refusal::new(412, "conditionNotMet", "At least one of the pre-conditions you specified did not hold."))
+    Err(Refusal::new(
+        412,
+        "conditionNotMet",
+        "At least one of the pre-conditions you specified did not hold.",
+    ))
 }
 
 /// Labels are merged, so only null removes one.
 pub(in crate::gcp) fn patch(state: &mut State, request: &Request, key: &str) -> Outcome {
     let mut bucket = state.get(key)?.clone();
-    check_precondition(&bucket["metageneration"], request.parameter("ifMetagenerationMatch"))?;
+    check_precondition(
+        &bucket["metageneration"],
+        request.parameter("ifMetagenerationMatch"),
+    )?;
     let kept = json!({ "location": bucket["location"], "metageneration": (number(&bucket["metageneration"]) + 1).to_string() });
     wire::patch(&mut bucket, &request.body);
     merge(&mut bucket, &kept);
@@ -54,8 +84,17 @@ pub(in crate::gcp) fn patch(state: &mut State, request: &Request, key: &str) -> 
 
 pub(in crate::gcp) fn delete(state: &mut State, _: &Request, key: &str) -> Outcome {
     let name = &state.get(key)?["name"];
-    if state.hidden.blobs.iter().any(|blob| blob.metadata["bucket"] == *name) {
-        return Err(Refusal::new(409, "conflict", "The bucket you tried to delete is not empty."));
+    if state
+        .hidden
+        .blobs
+        .iter()
+        .any(|blob| blob.metadata["bucket"] == *name)
+    {
+        return Err(Refusal::new(
+            409,
+            "conflict",
+            "The bucket you tried to delete is not empty.",
+        ));
     }
     state.remove(key);
     Ok(Json::Null)

@@ -11,58 +11,101 @@ use crate::json::{merge, text};
 /// Returns the bucket and the name in `b/BUCKET/o/NAME`.
 pub(super) fn split(key: &str) -> (&str, &str) {
     let mut parts = key.splitn(4, '/');
-    (parts.nth(1).unwrap_or_default(), parts.nth(1).unwrap_or_default())
+    (
+        parts.nth(1).unwrap_or_default(),
+        parts.nth(1).unwrap_or_default(),
+    )
 }
 
 /// Finds a generation, or else the live one.
 fn position(state: &State, (bucket, name): (&str, &str), generation: &str) -> Outcome<usize> {
-    let is_wanted = |it: &Json| if generation.is_empty() { it["timeDeleted"].is_null() } else { it["generation"] == generation };
+    let is_wanted = |it: &Json| {
+        if generation.is_empty() {
+            it["timeDeleted"].is_null()
+        } else {
+            it["generation"] == generation
+        }
+    };
     let mut all = state.hidden.blobs.iter().map(|blob| &blob.metadata);
-    all.position(|it| it["bucket"] == bucket && it["name"] == name && is_wanted(it)).ok_or_else(|| Refusal::not_found(name))
+    all.position(|it| it["bucket"] == bucket && it["name"] == name && is_wanted(it))
+        .ok_or_else(|| Refusal::not_found(name))
 }
 
 pub(in crate::gcp) fn live<'s>(state: &'s State, bucket: &str, name: &str) -> Option<&'s Blob> {
-    state.hidden.blobs.get(position(state, (bucket, name), "").ok()?)
+    state
+        .hidden
+        .blobs
+        .get(position(state, (bucket, name), "").ok()?)
 }
 
 fn retire(state: &mut State, bucket: &str, index: usize) {
-    if state.get(&format!("b/{bucket}")).is_ok_and(|bucket| bucket["versioning"]["enabled"] == true) {
+    if state
+        .get(&format!("b/{bucket}"))
+        .is_ok_and(|bucket| bucket["versioning"]["enabled"] == true)
+    {
         state.hidden.blobs[index].metadata["timeDeleted"] = now().into();
     } else {
         state.hidden.blobs.remove(index);
     }
 }
 
-pub(super) fn store(state: &mut State, given: &Json, generation_to_match: &str, content: Bytes) -> Outcome {
+pub(super) fn store(
+    state: &mut State,
+    given: &Json,
+    generation_to_match: &str,
+    content: Bytes,
+) -> Outcome {
     let bucket = text(&given["bucket"]);
     let name = text(&given["name"]);
     let mut metadata = given.clone();
     state.get(&format!("b/{bucket}"))?;
-    check_precondition(live(state, bucket, name).map_or(&Json::Null, |old| &old.metadata["generation"]), generation_to_match)?;
+    check_precondition(
+        live(state, bucket, name).map_or(&Json::Null, |old| &old.metadata["generation"]),
+        generation_to_match,
+    )?;
     if let Ok(index) = position(state, (bucket, name), "") {
         retire(state, bucket, index);
     }
     let size = content.len().to_string();
-    merge(&mut metadata, &json!({ "generation": state.id(), "size": size, "timeCreated": now(), "updated": now() }));
-    state.hidden.blobs.push(Blob { metadata: metadata.clone(), content });
+    merge(
+        &mut metadata,
+        &json!({ "generation": state.id(), "size": size, "timeCreated": now(), "updated": now() }),
+    );
+    state.hidden.blobs.push(Blob {
+        metadata: metadata.clone(),
+        content,
+    });
     Ok(metadata)
 }
 
 pub(in crate::gcp) fn list(state: &mut State, request: &Request, key: &str) -> Outcome {
-    require(request.parameter("delimiter").is_empty(), "The sandbox has no delimiters.")?;
+    require(
+        request.parameter("delimiter").is_empty(),
+        "The sandbox has no delimiters.",
+    )?;
     let bucket = &state.get(&format!("b/{}", split(key).0))?["name"];
     let is_wanted = |it: &&Json| {
         it["bucket"] == *bucket
             && text(&it["name"]).starts_with(request.parameter("prefix"))
             && (it["timeDeleted"].is_null() || request.parameter("versions") == "true")
     };
-    let mut objects: Vec<Json> = state.hidden.blobs.iter().map(|blob| &blob.metadata).filter(is_wanted).cloned().collect();
+    let mut objects: Vec<Json> = state
+        .hidden
+        .blobs
+        .iter()
+        .map(|blob| &blob.metadata)
+        .filter(is_wanted)
+        .cloned()
+        .collect();
     objects.sort_by(|one, other| text(&one["name"]).cmp(text(&other["name"])));
     Ok(request.page("items", &objects, state.config.page_size))
 }
 
 pub(in crate::gcp) fn get(state: &mut State, request: &Request, key: &str) -> Outcome<Reply> {
-    require(request.header("range").is_empty(), "The sandbox has no ranges.")?;
+    require(
+        request.header("range").is_empty(),
+        "The sandbox has no ranges.",
+    )?;
     let blob = &state.hidden.blobs[position(state, split(key), request.parameter("generation"))?];
     Ok(if request.parameter("alt") == "media" {
         Reply::Content(blob.content.clone())

@@ -21,13 +21,34 @@ pub(in crate::gcp) fn start(state: &mut State, request: &Request, key: &str) -> 
     if kind == "resumable" {
         merge(&mut metadata, &request.body);
     }
-    require((1..=1024).contains(&text(&metadata["name"]).len()), "The name of an object must have 1 to 1024 bytes.")?;
+    require(
+        (1..=1024).contains(&text(&metadata["name"]).len()),
+        "The name of an object must have 1 to 1024 bytes.",
+    )?;
     match kind {
-        "media" => store(state, &metadata, &generation_to_match, request.bytes.clone()).map(Reply::Json),
+        "media" => store(
+            state,
+            &metadata,
+            &generation_to_match,
+            request.bytes.clone(),
+        )
+        .map(Reply::Json),
         "resumable" => {
             let id = state.id();
-            let location = format!("http://{}{}?uploadType=resumable&upload_id={id}", request.header("host"), request.path);
-            state.hidden.uploads.insert(id, Upload { metadata, generation_to_match, content: Vec::new(), result: None });
+            let location = format!(
+                "http://{}{}?uploadType=resumable&upload_id={id}",
+                request.header("host"),
+                request.path
+            );
+            state.hidden.uploads.insert(
+                id,
+                Upload {
+                    metadata,
+                    generation_to_match,
+                    content: Vec::new(),
+                    result: None,
+                },
+            );
             Ok(Reply::Empty(200, Some(("location", location))))
         }
         _ => Err(Refusal::unsupported("this type of upload")),
@@ -40,9 +61,15 @@ fn content_range(request: &Request) -> Option<(usize, Option<usize>)> {
     if request.header("content-range").is_empty() {
         return Some((0, Some(size)));
     }
-    let (range, total) = request.header("content-range").strip_prefix("bytes ")?.split_once('/')?;
+    let (range, total) = request
+        .header("content-range")
+        .strip_prefix("bytes ")?
+        .split_once('/')?;
     let offset = match range.split_once('-') {
-        Some((first, last)) => first.parse::<usize>().ok().filter(|first| size > 0 && last.parse() == Ok(first + size - 1))?,
+        Some((first, last)) => first
+            .parse::<usize>()
+            .ok()
+            .filter(|first| size > 0 && last.parse() == Ok(first + size - 1))?,
         None => (range == "*" && size == 0).then_some(0)?,
     };
     Some((offset, total.parse().ok()))
@@ -50,30 +77,70 @@ fn content_range(request: &Request) -> Option<(usize, Option<usize>)> {
 
 pub(in crate::gcp) fn append(state: &mut State, request: &Request, key: &str) -> Outcome<Reply> {
     let id = request.parameter("upload_id");
-    let upload = state.hidden.uploads.get_mut(id).ok_or_else(|| Refusal::not_found(key))?;
+    let upload = state
+        .hidden
+        .uploads
+        .get_mut(id)
+        .ok_or_else(|| Refusal::not_found(key))?;
     if let Some(result) = &upload.result {
         return Ok(Reply::Json(result.clone()));
     }
-    let (offset, total) = content_range(request).ok_or_else(|| Refusal::invalid("Failed to parse Content-Range header."))?;
+    let (offset, total) = content_range(request)
+        .ok_or_else(|| Refusal::invalid("Failed to parse Content-Range header."))?;
     let stored = upload.content.len();
     let size = request.bytes.len();
-    require(offset <= stored, "The upload offset exceeds the already uploaded size.")?;
-    require(total == Some(offset + size) || size.is_multiple_of(QUANTUM), "The size of a chunk must be a multiple of 256 KiB.")?;
-    upload.content.extend(request.bytes.get(stored - offset..).unwrap_or_default());
+    require(
+        offset <= stored,
+        "The upload offset exceeds the already uploaded size.",
+    )?;
+    require(
+        total == Some(offset + size) || size.is_multiple_of(QUANTUM),
+        "The size of a chunk must be a multiple of 256 KiB.",
+    )?;
+    upload
+        .content
+        .extend(request.bytes.get(stored - offset..).unwrap_or_default());
     if total != Some(upload.content.len()) {
         if request.header("x-guploader-no-308") == "yes" {
-            return Ok(Reply::Empty(200, Some(("x-http-status-code-override", "308".to_owned()))));
+            return Ok(Reply::Empty(
+                200,
+                Some(("x-http-status-code-override", "308".to_owned())),
+            ));
         }
-        return Ok(Reply::Empty(308, upload.content.len().checked_sub(1).map(|last| ("range", format!("bytes=0-{last}")))));
+        return Ok(Reply::Empty(
+            308,
+            upload
+                .content
+                .len()
+                .checked_sub(1)
+                .map(|last| ("range", format!("bytes=0-{last}"))),
+        ));
     }
-    let mut upload = state.hidden.uploads.remove(id).ok_or_else(|| Refusal::not_found(key))?;
-    let result = store(state, &upload.metadata, &upload.generation_to_match, std::mem::take(&mut upload.content).into())?;
-    state.hidden.uploads.insert(id.to_owned(), Upload { result: Some(result.clone()), ..upload });
+    let mut upload = state
+        .hidden
+        .uploads
+        .remove(id)
+        .ok_or_else(|| Refusal::not_found(key))?;
+    let result = store(
+        state,
+        &upload.metadata,
+        &upload.generation_to_match,
+        std::mem::take(&mut upload.content).into(),
+    )?;
+    state.hidden.uploads.insert(
+        id.to_owned(),
+        Upload {
+            result: Some(result.clone()),
+            ..upload
+        },
+    );
     Ok(Reply::Json(result))
 }
 
 /// Success has the status 499.
 pub(in crate::gcp) fn cancel(state: &mut State, request: &Request, key: &str) -> Outcome<Reply> {
     let upload = state.hidden.uploads.remove(request.parameter("upload_id"));
-    upload.map(|_| Reply::Empty(499, None)).ok_or_else(|| Refusal::not_found(key))
+    upload
+        .map(|_| Reply::Empty(499, None))
+        .ok_or_else(|| Refusal::not_found(key))
 }

@@ -14,7 +14,11 @@ pub(super) struct Roles {
 impl Roles {
     /// Returns the roles in the organisations of a certificate. Ignores unknown ones.
     pub(super) fn of(organizations: &[String]) -> Self {
-        let has = |role: &str| organizations.iter().any(|organization| organization == role);
+        let has = |role: &str| {
+            organizations
+                .iter()
+                .any(|organization| organization == role)
+        };
         Self {
             admin: has("os:admin"),
             operator: has("os:operator"),
@@ -25,7 +29,10 @@ impl Roles {
 
     /// Returns the roles of every client of a node in maintenance mode.
     pub(super) fn maintenance() -> Self {
-        Self { reader: true, ..Self::default() }
+        Self {
+            reader: true,
+            ..Self::default()
+        }
     }
 }
 
@@ -55,11 +62,17 @@ pub(super) fn allows(roles: Roles, method: &str, talos: &str) -> bool {
         | "Create"
         | "Destroy"
         | "Update" => false,
-        "EtcdAlarmDisarm" | "EtcdDefragment" | "ImagePull" | "PacketCapture" | "Pull" | "Reboot" | "Restart"
-        | "ServiceRestart" | "ServiceStart" | "ServiceStop" | "Shutdown" => roles.operator,
+        "EtcdAlarmDisarm" | "EtcdDefragment" | "ImagePull" | "PacketCapture" | "Pull"
+        | "Reboot" | "Restart" | "ServiceRestart" | "ServiceStart" | "ServiceStop" | "Shutdown" => {
+            roles.operator
+        }
         "EtcdSnapshot" => roles.operator || roles.etcd_backup,
-        "EtcdMemberList" => roles.operator || roles.reader || (readers_read_etcd && roles.etcd_backup),
-        "EtcdAlarmList" | "EtcdStatus" => roles.operator || (readers_read_etcd && (roles.reader || roles.etcd_backup)),
+        "EtcdMemberList" => {
+            roles.operator || roles.reader || (readers_read_etcd && roles.etcd_backup)
+        }
+        "EtcdAlarmList" | "EtcdStatus" => {
+            roles.operator || (readers_read_etcd && (roles.reader || roles.etcd_backup))
+        }
         _ => roles.operator || roles.reader,
     }
 }

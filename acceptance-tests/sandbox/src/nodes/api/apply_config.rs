@@ -4,7 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use proto::talos::machine::apply_configuration_request::Mode;
-use proto::talos::machine::{ApplyConfiguration, ApplyConfigurationRequest, ApplyConfigurationResponse};
+use proto::talos::machine::{
+    ApplyConfiguration, ApplyConfigurationRequest, ApplyConfigurationResponse,
+};
 use tonic::Status;
 
 use super::certificate::renew_certificate;
@@ -24,18 +26,31 @@ pub(super) async fn answer(call: &Call) -> Result<Reply, Status> {
     if requested != Ok(Mode::Try) {
         call.update(|node| node.config_before_trial = None);
     }
-    let new = load(call, &request).await.map_err(|error| Status::invalid_argument(error.to_string()))?;
-    let current = call.read(|node| node.config.clone())?.ok_or_else(|| Status::unavailable("the node has no active config"))?;
+    let new = load(call, &request)
+        .await
+        .map_err(|error| Status::invalid_argument(error.to_string()))?;
+    let current = call
+        .read(|node| node.config.clone())?
+        .ok_or_else(|| Status::unavailable("the node has no active config"))?;
     let without_reboot = versions::applies_without_reboot(&call.talos());
     let requires_reboot = !without_reboot && current.requires_reboot_for(&new);
-    let reboot_error = || format!("this config change can't be applied in immediate mode\ndiff:\n{}", diff_of(&current, &new));
+    let reboot_error = || {
+        format!(
+            "this config change can't be applied in immediate mode\ndiff:\n{}",
+            diff_of(&current, &new)
+        )
+    };
     // The answer repeats unknown modes, which count as a reboot.
     let (mode, number) = match requested {
         Ok(Mode::Auto) if requires_reboot => (Mode::Reboot, Mode::Reboot as i32),
         Ok(Mode::Auto) => (Mode::NoReboot, Mode::NoReboot as i32),
-        Ok(Mode::NoReboot | Mode::Try) if requires_reboot => return Err(Status::invalid_argument(reboot_error())),
+        Ok(Mode::NoReboot | Mode::Try) if requires_reboot => {
+            return Err(Status::invalid_argument(reboot_error()));
+        }
         Ok(Mode::Reboot) if without_reboot => {
-            return Err(Status::unimplemented("the REBOOT mode is not supported, please use AUTO or NO_REBOOT modes instead"));
+            return Err(Status::unimplemented(
+                "the REBOOT mode is not supported, please use AUTO or NO_REBOOT modes instead",
+            ));
         }
         Ok(known) => (known, known as i32),
         Err(_) => (Mode::Reboot, request.mode),
@@ -46,15 +61,25 @@ pub(super) async fn answer(call: &Call) -> Result<Reply, Status> {
         Mode::Staged => "Staged configuration to be applied after the next reboot".to_owned(),
     };
     if request.dry_run {
-        let diff = if current.has_same_content(&new) { "No changes.".to_owned() } else { diff_of(&current, &new) };
-        details = format!("Dry run summary:\n{details} (skipped in dry-run).\nConfig diff:\n\n{diff}");
+        let diff = if current.has_same_content(&new) {
+            "No changes.".to_owned()
+        } else {
+            diff_of(&current, &new)
+        };
+        details =
+            format!("Dry run summary:\n{details} (skipped in dry-run).\nConfig diff:\n\n{diff}");
     } else {
         if requested == Ok(Mode::Auto) && requires_reboot {
             details = format!("{details}: {}", reboot_error());
         }
         if mode == Mode::Try {
-            let timeout = request.try_mode_timeout.and_then(|timeout| Duration::try_from(timeout).ok()).unwrap_or(TRY_TIMEOUT);
-            details.push_str("\nThe config is applied in 'try' mode and will be automatically reverted back in ");
+            let timeout = request
+                .try_mode_timeout
+                .and_then(|timeout| Duration::try_from(timeout).ok())
+                .unwrap_or(TRY_TIMEOUT);
+            details.push_str(
+                "\nThe config is applied in 'try' mode and will be automatically reverted back in ",
+            );
             details.push_str(&go_duration(timeout));
             try_config(call, current, new, timeout);
         } else {
@@ -66,8 +91,15 @@ pub(super) async fn answer(call: &Call) -> Result<Reply, Status> {
             }
         }
     }
-    let answer = ApplyConfiguration { metadata: None, warnings: Vec::new(), mode: number, mode_details: details };
-    Ok(Reply::message(&ApplyConfigurationResponse { messages: vec![answer] }))
+    let answer = ApplyConfiguration {
+        metadata: None,
+        warnings: Vec::new(),
+        mode: number,
+        mode_details: details,
+    };
+    Ok(Reply::message(&ApplyConfigurationResponse {
+        messages: vec![answer],
+    }))
 }
 
 /// Records the config of a request, and loads it.
@@ -75,12 +107,22 @@ pub(super) async fn load(
     call: &Call,
     request: &ApplyConfigurationRequest,
 ) -> Result<MachineConfig, crate::nodes::config::ConfigError> {
-    call.runtime.state.update(|state| state.configs.push(String::from_utf8_lossy(&request.data).into_owned()));
-    call.runtime.libraries.load(&call.talos(), &request.data).await
+    call.runtime.state.update(|state| {
+        state
+            .configs
+            .push(String::from_utf8_lossy(&request.data).into_owned())
+    });
+    call.runtime
+        .libraries
+        .load(&call.talos(), &request.data)
+        .await
 }
 
 fn diff_of(old: &MachineConfig, new: &MachineConfig) -> String {
-    diff::unified(&String::from_utf8_lossy(old.bytes()), &String::from_utf8_lossy(new.bytes()))
+    diff::unified(
+        &String::from_utf8_lossy(old.bytes()),
+        &String::from_utf8_lossy(new.bytes()),
+    )
 }
 
 /// Activates a config, and restores the previous one after the timeout.
@@ -89,7 +131,10 @@ fn try_config(call: &Call, current: MachineConfig, new: MachineConfig, timeout: 
         let node = state.in_boot(&call.id, call.boot)?;
         node.trials += 1;
         // A second trial reverts to the config before the first one.
-        let previous = node.config_before_trial.take().map_or(current, |(_, previous)| previous);
+        let previous = node
+            .config_before_trial
+            .take()
+            .map_or(current, |(_, previous)| previous);
         node.config_before_trial = Some((node.trials, previous));
         Some(node.trials)
     });
@@ -101,7 +146,9 @@ fn try_config(call: &Call, current: MachineConfig, new: MachineConfig, timeout: 
         tokio::time::sleep(timeout).await;
         let previous = runtime.state.update(|state| {
             let node = state.in_boot(&id, boot)?;
-            node.config_before_trial.take_if(|(number, _)| Some(*number) == trial).map(|(_, previous)| previous)
+            node.config_before_trial
+                .take_if(|(number, _)| Some(*number) == trial)
+                .map(|(_, previous)| previous)
         });
         if let Some(previous) = previous {
             activate(&runtime, &id, boot, previous);
@@ -111,9 +158,18 @@ fn try_config(call: &Call, current: MachineConfig, new: MachineConfig, timeout: 
 
 /// Applies a config without a reboot and without a call, as if another client had applied it.
 pub(crate) async fn apply_text(runtime: &Arc<Runtime>, id: &str, text: &str) -> Result<(), String> {
-    let node = runtime.state.read().nodes.get(id).map(|node| (node.boot, node.system.talos.clone()));
+    let node = runtime
+        .state
+        .read()
+        .nodes
+        .get(id)
+        .map(|node| (node.boot, node.system.talos.clone()));
     let (boot, talos) = node.ok_or_else(|| format!("instance `{id}` does not exist"))?;
-    let config = runtime.libraries.load(&talos, text.as_bytes()).await.map_err(|error| error.to_string())?;
+    let config = runtime
+        .libraries
+        .load(&talos, text.as_bytes())
+        .await
+        .map_err(|error| error.to_string())?;
     runtime.state.update(|state| {
         if let Some(node) = state.in_boot(id, boot) {
             node.write_config(config.clone());
@@ -153,7 +209,11 @@ fn go_duration(duration: Duration) -> String {
     let rest = if milliseconds == 0 {
         format!("{}s", seconds % 60)
     } else {
-        format!("{}.{}s", seconds % 60, format!("{milliseconds:03}").trim_end_matches('0'))
+        format!(
+            "{}.{}s",
+            seconds % 60,
+            format!("{milliseconds:03}").trim_end_matches('0')
+        )
     };
     match (seconds / 3600, seconds / 60 % 60) {
         (0, 0) if seconds == 0 && milliseconds > 0 => format!("{milliseconds}ms"),
@@ -169,7 +229,13 @@ mod tests {
 
     #[test]
     fn formats_durations_like_go() {
-        let durations = [(60_000, "1m0s"), (4_000, "4s"), (1_500, "1.5s"), (3_600_000, "1h0m0s"), (20, "20ms")];
+        let durations = [
+            (60_000, "1m0s"),
+            (4_000, "4s"),
+            (1_500, "1.5s"),
+            (3_600_000, "1h0m0s"),
+            (20, "20ms"),
+        ];
         for (milliseconds, text) in durations {
             assert_eq!(go_duration(Duration::from_millis(milliseconds)), text);
         }

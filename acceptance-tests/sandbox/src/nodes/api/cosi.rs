@@ -6,7 +6,8 @@ use bytes::Bytes;
 use futures_util::{StreamExt, stream};
 use prost::Message;
 use proto::cosi::resource::{
-    Event, EventType, GetRequest, GetResponse, ListRequest, ListResponse, Metadata, Resource, Spec, WatchRequest, WatchResponse,
+    Event, EventType, GetRequest, GetResponse, ListRequest, ListResponse, Metadata, Resource, Spec,
+    WatchRequest, WatchResponse,
 };
 use tonic::Status;
 
@@ -27,12 +28,18 @@ pub(super) fn requested_resource(message: &Bytes) -> Option<(String, String, Str
 /// Checks whether the client can read a type.
 fn authorize(call: &Call, namespace: &str, kind: &str) -> Result<(), Status> {
     match is_sensitive(kind) {
-        None => return Err(Status::permission_denied(format!("resource type {kind:?} is not supported"))),
+        None => {
+            return Err(Status::permission_denied(format!(
+                "resource type {kind:?} is not supported"
+            )));
+        }
         Some(true) if !call.roles.admin => return Err(Status::permission_denied("not authorized")),
         Some(_) => {}
     }
     if !NAMESPACES.contains(&namespace) {
-        return Err(Status::permission_denied(format!("namespace {namespace:?} is not supported")));
+        return Err(Status::permission_denied(format!(
+            "namespace {namespace:?} is not supported"
+        )));
     }
     Ok(())
 }
@@ -42,7 +49,9 @@ pub(super) fn answer(call: &Call, method: &str) -> Result<Reply, Status> {
         "Get" => get(call),
         "List" => list(call),
         "Watch" => watch(call),
-        "Update" => Err(Status::internal("runtime error: invalid memory address or nil pointer dereference")),
+        "Update" => Err(Status::internal(
+            "runtime error: invalid memory address or nil pointer dereference",
+        )),
         _ => Err(Status::permission_denied("write access is not allowed")),
     }
 }
@@ -53,12 +62,19 @@ fn get(call: &Call) -> Result<Reply, Status> {
     if request.namespace == "meta"
         && let Some(definition) = definition(&request)
     {
-        return Ok(Reply::message(&GetResponse { resource: Some(definition) }));
+        return Ok(Reply::message(&GetResponse {
+            resource: Some(definition),
+        }));
     }
     let state = call.runtime.state.read();
     let node = state.nodes.get(&call.id);
-    match node.and_then(|node| node.resources.get(&request.namespace, &request.r#type, &request.id)) {
-        Some(resource) => Ok(Reply::message(&GetResponse { resource: Some(resource) })),
+    match node.and_then(|node| {
+        node.resources
+            .get(&request.namespace, &request.r#type, &request.id)
+    }) {
+        Some(resource) => Ok(Reply::message(&GetResponse {
+            resource: Some(resource),
+        })),
         None => Err(Status::not_found(format!(
             "resource {}({}/{}@undefined) doesn't exist",
             request.r#type, request.namespace, request.id
@@ -68,7 +84,8 @@ fn get(call: &Call) -> Result<Reply, Status> {
 
 /// Returns the definition of a type.
 fn definition(request: &GetRequest) -> Option<Resource> {
-    let name = known_name(&request.id).filter(|_| request.r#type == "ResourceDefinitions.meta.cosi.dev")?;
+    let name = known_name(&request.id)
+        .filter(|_| request.r#type == "ResourceDefinitions.meta.cosi.dev")?;
     let mut yaml = format!("type: {name}\n");
     if is_sensitive(name) == Some(true) {
         yaml.push_str("sensitivity: sensitive\n");
@@ -78,7 +95,10 @@ fn definition(request: &GetRequest) -> Option<Resource> {
         "1".clone_into(&mut metadata.version);
         "meta".clone_into(&mut metadata.owner);
     }
-    resource.spec = Some(Spec { proto_spec: Vec::new(), yaml_spec: yaml });
+    resource.spec = Some(Spec {
+        proto_spec: Vec::new(),
+        yaml_spec: yaml,
+    });
     Some(resource)
 }
 
@@ -86,15 +106,26 @@ fn list(call: &Call) -> Result<Reply, Status> {
     let request: ListRequest = call.decode()?;
     authorize(call, &request.namespace, &request.r#type)?;
     let state = call.runtime.state.read();
-    let resources = state.nodes.get(&call.id).map(|node| node.resources.list(&request.namespace, &request.r#type));
-    let messages: Vec<ListResponse> =
-        resources.unwrap_or_default().into_iter().map(|resource| ListResponse { resource: Some(resource) }).collect();
+    let resources = state
+        .nodes
+        .get(&call.id)
+        .map(|node| node.resources.list(&request.namespace, &request.r#type));
+    let messages: Vec<ListResponse> = resources
+        .unwrap_or_default()
+        .into_iter()
+        .map(|resource| ListResponse {
+            resource: Some(resource),
+        })
+        .collect();
     Ok(Reply::all(&messages, None))
 }
 
 /// Whether a watch includes an event.
 fn is_watched(event: &Event, request: &WatchRequest) -> bool {
-    let metadata = event.resource.as_ref().and_then(|resource| resource.metadata.as_ref());
+    let metadata = event
+        .resource
+        .as_ref()
+        .and_then(|resource| resource.metadata.as_ref());
     metadata.is_some_and(|metadata| {
         metadata.namespace == request.namespace
             && metadata.r#type == request.r#type
@@ -103,7 +134,13 @@ fn is_watched(event: &Event, request: &WatchRequest) -> bool {
 }
 
 fn event(kind: EventType, resource: Resource) -> Event {
-    Event { resource: Some(resource), event_type: kind.into(), old: None, error: None, bookmark: None }
+    Event {
+        resource: Some(resource),
+        event_type: kind.into(),
+        old: None,
+        error: None,
+        bookmark: None,
+    }
 }
 
 /// Returns a resource that consists of its name only.
@@ -129,16 +166,30 @@ fn watch(call: &Call) -> Result<Reply, Status> {
     let changes = call.runtime.state.subscribe();
     let sent = {
         let state = call.runtime.state.read();
-        let Some(node) = state.nodes.get(&call.id) else { return Err(Status::unavailable("the instance is terminated")) };
+        let Some(node) = state.nodes.get(&call.id) else {
+            return Err(Status::unavailable("the instance is terminated"));
+        };
         let events = initial_events(&request, &node.resources);
-        if request.options.as_ref().is_some_and(|options| options.aggregated) && !events.is_empty() {
+        if request
+            .options
+            .as_ref()
+            .is_some_and(|options| options.aggregated)
+            && !events.is_empty()
+        {
             first.push(WatchResponse { event: events });
         } else {
-            first.extend(events.into_iter().map(|event| WatchResponse { event: vec![event] }));
+            first.extend(
+                events
+                    .into_iter()
+                    .map(|event| WatchResponse { event: vec![event] }),
+            );
         }
         node.resources.events.len()
     };
-    let first: Vec<Result<Bytes, Status>> = first.iter().map(|message| Ok(message.encode_to_vec().into())).collect();
+    let first: Vec<Result<Bytes, Status>> = first
+        .iter()
+        .map(|message| Ok(message.encode_to_vec().into()))
+        .collect();
     let runtime = Arc::clone(&call.runtime);
     let id = call.id.clone();
     let boot = call.boot;
@@ -154,11 +205,18 @@ fn watch(call: &Call) -> Result<Reply, Status> {
                     let events = &node.resources.events;
                     let new = &events[sent.min(events.len())..];
                     sent = events.len();
-                    new.iter().filter(|event| is_watched(event, &request)).cloned().collect()
+                    new.iter()
+                        .filter(|event| is_watched(event, &request))
+                        .cloned()
+                        .collect()
                 };
                 if !new.is_empty() {
-                    let messages: Vec<Result<Bytes, Status>> =
-                        new.into_iter().map(|event| Ok(WatchResponse { event: vec![event] }.encode_to_vec().into())).collect();
+                    let messages: Vec<Result<Bytes, Status>> = new
+                        .into_iter()
+                        .map(|event| {
+                            Ok(WatchResponse { event: vec![event] }.encode_to_vec().into())
+                        })
+                        .collect();
                     return Some((stream::iter(messages), (changes, sent)));
                 }
                 changes.changed().await.ok()?;
@@ -175,8 +233,14 @@ fn initial_events(request: &WatchRequest, resources: &Resources) -> Vec<Event> {
     let namespace = request.namespace.as_str();
     let kind = request.r#type.as_str();
     if options.tail_events > 0 {
-        let past: Vec<&Event> = resources.events.iter().filter(|event| is_watched(event, request)).collect();
-        let from = past.len().saturating_sub(usize::try_from(options.tail_events).unwrap_or(0));
+        let past: Vec<&Event> = resources
+            .events
+            .iter()
+            .filter(|event| is_watched(event, request))
+            .collect();
+        let from = past
+            .len()
+            .saturating_sub(usize::try_from(options.tail_events).unwrap_or(0));
         return past[from..].iter().map(|event| (*event).clone()).collect();
     }
     if let Some(id) = &request.id {
@@ -188,10 +252,16 @@ fn initial_events(request: &WatchRequest, resources: &Resources) -> Vec<Event> {
     if !options.bootstrap_contents {
         return Vec::new();
     }
-    let mut events: Vec<Event> =
-        resources.list(namespace, kind).into_iter().map(|resource| event(EventType::Created, resource)).collect();
+    let mut events: Vec<Event> = resources
+        .list(namespace, kind)
+        .into_iter()
+        .map(|resource| event(EventType::Created, resource))
+        .collect();
     if request.api_version >= 1 {
-        events.push(event(EventType::Bootstrapped, without_content(namespace, kind, "")));
+        events.push(event(
+            EventType::Bootstrapped,
+            without_content(namespace, kind, ""),
+        ));
     }
     events
 }

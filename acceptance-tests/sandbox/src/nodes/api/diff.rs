@@ -18,7 +18,12 @@ fn steps(old: &[&str], new: &[&str]) -> Vec<Step> {
     let head = old.iter().zip(new).take_while(|(a, b)| a == b).count();
     let old_rest = &old[head..];
     let new_rest = &new[head..];
-    let tail = old_rest.iter().rev().zip(new_rest.iter().rev()).take_while(|(a, b)| a == b).count();
+    let tail = old_rest
+        .iter()
+        .rev()
+        .zip(new_rest.iter().rev())
+        .take_while(|(a, b)| a == b)
+        .count();
     let old_mid = &old_rest[..old_rest.len() - tail];
     let new_mid = &new_rest[..new_rest.len() - tail];
     let mut steps = vec![Step::Both; head];
@@ -43,7 +48,9 @@ fn steps(old: &[&str], new: &[&str]) -> Vec<Step> {
             if i < old_mid.len() && j < new_mid.len() && old_mid[i] == new_mid[j] {
                 steps.push(Step::Both);
                 (i, j) = (i + 1, j + 1);
-            } else if j >= new_mid.len() || (i < old_mid.len() && common[(i + 1) * width + j] >= common[i * width + j + 1]) {
+            } else if j >= new_mid.len()
+                || (i < old_mid.len() && common[(i + 1) * width + j] >= common[i * width + j + 1])
+            {
                 steps.push(Step::Old);
                 i += 1;
             } else {
@@ -64,7 +71,9 @@ pub(super) fn unified(old: &str, new: &str) -> String {
     let old: Vec<&str> = old.lines().collect();
     let new: Vec<&str> = new.lines().collect();
     let steps = steps(&old, &new);
-    let changed: Vec<usize> = (0..steps.len()).filter(|index| steps[*index] != Step::Both).collect();
+    let changed: Vec<usize> = (0..steps.len())
+        .filter(|index| steps[*index] != Step::Both)
+        .collect();
     let mut out = String::from("--- a\n+++ b\n");
     let mut next = 0;
     while next < changed.len() {
@@ -75,13 +84,19 @@ pub(super) fn unified(old: &str, new: &str) -> String {
             next += 1;
         }
         let to = (last + CONTEXT + 1).min(steps.len());
-        let count = |steps: &[Step], except: Step| steps.iter().filter(|step| **step != except).count();
+        let count =
+            |steps: &[Step], except: Step| steps.iter().filter(|step| **step != except).count();
         let mut i = count(&steps[..from], Step::New);
         let mut j = count(&steps[..from], Step::Old);
         let old_lines = count(&steps[from..to], Step::New);
         let new_lines = count(&steps[from..to], Step::Old);
         let start = |at: usize, lines: usize| if lines == 0 { at } else { at + 1 };
-        let _ = writeln!(out, "@@ -{},{old_lines} +{},{new_lines} @@", start(i, old_lines), start(j, new_lines));
+        let _ = writeln!(
+            out,
+            "@@ -{},{old_lines} +{},{new_lines} @@",
+            start(i, old_lines),
+            start(j, new_lines)
+        );
         for step in &steps[from..to] {
             let (sign, line) = match step {
                 Step::Both => (' ', old[i]),
@@ -105,8 +120,14 @@ mod tests {
     #[test]
     fn shows_changes_with_context() {
         let old = "1\n2\n3\n4\n5\n6\n7\n8\n9\n";
-        assert_eq!(unified(old, &old.replace('5', "five")), "--- a\n+++ b\n@@ -2,7 +2,7 @@\n 2\n 3\n 4\n-5\n+five\n 6\n 7\n 8\n");
+        assert_eq!(
+            unified(old, &old.replace('5', "five")),
+            "--- a\n+++ b\n@@ -2,7 +2,7 @@\n 2\n 3\n 4\n-5\n+five\n 6\n 7\n 8\n"
+        );
         assert_eq!(unified(old, old), "");
-        assert_eq!(unified("a\nb\n", "a\nx\ny\nb\n"), "--- a\n+++ b\n@@ -1,2 +1,4 @@\n a\n+x\n+y\n b\n");
+        assert_eq!(
+            unified("a\nb\n", "a\nx\ny\nb\n"),
+            "--- a\n+++ b\n@@ -1,2 +1,4 @@\n a\n+x\n+y\n b\n"
+        );
     }
 }

@@ -16,11 +16,31 @@ pub(super) async fn answer(call: &Call, method: &str) -> Result<Reply, Status> {
     match method {
         "Bootstrap" => bootstrap(call),
         "EtcdAlarmDisarm" => {
-            if_reachable(call, &wire::EtcdAlarmDisarmResponse { messages: vec![wire::EtcdAlarmDisarm::default()] }).await
+            if_reachable(
+                call,
+                &wire::EtcdAlarmDisarmResponse {
+                    messages: vec![wire::EtcdAlarmDisarm::default()],
+                },
+            )
+            .await
         }
-        "EtcdAlarmList" => if_reachable(call, &wire::EtcdAlarmListResponse { messages: vec![wire::EtcdAlarm::default()] }).await,
+        "EtcdAlarmList" => {
+            if_reachable(
+                call,
+                &wire::EtcdAlarmListResponse {
+                    messages: vec![wire::EtcdAlarm::default()],
+                },
+            )
+            .await
+        }
         "EtcdDefragment" => {
-            if_reachable(call, &wire::EtcdDefragmentResponse { messages: vec![wire::EtcdDefragment::default()] }).await
+            if_reachable(
+                call,
+                &wire::EtcdDefragmentResponse {
+                    messages: vec![wire::EtcdDefragment::default()],
+                },
+            )
+            .await
         }
         "EtcdForfeitLeadership" => forfeit_leadership(call).await,
         "EtcdLeaveCluster" => leave_cluster(call).await,
@@ -32,7 +52,9 @@ pub(super) async fn answer(call: &Call, method: &str) -> Result<Reply, Status> {
             None => hang().await,
         },
         "EtcdStatus" => status(call).await,
-        other => Err(Status::unimplemented(format!("the sandbox does not simulate {other}"))),
+        other => Err(Status::unimplemented(format!(
+            "the sandbox does not simulate {other}"
+        ))),
     }
 }
 
@@ -43,29 +65,43 @@ async fn hang() -> Result<Reply, Status> {
 
 async fn if_reachable(call: &Call, message: &impl Message) -> Result<Reply, Status> {
     let is_reachable = call.runtime.state.read().reachable_etcd(&call.id).is_some();
-    if is_reachable { Ok(Reply::message(message)) } else { hang().await }
+    if is_reachable {
+        Ok(Reply::message(message))
+    } else {
+        hang().await
+    }
 }
 
 fn bootstrap(call: &Call) -> Result<Reply, Status> {
     let request: wire::BootstrapRequest = call.decode()?;
     call.runtime.state.update(|state| {
-        let node = state.in_boot(&call.id, call.boot).ok_or_else(|| Status::unavailable("the node is shutting down"))?;
+        let node = state
+            .in_boot(&call.id, call.boot)
+            .ok_or_else(|| Status::unavailable("the node is shutting down"))?;
         if !node.is_control_plane() {
-            return Err(Status::failed_precondition("bootstrap can only be performed on a control plane node"));
+            return Err(Status::failed_precondition(
+                "bootstrap can only be performed on a control plane node",
+            ));
         }
         // etcd starts late in the boot.
-        if !node
-            .service("etcd")
-            .is_some_and(|etcd| ["Preparing", "Finished", "Failed", "Running"].contains(&etcd.state) || !etcd.log.is_empty())
-        {
-            return Err(Status::failed_precondition("bootstrap is not available yet"));
+        if !node.service("etcd").is_some_and(|etcd| {
+            ["Preparing", "Finished", "Failed", "Running"].contains(&etcd.state)
+                || !etcd.log.is_empty()
+        }) {
+            return Err(Status::failed_precondition(
+                "bootstrap is not available yet",
+            ));
         }
         if node.disk.etcd.is_some() {
             return Err(Status::already_exists("etcd data directory is not empty"));
         }
         node.bootstrapping = true;
-        node.recovery = request.recover_etcd.then_some(Recovery { skip_hash_check: request.recover_skip_hash_check });
-        Ok(Reply::message(&wire::BootstrapResponse { messages: vec![wire::Bootstrap::default()] }))
+        node.recovery = request.recover_etcd.then_some(Recovery {
+            skip_hash_check: request.recover_skip_hash_check,
+        });
+        Ok(Reply::message(&wire::BootstrapResponse {
+            messages: vec![wire::Bootstrap::default()],
+        }))
     })
 }
 
@@ -74,14 +110,19 @@ async fn list_members(call: &Call) -> Result<Reply, Status> {
     let members = {
         let state = call.runtime.state.read();
         let cluster = if request.query_local {
-            state.local_etcd(&call.id).map(|local| local.cluster).filter(|cluster| state.has_quorum(*cluster))
+            state
+                .local_etcd(&call.id)
+                .map(|local| local.cluster)
+                .filter(|cluster| state.has_quorum(*cluster))
         } else {
             state.reachable_etcd(&call.id)
         };
         cluster.map(|cluster| members(&state.etcd[cluster]))
     };
     match members {
-        Some(members) => Ok(Reply::message(&wire::EtcdMemberListResponse { messages: vec![members] })),
+        Some(members) => Ok(Reply::message(&wire::EtcdMemberListResponse {
+            messages: vec![members],
+        })),
         None => hang().await,
     }
 }
@@ -91,12 +132,20 @@ fn members(cluster: &EtcdCluster) -> wire::EtcdMembers {
         id: member.id,
         hostname: member.name.clone(),
         peer_urls: vec![member.peer_url()],
-        client_urls: if member.name.is_empty() { Vec::new() } else { vec![format!("https://{}:2379", member.address)] },
+        client_urls: if member.name.is_empty() {
+            Vec::new()
+        } else {
+            vec![format!("https://{}:2379", member.address)]
+        },
         is_learner: member.learner,
     };
     wire::EtcdMembers {
         metadata: None,
-        legacy_members: cluster.list().into_iter().map(|member| member.name.clone()).collect(),
+        legacy_members: cluster
+            .list()
+            .into_iter()
+            .map(|member| member.name.clone())
+            .collect(),
         members: cluster.list().into_iter().map(member).collect(),
     }
 }
@@ -116,8 +165,14 @@ async fn status(call: &Call) -> Result<Reply, Status> {
                 raft_index: etcd.index,
                 raft_term: etcd.term,
                 raft_applied_index: etcd.index,
-                errors: if has_leader { Vec::new() } else { vec![MemberError::NoLeader.to_string()] },
-                is_learner: etcd.member(local.member).is_some_and(|member| member.learner),
+                errors: if has_leader {
+                    Vec::new()
+                } else {
+                    vec![MemberError::NoLeader.to_string()]
+                },
+                is_learner: etcd
+                    .member(local.member)
+                    .is_some_and(|member| member.learner),
                 member_id: local.member,
                 storage_version: String::new(),
             }
@@ -125,8 +180,13 @@ async fn status(call: &Call) -> Result<Reply, Status> {
     };
     match status {
         Some(status) => {
-            let message = wire::EtcdStatus { metadata: None, member_status: Some(status) };
-            Ok(Reply::message(&wire::EtcdStatusResponse { messages: vec![message] }))
+            let message = wire::EtcdStatus {
+                metadata: None,
+                member_status: Some(status),
+            };
+            Ok(Reply::message(&wire::EtcdStatusResponse {
+                messages: vec![message],
+            }))
         }
         None => hang().await,
     }
@@ -142,11 +202,15 @@ async fn remove_member(call: &Call) -> Result<Reply, Status> {
     });
     match result {
         None | Some(Err(MemberError::NoLeader)) => hang().await,
-        Some(Ok(())) => {
-            Ok(Reply::message(&wire::EtcdRemoveMemberByIdResponse { messages: vec![wire::EtcdRemoveMemberById::default()] }))
-        }
-        Some(Err(error @ MemberError::NotFound)) => Err(Status::not_found(format!("failed to remove member {id}: {error}"))),
-        Some(Err(error)) => Err(Status::unknown(format!("failed to remove member: failed to remove member {id}: {error}"))),
+        Some(Ok(())) => Ok(Reply::message(&wire::EtcdRemoveMemberByIdResponse {
+            messages: vec![wire::EtcdRemoveMemberById::default()],
+        })),
+        Some(Err(error @ MemberError::NotFound)) => Err(Status::not_found(format!(
+            "failed to remove member {id}: {error}"
+        ))),
+        Some(Err(error)) => Err(Status::unknown(format!(
+            "failed to remove member: failed to remove member {id}: {error}"
+        ))),
     }
 }
 
@@ -164,7 +228,11 @@ async fn leave_cluster(call: &Call) -> Result<Reply, Status> {
             {
                 // Talos stops etcd and deletes its data.
                 node.disk.etcd = None;
-                node.set_service("etcd", "Stopping", "Sending SIGTERM to task etcd (container etcd)");
+                node.set_service(
+                    "etcd",
+                    "Stopping",
+                    "Sending SIGTERM to task etcd (container etcd)",
+                );
                 node.set_service("etcd", "Finished", "Service finished successfully");
                 node.set_health("etcd", Health::Unhealthy("service not running".to_owned()));
             }
@@ -173,15 +241,21 @@ async fn leave_cluster(call: &Call) -> Result<Reply, Status> {
         match result {
             None | Some((_, Err(MemberError::NoLeader))) => return hang().await,
             Some((_, Ok(()))) => {
-                return Ok(Reply::message(&wire::EtcdLeaveClusterResponse { messages: vec![wire::EtcdLeaveCluster::default()] }));
+                return Ok(Reply::message(&wire::EtcdLeaveClusterResponse {
+                    messages: vec![wire::EtcdLeaveCluster::default()],
+                }));
             }
             Some((_, Err(MemberError::Unhealthy))) => tokio::time::sleep(RETRY_INTERVAL).await,
             Some((id, Err(error))) => {
-                return Err(Status::unknown(format!("failed to leave cluster: failed to remove member {id}: {error}")));
+                return Err(Status::unknown(format!(
+                    "failed to leave cluster: failed to remove member {id}: {error}"
+                )));
             }
         }
     }
-    Err(Status::unknown("failed to leave cluster: 30 error(s) occurred: etcdserver: unhealthy cluster"))
+    Err(Status::unknown(
+        "failed to leave cluster: 30 error(s) occurred: etcdserver: unhealthy cluster",
+    ))
 }
 
 async fn forfeit_leadership(call: &Call) -> Result<Reply, Status> {
@@ -193,18 +267,27 @@ async fn forfeit_leadership(call: &Call) -> Result<Reply, Status> {
             return None;
         }
         if etcd.members.len() == 1 {
-            return Some(Err(Status::unknown("failed to forfeit leadership: cannot forfeit leadership, only one member")));
+            return Some(Err(Status::unknown(
+                "failed to forfeit leadership: cannot forfeit leadership, only one member",
+            )));
         }
         match etcd.move_leader(local.member, &running) {
             Ok(member) => Some(Ok(member)),
             Err(MemberError::NoLeader) => None,
-            Err(error) => Some(Err(Status::unknown(format!("failed to forfeit leadership: {error}")))),
+            Err(error) => Some(Err(Status::unknown(format!(
+                "failed to forfeit leadership: {error}"
+            )))),
         }
     });
     match result {
         Some(member) => {
-            let message = wire::EtcdForfeitLeadership { metadata: None, member: member? };
-            Ok(Reply::message(&wire::EtcdForfeitLeadershipResponse { messages: vec![message] }))
+            let message = wire::EtcdForfeitLeadership {
+                metadata: None,
+                member: member?,
+            };
+            Ok(Reply::message(&wire::EtcdForfeitLeadershipResponse {
+                messages: vec![message],
+            }))
         }
         None => hang().await,
     }

@@ -16,15 +16,30 @@ pub(super) fn stream(call: &Call) -> Result<Reply, Status> {
     let request: EventsRequest = call.decode()?;
     let mut first: Vec<Result<Bytes, Status>> = vec![Ok(Node::first_event())];
     if !request.tail_id.is_empty() && request.tail_id.len() != 20 {
-        first.push(Err(Status::unknown("error parsing tail_id: xid: invalid ID")));
+        first.push(Err(Status::unknown(
+            "error parsing tail_id: xid: invalid ID",
+        )));
         return Ok(Reply::Many(stream::iter(first).boxed()));
     }
     let changes = call.runtime.state.subscribe();
     let sent = {
         let state = call.runtime.state.read();
-        let events = state.nodes.get(&call.id).map(|node| node.events.as_slice()).unwrap_or_default();
-        let tail = if request.tail_events < 0 { events.len() } else { usize::try_from(request.tail_events).unwrap_or(0) };
-        first.extend(events[events.len().saturating_sub(tail)..].iter().cloned().map(Ok));
+        let events = state
+            .nodes
+            .get(&call.id)
+            .map(|node| node.events.as_slice())
+            .unwrap_or_default();
+        let tail = if request.tail_events < 0 {
+            events.len()
+        } else {
+            usize::try_from(request.tail_events).unwrap_or(0)
+        };
+        first.extend(
+            events[events.len().saturating_sub(tail)..]
+                .iter()
+                .cloned()
+                .map(Ok),
+        );
         events.len()
     };
     let runtime = Arc::clone(&call.runtime);
@@ -38,7 +53,11 @@ pub(super) fn stream(call: &Call) -> Result<Reply, Status> {
                 let new: Vec<Result<Bytes, Status>> = {
                     let state = runtime.state.read();
                     let node = state.nodes.get(&id).filter(|node| node.boot == boot)?;
-                    node.events[sent.min(node.events.len())..].iter().cloned().map(Ok).collect()
+                    node.events[sent.min(node.events.len())..]
+                        .iter()
+                        .cloned()
+                        .map(Ok)
+                        .collect()
                 };
                 if !new.is_empty() {
                     let sent = sent + new.len();

@@ -1,4 +1,5 @@
-//! gRPC framing. Messages stay encoded until the handler of a method decodes them, because apid forwards them unread.
+//! gRPC framing. Messages stay encoded until the handler of a method decodes them, because apid
+//! forwards them unread.
 
 use std::convert::Infallible;
 use std::pin::Pin;
@@ -33,8 +34,11 @@ impl Reply {
 
     /// Returns a stream of these messages. `end` is its error, if any.
     pub(super) fn all<M: Message>(messages: &[M], end: Option<Status>) -> Self {
-        let items: Vec<Result<Bytes, Status>> =
-            messages.iter().map(|message| Ok(message.encode_to_vec().into())).chain(end.map(Err)).collect();
+        let items: Vec<Result<Bytes, Status>> = messages
+            .iter()
+            .map(|message| Ok(message.encode_to_vec().into()))
+            .chain(end.map(Err))
+            .collect();
         Self::Many(stream::iter(items).boxed())
     }
 }
@@ -49,11 +53,15 @@ pub(super) fn message(body: &Bytes) -> Result<Bytes, Status> {
         return Ok(Bytes::new());
     }
     if body[0] != 0 {
-        return Err(Status::unimplemented("grpc: Decompressor is not installed for grpc-encoding"));
+        return Err(Status::unimplemented(
+            "grpc: Decompressor is not installed for grpc-encoding",
+        ));
     }
     let length = u32::from_be_bytes([body[1], body[2], body[3], body[4]]) as usize;
     if length > MESSAGE_LIMIT {
-        return Err(Status::resource_exhausted(format!("grpc: received message larger than max ({length} vs. {MESSAGE_LIMIT})")));
+        return Err(Status::resource_exhausted(format!(
+            "grpc: received message larger than max ({length} vs. {MESSAGE_LIMIT})"
+        )));
     }
     if body.len() < 5 + length {
         return Err(Status::internal("the message in the request is incomplete"));
@@ -105,11 +113,15 @@ pub(super) fn response(outcome: Result<Reply, Status>) -> Response<Body> {
         Some((Ok::<_, Infallible>(frame), None))
     });
     let mut response = Response::new(UnsyncBoxBody::new(StreamBody::new(frames)));
-    response.headers_mut().insert(http::header::CONTENT_TYPE, HeaderValue::from_static("application/grpc"));
+    response.headers_mut().insert(
+        http::header::CONTENT_TYPE,
+        HeaderValue::from_static("application/grpc"),
+    );
     response
 }
 
-/// Adds the node that answered: to the message itself in a stream, else to each message in its field 1.
+/// Adds the node that answered: to the message itself in a stream, else to each message in its
+/// field 1.
 pub(super) fn with_metadata(message: &Bytes, unary: bool, metadata: &Metadata) -> Bytes {
     let mut field = BytesMut::new();
     prost::encoding::message::encode(1, metadata, &mut field);
@@ -120,9 +132,15 @@ pub(super) fn with_metadata(message: &Bytes, unary: bool, metadata: &Metadata) -
         return out.freeze();
     }
     let mut rest = message.clone();
-    while let Ok((1, prost::encoding::WireType::LengthDelimited)) = prost::encoding::decode_key(&mut rest) {
-        let Ok(length) = prost::encoding::decode_varint(&mut rest) else { break };
-        let length = usize::try_from(length).unwrap_or(usize::MAX).min(rest.len());
+    while let Ok((1, prost::encoding::WireType::LengthDelimited)) =
+        prost::encoding::decode_key(&mut rest)
+    {
+        let Ok(length) = prost::encoding::decode_varint(&mut rest) else {
+            break;
+        };
+        let length = usize::try_from(length)
+            .unwrap_or(usize::MAX)
+            .min(rest.len());
         let inner = rest.split_to(length);
         prost::encoding::encode_key(1, prost::encoding::WireType::LengthDelimited, &mut out);
         prost::encoding::encode_varint((inner.len() + field.len()) as u64, &mut out);
@@ -136,14 +154,22 @@ pub(super) fn with_metadata(message: &Bytes, unary: bool, metadata: &Metadata) -
 pub(super) fn error_message(target: &str, status: &Status, unary: bool) -> Bytes {
     let metadata = Metadata {
         hostname: target.to_owned(),
-        error: format!("rpc error: code = {} desc = {}", code_name(status.code()), status.message()),
+        error: format!(
+            "rpc error: code = {} desc = {}",
+            code_name(status.code()),
+            status.message()
+        ),
         status: Some(proto::talos::google::rpc::Status {
             code: status.code() as i32,
             message: status.message().to_owned(),
             details: Vec::new(),
         }),
     };
-    let empty = if unary { Bytes::from_static(&[0x0a, 0]) } else { Bytes::new() };
+    let empty = if unary {
+        Bytes::from_static(&[0x0a, 0])
+    } else {
+        Bytes::new()
+    };
     with_metadata(&empty, unary, &metadata)
 }
 
@@ -171,5 +197,6 @@ pub(super) fn is_stream(path: &str) -> bool {
         "Watch",
     ];
     // The machine service has a method `Upgrade` too.
-    path == "/machine.LifecycleService/Upgrade" || STREAMS.contains(&path.rsplit('/').next().unwrap_or_default())
+    path == "/machine.LifecycleService/Upgrade"
+        || STREAMS.contains(&path.rsplit('/').next().unwrap_or_default())
 }

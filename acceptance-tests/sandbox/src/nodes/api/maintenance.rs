@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use proto::talos::machine::apply_configuration_request::Mode;
-use proto::talos::machine::{ApplyConfiguration, ApplyConfigurationRequest, ApplyConfigurationResponse};
+use proto::talos::machine::{
+    ApplyConfiguration, ApplyConfigurationRequest, ApplyConfigurationResponse,
+};
 use proto::talos::storage::{Disks, DisksResponse};
 use tonic::Status;
 
@@ -15,19 +17,25 @@ pub(super) async fn answer(call: Call) -> Result<Reply, Status> {
     let (service, method) = split_path(&call.path)?;
     match service {
         "cosi.resource.State" if cosi::METHODS.contains(&method) => cosi::answer(&call, method),
-        "storage.StorageService" => Ok(Reply::message(&DisksResponse { messages: vec![Disks::default()] })),
+        "storage.StorageService" => Ok(Reply::message(&DisksResponse {
+            messages: vec![Disks::default()],
+        })),
         "machine.MachineService" => match method {
             "ApplyConfiguration" => apply(&call).await,
             // Talos answers these over SideroLink only.
-            "MetaDelete" | "MetaWrite" | "Reset" | "Upgrade" | "Version" => {
-                Err(Status::unimplemented("API is not implemented in maintenance mode"))
-            }
+            "MetaDelete" | "MetaWrite" | "Reset" | "Upgrade" | "Version" => Err(
+                Status::unimplemented("API is not implemented in maintenance mode"),
+            ),
             "GenerateConfiguration" => Err(Status::unknown("invalid generate request")),
-            "GenerateClientConfiguration" => {
-                Err(Status::unimplemented("client configuration (talosconfig) can't be generated in the maintenance mode"))
-            }
-            known if machine::METHODS.contains(&known) => Err(Status::unimplemented(format!("method {known} not implemented"))),
-            other => Err(Status::unimplemented(format!("unknown method {other} for service {service}"))),
+            "GenerateClientConfiguration" => Err(Status::unimplemented(
+                "client configuration (talosconfig) can't be generated in the maintenance mode",
+            )),
+            known if machine::METHODS.contains(&known) => Err(Status::unimplemented(format!(
+                "method {known} not implemented"
+            ))),
+            other => Err(Status::unimplemented(format!(
+                "unknown method {other} for service {service}"
+            ))),
         },
         other => Err(Status::unimplemented(format!("unknown service {other}"))),
     }
@@ -42,12 +50,20 @@ async fn apply(call: &Call) -> Result<Reply, Status> {
         Err(_) => Some(request.mode.to_string()),
     };
     if let Some(mode) = unsupported {
-        return Err(Status::unimplemented(format!("apply configuration --mode='{mode}' is not supported in maintenance mode")));
+        return Err(Status::unimplemented(format!(
+            "apply configuration --mode='{mode}' is not supported in maintenance mode"
+        )));
     }
-    let config = apply_config::load(call, &request).await.map_err(|error| match error {
-        ConfigError::Parse(message) => Status::unknown(format!("failed to parse config: {message}")),
-        invalid @ ConfigError::Invalid(_) => Status::invalid_argument(format!("configuration validation failed: {invalid}")),
-    })?;
+    let config = apply_config::load(call, &request)
+        .await
+        .map_err(|error| match error {
+            ConfigError::Parse(message) => {
+                Status::unknown(format!("failed to parse config: {message}"))
+            }
+            invalid @ ConfigError::Invalid(_) => {
+                Status::invalid_argument(format!("configuration validation failed: {invalid}"))
+            }
+        })?;
     let mut answer = ApplyConfiguration::default();
     if request.dry_run {
         "Dry run summary:\nNode is running in maintenance mode and does not have a config yet."
@@ -67,5 +83,7 @@ async fn apply(call: &Call) -> Result<Reply, Status> {
             runtime.shut_down(&id, boot, true).await;
         });
     }
-    Ok(Reply::message(&ApplyConfigurationResponse { messages: vec![answer] }))
+    Ok(Reply::message(&ApplyConfigurationResponse {
+        messages: vec![answer],
+    }))
 }

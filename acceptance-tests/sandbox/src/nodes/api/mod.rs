@@ -1,7 +1,7 @@
 //! The Talos API.
 //!
-//! `server.rs` accepts connections. [`serve`] handles a call: `routing.rs` finds the nodes that it is for, and the modules of the
-//! gRPC services answer for each of them.
+//! `server.rs` accepts connections. [`serve`] handles a call: `routing.rs` finds the nodes that it
+//! is for, and the modules of the gRPC services answer for each of them.
 
 mod access;
 mod apply_config;
@@ -31,7 +31,9 @@ use http_body_util::{BodyExt, Limited};
 use hyper::body::Incoming;
 use prost::Message;
 use proto::talos::common::Metadata;
-use proto::talos::machine::{ApplyConfigurationRequest, ImagePullRequest, ReadRequest, UpgradeRequest};
+use proto::talos::machine::{
+    ApplyConfigurationRequest, ImagePullRequest, ReadRequest, UpgradeRequest,
+};
 use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
 use tonic::{Code, Status};
@@ -74,14 +76,20 @@ struct Call {
 
 impl Call {
     fn decode<M: Message + Default>(&self) -> Result<M, Status> {
-        M::decode(self.message.clone()).map_err(|error| Status::internal(format!("grpc: error unmarshalling request: {error}")))
+        M::decode(self.message.clone()).map_err(|error| {
+            Status::internal(format!("grpc: error unmarshalling request: {error}"))
+        })
     }
 
     /// Reads something from the node that answers.
     fn read<T>(&self, read: impl FnOnce(&Node) -> T) -> Result<T, Status> {
         let state = self.runtime.state.read();
-        let node = state.nodes.get(&self.id).filter(|node| node.boot == self.boot && !node.powered_off);
-        node.map(read).ok_or_else(|| Status::unavailable("the node is shutting down"))
+        let node = state
+            .nodes
+            .get(&self.id)
+            .filter(|node| node.boot == self.boot && !node.powered_off);
+        node.map(read)
+            .ok_or_else(|| Status::unavailable("the node is shutting down"))
     }
 
     /// Changes the node that answers, unless it has shut down.
@@ -96,7 +104,11 @@ impl Call {
     /// Talos version of the node that answers.
     fn talos(&self) -> String {
         let state = self.runtime.state.read();
-        state.nodes.get(&self.id).map(|node| node.system.talos.clone()).unwrap_or_default()
+        state
+            .nodes
+            .get(&self.id)
+            .map(|node| node.system.talos.clone())
+            .unwrap_or_default()
     }
 
     /// Shuts the node down in the background.
@@ -104,32 +116,57 @@ impl Call {
         let runtime = Arc::clone(&self.runtime);
         let id = self.id.clone();
         let boot = self.boot;
-        self.runtime.spawn_until_terminated(&self.id, async move { runtime.shut_down(&id, boot, reboot).await });
+        self.runtime.spawn_until_terminated(&self.id, async move {
+            runtime.shut_down(&id, boot, reboot).await
+        });
     }
 }
 
 /// Handles a call to the node `endpoint`.
-async fn serve(runtime: Arc<Runtime>, endpoint: String, client: Client, request: Request<Incoming>) -> Response<Body> {
+async fn serve(
+    runtime: Arc<Runtime>,
+    endpoint: String,
+    client: Client,
+    request: Request<Incoming>,
+) -> Response<Body> {
     let (parts, body) = request.into_parts();
     let path = parts.uri.path().to_owned();
     let is_upload = path.ends_with("/EtcdRecover");
-    let limit = if is_upload { snapshots::UPLOAD_LIMIT } else { grpc::MESSAGE_LIMIT + 5 };
+    let limit = if is_upload {
+        snapshots::UPLOAD_LIMIT
+    } else {
+        grpc::MESSAGE_LIMIT + 5
+    };
     let body = match Limited::new(body, limit).collect().await {
         Ok(body) => body.to_bytes(),
         Err(error) => return grpc::response(Err(Status::resource_exhausted(error.to_string()))),
     };
-    let message = if is_upload { snapshots::uploaded(&body) } else { grpc::message(&body) };
+    let message = if is_upload {
+        snapshots::uploaded(&body)
+    } else {
+        grpc::message(&body)
+    };
     let message = match message {
         Ok(message) => message,
         Err(status) => return grpc::response(Err(status)),
     };
-    let route = routing::route(&runtime.state.read(), &endpoint, client.maintenance, &path, &parts.headers);
+    let route = routing::route(
+        &runtime.state.read(),
+        &endpoint,
+        client.maintenance,
+        &path,
+        &parts.headers,
+    );
     let node = match &route {
-        Ok(Route::One(Target { node: Ok((id, _)), .. })) => id.clone(),
+        Ok(Route::One(Target {
+            node: Ok((id, _)), ..
+        })) => id.clone(),
         _ => endpoint,
     };
     let method = path.rsplit('/').next().unwrap_or_default().to_owned();
-    let ticket = runtime.ledger.begin(Plane::Talos, node, method, detail(&path, &message, &route));
+    let ticket = runtime
+        .ledger
+        .begin(Plane::Talos, node, method, detail(&path, &message, &route));
     let outcome = match (ticket.fault().await, route) {
         (Some(fault), _) => Err(fault_status(&fault)),
         (None, Ok(route)) => answer_route(&runtime, &client, &path, &message, route).await,
@@ -151,7 +188,9 @@ fn fault_status(fault: &Fault) -> Status {
         Fault::Throttle => Status::resource_exhausted("too many requests"),
         Fault::ServerError => Status::unavailable("the node is temporarily unavailable"),
         Fault::Refuse { code, message } => {
-            let code = (0..=16).map(Code::from).find(|known| grpc::code_name(*known) == *code);
+            let code = (0..=16)
+                .map(Code::from)
+                .find(|known| grpc::code_name(*known) == *code);
             Status::new(code.unwrap_or(Code::Unknown), message.clone())
         }
     }
@@ -170,12 +209,27 @@ async fn answer_route(
         let runtime = Arc::clone(runtime);
         let path = path.to_owned();
         let message = message.clone();
-        let roles = if client.maintenance { Roles::maintenance() } else { Roles::of(&client.organizations) };
+        let roles = if client.maintenance {
+            Roles::maintenance()
+        } else {
+            Roles::of(&client.organizations)
+        };
         let maintenance = client.maintenance;
         async move {
             let (id, boot) = node?;
-            let call = Call { runtime, id, boot, path, message, roles };
-            if maintenance { maintenance::answer(call).await } else { answer(call).await }
+            let call = Call {
+                runtime,
+                id,
+                boot,
+                path,
+                message,
+                roles,
+            };
+            if maintenance {
+                maintenance::answer(call).await
+            } else {
+                answer(call).await
+            }
         }
     };
     let targets = match route {
@@ -187,13 +241,23 @@ async fn answer_route(
     let mut unary = Vec::new();
     let mut streams = Vec::new();
     for (target, answer) in targets.into_iter().zip(answers) {
-        let metadata = Metadata { hostname: target.name.clone(), error: String::new(), status: None };
+        let metadata = Metadata {
+            hostname: target.name.clone(),
+            error: String::new(),
+            status: None,
+        };
         match answer {
             Err(status) if is_stream => {
-                streams.push(stream::iter([Ok(grpc::error_message(&target.name, &status, false))]).boxed());
+                streams.push(
+                    stream::iter([Ok(grpc::error_message(&target.name, &status, false))]).boxed(),
+                );
             }
-            Err(status) => unary.extend_from_slice(&grpc::error_message(&target.name, &status, true)),
-            Ok(Reply::One(message)) => unary.extend_from_slice(&grpc::with_metadata(&message, true, &metadata)),
+            Err(status) => {
+                unary.extend_from_slice(&grpc::error_message(&target.name, &status, true))
+            }
+            Ok(Reply::One(message)) => {
+                unary.extend_from_slice(&grpc::with_metadata(&message, true, &metadata))
+            }
             Ok(Reply::Many(messages)) => streams.push(
                 messages
                     .map(move |message| match message {
@@ -204,7 +268,11 @@ async fn answer_route(
             ),
         }
     }
-    Ok(if is_stream { Reply::Many(stream::select_all(streams).boxed()) } else { Reply::One(unary.into()) })
+    Ok(if is_stream {
+        Reply::Many(stream::select_all(streams).boxed())
+    } else {
+        Reply::One(unary.into())
+    })
 }
 
 /// Answers a call to a node that has a config.
@@ -223,7 +291,9 @@ async fn answer(call: Call) -> Result<Reply, Status> {
         _ => return Err(Status::unimplemented(format!("unknown service {service}"))),
     };
     if !is_known {
-        return Err(Status::unimplemented(format!("unknown method {method} for service {service}")));
+        return Err(Status::unimplemented(format!(
+            "unknown method {method} for service {service}"
+        )));
     }
     if !access::allows(call.roles, method, &call.talos()) {
         return Err(Status::permission_denied("not authorized"));
@@ -247,7 +317,9 @@ fn split_path(path: &str) -> Result<(&str, &str), Status> {
 fn detail(path: &str, message: &Bytes, route: &Result<Route, Status>) -> Value {
     let mut detail = match route {
         Ok(Route::One(target)) if !target.name.is_empty() => json!({ "node": target.name }),
-        Ok(Route::Many(targets)) => json!({ "nodes": targets.iter().map(|target| &target.name).collect::<Vec<_>>() }),
+        Ok(Route::Many(targets)) => {
+            json!({ "nodes": targets.iter().map(|target| &target.name).collect::<Vec<_>>() })
+        }
         _ => json!({}),
     };
     if path.starts_with("/cosi.") {

@@ -232,9 +232,14 @@ pub(super) const NAMESPACES: &[&str] = &[
     "secrets",
 ];
 
-/// Returns the name of a type in its usual case, or `None` if it is unknown. Talos ignores the case.
+/// Returns the name of a type in its usual case, or `None` if it is unknown. Talos ignores the
+/// case.
 pub(super) fn known_name(kind: &str) -> Option<&'static str> {
-    PUBLIC.iter().chain(SENSITIVE).find(|known| known.eq_ignore_ascii_case(kind)).copied()
+    PUBLIC
+        .iter()
+        .chain(SENSITIVE)
+        .find(|known| known.eq_ignore_ascii_case(kind))
+        .copied()
 }
 
 /// Whether only `os:admin` can read a type. Returns `None` if it is unknown.

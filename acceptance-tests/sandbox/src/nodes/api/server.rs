@@ -26,20 +26,38 @@ pub(crate) fn open(runtime: &Arc<Runtime>, id: &str, maintenance: bool) {
         runtime,
         id,
         PORT,
-        move |node| node.api.as_ref().is_some_and(|api| api.maintenance == maintenance),
+        move |node| {
+            node.api
+                .as_ref()
+                .is_some_and(|api| api.maintenance == maintenance)
+        },
         move |stream| serve(Arc::clone(&shared), endpoint.clone(), stream),
     );
 }
 
 async fn serve(runtime: Arc<Runtime>, id: String, stream: TcpStream) {
-    let api = runtime.state.read().nodes.get(&id).and_then(|node| node.api.clone());
+    let api = runtime
+        .state
+        .read()
+        .nodes
+        .get(&id)
+        .and_then(|node| node.api.clone());
     let Some(api) = api else { return };
     let handshake = TlsAcceptor::from(api.tls).accept(stream);
-    let Ok(Ok(tls)) = tokio::time::timeout(HANDSHAKE_TIMEOUT, handshake).await else { return };
+    let Ok(Ok(tls)) = tokio::time::timeout(HANDSHAKE_TIMEOUT, handshake).await else {
+        return;
+    };
     let certificates = tls.get_ref().1.peer_certificates();
-    let organizations = certificates.and_then(|chain| chain.first()).map(pki::organizations).unwrap_or_default();
+    let organizations = certificates
+        .and_then(|chain| chain.first())
+        .map(pki::organizations)
+        .unwrap_or_default();
     let close = CancellationToken::new();
-    let client = Client { maintenance: api.maintenance, organizations: Arc::new(organizations), close: close.clone() };
+    let client = Client {
+        maintenance: api.maintenance,
+        organizations: Arc::new(organizations),
+        close: close.clone(),
+    };
     let service = service_fn(move |request| {
         let call = super::serve(Arc::clone(&runtime), id.clone(), client.clone(), request);
         async move { Ok::<_, Infallible>(call.await) }

@@ -1,5 +1,5 @@
-//! Arguments of etcd, the kubelet and the control plane's components. With an unknown one, a component exits as soon as it
-//! starts.
+//! Arguments of etcd, the kubelet and the control plane's components. With an unknown one, a
+//! component exits as soon as it starts.
 
 use std::collections::BTreeMap;
 
@@ -8,8 +8,8 @@ use serde_json::Value;
 use super::MachineConfig;
 use crate::nodes::versions;
 
-/// Flags that all components have. This list and those below are parts of `--help` of Kubernetes v1.35. Add a flag when a test
-/// needs it.
+/// Flags that all components have. This list and those below are parts of `--help` of Kubernetes
+/// v1.35. Add a flag when a test needs it.
 const COMMON: &[&str] = &[
     "authorization-always-allow-paths",
     "bind-address",
@@ -40,8 +40,12 @@ const API_SERVER: &[&str] = &[
     "service-account-issuer",
     "service-account-jwks-uri",
 ];
-const CONTROLLER_MANAGER: &[&str] =
-    &["cluster-signing-duration", "node-cidr-mask-size", "node-monitor-grace-period", "terminated-pod-gc-threshold"];
+const CONTROLLER_MANAGER: &[&str] = &[
+    "cluster-signing-duration",
+    "node-cidr-mask-size",
+    "node-monitor-grace-period",
+    "terminated-pod-gc-threshold",
+];
 const SCHEDULER: &[&str] = &["kube-api-burst", "kube-api-qps"];
 const KUBELET: &[&str] = &[
     "cloud-provider",
@@ -67,39 +71,60 @@ const ETCD: &[&str] = &[
     "quota-backend-bytes",
     "snapshot-count",
 ];
-const ETCD_USAGE: &str =
-    "Usage:\n\n  etcd [flags]\n    Start an etcd server.\n\n  etcd --version\n    Show the version of etcd.\n";
+const ETCD_USAGE: &str = "Usage:\n\n  etcd [flags]\n    Start an etcd server.\n\n  etcd --version\n    Show the version of etcd.\n";
 
-/// Arguments that Talos sets, and that settings can change. This list and the next are parts of `control_plane_final.go` of Talos
-/// v1.14.
+/// Arguments that Talos sets, and that settings can change. This list and the next are parts of
+/// `control_plane_final.go` of Talos v1.14.
 const DEFAULTS: &[(&str, &str)] = &[("profiling", "false"), ("tls-min-version", "VersionTLS13")];
 /// Arguments of the API server that settings cannot change.
 const RESERVED: &[&str] = &["etcd-servers", "tls-min-version"];
 
 /// Feature gates of v1.35 and later.
-const FEATURE_GATES: &[&str] =
-    &["AllAlpha", "AllBeta", "GracefulNodeShutdown", "InPlacePodVerticalScaling", "UserNamespacesSupport"];
+const FEATURE_GATES: &[&str] = &[
+    "AllAlpha",
+    "AllBeta",
+    "GracefulNodeShutdown",
+    "InPlacePodVerticalScaling",
+    "UserNamespacesSupport",
+];
 
-/// Flags and feature gates that were removed, with the last minor version that has them (Kubernetes' changelogs of v1.33 to
-/// v1.36).
+/// Flags and feature gates that were removed, with the last minor version that has them
+/// (Kubernetes' changelogs of v1.33 to v1.36).
 const REMOVED_FLAGS: &[(&str, &str, u32)] = &[("kube-apiserver", "cloud-config", 32)];
-const REMOVED_FEATURE_GATES: &[(&str, u32)] = &[("AppArmor", 32), ("SizeMemoryBackedVolumes", 34), ("HonorPVReclaimPolicy", 35)];
+const REMOVED_FEATURE_GATES: &[(&str, u32)] = &[
+    ("AppArmor", 32),
+    ("SizeMemoryBackedVolumes", 34),
+    ("HonorPVReclaimPolicy", 35),
+];
 
 impl MachineConfig {
-    /// Returns what etcd logs before it exits because of its arguments, or `None` if it accepts them.
+    /// Returns what etcd logs before it exits because of its arguments, or `None` if it accepts
+    /// them.
     pub(crate) fn etcd_error(&self) -> Option<String> {
-        let unknown =
-            self.at(&["cluster", "etcd", "extraArgs"])?.as_object()?.keys().find(|name| !ETCD.contains(&name.as_str()))?;
-        Some(format!("flag provided but not defined: -{unknown}\n{ETCD_USAGE}"))
+        let unknown = self
+            .at(&["cluster", "etcd", "extraArgs"])?
+            .as_object()?
+            .keys()
+            .find(|name| !ETCD.contains(&name.as_str()))?;
+        Some(format!(
+            "flag provided but not defined: -{unknown}\n{ETCD_USAGE}"
+        ))
     }
 
-    /// Returns what the kubelet logs before it exits because of its arguments, or `None` if it accepts them.
+    /// Returns what the kubelet logs before it exits because of its arguments, or `None` if it
+    /// accepts them.
     pub(crate) fn kubelet_error(&self) -> Option<String> {
-        let unknown = self.kubelet_arguments().into_keys().find(|name| !KUBELET.contains(&name.as_str()))?;
-        Some(format!("\"command failed\" err=\"failed to parse kubelet flag: unknown flag: --{unknown}\"\n"))
+        let unknown = self
+            .kubelet_arguments()
+            .into_keys()
+            .find(|name| !KUBELET.contains(&name.as_str()))?;
+        Some(format!(
+            "\"command failed\" err=\"failed to parse kubelet flag: unknown flag: --{unknown}\"\n"
+        ))
     }
 
-    /// Returns the settings of a component, such as `kube-apiserver`, that are part of its static pod.
+    /// Returns the settings of a component, such as `kube-apiserver`, that are part of its static
+    /// pod.
     pub(crate) fn component_settings(&self, component: &str) -> Value {
         let (key, kind) = match component {
             "kube-apiserver" => ("apiServer", "KubeAPIServerConfig"),
@@ -107,37 +132,69 @@ impl MachineConfig {
             "kube-proxy" => ("proxy", "KubeProxyConfig"),
             _ => ("scheduler", "KubeSchedulerConfig"),
         };
-        let mut settings = self.document(kind).cloned().map(Value::Object).or_else(|| self.at(&["cluster", key]).cloned());
+        let mut settings = self
+            .document(kind)
+            .cloned()
+            .map(Value::Object)
+            .or_else(|| self.at(&["cluster", key]).cloned());
         if let Some(settings) = settings.as_mut().and_then(Value::as_object_mut) {
             // The names in the certificate are another resource.
-            settings.retain(|key, _| !["certSANs", "certExtraSANs", "apiVersion", "kind"].contains(&key.as_str()));
+            settings.retain(|key, _| {
+                !["certSANs", "certExtraSANs", "apiVersion", "kind"].contains(&key.as_str())
+            });
         }
         settings.unwrap_or_default()
     }
 
-    /// Returns the arguments of a component: Talos' defaults, changed by the settings. `None` if Talos rejects one.
+    /// Returns the arguments of a component: Talos' defaults, changed by the settings. `None` if
+    /// Talos rejects one.
     pub(crate) fn merged_arguments(&self, component: &str) -> Option<Vec<String>> {
         let settings = self.component_settings(component);
-        let mut arguments: BTreeMap<&str, String> = DEFAULTS.iter().map(|(name, value)| (*name, (*value).to_owned())).collect();
-        for (name, value) in settings.get("extraArgs").and_then(Value::as_object).into_iter().flatten() {
+        let mut arguments: BTreeMap<&str, String> = DEFAULTS
+            .iter()
+            .map(|(name, value)| (*name, (*value).to_owned()))
+            .collect();
+        for (name, value) in settings
+            .get("extraArgs")
+            .and_then(Value::as_object)
+            .into_iter()
+            .flatten()
+        {
             if component == "kube-apiserver" && RESERVED.contains(&name.as_str()) {
                 return None;
             }
-            arguments.insert(name, value.as_str().map_or_else(|| value.to_string(), str::to_owned));
+            arguments.insert(
+                name,
+                value
+                    .as_str()
+                    .map_or_else(|| value.to_string(), str::to_owned),
+            );
         }
         if component == "kube-apiserver" {
             arguments.insert("api-audiences", self.api_audiences().join(","));
-            arguments.insert("service-account-issuer", self.service_account_issuers().join(","));
+            arguments.insert(
+                "service-account-issuer",
+                self.service_account_issuers().join(","),
+            );
         }
-        Some(arguments.into_iter().map(|(name, value)| format!("--{name}={value}")).collect())
+        Some(
+            arguments
+                .into_iter()
+                .map(|(name, value)| format!("--{name}={value}"))
+                .collect(),
+        )
     }
 
-    /// Returns what a component logs before it exits because of its arguments, or `None` if it accepts them.
+    /// Returns what a component logs before it exits because of its arguments, or `None` if it
+    /// accepts them.
     pub(crate) fn argument_error(&self, component: &str) -> Option<String> {
-        // Nodes have only IPv4 addresses (`cmd/kube-apiserver/app/options/validation.go` of Kubernetes).
+        // Nodes have only IPv4 addresses (`cmd/kube-apiserver/app/options/validation.go` of
+        // Kubernetes).
         let services = self.service_subnet();
         if component == "kube-apiserver" && services.contains(':') {
-            return Some(format!("Error: service IP family {services:?} must match public address family\n"));
+            return Some(format!(
+                "Error: service IP family {services:?} must match public address family\n"
+            ));
         }
         let known = match component {
             "kube-apiserver" => API_SERVER,
@@ -146,11 +203,15 @@ impl MachineConfig {
         };
         let minor = versions::minor(&self.component_version(component));
         let is_known_gate = |gate: &str| {
-            let removed = REMOVED_FEATURE_GATES.iter().any(|(name, last)| *name == gate && minor <= *last);
+            let removed = REMOVED_FEATURE_GATES
+                .iter()
+                .any(|(name, last)| *name == gate && minor <= *last);
             removed || FEATURE_GATES.contains(&gate)
         };
         let is_known_flag = |flag: &str| {
-            let removed = REMOVED_FLAGS.iter().any(|(owner, name, last)| (*owner, *name) == (component, flag) && minor <= *last);
+            let removed = REMOVED_FLAGS
+                .iter()
+                .any(|(owner, name, last)| (*owner, *name) == (component, flag) && minor <= *last);
             removed || COMMON.contains(&flag) || known.contains(&flag)
         };
         let settings = self.component_settings(component);
@@ -160,9 +221,14 @@ impl MachineConfig {
                 return Some(format!("Error: unknown flag: --{name}\n"));
             }
             let gates = value.as_str().filter(|_| name == "feature-gates")?;
-            let unknown = gates.split(',').find(|gate| !is_known_gate(gate.split('=').next().unwrap_or_default()))?;
+            let unknown = gates
+                .split(',')
+                .find(|gate| !is_known_gate(gate.split('=').next().unwrap_or_default()))?;
             let gate = unknown.split('=').next().unwrap_or_default();
-            Some(format!("Error: invalid argument \"{gates}\" for \"--feature-gates\" flag: unrecognized feature gate: {gate}\n"))
+            Some(format!(
+                "Error: invalid argument \"{gates}\" for \"--feature-gates\" flag: unrecognized \
+                 feature gate: {gate}\n"
+            ))
         })
     }
 }

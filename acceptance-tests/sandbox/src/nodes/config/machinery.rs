@@ -1,7 +1,8 @@
 //! Talos' own config library, in a child process.
 //!
-//! `acceptance-tests/oracles/machinery` builds a program for each of the newest minor versions, into `.build/machinery`. Nodes
-//! with an older Talos use none of them, because the messages differ.
+//! `acceptance-tests/oracles/machinery` builds a program for each of the newest minor versions,
+//! into `.build/machinery`. Nodes with an older Talos use none of them, because the messages
+//! differ.
 
 use std::collections::BTreeMap;
 use std::fs::DirEntry;
@@ -37,11 +38,18 @@ struct Machinery {
 
 impl Machinery {
     fn start(&self) -> std::io::Result<Process> {
-        let mut child = Command::new(&self.program).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn()?;
+        let mut child = Command::new(&self.program)
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .spawn()?;
         let missing = || Error::from(ErrorKind::BrokenPipe);
         let requests = child.stdin.take().ok_or_else(missing)?;
         let responses = BufReader::new(child.stdout.take().ok_or_else(missing)?);
-        Ok(Process { child, requests, responses })
+        Ok(Process {
+            child,
+            requests,
+            responses,
+        })
     }
 
     fn call(&self, request: &Value) -> std::io::Result<Value> {
@@ -49,9 +57,12 @@ impl Machinery {
         if running.is_none() {
             *running = Some(self.start()?);
         }
-        let Some(process) = running.as_mut() else { return Err(ErrorKind::BrokenPipe.into()) };
+        let Some(process) = running.as_mut() else {
+            return Err(ErrorKind::BrokenPipe.into());
+        };
         let mut line = String::new();
-        let sent = writeln!(process.requests, "{request}").and_then(|()| process.responses.read_line(&mut line));
+        let sent = writeln!(process.requests, "{request}")
+            .and_then(|()| process.responses.read_line(&mut line));
         let response = sent.and_then(|_| serde_json::from_str(&line).map_err(Error::from));
         if response.is_err() {
             *running = None;
@@ -63,15 +74,23 @@ impl Machinery {
     async fn load(&self, config: &[u8]) -> std::io::Result<Result<(), ConfigError>> {
         let request = json!({"op": "load", "config": String::from_utf8_lossy(config)});
         let machinery = self.clone();
-        let response = tokio::task::spawn_blocking(move || machinery.call(&request)).await.map_err(Error::other)??;
+        let response = tokio::task::spawn_blocking(move || machinery.call(&request))
+            .await
+            .map_err(Error::other)??;
         if response["ok"] == true {
             return Ok(Ok(()));
         }
         let message = response["error"].as_str().unwrap_or_default().to_owned();
         let (first, rest) = message.split_once('\n').unwrap_or((&message, ""));
-        let is_validation = first.ends_with("error occurred:") || first.ends_with("errors occurred:");
+        let is_validation =
+            first.ends_with("error occurred:") || first.ends_with("errors occurred:");
         Ok(Err(if is_validation {
-            ConfigError::Invalid(rest.lines().filter_map(|line| line.trim().strip_prefix("* ")).map(str::to_owned).collect())
+            ConfigError::Invalid(
+                rest.lines()
+                    .filter_map(|line| line.trim().strip_prefix("* "))
+                    .map(str::to_owned)
+                    .collect(),
+            )
         } else {
             ConfigError::Parse(message)
         }))
@@ -84,22 +103,36 @@ pub(crate) struct Libraries(BTreeMap<u32, Machinery>);
 impl Libraries {
     /// Finds the programs that are built. The quickstart has none, because it does not need Go.
     pub(crate) fn find() -> Self {
-        let programs = std::fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("../../.build/machinery"));
+        let programs =
+            std::fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("../../.build/machinery"));
         let programs = programs.into_iter().flatten().flatten();
         let library = |program: DirEntry| {
             let minor = versions::minor(&program.file_name().to_string_lossy());
-            (minor, Machinery { program: program.path(), process: Arc::default() })
+            (
+                minor,
+                Machinery {
+                    program: program.path(),
+                    process: Arc::default(),
+                },
+            )
         };
         Self(programs.map(library).collect())
     }
 
-    /// Loads a config like a node with this version of Talos: with Talos' own library if it is available.
-    pub(crate) async fn load(&self, talos: &str, bytes: &[u8]) -> Result<MachineConfig, ConfigError> {
+    /// Loads a config like a node with this version of Talos: with Talos' own library if it is
+    /// available.
+    pub(crate) async fn load(
+        &self,
+        talos: &str,
+        bytes: &[u8],
+    ) -> Result<MachineConfig, ConfigError> {
         if let Some(machinery) = self.0.get(&versions::minor(talos)) {
             match machinery.load(bytes).await {
                 Ok(Ok(())) => return MachineConfig::parse(bytes),
                 Ok(Err(invalid)) => return Err(invalid),
-                Err(error) => tracing::warn!("Talos' config library failed, so the config is checked without it: {error}"),
+                Err(error) => tracing::warn!(
+                    "Talos' config library failed, so the config is checked without it: {error}"
+                ),
             }
         }
         MachineConfig::load(bytes)

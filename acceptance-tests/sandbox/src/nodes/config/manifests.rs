@@ -1,5 +1,5 @@
-//! The Kubernetes objects that Talos creates: its own, and the inline manifests of the config (`manifest.go` and
-//! `extra_manifest.go` in `internal/app/machined/pkg/controllers/k8s`).
+//! The Kubernetes objects that Talos creates: its own, and the inline manifests of the config
+//! (`manifest.go` and `extra_manifest.go` in `internal/app/machined/pkg/controllers/k8s`).
 
 use serde_json::{Value, json};
 
@@ -22,14 +22,21 @@ pub(crate) struct Manifest {
 impl Manifest {
     fn new(id: String, controller: &'static str, objects: Vec<Value>) -> Self {
         let yaml = serde_json::to_string(&objects).unwrap_or_default();
-        Self { id, controller, objects, yaml }
+        Self {
+            id,
+            controller,
+            objects,
+            yaml,
+        }
     }
 }
 
 impl MachineConfig {
-    /// Returns the manifests by ID. Leaves out the Secret with the bootstrap token and some access rules.
+    /// Returns the manifests by ID. Leaves out the Secret with the bootstrap token and some access
+    /// rules.
     pub(crate) fn manifests(&self) -> &[Manifest] {
-        // Parsing a CNI's manifests takes long, and nodes report them after every change of any node.
+        // Parsing a CNI's manifests takes long, and nodes report them after every change of any
+        // node.
         self.manifests.get_or_init(|| self.read_manifests())
     }
 
@@ -38,7 +45,13 @@ impl MachineConfig {
         let mut manifests = Vec::new();
         if self.installs_kube_proxy() {
             let account = json!({ "apiVersion": "v1", "kind": "ServiceAccount", "metadata": system("kube-proxy") });
-            manifests.push(own("10-kube-proxy", vec![daemon_set("kube-proxy", &self.component_image("kube-proxy")), account]));
+            manifests.push(own(
+                "10-kube-proxy",
+                vec![
+                    daemon_set("kube-proxy", &self.component_image("kube-proxy")),
+                    account,
+                ],
+            ));
         }
         manifests.push(own(
             "11-core-dns",
@@ -49,15 +62,32 @@ impl MachineConfig {
                 "data": { "Corefile": ".:53 {\n    errors\n    forward . /etc/resolv.conf\n}\n" },
             })],
         ));
-        let inline = self.at(&["cluster", "inlineManifests"]).and_then(Value::as_array).into_iter().flatten();
-        let inline = inline.filter_map(Value::as_object).map(|manifest| (manifest, "contents"));
-        for (manifest, content) in
-            inline.chain(self.documents_of("KubeInlineManifestConfig").map(|document| (document, "manifest")))
-        {
-            let text = |key: &str| manifest.get(key).and_then(Value::as_str).unwrap_or_default();
-            let objects: Vec<Value> = serde_saphyr::from_multiple(text(content)).unwrap_or_default();
+        let inline = self
+            .at(&["cluster", "inlineManifests"])
+            .and_then(Value::as_array)
+            .into_iter()
+            .flatten();
+        let inline = inline
+            .filter_map(Value::as_object)
+            .map(|manifest| (manifest, "contents"));
+        for (manifest, content) in inline.chain(
+            self.documents_of("KubeInlineManifestConfig")
+                .map(|document| (document, "manifest")),
+        ) {
+            let text = |key: &str| {
+                manifest
+                    .get(key)
+                    .and_then(Value::as_str)
+                    .unwrap_or_default()
+            };
+            let objects: Vec<Value> =
+                serde_saphyr::from_multiple(text(content)).unwrap_or_default();
             let objects = objects.into_iter().filter(Value::is_object).collect();
-            manifests.push(Manifest::new(format!("99-{}", text("name")), EXTRA, objects));
+            manifests.push(Manifest::new(
+                format!("99-{}", text("name")),
+                EXTRA,
+                objects,
+            ));
         }
         manifests
     }
@@ -65,7 +95,8 @@ impl MachineConfig {
     /// Whether Talos installs kube-proxy.
     fn installs_kube_proxy(&self) -> bool {
         let settings = self.component_settings("kube-proxy");
-        settings.get("disabled") != Some(&Value::Bool(true)) && settings.get("enabled") != Some(&Value::Bool(false))
+        settings.get("disabled") != Some(&Value::Bool(true))
+            && settings.get("enabled") != Some(&Value::Bool(false))
     }
 }
 

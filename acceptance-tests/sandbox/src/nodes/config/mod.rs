@@ -1,6 +1,7 @@
 //! Machine configs as a node reads them.
 //!
-//! This code is independent of the provider's `talos` crate: an error in one must not hide the same error in the other.
+//! This code is independent of the provider's `talos` crate: an error in one must not hide the same
+//! error in the other.
 
 mod arguments;
 mod cas;
@@ -36,7 +37,11 @@ pub(crate) enum ConfigError {
 
 /// Formats several errors like Talos.
 fn multierror(errors: &[String]) -> String {
-    let count = if errors.len() == 1 { "1 error".to_owned() } else { format!("{} errors", errors.len()) };
+    let count = if errors.len() == 1 {
+        "1 error".to_owned()
+    } else {
+        format!("{} errors", errors.len())
+    };
     format!("{count} occurred:\n\t* {}\n\n", errors.join("\n\t* "))
 }
 
@@ -65,15 +70,24 @@ impl MachineConfig {
     fn load(bytes: &[u8]) -> Result<Self, ConfigError> {
         let config = Self::parse(bytes)?;
         let errors = config.validate();
-        if errors.is_empty() { Ok(config) } else { Err(ConfigError::Invalid(errors)) }
+        if errors.is_empty() {
+            Ok(config)
+        } else {
+            Err(ConfigError::Invalid(errors))
+        }
     }
 
     /// Parses a config without validating its values.
     fn parse(bytes: &[u8]) -> Result<Self, ConfigError> {
         let error = |text: String| ConfigError::Parse(text);
-        let text = std::str::from_utf8(bytes).map_err(|_| error("decode error: yaml: invalid UTF-8".to_owned()))?;
-        let values: Vec<Value> = serde_saphyr::from_multiple(text)
-            .map_err(|cause| error(format!("decode error: yaml: {}", first_line(&cause.to_string()))))?;
+        let text = std::str::from_utf8(bytes)
+            .map_err(|_| error("decode error: yaml: invalid UTF-8".to_owned()))?;
+        let values: Vec<Value> = serde_saphyr::from_multiple(text).map_err(|cause| {
+            error(format!(
+                "decode error: yaml: {}",
+                first_line(&cause.to_string())
+            ))
+        })?;
         let mut documents: Vec<Map<String, Value>> = Vec::new();
         for value in values {
             match value {
@@ -87,20 +101,32 @@ impl MachineConfig {
         }
         let mut identities = Vec::new();
         for document in &documents {
-            let text = |key: &str| document.get(key).and_then(Value::as_str).unwrap_or_default();
+            let text = |key: &str| {
+                document
+                    .get(key)
+                    .and_then(Value::as_str)
+                    .unwrap_or_default()
+            };
             let kind = text("kind");
             if kind.is_empty() {
                 if let Some(unknown) = schema::unknown_keys(document) {
                     let mut yaml = String::new();
                     write_yaml(&mut yaml, &unknown, 0);
-                    return Err(error(format!("unknown keys found during decoding:\n{yaml}")));
+                    return Err(error(format!(
+                        "unknown keys found during decoding:\n{yaml}"
+                    )));
                 }
             } else if !schema::is_kind(kind) {
-                return Err(error(format!("{kind:?} {:?}: not registered", text("apiVersion"))));
+                return Err(error(format!(
+                    "{kind:?} {:?}: not registered",
+                    text("apiVersion")
+                )));
             }
             let identity = format!("{}/v1alpha1/{}", kind, text("name"));
             if identities.contains(&identity) {
-                return Err(error(format!("duplicate document {identity} is not allowed")));
+                return Err(error(format!(
+                    "duplicate document {identity} is not allowed"
+                )));
             }
             identities.push(identity);
         }
@@ -124,15 +150,21 @@ impl MachineConfig {
     }
 
     fn main_document(&self) -> Option<&Map<String, Value>> {
-        self.documents.iter().find(|document| !document.contains_key("kind"))
+        self.documents
+            .iter()
+            .find(|document| !document.contains_key("kind"))
     }
 
     fn documents_of<'a>(&'a self, kind: &'a str) -> impl Iterator<Item = &'a Map<String, Value>> {
-        self.documents.iter().filter(move |document| document.get("kind").and_then(Value::as_str) == Some(kind))
+        self.documents
+            .iter()
+            .filter(move |document| document.get("kind").and_then(Value::as_str) == Some(kind))
     }
 
     fn document(&self, kind: &str) -> Option<&Map<String, Value>> {
-        self.documents.iter().find(|document| document.get("kind").and_then(Value::as_str) == Some(kind))
+        self.documents
+            .iter()
+            .find(|document| document.get("kind").and_then(Value::as_str) == Some(kind))
     }
 
     /// Returns a value of the main document.
@@ -146,16 +178,25 @@ impl MachineConfig {
     }
 
     fn text_at(&self, path: &[&str]) -> String {
-        self.at(path).and_then(Value::as_str).unwrap_or_default().to_owned()
+        self.at(path)
+            .and_then(Value::as_str)
+            .unwrap_or_default()
+            .to_owned()
     }
 
     fn authority_at(&self, path: &[&str]) -> Option<Authority> {
         let value = self.at(path)?;
         let decoded = |key: &str| {
-            let text = value.get(key).and_then(Value::as_str).filter(|text| !text.is_empty())?;
+            let text = value
+                .get(key)
+                .and_then(Value::as_str)
+                .filter(|text| !text.is_empty())?;
             String::from_utf8(STANDARD.decode(text).ok()?).ok()
         };
-        Some(Authority { certificate: decoded("crt")?, key: decoded("key") })
+        Some(Authority {
+            certificate: decoded("crt")?,
+            key: decoded("key"),
+        })
     }
 }
 
@@ -173,7 +214,9 @@ fn write_yaml(out: &mut String, map: &Map<String, Value>, depth: usize) {
                 out.push_str(":\n");
                 write_yaml(out, inner, depth + 1);
             }
-            Value::String(text) if !text.is_empty() && !text.contains([':', '#', '\n', '"', '\'']) => {
+            Value::String(text)
+                if !text.is_empty() && !text.contains([':', '#', '\n', '"', '\'']) =>
+            {
                 let _ = writeln!(out, ": {text}");
             }
             // JSON is valid YAML.
@@ -189,17 +232,26 @@ mod tests {
     use super::*;
 
     fn error(text: &str) -> String {
-        MachineConfig::load(text.as_bytes()).map(drop).expect_err("an error").to_string()
+        MachineConfig::load(text.as_bytes())
+            .map(drop)
+            .expect_err("an error")
+            .to_string()
     }
 
     #[test]
     fn the_api_server_exits_if_services_are_ipv6_first() {
         let exit = |subnets: &str| {
-            let text = format!("version: v1alpha1\ncluster:\n  network:\n    serviceSubnets: {subnets}\n");
-            MachineConfig::parse(text.as_bytes()).expect("a config").argument_error("kube-apiserver")
+            let text =
+                format!("version: v1alpha1\ncluster:\n  network:\n    serviceSubnets: {subnets}\n");
+            MachineConfig::parse(text.as_bytes())
+                .expect("a config")
+                .argument_error("kube-apiserver")
         };
         assert_eq!(exit("[10.96.0.0/12, 'fd00:20::/112']"), None);
-        assert!(exit("['fd00:20::/112', 10.96.0.0/12]").is_some_and(|log| log.contains("must match public address family")));
+        assert!(
+            exit("['fd00:20::/112', 10.96.0.0/12]")
+                .is_some_and(|log| log.contains("must match public address family"))
+        );
     }
 
     #[test]
@@ -211,11 +263,23 @@ mod tests {
             error("machine:\n  type: worker\n  nonsense: true\n"),
             "unknown keys found during decoding:\nmachine:\n    nonsense: true\n"
         );
-        assert_eq!(error("version: v1alpha1\nnonsense: 1\n"), "unknown keys found during decoding:\nnonsense: 1\n");
+        assert_eq!(
+            error("version: v1alpha1\nnonsense: 1\n"),
+            "unknown keys found during decoding:\nnonsense: 1\n"
+        );
         let kind = "apiVersion: v1alpha1\nkind: NonsenseConfig\n";
-        assert_eq!(error(kind), "\"NonsenseConfig\" \"v1alpha1\": not registered");
-        assert_eq!(error("version: v1alpha1\n---\nversion: v1alpha1\n"), "duplicate document /v1alpha1/ is not allowed");
-        assert_eq!(error("version: v1alpha1\n"), "1 error occurred:\n\t* machine instructions are required\n\n");
+        assert_eq!(
+            error(kind),
+            "\"NonsenseConfig\" \"v1alpha1\": not registered"
+        );
+        assert_eq!(
+            error("version: v1alpha1\n---\nversion: v1alpha1\n"),
+            "duplicate document /v1alpha1/ is not allowed"
+        );
+        assert_eq!(
+            error("version: v1alpha1\n"),
+            "1 error occurred:\n\t* machine instructions are required\n\n"
+        );
         assert!(error("{{{ not: [").starts_with("decode error: yaml: "));
     }
 }

@@ -28,11 +28,17 @@ const MACHINE: &[&str] = &[
     "nodeTaints",
 ];
 /// Fields of `machine.features` that Talos changes without a reboot.
-const FEATURES: &[&str] = &["kubernetesTalosAPIAccess", "kubePrism", "hostDNS", "imageCache", "nodeAddressSortAlgorithm"];
+const FEATURES: &[&str] = &[
+    "kubernetesTalosAPIAccess",
+    "kubePrism",
+    "hostDNS",
+    "imageCache",
+    "nodeAddressSortAlgorithm",
+];
 
 impl MachineConfig {
-    /// Whether changing to the new config requires a reboot (`CanApplyImmediate` of v1.8.0 and v1.13.9, which only compare the
-    /// main document).
+    /// Whether changing to the new config requires a reboot (`CanApplyImmediate` of v1.8.0 and
+    /// v1.13.9, which only compare the main document).
     pub(crate) fn requires_reboot_for(&self, new: &Self) -> bool {
         self.fixed_fields() != new.fixed_fields()
     }
@@ -70,7 +76,11 @@ fn without_empty(value: &Value) -> Value {
                         && value.as_object().is_none_or(|map| !map.is_empty())
                 })
                 .collect();
-            Value::Object(kept.into_iter().map(|(key, value)| (key.clone(), value)).collect())
+            Value::Object(
+                kept.into_iter()
+                    .map(|(key, value)| (key.clone(), value))
+                    .collect(),
+            )
         }
         Value::Array(list) => Value::Array(list.iter().map(without_empty).collect()),
         other => other.clone(),
@@ -85,8 +95,11 @@ mod tests {
     fn only_some_fields_require_a_reboot() {
         let config = |text: &str| MachineConfig::parse(text.as_bytes()).expect("a config");
         let old = config("machine:\n  type: worker\n  install:\n    disk: /dev/sda\n");
-        assert!(!old.requires_reboot_for(&config("machine:\n  type: worker\n  install:\n    disk: /dev/sdb\n  udev: {}\n")));
-        let labels = config("debug: true\nmachine:\n  type: worker\n  nodeLabels: {a: b}\ncluster: {}\n");
+        assert!(!old.requires_reboot_for(&config(
+            "machine:\n  type: worker\n  install:\n    disk: /dev/sdb\n  udev: {}\n"
+        )));
+        let labels =
+            config("debug: true\nmachine:\n  type: worker\n  nodeLabels: {a: b}\ncluster: {}\n");
         assert!(!old.requires_reboot_for(&labels));
         assert!(old.requires_reboot_for(&config("machine:\n  type: worker\n  env: {a: b}\n")));
         assert!(old.requires_reboot_for(&config("machine:\n  type: controlplane\n")));

@@ -79,8 +79,11 @@ pub(super) fn unknown_keys(document: &Map<String, Value>) -> Option<Map<String, 
             }
         };
         if let Value::Object(section) = value {
-            let nested: Map<String, Value> =
-                section.iter().filter(|(name, _)| !known.contains(&name.as_str())).map(|(k, v)| (k.clone(), v.clone())).collect();
+            let nested: Map<String, Value> = section
+                .iter()
+                .filter(|(name, _)| !known.contains(&name.as_str()))
+                .map(|(k, v)| (k.clone(), v.clone()))
+                .collect();
             if !nested.is_empty() {
                 unknown.insert(key.clone(), Value::Object(nested));
             }

@@ -21,7 +21,10 @@ impl MachineConfig {
             }
             Some(_) => {}
         }
-        let machine_type = machine.get("type").and_then(Value::as_str).unwrap_or_default();
+        let machine_type = machine
+            .get("type")
+            .and_then(Value::as_str)
+            .unwrap_or_default();
         if ["controlplane", "init"].contains(&machine_type) {
             self.validate_control_plane(&mut errors);
         } else {
@@ -42,8 +45,12 @@ impl MachineConfig {
         let document = self.document("KubeAPIServerConfig");
         let arguments = document.and_then(|document| document.get("extraArgs")?.as_object());
         for name in arguments.into_iter().flat_map(|arguments| arguments.keys()) {
-            if let Some((_, replacement)) = DENIED.iter().find(|(prefix, _)| name.starts_with(prefix)) {
-                errors.push(format!("kube-apiserver extra argument {name:?} is not allowed: use {replacement}"));
+            if let Some((_, replacement)) =
+                DENIED.iter().find(|(prefix, _)| name.starts_with(prefix))
+            {
+                errors.push(format!(
+                    "kube-apiserver extra argument {name:?} is not allowed: use {replacement}"
+                ));
             }
         }
     }
@@ -51,33 +58,48 @@ impl MachineConfig {
     fn validate_control_plane(&self, errors: &mut Vec<String>) {
         match self.talos_authority() {
             None => errors.extend([
-                "issuing CA or some accepted CAs are required (.machine.ca, machine.acceptedCAs)".to_owned(),
+                "issuing CA or some accepted CAs are required (.machine.ca, machine.acceptedCAs)"
+                    .to_owned(),
                 "issuing CA is required (.machine.ca)".to_owned(),
             ]),
             Some(authority) if authority.key.is_none() => {
-                errors.push("issuing Talos API CA key is required for controlplane nodes (.machine.ca)".to_owned());
+                errors.push(
+                    "issuing Talos API CA key is required for controlplane nodes (.machine.ca)"
+                        .to_owned(),
+                );
             }
             Some(_) => {}
         }
     }
 
     fn validate_worker(&self, machine_type: &str, errors: &mut Vec<String>) {
-        let has_key = |authority: Option<Authority>| authority.is_some_and(|authority| authority.key.is_some());
+        let has_key = |authority: Option<Authority>| {
+            authority.is_some_and(|authority| authority.key.is_some())
+        };
         if self.at(&["cluster", "etcd"]).is_some() {
             errors.push("etcd config is only allowed on control plane machines".to_owned());
         }
         if has_key(self.authority_at(&["cluster", "ca"])) {
-            errors.push("cluster CA key is not allowed on non-controlplane nodes (.cluster.ca)".to_owned());
+            errors.push(
+                "cluster CA key is not allowed on non-controlplane nodes (.cluster.ca)".to_owned(),
+            );
         }
         if machine_type != "worker" {
             errors.push(format!("unknown machine type {machine_type:?}"));
             return;
         }
         if has_key(self.talos_authority()) {
-            errors.push("issuing Talos API CA key is not allowed on non-controlplane nodes (.machine.ca)".to_owned());
+            errors.push(
+                "issuing Talos API CA key is not allowed on non-controlplane nodes (.machine.ca)"
+                    .to_owned(),
+            );
         }
         if has_key(self.kubernetes_authority()) {
-            errors.push("issuing Kubernetes API CA key is not allowed on non-controlplane nodes (.cluster.ca)".to_owned());
+            errors.push(
+                "issuing Kubernetes API CA key is not allowed on non-controlplane nodes \
+                 (.cluster.ca)"
+                    .to_owned(),
+            );
         }
         if self.token().is_empty() {
             errors.push("trustd token is required (.machine.token)".to_owned());

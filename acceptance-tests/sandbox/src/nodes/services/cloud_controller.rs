@@ -1,5 +1,6 @@
-//! The cloud controller manager on a control-plane node: initializes Node objects, and deletes those whose instance is gone
-//! (`controllers/node` and `controllers/nodelifecycle` of k8s.io/cloud-provider).
+//! The cloud controller manager on a control-plane node: initializes Node objects, and deletes
+//! those whose instance is gone (`controllers/node` and `controllers/nodelifecycle` of
+//! k8s.io/cloud-provider).
 
 use std::sync::Arc;
 
@@ -10,15 +11,19 @@ use crate::kube_api::{CloudNode, KubeCluster};
 use crate::nodes::runtime::Runtime;
 use crate::nodes::state::{Node, State, provider_id};
 
-/// Runs while its DaemonSet exists, the Kubernetes API responds, and the instance has credentials for its cloud.
+/// Runs while its DaemonSet exists, the Kubernetes API responds, and the instance has credentials
+/// for its cloud.
 pub(super) async fn run(runtime: &Runtime, id: &str) {
     let state = &runtime.state;
     let connect = |state: &State| {
         let node = state.nodes.get(id).filter(|node| {
             node.is_control_plane()
-                && (node.instance.instance_profile.is_some() || node.instance.platform == Platform::DigitalOcean)
+                && (node.instance.instance_profile.is_some()
+                    || node.instance.platform == Platform::DigitalOcean)
         })?;
-        Some(Arc::clone(&state.kubernetes[state.reachable_kubernetes(&node.cluster_key()?)?]))
+        Some(Arc::clone(
+            &state.kubernetes[state.reachable_kubernetes(&node.cluster_key()?)?],
+        ))
     };
     loop {
         let kubernetes: Arc<KubeCluster> = state.wait_for(connect).await;
@@ -27,9 +32,18 @@ pub(super) async fn run(runtime: &Runtime, id: &str) {
         let mut is_waiting = false;
         {
             let state = state.read();
-            for object in connect(&state).map(|kubernetes| kubernetes.cloud_nodes()).unwrap_or_default() {
-                match state.nodes.values().find(|node| is_instance_of(node, &object)) {
-                    Some(node) if object.is_uninitialized => kubernetes.initialize_node(&object.name, &provider_id(node)),
+            for object in connect(&state)
+                .map(|kubernetes| kubernetes.cloud_nodes())
+                .unwrap_or_default()
+            {
+                match state
+                    .nodes
+                    .values()
+                    .find(|node| is_instance_of(node, &object))
+                {
+                    Some(node) if object.is_uninitialized => {
+                        kubernetes.initialize_node(&object.name, &provider_id(node))
+                    }
                     None if !object.is_ready => kubernetes.delete_node(&object.name),
                     _ => is_waiting = true,
                 }
@@ -42,11 +56,13 @@ pub(super) async fn run(runtime: &Runtime, id: &str) {
     }
 }
 
-/// Without a provider ID, the controller finds an instance only by its ID or its full private DNS name (`getInstanceByNodeName`
-/// in `pkg/providers/v1/aws.go` of kubernetes/cloud-provider-aws).
+/// Without a provider ID, the controller finds an instance only by its ID or its full private DNS
+/// name (`getInstanceByNodeName` in `pkg/providers/v1/aws.go` of kubernetes/cloud-provider-aws).
 fn is_instance_of(node: &Node, object: &CloudNode) -> bool {
     match &object.provider_id {
         Some(id) => *id == provider_id(node),
-        None => [&node.instance.instance_id, &node.instance.private_dns_name].contains(&&object.name),
+        None => {
+            [&node.instance.instance_id, &node.instance.private_dns_name].contains(&&object.name)
+        }
     }
 }

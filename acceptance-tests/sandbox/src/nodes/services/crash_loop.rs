@@ -1,4 +1,5 @@
-//! A service whose process exits at once. It never reaches the state `Failed` (`runner/restart` of Talos).
+//! A service whose process exits at once. It never reaches the state `Failed` (`runner/restart` of
+//! Talos).
 
 use tokio::time::sleep;
 
@@ -16,9 +17,18 @@ pub(super) async fn run(
 ) {
     while !is_stopped(&runtime.state.read()) {
         runtime.state.update(|state| {
-            let Some(node) = state.in_boot(id, boot) else { return };
-            node.set_service(service, "Running", format!("Started task {service} for container {service}"));
-            let exit = format!("task {service:?} failed: exit code {}", if service == "etcd" { 2 } else { 1 });
+            let Some(node) = state.in_boot(id, boot) else {
+                return;
+            };
+            node.set_service(
+                service,
+                "Running",
+                format!("Started task {service} for container {service}"),
+            );
+            let exit = format!(
+                "task {service:?} failed: exit code {}",
+                if service == "etcd" { 2 } else { 1 }
+            );
             node.set_service(
                 service,
                 "Waiting",

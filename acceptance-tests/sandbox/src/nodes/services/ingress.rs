@@ -17,14 +17,25 @@ const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Opens the node ports: HTTP answers 404, and HTTPS answers 200.
 pub(super) fn open(runtime: &Arc<Runtime>, id: &str) {
-    port::open(runtime, id, HTTP_PORT, |_| true, |stream| respond(stream, "404 Not Found"));
+    port::open(
+        runtime,
+        id,
+        HTTP_PORT,
+        |_| true,
+        |stream| respond(stream, "404 Not Found"),
+    );
     port::open(runtime, id, HTTPS_PORT, |_| true, serve_https);
 }
 
 async fn serve_https(stream: TcpStream) {
     static TLS: OnceLock<Option<TlsAcceptor>> = OnceLock::new();
-    let Some(tls) = TLS.get_or_init(|| pki::gateway_tls().ok().map(TlsAcceptor::from)) else { return };
-    let Ok(Ok(mut stream)) = tokio::time::timeout(HANDSHAKE_TIMEOUT, tls.accept(stream)).await else { return };
+    let Some(tls) = TLS.get_or_init(|| pki::gateway_tls().ok().map(TlsAcceptor::from)) else {
+        return;
+    };
+    let Ok(Ok(mut stream)) = tokio::time::timeout(HANDSHAKE_TIMEOUT, tls.accept(stream)).await
+    else {
+        return;
+    };
     let mut request = [0; 4096];
     if stream.read(&mut request).await.is_ok_and(|bytes| bytes > 0) {
         respond(stream, "200 OK").await;

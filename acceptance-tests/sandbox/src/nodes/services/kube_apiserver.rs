@@ -1,4 +1,5 @@
-//! kube-apiserver on a control-plane node: runs while etcd has a quorum, and restarts when its static pod changes.
+//! kube-apiserver on a control-plane node: runs while etcd has a quorum, and restarts when its
+//! static pod changes.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,30 +25,62 @@ pub(super) async fn run(runtime: &Arc<Runtime>, id: &str, boot: u64, cluster: us
             }
         });
     };
-    let current_identity = |state: &State| state.nodes.get(id).and_then(|node| identity(node, node.config.as_ref()?));
+    let current_identity = |state: &State| {
+        state
+            .nodes
+            .get(id)
+            .and_then(|node| identity(node, node.config.as_ref()?))
+    };
     sleep(runtime.timing.api_server).await;
     loop {
         let version = state
             .wait_for(|state| {
                 let node = state.nodes.get(id)?;
                 let kubelet_is_up = node.service("kubelet").is_some_and(Service::is_up);
-                node.api_server_pod().filter(|_| kubelet_is_up && state.has_quorum(cluster))
+                node.api_server_pod()
+                    .filter(|_| kubelet_is_up && state.has_quorum(cluster))
             })
             .await;
         let (identity, addresses, kubernetes, manifests) = {
             let state = state.read();
             let Some(identity) = current_identity(&state) else {
-                return tracing::warn!(instance = id, "kube-apiserver does not start: the config contains no Kubernetes CA key");
+                return tracing::warn!(
+                    instance = id,
+                    "kube-apiserver does not start: the config contains no Kubernetes CA key"
+                );
             };
-            let addresses: Vec<_> = state.nodes.get(id).into_iter().flat_map(Node::addresses).collect();
+            let addresses: Vec<_> = state
+                .nodes
+                .get(id)
+                .into_iter()
+                .flat_map(Node::addresses)
+                .collect();
             let config = state.nodes.get(id).and_then(|node| node.config.as_ref());
-            let manifests = config.map(MachineConfig::manifests).unwrap_or_default().to_vec();
-            (identity, addresses, Arc::clone(&state.kubernetes[cluster]), manifests)
+            let manifests = config
+                .map(MachineConfig::manifests)
+                .unwrap_or_default()
+                .to_vec();
+            (
+                identity,
+                addresses,
+                Arc::clone(&state.kubernetes[cluster]),
+                manifests,
+            )
         };
-        let addresses: Vec<_> = addresses.into_iter().map(|address| runtime.listen_address(address)).collect();
+        let addresses: Vec<_> = addresses
+            .into_iter()
+            .map(|address| runtime.listen_address(address))
+            .collect();
         let stop = CancellationToken::new();
         let _stop_guard = stop.clone().drop_guard();
-        while let Err(error) = kube_api::serve(Arc::clone(&kubernetes), &addresses, identity.clone(), stop.clone()).await {
+        while let Err(error) = kube_api::serve(
+            Arc::clone(&kubernetes),
+            &addresses,
+            identity.clone(),
+            stop.clone(),
+        )
+        .await
+        {
             if error.kind() != std::io::ErrorKind::AddrInUse {
                 return tracing::warn!(instance = id, "kube-apiserver does not start: {error}");
             }
@@ -60,7 +93,8 @@ pub(super) async fn run(runtime: &Arc<Runtime>, id: &str, boot: u64, cluster: us
         // Also restarts when the names in its certificate change.
         state
             .wait_for(|state| {
-                let renamed = current_identity(state).is_some_and(|current| current.names != identity.names);
+                let renamed =
+                    current_identity(state).is_some_and(|current| current.names != identity.names);
                 let replaced = state.nodes.get(id)?.api_server_pod() != Some(version);
                 (renamed || replaced || !state.has_quorum(cluster)).then_some(())
             })
@@ -93,8 +127,18 @@ fn identity(node: &Node, config: &MachineConfig) -> Option<ServingIdentity> {
     names.retain(|name| !name.is_empty());
     names.sort();
     names.dedup();
-    let version = node.static_pods.get("kube-apiserver").map(|pod| pod.version.clone()).unwrap_or_default();
-    Some(ServingIdentity { ca_certificate_pem: authority.certificate, ca_key_pem: authority.key?, accepted_cas, names, version })
+    let version = node
+        .static_pods
+        .get("kube-apiserver")
+        .map(|pod| pod.version.clone())
+        .unwrap_or_default();
+    Some(ServingIdentity {
+        ca_certificate_pem: authority.certificate,
+        ca_key_pem: authority.key?,
+        accepted_cas,
+        names,
+        version,
+    })
 }
 
 /// Returns the address of the service `kubernetes`: the first one of the subnet.

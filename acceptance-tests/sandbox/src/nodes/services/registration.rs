@@ -1,4 +1,5 @@
-//! Registration of a node in Kubernetes, with the labels, annotations and taints from its machine config.
+//! Registration of a node in Kubernetes, with the labels, annotations and taints from its machine
+//! config.
 
 use std::collections::BTreeMap;
 
@@ -9,8 +10,9 @@ use crate::nodes::state::{Node, State};
 
 const CONTROL_PLANE: &str = "node-role.kubernetes.io/control-plane";
 const NO_LOAD_BALANCER: &str = "node.kubernetes.io/exclude-from-external-load-balancers";
-const NO_CNI: &str = "container runtime network not ready: NetworkReady=false reason:NetworkPluginNotReady message:Network plugin \
-                      returns error: cni plugin not initialized";
+const NO_CNI: &str = "container runtime network not ready: NetworkReady=false \
+                      reason:NetworkPluginNotReady message:Network plugin returns error: cni \
+                      plugin not initialized";
 
 /// Creates the Node object. Returns false if the Kubernetes API does not answer.
 pub(super) fn register(state: &State, id: &str) -> bool {
@@ -20,7 +22,9 @@ pub(super) fn register(state: &State, id: &str) -> bool {
 /// Updates the Node object after a config change.
 pub(crate) fn update(runtime: &Runtime, id: &str) {
     runtime.state.update(|state| {
-        let Some(ready) = state.nodes.get(id).and_then(|node| node.ready) else { return false };
+        let Some(ready) = state.nodes.get(id).and_then(|node| node.ready) else {
+            return false;
+        };
         with_kubernetes(state, id, |cluster, mut registration| {
             if ready {
                 registration.ready = true;
@@ -33,7 +37,11 @@ pub(crate) fn update(runtime: &Runtime, id: &str) {
 }
 
 /// Calls the function with the node's Kubernetes cluster. Returns false if the API does not answer.
-pub(super) fn with_kubernetes(state: &State, id: &str, call: impl FnOnce(&KubeCluster, NodeRegistration)) -> bool {
+pub(super) fn with_kubernetes(
+    state: &State,
+    id: &str,
+    call: impl FnOnce(&KubeCluster, NodeRegistration),
+) -> bool {
     let Some((registration, cluster_key)) = state.nodes.get(id).and_then(|node| {
         let config = node.config.as_ref()?;
         state.api_server_of(node)?;
@@ -41,7 +49,9 @@ pub(super) fn with_kubernetes(state: &State, id: &str, call: impl FnOnce(&KubeCl
     }) else {
         return false;
     };
-    let Some(cluster) = state.reachable_kubernetes(cluster_key) else { return false };
+    let Some(cluster) = state.reachable_kubernetes(cluster_key) else {
+        return false;
+    };
     call(&state.kubernetes[cluster], registration);
     true
 }
@@ -51,7 +61,8 @@ fn registration(node: &Node, config: &MachineConfig) -> NodeRegistration {
     let is_control_plane = config.is_control_plane();
     let mut labels = config.registration_labels();
     let mut taints = config.registration_taints();
-    let mut annotations = BTreeMap::from([("cluster.talos.dev/node-id".to_owned(), node.node_id.clone())]);
+    let mut annotations =
+        BTreeMap::from([("cluster.talos.dev/node-id".to_owned(), node.node_id.clone())]);
     let talos_taints: Vec<(String, String, String)> = config
         .node_taints()
         .into_iter()
@@ -60,9 +71,11 @@ fn registration(node: &Node, config: &MachineConfig) -> NodeRegistration {
             None => (key, String::new(), value),
         })
         .collect();
-    // On workers, Talos uses the kubelet's credentials. The NodeRestriction plugin rejects the whole update if it contains
-    // taints or most labels in Kubernetes' own domains.
-    if is_control_plane || (talos_taints.is_empty() && config.node_labels().keys().all(|key| kubelet_may_set(key))) {
+    // On workers, Talos uses the kubelet's credentials. The NodeRestriction plugin rejects the
+    // whole update if it contains taints or most labels in Kubernetes' own domains.
+    if is_control_plane
+        || (talos_taints.is_empty() && config.node_labels().keys().all(|key| kubelet_may_set(key)))
+    {
         labels.extend(config.node_labels());
         annotations.extend(config.node_annotations());
         taints.extend(talos_taints);
@@ -70,12 +83,22 @@ fn registration(node: &Node, config: &MachineConfig) -> NodeRegistration {
     if is_control_plane {
         labels.insert(CONTROL_PLANE.to_owned(), String::new());
         labels.entry(NO_LOAD_BALANCER.to_owned()).or_default();
-        if !config.schedules_on_control_planes() && !taints.iter().any(|(key, _, _)| key == CONTROL_PLANE) {
-            taints.push((CONTROL_PLANE.to_owned(), String::new(), "NoSchedule".to_owned()));
+        if !config.schedules_on_control_planes()
+            && !taints.iter().any(|(key, _, _)| key == CONTROL_PLANE)
+        {
+            taints.push((
+                CONTROL_PLANE.to_owned(),
+                String::new(),
+                "NoSchedule".to_owned(),
+            ));
         }
     }
     if config.external_cloud_provider() {
-        taints.push((UNINITIALIZED.to_owned(), "true".to_owned(), "NoSchedule".to_owned()));
+        taints.push((
+            UNINITIALIZED.to_owned(),
+            "true".to_owned(),
+            "NoSchedule".to_owned(),
+        ));
     }
     NodeRegistration {
         name: node.node_name(),
@@ -108,7 +131,9 @@ fn kubelet_may_set(key: &str) -> bool {
         "failure-domain.beta.kubernetes.io/zone",
         "node.kubernetes.io/instance-type",
     ];
-    let Some((domain, _)) = key.split_once('/') else { return true };
+    let Some((domain, _)) = key.split_once('/') else {
+        return true;
+    };
     let is_in = |suffix: &str| domain == suffix || domain.ends_with(&format!(".{suffix}"));
     if is_in("node-restriction.kubernetes.io") {
         return false;

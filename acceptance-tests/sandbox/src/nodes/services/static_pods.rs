@@ -1,4 +1,5 @@
-//! The kubelet replaces static pods when their config changes, and restarts their containers when they exit.
+//! The kubelet replaces static pods when their config changes, and restarts their containers when
+//! they exit.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,11 +10,12 @@ use crate::nodes::registry;
 use crate::nodes::runtime::Runtime;
 use crate::nodes::state::{Node, State};
 
-/// How long a container runs before its first exit, and how long a crashed one waits after the reason is gone. Longer than
-/// clients wait between two checks, so that they see it.
+/// How long a container runs before its first exit, and how long a crashed one waits after the
+/// reason is gone. Longer than clients wait between two checks, so that they see it.
 const NOTICEABLE: Duration = Duration::from_secs(3);
 
-/// How long a crashed container exists at least. A client needs two calls to read its log, also on a busy machine.
+/// How long a crashed container exists at least. A client needs two calls to read its log, also on
+/// a busy machine.
 const MIN_LIFETIME: Duration = Duration::from_millis(700);
 
 /// Runs the static pods of a control-plane node.
@@ -36,7 +38,10 @@ pub(super) async fn run(runtime: &Arc<Runtime>, id: &str, boot: u64) {
             let state = state.read();
             let has_api = has_api(&state);
             let node = state.nodes.get(id);
-            (node.is_some_and(Node::has_crashing_pods), node.is_some_and(|node| node.has_changing_pods(has_api)))
+            (
+                node.is_some_and(Node::has_crashing_pods),
+                node.is_some_and(|node| node.has_changing_pods(has_api)),
+            )
         };
         tokio::select! {
             () = state.wait_for(|state| state.nodes.get(id)?.has_outdated_static_pods().then_some(())) => {

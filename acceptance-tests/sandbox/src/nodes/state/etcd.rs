@@ -57,7 +57,14 @@ pub(crate) struct EtcdCluster {
 impl EtcdCluster {
     /// Creates a cluster with one member.
     pub(crate) fn new(cluster_key: String, first: Member) -> Self {
-        Self { cluster_key, leader: first.id, members: vec![first], term: 2, index: 8, had_quorum: false }
+        Self {
+            cluster_key,
+            leader: first.id,
+            members: vec![first],
+            term: 2,
+            index: 8,
+            had_quorum: false,
+        }
     }
 
     pub(crate) fn member(&self, id: u64) -> Option<&Member> {
@@ -71,16 +78,27 @@ impl EtcdCluster {
     /// Whether the majority of the voters runs.
     pub(crate) fn has_quorum(&self, running: &BTreeSet<u64>) -> bool {
         let voters = self.voters().count();
-        self.voters().filter(|member| running.contains(&member.id)).count() > voters / 2
+        self.voters()
+            .filter(|member| running.contains(&member.id))
+            .count()
+            > voters / 2
     }
 
-    /// Compares the quorum with that after the last change. If it is lost now, returns the numbers of running voters and of all.
-    /// The downtime of a single voter cannot be avoided, so it does not count.
+    /// Compares the quorum with that after the last change. If it is lost now, returns the numbers
+    /// of running voters and of all. The downtime of a single voter cannot be avoided, so it does
+    /// not count.
     pub(crate) fn check_quorum(&mut self, running: &BTreeSet<u64>) -> Option<(usize, usize)> {
         let has_quorum = self.has_quorum(running);
         let is_lost = std::mem::replace(&mut self.had_quorum, has_quorum) && !has_quorum;
         let voters = self.voters().count();
-        (is_lost && voters > 1).then(|| (self.voters().filter(|voter| running.contains(&voter.id)).count(), voters))
+        (is_lost && voters > 1).then(|| {
+            (
+                self.voters()
+                    .filter(|voter| running.contains(&voter.id))
+                    .count(),
+                voters,
+            )
+        })
     }
 
     /// Elects a leader if the current one does not run or cannot vote.
@@ -89,13 +107,22 @@ impl EtcdCluster {
         if !self.has_quorum(running) || self.member(self.leader).is_some_and(can_lead) {
             return;
         }
-        if let Some(next) = self.members.iter().find(|member| can_lead(member)).map(|member| member.id) {
+        if let Some(next) = self
+            .members
+            .iter()
+            .find(|member| can_lead(member))
+            .map(|member| member.id)
+        {
             self.leader = next;
             self.term += 1;
         }
     }
 
-    pub(crate) fn add_learner(&mut self, member: Member, running: &BTreeSet<u64>) -> Result<(), MemberError> {
+    pub(crate) fn add_learner(
+        &mut self,
+        member: Member,
+        running: &BTreeSet<u64>,
+    ) -> Result<(), MemberError> {
         if !self.has_quorum(running) {
             return Err(MemberError::NoLeader);
         }
@@ -116,7 +143,9 @@ impl EtcdCluster {
         if !self.has_quorum(running) || !running.contains(&id) {
             return false;
         }
-        let Some(member) = self.members.iter_mut().find(|member| member.id == id) else { return false };
+        let Some(member) = self.members.iter_mut().find(|member| member.id == id) else {
+            return false;
+        };
         member.learner = false;
         self.index += 1;
         true
@@ -126,7 +155,9 @@ impl EtcdCluster {
         if !self.has_quorum(running) {
             return Err(MemberError::NoLeader);
         }
-        let Some(member) = self.member(id) else { return Err(MemberError::NotFound) };
+        let Some(member) = self.member(id) else {
+            return Err(MemberError::NotFound);
+        };
         if !member.learner {
             let others: Vec<&Member> = self.voters().filter(|voter| voter.id != id).collect();
             let started = others.iter().filter(|voter| !voter.name.is_empty()).count();
@@ -134,7 +165,10 @@ impl EtcdCluster {
                 return Err(MemberError::NotEnoughStarted);
             }
             let voters = others.len() + 1;
-            let active = self.voters().filter(|voter| running.contains(&voter.id)).count();
+            let active = self
+                .voters()
+                .filter(|voter| running.contains(&voter.id))
+                .count();
             // Removing a stopped member does not reduce the active ones.
             if running.contains(&id) && active - 1 < 1 + (voters - 1) / 2 {
                 return Err(MemberError::Unhealthy);
@@ -146,20 +180,28 @@ impl EtcdCluster {
         Ok(())
     }
 
-    /// Returns the members as etcd lists them: sorted by the text of their peer URLs (`RaftCluster.Members` in
-    /// `server/etcdserver/api/membership`).
+    /// Returns the members as etcd lists them: sorted by the text of their peer URLs
+    /// (`RaftCluster.Members` in `server/etcdserver/api/membership`).
     pub(crate) fn list(&self) -> Vec<&Member> {
         let mut members: Vec<&Member> = self.members.iter().collect();
         members.sort_by_cached_key(|member| member.peer_url());
         members
     }
 
-    /// Moves leadership away from a member. Returns the name of the new leader, or nothing if the member was not the leader.
+    /// Moves leadership away from a member. Returns the name of the new leader, or nothing if the
+    /// member was not the leader.
     ///
-    /// Talos chooses the first other member, even if it cannot lead (`ForfeitLeadership` in `internal/pkg/etcd/etcd.go`).
-    pub(crate) fn move_leader(&mut self, id: u64, running: &BTreeSet<u64>) -> Result<String, MemberError> {
+    /// Talos chooses the first other member, even if it cannot lead (`ForfeitLeadership` in
+    /// `internal/pkg/etcd/etcd.go`).
+    pub(crate) fn move_leader(
+        &mut self,
+        id: u64,
+        running: &BTreeSet<u64>,
+    ) -> Result<String, MemberError> {
         let next = self.list().into_iter().find(|member| member.id != id);
-        let Some(next) = next.filter(|_| self.leader == id) else { return Ok(String::new()) };
+        let Some(next) = next.filter(|_| self.leader == id) else {
+            return Ok(String::new());
+        };
         if next.learner {
             return Err(MemberError::BadTransferee);
         }
@@ -180,12 +222,19 @@ mod tests {
     use super::*;
 
     fn member(id: u64, learner: bool) -> Member {
-        Member { id, name: format!("g{id}"), instance: format!("i-{id}"), address: Ipv4Addr::LOCALHOST, learner }
+        Member {
+            id,
+            name: format!("g{id}"),
+            instance: format!("i-{id}"),
+            address: Ipv4Addr::LOCALHOST,
+            learner,
+        }
     }
 
     fn cluster(voters: u64) -> EtcdCluster {
         let mut etcd = EtcdCluster::new("a".to_owned(), member(1, false));
-        etcd.members.extend((2..=voters).map(|id| member(id, false)));
+        etcd.members
+            .extend((2..=voters).map(|id| member(id, false)));
         etcd
     }
 
@@ -195,7 +244,10 @@ mod tests {
 
     #[test]
     fn rejects_removal_of_the_last_member() {
-        assert_eq!(cluster(1).remove(1, &running(&[1])), Err(MemberError::NotEnoughStarted));
+        assert_eq!(
+            cluster(1).remove(1, &running(&[1])),
+            Err(MemberError::NotEnoughStarted)
+        );
     }
 
     #[test]
@@ -207,38 +259,65 @@ mod tests {
 
     #[test]
     fn rejects_changes_without_quorum() {
-        assert_eq!(cluster(2).remove(2, &running(&[1])), Err(MemberError::NoLeader));
-        assert_eq!(cluster(2).add_learner(member(3, true), &running(&[1])), Err(MemberError::NoLeader));
+        assert_eq!(
+            cluster(2).remove(2, &running(&[1])),
+            Err(MemberError::NoLeader)
+        );
+        assert_eq!(
+            cluster(2).add_learner(member(3, true), &running(&[1])),
+            Err(MemberError::NoLeader)
+        );
     }
 
     #[test]
     fn removes_only_the_stopped_member_of_three() {
         assert_eq!(cluster(3).remove(3, &running(&[1, 2])), Ok(()));
-        assert_eq!(cluster(3).remove(2, &running(&[1, 2])), Err(MemberError::Unhealthy));
+        assert_eq!(
+            cluster(3).remove(2, &running(&[1, 2])),
+            Err(MemberError::Unhealthy)
+        );
     }
 
     #[test]
     fn adds_one_learner_at_a_time_while_all_members_run() {
         let mut etcd = cluster(3);
-        assert_eq!(etcd.add_learner(member(4, true), &running(&[1, 2])), Err(MemberError::Unhealthy));
-        assert_eq!(etcd.add_learner(member(4, true), &running(&[1, 2, 3])), Ok(()));
-        assert_eq!(etcd.add_learner(member(5, true), &running(&[1, 2, 3])), Err(MemberError::TooManyLearners));
+        assert_eq!(
+            etcd.add_learner(member(4, true), &running(&[1, 2])),
+            Err(MemberError::Unhealthy)
+        );
+        assert_eq!(
+            etcd.add_learner(member(4, true), &running(&[1, 2, 3])),
+            Ok(())
+        );
+        assert_eq!(
+            etcd.add_learner(member(5, true), &running(&[1, 2, 3])),
+            Err(MemberError::TooManyLearners)
+        );
         assert!(etcd.promote(4, &running(&[1, 2, 3, 4])));
-        assert_eq!(etcd.add_learner(member(5, true), &running(&[1, 2, 3, 4])), Ok(()));
+        assert_eq!(
+            etcd.add_learner(member(5, true), &running(&[1, 2, 3, 4])),
+            Ok(())
+        );
     }
 
     #[test]
     fn only_the_leader_moves_leadership() {
         let mut etcd = cluster(3);
         assert_eq!(etcd.move_leader(2, &running(&[1, 2, 3])), Ok(String::new()));
-        assert_eq!(etcd.move_leader(1, &running(&[1, 2, 3])), Ok("g2".to_owned()));
+        assert_eq!(
+            etcd.move_leader(1, &running(&[1, 2, 3])),
+            Ok("g2".to_owned())
+        );
     }
 
     #[test]
     fn leadership_does_not_move_to_a_learner() {
         let mut etcd = cluster(1);
         etcd.members.push(member(2, true));
-        assert_eq!(etcd.move_leader(1, &running(&[1, 2])), Err(MemberError::BadTransferee));
+        assert_eq!(
+            etcd.move_leader(1, &running(&[1, 2])),
+            Err(MemberError::BadTransferee)
+        );
     }
 
     #[test]

@@ -14,22 +14,39 @@ use super::status::{Health, Service};
 fn random_id() -> String {
     const DIGITS: &[u8; 32] = b"0123456789abcdefghijklmnopqrstuv";
     let bytes: [u8; 20] = rand::random();
-    bytes.iter().map(|byte| char::from(DIGITS[usize::from(byte % 32)])).collect()
+    bytes
+        .iter()
+        .map(|byte| char::from(DIGITS[usize::from(byte % 32)]))
+        .collect()
 }
 
 fn encode(payload: prost_types::Any) -> Bytes {
-    Event { metadata: None, data: Some(payload), id: random_id(), actor_id: String::new() }.encode_to_vec().into()
+    Event {
+        metadata: None,
+        data: Some(payload),
+        id: random_id(),
+        actor_id: String::new(),
+    }
+    .encode_to_vec()
+    .into()
 }
 
 fn event(name: &str, payload: &impl Message) -> Bytes {
-    encode(prost_types::Any { type_url: format!("talos/runtime/machine.{name}"), value: payload.encode_to_vec() })
+    encode(prost_types::Any {
+        type_url: format!("talos/runtime/machine.{name}"),
+        value: payload.encode_to_vec(),
+    })
 }
 
 /// Returns the health of a service as a message.
 pub(crate) fn service_health(service: &Service) -> ServiceHealth {
-    let since = (service.health_since != std::time::SystemTime::UNIX_EPOCH).then(|| service.health_since.into());
+    let since = (service.health_since != std::time::SystemTime::UNIX_EPOCH)
+        .then(|| service.health_since.into());
     // Go's zero time.
-    let last_change = Some(since.unwrap_or(prost_types::Timestamp { seconds: -62_135_596_800, nanos: 0 }));
+    let last_change = Some(since.unwrap_or(prost_types::Timestamp {
+        seconds: -62_135_596_800,
+        nanos: 0,
+    }));
     let last_message = match &service.health {
         Health::Unhealthy(message) => message.clone(),
         _ => String::new(),
@@ -49,7 +66,9 @@ impl Node {
     }
 
     pub(super) fn record_service_event(&mut self, id: &str) {
-        let Some(service) = self.service(id) else { return };
+        let Some(service) = self.service(id) else {
+            return;
+        };
         let action = match service.state {
             "Preparing" => Action::Preparing,
             "Waiting" => Action::Waiting,
@@ -63,7 +82,11 @@ impl Node {
         let payload = ServiceStateEvent {
             service: id.to_owned(),
             action: action.into(),
-            message: service.events.last().map(|(_, message, _)| message.clone()).unwrap_or_default(),
+            message: service
+                .events
+                .last()
+                .map(|(_, message, _)| message.clone())
+                .unwrap_or_default(),
             health: Some(service_health(service)),
         };
         self.events.push(event("ServiceStateEvent", &payload));
@@ -77,7 +100,10 @@ impl Node {
                 ready: unmet.is_empty(),
                 unmet_conditions: unmet
                     .into_iter()
-                    .map(|(name, reason)| UnmetCondition { name: name.to_owned(), reason })
+                    .map(|(name, reason)| UnmetCondition {
+                        name: name.to_owned(),
+                        reason,
+                    })
                     .collect(),
             }),
         };

@@ -1,4 +1,5 @@
-//! State of all nodes and clusters. A single lock protects it, because what a node does depends on other nodes.
+//! State of all nodes and clusters. A single lock protects it, because what a node does depends on
+//! other nodes.
 
 mod availability;
 mod controllers;
@@ -31,7 +32,8 @@ pub(crate) use status::{Health, Service, Stage};
 use super::versions;
 use crate::kube_api::KubeCluster;
 
-const MACHINE_STATUS: (&str, &str, &str) = ("runtime", "MachineStatuses.runtime.talos.dev", "machine");
+const MACHINE_STATUS: (&str, &str, &str) =
+    ("runtime", "MachineStatuses.runtime.talos.dev", "machine");
 
 /// Why a node has no API.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -73,25 +75,37 @@ pub(crate) struct State {
 impl State {
     /// Returns a node if it is still in this boot.
     pub(crate) fn in_boot(&mut self, id: &str, boot: u64) -> Option<&mut Node> {
-        self.nodes.get_mut(id).filter(|node| node.boot == boot && !node.powered_off)
+        self.nodes
+            .get_mut(id)
+            .filter(|node| node.boot == boot && !node.powered_off)
     }
 
     /// Returns the node with this private or public address.
     pub(crate) fn node_at(&self, address: IpAddr) -> Option<&Node> {
-        let IpAddr::V4(address) = address else { return None };
-        self.nodes.values().find(|node| node.instance.private_ip == address || node.instance.public_ip == Some(address))
+        let IpAddr::V4(address) = address else {
+            return None;
+        };
+        self.nodes.values().find(|node| {
+            node.instance.private_ip == address || node.instance.public_ip == Some(address)
+        })
     }
 
     /// Returns the running nodes of a cluster.
     pub(crate) fn cluster_nodes(&self, cluster_key: &str) -> impl Iterator<Item = &Node> {
         self.nodes.values().filter(move |node| {
-            !node.powered_off && node.config.as_ref().is_some_and(|config| config.cluster_key() == cluster_key)
+            !node.powered_off
+                && node
+                    .config
+                    .as_ref()
+                    .is_some_and(|config| config.cluster_key() == cluster_key)
         })
     }
 
     /// Returns the oldest minor version of the API servers that nodes of a cluster run.
     pub(crate) fn oldest_api_server(&self, cluster_key: &str) -> Option<u32> {
-        let pods = self.cluster_nodes(cluster_key).filter_map(|node| node.static_pods.get("kube-apiserver"));
+        let pods = self
+            .cluster_nodes(cluster_key)
+            .filter_map(|node| node.static_pods.get("kube-apiserver"));
         pods.map(|pod| versions::minor(&pod.version)).min()
     }
 
@@ -99,8 +113,17 @@ impl State {
     pub(crate) fn running_members(&self, cluster: usize) -> BTreeSet<u64> {
         self.nodes
             .values()
-            .filter(|node| !node.powered_off && node.service("etcd").is_some_and(|etcd| etcd.state == "Running"))
-            .filter_map(|node| node.disk.etcd.filter(|data| data.cluster == cluster && !node.etcd_removed))
+            .filter(|node| {
+                !node.powered_off
+                    && node
+                        .service("etcd")
+                        .is_some_and(|etcd| etcd.state == "Running")
+            })
+            .filter_map(|node| {
+                node.disk
+                    .etcd
+                    .filter(|data| data.cluster == cluster && !node.etcd_removed)
+            })
             .map(|data| data.member)
             .collect()
     }
@@ -113,10 +136,13 @@ impl State {
     /// Returns the cluster and member ID of a node's own etcd, if it runs.
     pub(crate) fn local_etcd(&self, id: &str) -> Option<EtcdData> {
         let data = self.nodes.get(id)?.disk.etcd?;
-        self.running_members(data.cluster).contains(&data.member).then_some(data)
+        self.running_members(data.cluster)
+            .contains(&data.member)
+            .then_some(data)
     }
 
-    /// Returns the etcd cluster that answers a node: its own, or that of another control-plane node.
+    /// Returns the etcd cluster that answers a node: its own, or that of another control-plane
+    /// node.
     pub(crate) fn reachable_etcd(&self, id: &str) -> Option<usize> {
         if let Some(local) = self.local_etcd(id)
             && self.has_quorum(local.cluster)
@@ -128,21 +154,28 @@ impl State {
 
     /// Returns the first etcd cluster of a cluster that has a quorum.
     pub(crate) fn etcd_with_quorum(&self, cluster_key: &str) -> Option<usize> {
-        (0..self.etcd.len()).find(|index| self.etcd[*index].cluster_key == cluster_key && self.has_quorum(*index))
+        (0..self.etcd.len())
+            .find(|index| self.etcd[*index].cluster_key == cluster_key && self.has_quorum(*index))
     }
 
     /// Returns the Kubernetes cluster whose API answers.
     pub(crate) fn reachable_kubernetes(&self, cluster_key: &str) -> Option<usize> {
-        (0..self.etcd.len()).find(|index| self.etcd[*index].cluster_key == cluster_key && self.has_api_server(*index))
+        (0..self.etcd.len()).find(|index| {
+            self.etcd[*index].cluster_key == cluster_key && self.has_api_server(*index)
+        })
     }
 
     fn has_api_server(&self, cluster: usize) -> bool {
-        let serves =
-            |node: &Node| node.api_server && !node.powered_off && node.disk.etcd.is_some_and(|data| data.cluster == cluster);
+        let serves = |node: &Node| {
+            node.api_server
+                && !node.powered_off
+                && node.disk.etcd.is_some_and(|data| data.cluster == cluster)
+        };
         self.has_quorum(cluster) && self.nodes.values().any(serves)
     }
 
-    /// Returns the Kubernetes cluster of a node and the name of its Node object, if the API responds.
+    /// Returns the Kubernetes cluster of a node and the name of its Node object, if the API
+    /// responds.
     pub(crate) fn kubernetes_of(&self, id: &str) -> Option<(Arc<KubeCluster>, String)> {
         let node = self.nodes.get(id)?;
         let cluster = self.reachable_kubernetes(&node.cluster_key()?)?;
@@ -151,7 +184,9 @@ impl State {
 
     /// Records the pods on a node that nobody has evicted before the node stops them.
     pub(crate) fn interrupt_pods(&mut self, id: &str) {
-        let pods = self.kubernetes_of(id).map(|(cluster, node)| cluster.workloads_on(&node));
+        let pods = self
+            .kubernetes_of(id)
+            .map(|(cluster, node)| cluster.workloads_on(&node));
         self.interrupted_pods.extend(pods.unwrap_or_default());
     }
 
@@ -164,25 +199,30 @@ impl State {
 
     /// Records that a node stays without an API.
     pub(crate) fn record_boot_failure(&mut self, failure: BootFailure) {
-        self.violations.push(format!("{}: {}", failure.instance_id, failure.message));
+        self.violations
+            .push(format!("{}: {}", failure.instance_id, failure.message));
         self.boot_failures.push(failure);
     }
 
-    /// Updates everything that depends on other state: etcd leaders, the readiness that nodes know, COSI resources and mirror
-    /// pods.
+    /// Updates everything that depends on other state: etcd leaders, the readiness that nodes know,
+    /// COSI resources and mirror pods.
     fn reconcile(&mut self) {
         for cluster in 0..self.etcd.len() {
             let running = self.running_members(cluster);
             if let Some((active, voters)) = self.etcd[cluster].check_quorum(&running) {
-                self.quorum_losses.push(format!("only {active} of {voters} voting members run"));
+                self.quorum_losses
+                    .push(format!("only {active} of {voters} voting members run"));
             }
             self.etcd[cluster].elect(&running);
         }
         self.connect_kubelets();
         self.publish_root_cas();
         self.tokens.observe(self.nodes.values());
-        let readiness: Vec<(String, Option<bool>)> =
-            self.nodes.iter().map(|(id, node)| (id.clone(), self.known_readiness(node))).collect();
+        let readiness: Vec<(String, Option<bool>)> = self
+            .nodes
+            .iter()
+            .map(|(id, node)| (id.clone(), self.known_readiness(node)))
+            .collect();
         for (id, ready) in readiness {
             if let Some(node) = self.nodes.get_mut(&id) {
                 node.ready = ready;
@@ -210,10 +250,20 @@ impl State {
 
     /// Reports the static pods of all nodes to the Kubernetes API, as far as it responds.
     fn report_static_pods(&self) {
-        for node in self.nodes.values().filter(|node| !node.powered_off && !node.static_pods.is_empty()) {
-            let cluster = node.cluster_key().and_then(|key| self.reachable_kubernetes(&key));
+        for node in self
+            .nodes
+            .values()
+            .filter(|node| !node.powered_off && !node.static_pods.is_empty())
+        {
+            let cluster = node
+                .cluster_key()
+                .and_then(|key| self.reachable_kubernetes(&key));
             if let Some(cluster) = cluster.filter(|_| self.api_server_of(node).is_some()) {
-                self.kubernetes[cluster].report_static_pods(&node.node_name(), node.instance.private_ip, &node.static_pods);
+                self.kubernetes[cluster].report_static_pods(
+                    &node.node_name(),
+                    node.instance.private_ip,
+                    &node.static_pods,
+                );
             }
         }
     }

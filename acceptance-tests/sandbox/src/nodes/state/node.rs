@@ -37,7 +37,8 @@ pub(crate) struct Disk {
 pub(crate) struct System {
     /// Version, such as `v1.13.9`.
     pub(crate) talos: String,
-    /// ID of the Image Factory's schematic, which includes the extensions. `None` if another program built the image.
+    /// ID of the Image Factory's schematic, which includes the extensions. `None` if another
+    /// program built the image.
     pub(crate) schematic: Option<String>,
     /// Names of the extensions, such as `iscsi-tools`.
     pub(crate) extensions: Vec<String>,
@@ -45,9 +46,19 @@ pub(crate) struct System {
 
 impl System {
     pub(crate) fn new(talos: &str, schematic: Option<String>, schematics: &Schematics) -> Self {
-        let extensions = schematic.as_deref().and_then(|id| schematics.extensions(id)).unwrap_or_default();
-        let extensions = extensions.iter().map(|name| name.rsplit('/').next().unwrap_or_default().to_owned()).collect();
-        Self { talos: talos.to_owned(), schematic, extensions }
+        let extensions = schematic
+            .as_deref()
+            .and_then(|id| schematics.extensions(id))
+            .unwrap_or_default();
+        let extensions = extensions
+            .iter()
+            .map(|name| name.rsplit('/').next().unwrap_or_default().to_owned())
+            .collect();
+        Self {
+            talos: talos.to_owned(),
+            schematic,
+            extensions,
+        }
     }
 }
 
@@ -99,7 +110,8 @@ pub(crate) struct Node {
     pub(crate) config: Option<MachineConfig>,
     /// Version of the COSI resource.
     pub(crate) config_version: u64,
-    /// The config that describes the static pods. Talos' controllers take a moment to process a new one.
+    /// The config that describes the static pods. Talos' controllers take a moment to process a new
+    /// one.
     pub(crate) static_pod_config: Option<MachineConfig>,
     /// The static pods that the kubelet runs, by component.
     pub(crate) static_pods: BTreeMap<&'static str, StaticPod>,
@@ -140,7 +152,10 @@ impl Node {
     pub(crate) fn new(instance: Instance, system: System) -> Self {
         Self {
             instance,
-            disk: Disk { system: system.clone(), ..Disk::default() },
+            disk: Disk {
+                system: system.clone(),
+                ..Disk::default()
+            },
             system,
             installing: false,
             images: BTreeSet::new(),
@@ -243,16 +258,29 @@ impl Node {
 
     /// Returns the hostname without its domain: from the config, or from the cloud.
     pub(crate) fn hostname(&self) -> String {
-        self.full_hostname().split('.').next().unwrap_or_default().to_owned()
+        self.full_hostname()
+            .split('.')
+            .next()
+            .unwrap_or_default()
+            .to_owned()
     }
 
     pub(crate) fn etcd_address(&self) -> Ipv4Addr {
-        self.instance.address_in(&self.config.as_ref().map(MachineConfig::etcd_subnets).unwrap_or_default())
+        self.instance.address_in(
+            &self
+                .config
+                .as_ref()
+                .map(MachineConfig::etcd_subnets)
+                .unwrap_or_default(),
+        )
     }
 
     /// Returns the domain of the hostname.
     pub(crate) fn domain(&self) -> String {
-        self.full_hostname().split_once('.').map(|(_, domain)| domain.to_owned()).unwrap_or_default()
+        self.full_hostname()
+            .split_once('.')
+            .map(|(_, domain)| domain.to_owned())
+            .unwrap_or_default()
     }
 
     fn full_hostname(&self) -> String {
@@ -266,12 +294,16 @@ impl Node {
     }
 
     pub(crate) fn is_control_plane(&self) -> bool {
-        self.config.as_ref().is_some_and(MachineConfig::is_control_plane)
+        self.config
+            .as_ref()
+            .is_some_and(MachineConfig::is_control_plane)
     }
 
     /// Returns what identifies the node's cluster, if the node has a config.
     pub(crate) fn cluster_key(&self) -> Option<String> {
-        self.config.as_ref().map(|config| config.cluster_key().to_owned())
+        self.config
+            .as_ref()
+            .map(|config| config.cluster_key().to_owned())
     }
 
     /// Returns the names and addresses in the certificate of the Talos API.
@@ -294,7 +326,12 @@ impl Node {
     }
 
     /// Changes the state of a service. Adds the service if it is new.
-    pub(crate) fn set_service(&mut self, id: &'static str, state: &'static str, message: impl Into<String>) {
+    pub(crate) fn set_service(
+        &mut self,
+        id: &'static str,
+        state: &'static str,
+        message: impl Into<String>,
+    ) {
         let now = SystemTime::now();
         if self.service(id).is_none() {
             let new = Service {
@@ -311,7 +348,9 @@ impl Node {
         if let Some(service) = self.services.iter_mut().find(|service| service.id == id) {
             service.state = state;
             service.events.push((state, message.into(), now));
-            service.events.drain(..service.events.len().saturating_sub(Service::MAX_EVENTS));
+            service
+                .events
+                .drain(..service.events.len().saturating_sub(Service::MAX_EVENTS));
         }
         if (id, state) == ("kubelet", "Preparing") {
             self.forget_static_pods();
@@ -330,14 +369,18 @@ impl Node {
 
     /// Changes the health of a service.
     pub(crate) fn set_health(&mut self, id: &'static str, health: Health) {
-        let Some(service) = self.services.iter_mut().find(|service| service.id == id) else { return };
+        let Some(service) = self.services.iter_mut().find(|service| service.id == id) else {
+            return;
+        };
         if service.health == health {
             return;
         }
         service.health_since = SystemTime::now();
         let message = match &health {
             Health::Healthy => Some("Health check successful".to_owned()),
-            Health::Unhealthy(message) if service.state == "Running" => Some(format!("Health check failed: {message}")),
+            Health::Unhealthy(message) if service.state == "Running" => {
+                Some(format!("Health check failed: {message}"))
+            }
             Health::Unknown | Health::Unhealthy(_) => None,
         };
         service.health = health;
@@ -356,28 +399,40 @@ impl Node {
         let mut reasons: Vec<String> = self
             .services
             .iter()
-            .filter(|service| service.state == "Running" && matches!(service.health, Health::Unhealthy(_)))
+            .filter(|service| {
+                service.state == "Running" && matches!(service.health, Health::Unhealthy(_))
+            })
             .map(|service| format!("{} not healthy", service.id))
             .collect();
         let mut required = vec!["machined", "containerd", "cri", "apid", "kubelet"];
         if self.is_control_plane() {
             required.extend(["etcd", "trustd"]);
         }
-        let missing = required.iter().filter(|id| self.service(id).is_none_or(|service| service.state != "Running"));
+        let missing = required.iter().filter(|id| {
+            self.service(id)
+                .is_none_or(|service| service.state != "Running")
+        });
         reasons.extend(missing.map(|id| format!("{id} not running")));
         let mut unmet = Vec::new();
         if !reasons.is_empty() {
             unmet.push(("services", reasons.join(", ")));
         }
         let down = self.static_pods.iter().filter(|(_, pod)| !pod.runs());
-        let down: Vec<String> =
-            down.map(|(component, _)| format!("kube-system/{component}-{} not ready", self.node_name())).collect();
+        let down: Vec<String> = down
+            .map(|(component, _)| format!("kube-system/{component}-{} not ready", self.node_name()))
+            .collect();
         if !down.is_empty() {
             unmet.push(("staticPods", down.join(", ")));
         }
         match self.ready {
-            None => unmet.push(("nodeReady", format!("node {:?} status is not available yet", self.node_name()))),
-            Some(false) => unmet.push(("nodeReady", format!("node {:?} is not ready", self.node_name()))),
+            None => unmet.push((
+                "nodeReady",
+                format!("node {:?} status is not available yet", self.node_name()),
+            )),
+            Some(false) => unmet.push((
+                "nodeReady",
+                format!("node {:?} is not ready", self.node_name()),
+            )),
             Some(true) => {}
         }
         unmet
@@ -390,10 +445,19 @@ pub(crate) fn uuid() -> String {
     bytes[6] = (bytes[6] & 0x0f) | 0x40;
     bytes[8] = (bytes[8] & 0x3f) | 0x80;
     let hex = format!("{:032x}", u128::from_be_bytes(bytes));
-    format!("{}-{}-{}-{}-{}", &hex[..8], &hex[8..12], &hex[12..16], &hex[16..20], &hex[20..])
+    format!(
+        "{}-{}-{}-{}-{}",
+        &hex[..8],
+        &hex[8..12],
+        &hex[12..16],
+        &hex[16..20],
+        &hex[20..]
+    )
 }
 
 fn node_id() -> String {
     const DIGITS: &[u8; 62] = b"0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
-    (0..43).map(|_| char::from(DIGITS[usize::from(rand::random::<u8>()) % DIGITS.len()])).collect()
+    (0..43)
+        .map(|_| char::from(DIGITS[usize::from(rand::random::<u8>()) % DIGITS.len()]))
+        .collect()
 }

@@ -55,14 +55,19 @@ fn encode(key: &Key, stored: &Stored) -> Resource {
             labels: HashMap::new(),
             annotations: HashMap::new(),
         }),
-        spec: Some(WireSpec { proto_spec: stored.proto.clone(), yaml_spec: stored.yaml.clone() }),
+        spec: Some(WireSpec {
+            proto_spec: stored.proto.clone(),
+            yaml_spec: stored.yaml.clone(),
+        }),
     }
 }
 
 impl Resources {
     /// Returns the current version of a resource.
     pub(super) fn version(&self, namespace: &str, kind: &str, id: &str) -> Option<u64> {
-        self.stored.get(&(namespace.to_owned(), kind.to_owned(), id.to_owned())).map(|stored| stored.version)
+        self.stored
+            .get(&(namespace.to_owned(), kind.to_owned(), id.to_owned()))
+            .map(|stored| stored.version)
     }
 
     pub(crate) fn get(&self, namespace: &str, kind: &str, id: &str) -> Option<Resource> {
@@ -83,7 +88,11 @@ impl Resources {
         let now = SystemTime::now();
         let mut previous: BTreeMap<Key, Stored> = std::mem::take(&mut self.stored);
         for output in outputs {
-            let key = (output.namespace.to_owned(), output.kind.to_owned(), output.id);
+            let key = (
+                output.namespace.to_owned(),
+                output.kind.to_owned(),
+                output.id,
+            );
             let new = |version, created| Stored {
                 version: output.version.unwrap_or(version),
                 created,
@@ -98,10 +107,19 @@ impl Resources {
                     self.record(EventType::Created, encode(&key, &stored), None);
                     stored
                 }
-                Some(old) if old.yaml == output.yaml && output.version.is_none_or(|version| version == old.version) => old,
+                Some(old)
+                    if old.yaml == output.yaml
+                        && output.version.is_none_or(|version| version == old.version) =>
+                {
+                    old
+                }
                 Some(old) => {
                     let stored = new(old.version + 1, old.created);
-                    self.record(EventType::Updated, encode(&key, &stored), Some(encode(&key, &old)));
+                    self.record(
+                        EventType::Updated,
+                        encode(&key, &stored),
+                        Some(encode(&key, &old)),
+                    );
                     stored
                 }
             };
@@ -113,7 +131,13 @@ impl Resources {
     }
 
     fn record(&mut self, kind: EventType, resource: Resource, old: Option<Resource>) {
-        self.events.push(Event { resource: Some(resource), event_type: kind.into(), old, error: None, bookmark: None });
+        self.events.push(Event {
+            resource: Some(resource),
+            event_type: kind.into(),
+            old,
+            error: None,
+            bookmark: None,
+        });
     }
 }
 

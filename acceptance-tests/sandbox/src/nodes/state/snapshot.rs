@@ -1,4 +1,5 @@
-//! Snapshots of etcd: the Kubernetes objects of a cluster, in pages like etcd's database, and their SHA-256.
+//! Snapshots of etcd: the Kubernetes objects of a cluster, in pages like etcd's database, and their
+//! SHA-256.
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
@@ -22,7 +23,11 @@ pub(crate) struct Snapshot {
 
 impl Snapshot {
     pub(crate) fn new(config: &MachineConfig, kubernetes: &KubeCluster) -> Self {
-        Self { cluster_key: config.cluster_key().to_owned(), encryption: config.etcd_encryption(), objects: kubernetes.export() }
+        Self {
+            cluster_key: config.cluster_key().to_owned(),
+            encryption: config.etcd_encryption(),
+            objects: kubernetes.export(),
+        }
     }
 
     /// Returns the snapshot as etcd sends it. The database has at least `size` bytes.
@@ -39,7 +44,11 @@ impl Snapshot {
     /// Reads a snapshot. The errors are those of etcd (`etcdutl/snapshot/v3_snapshot.go`).
     pub(crate) fn decode(bytes: &[u8], skip_hash_check: bool) -> Result<Self, String> {
         let has_hash = bytes.len() % 512 == HASH;
-        let (database, hash) = bytes.split_at(if has_hash { bytes.len() - HASH } else { bytes.len() });
+        let (database, hash) = bytes.split_at(if has_hash {
+            bytes.len() - HASH
+        } else {
+            bytes.len()
+        });
         if !has_hash && !skip_hash_check {
             return Err("snapshot missing hash but --skip-hash-check=false".to_owned());
         }
@@ -55,7 +64,12 @@ mod tests {
     use super::*;
 
     fn snapshot() -> Vec<u8> {
-        Snapshot { cluster_key: "a".to_owned(), encryption: "b".to_owned(), objects: Json::Null }.encode(5000)
+        Snapshot {
+            cluster_key: "a".to_owned(),
+            encryption: "b".to_owned(),
+            objects: Json::Null,
+        }
+        .encode(5000)
     }
 
     #[test]

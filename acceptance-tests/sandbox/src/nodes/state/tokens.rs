@@ -20,7 +20,8 @@ pub(crate) struct Tokens {
 }
 
 impl Tokens {
-    /// Records the API servers that run now. One accepts a token if it knows the issuer and one of the audiences.
+    /// Records the API servers that run now. One accepts a token if it knows the issuer and one of
+    /// the audiences.
     pub(crate) fn observe<'n>(&mut self, nodes: impl Iterator<Item = &'n Node>) {
         let running: Vec<(usize, &Node)> = nodes
             .filter(|node| node.api_server && !node.powered_off)
@@ -35,9 +36,19 @@ impl Tokens {
         for (cluster, node) in running {
             let own = &node.token_settings;
             for token in self.issued.get(&cluster).into_iter().flatten() {
-                let Some(issuer) = token.issuers.first() else { continue };
-                if !own.issuers.contains(issuer) || !token.audiences.iter().any(|audience| own.audiences.contains(audience)) {
-                    self.refusals.insert(format!("`{}` refuses tokens of `{issuer}`", node.instance.instance_id));
+                let Some(issuer) = token.issuers.first() else {
+                    continue;
+                };
+                if !own.issuers.contains(issuer)
+                    || !token
+                        .audiences
+                        .iter()
+                        .any(|audience| own.audiences.contains(audience))
+                {
+                    self.refusals.insert(format!(
+                        "`{}` refuses tokens of `{issuer}`",
+                        node.instance.instance_id
+                    ));
                 }
             }
         }

@@ -1,5 +1,5 @@
-//! The sandbox's AWS follows the rules that moto does not: boto3 calls it from the Python functions in `cases/`, one for each
-//! rule.
+//! The sandbox's AWS follows the rules that moto does not: boto3 calls it from the Python functions
+//! in `cases/`, one for each rule.
 
 mod cases;
 mod scenarios;
@@ -66,8 +66,9 @@ fn delayed_config() -> SandboxConfig {
     config
 }
 
-/// Defines a test that runs the functions of a Python module, each in the sandbox that it needs. They are one test because the
-/// runner starts a process for each test, and a sandbox takes longer to start than most cases take.
+/// Defines a test that runs the functions of a Python module, each in the sandbox that it needs.
+/// They are one test because the runner starts a process for each test, and a sandbox takes longer
+/// to start than most cases take.
 macro_rules! cases {
     ($module:ident { $($sandbox:ident: $($name:ident)*;)* }) => {
         mod $module {
@@ -266,7 +267,8 @@ fn every_python_case_has_a_test() {
         ("buckets", buckets::NAMES),
     ];
     for (module, names) in modules {
-        let text = fs::read_to_string(cases::folder().join(format!("{module}.py"))).expect("the module");
+        let text =
+            fs::read_to_string(cases::folder().join(format!("{module}.py"))).expect("the module");
         let functions: BTreeSet<&str> = text
             .lines()
             .filter_map(|line| line.strip_prefix("def ")?.split('(').next())
@@ -278,9 +280,12 @@ fn every_python_case_has_a_test() {
 
 #[test]
 fn every_region_of_the_provider_has_images() {
-    let descriptor = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../provider/clouds/src/aws/descriptor.rs");
+    let descriptor =
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("../../provider/clouds/src/aws/descriptor.rs");
     let descriptor = fs::read_to_string(descriptor).expect("the provider's AWS descriptor");
-    let (_, list) = descriptor.split_once("const REGIONS: &[&str] = &[").expect("the list");
+    let (_, list) = descriptor
+        .split_once("const REGIONS: &[&str] = &[")
+        .expect("the list");
     let (list, _) = list.split_once("];").expect("the end of the list");
     let regions: Vec<&str> = list.split('"').skip(1).step_by(2).collect();
     assert_eq!(regions, sandbox::aws::REGIONS);

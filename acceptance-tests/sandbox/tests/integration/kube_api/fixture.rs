@@ -14,8 +14,8 @@ use hyper::body::Incoming;
 use hyper::client::conn::http2::SendRequest;
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use rcgen::{
-    BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose,
-    PKCS_ECDSA_P256_SHA256,
+    BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
+    KeyUsagePurpose, PKCS_ECDSA_P256_SHA256,
 };
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs8KeyDer, ServerName};
 use rustls::{ClientConfig, RootCertStore};
@@ -39,33 +39,60 @@ pub(crate) struct Authority {
 impl Authority {
     pub(crate) fn new() -> Self {
         let mut params = CertificateParams::default();
-        params.distinguished_name.push(DnType::OrganizationName, "kubernetes");
+        params
+            .distinguished_name
+            .push(DnType::OrganizationName, "kubernetes");
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
-        params.key_usages = vec![KeyUsagePurpose::DigitalSignature, KeyUsagePurpose::KeyCertSign];
+        params.key_usages = vec![
+            KeyUsagePurpose::DigitalSignature,
+            KeyUsagePurpose::KeyCertSign,
+        ];
         let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).unwrap();
         let certificate = params.self_signed(&key).unwrap();
-        Self { pem: certificate.pem(), der: certificate.der().clone(), key }
+        Self {
+            pem: certificate.pem(),
+            der: certificate.der().clone(),
+            key,
+        }
     }
 
     pub(crate) fn sign(&self, group: &str, usage: ExtendedKeyUsagePurpose) -> Identity {
         let mut params = CertificateParams::default();
         params.distinguished_name = rcgen::DistinguishedName::new();
-        params.distinguished_name.push(DnType::OrganizationName, group);
-        params.distinguished_name.push(DnType::CommonName, "somebody");
+        params
+            .distinguished_name
+            .push(DnType::OrganizationName, group);
+        params
+            .distinguished_name
+            .push(DnType::CommonName, "somebody");
         params.extended_key_usages = vec![usage];
         let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).unwrap();
         let issuer = Issuer::from_ca_cert_der(&self.der, &self.key).unwrap();
         let certificate = params.signed_by(&key, &issuer).unwrap();
-        (vec![certificate.der().clone()], PrivatePkcs8KeyDer::from(key.serialize_der()).into())
+        (
+            vec![certificate.der().clone()],
+            PrivatePkcs8KeyDer::from(key.serialize_der()).into(),
+        )
     }
 
     /// Returns the key as SEC 1, like Talos. PKCS #8 contains that.
     pub(crate) fn key_pem(&self) -> String {
         let document = self.key.serialize_der();
-        let start = document.windows(5).position(|bytes| bytes == [0x02, 0x01, 0x01, 0x04, 0x20]).unwrap() - 2;
+        let start = document
+            .windows(5)
+            .position(|bytes| bytes == [0x02, 0x01, 0x01, 0x04, 0x20])
+            .unwrap()
+            - 2;
         let text = BASE64_STANDARD.encode(&document[start..]);
-        let lines: Vec<&str> = text.as_bytes().chunks(64).map(|line| std::str::from_utf8(line).unwrap()).collect();
-        format!("-----BEGIN EC PRIVATE KEY-----\n{}\n-----END EC PRIVATE KEY-----\n", lines.join("\n"))
+        let lines: Vec<&str> = text
+            .as_bytes()
+            .chunks(64)
+            .map(|line| std::str::from_utf8(line).unwrap())
+            .collect();
+        format!(
+            "-----BEGIN EC PRIVATE KEY-----\n{}\n-----END EC PRIVATE KEY-----\n",
+            lines.join("\n")
+        )
     }
 
     pub(crate) fn admin(&self) -> Identity {
@@ -86,7 +113,10 @@ pub(crate) struct TestCluster {
 pub(crate) fn registration(name: &str, labels: &[&str]) -> NodeRegistration {
     NodeRegistration {
         name: name.to_owned(),
-        labels: labels.iter().map(|label| ((*label).to_owned(), String::new())).collect(),
+        labels: labels
+            .iter()
+            .map(|label| ((*label).to_owned(), String::new()))
+            .collect(),
         annotations: BTreeMap::new(),
         taints: Vec::new(),
         internal_ip: Ipv4Addr::new(127, 185, 1, 1),
@@ -104,7 +134,10 @@ impl TestCluster {
         let address = Ipv4Addr::new(127, 185, 0, last);
         let ledger = Ledger::new();
         let cluster = KubeCluster::new(ledger.clone());
-        cluster.register_node(registration("cp-1", &["node-role.kubernetes.io/control-plane"]));
+        cluster.register_node(registration(
+            "cp-1",
+            &["node-role.kubernetes.io/control-plane"],
+        ));
         cluster.register_node(registration("worker-1", &[]));
         let authority = Authority::new();
         let stop = CancellationToken::new();
@@ -115,8 +148,17 @@ impl TestCluster {
             names: vec!["kubernetes".to_owned(), address.to_string()],
             version: "v1.35.4".to_owned(),
         };
-        serve(Arc::clone(&cluster), &[address], identity, stop.clone()).await.unwrap();
-        Self { address, authority, ledger, cluster, _end: stop.clone().drop_guard(), stop }
+        serve(Arc::clone(&cluster), &[address], identity, stop.clone())
+            .await
+            .unwrap();
+        Self {
+            address,
+            authority,
+            ledger,
+            cluster,
+            _end: stop.clone().drop_guard(),
+            stop,
+        }
     }
 
     pub(crate) async fn admin(&self) -> Client {
@@ -140,9 +182,15 @@ impl TestCluster {
         config.alpn_protocols = vec![b"h2".to_vec()];
         let tcp = TcpStream::connect((self.address, PORT)).await.unwrap();
         let name = ServerName::try_from(self.address.to_string()).unwrap();
-        let tls = TlsConnector::from(Arc::new(config)).connect(name, tcp).await.unwrap();
+        let tls = TlsConnector::from(Arc::new(config))
+            .connect(name, tcp)
+            .await
+            .unwrap();
         assert_eq!(tls.get_ref().1.alpn_protocol(), Some(b"h2".as_slice()));
-        let (sender, connection) = hyper::client::conn::http2::handshake(TokioExecutor::new(), TokioIo::new(tls)).await.unwrap();
+        let (sender, connection) =
+            hyper::client::conn::http2::handshake(TokioExecutor::new(), TokioIo::new(tls))
+                .await
+                .unwrap();
         tokio::spawn(connection);
         Client { sender }
     }
@@ -160,39 +208,62 @@ impl Client {
         content: &str,
         body: &Json,
     ) -> hyper::Result<Response<Incoming>> {
-        let body = if body.is_null() { Bytes::new() } else { body.to_string().into() };
+        let body = if body.is_null() {
+            Bytes::new()
+        } else {
+            body.to_string().into()
+        };
         let request = Request::builder()
             .method(method)
             .uri(format!("https://kubernetes{path}"))
             .header(header::CONTENT_TYPE, content)
             .body(Full::new(body))
             .unwrap();
-        tokio::time::timeout(LIMIT, self.sender.send_request(request)).await.unwrap()
+        tokio::time::timeout(LIMIT, self.sender.send_request(request))
+            .await
+            .unwrap()
     }
 
-    pub(crate) async fn call(&mut self, method: &str, path: &str, content: &str, body: &Json) -> (StatusCode, Json) {
+    pub(crate) async fn call(
+        &mut self,
+        method: &str,
+        path: &str,
+        content: &str,
+        body: &Json,
+    ) -> (StatusCode, Json) {
         let response = self.send(method, path, content, body).await.unwrap();
         let status = response.status();
         let body = response.into_body().collect().await.unwrap().to_bytes();
         let text = String::from_utf8(body.to_vec()).unwrap();
-        (status, serde_json::from_str(&text).unwrap_or(Json::String(text)))
+        (
+            status,
+            serde_json::from_str(&text).unwrap_or(Json::String(text)),
+        )
     }
 
     pub(crate) async fn get(&mut self, path: &str) -> (StatusCode, Json) {
-        self.call("GET", path, "application/json", &Json::Null).await
+        self.call("GET", path, "application/json", &Json::Null)
+            .await
     }
 
     pub(crate) async fn patch(&mut self, path: &str, kind: &str, body: Json) -> (StatusCode, Json) {
-        self.call("PATCH", path, &format!("application/{kind}+json"), &body).await
+        self.call("PATCH", path, &format!("application/{kind}+json"), &body)
+            .await
     }
 
     pub(crate) async fn evict(&mut self, namespace: &str, pod: &str) -> (StatusCode, Json) {
-        let body = json!({ "apiVersion": "policy/v1", "kind": "Eviction", "metadata": { "name": pod } });
+        let body =
+            json!({ "apiVersion": "policy/v1", "kind": "Eviction", "metadata": { "name": pod } });
         let path = format!("/api/v1/namespaces/{namespace}/pods/{pod}/eviction");
         self.call("POST", &path, "application/json", &body).await
     }
 }
 
 pub(crate) fn names(list: &Json) -> Vec<&str> {
-    list["items"].as_array().unwrap().iter().map(|item| item["metadata"]["name"].as_str().unwrap()).collect()
+    list["items"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|item| item["metadata"]["name"].as_str().unwrap())
+        .collect()
 }

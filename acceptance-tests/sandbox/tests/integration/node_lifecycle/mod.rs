@@ -1,4 +1,5 @@
-//! Reboots, disks, power failures and etcd membership of simulated nodes. Recordings of containers do not cover them.
+//! Reboots, disks, power failures and etcd membership of simulated nodes. Recordings of containers
+//! do not cover them.
 
 mod snapshots;
 mod upgrades;
@@ -57,7 +58,12 @@ impl Cluster {
 
     fn with(octet: u8, timing: &Timing) -> Self {
         let ledger = Ledger::new();
-        Self { host: NodeHost::new(ledger.clone(), *timing), ledger, secrets: Secrets::new(CONFIG), octet }
+        Self {
+            host: NodeHost::new(ledger.clone(), *timing),
+            ledger,
+            secrets: Secrets::new(CONFIG),
+            octet,
+        }
     }
 
     fn address(&self, number: u8) -> Ipv4Addr {
@@ -102,30 +108,91 @@ impl Cluster {
 
     async fn call_for(&self, number: u8, path: &str, message: Vec<u8>, limit: Duration) -> Answer {
         let address = SocketAddr::from((self.address(number), 50_000));
-        talos_client::call(address, &self.secrets, &Credentials::admin(), path, &[], message.into(), limit).await
+        talos_client::call(
+            address,
+            &self.secrets,
+            &Credentials::admin(),
+            path,
+            &[],
+            message.into(),
+            limit,
+        )
+        .await
     }
 
     async fn machine(&self, number: u8, method: &str, message: Vec<u8>) -> Answer {
-        self.call_for(number, &format!("/machine.MachineService/{method}"), message, Duration::from_secs(5)).await
+        self.call_for(
+            number,
+            &format!("/machine.MachineService/{method}"),
+            message,
+            Duration::from_secs(5),
+        )
+        .await
     }
 
     async fn apply(&self, number: u8, config: &str, mode: Mode) -> (String, Option<Mode>) {
-        let request = ApplyConfigurationRequest { data: config.as_bytes().to_vec(), mode: mode.into(), ..Default::default() };
-        let answer = self.machine(number, "ApplyConfiguration", request.encode_to_vec()).await;
-        let response = answer.messages.first().and_then(|message| wire::ApplyConfigurationResponse::decode(message.clone()).ok());
-        (answer.code, response.and_then(|response| response.messages.first().map(wire::ApplyConfiguration::mode)))
+        let request = ApplyConfigurationRequest {
+            data: config.as_bytes().to_vec(),
+            mode: mode.into(),
+            ..Default::default()
+        };
+        let answer = self
+            .machine(number, "ApplyConfiguration", request.encode_to_vec())
+            .await;
+        let response = answer
+            .messages
+            .first()
+            .and_then(|message| wire::ApplyConfigurationResponse::decode(message.clone()).ok());
+        (
+            answer.code,
+            response.and_then(|response| {
+                response
+                    .messages
+                    .first()
+                    .map(wire::ApplyConfiguration::mode)
+            }),
+        )
     }
 
-    async fn resource(&self, number: u8, namespace: &str, kind: &str, name: &str) -> Option<String> {
-        let request =
-            cosi::GetRequest { namespace: namespace.to_owned(), r#type: kind.to_owned(), id: name.to_owned(), options: None };
+    async fn resource(
+        &self,
+        number: u8,
+        namespace: &str,
+        kind: &str,
+        name: &str,
+    ) -> Option<String> {
+        let request = cosi::GetRequest {
+            namespace: namespace.to_owned(),
+            r#type: kind.to_owned(),
+            id: name.to_owned(),
+            options: None,
+        };
         let limit = Duration::from_secs(5);
-        let answer = self.call_for(number, "/cosi.resource.State/Get", request.encode_to_vec(), limit).await;
-        Some(cosi::GetResponse::decode(answer.messages.first()?.clone()).ok()?.resource?.spec?.yaml_spec)
+        let answer = self
+            .call_for(
+                number,
+                "/cosi.resource.State/Get",
+                request.encode_to_vec(),
+                limit,
+            )
+            .await;
+        Some(
+            cosi::GetResponse::decode(answer.messages.first()?.clone())
+                .ok()?
+                .resource?
+                .spec?
+                .yaml_spec,
+        )
     }
 
     async fn running_config(&self, number: u8) -> Option<String> {
-        self.resource(number, "config", "MachineConfigs.config.talos.dev", "v1alpha1").await
+        self.resource(
+            number,
+            "config",
+            "MachineConfigs.config.talos.dev",
+            "v1alpha1",
+        )
+        .await
     }
 
     async fn wait_until(&self, what: &str, mut condition: impl AsyncFnMut() -> bool) {
@@ -134,21 +201,36 @@ impl Cluster {
                 tokio::time::sleep(Duration::from_millis(5)).await;
             }
         };
-        tokio::time::timeout(TIMEOUT, waiting).await.unwrap_or_else(|_| panic!("timed out waiting for {what}"));
+        tokio::time::timeout(TIMEOUT, waiting)
+            .await
+            .unwrap_or_else(|_| panic!("timed out waiting for {what}"));
     }
 
     async fn wait_until_reachable(&self, number: u8) {
-        self.wait_until("the API", async || self.machine(number, "Version", Vec::new()).await.code == "OK").await;
+        self.wait_until("the API", async || {
+            self.machine(number, "Version", Vec::new()).await.code == "OK"
+        })
+        .await;
     }
 
     async fn bootstrap(&self, number: u8) {
         self.wait_until_reachable(number).await;
-        self.wait_until("a bootstrap", async || self.machine(number, "Bootstrap", Vec::new()).await.code == "OK").await;
+        self.wait_until("a bootstrap", async || {
+            self.machine(number, "Bootstrap", Vec::new()).await.code == "OK"
+        })
+        .await;
     }
 
     async fn is(&self, number: u8, part: &str) {
         self.wait_until(part, async || {
-            let status = self.resource(number, "runtime", "MachineStatuses.runtime.talos.dev", "machine").await;
+            let status = self
+                .resource(
+                    number,
+                    "runtime",
+                    "MachineStatuses.runtime.talos.dev",
+                    "machine",
+                )
+                .await;
             status.is_some_and(|status| status.contains(part))
         })
         .await;
@@ -158,10 +240,25 @@ impl Cluster {
     async fn members(&self, number: u8) -> Vec<(String, bool, u64)> {
         let request = wire::EtcdMemberListRequest { query_local: true }.encode_to_vec();
         let limit = Duration::from_millis(300);
-        let answer = self.call_for(number, "/machine.MachineService/EtcdMemberList", request, limit).await;
-        let response = answer.messages.first().and_then(|message| wire::EtcdMemberListResponse::decode(message.clone()).ok());
-        let members = response.into_iter().flat_map(|response| response.messages).flat_map(|message| message.members);
-        let mut members: Vec<_> = members.map(|member| (member.hostname, member.is_learner, member.id)).collect();
+        let answer = self
+            .call_for(
+                number,
+                "/machine.MachineService/EtcdMemberList",
+                request,
+                limit,
+            )
+            .await;
+        let response = answer
+            .messages
+            .first()
+            .and_then(|message| wire::EtcdMemberListResponse::decode(message.clone()).ok());
+        let members = response
+            .into_iter()
+            .flat_map(|response| response.messages)
+            .flat_map(|message| message.members);
+        let mut members: Vec<_> = members
+            .map(|member| (member.hostname, member.is_learner, member.id))
+            .collect();
         members.sort();
         members
     }
@@ -180,17 +277,29 @@ async fn a_reboot_changes_the_boot_id_and_connections_hang() {
     };
     let watching = async {
         let limit = Duration::from_secs(2);
-        cluster.call_for(10, "/cosi.resource.State/Watch", request.encode_to_vec(), limit).await
+        cluster
+            .call_for(
+                10,
+                "/cosi.resource.State/Watch",
+                request.encode_to_vec(),
+                limit,
+            )
+            .await
     };
     let rebooting = async {
         tokio::time::sleep(Duration::from_millis(50)).await;
         assert_eq!(cluster.machine(10, "Reboot", Vec::new()).await.code, "OK");
-        cluster.wait_until("another boot", async || cluster.host.boots(&id(10)) == 2).await;
+        cluster
+            .wait_until("another boot", async || cluster.host.boots(&id(10)) == 2)
+            .await;
         cluster.wait_until_reachable(10).await;
     };
     let (watched, ()) = tokio::join!(watching, rebooting);
     // The connection neither ended nor failed.
-    assert_eq!((watched.code.as_str(), watched.messages.len()), ("DeadlineExceeded", 1));
+    assert_eq!(
+        (watched.code.as_str(), watched.messages.len()),
+        ("DeadlineExceeded", 1)
+    );
     assert_ne!(cluster.host.boot_id(&id(10)), Some(before));
 }
 
@@ -201,12 +310,30 @@ async fn later_boots_use_the_config_on_the_disk() {
     packer.write_all(cluster.config().as_bytes()).expect("gzip");
     cluster.start(10, &packer.finish().expect("gzip"));
     cluster.wait_until_reachable(10).await;
-    let staged = cluster.config().replace("    kubelet:", "    nodeLabels:\n        example.org/staged: \"1\"\n    kubelet:");
-    assert_eq!(cluster.apply(10, &staged, Mode::Staged).await, ("OK".to_owned(), Some(Mode::Staged)));
-    assert!(!cluster.running_config(10).await.expect("a config").contains("example.org/staged"));
+    let staged = cluster.config().replace(
+        "    kubelet:",
+        "    nodeLabels:\n        example.org/staged: \"1\"\n    kubelet:",
+    );
+    assert_eq!(
+        cluster.apply(10, &staged, Mode::Staged).await,
+        ("OK".to_owned(), Some(Mode::Staged))
+    );
+    assert!(
+        !cluster
+            .running_config(10)
+            .await
+            .expect("a config")
+            .contains("example.org/staged")
+    );
     cluster.host.power_cycle(&id(10));
     cluster.wait_until_reachable(10).await;
-    assert!(cluster.running_config(10).await.expect("a config").contains("example.org/staged"));
+    assert!(
+        cluster
+            .running_config(10)
+            .await
+            .expect("a config")
+            .contains("example.org/staged")
+    );
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -214,13 +341,29 @@ async fn rejects_changes_that_require_a_reboot_in_no_reboot_mode() {
     let cluster = Cluster::new(162);
     cluster.start(10, cluster.config().as_bytes());
     cluster.wait_until_reachable(10).await;
-    let changed = cluster.config().replace("    kubelet:", "    env:\n        A: b\n    kubelet:");
-    assert_eq!(cluster.apply(10, &changed, Mode::NoReboot).await.0, "InvalidArgument");
+    let changed = cluster
+        .config()
+        .replace("    kubelet:", "    env:\n        A: b\n    kubelet:");
+    assert_eq!(
+        cluster.apply(10, &changed, Mode::NoReboot).await.0,
+        "InvalidArgument"
+    );
     assert_eq!(cluster.host.boots(&id(10)), 1);
-    assert_eq!(cluster.apply(10, &changed, Mode::Auto).await, ("OK".to_owned(), Some(Mode::Reboot)));
-    cluster.wait_until("another boot", async || cluster.host.boots(&id(10)) == 2).await;
+    assert_eq!(
+        cluster.apply(10, &changed, Mode::Auto).await,
+        ("OK".to_owned(), Some(Mode::Reboot))
+    );
+    cluster
+        .wait_until("another boot", async || cluster.host.boots(&id(10)) == 2)
+        .await;
     cluster.wait_until_reachable(10).await;
-    assert!(cluster.running_config(10).await.expect("a config").contains("A: b"));
+    assert!(
+        cluster
+            .running_config(10)
+            .await
+            .expect("a config")
+            .contains("A: b")
+    );
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -229,8 +372,16 @@ async fn a_worker_has_no_api_before_a_control_plane_node_signs_its_certificate()
     cluster.start(20, cluster.worker_config().as_bytes());
     // A node that starts later has failed by now, so this one has got as far as it can.
     cluster.start(21, b"hello");
-    cluster.wait_until("the failure", async || !cluster.host.boot_failures().is_empty()).await;
-    assert!(tokio::net::TcpStream::connect((cluster.address(20), 50_000)).await.is_err());
+    cluster
+        .wait_until("the failure", async || {
+            !cluster.host.boot_failures().is_empty()
+        })
+        .await;
+    assert!(
+        tokio::net::TcpStream::connect((cluster.address(20), 50_000))
+            .await
+            .is_err()
+    );
     cluster.start(10, cluster.config().as_bytes());
     cluster.wait_until_reachable(20).await;
 }
@@ -241,15 +392,30 @@ async fn a_call_with_a_lost_response_takes_effect() {
     cluster.start(10, cluster.config().as_bytes());
     cluster.wait_until_reachable(10).await;
     cluster.is(10, "etcd not running").await;
-    cluster.ledger.on_answer(Matcher::talos("Bootstrap"), true, |_| async {});
+    cluster
+        .ledger
+        .on_answer(Matcher::talos("Bootstrap"), true, |_| async {});
     cluster
         .wait_until("a call whose answer is lost", async || {
             let _ = cluster.machine(10, "Bootstrap", Vec::new()).await;
-            cluster.ledger.calls().iter().any(|call| call.outcome == Outcome::Lost)
+            cluster
+                .ledger
+                .calls()
+                .iter()
+                .any(|call| call.outcome == Outcome::Lost)
         })
         .await;
-    cluster.wait_until("etcd", async || cluster.machine(10, "Bootstrap", Vec::new()).await.code == "AlreadyExists").await;
-    let lost = cluster.ledger.calls().into_iter().find(|call| call.outcome == Outcome::Lost).expect("the call");
+    cluster
+        .wait_until("etcd", async || {
+            cluster.machine(10, "Bootstrap", Vec::new()).await.code == "AlreadyExists"
+        })
+        .await;
+    let lost = cluster
+        .ledger
+        .calls()
+        .into_iter()
+        .find(|call| call.outcome == Outcome::Lost)
+        .expect("the call");
     assert_eq!((lost.plane, lost.service.as_str()), (Plane::Talos, "i-10"));
     assert_eq!(cluster.host.violations(), Vec::<String>::new());
 }
@@ -257,7 +423,13 @@ async fn a_call_with_a_lost_response_takes_effect() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn control_plane_nodes_join_etcd_one_at_a_time() {
     // Long enough to observe each learner.
-    let cluster = Cluster::with(65, &Timing { learner: Duration::from_secs(1), ..Timing::default() });
+    let cluster = Cluster::with(
+        65,
+        &Timing {
+            learner: Duration::from_secs(1),
+            ..Timing::default()
+        },
+    );
     for number in [10, 11, 12] {
         cluster.start(number, cluster.config().as_bytes());
     }
@@ -277,14 +449,28 @@ async fn control_plane_nodes_join_etcd_one_at_a_time() {
     cluster.host.power_off(&id(12));
     cluster.start(13, cluster.config().as_bytes());
     cluster.wait_until_reachable(13).await;
-    let dead = cluster.members(10).await.into_iter().find(|(name, _, _)| name == "node-12").expect("the dead one").2;
+    let dead = cluster
+        .members(10)
+        .await
+        .into_iter()
+        .find(|(name, _, _)| name == "node-12")
+        .expect("the dead one")
+        .2;
     assert_eq!(cluster.members(10).await.len(), 3);
     let request = wire::EtcdRemoveMemberByIdRequest { member_id: dead }.encode_to_vec();
-    assert_eq!(cluster.machine(10, "EtcdRemoveMemberByID", request).await.code, "OK");
+    assert_eq!(
+        cluster
+            .machine(10, "EtcdRemoveMemberByID", request)
+            .await
+            .code,
+        "OK"
+    );
     cluster
         .wait_until("the fourth", async || {
             let members = cluster.members(10).await;
-            members.iter().any(|(name, learner, _)| name == "node-13" && !learner)
+            members
+                .iter()
+                .any(|(name, learner, _)| name == "node-13" && !learner)
         })
         .await;
     assert_eq!(cluster.host.violations(), Vec::<String>::new());
@@ -293,15 +479,27 @@ async fn control_plane_nodes_join_etcd_one_at_a_time() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn bootstrapping_two_nodes_is_a_violation() {
     // Slow enough for the second call to arrive before the first node has data.
-    let cluster = Cluster::with(66, &Timing { etcd: Duration::from_secs(2), ..Timing::default() });
+    let cluster = Cluster::with(
+        66,
+        &Timing {
+            etcd: Duration::from_secs(2),
+            ..Timing::default()
+        },
+    );
     for number in [10, 11] {
         cluster.start(number, cluster.config().as_bytes());
         cluster.wait_until_reachable(number).await;
     }
-    let (first, second) =
-        tokio::join!(cluster.machine(10, "Bootstrap", Vec::new()), cluster.machine(11, "Bootstrap", Vec::new()));
+    let (first, second) = tokio::join!(
+        cluster.machine(10, "Bootstrap", Vec::new()),
+        cluster.machine(11, "Bootstrap", Vec::new())
+    );
     assert_eq!((first.code.as_str(), second.code.as_str()), ("OK", "OK"));
-    cluster.wait_until("a violation", async || !cluster.host.violations().is_empty()).await;
+    cluster
+        .wait_until("a violation", async || {
+            !cluster.host.violations().is_empty()
+        })
+        .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -319,18 +517,39 @@ async fn try_mode_restores_the_previous_config() {
     let cluster = Cluster::new(168);
     cluster.start(10, cluster.config().as_bytes());
     cluster.wait_until_reachable(10).await;
-    let tried = cluster.config().replace("    kubelet:", "    nodeLabels:\n        example.org/try: \"1\"\n    kubelet:");
+    let tried = cluster.config().replace(
+        "    kubelet:",
+        "    nodeLabels:\n        example.org/try: \"1\"\n    kubelet:",
+    );
     let request = ApplyConfigurationRequest {
         data: tried.into_bytes(),
         mode: Mode::Try.into(),
-        try_mode_timeout: Some(prost_types::Duration { seconds: 1, nanos: 0 }),
+        try_mode_timeout: Some(prost_types::Duration {
+            seconds: 1,
+            nanos: 0,
+        }),
         ..Default::default()
     };
-    assert_eq!(cluster.machine(10, "ApplyConfiguration", request.encode_to_vec()).await.code, "OK");
-    assert!(cluster.running_config(10).await.expect("a config").contains("example.org/try"));
+    assert_eq!(
+        cluster
+            .machine(10, "ApplyConfiguration", request.encode_to_vec())
+            .await
+            .code,
+        "OK"
+    );
+    assert!(
+        cluster
+            .running_config(10)
+            .await
+            .expect("a config")
+            .contains("example.org/try")
+    );
     cluster
         .wait_until("the old config", async || {
-            cluster.running_config(10).await.is_some_and(|config| !config.contains("example.org/try"))
+            cluster
+                .running_config(10)
+                .await
+                .is_some_and(|config| !config.contains("example.org/try"))
         })
         .await;
 }

@@ -3,8 +3,8 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use rcgen::{
-    BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
-    KeyUsagePurpose, PKCS_ECDSA_P256_SHA256, PKCS_ED25519,
+    BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa,
+    Issuer, KeyPair, KeyUsagePurpose, PKCS_ECDSA_P256_SHA256, PKCS_ED25519,
 };
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs8KeyDer};
 
@@ -18,15 +18,29 @@ pub(crate) struct Authority {
 
 impl Authority {
     pub(crate) fn new(organization: &'static str) -> Self {
-        let algorithm = if organization == "talos" { &PKCS_ED25519 } else { &PKCS_ECDSA_P256_SHA256 };
+        let algorithm = if organization == "talos" {
+            &PKCS_ED25519
+        } else {
+            &PKCS_ECDSA_P256_SHA256
+        };
         let key = KeyPair::generate_for(algorithm).unwrap();
         let mut params = CertificateParams::default();
         params.distinguished_name = DistinguishedName::new();
-        params.distinguished_name.push(DnType::OrganizationName, organization);
+        params
+            .distinguished_name
+            .push(DnType::OrganizationName, organization);
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
-        params.key_usages = vec![KeyUsagePurpose::DigitalSignature, KeyUsagePurpose::KeyCertSign];
+        params.key_usages = vec![
+            KeyUsagePurpose::DigitalSignature,
+            KeyUsagePurpose::KeyCertSign,
+        ];
         let certificate = params.self_signed(&key).unwrap();
-        Self { certificate: certificate.der().clone(), pem: certificate.pem(), key, organization }
+        Self {
+            certificate: certificate.der().clone(),
+            pem: certificate.pem(),
+            key,
+            organization,
+        }
     }
 
     /// Returns the certificate as machine configs contain it: PEM in base64.
@@ -37,7 +51,11 @@ impl Authority {
     /// Returns the key as machine configs contain it.
     pub(crate) fn key(&self) -> String {
         let pem = self.key.serialize_pem();
-        let pem = if self.organization == "talos" { pem.replace("PRIVATE KEY", "ED25519 PRIVATE KEY") } else { pem };
+        let pem = if self.organization == "talos" {
+            pem.replace("PRIVATE KEY", "ED25519 PRIVATE KEY")
+        } else {
+            pem
+        };
         STANDARD.encode(pem)
     }
 
@@ -52,14 +70,21 @@ impl Authority {
         params.distinguished_name = DistinguishedName::new();
         for (index, organization) in organizations.iter().enumerate() {
             // rcgen keeps one value per type, so the second one uses a custom type.
-            let kind = if index == 0 { DnType::OrganizationName } else { DnType::CustomDnType(vec![2, 5, 4, 10]) };
+            let kind = if index == 0 {
+                DnType::OrganizationName
+            } else {
+                DnType::CustomDnType(vec![2, 5, 4, 10])
+            };
             params.distinguished_name.push(kind, organization.as_str());
         }
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.extended_key_usages = vec![usage];
         let issuer = Issuer::from_ca_cert_der(&self.certificate, &self.key).unwrap();
         let certificate = params.signed_by(&key, &issuer).unwrap();
-        (certificate.der().clone(), PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(key.serialize_der())))
+        (
+            certificate.der().clone(),
+            PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(key.serialize_der())),
+        )
     }
 }
 
@@ -93,20 +118,27 @@ impl Secrets {
             let content = line.trim_start_matches(' ');
             let indent = line.len() - content.len();
             let mut replaced = None;
-            if let Some((key, value)) =
-                content.split_once(':').filter(|(key, _)| !key.starts_with(['#', '-']) && !key.contains(' '))
+            if let Some((key, value)) = content
+                .split_once(':')
+                .filter(|(key, _)| !key.starts_with(['#', '-']) && !key.contains(' '))
             {
                 path.retain(|(at, _)| *at < indent);
                 let above: Vec<&str> = path.iter().map(|(_, name)| name.as_str()).collect();
                 let authority = match above.as_slice() {
                     ["machine", "ca"] => Some(&self.talos),
                     ["cluster", "ca"] => Some(&self.kubernetes),
-                    ["cluster", "aggregatorCA" | "serviceAccount"] | ["cluster", "etcd", "ca"] => Some(&self.other),
+                    ["cluster", "aggregatorCA" | "serviceAccount"] | ["cluster", "etcd", "ca"] => {
+                        Some(&self.other)
+                    }
                     _ => None,
                 };
                 let value = value.trim();
                 replaced = match (authority, key) {
-                    (Some(authority), "crt") if self.recorded.iter().any(|known| known == value) => Some(authority.crt()),
+                    (Some(authority), "crt")
+                        if self.recorded.iter().any(|known| known == value) =>
+                    {
+                        Some(authority.crt())
+                    }
                     // The recording uses another certificate on purpose.
                     (Some(_), "crt") if !value.is_empty() => Some(self.other_cluster.crt()),
                     (Some(authority), "key") if value == "REDACTED" => Some(authority.key()),

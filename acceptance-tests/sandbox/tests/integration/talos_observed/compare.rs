@@ -25,10 +25,15 @@ pub(crate) async fn step(nodes: &Nodes, scenario: &Scenario, step: &Step) -> Opt
     };
     let members = recorded_members(scenario);
     let message = request::encode(nodes, step, &members).await;
-    let metadata: Vec<(String, String)> =
-        step.metadata.iter().map(|(name, value)| (name.clone(), nodes.to_simulated(value))).collect();
+    let metadata: Vec<(String, String)> = step
+        .metadata
+        .iter()
+        .map(|(name, value)| (name.clone(), nodes.to_simulated(value)))
+        .collect();
     // The recorder ended this stream. Otherwise, it never ends.
-    let cut = step.answer["stream_end"].as_str().is_some_and(|terminate| terminate.starts_with("cut by the recorder"));
+    let cut = step.answer["stream_end"]
+        .as_str()
+        .is_some_and(|terminate| terminate.starts_with("cut by the recorder"));
     let hangs = step.code() == "DeadlineExceeded" || cut;
     let limit = if hangs { HANGS } else { TIMEOUT };
     let path = format!("/{}/{}", step.service, step.method);
@@ -40,14 +45,39 @@ pub(crate) async fn step(nodes: &Nodes, scenario: &Scenario, step: &Step) -> Opt
         // Recorded two seconds after the first call.
         nodes.wait_for_member("g1").await;
     }
-    let answer = nodes.call_at(&step.endpoint, &credentials, &path, &metadata, message, limit).await;
-    let code = if cut && answer.code == "DeadlineExceeded" && !answer.messages.is_empty() { "OK" } else { answer.code.as_str() };
+    let answer = nodes
+        .call_at(
+            &step.endpoint,
+            &credentials,
+            &path,
+            &metadata,
+            message,
+            limit,
+        )
+        .await;
+    let code = if cut && answer.code == "DeadlineExceeded" && !answer.messages.is_empty() {
+        "OK"
+    } else {
+        answer.code.as_str()
+    };
     if code != step.code() {
-        return Some(format!("{code} `{}` instead of {} `{}`", answer.message, step.code(), step.message()));
+        return Some(format!(
+            "{code} `{}` instead of {} `{}`",
+            answer.message,
+            step.code(),
+            step.message()
+        ));
     }
-    let message = if cut { String::new() } else { nodes.to_recorded(&answer.message) };
+    let message = if cut {
+        String::new()
+    } else {
+        nodes.to_recorded(&answer.message)
+    };
     if !is_equivalent(step.message(), &message) {
-        return Some(format!("{code} `{message}` instead of `{}`", step.message()));
+        return Some(format!(
+            "{code} `{message}` instead of `{}`",
+            step.message()
+        ));
     }
     // Recordings do not contain long answers.
     let recorded = step.answer["response"].is_object() || step.answer["stream"].is_array();
@@ -61,10 +91,20 @@ pub(crate) async fn step(nodes: &Nodes, scenario: &Scenario, step: &Step) -> Opt
 fn recorded_members(scenario: &Scenario) -> Vec<(u64, String)> {
     let mut members = Vec::new();
     for step in &scenario.calls {
-        for message in step.answer["response"]["messages"].as_array().into_iter().flatten() {
+        for message in step.answer["response"]["messages"]
+            .as_array()
+            .into_iter()
+            .flatten()
+        {
             for member in message["members"].as_array().into_iter().flatten() {
-                let id = member["id"].as_str().and_then(|id| id.parse().ok()).unwrap_or_default();
-                members.push((id, member["hostname"].as_str().unwrap_or_default().to_owned()));
+                let id = member["id"]
+                    .as_str()
+                    .and_then(|id| id.parse().ok())
+                    .unwrap_or_default();
+                members.push((
+                    id,
+                    member["hostname"].as_str().unwrap_or_default().to_owned(),
+                ));
             }
         }
     }
@@ -77,7 +117,12 @@ pub(crate) fn is_equivalent(recorded: &str, message: &str) -> bool {
 }
 
 fn normal(message: &str) -> String {
-    for alert in ["certificate required", "unknown certificate authority", "bad certificate", "failed to verify certificate"] {
+    for alert in [
+        "certificate required",
+        "unknown certificate authority",
+        "bad certificate",
+        "failed to verify certificate",
+    ] {
         if message.contains(alert) {
             return alert.to_owned();
         }
@@ -97,7 +142,10 @@ fn normal(message: &str) -> String {
     // Certificates and IDs differ between clusters.
     let mut words: Vec<String> = message.split_whitespace().map(str::to_owned).collect();
     for word in &mut words {
-        if word.len() > 60 || word.parse::<u64>().is_ok_and(|number| number > 1_000_000) || word == "REDACTED" {
+        if word.len() > 60
+            || word.parse::<u64>().is_ok_and(|number| number > 1_000_000)
+            || word == "REDACTED"
+        {
             "…".clone_into(word);
         }
     }
@@ -112,10 +160,15 @@ fn compare_content(nodes: &Nodes, step: &Step, answer: &Answer) -> Option<String
     match (step.service.as_str(), step.method.as_str()) {
         ("machine.MachineService", "ApplyConfiguration") => {
             let simulated = machine::ApplyConfigurationResponse::decode(first).ok()?;
-            let recorded: Vec<(i32, String)> =
-                messages().iter().map(|message| (mode(&message["mode"]), details(&message["mode_details"]))).collect();
-            let simulated: Vec<(i32, String)> =
-                simulated.messages.iter().map(|message| (message.mode, details(&message.mode_details.as_str().into()))).collect();
+            let recorded: Vec<(i32, String)> = messages()
+                .iter()
+                .map(|message| (mode(&message["mode"]), details(&message["mode_details"])))
+                .collect();
+            let simulated: Vec<(i32, String)> = simulated
+                .messages
+                .iter()
+                .map(|message| (message.mode, details(&message.mode_details.as_str().into())))
+                .collect();
             difference(&recorded, &simulated)
         }
         ("machine.MachineService", "Hostname") => {
@@ -166,16 +219,31 @@ fn compare_content(nodes: &Nodes, step: &Step, answer: &Answer) -> Option<String
         }
         ("machine.MachineService", "ServiceRestart" | "ServiceStart") => {
             let simulated = machine::ServiceRestartResponse::decode(first).ok()?;
-            let recorded: Vec<String> = messages().iter().map(|message| text(&message["resp"])).collect();
-            let simulated: Vec<String> = simulated.messages.into_iter().map(|message| message.resp).collect();
+            let recorded: Vec<String> = messages()
+                .iter()
+                .map(|message| text(&message["resp"]))
+                .collect();
+            let simulated: Vec<String> = simulated
+                .messages
+                .into_iter()
+                .map(|message| message.resp)
+                .collect();
             difference(&recorded, &simulated)
         }
-        ("cosi.resource.State", "Get") => resource(nodes, recorded, &cosi::GetResponse::decode(first).ok()?.resource?),
+        ("cosi.resource.State", "Get") => resource(
+            nodes,
+            recorded,
+            &cosi::GetResponse::decode(first).ok()?.resource?,
+        ),
         ("cosi.resource.State", "List") if step.code() == "OK" => {
             // Recordings do not contain long lists.
-            let recorded = step.answer["stream"].as_array().filter(|stream| !stream.is_empty())?;
+            let recorded = step.answer["stream"]
+                .as_array()
+                .filter(|stream| !stream.is_empty())?;
             let kind = step.request["type"].as_str().unwrap_or_default();
-            COMPLETE.contains(&kind).then(|| difference(&recorded.len(), &answer.messages.len()))?
+            COMPLETE
+                .contains(&kind)
+                .then(|| difference(&recorded.len(), &answer.messages.len()))?
         }
         _ => None,
     }
@@ -206,11 +274,22 @@ fn resource(nodes: &Nodes, recorded: &Value, simulated: &cosi::Resource) -> Opti
     if recorded.is_null() {
         return None;
     }
-    let identity = |id: &str, namespace: &str, owner: &str, phase: &str| format!("{namespace}/{id} of {owner:?} {phase}");
+    let identity = |id: &str, namespace: &str, owner: &str, phase: &str| {
+        format!("{namespace}/{id} of {owner:?} {phase}")
+    };
     let expected = &recorded["metadata"];
-    let expected =
-        identity(&text(&expected["id"]), &text(&expected["namespace"]), &text(&expected["owner"]), &text(&expected["phase"]));
-    let actual = identity(&metadata.id, &metadata.namespace, &metadata.owner, &metadata.phase);
+    let expected = identity(
+        &text(&expected["id"]),
+        &text(&expected["namespace"]),
+        &text(&expected["owner"]),
+        &text(&expected["phase"]),
+    );
+    let actual = identity(
+        &metadata.id,
+        &metadata.namespace,
+        &metadata.owner,
+        &metadata.phase,
+    );
     if expected != actual {
         return difference(&expected, &actual);
     }
@@ -227,7 +306,8 @@ fn text(value: &Value) -> String {
 
 fn mode(value: &Value) -> i32 {
     match value {
-        Value::String(name) => machine::apply_configuration_request::Mode::from_str_name(name).map_or(-1, |mode| mode as i32),
+        Value::String(name) => machine::apply_configuration_request::Mode::from_str_name(name)
+            .map_or(-1, |mode| mode as i32),
         other => i32::try_from(other.as_i64().unwrap_or_default()).unwrap_or(-1),
     }
 }

@@ -1,7 +1,7 @@
 //! Simulated nodes answer like real nodes with Talos v1.8.0.
 //!
-//! The test replays every scenario in `recordings` and compares the codes and messages of all calls, and the content of the most
-//! important answers. [`differences`] lists the exceptions.
+//! The test replays every scenario in `recordings` and compares the codes and messages of all
+//! calls, and the content of the most important answers. [`differences`] lists the exceptions.
 
 mod compare;
 mod differences;
@@ -41,10 +41,24 @@ impl Replay {
         }
         if scenario.topic == "config-apply" {
             // The others were recorded after this call.
-            let first = self.recordings.topic("config-apply").into_iter().find(|other| other.name == "nothing-no-reboot");
-            let step = first.and_then(|scenario| scenario.calls.into_iter().find(|step| step.method == "ApplyConfiguration"));
+            let first = self
+                .recordings
+                .topic("config-apply")
+                .into_iter()
+                .find(|other| other.name == "nothing-no-reboot");
+            let step = first.and_then(|scenario| {
+                scenario
+                    .calls
+                    .into_iter()
+                    .find(|step| step.method == "ApplyConfiguration")
+            });
             let difference = compare::step(nodes, scenario, &step.expect("the scenario")).await;
-            assert_eq!(difference, None, "the config was not restored before {}", scenario.path());
+            assert_eq!(
+                difference,
+                None,
+                "the config was not restored before {}",
+                scenario.path()
+            );
         }
         let mut compared = 0;
         for (index, step) in scenario.calls.iter().enumerate() {
@@ -54,7 +68,12 @@ impl Replay {
             let difference = compare::step(nodes, scenario, step).await;
             compared += 1;
             if let Some(difference) = difference {
-                self.differences.push(format!("{} [{index}] {}.{}: {difference}", scenario.path(), step.service, step.method));
+                self.differences.push(format!(
+                    "{} [{index}] {}.{}: {difference}",
+                    scenario.path(),
+                    step.service,
+                    step.method
+                ));
             }
         }
         if compared > 0 {
@@ -66,52 +85,105 @@ impl Replay {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn simulated_nodes_answer_like_recorded_ones() {
-    let mut replay = Replay { recordings: Recordings::new(), scenarios: 0, calls: 0, differences: Vec::new() };
+    let mut replay = Replay {
+        recordings: Recordings::new(),
+        scenarios: 0,
+        calls: 0,
+        differences: Vec::new(),
+    };
 
     let empty = Nodes::start(180, &replay.recordings, &[("g1", 21, "")]).await;
     empty.wait_until_reachable("g1").await;
-    replay.topic(&empty, "maintenance", |name| name != "apply-good").await;
-    replay.topic(&empty, "maintenance", |name| name == "apply-good").await;
+    replay
+        .topic(&empty, "maintenance", |name| name != "apply-good")
+        .await;
+    replay
+        .topic(&empty, "maintenance", |name| name == "apply-good")
+        .await;
 
-    let waiting = Nodes::start_slowly(181, &replay.recordings, &[("g1", 21, "controlplane"), ("gw1", 31, "worker")]).await;
+    let waiting = Nodes::start_slowly(
+        181,
+        &replay.recordings,
+        &[("g1", 21, "controlplane"), ("gw1", 31, "worker")],
+    )
+    .await;
     waiting.wait_until_reachable("gw1").await;
     waiting.wait_for_status("g1", "stage: running").await;
     replay.topic(&waiting, "before-bootstrap", |_| true).await;
     replay.topic(&waiting, "tls", |_| true).await;
 
-    replay.topic(&waiting, "bootstrap", |name| name == "answers").await;
+    replay
+        .topic(&waiting, "bootstrap", |name| name == "answers")
+        .await;
     waiting.wait_for_status("g1", "ready: true").await;
     waiting.wait_for_status("gw1", "ready: true").await;
     for topic in ["cosi", "roles"] {
         replay.topic(&waiting, topic, |_| true).await;
     }
-    replay.topic(&waiting, "bootstrap", |name| name == "etcd-calls-with-one-member").await;
+    replay
+        .topic(&waiting, "bootstrap", |name| {
+            name == "etcd-calls-with-one-member"
+        })
+        .await;
 
     let three = three(182, &replay.recordings).await;
     replay.topic(&three, "join", |_| true).await;
-    for topic in ["routing", "services", "machine", "storage", "health", "events", "lifecycle", "config-dry-run", "config-apply"]
-    {
+    for topic in [
+        "routing",
+        "services",
+        "machine",
+        "storage",
+        "health",
+        "events",
+        "lifecycle",
+        "config-dry-run",
+        "config-apply",
+    ] {
         replay.topic(&three, topic, |_| true).await;
     }
-    replay.topic(&three, "etcd", |name| !["leave-of-a-member", "one-of-three-crashes"].contains(&name)).await;
+    replay
+        .topic(&three, "etcd", |name| {
+            !["leave-of-a-member", "one-of-three-crashes"].contains(&name)
+        })
+        .await;
     three.power_off("g3");
-    replay.topic(&three, "etcd", |name| name == "one-of-three-crashes").await;
+    replay
+        .topic(&three, "etcd", |name| name == "one-of-three-crashes")
+        .await;
     assert_eq!(three.violations(), Vec::<String>::new());
 
     let leaving = nodes_for_leave(&replay.recordings).await;
-    replay.topic(&leaving, "etcd", |name| name == "leave-of-a-member").await;
+    replay
+        .topic(&leaving, "etcd", |name| name == "leave-of-a-member")
+        .await;
     // The recorded scenario ends with a bootstrap of the node that left.
     leaving.wait_for_violation().await;
 
     userdata(&mut replay).await;
 
-    println!("compared {} scenarios, {} calls", replay.scenarios, replay.calls);
-    assert!(replay.differences.is_empty(), "{} answers differ:\n{}", replay.differences.len(), replay.differences.join("\n"));
-    assert!(replay.scenarios > 100 && replay.calls > 500, "far fewer than are recorded were compared");
+    println!(
+        "compared {} scenarios, {} calls",
+        replay.scenarios, replay.calls
+    );
+    assert!(
+        replay.differences.is_empty(),
+        "{} answers differ:\n{}",
+        replay.differences.len(),
+        replay.differences.join("\n")
+    );
+    assert!(
+        replay.scenarios > 100 && replay.calls > 500,
+        "far fewer than are recorded were compared"
+    );
 }
 
 async fn three(octet: u8, recordings: &Recordings) -> Nodes {
-    let all = [("g1", 21, "controlplane"), ("g2", 22, "controlplane"), ("g3", 23, "controlplane"), ("gw1", 31, "worker")];
+    let all = [
+        ("g1", 21, "controlplane"),
+        ("g2", 22, "controlplane"),
+        ("g3", 23, "controlplane"),
+        ("gw1", 31, "worker"),
+    ];
     let nodes = Nodes::start(octet, recordings, &all).await;
     nodes.wait_until_reachable("g1").await;
     nodes.bootstrap("g1").await;
@@ -131,34 +203,88 @@ async fn userdata(replay: &mut Replay) {
     let cases: &[(&str, Option<String>, bool)] = &[
         ("good", Some(good.clone()), true),
         ("empty-string", Some(String::new()), true),
-        ("base64-of-nothing-but-a-newline", Some("\n".to_owned()), false),
+        (
+            "base64-of-nothing-but-a-newline",
+            Some("\n".to_owned()),
+            false,
+        ),
         ("plain-text", Some("hello".to_owned()), false),
         ("yaml-garbage", Some("{{{ not: [".to_owned()), false),
-        ("unknown-field", Some(good.replacen("    token:", "    nonsense: true\n    token:", 1)), false),
-        ("unknown-document-kind", Some(format!("{good}\n---\napiVersion: v1alpha1\nkind: NonsenseConfig\n")), false),
-        ("invalid-machine-type", Some(good.replace("type: controlplane", "type: banana")), false),
-        ("missing-cluster-secret", Some(good.replace("    secret:", "    # secret:")), true),
+        (
+            "unknown-field",
+            Some(good.replacen("    token:", "    nonsense: true\n    token:", 1)),
+            false,
+        ),
+        (
+            "unknown-document-kind",
+            Some(format!(
+                "{good}\n---\napiVersion: v1alpha1\nkind: NonsenseConfig\n"
+            )),
+            false,
+        ),
+        (
+            "invalid-machine-type",
+            Some(good.replace("type: controlplane", "type: banana")),
+            false,
+        ),
+        (
+            "missing-cluster-secret",
+            Some(good.replace("    secret:", "    # secret:")),
+            true,
+        ),
     ];
     for (name, text, opens) in cases {
-        let scenario =
-            replay.recordings.topic("userdata").into_iter().find(|scenario| scenario.name == *name).expect("the scenario");
-        assert_eq!(scenario.ends_reachable(), *opens, "the recording of `{name}` says otherwise");
-        let nodes = Nodes::start_with(184, &replay.recordings, "g1", 32, text.clone().unwrap_or_default()).await;
+        let scenario = replay
+            .recordings
+            .topic("userdata")
+            .into_iter()
+            .find(|scenario| scenario.name == *name)
+            .expect("the scenario");
+        assert_eq!(
+            scenario.ends_reachable(),
+            *opens,
+            "the recording of `{name}` says otherwise"
+        );
+        let nodes = Nodes::start_with(
+            184,
+            &replay.recordings,
+            "g1",
+            32,
+            text.clone().unwrap_or_default(),
+        )
+        .await;
         if *opens {
             nodes.wait_until_reachable("g1").await;
             let maintenance = text.as_ref().is_some_and(String::is_empty);
-            let credentials = if maintenance { Credentials::insecure() } else { Credentials::admin() };
+            let credentials = if maintenance {
+                Credentials::insecure()
+            } else {
+                Credentials::admin()
+            };
             let answer = nodes
-                .call("g1", &credentials, "cosi.resource.State", "Get", &[], request::machine_status(), Duration::from_secs(5))
+                .call(
+                    "g1",
+                    &credentials,
+                    "cosi.resource.State",
+                    "Get",
+                    &[],
+                    request::machine_status(),
+                    Duration::from_secs(5),
+                )
                 .await;
             if answer.code != "OK" {
-                replay.differences.push(format!("userdata/{name}: {} {}", answer.code, answer.message));
+                replay.differences.push(format!(
+                    "userdata/{name}: {} {}",
+                    answer.code, answer.message
+                ));
             }
         } else {
             let failure = nodes.boot_failure("g1").await;
             let logged = scenario.logged_error();
             if !compare::is_equivalent(&logged, &failure) {
-                replay.differences.push(format!("userdata/{name}: `{failure}` instead of `{logged}`"));
+                replay.differences.push(format!(
+                    "userdata/{name}: `{failure}` instead of `{logged}`"
+                ));
             }
             assert!(!nodes.is_open("g1").await, "`{name}` has an API");
         }

@@ -53,9 +53,19 @@ fn instance(name: &str, address: Ipv4Addr, user_data: &str) -> Instance {
 
 impl Nodes {
     /// Starts nodes like [`Nodes::start`], with more time between the steps of a boot.
-    pub(crate) async fn start_slowly(octet: u8, recordings: &Recordings, expected: &[(&str, u8, &str)]) -> Self {
+    pub(crate) async fn start_slowly(
+        octet: u8,
+        recordings: &Recordings,
+        expected: &[(&str, u8, &str)],
+    ) -> Self {
         let mut nodes = Self::none(octet, recordings);
-        nodes.host = NodeHost::new(Ledger::new(), Timing { etcd: Duration::from_secs(2), ..Timing::REAL.scaled(0.05) });
+        nodes.host = NodeHost::new(
+            Ledger::new(),
+            Timing {
+                etcd: Duration::from_secs(2),
+                ..Timing::REAL.scaled(0.05)
+            },
+        );
         for (name, number, kind) in expected {
             nodes.add(name, *number, &recordings.base_config(kind));
         }
@@ -63,11 +73,20 @@ impl Nodes {
         nodes
     }
 
-    /// Starts nodes. Each has a name, the last number of its recorded address, and a recorded config as user data.
-    pub(crate) async fn start(octet: u8, recordings: &Recordings, expected: &[(&str, u8, &str)]) -> Self {
+    /// Starts nodes. Each has a name, the last number of its recorded address, and a recorded
+    /// config as user data.
+    pub(crate) async fn start(
+        octet: u8,
+        recordings: &Recordings,
+        expected: &[(&str, u8, &str)],
+    ) -> Self {
         let mut nodes = Self::none(octet, recordings);
         for (name, number, kind) in expected {
-            let text = if kind.is_empty() { String::new() } else { recordings.base_config(kind) };
+            let text = if kind.is_empty() {
+                String::new()
+            } else {
+                recordings.base_config(kind)
+            };
             nodes.add(name, *number, &text);
         }
         tokio::task::yield_now().await;
@@ -75,7 +94,13 @@ impl Nodes {
     }
 
     /// Starts a node with this user data.
-    pub(crate) async fn start_with(octet: u8, recordings: &Recordings, name: &str, number: u8, user_data: String) -> Self {
+    pub(crate) async fn start_with(
+        octet: u8,
+        recordings: &Recordings,
+        name: &str,
+        number: u8,
+        user_data: String,
+    ) -> Self {
         let mut nodes = Self::none(octet, recordings);
         nodes.add(name, number, &user_data);
         tokio::task::yield_now().await;
@@ -85,15 +110,32 @@ impl Nodes {
     fn none(octet: u8, recordings: &Recordings) -> Self {
         let host = NodeHost::new(Ledger::new(), Timing::default());
         let mut configs = BTreeMap::new();
-        for topic in ["maintenance", "roles", "config-dry-run", "config-apply", "events", "userdata"] {
-            for step in recordings.topic(topic).iter().flat_map(|scenario| &scenario.calls) {
+        for topic in [
+            "maintenance",
+            "roles",
+            "config-dry-run",
+            "config-apply",
+            "events",
+            "userdata",
+        ] {
+            for step in recordings
+                .topic(topic)
+                .iter()
+                .flat_map(|scenario| &scenario.calls)
+            {
                 let data = &step.request["data"];
                 if let (Some(sha256), None) = (data["sha256"].as_str(), data["text"].as_str()) {
                     configs.insert(sha256.to_owned(), recordings.config(sha256));
                 }
             }
         }
-        Self { host, secrets: Secrets::new(&recordings.base_config("controlplane")), octet, addresses: BTreeMap::new(), configs }
+        Self {
+            host,
+            secrets: Secrets::new(&recordings.base_config("controlplane")),
+            octet,
+            addresses: BTreeMap::new(),
+            configs,
+        }
     }
 
     fn add(&mut self, name: &str, number: u8, user_data: &str) {
@@ -118,7 +160,11 @@ impl Nodes {
         if let Some(text) = data["text"].as_str() {
             return self.to_simulated(text);
         }
-        let recorded = data["sha256"].as_str().and_then(|sha256| self.configs.get(sha256)).cloned().unwrap_or_default();
+        let recorded = data["sha256"]
+            .as_str()
+            .and_then(|sha256| self.configs.get(sha256))
+            .cloned()
+            .unwrap_or_default();
         self.secrets.fill(&self.to_simulated(&recorded))
     }
 
@@ -132,7 +178,16 @@ impl Nodes {
         limit: Duration,
     ) -> Answer {
         let address: Ipv4Addr = self.to_simulated(endpoint).parse().expect("an address");
-        talos_client::call(SocketAddr::from((address, 50_000)), &self.secrets, credentials, path, metadata, message, limit).await
+        talos_client::call(
+            SocketAddr::from((address, 50_000)),
+            &self.secrets,
+            credentials,
+            path,
+            metadata,
+            message,
+            limit,
+        )
+        .await
     }
 
     #[allow(clippy::too_many_arguments, reason = "as many as a call has parts")]
@@ -147,7 +202,15 @@ impl Nodes {
         limit: Duration,
     ) -> Answer {
         let address = self.addresses[name].to_string();
-        self.call_at(&address, credentials, &format!("/{service}/{method}"), metadata, message, limit).await
+        self.call_at(
+            &address,
+            credentials,
+            &format!("/{service}/{method}"),
+            metadata,
+            message,
+            limit,
+        )
+        .await
     }
 
     /// Waits until the function returns a value.
@@ -161,32 +224,62 @@ impl Nodes {
             }
         };
         let actual = tokio::time::timeout(TIMEOUT, waiting).await;
-        actual.unwrap_or_else(|_| panic!("timed out waiting for {what}; boot failures: {:?}", self.host.boot_failures()))
+        actual.unwrap_or_else(|_| {
+            panic!(
+                "timed out waiting for {what}; boot failures: {:?}",
+                self.host.boot_failures()
+            )
+        })
     }
 
     pub(crate) async fn is_open(&self, name: &str) -> bool {
-        tokio::net::TcpStream::connect((self.addresses[name], 50_000)).await.is_ok()
+        tokio::net::TcpStream::connect((self.addresses[name], 50_000))
+            .await
+            .is_ok()
     }
 
     pub(crate) async fn wait_until_reachable(&self, name: &str) {
-        self.wait_until(&format!("the API of {name}"), async || self.is_open(name).await.then_some(())).await;
+        self.wait_until(&format!("the API of {name}"), async || {
+            self.is_open(name).await.then_some(())
+        })
+        .await;
     }
 
     pub(crate) async fn boot_failure(&self, name: &str) -> String {
         let id = format!("i-{name}");
-        let condition =
-            async || self.host.boot_failures().into_iter().find(|failure| failure.instance_id == id).map(|f| f.message);
-        self.wait_until(&format!("a failure of {name}"), condition).await
+        let condition = async || {
+            self.host
+                .boot_failures()
+                .into_iter()
+                .find(|failure| failure.instance_id == id)
+                .map(|f| f.message)
+        };
+        self.wait_until(&format!("a failure of {name}"), condition)
+            .await
     }
 
     /// Waits until the node's status contains a text.
     pub(crate) async fn wait_for_status(&self, name: &str, part: &str) {
         self.wait_until(&format!("`{part}` of {name}"), async || {
             let limit = Duration::from_secs(5);
-            let answer =
-                self.call(name, &Credentials::admin(), "cosi.resource.State", "Get", &[], request::machine_status(), limit).await;
+            let answer = self
+                .call(
+                    name,
+                    &Credentials::admin(),
+                    "cosi.resource.State",
+                    "Get",
+                    &[],
+                    request::machine_status(),
+                    limit,
+                )
+                .await;
             let response = cosi::GetResponse::decode(answer.messages.first()?.clone()).ok()?;
-            response.resource?.spec?.yaml_spec.contains(part).then_some(())
+            response
+                .resource?
+                .spec?
+                .yaml_spec
+                .contains(part)
+                .then_some(())
         })
         .await;
     }
@@ -194,8 +287,17 @@ impl Nodes {
     pub(crate) async fn bootstrap(&self, name: &str) {
         self.wait_until(&format!("a bootstrap of {name}"), async || {
             let limit = Duration::from_secs(5);
-            let answer =
-                self.call(name, &Credentials::admin(), "machine.MachineService", "Bootstrap", &[], Bytes::new(), limit).await;
+            let answer = self
+                .call(
+                    name,
+                    &Credentials::admin(),
+                    "machine.MachineService",
+                    "Bootstrap",
+                    &[],
+                    Bytes::new(),
+                    limit,
+                )
+                .await;
             (answer.code == "OK").then_some(())
         })
         .await;
@@ -204,15 +306,33 @@ impl Nodes {
     /// Returns the ID of an etcd member.
     pub(crate) async fn member_id(&self, name: &str) -> Option<u64> {
         let limit = Duration::from_secs(1);
-        let answer =
-            self.call("g1", &Credentials::admin(), "machine.MachineService", "EtcdMemberList", &[], Bytes::new(), limit).await;
-        let response = machine::EtcdMemberListResponse::decode(answer.messages.first()?.clone()).ok()?;
-        response.messages.into_iter().flat_map(|message| message.members).find(|member| member.hostname == name).map(|m| m.id)
+        let answer = self
+            .call(
+                "g1",
+                &Credentials::admin(),
+                "machine.MachineService",
+                "EtcdMemberList",
+                &[],
+                Bytes::new(),
+                limit,
+            )
+            .await;
+        let response =
+            machine::EtcdMemberListResponse::decode(answer.messages.first()?.clone()).ok()?;
+        response
+            .messages
+            .into_iter()
+            .flat_map(|message| message.members)
+            .find(|member| member.hostname == name)
+            .map(|m| m.id)
     }
 
     /// Waits until etcd has a member with this name.
     pub(crate) async fn wait_for_member(&self, name: &str) {
-        self.wait_until(&format!("member {name}"), async || self.member_id(name).await).await;
+        self.wait_until(&format!("member {name}"), async || {
+            self.member_id(name).await
+        })
+        .await;
     }
 
     pub(crate) fn power_off(&self, name: &str) {
@@ -224,7 +344,10 @@ impl Nodes {
     }
 
     pub(crate) async fn wait_for_violation(&self) {
-        self.wait_until("a violation", async || (!self.violations().is_empty()).then_some(())).await;
+        self.wait_until("a violation", async || {
+            (!self.violations().is_empty()).then_some(())
+        })
+        .await;
     }
 
     /// Terminates all nodes.

@@ -42,17 +42,30 @@ impl Scenario {
 
     /// Whether the port of the API was open at the end.
     pub(crate) fn ends_reachable(&self) -> bool {
-        let states = self.observed["port_50000"].as_array().cloned().unwrap_or_default();
+        let states = self.observed["port_50000"]
+            .as_array()
+            .cloned()
+            .unwrap_or_default();
         states.last().is_some_and(|last| last["state"] != "refused")
     }
 
     /// Returns the error that the node logged instead of starting its API.
     pub(crate) fn logged_error(&self) -> String {
         let lines = self.observed["log"].as_array().cloned().unwrap_or_default();
-        let line = lines.iter().filter_map(Value::as_str).rfind(|line| line.contains("controller failed")).unwrap_or_default();
-        let fields: Value = line.find('{').and_then(|at| serde_json::from_str(&line[at..]).ok()).unwrap_or_default();
+        let line = lines
+            .iter()
+            .filter_map(Value::as_str)
+            .rfind(|line| line.contains("controller failed"))
+            .unwrap_or_default();
+        let fields: Value = line
+            .find('{')
+            .and_then(|at| serde_json::from_str(&line[at..]).ok())
+            .unwrap_or_default();
         let error = fields["error"].as_str().unwrap_or_default();
-        error.split_once("platform container: ").map_or(error, |(_, reason)| reason).to_owned()
+        error
+            .split_once("platform container: ")
+            .map_or(error, |(_, reason)| reason)
+            .to_owned()
     }
 }
 
@@ -63,7 +76,9 @@ pub(crate) struct Recordings {
 
 impl Recordings {
     pub(crate) fn new() -> Self {
-        Self { folder: PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("recordings") }
+        Self {
+            folder: PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("recordings"),
+        }
     }
 
     fn read(&self, path: &str) -> String {
@@ -86,16 +101,37 @@ impl Recordings {
         let folder = self.folder.join(topic);
         let mut names: Vec<String> = std::fs::read_dir(&folder)
             .unwrap_or_else(|error| panic!("{}: {error}", folder.display()))
-            .filter_map(|entry| entry.unwrap().file_name().into_string().unwrap().strip_suffix(".json").map(str::to_owned))
+            .filter_map(|entry| {
+                entry
+                    .unwrap()
+                    .file_name()
+                    .into_string()
+                    .unwrap()
+                    .strip_suffix(".json")
+                    .map(str::to_owned)
+            })
             .collect();
         names.sort();
         names
             .into_iter()
             .map(|name| {
-                let recorded: Value = serde_json::from_str(&self.read(&format!("{topic}/{name}.json"))).unwrap();
-                let steps = recorded["steps"].as_array().cloned().unwrap_or_else(|| vec![recorded.clone()]);
-                let calls = steps.iter().filter(|step| step["call"].is_object()).map(step).collect();
-                Scenario { topic: topic.to_owned(), name, calls, observed: recorded["observed"].clone() }
+                let recorded: Value =
+                    serde_json::from_str(&self.read(&format!("{topic}/{name}.json"))).unwrap();
+                let steps = recorded["steps"]
+                    .as_array()
+                    .cloned()
+                    .unwrap_or_else(|| vec![recorded.clone()]);
+                let calls = steps
+                    .iter()
+                    .filter(|step| step["call"].is_object())
+                    .map(step)
+                    .collect();
+                Scenario {
+                    topic: topic.to_owned(),
+                    name,
+                    calls,
+                    observed: recorded["observed"].clone(),
+                }
             })
             .collect()
     }

@@ -1,5 +1,5 @@
-//! Generates a repository with the structure of many public ones: one cluster with a Kustomization for each app. A patch in the
-//! cluster's Kustomization adds defaults to all of their HelmReleases.
+//! Generates a repository with the structure of many public ones: one cluster with a Kustomization
+//! for each app. A patch in the cluster's Kustomization adds defaults to all of their HelmReleases.
 
 use std::fmt::Write as _;
 
@@ -143,7 +143,10 @@ spec:
 
 /// Creates a repository with that many apps.
 pub(crate) fn create(apps: usize) -> Repository {
-    let mut files = vec![("flux/clusters/home/apps.yaml".to_owned(), CLUSTER.to_owned())];
+    let mut files = vec![(
+        "flux/clusters/home/apps.yaml".to_owned(),
+        CLUSTER.to_owned(),
+    )];
     let apps: Vec<String> = (1..=apps).map(|number| format!("app-{number}")).collect();
     for (number, apps) in apps.chunks(APPS_PER_NAMESPACE).enumerate() {
         let namespace = format!("team-{}", number + 1);
@@ -152,10 +155,17 @@ pub(crate) fn create(apps: usize) -> Repository {
             let _ = writeln!(list, "  - {app}/ks.yaml");
             let folder = format!("flux/apps/{namespace}/{app}");
             let mut add = |path: &str, text: &str| {
-                files.push((format!("{folder}/{path}"), text.replace("<app>", app).replace("<namespace>", &namespace)));
+                files.push((
+                    format!("{folder}/{path}"),
+                    text.replace("<app>", app)
+                        .replace("<namespace>", &namespace),
+                ));
             };
             add("ks.yaml", KUSTOMIZATION);
-            add("app/kustomization.yaml", "resources:\n  - externalsecret.yaml\n  - helmrelease.yaml\n  - ocirepository.yaml\n");
+            add(
+                "app/kustomization.yaml",
+                "resources:\n  - externalsecret.yaml\n  - helmrelease.yaml\n  - ocirepository.yaml\n",
+            );
             add("app/helmrelease.yaml", RELEASE);
             add("app/ocirepository.yaml", SOURCE);
             add("app/externalsecret.yaml", SECRET);
@@ -164,5 +174,9 @@ pub(crate) fn create(apps: usize) -> Repository {
         let object = format!("apiVersion: v1\nkind: Namespace\nmetadata:\n  name: {namespace}\n");
         files.push((format!("flux/apps/{namespace}/namespace.yaml"), object));
     }
-    Repository::new(files.into_iter().map(|(path, text)| (path, text.into_bytes())))
+    Repository::new(
+        files
+            .into_iter()
+            .map(|(path, text)| (path, text.into_bytes())),
+    )
 }

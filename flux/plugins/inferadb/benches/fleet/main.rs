@@ -1,9 +1,15 @@
-//! Compares the CPU time to build all clusters of a repository with that of `kubectl kustomize` and flate, and fails if a ratio
-//! exceeds its limit. Each round measures all programs, so that the load of the machine affects them equally.
+//! Compares the CPU time to build all clusters of a repository with that of `kubectl kustomize` and
+//! flate, and fails if a ratio exceeds its limit. Each round measures all programs, so that the
+//! load of the machine affects them equally.
 //!
 //! Run it with `make bench`, which builds the other programs.
 
-#![allow(clippy::unwrap_used, clippy::panic, clippy::print_stdout, reason = "benchmark")]
+#![allow(
+    clippy::unwrap_used,
+    clippy::panic,
+    clippy::print_stdout,
+    reason = "benchmark"
+)]
 
 mod home_lab;
 mod repository;
@@ -20,14 +26,26 @@ fn main() -> ExitCode {
     let this = Repository::of_this_project();
     let mut results = Results::default();
     compare_with_kubectl(&this, &mut results);
-    compare_with_flate("This repository, as flate supports it", &this.for_flate(), &mut results);
-    compare_with_flate("A home lab with 80 apps", &home_lab::create(80), &mut results);
+    compare_with_flate(
+        "This repository, as flate supports it",
+        &this.for_flate(),
+        &mut results,
+    );
+    compare_with_flate(
+        "A home lab with 80 apps",
+        &home_lab::create(80),
+        &mut results,
+    );
     ExitCode::from(u8::from(results.failed > 0))
 }
 
 fn compare_with_kubectl(repository: &Repository, results: &mut Results) {
     let roots = repository.roots();
-    println!("\nThis repository: {} clusters, {} folders that Flux builds", repository.clusters().len(), roots.len());
+    println!(
+        "\nThis repository: {} clusters, {} folders that Flux builds",
+        repository.clusters().len(),
+        roots.len()
+    );
     let files = repository.files_to_change();
     let mut kubectl = Vec::new();
     let mut uncached = Vec::new();
@@ -35,12 +53,26 @@ fn compare_with_kubectl(repository: &Repository, results: &mut Results) {
     for round in 0..ROUNDS {
         kubectl.push(roots.iter().map(|root| repository.kubectl(root)).sum());
         uncached.push(repository.build_without_cache());
-        changed.push(repository.with_change(&files[round * files.len() / ROUNDS], || repository.build()));
+        changed.push(
+            repository.with_change(&files[round * files.len() / ROUNDS], || repository.build()),
+        );
     }
     let kubectl = median(&mut kubectl);
     results.time("kubectl kustomize for each folder", kubectl);
-    results.compare("flux inferadb build without a cache", median(&mut uncached), "kubectl", kubectl, 0.6);
-    results.compare("flux inferadb build after a change to one file", median(&mut changed), "kubectl", kubectl, 0.1);
+    results.compare(
+        "flux inferadb build without a cache",
+        median(&mut uncached),
+        "kubectl",
+        kubectl,
+        0.6,
+    );
+    results.compare(
+        "flux inferadb build after a change to one file",
+        median(&mut changed),
+        "kubectl",
+        kubectl,
+        0.1,
+    );
 }
 
 fn compare_with_flate(title: &str, repository: &Repository, results: &mut Results) {
@@ -61,9 +93,21 @@ fn compare_with_flate(title: &str, repository: &Repository, results: &mut Result
     let theirs = median(&mut theirs);
     let theirs_changed = median(&mut theirs_changed);
     results.time("flate without a cache", theirs);
-    results.compare("flux inferadb build without a cache", median(&mut ours), "flate", theirs, 0.5);
+    results.compare(
+        "flux inferadb build without a cache",
+        median(&mut ours),
+        "flate",
+        theirs,
+        0.5,
+    );
     results.time("flate after a change to one file", theirs_changed);
-    results.compare("flux inferadb build after a change to one file", median(&mut ours_changed), "flate", theirs_changed, 0.5);
+    results.compare(
+        "flux inferadb build after a change to one file",
+        median(&mut ours_changed),
+        "flate",
+        theirs_changed,
+        0.5,
+    );
 }
 
 fn median(times: &mut [Duration]) -> Duration {
@@ -83,11 +127,21 @@ impl Results {
     }
 
     /// Prints the ratio to the time of another program, which may be at most `limit`.
-    fn compare(&mut self, what: &str, time: Duration, other: &str, other_time: Duration, limit: f64) {
+    fn compare(
+        &mut self,
+        what: &str,
+        time: Duration,
+        other: &str,
+        other_time: Duration,
+        limit: f64,
+    ) {
         self.time(what, time);
         let ratio = time.as_secs_f64() / other_time.as_secs_f64();
         let is_met = ratio <= limit;
         self.failed += usize::from(!is_met);
-        println!("    {ratio:.2} × {other} (limit: {limit}): {}", if is_met { "ok" } else { "FAILED" });
+        println!(
+            "    {ratio:.2} × {other} (limit: {limit}): {}",
+            if is_met { "ok" } else { "FAILED" }
+        );
     }
 }

@@ -16,56 +16,93 @@ pub(crate) struct Repository {
 impl Repository {
     /// Creates a repository with the given paths and contents.
     pub(crate) fn new(files: impl IntoIterator<Item = (String, Vec<u8>)>) -> Self {
-        let repository = Repository { folder: tempfile::tempdir().unwrap(), cache: tempfile::tempdir().unwrap() };
+        let repository = Repository {
+            folder: tempfile::tempdir().unwrap(),
+            cache: tempfile::tempdir().unwrap(),
+        };
         for (path, content) in files {
             let path = repository.folder.path().join(path);
             std::fs::create_dir_all(path.parent().unwrap()).unwrap();
             std::fs::write(path, content).unwrap();
         }
-        output(Command::new("git").args(["init", "-q"]).current_dir(repository.folder.path()));
+        output(
+            Command::new("git")
+                .args(["init", "-q"])
+                .current_dir(repository.folder.path()),
+        );
         repository
     }
 
     /// Copies the files of this project that Flux uses.
     pub(crate) fn of_this_project() -> Self {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
-        let listed =
-            output(Command::new("git").arg("-C").arg(&root).args(["ls-files", ".flux-inferadb.yaml", "flux", ":!flux/plugins"]));
+        let listed = output(Command::new("git").arg("-C").arg(&root).args([
+            "ls-files",
+            ".flux-inferadb.yaml",
+            "flux",
+            ":!flux/plugins",
+        ]));
         // Fails for deleted files that are not committed yet.
-        Repository::new(listed.lines().filter_map(|path| Some((path.to_owned(), std::fs::read(root.join(path)).ok()?))))
+        Repository::new(
+            listed
+                .lines()
+                .filter_map(|path| Some((path.to_owned(), std::fs::read(root.join(path)).ok()?))),
+        )
     }
 
-    /// Returns a copy that flate can build. It does not render the cluster folders themselves, so they are rendered here. With
-    /// another API version, it does not download charts.
+    /// Returns a copy that flate can build. It does not render the cluster folders themselves, so
+    /// they are rendered here. With another API version, it does not download charts.
     pub(crate) fn for_flate(&self) -> Self {
         let is_in_cluster = |path: &str| path.starts_with("flux/clusters/");
         let mut files: Vec<(String, String)> = Vec::new();
         for cluster in self.clusters() {
             let folder = format!("flux/clusters/{cluster}");
-            let rendered =
-                Command::new(test_support::program("kustomize")).arg("build").arg(self.folder.path().join(&folder)).output();
-            files.push((format!("{folder}/all.yaml"), String::from_utf8(rendered.unwrap().stdout).unwrap()));
-            files.push((format!("{folder}/kustomization.yaml"), "resources:\n  - all.yaml\n".to_owned()));
+            let rendered = Command::new(test_support::program("kustomize"))
+                .arg("build")
+                .arg(self.folder.path().join(&folder))
+                .output();
+            files.push((
+                format!("{folder}/all.yaml"),
+                String::from_utf8(rendered.unwrap().stdout).unwrap(),
+            ));
+            files.push((
+                format!("{folder}/kustomization.yaml"),
+                "resources:\n  - all.yaml\n".to_owned(),
+            ));
         }
         let others = self.files().into_iter().filter(|path| !is_in_cluster(path));
-        files.extend(others.map(|path| (path.clone(), std::fs::read_to_string(self.folder.path().join(path)).unwrap())));
+        files.extend(others.map(|path| {
+            (
+                path.clone(),
+                std::fs::read_to_string(self.folder.path().join(path)).unwrap(),
+            )
+        }));
         Repository::new(files.into_iter().map(|(path, text)| {
             let text = text
-                .replace("apiVersion: helm.toolkit.fluxcd.io/v2\n", "apiVersion: example.com/v1\n")
-                .replace("apiVersion: source.toolkit.fluxcd.io/v1\n", "apiVersion: example.com/v1\n");
+                .replace(
+                    "apiVersion: helm.toolkit.fluxcd.io/v2\n",
+                    "apiVersion: example.com/v1\n",
+                )
+                .replace(
+                    "apiVersion: source.toolkit.fluxcd.io/v1\n",
+                    "apiVersion: example.com/v1\n",
+                );
             (path, text.into_bytes())
         }))
     }
 
     fn files(&self) -> Vec<String> {
         let mut git = Command::new("git");
-        git.current_dir(self.folder.path()).args(["ls-files", "--others", "--cached"]);
+        git.current_dir(self.folder.path())
+            .args(["ls-files", "--others", "--cached"]);
         output(&mut git).lines().map(str::to_owned).collect()
     }
 
     pub(crate) fn clusters(&self) -> Vec<String> {
         let folders = std::fs::read_dir(self.folder.path().join("flux/clusters")).unwrap();
-        let mut names: Vec<String> = folders.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
+        let mut names: Vec<String> = folders
+            .map(|entry| entry.unwrap().file_name().into_string().unwrap())
+            .collect();
         names.sort();
         names
     }
@@ -73,14 +110,29 @@ impl Repository {
     /// Returns the folders that Flux builds, for all clusters.
     pub(crate) fn roots(&self) -> Vec<String> {
         let mut roots = Vec::new();
-        let built: Value = serde_json::from_str(&output(self.plugin(self.cache.path()).args(["--output", "json"]))).unwrap();
+        let built: Value = serde_json::from_str(&output(
+            self.plugin(self.cache.path()).args(["--output", "json"]),
+        ))
+        .unwrap();
         for cluster in built["clusters"].as_array().unwrap() {
-            roots.push(format!("flux/clusters/{}", cluster["name"].as_str().unwrap()));
-            let objects = cluster["kustomizations"].as_array().unwrap().iter().flat_map(|one| one["objects"].as_array().unwrap());
+            roots.push(format!(
+                "flux/clusters/{}",
+                cluster["name"].as_str().unwrap()
+            ));
+            let objects = cluster["kustomizations"]
+                .as_array()
+                .unwrap()
+                .iter()
+                .flat_map(|one| one["objects"].as_array().unwrap());
             let kustomizations = objects.filter(|one| {
-                one["kind"] == "Kustomization" && one["apiVersion"].as_str().unwrap().starts_with("kustomize.toolkit.fluxcd.io/")
+                one["kind"] == "Kustomization"
+                    && one["apiVersion"]
+                        .as_str()
+                        .unwrap()
+                        .starts_with("kustomize.toolkit.fluxcd.io/")
             });
-            roots.extend(kustomizations.map(|one| one["spec"]["path"].as_str().unwrap().to_owned()));
+            roots
+                .extend(kustomizations.map(|one| one["spec"]["path"].as_str().unwrap().to_owned()));
         }
         roots
     }
@@ -89,7 +141,9 @@ impl Repository {
     pub(crate) fn files_to_change(&self) -> Vec<String> {
         let mut files = self.files();
         files.retain(|path| {
-            let is_yaml = Path::new(path).extension().is_some_and(|extension| extension == "yaml");
+            let is_yaml = Path::new(path)
+                .extension()
+                .is_some_and(|extension| extension == "yaml");
             is_yaml && !["flux/bootstrap.yaml", ".flux-inferadb.yaml"].contains(&path.as_str())
         });
         files
@@ -100,7 +154,10 @@ impl Repository {
         let path = self.folder.path().join(file);
         let before = std::fs::read_to_string(&path).unwrap();
         // A different change each time, as the results are cached.
-        let mark = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_nanos();
+        let mark = SystemTime::now()
+            .duration_since(UNIX_EPOCH)
+            .unwrap()
+            .as_nanos();
         std::fs::write(&path, format!("{before}# changed {mark}\n")).unwrap();
         let time = measure();
         std::fs::write(&path, before).unwrap();
@@ -128,30 +185,62 @@ impl Repository {
 
     /// Returns the CPU time of `kubectl kustomize` for a folder.
     pub(crate) fn kubectl(&self, root: &str) -> Duration {
-        let arguments = ["kustomize", "--load-restrictor", "LoadRestrictionsNone", root];
-        cpu_time(timed(test_support::program("kubectl")).args(arguments).current_dir(self.folder.path()))
+        let arguments = [
+            "kustomize",
+            "--load-restrictor",
+            "LoadRestrictionsNone",
+            root,
+        ];
+        cpu_time(
+            timed(test_support::program("kubectl"))
+                .args(arguments)
+                .current_dir(self.folder.path()),
+        )
     }
 
     /// Returns the CPU time of flate for all clusters.
     pub(crate) fn flate(&self, cache: &Path) -> Duration {
         let build = |cluster: String| {
             let mut command = timed(test_support::program("flate"));
-            command.args(["build", "ks", "--no-progress", "--log-level", "error", "--cache-dir"]).arg(cache);
-            cpu_time(command.arg("--path").arg(format!("flux/clusters/{cluster}")).current_dir(self.folder.path()))
+            command
+                .args([
+                    "build",
+                    "ks",
+                    "--no-progress",
+                    "--log-level",
+                    "error",
+                    "--cache-dir",
+                ])
+                .arg(cache);
+            cpu_time(
+                command
+                    .arg("--path")
+                    .arg(format!("flux/clusters/{cluster}"))
+                    .current_dir(self.folder.path()),
+            )
         };
         self.clusters().into_iter().map(build).sum()
     }
 }
 
-/// Returns a command whose last line on standard error is the CPU time of a program and its children.
+/// Returns a command whose last line on standard error is the CPU time of a program and its
+/// children.
 fn timed(program: impl AsRef<OsStr>) -> Command {
     let mut command = Command::new("bash");
-    command.env("LC_ALL", "C").env("TIMEFORMAT", "%U %S").args(["-c", "time \"$@\"", "bash"]).arg(program);
+    command
+        .env("LC_ALL", "C")
+        .env("TIMEFORMAT", "%U %S")
+        .args(["-c", "time \"$@\"", "bash"])
+        .arg(program);
     command
 }
 
 fn cpu_time(timed: &mut Command) -> Duration {
-    let output = timed.stdout(Stdio::null()).stderr(Stdio::piped()).output().unwrap();
+    let output = timed
+        .stdout(Stdio::null())
+        .stderr(Stdio::piped())
+        .output()
+        .unwrap();
     let errors = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{timed:?}: {errors}");
     let times = errors.lines().last().unwrap_or_default().split(' ');
@@ -160,6 +249,10 @@ fn cpu_time(timed: &mut Command) -> Duration {
 
 fn output(command: &mut Command) -> String {
     let output = command.output().unwrap();
-    assert!(output.status.success(), "{command:?}: {}", String::from_utf8_lossy(&output.stderr));
+    assert!(
+        output.status.success(),
+        "{command:?}: {}",
+        String::from_utf8_lossy(&output.stderr)
+    );
     String::from_utf8(output.stdout).unwrap()
 }

@@ -1,5 +1,6 @@
-//! An on-disk cache of texts, such as the output of `kustomize build`. Keys are hashes of everything that determines a text.
-//! Errors are ignored: without the cache, commands only take longer.
+//! An on-disk cache of texts, such as the output of `kustomize build`. Keys are hashes of
+//! everything that determines a text. Errors are ignored: without the cache, commands only take
+//! longer.
 
 use std::path::{Path, PathBuf};
 
@@ -15,12 +16,16 @@ impl Cache {
         Cache(None)
     }
 
-    /// Returns the user's cache: `FLUX_INFERADB_CACHE`, or `flux-inferadb` in `XDG_CACHE_HOME` or `~/.cache`.
+    /// Returns the user's cache: `FLUX_INFERADB_CACHE`, or `flux-inferadb` in `XDG_CACHE_HOME` or
+    /// `~/.cache`.
     pub(crate) fn of_user() -> Self {
         let own = std::env::var_os("FLUX_INFERADB_CACHE").map(PathBuf::from);
         let shared = || {
             let home = || std::env::var_os("HOME").map(|home| PathBuf::from(home).join(".cache"));
-            std::env::var_os("XDG_CACHE_HOME").map(PathBuf::from).or_else(home).map(|folder| folder.join("flux-inferadb"))
+            std::env::var_os("XDG_CACHE_HOME")
+                .map(PathBuf::from)
+                .or_else(home)
+                .map(|folder| folder.join("flux-inferadb"))
         };
         Cache(own.or_else(shared))
     }
@@ -58,16 +63,28 @@ impl Cache {
 
     /// Returns whether the cache is inside of a folder.
     pub(crate) fn is_below(&self, folder: &Path) -> bool {
-        self.0.as_ref().and_then(|own| own.canonicalize().ok()).is_some_and(|own| own.starts_with(folder))
+        self.0
+            .as_ref()
+            .and_then(|own| own.canonicalize().ok())
+            .is_some_and(|own| own.starts_with(folder))
     }
 
     /// Halves the cache if it has too many entries.
     fn remove_oldest(&self) {
-        let Some(entries) = self.0.as_ref().and_then(|folder| std::fs::read_dir(folder).ok()) else { return };
+        let Some(entries) = self
+            .0
+            .as_ref()
+            .and_then(|folder| std::fs::read_dir(folder).ok())
+        else {
+            return;
+        };
         let entries: Vec<_> = entries.flatten().collect();
         if entries.len() > MAX_ENTRIES {
             let modified = |entry: &std::fs::DirEntry| entry.metadata().ok()?.modified().ok();
-            let mut entries: Vec<_> = entries.iter().filter_map(|entry| Some((modified(entry)?, entry.path()))).collect();
+            let mut entries: Vec<_> = entries
+                .iter()
+                .filter_map(|entry| Some((modified(entry)?, entry.path())))
+                .collect();
             entries.sort();
             for (_, path) in &entries[..entries.len() - MAX_ENTRIES / 2] {
                 let _ = std::fs::remove_file(path);
@@ -88,8 +105,10 @@ fn create_private_folder(folder: &Path) -> std::io::Result<()> {
 /// Formats a hash as lower-case hexadecimal digits, which make a key.
 pub(crate) fn hex(bytes: &[u8]) -> String {
     use std::fmt::Write as _;
-    bytes.iter().fold(String::with_capacity(bytes.len() * 2), |mut out, byte| {
-        let _ = write!(out, "{byte:02x}");
-        out
-    })
+    bytes
+        .iter()
+        .fold(String::with_capacity(bytes.len() * 2), |mut out, byte| {
+            let _ = write!(out, "{byte:02x}");
+            out
+        })
 }

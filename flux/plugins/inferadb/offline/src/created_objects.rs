@@ -26,8 +26,8 @@ pub(crate) struct CreatedObjects {
 enum Namespaces {
     /// A label selector.
     Selected(Value),
-    /// Those whose name matches a pattern in each of these lists. The lists are separated by commas, and an empty one matches
-    /// all.
+    /// Those whose name matches a pattern in each of these lists. The lists are separated by
+    /// commas, and an empty one matches all.
     Matching([String; 2]),
 }
 
@@ -39,25 +39,45 @@ impl CreatedObjects {
             self.secrets.insert((object.namespace().to_owned(), name));
         }
         match (object.group(), object.kind()) {
-            ("", "Namespace") => _ = self.labels.insert(object.name().to_owned(), object.0["metadata"]["labels"].clone()),
+            ("", "Namespace") => {
+                _ = self.labels.insert(
+                    object.name().to_owned(),
+                    object.0["metadata"]["labels"].clone(),
+                )
+            }
             ("", "Secret") => self.add_reflections("Secret", object.name(), &object.0["metadata"]),
-            ("", "ConfigMap") => self.add_reflections("ConfigMap", object.name(), &object.0["metadata"]),
+            ("", "ConfigMap") => {
+                self.add_reflections("ConfigMap", object.name(), &object.0["metadata"])
+            }
             ("cert-manager.io", "Certificate") => {
-                self.add_reflections("Secret", spec["secretName"].as_str().unwrap_or_default(), &spec["secretTemplate"]);
+                self.add_reflections(
+                    "Secret",
+                    spec["secretName"].as_str().unwrap_or_default(),
+                    &spec["secretTemplate"],
+                );
             }
             ("external-secrets.io", "ClusterExternalSecret") => {
                 let name = text(&spec["externalSecretName"]).unwrap_or(object.name());
-                let Some(secret) = external_secret_target(&spec["externalSecretSpec"], name) else { return };
-                let named = items(&spec["namespaces"]).map(|name| json!({"matchLabels": {NAME_LABEL: name}}));
-                let selectors =
-                    items(&spec["namespaceSelectors"]).chain([&spec["namespaceSelector"]]).filter(|one| one.is_object());
+                let Some(secret) = external_secret_target(&spec["externalSecretSpec"], name) else {
+                    return;
+                };
+                let named = items(&spec["namespaces"])
+                    .map(|name| json!({"matchLabels": {NAME_LABEL: name}}));
+                let selectors = items(&spec["namespaceSelectors"])
+                    .chain([&spec["namespaceSelector"]])
+                    .filter(|one| one.is_object());
                 let selectors = selectors.cloned().chain(named);
-                self.distributed.extend(selectors.map(|selector| ("Secret", secret.to_owned(), Namespaces::Selected(selector))));
+                self.distributed.extend(
+                    selectors.map(|selector| {
+                        ("Secret", secret.to_owned(), Namespaces::Selected(selector))
+                    }),
+                );
             }
             ("trust.cert-manager.io", "Bundle") => {
                 let target = &spec["target"];
-                for (kind, _) in
-                    [("Secret", "secret"), ("ConfigMap", "configMap")].into_iter().filter(|(_, key)| target[key].is_object())
+                for (kind, _) in [("Secret", "secret"), ("ConfigMap", "configMap")]
+                    .into_iter()
+                    .filter(|(_, key)| target[key].is_object())
                 {
                     self.distributed.push((
                         kind,
@@ -74,10 +94,19 @@ impl CreatedObjects {
         if !metadata["annotations"].is_object() {
             return;
         }
-        let setting = |key: &str| metadata["annotations"][format!("{REFLECTOR}{key}")].as_str().unwrap_or_default();
-        if ["allowed", "auto-enabled"].iter().all(|key| setting(key).eq_ignore_ascii_case("true")) {
-            let lists = ["allowed-namespaces", "auto-namespaces"].map(|key| setting(key).to_owned());
-            self.distributed.push((kind, name.to_owned(), Namespaces::Matching(lists)));
+        let setting = |key: &str| {
+            metadata["annotations"][format!("{REFLECTOR}{key}")]
+                .as_str()
+                .unwrap_or_default()
+        };
+        if ["allowed", "auto-enabled"]
+            .iter()
+            .all(|key| setting(key).eq_ignore_ascii_case("true"))
+        {
+            let lists =
+                ["allowed-namespaces", "auto-namespaces"].map(|key| setting(key).to_owned());
+            self.distributed
+                .push((kind, name.to_owned(), Namespaces::Matching(lists)));
         }
     }
 
@@ -85,32 +114,51 @@ impl CreatedObjects {
         let is_distributed = |(one_kind, one_name, namespaces): &(&str, String, Namespaces)| {
             (*one_kind, one_name.as_str()) == (kind, name) && self.is_among(namespace, namespaces)
         };
-        (kind == "Secret" && self.secrets.contains(&(namespace.to_owned(), name.to_owned())))
+        (kind == "Secret"
+            && self
+                .secrets
+                .contains(&(namespace.to_owned(), name.to_owned())))
             || self.distributed.iter().any(is_distributed)
     }
 
     fn is_among(&self, namespace: &str, namespaces: &Namespaces) -> bool {
         match namespaces {
-            Namespaces::Selected(selector) => {
-                selects(
-                    selector,
-                    |key| if key == NAME_LABEL { Some(namespace) } else { self.labels.get(namespace)?[key].as_str() },
-                )
-            }
+            Namespaces::Selected(selector) => selects(selector, |key| {
+                if key == NAME_LABEL {
+                    Some(namespace)
+                } else {
+                    self.labels.get(namespace)?[key].as_str()
+                }
+            }),
             Namespaces::Matching(lists) => {
-                let matches = |pattern: &str| re2::matches(&format!("^(?:{})$", pattern.trim()), namespace) == Some(true);
-                lists.iter().all(|list| list.is_empty() || list.split(',').any(matches))
+                let matches = |pattern: &str| {
+                    re2::matches(&format!("^(?:{})$", pattern.trim()), namespace) == Some(true)
+                };
+                lists
+                    .iter()
+                    .all(|list| list.is_empty() || list.split(',').any(matches))
             }
         }
     }
 }
 
-/// Returns the names of the Secrets that a controller creates from an object, in the same namespace.
+/// Returns the names of the Secrets that a controller creates from an object, in the same
+/// namespace.
 fn created_secrets(object: &Object) -> Vec<String> {
     let spec = &object.0["spec"];
-    let names = |list, key: &'static str| items(list).filter_map(move |item| text(&item[key])).map(str::to_owned).collect();
-    let has_issuer =
-        || ["issuer", "cluster-issuer"].iter().any(|key| object.annotation(&format!("cert-manager.io/{key}")).is_some());
+    let names = |list, key: &'static str| {
+        items(list)
+            .filter_map(move |item| text(&item[key]))
+            .map(str::to_owned)
+            .collect()
+    };
+    let has_issuer = || {
+        ["issuer", "cluster-issuer"].iter().any(|key| {
+            object
+                .annotation(&format!("cert-manager.io/{key}"))
+                .is_some()
+        })
+    };
     let name = match (object.group(), object.kind()) {
         ("external-secrets.io", "ExternalSecret") => external_secret_target(spec, object.name()),
         ("cert-manager.io", "Certificate") => text(&spec["secretName"]),
@@ -119,8 +167,12 @@ fn created_secrets(object: &Object) -> Vec<String> {
         | ("bitnami.com", "SealedSecret")
         | ("onepassword.com", "OnePasswordItem")
         | ("objectbucket.io", "ObjectBucketClaim") => Some(object.name()),
-        ("networking.k8s.io", "Ingress") if has_issuer() => return names(&spec["tls"], "secretName"),
-        ("secrets-store.csi.x-k8s.io", "SecretProviderClass") => return names(&spec["secretObjects"], "secretName"),
+        ("networking.k8s.io", "Ingress") if has_issuer() => {
+            return names(&spec["tls"], "secretName");
+        }
+        ("secrets-store.csi.x-k8s.io", "SecretProviderClass") => {
+            return names(&spec["secretObjects"], "secretName");
+        }
         ("isindir.github.com", "SopsSecret") => return names(&spec["secretTemplates"], "name"),
         ("postgresql.cnpg.io", "Cluster") => {
             return ["app", "ca", "replication", "server", "superuser"]
@@ -132,7 +184,8 @@ fn created_secrets(object: &Object) -> Vec<String> {
     name.map(str::to_owned).into_iter().collect()
 }
 
-/// Returns the name of the Secret of an ExternalSecret, unless it only writes to an existing one, or to none.
+/// Returns the name of the Secret of an ExternalSecret, unless it only writes to an existing one,
+/// or to none.
 fn external_secret_target<'s>(spec: &'s Value, name: &'s str) -> Option<&'s str> {
     let target = &spec["target"];
     let creates = !matches!(target["creationPolicy"].as_str(), Some("Merge" | "None"));
@@ -143,7 +196,8 @@ fn external_secret_target<'s>(spec: &'s Value, name: &'s str) -> Option<&'s str>
 fn selects<'l>(selector: &Value, label: impl Fn(&str) -> Option<&'l str>) -> bool {
     let holds = |expression: &Value| {
         let value = label(expression["key"].as_str().unwrap_or_default());
-        let is_listed = value.is_some_and(|value| items(&expression["values"]).any(|listed| listed == value));
+        let is_listed =
+            value.is_some_and(|value| items(&expression["values"]).any(|listed| listed == value));
         match expression["operator"].as_str() {
             Some("In") => is_listed,
             Some("NotIn") => !is_listed,
@@ -153,7 +207,8 @@ fn selects<'l>(selector: &Value, label: impl Fn(&str) -> Option<&'l str>) -> boo
         }
     };
     let mut labels = selector["matchLabels"].as_object().into_iter().flatten();
-    labels.all(|(key, value)| label(key).is_some_and(|label| value == label)) && items(&selector["matchExpressions"]).all(holds)
+    labels.all(|(key, value)| label(key).is_some_and(|label| value == label))
+        && items(&selector["matchExpressions"]).all(holds)
 }
 
 fn text(value: &Value) -> Option<&str> {

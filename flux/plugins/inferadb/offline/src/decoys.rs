@@ -1,5 +1,6 @@
-//! Decoy values, which show where values of Secrets end up. Objects are rendered a second time with decoys in place of the
-//! secret values. Where the two results differ, an object contains secret data.
+//! Decoy values, which show where values of Secrets end up. Objects are rendered a second time with
+//! decoys in place of the secret values. Where the two results differ, an object contains secret
+//! data.
 //!
 //! Decoys contain nothing of the values that they replace, so no part of a decoy is secret either.
 
@@ -38,8 +39,8 @@ pub(crate) fn replace_all(value: &mut Value) {
     }
 }
 
-/// Combines two decoys of an object: the result differs from the object wherever `decoy` or `other` does, and contains nothing
-/// of `other`.
+/// Combines two decoys of an object: the result differs from the object wherever `decoy` or `other`
+/// does, and contains nothing of `other`.
 pub(crate) fn combine(object: &Value, mut decoy: Value, other: &Value) -> Value {
     mark_differences(object, &mut decoy, other);
     decoy
@@ -48,7 +49,10 @@ pub(crate) fn combine(object: &Value, mut decoy: Value, other: &Value) -> Value 
 fn mark_differences(object: &Value, decoy: &mut Value, other: &Value) {
     match (object, &mut *decoy, other) {
         (Value::Object(object), Value::Object(decoy), Value::Object(other))
-            if object.len() == other.len() && object.keys().all(|key| decoy.contains_key(key) && other.contains_key(key)) =>
+            if object.len() == other.len()
+                && object
+                    .keys()
+                    .all(|key| decoy.contains_key(key) && other.contains_key(key)) =>
         {
             for (key, item) in object {
                 if let Some(decoy) = decoy.get_mut(key) {
@@ -90,15 +94,22 @@ mod tests {
         }
         let mut value = json!({"a": ["b", 5, true, null], "n": 1_000_003});
         replace_all(&mut value);
-        assert_eq!(value, json!({"a": [TEXT, 1_000_003, false, null], "n": 1_000_033}));
+        assert_eq!(
+            value,
+            json!({"a": [TEXT, 1_000_003, false, null], "n": 1_000_033})
+        );
     }
 
     #[test]
     fn a_combined_decoy_differs_wherever_either_does() {
         let object = json!({"a": "own", "b": "5", "c": ["x", "y"], "d": {}, "e": "same"});
         let decoy = json!({"a": "other", "b": "5", "c": ["x", "y"], "d": {}, "e": "same"});
-        let wrapped = json!({"a": "<own>", "b": "13", "c": ["x", "<y>"], "d": {"z": 1}, "e": "same"});
+        let wrapped =
+            json!({"a": "<own>", "b": "13", "c": ["x", "<y>"], "d": {"z": 1}, "e": "same"});
         let combined = combine(&object, decoy, &wrapped);
-        assert_eq!(combined, json!({"a": "other", "b": TEXT, "c": ["x", TEXT], "d": TEXT, "e": "same"}));
+        assert_eq!(
+            combined,
+            json!({"a": "other", "b": TEXT, "c": ["x", TEXT], "d": TEXT, "e": "same"})
+        );
     }
 }

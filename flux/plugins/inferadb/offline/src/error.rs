@@ -11,29 +11,65 @@ use crate::yaml::YamlError;
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Error {
     #[error("cannot read `{}`: {source}", .path.display())]
-    Read { path: PathBuf, source: std::io::Error },
+    Read {
+        path: PathBuf,
+        source: std::io::Error,
+    },
     #[error("cannot write `{}`: {source}", .path.display())]
-    Write { path: PathBuf, source: std::io::Error },
+    Write {
+        path: PathBuf,
+        source: std::io::Error,
+    },
     #[error("{path}:{line}: invalid YAML: {message}", line = .source.line, message = .source.message)]
     Yaml { path: String, source: YamlError },
     /// A kustomization.yaml refers to a missing file or folder.
     #[error("{path}:{line}: `{reference}` does not exist. Correct the path, or add the file.")]
-    NoFile { path: String, line: usize, reference: String },
+    NoFile {
+        path: String,
+        line: usize,
+        reference: String,
+    },
     /// A kustomization.yaml refers to a file that is in the repository, but not in the artifact.
     #[error(
-        "{path}:{line}: `{reference}` is excluded from the source by `.sourceignore`, `spec.ignore` or the default patterns of Flux. Include it with a `!` pattern in `.sourceignore`."
+        "{path}:{line}: `{reference}` is excluded from the source by `.sourceignore`, \
+         `spec.ignore` or the default patterns of Flux. Include it with a `!` pattern in \
+         `.sourceignore`."
     )]
-    IgnoredFile { path: String, line: usize, reference: String },
+    IgnoredFile {
+        path: String,
+        line: usize,
+        reference: String,
+    },
     #[error(
-        "{path}:{line}: `{reference}` is outside of the source, where Flux cannot read it. Copy it into the repository, and use a relative path."
+        "{path}:{line}: `{reference}` is outside of the source, where Flux cannot read it. Copy \
+         it into the repository, and use a relative path."
     )]
-    Outside { path: String, line: usize, reference: String },
+    Outside {
+        path: String,
+        line: usize,
+        reference: String,
+    },
     /// A FluxInstance, or the Kustomization of `flux bootstrap`, syncs another folder than its own.
-    #[error("{path}:{line}: the cluster syncs `{synced}` instead of its own folder. Set the path to `{folder}`.")]
-    OtherFolder { path: String, line: usize, synced: String, folder: String },
+    #[error(
+        "{path}:{line}: the cluster syncs `{synced}` instead of its own folder. Set the path to \
+         `{folder}`."
+    )]
+    OtherFolder {
+        path: String,
+        line: usize,
+        synced: String,
+        folder: String,
+    },
     /// The same, if it is not known which folder is the cluster's own.
-    #[error("{path}:{line}: the cluster syncs `{synced}`, which does not exist in the repository. Correct the path.")]
-    NoSyncedFolder { path: String, line: usize, synced: String },
+    #[error(
+        "{path}:{line}: the cluster syncs `{synced}`, which does not exist in the repository. \
+         Correct the path."
+    )]
+    NoSyncedFolder {
+        path: String,
+        line: usize,
+        synced: String,
+    },
     #[error("{0}: not valid UTF-8")]
     Encoding(String),
     /// An invalid argument, or another error with a complete message.
@@ -42,7 +78,11 @@ pub(crate) enum Error {
     #[error("unknown cluster `{name}`. Available: {known}.")]
     UnknownCluster { name: String, known: String },
     #[error("cannot run `{program}`: {source}. {advice}")]
-    Program { program: String, source: std::io::Error, advice: &'static str },
+    Program {
+        program: String,
+        source: std::io::Error,
+        advice: &'static str,
+    },
     #[error("`{command}` failed: {message}")]
     Command { command: String, message: String },
     #[error("`{program}` was stopped: {why}")]
@@ -55,17 +95,27 @@ pub(crate) enum Error {
     Kustomize(String),
     /// The same, if the cause can be located.
     #[error("{path}:{line}: kustomize build failed: {message}")]
-    KustomizeAt { path: String, line: usize, message: String },
+    KustomizeAt {
+        path: String,
+        line: usize,
+        message: String,
+    },
     #[error(
-        "path `{path}` does not exist in {source_name}. Set `spec.path` relative to the root of the source, and check that neither `.sourceignore` nor `spec.ignore` excludes the folder."
+        "path `{path}` does not exist in {source_name}. Set `spec.path` relative to the root of \
+         the source, and check that neither `.sourceignore` nor `spec.ignore` excludes the \
+         folder."
     )]
     NoPath { path: String, source_name: String },
     /// A path is in the repository, but not in the artifact.
-    #[error("`{0}` is not in the artifact of the source. Add its folder to the source's `sparseCheckout`.")]
+    #[error(
+        "`{0}` is not in the artifact of the source. Add its folder to the source's \
+         `sparseCheckout`."
+    )]
     Sparse(String),
     /// A path is in a source that another one includes, and that is not available.
     #[error(
-        "its source includes {source_name} at `{path}`, and `flux inferadb` downloads nothing. Pass a local folder with `--source {source_name}=DIR`."
+        "its source includes {source_name} at `{path}`, and `flux inferadb` downloads nothing. \
+         Pass a local folder with `--source {source_name}=DIR`."
     )]
     Included { path: String, source_name: String },
     /// Source-controller cannot create the artifact.
@@ -73,48 +123,80 @@ pub(crate) enum Error {
     Source(String),
     /// A field of a Kustomization or kustomization.yaml has the wrong type.
     #[error("{path}: `{field}` has the wrong type. Expected: {expected}.")]
-    Type { path: String, field: String, expected: &'static str },
+    Type {
+        path: String,
+        field: String,
+        expected: &'static str,
+    },
     #[error("component `{0}` must be a relative path in the source")]
     Component(String),
     #[error(
-        "{path}:{line}: `{reference}` is remote, and `flux inferadb` downloads nothing. Copy it into the repository, or add a Flux source for it."
+        "{path}:{line}: `{reference}` is remote, and `flux inferadb` downloads nothing. Copy it \
+         into the repository, or add a Flux source for it."
     )]
-    Remote { path: String, line: usize, reference: String },
+    Remote {
+        path: String,
+        line: usize,
+        reference: String,
+    },
     #[error("object without apiVersion, kind or name: {0}")]
     NotAnObject(String),
-    #[error("post build failed for `{object}`: after substitution, another object has the same kind, namespace and name")]
+    #[error(
+        "post build failed for `{object}`: after substitution, another object has the same kind, \
+         namespace and name"
+    )]
     Twice { object: Box<ObjectId> },
     #[error("post build failed for `{object}`: {source}")]
-    Envsubst { object: Box<ObjectId>, source: EnvsubstError },
+    Envsubst {
+        object: Box<ObjectId>,
+        source: EnvsubstError,
+    },
     /// `variable` is the one that causes it, if it can be found.
     #[error("post build failed for `{object}`: invalid YAML after substitution: {source}. {advice}", advice = quote_advice(.variable.as_deref()))]
-    Substituted { object: Box<ObjectId>, source: YamlError, variable: Option<String> },
+    Substituted {
+        object: Box<ObjectId>,
+        source: YamlError,
+        variable: Option<String>,
+    },
     #[error(
-        "post build failed for `{object}`: invalid variable name `{name}`. Use letters, digits and `_`, and do not start with a digit."
+        "post build failed for `{object}`: invalid variable name `{name}`. Use letters, digits \
+         and `_`, and do not start with a digit."
     )]
     VariableName { object: Box<ObjectId>, name: String },
     /// An object in `substituteFrom` does not exist.
     #[error(
-        "{kind} `{namespace}/{name}` in `substituteFrom` does not exist. Correct the name, set `optional`, or pass its values with `--vars` if it exists only in the cluster."
+        "{kind} `{namespace}/{name}` in `substituteFrom` does not exist. Correct the name, set \
+         `optional`, or pass its values with `--vars` if it exists only in the cluster."
     )]
-    NoVariables { kind: String, namespace: String, name: String },
+    NoVariables {
+        kind: String,
+        namespace: String,
+        name: String,
+    },
     /// A Secret in `substituteFrom` is not in the repository.
     #[error(
-        "Secret `{namespace}/{name}` is not in the repository, so its variables are set to the string \"{PLACEHOLDER}\". Pass a Secret with its keys with `--vars`."
+        "Secret `{namespace}/{name}` is not in the repository, so its variables are set to the \
+         string \"{PLACEHOLDER}\". Pass a Secret with its keys with `--vars`."
     )]
     UnknownSecret { namespace: String, name: String },
     #[error("`{0}` is encrypted with SOPS, but its Kustomization has no `spec.decryption`")]
     Encrypted(Box<ObjectId>),
     #[error(
-        "source {0} does not exist. Correct the name. If it exists only in the cluster, pass a local folder with `--source {0}=DIR`."
+        "source {0} does not exist. Correct the name. If it exists only in the cluster, pass a \
+         local folder with `--source {0}=DIR`."
     )]
     NoSource(String),
     /// The source of a Kustomization is in another namespace, which a multi-tenant cluster forbids.
     #[error(
-        "source {source_name} is in another namespace, and this cluster forbids such references. Use a source in the namespace `{namespace}`."
+        "source {source_name} is in another namespace, and this cluster forbids such references. \
+         Use a source in the namespace `{namespace}`."
     )]
-    OtherNamespace { source_name: String, namespace: String },
-    /// A Kustomization, ResourceSet or Helm release cannot be rendered on this machine. It may be correct.
+    OtherNamespace {
+        source_name: String,
+        namespace: String,
+    },
+    /// A Kustomization, ResourceSet or Helm release cannot be rendered on this machine. It may be
+    /// correct.
     #[error("{0}")]
     NotRendered(String),
     #[error("{0}")]
@@ -131,7 +213,12 @@ pub(crate) enum Error {
     Helm(String),
     /// A Kustomization or ResourceSet that two others create, each with a different `spec`.
     #[error("{kind} `{name}` is created by both {first} and {second}. Remove it from one of them.")]
-    TwoParents { kind: String, name: String, first: String, second: String },
+    TwoParents {
+        kind: String,
+        name: String,
+        first: String,
+        second: String,
+    },
 }
 
 impl Error {
@@ -153,7 +240,10 @@ impl Error {
 
     /// Whether the cause may only be that nothing is downloaded.
     pub(crate) fn needs_network(&self) -> bool {
-        matches!(self, Error::NotRendered(_) | Error::Remote { .. } | Error::Included { .. })
+        matches!(
+            self,
+            Error::NotRendered(_) | Error::Remote { .. } | Error::Included { .. }
+        )
     }
 
     /// Replaces the path of the file.
@@ -177,7 +267,8 @@ impl Error {
 fn quote_advice(variable: Option<&str>) -> String {
     let name = variable.unwrap_or("NAME");
     format!(
-        "Include quotes in the variable's value, as in `{name}: '\"VALUE\"'`. Quoting `${{{name}}}` in the manifest does not help, because Kustomize removes those quotes."
+        "Include quotes in the variable's value, as in `{name}: '\"VALUE\"'`. Quoting \
+         `${{{name}}}` in the manifest does not help, because Kustomize removes those quotes."
     )
 }
 

@@ -13,7 +13,10 @@ pub(crate) enum PathSegment {
 pub(crate) fn parse_path(path: &str) -> Vec<PathSegment> {
     path.split('.')
         .filter(|part| !part.is_empty())
-        .map(|part| part.parse().map_or_else(|_| PathSegment::Key(part.to_owned()), PathSegment::Index))
+        .map(|part| {
+            part.parse()
+                .map_or_else(|_| PathSegment::Key(part.to_owned()), PathSegment::Index)
+        })
         .collect()
 }
 
@@ -35,7 +38,11 @@ pub(crate) fn value_at<'v>(value: &'v Value, path: &[PathSegment]) -> &'v Value 
 }
 
 /// Calls `visit` for a value and everything in it, with the path of each.
-pub(crate) fn visit_values<'v>(value: &'v Value, path: &mut Vec<PathSegment>, visit: &mut impl FnMut(&[PathSegment], &'v Value)) {
+pub(crate) fn visit_values<'v>(
+    value: &'v Value,
+    path: &mut Vec<PathSegment>,
+    visit: &mut impl FnMut(&[PathSegment], &'v Value),
+) {
     visit(path, value);
     match value {
         Value::Object(map) => {

@@ -1,4 +1,5 @@
-//! The Flux version of a cluster and the options of its kustomize-controller, as far as they change what Flux applies.
+//! The Flux version of a cluster and the options of its kustomize-controller, as far as they change
+//! what Flux applies.
 
 use std::sync::LazyLock;
 
@@ -11,7 +12,8 @@ use crate::placeholder::PLACEHOLDER;
 use crate::render::Document;
 use crate::yaml;
 
-/// The newest minor version of Flux 2 that this plugin knows. Used if a cluster's version is unknown or a range.
+/// The newest minor version of Flux 2 that this plugin knows. Used if a cluster's version is
+/// unknown or a range.
 pub(crate) const NEWEST: u32 = 9;
 
 /// The first minor version of Flux Operator 0 whose manifests contain it.
@@ -63,45 +65,69 @@ impl FluxVersion {
         FluxVersion {
             // Without a version, Flux Operator installs the newest one.
             minor: minor.into_iter().chain(newest_in_artifact).min(),
-            strict: instance.patches().filter_map(|patch| strict_in(patch["patch"].as_str()?)).next_back(),
-            forbids_other_namespaces: instance.is_multitenant() || instance.patches().any(patch_forbids_other_namespaces),
+            strict: instance
+                .patches()
+                .filter_map(|patch| strict_in(patch["patch"].as_str()?))
+                .next_back(),
+            forbids_other_namespaces: instance.is_multitenant()
+                || instance.patches().any(patch_forbids_other_namespaces),
         }
     }
 
-    /// Reads what a cluster applies. That often includes Flux itself, such as the `gotk-components.yaml` of `flux bootstrap`.
+    /// Reads what a cluster applies. That often includes Flux itself, such as the
+    /// `gotk-components.yaml` of `flux bootstrap`.
     pub(crate) fn of_documents(documents: &[Document]) -> Self {
         let installed = |object: &Object| {
             if object.label("app.kubernetes.io/part-of") == Some("flux") {
                 return object.label("app.kubernetes.io/version").map(newest_minor);
             }
             // Some repositories install Flux from an artifact.
-            let url = object.0["spec"]["url"].as_str().map(|url| url.trim_end_matches(".git"));
-            let url = url.filter(|url| url.ends_with("/flux-manifests") || url.ends_with("/fluxcd/flux2"));
-            url.and_then(|_| object.0["spec"]["ref"]["tag"].as_str()).map(newest_minor)
+            let url = object.0["spec"]["url"]
+                .as_str()
+                .map(|url| url.trim_end_matches(".git"));
+            let url = url
+                .filter(|url| url.ends_with("/flux-manifests") || url.ends_with("/fluxcd/flux2"));
+            url.and_then(|_| object.0["spec"]["ref"]["tag"].as_str())
+                .map(newest_minor)
         };
         let objects = || documents.iter().map(|document| &document.object);
         let version = FluxVersion {
             minor: objects().find_map(installed),
-            strict: documents.iter().filter_map(|document| strict_in(&document.text)).next_back(),
+            strict: documents
+                .iter()
+                .filter_map(|document| strict_in(&document.text))
+                .next_back(),
             forbids_other_namespaces: objects().any(forbids_other_namespaces),
         };
         // Flux Operator takes over other installations.
-        objects().find_map(FluxInstance::installed_by).map_or(version, |instance| FluxVersion::of_instance(&instance).or(version))
+        objects()
+            .find_map(FluxInstance::installed_by)
+            .map_or(version, |instance| {
+                FluxVersion::of_instance(&instance).or(version)
+            })
     }
 
-    /// Reads a file that configures Flux. The objects of a cluster do not contain it until `flux bootstrap` runs.
+    /// Reads a file that configures Flux. The objects of a cluster do not contain it until
+    /// `flux bootstrap` runs.
     pub(crate) fn of_file(text: &str) -> Self {
-        let version = text.lines().take(5).find_map(|line| line.strip_prefix("# Flux Version: "));
-        let lines = text.lines().filter(|line| !line.trim_start().starts_with('#'));
+        let version = text
+            .lines()
+            .take(5)
+            .find_map(|line| line.strip_prefix("# Flux Version: "));
+        let lines = text
+            .lines()
+            .filter(|line| !line.trim_start().starts_with('#'));
         let forbids = |node: yaml::Node| forbidden_by_patches(&node.to_json());
         FluxVersion {
             minor: version.map(newest_minor),
             strict: lines.filter_map(strict_in).next_back(),
-            forbids_other_namespaces: text.contains(NO_CROSS_NAMESPACE_REFS) && yaml::parse_one(text).is_ok_and(forbids),
+            forbids_other_namespaces: text.contains(NO_CROSS_NAMESPACE_REFS)
+                && yaml::parse_one(text).is_ok_and(forbids),
         }
     }
 
-    /// Whether the version is known. What defines it also sets the options, so nothing else must be searched.
+    /// Whether the version is known. What defines it also sets the options, so nothing else must be
+    /// searched.
     pub(crate) fn is_known(self) -> bool {
         self.minor.is_some()
     }
@@ -116,34 +142,48 @@ impl FluxVersion {
         FluxVersion {
             minor: self.minor.or(other.minor),
             strict: self.strict.or(other.strict),
-            forbids_other_namespaces: self.forbids_other_namespaces || other.forbids_other_namespaces,
+            forbids_other_namespaces: self.forbids_other_namespaces
+                || other.forbids_other_namespaces,
         }
     }
 
     /// Whether both build the same objects.
     pub(crate) fn behaves_like(self, other: Self) -> bool {
-        self.unset_variables() == other.unset_variables() && self.forbids_other_namespaces == other.forbids_other_namespaces
+        self.unset_variables() == other.unset_variables()
+            && self.forbids_other_namespaces == other.forbids_other_namespaces
     }
 
     pub(crate) fn unset_variables(self) -> UnsetVariables {
         let is_strict = self.strict.unwrap_or(self.minor() >= FIRST_STRICT);
-        if is_strict { UnsetVariables::Fail } else { UnsetVariables::BecomeEmpty }
+        if is_strict {
+            UnsetVariables::Fail
+        } else {
+            UnsetVariables::BecomeEmpty
+        }
     }
 }
 
-/// Returns the value of the feature gate in a text. Only kustomize-controller has it, so it does not matter what the text is for.
+/// Returns the value of the feature gate in a text. Only kustomize-controller has it, so it does
+/// not matter what the text is for.
 fn strict_in(text: &str) -> Option<bool> {
     // Faster than the search from the end, and nearly all texts fail here.
     if !text.contains(STRICT) {
         return None;
     }
     let (_, value) = text.rsplit_once(STRICT)?;
-    let value: String = value.chars().take_while(char::is_ascii_alphanumeric).collect();
+    let value: String = value
+        .chars()
+        .take_while(char::is_ascii_alphanumeric)
+        .collect();
     // As Go parses it.
-    Some(!matches!(value.to_ascii_lowercase().as_str(), "false" | "f" | "0"))
+    Some(!matches!(
+        value.to_ascii_lowercase().as_str(),
+        "false" | "f" | "0"
+    ))
 }
 
-/// Whether an object is kustomize-controller with the option, or a Kustomization that adds the option to it.
+/// Whether an object is kustomize-controller with the option, or a Kustomization that adds the
+/// option to it.
 fn forbids_other_namespaces(object: &Object) -> bool {
     let spec = &object.0["spec"];
     if object.is("apps", "Deployment") && object.name() == "kustomize-controller" {
@@ -153,24 +193,39 @@ fn forbids_other_namespaces(object: &Object) -> bool {
 }
 
 fn forbidden_by_patches(kustomization: &Value) -> bool {
-    kustomization["patches"].as_array().into_iter().flatten().any(patch_forbids_other_namespaces)
+    kustomization["patches"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .any(patch_forbids_other_namespaces)
 }
 
 fn patch_forbids_other_namespaces(patch: &Value) -> bool {
-    // Other controllers have the option too. A target can be a pattern, such as `(helm|kustomize)-controller`.
+    // Other controllers have the option too. A target can be a pattern, such as
+    // `(helm|kustomize)-controller`.
     let text = patch.to_string();
-    sets_no_cross_namespace_refs(&text) && (text.contains("kustomize") || !text.contains("-controller"))
+    sets_no_cross_namespace_refs(&text)
+        && (text.contains("kustomize") || !text.contains("-controller"))
 }
 
 fn sets_no_cross_namespace_refs(text: &str) -> bool {
-    text.rsplit_once(NO_CROSS_NAMESPACE_REFS).is_some_and(|(_, rest)| !rest.starts_with("=false"))
+    text.rsplit_once(NO_CROSS_NAMESPACE_REFS)
+        .is_some_and(|(_, rest)| !rest.starts_with("=false"))
 }
 
-/// Returns the newest minor version of Flux in the manifests of a Flux Operator release, if the release is older than `NEWEST`.
+/// Returns the newest minor version of Flux in the manifests of a Flux Operator release, if the
+/// release is older than `NEWEST`.
 fn newest_in_artifact(artifact: &str) -> Option<u32> {
     let (repository, tag) = artifact.split('@').next()?.rsplit_once(':')?;
-    let minor: u32 = tag.trim_start_matches('v').strip_prefix("0.")?.split('.').next()?.parse().ok()?;
-    let is_older = repository.ends_with("/flux-operator-manifests") && minor < FIRST_OPERATOR_WITH_NEWEST;
+    let minor: u32 = tag
+        .trim_start_matches('v')
+        .strip_prefix("0.")?
+        .split('.')
+        .next()?
+        .parse()
+        .ok()?;
+    let is_older =
+        repository.ends_with("/flux-operator-manifests") && minor < FIRST_OPERATOR_WITH_NEWEST;
     is_older.then_some(NEWEST - 1)
 }
 
@@ -184,11 +239,16 @@ fn newest_minor(range: &str) -> u32 {
         if last.trim().trim_start_matches('v').starts_with("0.") {
             return 0;
         }
-        let comparators = COMPARATOR.as_ref().into_iter().flat_map(|regex| regex.captures_iter(last));
+        let comparators = COMPARATOR
+            .as_ref()
+            .into_iter()
+            .flat_map(|regex| regex.captures_iter(last));
         let limits = comparators.filter_map(|comparator| {
             let minor = comparator.get(2)?.as_str().parse::<u32>().ok()?;
             match comparator.get(1).map_or("", |operator| operator.as_str()) {
-                "<" if comparator.get(3).is_none_or(|patch| patch.as_str() == "0") => Some(minor.saturating_sub(1)),
+                "<" if comparator.get(3).is_none_or(|patch| patch.as_str() == "0") => {
+                    Some(minor.saturating_sub(1))
+                }
                 "" | "=" | "~" | "<" | "<=" | "=<" => Some(minor),
                 _ => None,
             }
@@ -227,7 +287,8 @@ mod tests {
     /// Reads a FluxInstance with this `spec`.
     fn unset_variables(spec: &Value) -> UnsetVariables {
         let instance = json!({"apiVersion": "fluxcd.controlplane.io/v1", "kind": "FluxInstance", "spec": spec});
-        FluxVersion::of_instance(&FluxInstance::installed_by(&Object(instance)).unwrap()).unset_variables()
+        FluxVersion::of_instance(&FluxInstance::installed_by(&Object(instance)).unwrap())
+            .unset_variables()
     }
 
     #[test]
@@ -239,7 +300,8 @@ mod tests {
             (":v0.46.0@sha256:0123", "*", UnsetVariables::BecomeEmpty),
             (":latest", "2.x", UnsetVariables::Fail),
         ] {
-            let artifact = format!("oci://ghcr.io/controlplaneio-fluxcd/flux-operator-manifests{tag}");
+            let artifact =
+                format!("oci://ghcr.io/controlplaneio-fluxcd/flux-operator-manifests{tag}");
             let mut spec = json!({"distribution": {"artifact": artifact, "version": version}});
             assert_eq!(unset_variables(&spec), unset, "{tag} {version}");
             if version == "2.x" {
@@ -253,27 +315,59 @@ mod tests {
     #[test]
     fn the_feature_gate_takes_precedence_over_the_version() {
         let unset = |version: &str, patch: &str| {
-            unset_variables(&json!({"distribution": {"version": version}, "kustomize": {"patches": [{"patch": patch}]}}))
+            unset_variables(
+                &json!({"distribution": {"version": version}, "kustomize": {"patches": [{"patch": patch}]}}),
+            )
         };
         assert_eq!(unset("2.9.x", ""), UnsetVariables::Fail);
         assert_eq!(unset("2.8.x", ""), UnsetVariables::BecomeEmpty);
         assert_eq!(
-            unset("2.9.x", "value: --feature-gates=A=true,StrictPostBuildSubstitutions=false"),
+            unset(
+                "2.9.x",
+                "value: --feature-gates=A=true,StrictPostBuildSubstitutions=false"
+            ),
             UnsetVariables::BecomeEmpty
         );
-        assert_eq!(unset("2.8.x", "value: --feature-gates=StrictPostBuildSubstitutions=true,A=false"), UnsetVariables::Fail);
-        assert_eq!(FluxVersion::default().unset_variables(), UnsetVariables::Fail);
+        assert_eq!(
+            unset(
+                "2.8.x",
+                "value: --feature-gates=StrictPostBuildSubstitutions=true,A=false"
+            ),
+            UnsetVariables::Fail
+        );
+        assert_eq!(
+            FluxVersion::default().unset_variables(),
+            UnsetVariables::Fail
+        );
     }
 
     #[test]
     fn reads_what_bootstrap_commits() {
-        let labels = json!({"app.kubernetes.io/part-of": "flux", "app.kubernetes.io/version": "v2.8.3"});
-        let object = Object(json!({"kind": "Deployment", "metadata": {"name": "kustomize-controller", "labels": labels}}));
+        let labels =
+            json!({"app.kubernetes.io/part-of": "flux", "app.kubernetes.io/version": "v2.8.3"});
+        let object = Object(
+            json!({"kind": "Deployment", "metadata": {"name": "kustomize-controller", "labels": labels}}),
+        );
         let text = "args:\n- --feature-gates=StrictPostBuildSubstitutions=true\n".to_owned();
         let version = FluxVersion::of_documents(&[Document { text, object }]);
-        assert_eq!(version, FluxVersion { minor: Some(8), strict: Some(true), forbids_other_namespaces: false });
-        let version = FluxVersion::of_file("---\n# This manifest was generated by flux. DO NOT EDIT.\n# Flux Version: v2.7.2\n");
-        assert_eq!(version, FluxVersion { minor: Some(7), ..FluxVersion::default() });
+        assert_eq!(
+            version,
+            FluxVersion {
+                minor: Some(8),
+                strict: Some(true),
+                forbids_other_namespaces: false
+            }
+        );
+        let version = FluxVersion::of_file(
+            "---\n# This manifest was generated by flux. DO NOT EDIT.\n# Flux Version: v2.7.2\n",
+        );
+        assert_eq!(
+            version,
+            FluxVersion {
+                minor: Some(7),
+                ..FluxVersion::default()
+            }
+        );
         let patch = "value: --feature-gates=StrictPostBuildSubstitutions=false\n";
         assert_eq!(FluxVersion::of_file(patch).strict, Some(false));
         assert_eq!(FluxVersion::of_file(&format!("# {patch}")).strict, None);

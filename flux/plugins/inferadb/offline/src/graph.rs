@@ -1,5 +1,5 @@
-//! The dependency graph of a cluster: its Kustomizations, ResourceSets and Helm releases, which of them creates which, and
-//! `dependsOn`.
+//! The dependency graph of a cluster: its Kustomizations, ResourceSets and Helm releases, which of
+//! them creates which, and `dependsOn`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -46,14 +46,22 @@ impl Graph {
         let mut nodes = Vec::new();
         for kustomization in &cluster.kustomizations {
             nodes.push(kustomization_node(kustomization));
-            let releases = kustomization.objects().iter().filter(|object| object.is_helm_release());
+            let releases = kustomization
+                .objects()
+                .iter()
+                .filter(|object| object.is_helm_release());
             nodes.extend(releases.map(|release| release_node(release, &kustomization.title())));
         }
-        Graph { cluster: cluster.name.clone(), nodes }
+        Graph {
+            cluster: cluster.name.clone(),
+            nodes,
+        }
     }
 
     pub(crate) fn children<'g>(&'g self, id: &'g str) -> impl Iterator<Item = &'g Node> {
-        self.nodes.iter().filter(move |node| node.parent.as_deref() == Some(id))
+        self.nodes
+            .iter()
+            .filter(move |node| node.parent.as_deref() == Some(id))
     }
 
     pub(crate) fn contains(&self, id: &str) -> bool {
@@ -62,14 +70,25 @@ impl Graph {
 
     /// Returns dependencies that do not exist, with the nodes that have them.
     pub(crate) fn missing_dependencies(&self) -> Vec<(&Node, &str)> {
-        let edges = self.nodes.iter().flat_map(|node| node.depends_on.iter().map(move |id| (node, id.as_str())));
+        let edges = self
+            .nodes
+            .iter()
+            .flat_map(|node| node.depends_on.iter().map(move |id| (node, id.as_str())));
         edges.filter(|(_, id)| !self.contains(id)).collect()
     }
 
     /// Returns each dependency cycle once, starting with its first ID in alphabetical order.
     pub(crate) fn cycles(&self) -> Vec<Vec<&str>> {
-        let edges: BTreeMap<&str, Vec<&str>> =
-            self.nodes.iter().map(|node| (node.id.as_str(), node.depends_on.iter().map(String::as_str).collect())).collect();
+        let edges: BTreeMap<&str, Vec<&str>> = self
+            .nodes
+            .iter()
+            .map(|node| {
+                (
+                    node.id.as_str(),
+                    node.depends_on.iter().map(String::as_str).collect(),
+                )
+            })
+            .collect();
         let mut cycles = Vec::new();
         let mut seen = BTreeSet::new();
         for start in edges.keys() {
@@ -95,11 +114,17 @@ pub(crate) fn describe_missing(dependency: &str) -> String {
 /// Describes a dependency cycle.
 pub(crate) fn describe_cycle(cycle: &[&str]) -> String {
     let first = cycle.first().copied().unwrap_or_default();
-    format!("dependency cycle: {} -> {first}. Remove one `dependsOn`.", cycle.join(" -> "))
+    format!(
+        "dependency cycle: {} -> {first}. Remove one `dependsOn`.",
+        cycle.join(" -> ")
+    )
 }
 
 /// Returns the shortest path from a node back to itself.
-fn shortest_cycle<'g>(start: &'g str, edges: &BTreeMap<&'g str, Vec<&'g str>>) -> Option<Vec<&'g str>> {
+fn shortest_cycle<'g>(
+    start: &'g str,
+    edges: &BTreeMap<&'g str, Vec<&'g str>>,
+) -> Option<Vec<&'g str>> {
     let mut paths = vec![vec![start]];
     let mut seen = BTreeSet::new();
     while !paths.is_empty() {
@@ -121,10 +146,22 @@ fn shortest_cycle<'g>(start: &'g str, edges: &BTreeMap<&'g str, Vec<&'g str>>) -
 }
 
 fn kustomization_node(kustomization: &Applier) -> Node {
-    let path = kustomization.object.is_flux_kustomization().then(|| kustomization.spec()["path"].as_str().unwrap_or("./"));
-    let objects = |built: &Built| format!("{} object{}", built.objects.len(), if built.objects.len() == 1 { "" } else { "s" });
-    let details: Vec<String> =
-        path.map(str::to_owned).into_iter().chain(kustomization.outcome.as_ref().ok().map(objects)).collect();
+    let path = kustomization
+        .object
+        .is_flux_kustomization()
+        .then(|| kustomization.spec()["path"].as_str().unwrap_or("./"));
+    let objects = |built: &Built| {
+        format!(
+            "{} object{}",
+            built.objects.len(),
+            if built.objects.len() == 1 { "" } else { "s" }
+        )
+    };
+    let details: Vec<String> = path
+        .map(str::to_owned)
+        .into_iter()
+        .chain(kustomization.outcome.as_ref().ok().map(objects))
+        .collect();
     let state = match &kustomization.outcome {
         Err(_) if kustomization.is_skipped() => State::Skipped,
         Err(_) => State::Failed,
@@ -133,35 +170,58 @@ fn kustomization_node(kustomization: &Applier) -> Node {
     };
     Node {
         id: kustomization.title(),
-        kind: if kustomization.is_resource_set() { "ResourceSet" } else { "Kustomization" },
+        kind: if kustomization.is_resource_set() {
+            "ResourceSet"
+        } else {
+            "Kustomization"
+        },
         name: namespaced_name(&kustomization.object),
         details: details.join(", "),
         state,
         parent: kustomization.parent.as_deref().map(title_of),
-        depends_on: kustomization.depends_on().iter().map(|id| title_of(id)).collect(),
+        depends_on: kustomization
+            .depends_on()
+            .iter()
+            .map(|id| title_of(id))
+            .collect(),
     }
 }
 
 fn release_node(release: &Object, parent: &str) -> Node {
     let spec = &release.0["spec"];
     let chart = &spec["chart"]["spec"];
-    let details = match (chart["chart"].as_str(), chart["version"].as_str(), spec["chartRef"]["name"].as_str()) {
+    let details = match (
+        chart["chart"].as_str(),
+        chart["version"].as_str(),
+        spec["chartRef"]["name"].as_str(),
+    ) {
         (Some(chart), Some(version), _) => format!("{chart} {version}"),
         (Some(chart), None, _) => chart.to_owned(),
         (None, _, Some(name)) => name.to_owned(),
         _ => String::new(),
     };
-    let depends_on = spec["dependsOn"].as_array().into_iter().flatten().map(|item: &Value| {
-        let namespace = item["namespace"].as_str().unwrap_or(release.namespace());
-        format!("HelmRelease {namespace}/{}", item["name"].as_str().unwrap_or_default())
-    });
+    let depends_on = spec["dependsOn"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .map(|item: &Value| {
+            let namespace = item["namespace"].as_str().unwrap_or(release.namespace());
+            format!(
+                "HelmRelease {namespace}/{}",
+                item["name"].as_str().unwrap_or_default()
+            )
+        });
     let name = format!("{}/{}", release.namespace(), release.name());
     Node {
         id: format!("HelmRelease {name}"),
         kind: "HelmRelease",
         name,
         details,
-        state: if spec["suspend"] == true { State::Suspended } else { State::Active },
+        state: if spec["suspend"] == true {
+            State::Suspended
+        } else {
+            State::Active
+        },
         parent: Some(parent.to_owned()),
         depends_on: depends_on.collect(),
     }

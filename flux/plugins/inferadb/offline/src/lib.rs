@@ -1,9 +1,11 @@
-//! The commands of `flux inferadb` that work on all clusters of a repository, without a cluster. Only `schemas` uses the network.
+//! The commands of `flux inferadb` that work on all clusters of a repository, without a cluster.
+//! Only `schemas` uses the network.
 //!
-//! `cli` parses the arguments and `commands` runs the command. Most commands build the clusters first (`fleet`): starting at a
-//! cluster's root Kustomization (`clusters`), each Kustomization is rendered by kustomize (`render`) and post-processed as
-//! kustomize-controller does (`post_build`). ResourceSets are rendered by `resource_set`, and Helm releases by `helm`. `checks`
-//! contains the rules of `validate`, and `network` evaluates network policies for `diff`.
+//! `cli` parses the arguments and `commands` runs the command. Most commands build the clusters
+//! first (`fleet`): starting at a cluster's root Kustomization (`clusters`), each Kustomization is
+//! rendered by kustomize (`render`) and post-processed as kustomize-controller does (`post_build`).
+//! ResourceSets are rendered by `resource_set`, and Helm releases by `helm`. `checks` contains the
+//! rules of `validate`, and `network` evaluates network policies for `diff`.
 
 mod cache;
 mod checks;

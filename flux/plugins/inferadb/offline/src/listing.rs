@@ -1,5 +1,5 @@
-//! Caches the list of files in a repository. `git ls-files` takes longer than the rest of a fully cached build, so work starts
-//! with the previous list, and is repeated if git lists other files.
+//! Caches the list of files in a repository. `git ls-files` takes longer than the rest of a fully
+//! cached build, so work starts with the previous list, and is repeated if git lists other files.
 
 use std::path::Path;
 
@@ -10,8 +10,8 @@ use crate::error::Result;
 use crate::git;
 use crate::tree::Tree;
 
-/// Calls `work` with the files of a repository. It may be called twice, so it must not have side effects. `root` must not contain
-/// symbolic links.
+/// Calls `work` with the files of a repository. It may be called twice, so it must not have side
+/// effects. `root` must not contain symbolic links.
 pub(crate) fn with_tree<T>(root: &Path, cache: &Cache, work: impl Fn(&Tree) -> T) -> Result<T> {
     let key = format!("listing\0{}", root.display());
     let key = hex(&Sha256::digest(key.as_bytes()));
@@ -20,8 +20,10 @@ pub(crate) fn with_tree<T>(root: &Path, cache: &Cache, work: impl Fn(&Tree) -> T
         None => cache.remove(&key),
     };
     // If `work` writes temporary files into the repository, git must not run at the same time.
-    let has_temporary_files =
-        std::env::temp_dir().canonicalize().is_ok_and(|folder| folder.starts_with(root)) || cache.is_below(root);
+    let has_temporary_files = std::env::temp_dir()
+        .canonicalize()
+        .is_ok_and(|folder| folder.starts_with(root))
+        || cache.is_below(root);
     let Some(previous) = cache.get(&key).filter(|_| !has_temporary_files) else {
         let files = git::list_files(root)?;
         if !has_temporary_files {
@@ -33,7 +35,9 @@ pub(crate) fn with_tree<T>(root: &Path, cache: &Cache, work: impl Fn(&Tree) -> T
         let listing = std::thread::Builder::new().spawn_scoped(scope, || git::list_files(root));
         let result = work(&Tree::from_listing(root, Some(&previous))?);
         let files = match listing {
-            Ok(thread) => thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?,
+            Ok(thread) => thread
+                .join()
+                .unwrap_or_else(|panic| std::panic::resume_unwind(panic))?,
             Err(_) => git::list_files(root)?,
         };
         if files.as_deref() == Some(previous.as_str()) {

@@ -1,5 +1,6 @@
-//! Finds the line of the repository that an object or a build error comes from. `kustomize build` does not report it, so the
-//! files that went into a build are searched for a manifest of the same kind and a matching name.
+//! Finds the line of the repository that an object or a build error comes from. `kustomize build`
+//! does not report it, so the files that went into a build are searched for a manifest of the same
+//! kind and a matching name.
 
 use std::cell::RefCell;
 use std::collections::{BTreeSet, HashMap};
@@ -27,12 +28,24 @@ pub(crate) struct Locator<'t> {
 
 impl<'t> Locator<'t> {
     pub(crate) fn new(tree: &'t Tree) -> Self {
-        Locator { tree, parsed: RefCell::default(), namespaces: RefCell::default() }
+        Locator {
+            tree,
+            parsed: RefCell::default(),
+            namespaces: RefCell::default(),
+        }
     }
 
     /// Returns the location of a field in the manifest of an applier.
-    pub(crate) fn locate_applier(&self, cluster: &Cluster, applier: &Applier, path: &[PathSegment]) -> Location {
-        let parent = applier.parent.as_ref().and_then(|id| cluster.kustomizations.iter().find(|one| one.id() == *id));
+    pub(crate) fn locate_applier(
+        &self,
+        cluster: &Cluster,
+        applier: &Applier,
+        path: &[PathSegment],
+    ) -> Location {
+        let parent = applier
+            .parent
+            .as_ref()
+            .and_then(|id| cluster.kustomizations.iter().find(|one| one.id() == *id));
         match parent {
             Some(parent) => self.locate_object(cluster, parent, &applier.object, path),
             None => cluster.location.clone(),
@@ -40,7 +53,13 @@ impl<'t> Locator<'t> {
     }
 
     /// Returns the location of a field in the manifest of an object that `applier` renders.
-    pub(crate) fn locate_object(&self, cluster: &Cluster, applier: &Applier, object: &Object, path: &[PathSegment]) -> Location {
+    pub(crate) fn locate_object(
+        &self,
+        cluster: &Cluster,
+        applier: &Applier,
+        object: &Object,
+        path: &[PathSegment],
+    ) -> Location {
         if applier.is_resource_set() {
             let path = [template_path(applier, object), path.to_vec()].concat();
             return self.locate_applier(cluster, applier, &path);
@@ -59,7 +78,13 @@ impl<'t> Locator<'t> {
                 // A patch names the object too, but only causes the fields that it has.
                 let rank = (has_field || !patches.contains(file), score, has_field);
                 if score > 0 && best.as_ref().is_none_or(|(best, _)| rank > *best) {
-                    best = Some((rank, Location { file: file.clone(), line }));
+                    best = Some((
+                        rank,
+                        Location {
+                            file: file.clone(),
+                            line,
+                        },
+                    ));
                 }
             }
         }
@@ -70,27 +95,49 @@ impl<'t> Locator<'t> {
         }
     }
 
-    /// Returns the cause of a failed build: a line of a file, an object, or a field of the Kustomization.
-    pub(crate) fn locate_failure(&self, cluster: &Cluster, applier: &Applier, error: &Error) -> Location {
+    /// Returns the cause of a failed build: a line of a file, an object, or a field of the
+    /// Kustomization.
+    pub(crate) fn locate_failure(
+        &self,
+        cluster: &Cluster,
+        applier: &Applier,
+        error: &Error,
+    ) -> Location {
         if let Some((file, line)) = error.location() {
-            return Location { file: file.to_owned(), line };
+            return Location {
+                file: file.to_owned(),
+                line,
+            };
         }
         let field = |path: &str| self.locate_applier(cluster, applier, &parse_path(path));
-        let text = |object: &ObjectId, text: &str| self.locate_text(applier, object, text).unwrap_or_else(|| field(""));
+        let text = |object: &ObjectId, text: &str| {
+            self.locate_text(applier, object, text)
+                .unwrap_or_else(|| field(""))
+        };
         match error {
             Error::Envsubst { object, source } => match source {
                 EnvsubstError::Syntax { near, .. } => text(object, near),
-                EnvsubstError::Missing(name) | EnvsubstError::Cut(name) => text(object, &format!("${{{name}")),
+                EnvsubstError::Missing(name) | EnvsubstError::Cut(name) => {
+                    text(object, &format!("${{{name}"))
+                }
             },
-            Error::Substituted { object, variable: Some(variable), .. } => {
-                self.locate_variable(cluster, applier, variable).unwrap_or_else(|| text(object, &format!("${{{variable}")))
-            }
-            Error::VariableName { object, name } => {
-                self.locate_variable(cluster, applier, name).unwrap_or_else(|| text(object, ""))
-            }
-            Error::Substituted { object, .. } | Error::Twice { object } | Error::Encrypted(object) => text(object, ""),
+            Error::Substituted {
+                object,
+                variable: Some(variable),
+                ..
+            } => self
+                .locate_variable(cluster, applier, variable)
+                .unwrap_or_else(|| text(object, &format!("${{{variable}"))),
+            Error::VariableName { object, name } => self
+                .locate_variable(cluster, applier, name)
+                .unwrap_or_else(|| text(object, "")),
+            Error::Substituted { object, .. }
+            | Error::Twice { object }
+            | Error::Encrypted(object) => text(object, ""),
             Error::NoPath { .. } | Error::Sparse(_) => field("spec.path"),
-            Error::NoSource(_) | Error::Source(_) | Error::Included { .. } => field("spec.sourceRef.name"),
+            Error::NoSource(_) | Error::Source(_) | Error::Included { .. } => {
+                field("spec.sourceRef.name")
+            }
             Error::OtherNamespace { .. } => field("spec.sourceRef.namespace"),
             Error::NoVariables { kind, name, .. } => field(&path_of_variables(applier, kind, name)),
             Error::UnknownSecret { name, .. } => field(&path_of_variables(applier, "Secret", name)),
@@ -99,16 +146,31 @@ impl<'t> Locator<'t> {
     }
 
     /// Returns where a Kustomization's variable gets its value.
-    fn locate_variable(&self, cluster: &Cluster, applier: &Applier, name: &str) -> Option<Location> {
-        let key = |path: &[&str]| path.iter().map(|key| PathSegment::Key((*key).to_owned())).collect::<Vec<_>>();
+    fn locate_variable(
+        &self,
+        cluster: &Cluster,
+        applier: &Applier,
+        name: &str,
+    ) -> Option<Location> {
+        let key = |path: &[&str]| {
+            path.iter()
+                .map(|key| PathSegment::Key((*key).to_owned()))
+                .collect::<Vec<_>>()
+        };
         if !applier.spec()["postBuild"]["substitute"][name].is_null() {
-            return Some(self.locate_applier(cluster, applier, &key(&["spec", "postBuild", "substitute", name])));
+            return Some(self.locate_applier(
+                cluster,
+                applier,
+                &key(&["spec", "postBuild", "substitute", name]),
+            ));
         }
         let references: Vec<_> = variables::references(applier.spec()).collect();
         references.iter().rev().find_map(|reference| {
             let defines = |object: &&Object| {
                 let has_name = object.is("", reference.kind) && object.name() == reference.name;
-                has_name && object.namespace() == applier.object.namespace() && !object.0["data"][name].is_null()
+                has_name
+                    && object.namespace() == applier.object.namespace()
+                    && !object.0["data"][name].is_null()
             };
             cluster.kustomizations.iter().find_map(|one| {
                 let object = one.objects().iter().find(defines)?;
@@ -117,7 +179,8 @@ impl<'t> Locator<'t> {
         })
     }
 
-    /// Returns the first line that contains `text` in the manifest of an object, or else the manifest's first line.
+    /// Returns the first line that contains `text` in the manifest of an object, or else the
+    /// manifest's first line.
     fn locate_text(&self, applier: &Applier, object: &ObjectId, text: &str) -> Option<Location> {
         let mut best: Option<((bool, usize), Location)> = None;
         for file in &applier.files {
@@ -128,12 +191,24 @@ impl<'t> Locator<'t> {
                     continue;
                 }
                 let content = self.tree.text(file).unwrap_or_default();
-                let length = documents.get(position + 1).map_or(usize::MAX, |next| next.line - document.line);
+                let length = documents
+                    .get(position + 1)
+                    .map_or(usize::MAX, |next| next.line - document.line);
                 let mut lines = content.lines().skip(document.line - 1).take(length);
-                let offset = if text.is_empty() { None } else { lines.position(|line| line.contains(text)) };
+                let offset = if text.is_empty() {
+                    None
+                } else {
+                    lines.position(|line| line.contains(text))
+                };
                 let score = (offset.is_some(), score);
                 if best.as_ref().is_none_or(|(best, _)| score > *best) {
-                    best = Some((score, Location { file: file.clone(), line: document.line + offset.unwrap_or(0) }));
+                    best = Some((
+                        score,
+                        Location {
+                            file: file.clone(),
+                            line: document.line + offset.unwrap_or(0),
+                        },
+                    ));
                 }
             }
         }
@@ -149,10 +224,14 @@ impl<'t> Locator<'t> {
                 continue;
             }
             let documents = self.documents(file);
-            let Some(document) = documents.first() else { continue };
+            let Some(document) = documents.first() else {
+                continue;
+            };
             for field in ["patches", "patchesStrategicMerge"] {
                 let items = document.at(&[field]).map_or(&[] as &[Node], Node::items);
-                let paths = items.iter().filter_map(|item| item.at(&["path"]).unwrap_or(item).text());
+                let paths = items
+                    .iter()
+                    .filter_map(|item| item.at(&["path"]).unwrap_or(item).text());
                 patches.extend(paths.filter_map(|path| join(folder, path)));
             }
         }
@@ -164,8 +243,12 @@ impl<'t> Locator<'t> {
         if let Some(overrides) = self.namespaces.borrow().get(&key) {
             return Rc::clone(overrides);
         }
-        let overrides = Rc::new(NamespaceOverrides::new(&applier.files, |file| self.documents(file)));
-        self.namespaces.borrow_mut().insert(key, Rc::clone(&overrides));
+        let overrides = Rc::new(NamespaceOverrides::new(&applier.files, |file| {
+            self.documents(file)
+        }));
+        self.namespaces
+            .borrow_mut()
+            .insert(key, Rc::clone(&overrides));
         overrides
     }
 
@@ -174,46 +257,69 @@ impl<'t> Locator<'t> {
             return Rc::clone(documents);
         }
         // A file that is not YAML contains no manifest.
-        let documents = self.tree.text(file).ok().and_then(|text| yaml::parse(&text).ok()).unwrap_or_default();
+        let documents = self
+            .tree
+            .text(file)
+            .ok()
+            .and_then(|text| yaml::parse(&text).ok())
+            .unwrap_or_default();
         let documents = Rc::new(documents);
-        self.parsed.borrow_mut().insert(file.to_owned(), Rc::clone(&documents));
+        self.parsed
+            .borrow_mut()
+            .insert(file.to_owned(), Rc::clone(&documents));
         documents
     }
 }
 
 /// Returns the path of an item of `substituteFrom`.
 fn path_of_variables(applier: &Applier, kind: &str, name: &str) -> String {
-    let index = variables::references(applier.spec()).position(|one| one.kind == kind && one.name == name);
-    index.map_or_else(String::new, |index| format!("spec.postBuild.substituteFrom.{index}.name"))
+    let index =
+        variables::references(applier.spec()).position(|one| one.kind == kind && one.name == name);
+    index.map_or_else(String::new, |index| {
+        format!("spec.postBuild.substituteFrom.{index}.name")
+    })
 }
 
 /// Returns the path of the template in a ResourceSet that gives an object.
 fn template_path(set: &Applier, object: &Object) -> Vec<PathSegment> {
-    let resources = set.spec()["resources"].as_array().into_iter().flatten().cloned().map(Object);
+    let resources = set.spec()["resources"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .cloned()
+        .map(Object);
     let score = |template: &Object| match template.name().split("<<").next().unwrap_or_default() {
         _ if !template.is(object.group(), object.kind()) => 0,
         _ if template.name() == object.name() => usize::MAX,
         start if object.name().starts_with(start) => start.len() + 1,
         _ => 0,
     };
-    let best = resources.enumerate().map(|(index, template)| (score(&template), std::cmp::Reverse(index))).max();
+    let best = resources
+        .enumerate()
+        .map(|(index, template)| (score(&template), std::cmp::Reverse(index)))
+        .max();
     match best.filter(|(score, _)| *score > 0) {
         Some((_, index)) => parse_path(&format!("spec.resources.{}", index.0)),
         None => parse_path("spec.resourcesTemplate"),
     }
 }
 
-/// Rates how well a manifest matches an object, from 0 for no match. Kustomize may have added a prefix or suffix to the name, and
-/// Flux may have substituted variables in it. `namespaces` are those that kustomize can give it.
+/// Rates how well a manifest matches an object, from 0 for no match. Kustomize may have added a
+/// prefix or suffix to the name, and Flux may have substituted variables in it. `namespaces` are
+/// those that kustomize can give it.
 fn match_score(document: &Node, object: &ObjectId, namespaces: &BTreeSet<&str>) -> usize {
     let text = |path: &[&str]| document.at(path).and_then(Node::text).unwrap_or_default();
-    let group = text(&["apiVersion"]).split_once('/').map_or("", |(group, _)| group);
+    let group = text(&["apiVersion"])
+        .split_once('/')
+        .map_or("", |(group, _)| group);
     if text(&["kind"]) != object.kind || group != object.group {
         return 0;
     }
     let name = text(&["metadata", "name"]);
     let namespace = text(&["metadata", "namespace"]);
-    let bonus = usize::from(namespace == object.namespace || namespaces.contains(object.namespace.as_str()));
+    let bonus = usize::from(
+        namespace == object.namespace || namespaces.contains(object.namespace.as_str()),
+    );
     if name == object.name {
         return 8 + bonus;
     }
@@ -234,16 +340,28 @@ fn generator_score(document: &Node, object: &ObjectId) -> usize {
         "Secret" => "secretGenerator",
         _ => return 0,
     };
-    let api_version = document.at(&["apiVersion"]).and_then(Node::text).unwrap_or(KUSTOMIZE_GROUP);
+    let api_version = document
+        .at(&["apiVersion"])
+        .and_then(Node::text)
+        .unwrap_or(KUSTOMIZE_GROUP);
     if !api_version.starts_with(KUSTOMIZE_GROUP) {
         return 0;
     }
     let generators = document.at(&[field]).map_or(&[] as &[Node], Node::items);
-    let generates = |item: &Node| item.at(&["name"]).and_then(Node::text).is_some_and(|name| object.name.contains(name));
-    if generators.iter().any(generates) { 2 } else { 0 }
+    let generates = |item: &Node| {
+        item.at(&["name"])
+            .and_then(Node::text)
+            .is_some_and(|name| object.name.contains(name))
+    };
+    if generators.iter().any(generates) {
+        2
+    } else {
+        0
+    }
 }
 
-/// Returns the line of a path, or of the deepest part of it that exists, and whether the document has a field at that path.
+/// Returns the line of a path, or of the deepest part of it that exists, and whether the document
+/// has a field at that path.
 fn line_of(document: &Node, path: &[PathSegment]) -> (usize, bool) {
     let mut node = document;
     let mut line = document.line;
@@ -252,7 +370,9 @@ fn line_of(document: &Node, path: &[PathSegment]) -> (usize, bool) {
             PathSegment::Key(key) => node.entry(key).map(|entry| (entry.line, &entry.value)),
             PathSegment::Index(index) => node.items().get(*index).map(|item| (item.line, item)),
         };
-        let Some((next_line, next)) = next else { return (line, false) };
+        let Some((next_line, next)) = next else {
+            return (line, false);
+        };
         (line, node) = (next_line, next);
     }
     (line, !path.is_empty())
@@ -262,8 +382,14 @@ fn line_of(document: &Node, path: &[PathSegment]) -> (usize, bool) {
 pub(crate) fn locate_failures(tree: &Tree, clusters: &mut [Cluster]) {
     let locator = Locator::new(tree);
     for cluster in clusters {
-        let locate = |one: &Applier| one.outcome.as_ref().err().map(|error| locator.locate_failure(cluster, one, error));
-        let kustomizations: Vec<Option<Location>> = cluster.kustomizations.iter().map(locate).collect();
+        let locate = |one: &Applier| {
+            one.outcome
+                .as_ref()
+                .err()
+                .map(|error| locator.locate_failure(cluster, one, error))
+        };
+        let kustomizations: Vec<Option<Location>> =
+            cluster.kustomizations.iter().map(locate).collect();
         let failed = |one: &Applier| one.outcome.is_err() && !one.is_skipped();
         let locate = |one: &Applier| failed(one).then(|| locator.locate_applier(cluster, one, &[]));
         let releases: Vec<Option<Location>> = cluster.releases.iter().map(locate).collect();

@@ -1,5 +1,5 @@
-//! The namespaces that `kustomization.yaml` files set for the manifests that they include. Two manifests with the same name can
-//! only be distinguished by these.
+//! The namespaces that `kustomization.yaml` files set for the manifests that they include. Two
+//! manifests with the same name can only be distinguished by these.
 
 use std::collections::{BTreeSet, HashMap};
 use std::rc::Rc;
@@ -13,7 +13,8 @@ const MAX_DEPTH: usize = 20;
 
 /// The `kustomization.yaml` files of a build.
 pub(crate) struct NamespaceOverrides {
-    /// By the path of a file, or of a folder with a `kustomization.yaml`: the files that include it.
+    /// By the path of a file, or of a folder with a `kustomization.yaml`: the files that include
+    /// it.
     parents: HashMap<String, Vec<Rc<Parent>>>,
 }
 
@@ -32,11 +33,23 @@ impl NamespaceOverrides {
                 continue;
             }
             let documents = documents(file);
-            let Some(document) = documents.first() else { continue };
-            let namespace = document.at(&["namespace"]).and_then(Node::text).map(str::to_owned);
-            let parent = Rc::new(Parent { folder: folder.to_owned(), namespace });
+            let Some(document) = documents.first() else {
+                continue;
+            };
+            let namespace = document
+                .at(&["namespace"])
+                .and_then(Node::text)
+                .map(str::to_owned);
+            let parent = Rc::new(Parent {
+                folder: folder.to_owned(),
+                namespace,
+            });
             for field in ["resources", "components", "bases"] {
-                let included = document.at(&[field]).map_or(&[] as &[Node], Node::items).iter().filter_map(Node::text);
+                let included = document
+                    .at(&[field])
+                    .map_or(&[] as &[Node], Node::items)
+                    .iter()
+                    .filter_map(Node::text);
                 for path in included.filter_map(|path| join(folder, path)) {
                     parents.entry(path).or_default().push(Rc::clone(&parent));
                 }
@@ -53,11 +66,22 @@ impl NamespaceOverrides {
     }
 
     /// Follows the includes outwards. The outermost namespace applies.
-    fn collect<'s>(&'s self, path: &str, inner: Option<&'s str>, depth: usize, namespaces: &mut BTreeSet<&'s str>) {
+    fn collect<'s>(
+        &'s self,
+        path: &str,
+        inner: Option<&'s str>,
+        depth: usize,
+        namespaces: &mut BTreeSet<&'s str>,
+    ) {
         match self.parents.get(path).filter(|_| depth < MAX_DEPTH) {
             Some(parents) => {
                 for parent in parents {
-                    self.collect(&parent.folder, parent.namespace.as_deref().or(inner), depth + 1, namespaces);
+                    self.collect(
+                        &parent.folder,
+                        parent.namespace.as_deref().or(inner),
+                        depth + 1,
+                        namespaces,
+                    );
                 }
             }
             None => namespaces.extend(inner),

@@ -30,7 +30,11 @@ impl fmt::Display for ObjectId {
         if !self.group.is_empty() {
             write!(out, ".{}", self.group)?;
         }
-        if self.namespace.is_empty() { write!(out, " {}", self.name) } else { write!(out, " {}/{}", self.namespace, self.name) }
+        if self.namespace.is_empty() {
+            write!(out, " {}", self.name)
+        } else {
+            write!(out, " {}/{}", self.namespace, self.name)
+        }
     }
 }
 
@@ -60,7 +64,9 @@ impl Object {
     }
 
     pub(crate) fn group(&self) -> &str {
-        self.api_version().split_once('/').map_or("", |(group, _)| group)
+        self.api_version()
+            .split_once('/')
+            .map_or("", |(group, _)| group)
     }
 
     /// Returns whether the object has this group and kind, in any version.
@@ -93,14 +99,18 @@ impl Object {
         self.0["metadata"]["annotations"][key].as_str()
     }
 
-    /// Whether a label or annotation `kustomize.toolkit.fluxcd.io/KEY` has a value, in upper or lower case.
+    /// Whether a label or annotation `kustomize.toolkit.fluxcd.io/KEY` has a value, in upper or
+    /// lower case.
     pub(crate) fn has_flux_setting(&self, key: &str, value: &str) -> bool {
         let key = format!("{FLUX_KUSTOMIZE_GROUP}/{key}");
-        [self.label(&key), self.annotation(&key)].into_iter().flatten().any(|actual| actual.eq_ignore_ascii_case(value))
+        [self.label(&key), self.annotation(&key)]
+            .into_iter()
+            .flatten()
+            .any(|actual| actual.eq_ignore_ascii_case(value))
     }
 
-    /// Adds labels and annotations as the controller's `SetCommonMetadata` does, which replaces a map that contains anything
-    /// but strings.
+    /// Adds labels and annotations as the controller's `SetCommonMetadata` does, which replaces a
+    /// map that contains anything but strings.
     pub(crate) fn set_common_metadata(&mut self, common: &Value) {
         for field in ["labels", "annotations"] {
             let mut all = match self.0["metadata"].get(field) {

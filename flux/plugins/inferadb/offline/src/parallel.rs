@@ -18,13 +18,19 @@ pub(crate) struct Semaphore {
 
 impl Semaphore {
     pub(crate) fn new() -> Self {
-        Semaphore { free: Mutex::new(cores()), released: Condvar::new() }
+        Semaphore {
+            free: Mutex::new(cores()),
+            released: Condvar::new(),
+        }
     }
 
     /// Waits for a free permit, then runs `work`.
     pub(crate) fn run<R>(&self, work: impl FnOnce() -> R) -> R {
         let free = self.free.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut free = self.released.wait_while(free, |free| *free == 0).unwrap_or_else(PoisonError::into_inner);
+        let mut free = self
+            .released
+            .wait_while(free, |free| *free == 0)
+            .unwrap_or_else(PoisonError::into_inner);
         *free -= 1;
         drop(free);
         let permit = Permit(self);
@@ -54,7 +60,12 @@ impl BackgroundQueue {
     pub(crate) fn run(&self, job: impl FnOnce() + Send + 'static) {
         let (sender, _) = self.0.get_or_init(|| {
             let (sender, jobs) = mpsc::channel::<Job>();
-            (sender, Builder::new().spawn(move || jobs.into_iter().for_each(|job| job())).ok())
+            (
+                sender,
+                Builder::new()
+                    .spawn(move || jobs.into_iter().for_each(|job| job()))
+                    .ok(),
+            )
         });
         // If the thread did not start or has panicked, runs the job here.
         if let Err(mpsc::SendError(job)) = sender.send(Box::new(job)) {
@@ -72,7 +83,8 @@ impl Drop for BackgroundQueue {
     }
 }
 
-/// Calls `work` with each item, on one thread per core. Returns the results in the order of the items.
+/// Calls `work` with each item, on one thread per core. Returns the results in the order of the
+/// items.
 pub(crate) fn parallel_map<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync) -> Vec<R> {
     map_on_threads(cores().min(items.len()), items.iter(), work)
 }
@@ -83,10 +95,15 @@ pub(crate) fn parallel_map_short<T: Sync, R: Send>(
     items_per_thread: usize,
     work: impl Fn(&T) -> R + Sync,
 ) -> Vec<R> {
-    map_on_threads(cores().min(items.len() / items_per_thread.max(1)), items.iter(), work)
+    map_on_threads(
+        cores().min(items.len() / items_per_thread.max(1)),
+        items.iter(),
+        work,
+    )
 }
 
-/// Like [`parallel_map`], for work that waits for programs and so can use more than one thread per core.
+/// Like [`parallel_map`], for work that waits for programs and so can use more than one thread per
+/// core.
 pub(crate) fn parallel_map_waiting<T: Send, R: Send>(
     items: Vec<T>,
     threads_per_core: usize,
@@ -96,7 +113,11 @@ pub(crate) fn parallel_map_waiting<T: Send, R: Send>(
     map_on_threads(threads, items.into_iter(), work)
 }
 
-fn map_on_threads<T, R: Send>(threads: usize, items: impl Iterator<Item = T> + Send, work: impl Fn(T) -> R + Sync) -> Vec<R> {
+fn map_on_threads<T, R: Send>(
+    threads: usize,
+    items: impl Iterator<Item = T> + Send,
+    work: impl Fn(T) -> R + Sync,
+) -> Vec<R> {
     if threads < 2 {
         return items.map(work).collect();
     }
@@ -104,10 +125,16 @@ fn map_on_threads<T, R: Send>(threads: usize, items: impl Iterator<Item = T> + S
     let results: Mutex<Vec<(usize, R)>> = Mutex::default();
     let run = || {
         loop {
-            let next = pending.lock().unwrap_or_else(PoisonError::into_inner).next();
+            let next = pending
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner)
+                .next();
             let Some((index, item)) = next else { break };
             let result = work(item);
-            results.lock().unwrap_or_else(PoisonError::into_inner).push((index, result));
+            results
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner)
+                .push((index, result));
         }
     };
     std::thread::scope(|scope| start_threads(scope, threads, &run));
@@ -116,8 +143,13 @@ fn map_on_threads<T, R: Send>(threads: usize, items: impl Iterator<Item = T> + S
     results.into_iter().map(|(_, result)| result).collect()
 }
 
-/// Runs `run` on several threads, including this one. Each thread starts the next, as starting one takes time.
-fn start_threads<'scope>(scope: &'scope Scope<'scope, '_>, threads: usize, run: &'scope (impl Fn() + Sync)) {
+/// Runs `run` on several threads, including this one. Each thread starts the next, as starting one
+/// takes time.
+fn start_threads<'scope>(
+    scope: &'scope Scope<'scope, '_>,
+    threads: usize,
+    run: &'scope (impl Fn() + Sync),
+) {
     if threads > 1 {
         // If it fails, the threads that run already do the work.
         let _ = Builder::new().spawn_scoped(scope, move || start_threads(scope, threads - 1, run));
@@ -148,9 +180,16 @@ mod tests {
         let queue = BackgroundQueue::default();
         for number in 0..100 {
             let done = Arc::clone(&done);
-            queue.run(move || done.lock().unwrap_or_else(PoisonError::into_inner).push(number));
+            queue.run(move || {
+                done.lock()
+                    .unwrap_or_else(PoisonError::into_inner)
+                    .push(number)
+            });
         }
         drop(queue);
-        assert_eq!(*done.lock().unwrap_or_else(PoisonError::into_inner), (0..100).collect::<Vec<_>>());
+        assert_eq!(
+            *done.lock().unwrap_or_else(PoisonError::into_inner),
+            (0..100).collect::<Vec<_>>()
+        );
     }
 }

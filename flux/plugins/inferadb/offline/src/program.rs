@@ -1,5 +1,5 @@
-//! Runs programs such as kustomize, helm and git, with limits on time and output. When the plugin ends, it also ends its child
-//! processes and deletes its temporary folders, even after a signal.
+//! Runs programs such as kustomize, helm and git, with limits on time and output. When the plugin
+//! ends, it also ends its child processes and deletes its temporary folders, even after a signal.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{Read, Write as _};
@@ -18,17 +18,28 @@ struct Limits {
     bytes: u64,
 }
 
-const LIMITS: Limits = Limits { time: Duration::from_mins(5), bytes: 64 << 20 };
+const LIMITS: Limits = Limits {
+    time: Duration::from_mins(5),
+    bytes: 64 << 20,
+};
 /// git prints all files of a commit.
-const GIT_LIMITS: Limits = Limits { time: Duration::from_mins(5), bytes: 8 << 30 };
-/// How often to check whether a program has exited after it closed its output. The interval doubles each time.
+const GIT_LIMITS: Limits = Limits {
+    time: Duration::from_mins(5),
+    bytes: 8 << 30,
+};
+/// How often to check whether a program has exited after it closed its output. The interval doubles
+/// each time.
 const MIN_POLL_INTERVAL: Duration = Duration::from_micros(50);
 const MAX_POLL_INTERVAL: Duration = Duration::from_millis(5);
 
-/// Held for reading while a process is started or a temporary file is written. The signal handler takes it for writing and never
-/// releases it, so that nothing new appears while it cleans up.
+/// Held for reading while a process is started or a temporary file is written. The signal handler
+/// takes it for writing and never releases it, so that nothing new appears while it cleans up.
 static CLEANUP_LOCK: RwLock<()> = RwLock::new(());
-static RESOURCES: Mutex<Resources> = Mutex::new(Resources { next_id: 0, children: BTreeMap::new(), folders: BTreeSet::new() });
+static RESOURCES: Mutex<Resources> = Mutex::new(Resources {
+    next_id: 0,
+    children: BTreeMap::new(),
+    folders: BTreeSet::new(),
+});
 
 /// What must be cleaned up at the end.
 struct Resources {
@@ -37,7 +48,8 @@ struct Resources {
     folders: BTreeSet<PathBuf>,
 }
 
-/// Makes signals wait until the guard is dropped. No other function of this module may be called in the meantime.
+/// Makes signals wait until the guard is dropped. No other function of this module may be called in
+/// the meantime.
 pub(crate) fn delay_signals() -> RwLockReadGuard<'static, ()> {
     CLEANUP_LOCK.read().unwrap_or_else(PoisonError::into_inner)
 }
@@ -56,7 +68,13 @@ impl Scratch {
         builder.prefix("flux-inferadb-");
         #[cfg(unix)]
         builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700));
-        let folder = builder.tempdir().map_err(|source| Error::Write { path: std::env::temp_dir(), source })?.keep();
+        let folder = builder
+            .tempdir()
+            .map_err(|source| Error::Write {
+                path: std::env::temp_dir(),
+                source,
+            })?
+            .keep();
         // Programs print the path without symbolic links.
         let folder = folder.canonicalize().unwrap_or(folder);
         resources().folders.insert(folder.clone());
@@ -68,10 +86,16 @@ impl Scratch {
     }
 
     fn inside(&self, path: &str) -> Result<PathBuf> {
-        if Path::new(path).components().all(|part| matches!(part, Component::Normal(_))) {
+        if Path::new(path)
+            .components()
+            .all(|part| matches!(part, Component::Normal(_)))
+        {
             return Ok(self.0.join(path));
         }
-        Err(Error::Write { path: path.into(), source: std::io::Error::other("the path leaves its folder") })
+        Err(Error::Write {
+            path: path.into(),
+            source: std::io::Error::other("the path leaves its folder"),
+        })
     }
 
     /// Creates a folder in it.
@@ -86,7 +110,8 @@ impl Scratch {
         let _guard = delay_signals();
         let path = self.inside(path)?;
         let mut options = std::fs::OpenOptions::new();
-        // On some file systems, two names are the same file. The second must not replace what was checked.
+        // On some file systems, two names are the same file. The second must not replace what was
+        // checked.
         options.write(true).create_new(true);
         #[cfg(unix)]
         std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
@@ -98,7 +123,8 @@ impl Scratch {
             }
             _ => Err(error),
         });
-        file.and_then(|mut file| file.write_all(content)).map_err(|source| Error::Write { path, source })
+        file.and_then(|mut file| file.write_all(content))
+            .map_err(|source| Error::Write { path, source })
     }
 }
 
@@ -110,8 +136,8 @@ impl Drop for Scratch {
     }
 }
 
-/// Runs a program and returns its standard output. If it fails, the error contains its standard error. With a `readable` folder,
-/// it is confined to that.
+/// Runs a program and returns its standard output. If it fails, the error contains its standard
+/// error. With a `readable` folder, it is confined to that.
 pub(crate) fn output(command: &mut Command, readable: Option<&Path>) -> Result<Vec<u8>> {
     output_within(command, Stdio::null(), readable, LIMITS)
 }
@@ -121,9 +147,17 @@ pub(crate) fn large_output(command: &mut Command, input: Stdio) -> Result<Vec<u8
     output_within(command, input, None, GIT_LIMITS)
 }
 
-fn output_within(command: &mut Command, input: Stdio, readable: Option<&Path>, limits: Limits) -> Result<Vec<u8>> {
+fn output_within(
+    command: &mut Command,
+    input: Stdio,
+    readable: Option<&Path>,
+    limits: Limits,
+) -> Result<Vec<u8>> {
     let program = command.get_program().to_string_lossy().into_owned();
-    command.stdin(input).stdout(Stdio::piped()).stderr(Stdio::piped());
+    command
+        .stdin(input)
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped());
     let deadline = Instant::now() + limits.time;
     let (sender, receiver) = mpsc::channel();
     let id = {
@@ -134,15 +168,27 @@ fn output_within(command: &mut Command, input: Stdio, readable: Option<&Path>, l
         };
         let mut child = spawned.map_err(|source| {
             let advice = "Install it, or add its folder to PATH.";
-            Error::Program { program: program.clone(), source, advice }
+            Error::Program {
+                program: program.clone(),
+                source,
+                advice,
+            }
         })?;
-        let reading = read_in_background(child.stdout.take(), Stream::Output, limits.bytes, &sender)
-            .and_then(|()| read_in_background(child.stderr.take(), Stream::Error, limits.bytes, &sender));
+        let reading =
+            read_in_background(child.stdout.take(), Stream::Output, limits.bytes, &sender)
+                .and_then(|()| {
+                    read_in_background(child.stderr.take(), Stream::Error, limits.bytes, &sender)
+                });
         if let Err(source) = reading {
             let _ = child.kill();
             let _ = child.wait();
-            let advice = "No thread could be started to read its output. Raise the limit on processes or memory.";
-            return Err(Error::Program { program, source, advice });
+            let advice = "No thread could be started to read its output. Raise the limit on \
+                          processes or memory.";
+            return Err(Error::Program {
+                program,
+                source,
+                advice,
+            });
         }
         let mut resources = resources();
         resources.next_id += 1;
@@ -156,16 +202,29 @@ fn output_within(command: &mut Command, input: Stdio, readable: Option<&Path>, l
         let _ = child.kill();
         let _ = child.wait();
     }
-    let Finished { status, output, error } = result.map_err(|why| Error::Limit { program: program.clone(), why })?;
+    let Finished {
+        status,
+        output,
+        error,
+    } = result.map_err(|why| Error::Limit {
+        program: program.clone(),
+        why,
+    })?;
     if status.is_some_and(|status| status.success()) {
         return Ok(output);
     }
-    let arguments: Vec<_> = command.get_args().map(std::ffi::OsStr::to_string_lossy).collect();
+    let arguments: Vec<_> = command
+        .get_args()
+        .map(std::ffi::OsStr::to_string_lossy)
+        .collect();
     let message = match String::from_utf8_lossy(&error).trim() {
         "" => status.map(|status| status.to_string()).unwrap_or_default(),
         message => message.to_owned(),
     };
-    Err(Error::Command { command: format!("{program} {}", arguments.join(" ")), message })
+    Err(Error::Command {
+        command: format!("{program} {}", arguments.join(" ")),
+        message,
+    })
 }
 
 enum Stream {
@@ -204,8 +263,20 @@ fn wait(
     loop {
         match resources().children.get_mut(&id).map(Child::try_wait) {
             Some(Ok(None)) => {}
-            Some(Ok(status)) => return Ok(Finished { status, output, error }),
-            Some(Err(_)) | None => return Ok(Finished { status: None, output, error }),
+            Some(Ok(status)) => {
+                return Ok(Finished {
+                    status,
+                    output,
+                    error,
+                });
+            }
+            Some(Err(_)) | None => {
+                return Ok(Finished {
+                    status: None,
+                    output,
+                    error,
+                });
+            }
         }
         if Instant::now() >= deadline {
             return Err(timed_out());
@@ -215,7 +286,8 @@ fn wait(
     }
 }
 
-/// Reads a pipe and sends its content. Stops after `max + 1` bytes, which shows that the limit is exceeded.
+/// Reads a pipe and sends its content. Stops after `max + 1` bytes, which shows that the limit is
+/// exceeded.
 fn read_in_background(
     pipe: Option<impl Read + Send + 'static>,
     stream: Stream,
@@ -236,10 +308,14 @@ fn read_in_background(
 #[cfg(unix)]
 pub(crate) fn handle_signals() {
     use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
-    let Ok(mut signals) = signal_hook::iterator::Signals::new(std::iter::empty::<i32>()) else { return };
+    let Ok(mut signals) = signal_hook::iterator::Signals::new(std::iter::empty::<i32>()) else {
+        return;
+    };
     let handle = signals.handle();
     let thread = std::thread::Builder::new().spawn(move || {
-        let Some(signal) = signals.forever().next() else { return };
+        let Some(signal) = signals.forever().next() else {
+            return;
+        };
         let _guard = CLEANUP_LOCK.write().unwrap_or_else(PoisonError::into_inner);
         let mut resources = resources();
         for child in resources.children.values_mut() {
@@ -269,7 +345,12 @@ mod tests {
     use super::*;
 
     fn run_shell(script: &str, limits: Limits) -> String {
-        match output_within(Command::new("/bin/sh").args(["-c", script]), Stdio::null(), None, limits) {
+        match output_within(
+            Command::new("/bin/sh").args(["-c", script]),
+            Stdio::null(),
+            None,
+            limits,
+        ) {
             Ok(output) => String::from_utf8_lossy(&output).into_owned(),
             Err(error) => error.to_string(),
         }
@@ -277,7 +358,10 @@ mod tests {
 
     #[test]
     fn ends_programs_that_take_too_long() {
-        let limits = Limits { time: Duration::ZERO, ..LIMITS };
+        let limits = Limits {
+            time: Duration::ZERO,
+            ..LIMITS
+        };
         let error = "`/bin/sh` was stopped: it did not finish within 0 seconds";
         assert_eq!(run_shell("exec sleep 1000", limits), error);
         // Closes its output, but does not exit.
@@ -287,7 +371,10 @@ mod tests {
 
     #[test]
     fn ends_programs_that_print_too_much() {
-        let limits = Limits { bytes: 1 << 20, ..LIMITS };
+        let limits = Limits {
+            bytes: 1 << 20,
+            ..LIMITS
+        };
         let error = "`/bin/sh` was stopped: it printed more than 1 MiB";
         assert_eq!(run_shell("exec yes", limits), error);
         assert_eq!(run_shell("exec yes >&2", limits), error);

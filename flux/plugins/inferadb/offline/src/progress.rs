@@ -18,7 +18,13 @@ pub(crate) struct Progress {
 impl Progress {
     pub(crate) fn new(items: &'static str) -> Self {
         let is_terminal = std::io::stderr().is_terminal();
-        Progress { items, started: Instant::now(), is_terminal, total: AtomicUsize::new(0), done: AtomicUsize::new(0) }
+        Progress {
+            items,
+            started: Instant::now(),
+            is_terminal,
+            total: AtomicUsize::new(0),
+            done: AtomicUsize::new(0),
+        }
     }
 
     /// Adds items to the total.
@@ -31,7 +37,11 @@ impl Progress {
         let done = self.done.fetch_add(1, Ordering::Relaxed) + 1;
         if self.is_visible() {
             let total = self.total.load(Ordering::Relaxed);
-            let _ = write!(std::io::stderr().lock(), "\rRendered {done} of {total} {}\x1b[K", self.items);
+            let _ = write!(
+                std::io::stderr().lock(),
+                "\rRendered {done} of {total} {}\x1b[K",
+                self.items
+            );
         }
     }
 

@@ -1,5 +1,6 @@
-//! Regular expressions with the syntax of Go (RE2), which API servers and the templates of ResourceSets use. `\d`, `\w`, `\s` and
-//! `\b` only match ASCII. Patterns are translated to the syntax of the `regex` crate.
+//! Regular expressions with the syntax of Go (RE2), which API servers and the templates of
+//! ResourceSets use. `\d`, `\w`, `\s` and `\b` only match ASCII. Patterns are translated to the
+//! syntax of the `regex` crate.
 
 use std::cell::RefCell;
 use std::collections::HashMap;
@@ -21,12 +22,15 @@ pub(crate) fn matches(pattern: &str, text: &str) -> Option<bool> {
         if cache.len() > MAX_CACHED {
             cache.clear();
         }
-        let regex = cache.entry(pattern.to_owned()).or_insert_with(|| compile(pattern));
+        let regex = cache
+            .entry(pattern.to_owned())
+            .or_insert_with(|| compile(pattern));
         regex.as_ref().map(|regex| regex.is_match(text))
     })
 }
 
-/// Compiles a pattern. Named groups lose their names. Returns `None` if the pattern is not supported.
+/// Compiles a pattern. Named groups lose their names. Returns `None` if the pattern is not
+/// supported.
 pub(crate) fn compile(pattern: &str) -> Option<Regex> {
     Regex::new(&translate(pattern)?).ok()
 }
@@ -70,7 +74,11 @@ fn ascii(letter: char) -> Option<&'static str> {
 /// Returns the class that is equal to `\d` or `\D`.
 fn perl(letter: char) -> Option<String> {
     let inside = ascii(letter.to_ascii_lowercase())?;
-    Some(if letter.is_ascii_uppercase() { format!("[^{inside}]") } else { format!("[{inside}]") })
+    Some(if letter.is_ascii_uppercase() {
+        format!("[^{inside}]")
+    } else {
+        format!("[{inside}]")
+    })
 }
 
 fn escape(rest: &mut Peekable<Chars<'_>>, out: &mut String) -> Option<()> {
@@ -119,15 +127,22 @@ fn character(rest: &mut Peekable<Chars<'_>>) -> Option<char> {
                 }
                 rest.next_if_eq(&'}')?;
             } else {
-                digits.extend([rest.next_if(char::is_ascii_hexdigit)?, rest.next_if(char::is_ascii_hexdigit)?]);
+                digits.extend([
+                    rest.next_if(char::is_ascii_hexdigit)?,
+                    rest.next_if(char::is_ascii_hexdigit)?,
+                ]);
             }
-            u32::from_str_radix(&digits, 16).ok().and_then(char::from_u32)
+            u32::from_str_radix(&digits, 16)
+                .ok()
+                .and_then(char::from_u32)
         }
         // A single digit other than zero is a backreference.
         '0'..='7' if letter == '0' || rest.peek().is_some_and(octal) => {
             let mut value = letter.to_digit(8)?;
             for _ in 0..2 {
-                let Some(digit) = rest.next_if(octal) else { break };
+                let Some(digit) = rest.next_if(octal) else {
+                    break;
+                };
                 value = value * 8 + digit.to_digit(8)?;
             }
             char::from_u32(value)
@@ -143,7 +158,9 @@ fn unicode(rest: &mut Peekable<Chars<'_>>, out: &mut String) -> Option<()> {
     let mut name = String::new();
     if rest.next_if_eq(&'{').is_some() {
         negated ^= rest.next_if_eq(&'^').is_some();
-        while let Some(letter) = rest.next_if(|letter| letter.is_ascii_alphabetic() || *letter == '_') {
+        while let Some(letter) =
+            rest.next_if(|letter| letter.is_ascii_alphabetic() || *letter == '_')
+        {
             name.push(letter);
         }
         rest.next_if_eq(&'}')?;
@@ -175,7 +192,10 @@ fn class(rest: &mut Peekable<Chars<'_>>, out: &mut String) -> Option<()> {
                 let text: String = after.collect();
                 let end = text.find(":]")?;
                 let name = text.get(1..end)?;
-                let known = name.trim_start_matches('^').bytes().all(|byte| byte.is_ascii_lowercase());
+                let known = name
+                    .trim_start_matches('^')
+                    .bytes()
+                    .all(|byte| byte.is_ascii_lowercase());
                 if !known {
                     return None;
                 }
@@ -226,7 +246,10 @@ fn group(rest: &mut Peekable<Chars<'_>>, out: &mut String) -> Option<()> {
     let named = rest.next_if_eq(&'P').is_some();
     if rest.next_if_eq(&'<').is_some() {
         let mut length = 0;
-        while rest.next_if(|letter| letter.is_ascii_alphanumeric() || *letter == '_').is_some() {
+        while rest
+            .next_if(|letter| letter.is_ascii_alphanumeric() || *letter == '_')
+            .is_some()
+        {
             length += 1;
         }
         return (length > 0 && rest.next_if_eq(&'>').is_some()).then_some(());
@@ -246,13 +269,21 @@ fn group(rest: &mut Peekable<Chars<'_>>, out: &mut String) -> Option<()> {
     }
 }
 
-/// Parses the rest of `{2}`, `{2,}` or `{2,3}`. Returns it with its length, or `None` if the bracket is a literal.
+/// Parses the rest of `{2}`, `{2,}` or `{2,3}`. Returns it with its length, or `None` if the
+/// bracket is a literal.
 fn repetition(rest: &Peekable<Chars<'_>>) -> Option<(String, usize)> {
-    let text: String = rest.clone().take_while(|letter| *letter != '}').take(12).collect();
-    let is_number = |part: &str| part.len() <= 4 && !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
+    let text: String = rest
+        .clone()
+        .take_while(|letter| *letter != '}')
+        .take(12)
+        .collect();
+    let is_number = |part: &str| {
+        part.len() <= 4 && !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit())
+    };
     let (least, most) = text.split_once(',').unwrap_or((&text, ""));
     let closed = rest.clone().nth(text.len()) == Some('}');
-    (closed && is_number(least) && (most.is_empty() || is_number(most))).then(|| (format!("{{{text}}}"), text.len() + 1))
+    (closed && is_number(least) && (most.is_empty() || is_number(most)))
+        .then(|| (format!("{{{text}}}"), text.len() + 1))
 }
 
 #[cfg(test)]

@@ -1,5 +1,5 @@
-//! The files that Flux would read for a path, found without kustomize and helm. Unlike a build, this also works if files are
-//! missing, invalid or remote. In doubt, a file counts as read.
+//! The files that Flux would read for a path, found without kustomize and helm. Unlike a build,
+//! this also works if files are missing, invalid or remote. In doubt, a file counts as read.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,18 +21,29 @@ pub(crate) enum Role {
 
 pub(crate) type Files = BTreeMap<String, Role>;
 
-/// Returns the files for the `spec.path` of a Kustomization, with its `spec.components`. If the path has a variable, that can be
-/// any folder.
+/// Returns the files for the `spec.path` of a Kustomization, with its `spec.components`. If the
+/// path has a variable, that can be any folder.
 pub(crate) fn of_kustomization(tree: &Tree, spec: &Value) -> Files {
     let path = join_secure(spec["path"].as_str().unwrap_or_default());
     let mut folders = vec![path.clone()];
     if let Some(known) = known_part(&path) {
-        let below = tree.files_below(known).into_iter().filter(|_| !known.is_empty());
+        let below = tree
+            .files_below(known)
+            .into_iter()
+            .filter(|_| !known.is_empty());
         folders = below.map(|file| parent_of(file).to_owned()).collect();
     }
-    let components = spec["components"].as_array().into_iter().flatten().filter_map(Value::as_str);
+    let components = spec["components"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .filter_map(Value::as_str);
     folders.extend(components.filter_map(|component| join(&path, component)));
-    let mut walk = Walk { tree, files: Files::new(), pending: folders };
+    let mut walk = Walk {
+        tree,
+        files: Files::new(),
+        pending: folders,
+    };
     let mut seen = BTreeSet::new();
     while let Some(folder) = walk.pending.pop() {
         if seen.insert(folder.clone()) {
@@ -57,11 +68,20 @@ pub(crate) fn of_chart(tree: &Tree, path: &str) -> Files {
         if (path.is_empty() && manifest("Chart.yaml").is_none()) || !seen.insert(path.clone()) {
             continue;
         }
-        files.extend(tree.files_below(&path).into_iter().map(|file| (file.to_owned(), Role::Instruction)));
-        for file in ["Chart.yaml", "requirements.yaml"].into_iter().filter_map(manifest) {
+        files.extend(
+            tree.files_below(&path)
+                .into_iter()
+                .map(|file| (file.to_owned(), Role::Instruction)),
+        );
+        for file in ["Chart.yaml", "requirements.yaml"]
+            .into_iter()
+            .filter_map(manifest)
+        {
             for metadata in documents(tree, &file) {
                 let dependencies = metadata["dependencies"].as_array().into_iter().flatten();
-                pending.extend(dependencies.filter_map(|one| join(&path, one["repository"].as_str()?.strip_prefix("file://")?)));
+                pending.extend(dependencies.filter_map(|one| {
+                    join(&path, one["repository"].as_str()?.strip_prefix("file://")?)
+                }));
             }
         }
     }
@@ -74,12 +94,17 @@ pub(crate) fn documents(tree: &Tree, file: &str) -> Vec<Value> {
 }
 
 fn parse(text: &str) -> Vec<Value> {
-    yaml::parse(text).unwrap_or_default().iter().map(yaml::Node::to_json).collect()
+    yaml::parse(text)
+        .unwrap_or_default()
+        .iter()
+        .map(yaml::Node::to_json)
+        .collect()
 }
 
 /// Returns the folder before the first variable or template expression of a path, if it has one.
 fn known_part(path: &str) -> Option<&str> {
-    path.find(['$', '<', '{']).map(|start| parent_of(&path[..start]))
+    path.find(['$', '<', '{'])
+        .map(|start| parent_of(&path[..start]))
 }
 
 struct Walk<'t> {
@@ -104,12 +129,16 @@ impl Walk<'_> {
         for file in own {
             self.add(&file, Role::Instruction);
             let Some(Value::Object(fields)) = documents(tree, &file).into_iter().next() else {
-                tree.files_below(folder).into_iter().for_each(|file| self.add(file, Role::Instruction));
+                tree.files_below(folder)
+                    .into_iter()
+                    .for_each(|file| self.add(file, Role::Instruction));
                 continue;
             };
             for (field, value) in &fields {
                 match field.to_ascii_lowercase().as_str() {
-                    "resources" | "bases" | "components" => self.add_list(folder, value, Role::Resource),
+                    "resources" | "bases" | "components" => {
+                        self.add_list(folder, value, Role::Resource)
+                    }
                     "generators" | "transformers" | "validators" => self.add_plugins(folder, value),
                     _ => self.add_mentioned(folder, value),
                 }
@@ -120,17 +149,29 @@ impl Walk<'_> {
     /// Adds what Flux lists in a folder without a `kustomization.yaml`.
     fn add_manifests(&mut self, folder: &str) {
         for file in self.tree.files_below(folder) {
-            let mut subfolders = file.match_indices('/').map(|(end, _)| &file[..end]).filter(|one| one.len() > folder.len());
-            match subfolders.find(|subfolder| kustomization_files(self.tree, subfolder).next().is_some()) {
+            let mut subfolders = file
+                .match_indices('/')
+                .map(|(end, _)| &file[..end])
+                .filter(|one| one.len() > folder.len());
+            match subfolders
+                .find(|subfolder| kustomization_files(self.tree, subfolder).next().is_some())
+            {
                 Some(subfolder) => self.pending.push(subfolder.to_owned()),
-                None if matches!(file.rsplit_once('.'), Some((_, "yaml" | "yml"))) => self.add(file, Role::Resource),
+                None if matches!(file.rsplit_once('.'), Some((_, "yaml" | "yml"))) => {
+                    self.add(file, Role::Resource)
+                }
                 None => {}
             }
         }
     }
 
     fn add_list(&mut self, folder: &str, list: &Value, role: Role) {
-        for path in list.as_array().into_iter().flatten().filter_map(|path| join(folder, path.as_str()?)) {
+        for path in list
+            .as_array()
+            .into_iter()
+            .flatten()
+            .filter_map(|path| join(folder, path.as_str()?))
+        {
             if self.tree.has_file(&path) {
                 self.add(&path, role);
             } else {
@@ -139,14 +180,25 @@ impl Walk<'_> {
         }
     }
 
-    /// Adds configurations of plugins, which are inline, files or folders, and the files that they name.
+    /// Adds configurations of plugins, which are inline, files or folders, and the files that they
+    /// name.
     fn add_plugins(&mut self, folder: &str, list: &Value) {
         let tree = self.tree;
         self.add_list(folder, list, Role::Instruction);
-        for reference in list.as_array().into_iter().flatten().filter_map(Value::as_str) {
+        for reference in list
+            .as_array()
+            .into_iter()
+            .flatten()
+            .filter_map(Value::as_str)
+        {
             let path = join(folder, reference).unwrap_or_default();
             let mut configurations = parse(reference);
-            for file in tree.files_below(&path).into_iter().chain([path.as_str()]).filter(|file| tree.has_file(file)) {
+            for file in tree
+                .files_below(&path)
+                .into_iter()
+                .chain([path.as_str()])
+                .filter(|file| tree.has_file(file))
+            {
                 self.add(file, Role::Instruction);
                 configurations.extend(documents(tree, file));
             }
@@ -163,7 +215,11 @@ impl Walk<'_> {
             // Generators take `KEY=PATH`.
             let paths = [text, text.split_once('=').map_or(text, |(_, path)| path)];
             let tree = self.tree;
-            for file in paths.into_iter().filter_map(|path| join(folder, path)).filter(|file| tree.has_file(file)) {
+            for file in paths
+                .into_iter()
+                .filter_map(|path| join(folder, path))
+                .filter(|file| tree.has_file(file))
+            {
                 self.add(&file, Role::Instruction);
             }
         });

@@ -1,5 +1,6 @@
-//! Replaces the values of the user's Secrets (`--vars`) with placeholders as soon as they are read. A repository can substitute,
-//! slice, encode and compare a value, so only a value that no build sees is safe from it.
+//! Replaces the values of the user's Secrets (`--vars`) with placeholders as soon as they are read.
+//! A repository can substitute, slice, encode and compare a value, so only a value that no build
+//! sees is safe from it.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -15,25 +16,52 @@ pub(crate) fn hide(object: &mut Object) {
         return;
     }
     // `kubectl apply` keeps a copy of the data.
-    if let Some(annotations) = object.0.pointer_mut("/metadata/annotations").and_then(Value::as_object_mut) {
+    if let Some(annotations) = object
+        .0
+        .pointer_mut("/metadata/annotations")
+        .and_then(Value::as_object_mut)
+    {
         annotations.remove("kubectl.kubernetes.io/last-applied-configuration");
     }
-    for (key, value) in object.0.get_mut("stringData").and_then(Value::as_object_mut).into_iter().flatten() {
-        *value = placeholder(key, &value.as_str().map_or_else(|| value.to_string(), str::to_owned)).into();
+    for (key, value) in object
+        .0
+        .get_mut("stringData")
+        .and_then(Value::as_object_mut)
+        .into_iter()
+        .flatten()
+    {
+        *value = placeholder(
+            key,
+            &value
+                .as_str()
+                .map_or_else(|| value.to_string(), str::to_owned),
+        )
+        .into();
     }
-    for (key, value) in object.0.get_mut("data").and_then(Value::as_object_mut).into_iter().flatten() {
+    for (key, value) in object
+        .0
+        .get_mut("data")
+        .and_then(Value::as_object_mut)
+        .into_iter()
+        .flatten()
+    {
         let text = value.as_str().unwrap_or_default();
         let bytes = STANDARD.decode(text).unwrap_or_else(|_| text.into());
-        *value = STANDARD.encode(placeholder(key, &String::from_utf8_lossy(&bytes))).into();
+        *value = STANDARD
+            .encode(placeholder(key, &String::from_utf8_lossy(&bytes)))
+            .into();
     }
 }
 
-/// Returns a text that YAML parses as the same type. A YAML or JSON file, such as `values.yaml`, keeps its fields.
+/// Returns a text that YAML parses as the same type. A YAML or JSON file, such as `values.yaml`,
+/// keeps its fields.
 fn placeholder(key: &str, text: &str) -> String {
     let is_file = matches!(key.rsplit_once('.'), Some((_, "yaml" | "yml" | "json")));
     match yaml::parse_one(text).map(|node| node.to_json()) {
         _ if text.is_empty() => String::new(),
-        Ok(mut value) if value.is_boolean() || value.is_number() || (is_file && value.is_object()) => {
+        Ok(mut value)
+            if value.is_boolean() || value.is_number() || (is_file && value.is_object()) =>
+        {
             replace(key, &mut value);
             value.to_string()
         }
@@ -53,8 +81,15 @@ fn replace(key: &str, value: &mut Value) {
 
 /// Has the key, so that different values stay different, and is valid as a name.
 fn for_text(key: &str) -> String {
-    let words = key.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
-    [PLACEHOLDER].into_iter().chain(words).collect::<Vec<_>>().join("-").to_ascii_lowercase()
+    let words = key
+        .split(|c: char| !c.is_ascii_alphanumeric())
+        .filter(|word| !word.is_empty());
+    [PLACEHOLDER]
+        .into_iter()
+        .chain(words)
+        .collect::<Vec<_>>()
+        .join("-")
+        .to_ascii_lowercase()
 }
 
 #[cfg(test)]

@@ -9,22 +9,41 @@ const FILE: &str = ".flux-inferadb.yaml";
 /// Returns the settings, which are empty if there is no file.
 pub(crate) fn read(repository: &Tree) -> Result<Node> {
     if !repository.has_file(FILE) {
-        return Ok(Node { line: 1, kind: Kind::Null });
+        return Ok(Node {
+            line: 1,
+            kind: Kind::Null,
+        });
     }
-    let settings = yaml::parse_one(&repository.text(FILE)?).map_err(|source| Error::Yaml { path: FILE.to_owned(), source })?;
-    check_keys(&settings, &["strict", "skip-rules", "schemas", "vars", "data-kinds"])?;
+    let settings = yaml::parse_one(&repository.text(FILE)?).map_err(|source| Error::Yaml {
+        path: FILE.to_owned(),
+        source,
+    })?;
+    check_keys(
+        &settings,
+        &["strict", "skip-rules", "schemas", "vars", "data-kinds"],
+    )?;
     Ok(settings)
 }
 
-/// Returns the paths in `vars`. Each is a file of the repository, since whoever wrote the settings may be hostile.
+/// Returns the paths in `vars`. Each is a file of the repository, since whoever wrote the settings
+/// may be hostile.
 pub(crate) fn vars_files(repository: &Tree) -> Result<Vec<String>> {
     let settings = read(repository)?;
-    let Some(entry) = settings.entry("vars") else { return Ok(Vec::new()) };
-    let Kind::List(items) = &entry.value.kind else { return Err(invalid(entry.line, "`vars` must be a list of files")) };
+    let Some(entry) = settings.entry("vars") else {
+        return Ok(Vec::new());
+    };
+    let Kind::List(items) = &entry.value.kind else {
+        return Err(invalid(entry.line, "`vars` must be a list of files"));
+    };
     let file = |item: &Node| {
-        let path = item.text().filter(|path| !path.starts_with('/')).and_then(|path| join("", path));
-        let why = "this item of `vars` is not a file of the repository. Use a path relative to its root. For links, other files and those that Git ignores, use `--vars`.";
-        path.filter(|path| repository.has_file(path)).ok_or_else(|| invalid(item.line, why))
+        let path = item
+            .text()
+            .filter(|path| !path.starts_with('/'))
+            .and_then(|path| join("", path));
+        let why = "this item of `vars` is not a file of the repository. Use a path relative to \
+                   its root. For links, other files and those that Git ignores, use `--vars`.";
+        path.filter(|path| repository.has_file(path))
+            .ok_or_else(|| invalid(item.line, why))
     };
     items.iter().map(file).collect()
 }
@@ -33,12 +52,21 @@ pub(crate) fn vars_files(repository: &Tree) -> Result<Vec<String>> {
 pub(crate) fn check_keys(node: &Node, keys: &[&str]) -> Result<()> {
     let known = format!("`{}`", keys.join("`, `"));
     match &node.kind {
-        Kind::Map(entries) => match entries.iter().find(|entry| !keys.contains(&entry.key.as_str())) {
-            Some(entry) => Err(invalid(entry.line, &format!("unknown setting `{}`. Use one of {known}.", entry.key))),
+        Kind::Map(entries) => match entries
+            .iter()
+            .find(|entry| !keys.contains(&entry.key.as_str()))
+        {
+            Some(entry) => Err(invalid(
+                entry.line,
+                &format!("unknown setting `{}`. Use one of {known}.", entry.key),
+            )),
             None => Ok(()),
         },
         Kind::Null => Ok(()),
-        _ => Err(invalid(node.line, &format!("expected a mapping with {known}"))),
+        _ => Err(invalid(
+            node.line,
+            &format!("expected a mapping with {known}"),
+        )),
     }
 }
 

@@ -1,5 +1,6 @@
-//! Replaces values that SOPS encrypted with placeholders. Only the cluster has the keys to decrypt them. Each placeholder has the
-//! type of the encrypted value, and ends in a fingerprint of the ciphertext, so that what is built changes when the value does.
+//! Replaces values that SOPS encrypted with placeholders. Only the cluster has the keys to decrypt
+//! them. Each placeholder has the type of the encrypted value, and ends in a fingerprint of the
+//! ciphertext, so that what is built changes when the value does.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -15,7 +16,8 @@ pub(crate) const PLACEHOLDER: &str = "sops-placeholder";
 /// The start of an encrypted value.
 pub(crate) const CIPHERTEXT: &str = "ENC[AES256_GCM,";
 
-/// Has the fingerprint of an object's encrypted numbers and booleans, whose placeholders cannot contain one.
+/// Has the fingerprint of an object's encrypted numbers and booleans, whose placeholders cannot
+/// contain one.
 const ANNOTATION: &str = "inferadb.com/encrypted-values";
 
 fn placeholder(ciphertext: &str) -> String {
@@ -70,23 +72,40 @@ pub(crate) fn mask_file(bytes: &[u8], format: Format) -> Option<Vec<u8>> {
         return None;
     }
     let masked = match format {
-        Format::Binary => placeholder(serde_json::from_str::<Value>(text).unwrap_or_default()["data"].as_str().unwrap_or(text)),
+        Format::Binary => placeholder(
+            serde_json::from_str::<Value>(text).unwrap_or_default()["data"]
+                .as_str()
+                .unwrap_or(text),
+        ),
         Format::Json => {
             let mut value: Value = serde_json::from_str(text).ok()?;
             mask_document(&mut value, false);
             value.to_string()
         }
         Format::Yaml => {
-            let mut documents: Vec<Value> = yaml::parse(text).ok()?.iter().map(yaml::Node::to_json).collect();
+            let mut documents: Vec<Value> = yaml::parse(text)
+                .ok()?
+                .iter()
+                .map(yaml::Node::to_json)
+                .collect();
             let mask = |value: &mut Value| {
-                let comment = mask_document(value, false).map(|fingerprint| format!("# {fingerprint}\n"));
+                let comment =
+                    mask_document(value, false).map(|fingerprint| format!("# {fingerprint}\n"));
                 yaml::emit(value) + &comment.unwrap_or_default()
             };
-            documents.iter_mut().map(mask).collect::<Vec<_>>().join("---\n")
+            documents
+                .iter_mut()
+                .map(mask)
+                .collect::<Vec<_>>()
+                .join("---\n")
         }
         Format::Dotenv => mask_lines(text.lines().filter(|line| !line.starts_with("sops_"))),
         Format::Ini => mask_lines(text.lines().scan(false, |metadata, line| {
-            *metadata = if line.starts_with('[') { line.trim() == "[sops]" } else { *metadata };
+            *metadata = if line.starts_with('[') {
+                line.trim() == "[sops]"
+            } else {
+                *metadata
+            };
             Some(if *metadata { "" } else { line })
         })),
     };
@@ -115,7 +134,9 @@ fn is_encrypted(value: &str) -> bool {
 
 /// Returns whether an object contains the metadata of SOPS.
 fn is_encrypted_object(object: &Value) -> bool {
-    object["sops"]["mac"].as_str().is_some_and(|mac| !mac.is_empty())
+    object["sops"]["mac"]
+        .as_str()
+        .is_some_and(|mac| !mac.is_empty())
 }
 
 /// Replaces what is encrypted in an object: its values, or whole files in the `data` of a Secret.
@@ -128,16 +149,33 @@ pub(crate) fn mask_object(object: &mut Value) {
     if object["kind"] != "Secret" {
         return;
     }
-    for (key, value) in object.get_mut("data").and_then(Value::as_object_mut).into_iter().flatten() {
-        let Some(bytes) = value.as_str().and_then(|text| STANDARD.decode(text).ok()) else { continue };
-        let formats = [Format::from_path(key), Format::Yaml, Format::Dotenv, Format::Ini, Format::Binary];
-        if let Some(masked) = formats.into_iter().find_map(|format| mask_file(&bytes, format)) {
+    for (key, value) in object
+        .get_mut("data")
+        .and_then(Value::as_object_mut)
+        .into_iter()
+        .flatten()
+    {
+        let Some(bytes) = value.as_str().and_then(|text| STANDARD.decode(text).ok()) else {
+            continue;
+        };
+        let formats = [
+            Format::from_path(key),
+            Format::Yaml,
+            Format::Dotenv,
+            Format::Ini,
+            Format::Binary,
+        ];
+        if let Some(masked) = formats
+            .into_iter()
+            .find_map(|format| mask_file(&bytes, format))
+        {
             *value = json!(STANDARD.encode(masked));
         }
     }
 }
 
-/// Returns the fingerprint of the encrypted numbers and booleans, if there are any and no annotation can hold it.
+/// Returns the fingerprint of the encrypted numbers and booleans, if there are any and no
+/// annotation can hold it.
 fn mask_document(value: &mut Value, is_secret: bool) -> Option<String> {
     let map = value.as_object_mut()?;
     map.remove("sops");
@@ -147,8 +185,16 @@ fn mask_document(value: &mut Value, is_secret: bool) -> Option<String> {
     }
     let fingerprint = (!typed.is_empty()).then(|| placeholder(&typed))?;
     let is_object = map.contains_key("kind");
-    let metadata = map.get_mut("metadata").and_then(Value::as_object_mut).filter(|_| is_object);
-    match metadata.and_then(|metadata| metadata.entry("annotations").or_insert_with(|| json!({})).as_object_mut()) {
+    let metadata = map
+        .get_mut("metadata")
+        .and_then(Value::as_object_mut)
+        .filter(|_| is_object);
+    match metadata.and_then(|metadata| {
+        metadata
+            .entry("annotations")
+            .or_insert_with(|| json!({}))
+            .as_object_mut()
+    }) {
         Some(annotations) => {
             annotations.insert(ANNOTATION.to_owned(), json!(fingerprint));
             None
@@ -161,7 +207,11 @@ fn mask_document(value: &mut Value, is_secret: bool) -> Option<String> {
 fn mask_value(value: &mut Value, is_base64: bool, typed: &mut String) {
     match value {
         Value::String(text) if is_encrypted(text) => {
-            let masked = match text.trim_end_matches(']').rsplit_once("type:").map(|(_, kind)| kind) {
+            let masked = match text
+                .trim_end_matches(']')
+                .rsplit_once("type:")
+                .map(|(_, kind)| kind)
+            {
                 Some("int") => json!(0),
                 Some("float") => json!(0.5),
                 Some("bool") => json!(false),
@@ -173,8 +223,12 @@ fn mask_value(value: &mut Value, is_base64: bool, typed: &mut String) {
             }
             *value = masked;
         }
-        Value::Array(items) => items.iter_mut().for_each(|item| mask_value(item, is_base64, typed)),
-        Value::Object(map) => map.values_mut().for_each(|item| mask_value(item, is_base64, typed)),
+        Value::Array(items) => items
+            .iter_mut()
+            .for_each(|item| mask_value(item, is_base64, typed)),
+        Value::Object(map) => map
+            .values_mut()
+            .for_each(|item| mask_value(item, is_base64, typed)),
         _ => {}
     }
 }
@@ -206,14 +260,25 @@ mod tests {
 
     #[test]
     fn masks_files_of_each_format() {
-        let read = |text: &str, format| mask_file(text.as_bytes(), format).map(|bytes| String::from_utf8(bytes).unwrap());
+        let read = |text: &str, format| {
+            mask_file(text.as_bytes(), format).map(|bytes| String::from_utf8(bytes).unwrap())
+        };
         let masked = placeholder(ENC);
         let env = format!("A={ENC}\nB=plain\nsops_version=3\nsops_mac={ENC}\n");
-        assert_eq!(read(&env, Format::Dotenv), Some(format!("A={masked}\nB=plain\n")));
+        assert_eq!(
+            read(&env, Format::Dotenv),
+            Some(format!("A={masked}\nB=plain\n"))
+        );
         let ini = format!("[a]\nb = {ENC}\n[sops]\nmac = {ENC}\n");
-        assert_eq!(read(&ini, Format::Ini), Some(format!("[a]\nb ={masked}\n\n\n")));
+        assert_eq!(
+            read(&ini, Format::Ini),
+            Some(format!("[a]\nb ={masked}\n\n\n"))
+        );
         let yaml = format!("a:\n  b: {ENC}\nsops:\n  mac: {ENC}\n");
-        assert_eq!(read(&yaml, Format::Yaml), Some(format!("a:\n  b: {masked}\n")));
+        assert_eq!(
+            read(&yaml, Format::Yaml),
+            Some(format!("a:\n  b: {masked}\n"))
+        );
         assert_eq!(read("a: b\n", Format::Yaml), None);
     }
 }

@@ -1,8 +1,9 @@
-//! The files that source-controller excludes from an artifact: by default, through `.sourceignore` files, and through the
-//! source's `spec.ignore`.
+//! The files that source-controller excludes from an artifact: by default, through `.sourceignore`
+//! files, and through the source's `spec.ignore`.
 //!
-//! Patterns have the syntax of `.gitignore`, with the semantics of source-controller's library: a pattern without a slash matches
-//! any part of a path, a pattern with a slash matches the start of the path, and the last matching pattern wins.
+//! Patterns have the syntax of `.gitignore`, with the semantics of source-controller's library: a
+//! pattern without a slash matches any part of a path, a pattern with a slash matches the start of
+//! the path, and the last matching pattern wins.
 
 /// Always excluded, unless a later pattern includes these files again.
 const VERSION_CONTROL: [&str; 4] = [".git/", ".gitignore", ".gitmodules", ".gitattributes"];
@@ -40,14 +41,24 @@ pub(crate) struct SourceIgnore {
 
 impl Default for SourceIgnore {
     fn default() -> Self {
-        let patterns = VERSION_CONTROL.iter().chain(&DEFAULTS).map(|pattern| Pattern::new(pattern, "")).collect();
-        SourceIgnore { patterns, has_defaults: true }
+        let patterns = VERSION_CONTROL
+            .iter()
+            .chain(&DEFAULTS)
+            .map(|pattern| Pattern::new(pattern, ""))
+            .collect();
+        SourceIgnore {
+            patterns,
+            has_defaults: true,
+        }
     }
 }
 
 impl SourceIgnore {
     pub(crate) fn without_defaults() -> Self {
-        SourceIgnore { patterns: Vec::new(), has_defaults: false }
+        SourceIgnore {
+            patterns: Vec::new(),
+            has_defaults: false,
+        }
     }
 
     /// Adds the patterns of a file in `folder` (empty for the root). They replace the defaults.
@@ -64,7 +75,11 @@ impl SourceIgnore {
 
     pub(crate) fn excludes(&self, path: &str) -> bool {
         let parts: Vec<&str> = path.split('/').collect();
-        self.patterns.iter().rev().find(|pattern| pattern.matches(&parts)).is_some_and(|pattern| !pattern.includes)
+        self.patterns
+            .iter()
+            .rev()
+            .find(|pattern| pattern.matches(&parts))
+            .is_some_and(|pattern| !pattern.includes)
     }
 
     /// Returns whether a folder itself is excluded, not only the files in it.
@@ -85,11 +100,23 @@ struct Pattern {
 
 impl Pattern {
     fn new(line: &str, folder: &str) -> Self {
-        let (includes, line) = line.strip_prefix('!').map_or((false, line), |rest| (true, rest));
-        let line = if line.ends_with("\\ ") { line } else { line.trim_end_matches(' ') };
-        let (folders_only, line) = line.strip_suffix('/').map_or((false, line), |rest| (true, rest));
+        let (includes, line) = line
+            .strip_prefix('!')
+            .map_or((false, line), |rest| (true, rest));
+        let line = if line.ends_with("\\ ") {
+            line
+        } else {
+            line.trim_end_matches(' ')
+        };
+        let (folders_only, line) = line
+            .strip_suffix('/')
+            .map_or((false, line), |rest| (true, rest));
         Pattern {
-            folder: folder.split('/').filter(|part| !part.is_empty()).map(str::to_owned).collect(),
+            folder: folder
+                .split('/')
+                .filter(|part| !part.is_empty())
+                .map(str::to_owned)
+                .collect(),
             parts: line.split('/').map(str::to_owned).collect(),
             includes,
             folders_only,
@@ -97,7 +124,13 @@ impl Pattern {
     }
 
     fn matches(&self, path: &[&str]) -> bool {
-        if path.len() <= self.folder.len() || !self.folder.iter().zip(path).all(|(folder, part)| folder == part) {
+        if path.len() <= self.folder.len()
+            || !self
+                .folder
+                .iter()
+                .zip(path)
+                .all(|(folder, part)| folder == part)
+        {
             return false;
         }
         let path = &path[self.folder.len()..];
@@ -164,18 +197,23 @@ fn glob_chars(pattern: &[char], name: &[char]) -> bool {
     match pattern {
         [] => name.is_empty(),
         ['*', rest @ ..] => (0..=name.len()).any(|at| glob_chars(rest, &name[at..])),
-        ['?', rest @ ..] => name.split_first().is_some_and(|(_, name)| glob_chars(rest, name)),
+        ['?', rest @ ..] => name
+            .split_first()
+            .is_some_and(|(_, name)| glob_chars(rest, name)),
         ['[', rest @ ..] => {
-            let Some((c, name)) = name.split_first() else { return false };
+            let Some((c, name)) = name.split_first() else {
+                return false;
+            };
             class(rest, *c).is_some_and(|(matches, rest)| matches && glob_chars(rest, name))
         }
-        ['\\', c, rest @ ..] | [c, rest @ ..] => {
-            name.split_first().is_some_and(|(first, name)| first == c && glob_chars(rest, name))
-        }
+        ['\\', c, rest @ ..] | [c, rest @ ..] => name
+            .split_first()
+            .is_some_and(|(first, name)| first == c && glob_chars(rest, name)),
     }
 }
 
-/// Returns whether a character class contains `c`, and what follows the class. Returns `None` if the class is malformed.
+/// Returns whether a character class contains `c`, and what follows the class. Returns `None` if
+/// the class is malformed.
 fn class(pattern: &[char], c: char) -> Option<(bool, &[char])> {
     let (negated, mut rest) = match pattern {
         ['^', rest @ ..] => (true, rest),

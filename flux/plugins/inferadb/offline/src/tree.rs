@@ -1,4 +1,5 @@
-//! The files of a source, as they are in its artifact. They come from a checkout, a commit, or memory.
+//! The files of a source, as they are in its artifact. They come from a checkout, a commit, or
+//! memory.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::path::{Path, PathBuf};
@@ -13,7 +14,8 @@ use crate::source_ignore::SourceIgnore;
 pub(crate) struct Tree {
     files: Arc<BTreeMap<String, Content>>,
     folders: Arc<BTreeSet<String>>,
-    /// Excludes files from an artifact. Evaluated for each requested path, since most files of a repository never are.
+    /// Excludes files from an artifact. Evaluated for each requested path, since most files of a
+    /// repository never are.
     ignore: Option<Arc<SourceIgnore>>,
     /// The files that are not excluded, once all of them were requested.
     included: Arc<OnceLock<HashSet<String>>>,
@@ -26,7 +28,8 @@ enum Content {
 }
 
 impl Content {
-    /// Returns whether this is a regular file. Artifacts contain no links or devices, and git also lists deleted files.
+    /// Returns whether this is a regular file. Artifacts contain no links or devices, and git also
+    /// lists deleted files.
     fn is_file(&self) -> bool {
         match self {
             Content::Disk(file) => file.symlink_metadata().is_ok_and(|meta| meta.is_file()),
@@ -36,7 +39,8 @@ impl Content {
 }
 
 impl Tree {
-    /// Returns the files below a folder that git tracks or would track, or all files outside of a repository.
+    /// Returns the files below a folder that git tracks or would track, or all files outside of a
+    /// repository.
     pub(crate) fn from_folder(root: &Path) -> Result<Self> {
         Tree::from_listing(root, git::list_files(root)?.as_deref())
     }
@@ -44,37 +48,57 @@ impl Tree {
     /// Like `from_folder`, with the output of `git::list_files`.
     pub(crate) fn from_listing(root: &Path, listing: Option<&str>) -> Result<Self> {
         let paths = match listing {
-            Some(listing) => listing.split('\0').filter(|path| git::is_valid_path(path)).map(str::to_owned).collect(),
+            Some(listing) => listing
+                .split('\0')
+                .filter(|path| git::is_valid_path(path))
+                .map(str::to_owned)
+                .collect(),
             None => walk(root)?,
         };
         let mut tree = Tree::from_paths(root, paths);
         let link = |path: &String| Some((path.clone(), std::fs::read_link(root.join(path)).ok()?));
-        for (path, target) in tree.files.keys().filter(|path| is_ignore_file(path)).filter_map(link).collect::<Vec<_>>() {
+        for (path, target) in tree
+            .files
+            .keys()
+            .filter(|path| is_ignore_file(path))
+            .filter_map(link)
+            .collect::<Vec<_>>()
+        {
             tree.follow_link(path, &target.to_string_lossy())?;
         }
         Ok(tree)
     }
 
-    /// Replaces a link with the file of the tree that it names. Source-controller follows no link but a `.sourceignore`.
+    /// Replaces a link with the file of the tree that it names. Source-controller follows no link
+    /// but a `.sourceignore`.
     fn follow_link(&mut self, path: String, target: &str) -> Result<()> {
         // After another link, `..` leads elsewhere.
-        let is_direct =
-            !target.starts_with('/') && target.split('/').skip_while(|part| matches!(*part, "." | "..")).all(|part| part != "..");
-        let target = join(parent_of(&path), target).filter(|target| is_direct && self.has_file(target));
+        let is_direct = !target.starts_with('/')
+            && target
+                .split('/')
+                .skip_while(|part| matches!(*part, "." | ".."))
+                .all(|part| part != "..");
+        let target =
+            join(parent_of(&path), target).filter(|target| is_direct && self.has_file(target));
         let Some(content) = target.and_then(|target| self.files.get(&target)).cloned() else {
             return Err(Error::Usage(format!(
-                "`{path}` is a link, but not to a file of the repository, so it is unknown what Flux ignores. Replace it with a file."
+                "`{path}` is a link, but not to a file of the repository, so it is unknown what \
+                 Flux ignores. Replace it with a file."
             )));
         };
         self.insert(path, content);
         Ok(())
     }
 
-    /// Returns the tree with other contents for some files on disk, which are named by their canonical paths.
+    /// Returns the tree with other contents for some files on disk, which are named by their
+    /// canonical paths.
     pub(crate) fn with_contents(&self, contents: &[(PathBuf, String)]) -> Self {
         let mut tree = self.clone();
         for (file, text) in contents {
-            let is_same = |own: &Path| own.file_name() == file.file_name() && own.canonicalize().is_ok_and(|own| own == *file);
+            let is_same = |own: &Path| {
+                own.file_name() == file.file_name()
+                    && own.canonicalize().is_ok_and(|own| own == *file)
+            };
             for (path, content) in self.files.iter() {
                 if matches!(content, Content::Disk(own) if is_same(own)) && content.is_file() {
                     tree.insert(path.clone(), Content::Memory(text.clone().into_bytes()));
@@ -102,13 +126,28 @@ impl Tree {
             }
         }
         // Git lists a file from its index even if its folder has become a link.
-        let links: Vec<String> =
-            folders.iter().filter(|folder| root.join(folder).is_symlink()).map(|link| format!("{link}/")).collect();
-        let is_behind_link = |path: &str| !links.is_empty() && links.iter().any(|link| format!("{path}/").starts_with(link));
+        let links: Vec<String> = folders
+            .iter()
+            .filter(|folder| root.join(folder).is_symlink())
+            .map(|link| format!("{link}/"))
+            .collect();
+        let is_behind_link = |path: &str| {
+            !links.is_empty()
+                && links
+                    .iter()
+                    .any(|link| format!("{path}/").starts_with(link))
+        };
         folders.retain(|folder| !is_behind_link(folder));
         let paths = paths.into_iter().filter(|path| !is_behind_link(path));
-        let files = paths.map(|path| (path.clone(), Content::Disk(root.join(path)))).collect();
-        Tree { files: Arc::new(files), folders: Arc::new(folders), ignore: None, included: Arc::default() }
+        let files = paths
+            .map(|path| (path.clone(), Content::Disk(root.join(path))))
+            .collect();
+        Tree {
+            files: Arc::new(files),
+            folders: Arc::new(folders),
+            ignore: None,
+            included: Arc::default(),
+        }
     }
 
     /// Returns the files of a commit below a folder (empty for all).
@@ -134,7 +173,10 @@ impl Tree {
         let mut tree = Tree::default();
         for path in self.files_below(folder) {
             if let Some(content) = self.files.get(path) {
-                tree.insert(path[folder.len()..].trim_start_matches('/').to_owned(), content.clone());
+                tree.insert(
+                    path[folder.len()..].trim_start_matches('/').to_owned(),
+                    content.clone(),
+                );
             }
         }
         tree
@@ -146,7 +188,11 @@ impl Tree {
             *self = self.subtree("");
         }
         for (path, content) in other.files.iter().filter(|(path, _)| !other.excludes(path)) {
-            let path = if folder.is_empty() { path.clone() } else { format!("{folder}/{path}") };
+            let path = if folder.is_empty() {
+                path.clone()
+            } else {
+                format!("{folder}/{path}")
+            };
             self.insert(path, content.clone());
         }
     }
@@ -163,27 +209,40 @@ impl Tree {
         Arc::make_mut(&mut self.files).insert(path, content);
     }
 
-    /// Returns the artifact that source-controller creates from these files: without those that `.sourceignore` files and the
-    /// source's `spec.ignore` exclude.
+    /// Returns the artifact that source-controller creates from these files: without those that
+    /// `.sourceignore` files and the source's `spec.ignore` exclude.
     pub(crate) fn artifact(&self, ignore: Option<&str>) -> Result<Self> {
         if self.ignore.is_some() {
             return self.subtree("").artifact(ignore);
         }
         let mut rules = SourceIgnore::default();
-        let mut files: Vec<&str> =
-            self.files.keys().map(String::as_str).filter(|path| is_ignore_file(path) && self.has_file(path)).collect();
+        let mut files: Vec<&str> = self
+            .files
+            .keys()
+            .map(String::as_str)
+            .filter(|path| is_ignore_file(path) && self.has_file(path))
+            .collect();
         // Parent folders first: later rules take precedence.
         files.sort_by_key(|path| parent_of(path).split('/').collect::<Vec<_>>());
         for path in files {
             rules.add(&self.text(path)?, parent_of(path));
         }
         rules.add(ignore.unwrap_or_default(), "");
-        Ok(Tree { ignore: Some(Arc::new(rules)), included: Arc::default(), ..self.clone() })
+        Ok(Tree {
+            ignore: Some(Arc::new(rules)),
+            included: Arc::default(),
+            ..self.clone()
+        })
     }
 
     fn excludes(&self, path: &str) -> bool {
-        let Some(ignore) = &self.ignore else { return false };
-        self.included.get().map_or_else(|| ignore.excludes(path), |included| !included.contains(path))
+        let Some(ignore) = &self.ignore else {
+            return false;
+        };
+        self.included.get().map_or_else(
+            || ignore.excludes(path),
+            |included| !included.contains(path),
+        )
     }
 
     /// Whether a file or folder exists, but patterns exclude it from the artifact.
@@ -199,23 +258,38 @@ impl Tree {
 
     pub(crate) fn has_folder(&self, path: &str) -> bool {
         let prefix = format!("{path}/");
-        let below = self.files.range(prefix.clone()..).take_while(|(path, _)| path.starts_with(&prefix));
+        let below = self
+            .files
+            .range(prefix.clone()..)
+            .take_while(|(path, _)| path.starts_with(&prefix));
         let mut below = below.filter(|(path, _)| !self.excludes(path)).peekable();
         if below.peek().is_some() {
             return below.any(|(_, content)| content.is_file());
         }
-        // If a pattern excludes a folder's files but not the folder, the artifact contains an empty folder.
+        // If a pattern excludes a folder's files but not the folder, the artifact contains an empty
+        // folder.
         let excludes = |ignore: &Arc<SourceIgnore>| ignore.excludes_folder(path);
-        path.is_empty() || (self.folders.contains(path) && !self.ignore.as_ref().is_some_and(excludes))
+        path.is_empty()
+            || (self.folders.contains(path) && !self.ignore.as_ref().is_some_and(excludes))
     }
 
     /// Returns the paths of all files below a folder, in the order of a directory walk.
     pub(crate) fn files_below(&self, folder: &str) -> Vec<&str> {
-        let prefix = if folder.is_empty() { String::new() } else { format!("{folder}/") };
+        let prefix = if folder.is_empty() {
+            String::new()
+        } else {
+            format!("{folder}/")
+        };
         if folder.is_empty()
             && let Some(ignore) = &self.ignore
         {
-            self.included.get_or_init(|| self.files.keys().filter(|path| !ignore.excludes(path)).cloned().collect());
+            self.included.get_or_init(|| {
+                self.files
+                    .keys()
+                    .filter(|path| !ignore.excludes(path))
+                    .cloned()
+                    .collect()
+            });
         }
         let mut paths: Vec<&str> = self
             .files
@@ -229,10 +303,20 @@ impl Tree {
     }
 
     pub(crate) fn bytes(&self, path: &str) -> Result<Vec<u8>> {
-        match self.files.get(path).filter(|content| content.is_file() && !self.excludes(path)) {
-            Some(Content::Disk(file)) => std::fs::read(file).map_err(|source| Error::Read { path: file.clone(), source }),
+        match self
+            .files
+            .get(path)
+            .filter(|content| content.is_file() && !self.excludes(path))
+        {
+            Some(Content::Disk(file)) => std::fs::read(file).map_err(|source| Error::Read {
+                path: file.clone(),
+                source,
+            }),
             Some(Content::Memory(content)) => Ok(content.clone()),
-            None => Err(Error::Read { path: PathBuf::from(path), source: std::io::ErrorKind::NotFound.into() }),
+            None => Err(Error::Read {
+                path: PathBuf::from(path),
+                source: std::io::ErrorKind::NotFound.into(),
+            }),
         }
     }
 
@@ -260,7 +344,10 @@ pub(crate) fn parent_of(path: &str) -> &str {
 
 /// Whether a path is a folder, or below it.
 pub(crate) fn is_within(path: &str, folder: &str) -> bool {
-    folder.is_empty() || path.strip_prefix(folder).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+    folder.is_empty()
+        || path
+            .strip_prefix(folder)
+            .is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }
 
 /// Joins a folder and a relative path. Returns `None` if the path leaves the tree.
@@ -278,7 +365,8 @@ pub(crate) fn join(folder: &str, path: &str) -> Option<String> {
     Some(parts.join("/"))
 }
 
-/// Normalizes a path from the root of a tree. `..` stops at the root, as in `securejoin`, which Flux uses for `spec.path`.
+/// Normalizes a path from the root of a tree. `..` stops at the root, as in `securejoin`, which
+/// Flux uses for `spec.path`.
 pub(crate) fn join_secure(path: &str) -> String {
     let mut parts: Vec<&str> = Vec::new();
     for part in path.split('/') {
@@ -293,14 +381,16 @@ pub(crate) fn join_secure(path: &str) -> String {
     parts.join("/")
 }
 
-/// Returns where a file or folder of a checkout is, or would be. Fails if the way there has a link, which can lead anywhere.
+/// Returns where a file or folder of a checkout is, or would be. Fails if the way there has a link,
+/// which can lead anywhere.
 pub(crate) fn path_on_disk(root: &Path, path: &str) -> Result<PathBuf> {
     let mut on_disk = root.to_owned();
     for part in path.split('/') {
         on_disk.push(part);
         if !git::is_valid_path(part) || on_disk.is_symlink() {
             return Err(Error::Usage(format!(
-                "`{path}` may be outside of the repository, because of `{part}`. Replace the link with a file or folder."
+                "`{path}` may be outside of the repository, because of `{part}`. Replace the \
+                 link with a file or folder."
             )));
         }
     }
@@ -313,11 +403,20 @@ fn walk(root: &Path) -> Result<Vec<String>> {
     let mut folders = vec![String::new()];
     while let Some(folder) = folders.pop() {
         let path = root.join(&folder);
-        let read = |source| Error::Read { path: path.clone(), source };
+        let read = |source| Error::Read {
+            path: path.clone(),
+            source,
+        };
         for entry in std::fs::read_dir(&path).map_err(read)? {
             let entry = entry.map_err(read)?;
-            let Ok(name) = entry.file_name().into_string() else { continue };
-            let path = if folder.is_empty() { name } else { format!("{folder}/{name}") };
+            let Ok(name) = entry.file_name().into_string() else {
+                continue;
+            };
+            let path = if folder.is_empty() {
+                name
+            } else {
+                format!("{folder}/{name}")
+            };
             if entry.file_type().map_err(read)?.is_dir() {
                 if path.rsplit('/').next() != Some(".git") {
                     folders.push(path);

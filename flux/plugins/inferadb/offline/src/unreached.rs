@@ -1,5 +1,5 @@
-//! Flux Kustomizations in the repository that no cluster includes. They are forgotten, or applied by hand. Either way, nothing
-//! builds them.
+//! Flux Kustomizations in the repository that no cluster includes. They are forgotten, or applied
+//! by hand. Either way, nothing builds them.
 
 use std::collections::BTreeSet;
 
@@ -13,8 +13,8 @@ use crate::referenced_files;
 use crate::tree::{Tree, join, join_secure};
 
 /// The next step for such a Kustomization.
-pub(crate) const ADVICE: &str =
-    "Move the file into a cluster's folder, or add it to `resources` in a `kustomization.yaml` that a cluster includes.";
+pub(crate) const ADVICE: &str = "Move the file into a cluster's folder, or add it to `resources` \
+                                 in a `kustomization.yaml` that a cluster includes.";
 
 /// A Flux Kustomization that no cluster includes.
 pub(crate) struct Unreached {
@@ -26,32 +26,60 @@ pub(crate) struct Unreached {
 impl Unreached {
     /// Returns its own file, and those that it would read if its source is this repository.
     pub(crate) fn files(&self, tree: &Tree) -> BTreeSet<String> {
-        referenced_files::of_kustomization(tree, &self.object.0["spec"]).into_keys().chain([self.location.file.clone()]).collect()
+        referenced_files::of_kustomization(tree, &self.object.0["spec"])
+            .into_keys()
+            .chain([self.location.file.clone()])
+            .collect()
     }
 }
 
 /// Finds the Kustomizations that none of the clusters includes, sorted by location.
 pub(crate) fn find(tree: &Tree, clusters: &[Cluster]) -> Vec<Unreached> {
-    let mut read: BTreeSet<&str> = clusters.iter().map(|cluster| cluster.location.file.as_str()).collect();
-    read.extend(clusters.iter().flat_map(Cluster::appliers).flat_map(|applier| &applier.files).map(String::as_str));
+    let mut read: BTreeSet<&str> = clusters
+        .iter()
+        .map(|cluster| cluster.location.file.as_str())
+        .collect();
+    read.extend(
+        clusters
+            .iter()
+            .flat_map(Cluster::appliers)
+            .flat_map(|applier| &applier.files)
+            .map(String::as_str),
+    );
     let mut unreached = Vec::new();
-    for file in manifests::read(tree, |path, text| !read.contains(path) && mentions_kustomization(text)) {
-        let documents = file.nodes.iter().zip(file.objects).filter(|(_, object)| is_complete_kustomization(object));
-        unreached.extend(
-            documents.map(|(node, object)| Unreached { location: Location { file: file.path.clone(), line: node.line }, object }),
-        );
+    for file in manifests::read(tree, |path, text| {
+        !read.contains(path) && mentions_kustomization(text)
+    }) {
+        let documents = file
+            .nodes
+            .iter()
+            .zip(file.objects)
+            .filter(|(_, object)| is_complete_kustomization(object));
+        unreached.extend(documents.map(|(node, object)| Unreached {
+            location: Location {
+                file: file.path.clone(),
+                line: node.line,
+            },
+            object,
+        }));
     }
     // A folder of `--source` can be part of the repository too.
     let from_folders: Vec<&Object> = clusters.iter().flat_map(from_other_folders).collect();
     unreached.retain(|one| {
-        !from_folders.iter().any(|built| built.name() == one.object.name() && path_of(built) == path_of(&one.object))
+        !from_folders.iter().any(|built| {
+            built.name() == one.object.name() && path_of(built) == path_of(&one.object)
+        })
     });
     // The files of what was not built are unknown, so its references are followed instead.
     let mut paths: Vec<String> = clusters.iter().flat_map(unbuilt_paths).collect();
     while let Some(path) = paths.pop().filter(|_| !unreached.is_empty()) {
         let files = referenced_files::of_kustomization(tree, &json!({"path": path}));
         let reached = unreached.extract_if(.., |one| files.contains_key(&one.location.file));
-        paths.extend(reached.map(|one| path_of(&one.object)).filter(|path| !path.is_empty()));
+        paths.extend(
+            reached
+                .map(|one| path_of(&one.object))
+                .filter(|path| !path.is_empty()),
+        );
     }
     unreached
 }
@@ -67,23 +95,39 @@ fn path_of(kustomization: &Object) -> String {
 
 /// Returns the Kustomizations of a cluster that are built from no file of the repository.
 fn from_other_folders(cluster: &Cluster) -> impl Iterator<Item = &Object> {
-    let parents = cluster.kustomizations.iter().filter(|applier| applier.files.is_empty() && !applier.is_resource_set());
-    parents.flat_map(Applier::objects).filter(|object| object.is_flux_kustomization())
+    let parents = cluster
+        .kustomizations
+        .iter()
+        .filter(|applier| applier.files.is_empty() && !applier.is_resource_set());
+    parents
+        .flat_map(Applier::objects)
+        .filter(|object| object.is_flux_kustomization())
 }
 
 /// Returns the paths in this repository that a cluster includes, but that were not built.
 fn unbuilt_paths(cluster: &Cluster) -> Vec<String> {
-    let is_foreign = |applier: &Applier| applier.is_skipped() && !cluster.sources.has_own_url(&source_of(&applier.object));
+    let is_foreign = |applier: &Applier| {
+        applier.is_skipped() && !cluster.sources.has_own_url(&source_of(&applier.object))
+    };
     let mut paths = Vec::new();
-    for applier in cluster.kustomizations.iter().filter(|applier| !applier.is_resource_set()) {
+    for applier in cluster
+        .kustomizations
+        .iter()
+        .filter(|applier| !applier.is_resource_set())
+    {
         if applier.outcome.is_err() && !is_foreign(applier) {
             let folder = cluster.sources.root_folder();
             let path = path_of(&applier.object);
             // An error with the path `./` would hide everything.
-            paths.extend(join(folder, &path).filter(|path| !path.is_empty() || applier.parent.is_none()));
+            paths.extend(
+                join(folder, &path).filter(|path| !path.is_empty() || applier.parent.is_none()),
+            );
         }
         if applier.spec()["kubeConfig"].is_object() {
-            let children = applier.objects().iter().filter(|object| object.is_flux_kustomization());
+            let children = applier
+                .objects()
+                .iter()
+                .filter(|object| object.is_flux_kustomization());
             paths.extend(children.map(path_of).filter(|path| !path.is_empty()));
         }
     }

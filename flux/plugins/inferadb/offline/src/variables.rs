@@ -1,5 +1,6 @@
-//! The variables that Flux substitutes in a Kustomization's objects. They come from the ConfigMaps and Secrets in
-//! `postBuild.substituteFrom`, of which later ones take precedence, and from `postBuild.substitute`, which overrides them.
+//! The variables that Flux substitutes in a Kustomization's objects. They come from the ConfigMaps
+//! and Secrets in `postBuild.substituteFrom`, of which later ones take precedence, and from
+//! `postBuild.substitute`, which overrides them.
 
 use std::collections::{BTreeMap, HashMap};
 use std::path::PathBuf;
@@ -31,7 +32,8 @@ pub(crate) type Variables = BTreeMap<String, Variable>;
 #[derive(Default)]
 pub(crate) struct Collected {
     pub(crate) variables: Variables,
-    /// An error for each Secret that the repository does not contain. People and controllers often create them in the cluster.
+    /// An error for each Secret that the repository does not contain. People and controllers often
+    /// create them in the cluster.
     pub(crate) unknown_secrets: Vec<Error>,
 }
 
@@ -46,19 +48,27 @@ pub(crate) struct ConfigStore {
 impl ConfigStore {
     /// Adds an object if it is a ConfigMap or Secret. Keeps the first of two with the same name.
     ///
-    /// Values of a ConfigMap are secret where they differ in its `decoy`, which is the same object built with other Secrets.
+    /// Values of a ConfigMap are secret where they differ in its `decoy`, which is the same object
+    /// built with other Secrets.
     pub(crate) fn add(&mut self, object: &Object, decoy: Option<&Value>) {
         self.created.add(object);
         if object.api_version() != "v1" || !matches!(object.kind(), "ConfigMap" | "Secret") {
             return;
         }
-        let key = (object.kind().to_owned(), object.namespace().to_owned(), object.name().to_owned());
+        let key = (
+            object.kind().to_owned(),
+            object.namespace().to_owned(),
+            object.name().to_owned(),
+        );
         let is_secret = object.kind() == "Secret";
         let mut data = Variables::new();
         for (key, value) in object.0["data"].as_object().into_iter().flatten() {
             let Some(text) = value.as_str() else { continue };
             let value = if is_secret {
-                STANDARD.decode(text).map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).unwrap_or_default()
+                STANDARD
+                    .decode(text)
+                    .map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
+                    .unwrap_or_default()
             } else {
                 text.to_owned()
             };
@@ -68,7 +78,13 @@ impl ConfigStore {
         if is_secret {
             // The API server copies `stringData` over `data`.
             for (key, value) in object.0["stringData"].as_object().into_iter().flatten() {
-                data.insert(key.clone(), Variable { value: value.as_str().unwrap_or_default().to_owned(), secret: true });
+                data.insert(
+                    key.clone(),
+                    Variable {
+                        value: value.as_str().unwrap_or_default().to_owned(),
+                        secret: true,
+                    },
+                );
             }
         }
         self.data.entry(key).or_insert(data);
@@ -80,11 +96,13 @@ impl ConfigStore {
     }
 
     pub(crate) fn data(&self, kind: &str, namespace: &str, name: &str) -> Option<&Variables> {
-        self.data.get(&(kind.to_owned(), namespace.to_owned(), name.to_owned()))
+        self.data
+            .get(&(kind.to_owned(), namespace.to_owned(), name.to_owned()))
     }
 }
 
-/// Objects and variables that exist only in the cluster and are set on the command line or in the settings.
+/// Objects and variables that exist only in the cluster and are set on the command line or in the
+/// settings.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ExternalValues {
     pub(crate) objects: Vec<Object>,
@@ -94,29 +112,43 @@ pub(crate) struct ExternalValues {
     pub(crate) variables: Vec<(String, String)>,
     /// Whether a build used the variables.
     pub(crate) is_used: Arc<AtomicBool>,
-    /// The files with Secrets, and their content with placeholders. A repository that contains one must only see that.
+    /// The files with Secrets, and their content with placeholders. A repository that contains one
+    /// must only see that.
     pub(crate) secret_files: Vec<(PathBuf, String)>,
 }
 
 impl ExternalValues {
-    /// Reads files with objects or variables (`--vars`), and single variables (`--set NAME=VALUE`), which take precedence.
+    /// Reads files with objects or variables (`--vars`), and single variables (`--set NAME=VALUE`),
+    /// which take precedence.
     pub(crate) fn read(files: &[PathBuf], assignments: &[String]) -> Result<Self> {
         let mut external = ExternalValues::default();
         for file in files {
-            let text = std::fs::read_to_string(file).map_err(|source| Error::Read { path: file.clone(), source })?;
+            let text = std::fs::read_to_string(file).map_err(|source| Error::Read {
+                path: file.clone(),
+                source,
+            })?;
             let mut own = ExternalValues::default();
             own.add_file(&file.display().to_string(), &text)?;
             own.objects.iter_mut().for_each(secret_values::hide);
             if own.objects.iter().any(|object| object.kind() == "Secret") {
-                let hidden = own.objects.iter().map(|object| yaml::emit(&object.0)).collect::<Vec<_>>().join("---\n");
-                external.secret_files.extend(file.canonicalize().ok().map(|file| (file, hidden)));
+                let hidden = own
+                    .objects
+                    .iter()
+                    .map(|object| yaml::emit(&object.0))
+                    .collect::<Vec<_>>()
+                    .join("---\n");
+                external
+                    .secret_files
+                    .extend(file.canonicalize().ok().map(|file| (file, hidden)));
             }
             external.objects.append(&mut own.objects);
             external.variables.append(&mut own.variables);
         }
         for assignment in assignments {
             let Some((name, value)) = assignment.split_once('=') else {
-                return Err(Error::Usage(format!("invalid `--set {assignment}`. Use the format NAME=VALUE.")));
+                return Err(Error::Usage(format!(
+                    "invalid `--set {assignment}`. Use the format NAME=VALUE."
+                )));
             };
             external.variables.push((name.to_owned(), value.to_owned()));
         }
@@ -138,26 +170,41 @@ impl ExternalValues {
         })
     }
 
-    /// Removes the objects of the settings that a cluster defines itself, or returns `None` if there are none. Otherwise, a
-    /// commit could hide what a change of such an object does.
+    /// Removes the objects of the settings that a cluster defines itself, or returns `None` if
+    /// there are none. Otherwise, a commit could hide what a change of such an object does.
     pub(crate) fn without_defined(&self, is_defined: impl Fn(&Object) -> bool) -> Option<Self> {
         let (given, declared) = self.objects.split_at_checked(self.from_options)?;
         let kept = declared.iter().filter(|object| !is_defined(object));
         let objects: Vec<Object> = given.iter().chain(kept).cloned().collect();
-        (objects.len() < self.objects.len()).then(|| ExternalValues { objects, ..self.clone() })
+        (objects.len() < self.objects.len()).then(|| ExternalValues {
+            objects,
+            ..self.clone()
+        })
     }
 
     fn add_file(&mut self, path: &str, text: &str) -> Result<()> {
         // The parser's message can quote a value.
-        let invalid = |error: yaml::YamlError| Error::Usage(format!("{path}:{}: invalid YAML", error.line));
+        let invalid =
+            |error: yaml::YamlError| Error::Usage(format!("{path}:{}: invalid YAML", error.line));
         for node in yaml::parse(text).map_err(invalid)? {
             let value = node.to_json();
             // As `kubectl get` prints several objects.
-            if let Some(items) = value["items"].as_array().filter(|_| value["kind"] == "List") {
-                self.objects.extend(items.iter().filter(|item| item.is_object()).cloned().map(Object));
+            if let Some(items) = value["items"]
+                .as_array()
+                .filter(|_| value["kind"] == "List")
+            {
+                self.objects.extend(
+                    items
+                        .iter()
+                        .filter(|item| item.is_object())
+                        .cloned()
+                        .map(Object),
+                );
                 continue;
             }
-            if value["kind"] == "Secret" || (value["kind"].is_string() && value["metadata"].is_object()) {
+            if value["kind"] == "Secret"
+                || (value["kind"].is_string() && value["metadata"].is_object())
+            {
                 self.objects.push(Object(value));
                 continue;
             }
@@ -165,7 +212,8 @@ impl ExternalValues {
                 let message = "expected a Kubernetes object or a mapping of variables";
                 return Err(Error::Usage(format!("{path}:{}: {message}", node.line)));
             };
-            self.variables.extend(map.into_iter().map(|(name, value)| (name, to_text(&value))));
+            self.variables
+                .extend(map.into_iter().map(|(name, value)| (name, to_text(&value))));
         }
         Ok(())
     }
@@ -180,11 +228,15 @@ pub(crate) struct Reference<'s> {
 
 /// Returns the items of a spec's `postBuild.substituteFrom`.
 pub(crate) fn references(spec: &Value) -> impl Iterator<Item = Reference<'_>> {
-    spec["postBuild"]["substituteFrom"].as_array().into_iter().flatten().map(|item| Reference {
-        kind: item["kind"].as_str().unwrap_or_default(),
-        name: item["name"].as_str().unwrap_or_default(),
-        optional: item["optional"] == true,
-    })
+    spec["postBuild"]["substituteFrom"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .map(|item| Reference {
+            kind: item["kind"].as_str().unwrap_or_default(),
+            name: item["name"].as_str().unwrap_or_default(),
+            optional: item["optional"] == true,
+        })
 }
 
 /// Which objects of `substituteFrom` are missing. If several are, the largest value counts.
@@ -196,33 +248,70 @@ pub(crate) enum MissingReferences {
 }
 
 /// Returns which objects of a spec's `substituteFrom` are missing.
-pub(crate) fn missing_references(spec: &Value, namespace: &str, config: &ConfigStore) -> MissingReferences {
+pub(crate) fn missing_references(
+    spec: &Value,
+    namespace: &str,
+    config: &ConfigStore,
+) -> MissingReferences {
     references(spec)
-        .filter(|reference| config.data(reference.kind, namespace, reference.name).is_none())
-        .map(|reference| if reference.optional { MissingReferences::Optional } else { MissingReferences::Required })
+        .filter(|reference| {
+            config
+                .data(reference.kind, namespace, reference.name)
+                .is_none()
+        })
+        .map(|reference| {
+            if reference.optional {
+                MissingReferences::Optional
+            } else {
+                MissingReferences::Required
+            }
+        })
         .max()
         .unwrap_or(MissingReferences::None)
 }
 
 /// Collects the variables of a Kustomization.
-pub(crate) fn collect(spec: &Value, namespace: &str, config: &ConfigStore, external: &ExternalValues) -> Result<Collected> {
-    let Collected { mut variables, mut unknown_secrets } = Collected::default();
+pub(crate) fn collect(
+    spec: &Value,
+    namespace: &str,
+    config: &ConfigStore,
+    external: &ExternalValues,
+) -> Result<Collected> {
+    let Collected {
+        mut variables,
+        mut unknown_secrets,
+    } = Collected::default();
     // The controller removes line feeds, which could break the manifest.
     let one_line = |value: &str| value.replace('\n', "");
     for reference in references(spec) {
         if let Some(data) = config.data(reference.kind, namespace, reference.name) {
             for (name, variable) in data {
-                variables.insert(name.clone(), Variable { value: one_line(&variable.value), secret: variable.secret });
+                variables.insert(
+                    name.clone(),
+                    Variable {
+                        value: one_line(&variable.value),
+                        secret: variable.secret,
+                    },
+                );
             }
         } else if !external.variables.is_empty() {
             external.is_used.store(true, Ordering::Relaxed);
             for (name, value) in &external.variables {
                 let secret = reference.kind == "Secret";
-                variables.insert(name.clone(), Variable { value: one_line(value), secret });
+                variables.insert(
+                    name.clone(),
+                    Variable {
+                        value: one_line(value),
+                        secret,
+                    },
+                );
             }
         } else if reference.kind == "Secret" {
             if !reference.optional || config.is_created(namespace, reference.name) {
-                unknown_secrets.push(Error::UnknownSecret { namespace: namespace.to_owned(), name: reference.name.to_owned() });
+                unknown_secrets.push(Error::UnknownSecret {
+                    namespace: namespace.to_owned(),
+                    name: reference.name.to_owned(),
+                });
             }
         } else if !reference.optional {
             return Err(Error::NoVariables {
@@ -232,12 +321,27 @@ pub(crate) fn collect(spec: &Value, namespace: &str, config: &ConfigStore, exter
             });
         }
     }
-    for (name, value) in spec["postBuild"]["substitute"].as_object().into_iter().flatten() {
-        variables.insert(name.clone(), Variable { value: one_line(&to_text(value)), secret: false });
+    for (name, value) in spec["postBuild"]["substitute"]
+        .as_object()
+        .into_iter()
+        .flatten()
+    {
+        variables.insert(
+            name.clone(),
+            Variable {
+                value: one_line(&to_text(value)),
+                secret: false,
+            },
+        );
     }
-    Ok(Collected { variables, unknown_secrets })
+    Ok(Collected {
+        variables,
+        unknown_secrets,
+    })
 }
 
 fn to_text(value: &Value) -> String {
-    value.as_str().map_or_else(|| value.to_string(), str::to_owned)
+    value
+        .as_str()
+        .map_or_else(|| value.to_string(), str::to_owned)
 }

@@ -11,5 +11,7 @@ pub(crate) fn from_pem(pem: &[u8]) -> Vec<CertificateDer<'static>> {
 
 /// Returns when a certificate expires.
 pub(crate) fn expiry(certificate: &[u8]) -> Option<OffsetDateTime> {
-    x509_parser::parse_x509_certificate(certificate).ok().map(|(_, certificate)| certificate.validity().not_after.to_datetime())
+    x509_parser::parse_x509_certificate(certificate)
+        .ok()
+        .map(|(_, certificate)| certificate.validity().not_after.to_datetime())
 }

@@ -4,8 +4,8 @@ use clap::Subcommand;
 use inferadb_offline::{Status, output};
 
 use crate::commands::{
-    backup, bootstrap, chaos, destroy, drill, failback, failover, init, kubeconfig, restore, secrets, smoke, status,
-    support_bundle,
+    backup, bootstrap, chaos, destroy, drill, failback, failover, init, kubeconfig, restore,
+    secrets, smoke, status, support_bundle,
 };
 use crate::error::{Error, Result};
 
@@ -32,7 +32,10 @@ pub enum Command {
 
 /// Runs a command, and prints its error if it fails.
 pub fn run(command: &Command) -> Status {
-    let result = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
+    let result = match tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()
+    {
         Ok(runtime) => {
             let result = runtime.block_on(dispatch(command));
             // A DNS lookup that hangs must not delay the exit.

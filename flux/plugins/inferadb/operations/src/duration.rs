@@ -10,7 +10,8 @@ use crate::error::{self, Error};
 
 /// Parses an argument such as `90s` or `1h30m`.
 pub fn parse(text: &str) -> Result<Duration, String> {
-    let in_range = |duration: &Duration| !duration.is_zero() && *duration <= Duration::from_hours(24 * 366);
+    let in_range =
+        |duration: &Duration| !duration.is_zero() && *duration <= Duration::from_hours(24 * 366);
     go_duration::parse(text)
         .filter(in_range)
         .ok_or_else(|| "use a duration of at most a year, such as `30s`, `10m` or `2h`".to_owned())
@@ -34,22 +35,34 @@ pub fn parse_time(text: &str) -> Option<OffsetDateTime> {
 
 /// Formats a time in the format of Kubernetes.
 pub fn format_time(time: OffsetDateTime) -> String {
-    time.replace_nanosecond(0).unwrap_or(time).format(&Rfc3339).unwrap_or_default()
+    time.replace_nanosecond(0)
+        .unwrap_or(time)
+        .format(&Rfc3339)
+        .unwrap_or_default()
 }
 
 /// Returns how long ago a time was, or zero if it is in the future.
 pub fn since(time: OffsetDateTime) -> Duration {
-    (OffsetDateTime::now_utc() - time).try_into().unwrap_or_default()
+    (OffsetDateTime::now_utc() - time)
+        .try_into()
+        .unwrap_or_default()
 }
 
 /// Returns how long it is until a time, or zero if it has passed.
 pub fn until(time: OffsetDateTime) -> Duration {
-    (time - OffsetDateTime::now_utc()).try_into().unwrap_or_default()
+    (time - OffsetDateTime::now_utc())
+        .try_into()
+        .unwrap_or_default()
 }
 
 /// Fails a request that has not ended at the deadline.
-pub async fn before<T>(deadline: Instant, request: impl Future<Output = error::Result<T>>) -> error::Result<T> {
-    timeout_at(deadline, Box::pin(request)).await.unwrap_or_else(|_| Err(Error::unreachable("no answer before the timeout")))
+pub async fn before<T>(
+    deadline: Instant,
+    request: impl Future<Output = error::Result<T>>,
+) -> error::Result<T> {
+    timeout_at(deadline, Box::pin(request))
+        .await
+        .unwrap_or_else(|_| Err(Error::unreachable("no answer before the timeout")))
 }
 
 #[cfg(test)]
@@ -58,8 +71,12 @@ mod tests {
 
     #[test]
     fn formats_like_kubectl() {
-        let texts = [0, 119, 120, 125, 600, 10_799, 10_800, 172_799, 172_800].map(|seconds| short(Duration::from_secs(seconds)));
-        assert_eq!(texts, ["0s", "119s", "2m", "2m5s", "10m", "179m", "3h", "47h", "2d"]);
+        let texts = [0, 119, 120, 125, 600, 10_799, 10_800, 172_799, 172_800]
+            .map(|seconds| short(Duration::from_secs(seconds)));
+        assert_eq!(
+            texts,
+            ["0s", "119s", "2m", "2m5s", "10m", "179m", "3h", "47h", "2d"]
+        );
     }
 
     #[test]

@@ -19,12 +19,19 @@ pub type Result<T> = std::result::Result<T, Error>;
 impl Error {
     /// Creates an error with exit code 2. `problem` starts in lower case.
     pub fn new(problem: impl Into<String>) -> Self {
-        Self { problem: problem.into(), next_step: None, status: Status::Failure }
+        Self {
+            problem: problem.into(),
+            next_step: None,
+            status: Status::Failure,
+        }
     }
 
     /// Creates an error with exit code 3, for a server that does not answer. Trying again can help.
     pub fn unreachable(problem: impl Into<String>) -> Self {
-        Self { status: Status::Unreachable, ..Self::new(problem) }
+        Self {
+            status: Status::Unreachable,
+            ..Self::new(problem)
+        }
     }
 
     /// Creates the error for a file. `verb` is what failed, such as `read`.
@@ -35,13 +42,19 @@ impl Error {
     /// Sets the next step, as an instruction in whole sentences.
     #[must_use]
     pub fn next(self, step: impl Into<String>) -> Self {
-        Self { next_step: Some(step.into()), ..self }
+        Self {
+            next_step: Some(step.into()),
+            ..self
+        }
     }
 
     /// Puts what was attempted before the problem.
     #[must_use]
     pub fn context(self, attempt: impl fmt::Display) -> Self {
-        Self { problem: format!("{attempt}: {}", self.problem), ..self }
+        Self {
+            problem: format!("{attempt}: {}", self.problem),
+            ..self
+        }
     }
 
     /// Returns the message without the next step.
@@ -72,7 +85,11 @@ impl fmt::Display for Error {
 
 impl std::error::Error for Error {}
 
-/// Returns the innermost cause of an error. The outer messages of HTTP clients only name their layers.
+/// Returns the innermost cause of an error. The outer messages of HTTP clients only name their
+/// layers.
 pub fn root_cause(error: &(dyn std::error::Error + 'static)) -> String {
-    std::iter::successors(Some(error), |error| error.source()).last().unwrap_or(error).to_string()
+    std::iter::successors(Some(error), |error| error.source())
+        .last()
+        .unwrap_or(error)
+        .to_string()
 }

@@ -1,4 +1,5 @@
-//! The clusters of the repository, as their committed settings describe them. Finding a cluster needs no Terraform state.
+//! The clusters of the repository, as their committed settings describe them. Finding a cluster
+//! needs no Terraform state.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -24,8 +25,11 @@ impl RepositoryArgs {
     /// Returns the root of the repository, as an absolute path.
     pub fn root(&self) -> Result<PathBuf> {
         let start = self.repo.as_deref().unwrap_or(Path::new("."));
-        let folder = start.canonicalize().map_err(|error| Error::file("read", start, error))?;
-        let enclosing = inferadb_offline::enclosing_repository(&folder).filter(|_| self.repo.is_none());
+        let folder = start
+            .canonicalize()
+            .map_err(|error| Error::file("read", start, error))?;
+        let enclosing =
+            inferadb_offline::enclosing_repository(&folder).filter(|_| self.repo.is_none());
         Ok(enclosing.unwrap_or(&folder).to_owned())
     }
 }
@@ -70,8 +74,9 @@ impl Fleet {
     pub fn read(root: PathBuf) -> Result<Self> {
         let folder = root.join(CLUSTERS);
         let unreadable = |error| {
-            Error::file("read", &folder, error)
-                .next("Run the command in your fork of the deployment repository, or pass `--repo`.")
+            Error::file("read", &folder, error).next(
+                "Run the command in your fork of the deployment repository, or pass `--repo`.",
+            )
         };
         let mut clusters = Vec::new();
         for entry in std::fs::read_dir(&folder).map_err(unreadable)? {
@@ -87,14 +92,28 @@ impl Fleet {
     /// Returns the cluster with this short name.
     pub fn cluster(&self, name: &str) -> Result<&Cluster> {
         let cluster = self.clusters.iter().find(|cluster| cluster.name == name);
-        cluster.ok_or_else(|| unknown("cluster", name, self.clusters.iter().map(|cluster| &cluster.name)))
+        cluster.ok_or_else(|| {
+            unknown(
+                "cluster",
+                name,
+                self.clusters.iter().map(|cluster| &cluster.name),
+            )
+        })
     }
 
     /// Returns the clusters of an environment. There is at least one.
     pub fn environment(&self, name: &str) -> Result<Vec<&Cluster>> {
-        let clusters: Vec<&Cluster> = self.clusters.iter().filter(|cluster| cluster.environment == name).collect();
+        let clusters: Vec<&Cluster> = self
+            .clusters
+            .iter()
+            .filter(|cluster| cluster.environment == name)
+            .collect();
         if clusters.is_empty() {
-            return Err(unknown("environment", name, self.clusters.iter().map(|cluster| &cluster.environment)));
+            return Err(unknown(
+                "environment",
+                name,
+                self.clusters.iter().map(|cluster| &cluster.environment),
+            ));
         }
         Ok(clusters)
     }
@@ -102,19 +121,36 @@ impl Fleet {
     /// Returns the cluster of an environment in a region, which can be that of a drill.
     pub fn region(&self, environment: &str, region: &str) -> Result<&Cluster> {
         let clusters = self.environment(environment)?;
-        clusters.iter().copied().find(|cluster| cluster.region == region).ok_or_else(|| {
-            let regions: Vec<&str> = clusters.iter().map(|cluster| cluster.region.as_str()).collect();
-            Error::new(format!("{environment} has no cluster in `{region}`"))
-                .next(format!("Use {}, or run `flux inferadb new-region`.", regions.join(" or ")))
-        })
+        clusters
+            .iter()
+            .copied()
+            .find(|cluster| cluster.region == region)
+            .ok_or_else(|| {
+                let regions: Vec<&str> = clusters
+                    .iter()
+                    .map(|cluster| cluster.region.as_str())
+                    .collect();
+                Error::new(format!("{environment} has no cluster in `{region}`")).next(format!(
+                    "Use {}, or run `flux inferadb new-region`.",
+                    regions.join(" or ")
+                ))
+            })
     }
 
     /// Returns the cluster of an environment that is no standby.
     pub fn active(&self, environment: &str) -> Result<&Cluster> {
-        match self.environment(environment)?.into_iter().filter(|cluster| !cluster.is_standby()).collect::<Vec<_>>().as_slice() {
+        match self
+            .environment(environment)?
+            .into_iter()
+            .filter(|cluster| !cluster.is_standby())
+            .collect::<Vec<_>>()
+            .as_slice()
+        {
             [active] => Ok(active),
-            _ => Err(Error::new(format!("{environment} needs exactly one active region"))
-                .next("Correct `DATABASE_ROLE` in its settings.")),
+            _ => Err(
+                Error::new(format!("{environment} needs exactly one active region"))
+                    .next("Correct `DATABASE_ROLE` in its settings."),
+            ),
         }
     }
 
@@ -123,7 +159,8 @@ impl Fleet {
         match environment {
             Some(name) => self.environment(name),
             None if self.clusters.is_empty() => {
-                Err(Error::new(format!("`{CLUSTERS}` has no cluster")).next("Run `flux inferadb init`."))
+                Err(Error::new(format!("`{CLUSTERS}` has no cluster"))
+                    .next("Run `flux inferadb init`."))
             }
             None => Ok(self.clusters.iter().collect()),
         }
@@ -133,12 +170,22 @@ impl Fleet {
 fn unknown<'a>(noun: &str, name: &str, known: impl Iterator<Item = &'a String>) -> Error {
     let known: std::collections::BTreeSet<&str> = known.map(String::as_str).collect();
     let error = Error::new(format!("unknown {noun} `{name}`"));
-    if known.is_empty() { error } else { error.next(format!("Available: {}.", Vec::from_iter(known).join(", "))) }
+    if known.is_empty() {
+        error
+    } else {
+        error.next(format!("Available: {}.", Vec::from_iter(known).join(", ")))
+    }
 }
 
-/// An invalid file must not stop a failover. The provider then uses `GOOGLE_PROJECT`, or asks for it.
+/// An invalid file must not stop a failover. The provider then uses `GOOGLE_PROJECT`, or asks for
+/// it.
 fn gcp_project(root: &Path, environment: &str) -> Option<String> {
-    Environment::open(root, environment).ok()?.partial_values().ok()??.text("gcp_project").map(str::to_owned)
+    Environment::open(root, environment)
+        .ok()?
+        .partial_values()
+        .ok()??
+        .text("gcp_project")
+        .map(str::to_owned)
 }
 
 impl Cluster {
@@ -148,8 +195,10 @@ impl Cluster {
             data: BTreeMap<String, String>,
         }
         let path = folder.join(SETTINGS);
-        let text = std::fs::read_to_string(&path).map_err(|error| Error::file("read", &path, error))?;
-        let ConfigMap { data } = serde_saphyr::from_str(&text).map_err(|error| Error::file("read", &path, error))?;
+        let text =
+            std::fs::read_to_string(&path).map_err(|error| Error::file("read", &path, error))?;
+        let ConfigMap { data } =
+            serde_saphyr::from_str(&text).map_err(|error| Error::file("read", &path, error))?;
         // These values become arguments of programs and names of files.
         let name = |key: &str| {
             let is_name = |value: &&String| {
@@ -157,7 +206,8 @@ impl Cluster {
                     && value.chars().all(|c| c.is_ascii_alphanumeric() || c == '-')
             };
             data.get(key).filter(is_name).cloned().ok_or_else(|| {
-                Error::new(format!("`{}` has no valid `{key}`", path.display())).next("Set it to letters, digits and hyphens.")
+                Error::new(format!("`{}` has no valid `{key}`", path.display()))
+                    .next("Set it to letters, digits and hyphens.")
             })
         };
         let provider_type = name("PROVIDER_TYPE")?;
@@ -166,8 +216,14 @@ impl Cluster {
             environment: name("ENVIRONMENT")?,
             region: name("REGION")?,
             provider_region: name("PROVIDER_REGION")?,
-            aws_region: (provider_type != "docker").then(|| name("AWS_REGION")).transpose()?,
-            gcp_project: if provider_type == "gcp" { gcp_project(root, &name("ENVIRONMENT")?) } else { None },
+            aws_region: (provider_type != "docker")
+                .then(|| name("AWS_REGION"))
+                .transpose()?,
+            gcp_project: if provider_type == "gcp" {
+                gcp_project(root, &name("ENVIRONMENT")?)
+            } else {
+                None
+            },
             provider_type,
             folder,
             settings: data,
@@ -176,7 +232,10 @@ impl Cluster {
 
     /// Returns the `id` of the `inferadb_cluster`.
     pub fn id(&self) -> String {
-        format!("{}/{}/{}/{}/{}", self.environment, self.provider_type, self.provider_region, self.region, self.name)
+        format!(
+            "{}/{}/{}/{}/{}",
+            self.environment, self.provider_type, self.provider_region, self.region, self.name
+        )
     }
 
     /// Whether the nodes are containers.
@@ -191,6 +250,9 @@ impl Cluster {
 
     /// Returns a setting, unless it is missing or empty.
     pub fn setting(&self, key: &str) -> Option<&str> {
-        self.settings.get(key).map(String::as_str).filter(|value| !value.is_empty())
+        self.settings
+            .get(key)
+            .map(String::as_str)
+            .filter(|value| !value.is_empty())
     }
 }

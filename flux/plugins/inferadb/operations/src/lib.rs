@@ -1,10 +1,11 @@
 //! The commands of `flux inferadb` that work on running clusters and cloud accounts.
 //!
-//! `cli` lists the commands, and `commands` has the arguments and the steps of each. A command finds its clusters in the
-//! repository (`fleet`), gets credentials from the provider's binary (`provider`), and then uses their API (`kubernetes`).
-//! kubectl's current context is never used. Results go to standard output (`output`), and progress to standard error
-//! (`progress`). `init`, `bootstrap` and `destroy` work on a whole environment (`deployment`), with `terraform`. `recovery` has
-//! the procedures for the `database`.
+//! `cli` lists the commands, and `commands` has the arguments and the steps of each. A command
+//! finds its clusters in the repository (`fleet`), gets credentials from the provider's binary
+//! (`provider`), and then uses their API (`kubernetes`). kubectl's current context is never used.
+//! Results go to standard output (`output`), and progress to standard error (`progress`). `init`,
+//! `bootstrap` and `destroy` work on a whole environment (`deployment`), with `terraform`.
+//! `recovery` has the procedures for the `database`.
 
 mod certificates;
 mod cli;

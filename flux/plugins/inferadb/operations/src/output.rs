@@ -34,12 +34,15 @@ impl OutputArgs {
         self.output == Format::Json
     }
 
-    /// Prints a result. Control characters are escaped, because much of the text comes from clusters.
+    /// Prints a result. Control characters are escaped, because much of the text comes from
+    /// clusters.
     pub fn print(self, report: &impl Report) -> Result<()> {
         output::print(&match self.output {
             Format::Text => escape_lines(&report.text()),
             Format::Json => {
-                serde_json::to_string_pretty(report).map_err(|error| Error::new(format!("cannot write JSON: {error}")))? + "\n"
+                serde_json::to_string_pretty(report)
+                    .map_err(|error| Error::new(format!("cannot write JSON: {error}")))?
+                    + "\n"
             }
         });
         Ok(())
@@ -60,19 +63,36 @@ impl Table {
         table
     }
 
-    /// Adds a row. The last cell of a row does not widen its column, so a short row can end with a message.
+    /// Adds a row. The last cell of a row does not widen its column, so a short row can end with a
+    /// message.
     pub fn row(&mut self, cells: &[impl AsRef<str>]) {
-        self.rows.push(cells.iter().map(|cell| escape_line(cell.as_ref())).collect());
+        self.rows.push(
+            cells
+                .iter()
+                .map(|cell| escape_line(cell.as_ref()))
+                .collect(),
+        );
     }
 
     /// Returns the lines.
     pub fn text(&self) -> String {
         let width = |column: usize| {
-            let cells = self.rows.iter().filter(|row| column + 1 < row.len()).filter_map(|row| row.get(column));
-            cells.map(|cell| cell.chars().count()).max().unwrap_or_default()
+            let cells = self
+                .rows
+                .iter()
+                .filter(|row| column + 1 < row.len())
+                .filter_map(|row| row.get(column));
+            cells
+                .map(|cell| cell.chars().count())
+                .max()
+                .unwrap_or_default()
         };
         let line = |row: &Vec<String>| {
-            let cells: Vec<String> = row.iter().enumerate().map(|(column, cell)| format!("{cell:0$}", width(column))).collect();
+            let cells: Vec<String> = row
+                .iter()
+                .enumerate()
+                .map(|(column, cell)| format!("{cell:0$}", width(column)))
+                .collect();
             format!("{}\n", cells.join("  ").trim_end())
         };
         self.rows.iter().map(line).collect()
@@ -91,7 +111,14 @@ pub fn bytes(size: u64) -> String {
 /// Returns text on one line of at most `limit` characters.
 pub fn one_line(text: &str, limit: usize) -> String {
     let line = text.split_whitespace().collect::<Vec<_>>().join(" ");
-    if line.chars().count() <= limit { line } else { line.chars().take(limit.saturating_sub(1)).chain(['…']).collect() }
+    if line.chars().count() <= limit {
+        line
+    } else {
+        line.chars()
+            .take(limit.saturating_sub(1))
+            .chain(['…'])
+            .collect()
+    }
 }
 
 #[cfg(test)]
@@ -103,6 +130,9 @@ mod tests {
         let mut table = Table::new(&["NAME", "STATE", "NODES"]);
         table.row(&["prod-nyc1", "ok\n", "3"]);
         table.row(&["b", "cannot be reached"]);
-        assert_eq!(table.text(), "NAME       STATE  NODES\nprod-nyc1  ok\\n   3\nb          cannot be reached\n");
+        assert_eq!(
+            table.text(),
+            "NAME       STATE  NODES\nprod-nyc1  ok\\n   3\nb          cannot be reached\n"
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! Runs other programs. Secrets reach them through standard input or the environment, because every user can see arguments.
+//! Runs other programs. Secrets reach them through standard input or the environment, because every
+//! user can see arguments.
 
 use std::collections::VecDeque;
 use std::ffi::OsStr;
@@ -36,12 +37,19 @@ pub enum Line<'a> {
 impl Program {
     /// Prepares a program, by its path or its name on `PATH`.
     pub fn new(program: impl AsRef<OsStr>) -> Self {
-        Self { command: Command::new(program), input: None, timeout: DEFAULT_TIMEOUT }
+        Self {
+            command: Command::new(program),
+            input: None,
+            timeout: DEFAULT_TIMEOUT,
+        }
     }
 
     /// Prepares a command of Git that fails instead of asking for a password.
     pub fn git(repository: &Path, command: &str) -> Self {
-        Self::new("git").arg(command).current_dir(repository).env("GIT_TERMINAL_PROMPT", "0")
+        Self::new("git")
+            .arg(command)
+            .current_dir(repository)
+            .env("GIT_TERMINAL_PROMPT", "0")
     }
 
     /// Adds an argument.
@@ -70,7 +78,10 @@ impl Program {
 
     /// Sets the standard input. Defaults to none.
     pub fn input(self, input: Secret) -> Self {
-        Self { input: Some(input), ..self }
+        Self {
+            input: Some(input),
+            ..self
+        }
     }
 
     /// Sets the timeout. Defaults to 3 minutes.
@@ -82,7 +93,9 @@ impl Program {
     pub async fn output(mut self) -> Result<Secret> {
         let mut child = self.spawn()?;
         let input = write_input(child.stdin.take(), self.input.take());
-        let output = self.finish(async { tokio::join!(input, child.wait_with_output()).1 }).await?;
+        let output = self
+            .finish(async { tokio::join!(input, child.wait_with_output()).1 })
+            .await?;
         let messages = String::from_utf8_lossy(&output.stderr);
         let text = String::from_utf8(output.stdout).map(Secret::from);
         self.check(output.status, &messages)?;
@@ -95,7 +108,9 @@ impl Program {
         let on_line = std::cell::RefCell::new(on_line);
         let mut messages = VecDeque::new();
         let input = write_input(child.stdin.take(), self.input.take());
-        let output = read_lines(child.stdout.take(), |line| on_line.borrow_mut()(Line::Output(line)));
+        let output = read_lines(child.stdout.take(), |line| {
+            on_line.borrow_mut()(Line::Output(line))
+        });
         let errors = read_lines(child.stderr.take(), |line| {
             on_line.borrow_mut()(Line::Message(line));
             messages.push_back(line.to_owned());
@@ -103,23 +118,44 @@ impl Program {
                 messages.pop_front();
             }
         });
-        let status = self.finish(async { tokio::join!(input, output, errors, child.wait()).3 }).await?;
+        let status = self
+            .finish(async { tokio::join!(input, output, errors, child.wait()).3 })
+            .await?;
         self.check(status, &Vec::from(messages).join("\n"))
     }
 
     fn spawn(&mut self) -> Result<Child> {
-        let input = if self.input.is_some() { Stdio::piped() } else { Stdio::null() };
-        let child = self.command.stdin(input).stdout(Stdio::piped()).stderr(Stdio::piped()).kill_on_drop(true).spawn();
+        let input = if self.input.is_some() {
+            Stdio::piped()
+        } else {
+            Stdio::null()
+        };
+        let child = self
+            .command
+            .stdin(input)
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped())
+            .kill_on_drop(true)
+            .spawn();
         child.map_err(|error| {
-            Error::new(format!("cannot run `{}`: {error}", self.command.as_std().get_program().display()))
-                .next("Check that it is installed.")
+            Error::new(format!(
+                "cannot run `{}`: {error}",
+                self.command.as_std().get_program().display()
+            ))
+            .next("Check that it is installed.")
         })
     }
 
     async fn finish<T>(&self, exit: impl Future<Output = std::io::Result<T>>) -> Result<T> {
         match tokio::time::timeout(self.timeout, exit).await {
-            Ok(result) => result.map_err(|error| Error::new(format!("cannot run `{}`: {error}", self.name()))),
-            Err(_) => Err(Error::unreachable(format!("`{}` did not finish within {}", self.name(), short(self.timeout)))),
+            Ok(result) => {
+                result.map_err(|error| Error::new(format!("cannot run `{}`: {error}", self.name())))
+            }
+            Err(_) => Err(Error::unreachable(format!(
+                "`{}` did not finish within {}",
+                self.name(),
+                short(self.timeout)
+            ))),
         }
     }
 
@@ -127,17 +163,35 @@ impl Program {
         if status.success() {
             return Ok(());
         }
-        let lines: Vec<&str> = messages.lines().filter(|line| !line.trim().is_empty()).collect();
-        let last = lines.get(lines.len().saturating_sub(ERROR_LINES)..).unwrap_or_default().join("\n");
-        let cause = if last.is_empty() { status.to_string() } else { last.trim_start_matches("error: ").to_owned() };
+        let lines: Vec<&str> = messages
+            .lines()
+            .filter(|line| !line.trim().is_empty())
+            .collect();
+        let last = lines
+            .get(lines.len().saturating_sub(ERROR_LINES)..)
+            .unwrap_or_default()
+            .join("\n");
+        let cause = if last.is_empty() {
+            status.to_string()
+        } else {
+            last.trim_start_matches("error: ").to_owned()
+        };
         Err(Error::new(format!("`{}` failed: {cause}", self.name())))
     }
 
     /// Returns the file name, with the subcommand if the first argument is one.
     fn name(&self) -> String {
         let command = self.command.as_std();
-        let program = Path::new(command.get_program()).file_name().unwrap_or_default().display();
-        match command.get_args().next().and_then(OsStr::to_str).filter(|argument| !argument.starts_with('-')) {
+        let program = Path::new(command.get_program())
+            .file_name()
+            .unwrap_or_default()
+            .display();
+        match command
+            .get_args()
+            .next()
+            .and_then(OsStr::to_str)
+            .filter(|argument| !argument.starts_with('-'))
+        {
             Some(subcommand) => format!("{program} {subcommand}"),
             None => program.to_string(),
         }
@@ -169,22 +223,43 @@ mod tests {
 
     #[tokio::test]
     async fn errors_include_messages_but_no_output() {
-        let error =
-            shell("cat; echo 'error: denied' >&2; exit 1").input("hunter2".to_owned().into()).output().await.err().unwrap();
+        let error = shell("cat; echo 'error: denied' >&2; exit 1")
+            .input("hunter2".to_owned().into())
+            .output()
+            .await
+            .err()
+            .unwrap();
         assert_eq!(error.to_string(), "`sh` failed: denied");
     }
 
     #[tokio::test]
     async fn passes_more_input_than_a_pipe_holds() {
         let input = "x".repeat(1 << 20);
-        assert!(shell("cat").input(input.clone().into()).output().await.unwrap().expose() == input);
+        assert!(
+            shell("cat")
+                .input(input.clone().into())
+                .output()
+                .await
+                .unwrap()
+                .expose()
+                == input
+        );
     }
 
     #[tokio::test]
     async fn streams_lines_until_the_timeout() {
         let mut lines = Vec::new();
         let program = shell("echo one; exec sleep 600").timeout(Duration::from_secs(2));
-        let error = program.stream(|(Line::Output(line) | Line::Message(line))| lines.push(line.to_owned())).await.unwrap_err();
-        assert_eq!((lines, error.to_string()), (vec!["one".to_owned()], "`sh` did not finish within 2s".to_owned()));
+        let error = program
+            .stream(|(Line::Output(line) | Line::Message(line))| lines.push(line.to_owned()))
+            .await
+            .unwrap_err();
+        assert_eq!(
+            (lines, error.to_string()),
+            (
+                vec!["one".to_owned()],
+                "`sh` did not finish within 2s".to_owned()
+            )
+        );
     }
 }

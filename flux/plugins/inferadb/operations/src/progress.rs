@@ -34,7 +34,12 @@ impl Step {
     /// Starts a step. The title says what happens, such as `Installing Flux in prod-nyc1`.
     pub fn start(title: impl Into<String>) -> Self {
         let is_live = is_live();
-        let line = Arc::new(Line { title: title.into(), detail: Mutex::default(), started: Instant::now(), is_live });
+        let line = Arc::new(Line {
+            title: title.into(),
+            detail: Mutex::default(),
+            started: Instant::now(),
+            is_live,
+        });
         line.show();
         let shown = Arc::clone(&line);
         let ticker = tokio::spawn(async move {
@@ -49,7 +54,14 @@ impl Step {
     /// Says what the step does or waits for now.
     pub fn update(&self, detail: impl Into<String>) {
         let detail = detail.into();
-        let previous = std::mem::replace(&mut *self.line.detail.lock().unwrap_or_else(PoisonError::into_inner), detail.clone());
+        let previous = std::mem::replace(
+            &mut *self
+                .line
+                .detail
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner),
+            detail.clone(),
+        );
         if previous != detail {
             self.line.show();
         }
@@ -68,7 +80,8 @@ impl Step {
         print_message(message);
     }
 
-    /// Ends the step with its result, such as `Installed Flux in prod-nyc1`. To end it without a line, drop it.
+    /// Ends the step with its result, such as `Installed Flux in prod-nyc1`. To end it without a
+    /// line, drop it.
     pub fn finish(self, summary: impl AsRef<str>) {
         self.line.clear();
         Self::done(&format!("{}{}", summary.as_ref(), self.line.elapsed()));
@@ -76,8 +89,13 @@ impl Step {
 
     /// Prints the result of a step that takes no time.
     pub fn done(summary: &str) {
-        let has_colors = is_live() && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty());
-        let mark = if has_colors { "\x1b[32m✓\x1b[0m" } else { "✓" };
+        let has_colors =
+            is_live() && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty());
+        let mark = if has_colors {
+            "\x1b[32m✓\x1b[0m"
+        } else {
+            "✓"
+        };
         let _ = writeln!(std::io::stderr().lock(), "{mark} {}", escape_line(summary));
     }
 }
@@ -95,13 +113,26 @@ impl Drop for Step {
 
 impl Line {
     fn show(&self) {
-        let detail = self.detail.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let detail = self
+            .detail
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .clone();
         let separator = if detail.is_empty() { "" } else { ": " };
-        let text = escape_line(&format!("► {}{}{separator}{detail}", self.title, self.elapsed()));
+        let text = escape_line(&format!(
+            "► {}{}{separator}{detail}",
+            self.title,
+            self.elapsed()
+        ));
         if self.is_live {
             // A line that wraps cannot be cleared.
-            let width = terminal_size::terminal_size_of(std::io::stderr()).map_or(80, |(width, _)| usize::from(width.0));
-            let _ = write!(std::io::stderr().lock(), "{CLEAR_LINE}{}", one_line(&text, width.saturating_sub(1)));
+            let width = terminal_size::terminal_size_of(std::io::stderr())
+                .map_or(80, |(width, _)| usize::from(width.0));
+            let _ = write!(
+                std::io::stderr().lock(),
+                "{CLEAR_LINE}{}",
+                one_line(&text, width.saturating_sub(1))
+            );
         } else {
             print_message(&text);
         }
@@ -115,7 +146,11 @@ impl Line {
 
     fn elapsed(&self) -> String {
         let elapsed = self.started.elapsed();
-        if elapsed < Duration::from_secs(2) { String::new() } else { format!(" ({})", short(elapsed)) }
+        if elapsed < Duration::from_secs(2) {
+            String::new()
+        } else {
+            format!(" ({})", short(elapsed))
+        }
     }
 }
 
@@ -127,9 +162,13 @@ pub enum Poll<T> {
     Pending(String),
 }
 
-/// Repeats a check until it is done, and shows what it waits for. A server that cannot be reached is tried again. Other errors
-/// end the wait.
-pub async fn wait_until<T>(step: &Step, timeout: Duration, mut check: impl AsyncFnMut() -> Result<Poll<T>>) -> Result<T> {
+/// Repeats a check until it is done, and shows what it waits for. A server that cannot be reached
+/// is tried again. Other errors end the wait.
+pub async fn wait_until<T>(
+    step: &Step,
+    timeout: Duration,
+    mut check: impl AsyncFnMut() -> Result<Poll<T>>,
+) -> Result<T> {
     let mut missing = "no answer".to_owned();
     let attempts = async {
         let mut pause = Duration::from_millis(100);
@@ -146,5 +185,10 @@ pub async fn wait_until<T>(step: &Step, timeout: Duration, mut check: impl Async
         }
     };
     let result = tokio::time::timeout(timeout, attempts).await;
-    result.unwrap_or_else(|_| Err(Error::new(format!("timed out after {}: {missing}", short(timeout)))))
+    result.unwrap_or_else(|_| {
+        Err(Error::new(format!(
+            "timed out after {}: {missing}",
+            short(timeout)
+        )))
+    })
 }

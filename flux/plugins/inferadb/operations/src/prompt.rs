@@ -7,10 +7,14 @@ use rustix::termios::{LocalModes, OptionalActions, tcgetattr, tcsetattr};
 use crate::error::{Error, Result};
 use crate::secret::Secret;
 
-/// Asks a question, and returns the answer. `option` is what replaces the answer if there is no terminal, such as `--yes`.
+/// Asks a question, and returns the answer. `option` is what replaces the answer if there is no
+/// terminal, such as `--yes`.
 pub async fn ask(question: &str, option: &str) -> Result<String> {
     if !std::io::stdin().is_terminal() {
-        return Err(Error::new(format!("cannot ask \"{question}\" without a terminal")).next(format!("Pass `{option}`.")));
+        return Err(
+            Error::new(format!("cannot ask \"{question}\" without a terminal"))
+                .next(format!("Pass `{option}`.")),
+        );
     }
     let _ = write!(std::io::stderr().lock(), "{question} ");
     match tokio::task::spawn_blocking(|| std::io::stdin().lines().next()).await {
@@ -19,9 +23,12 @@ pub async fn ask(question: &str, option: &str) -> Result<String> {
     }
 }
 
-/// Asks for a value without showing it. Returns `None` if the answer is empty, or if there is no terminal.
+/// Asks for a value without showing it. Returns `None` if the answer is empty, or if there is no
+/// terminal.
 pub async fn ask_secret(question: &str) -> Result<Option<Secret>> {
-    let Ok(original) = tcgetattr(std::io::stdin()) else { return Ok(None) };
+    let Ok(original) = tcgetattr(std::io::stdin()) else {
+        return Ok(None);
+    };
     let mut hidden = original.clone();
     hidden.local_modes = (hidden.local_modes - LocalModes::ECHO) | LocalModes::ECHONL;
     let set = |modes| tcsetattr(std::io::stdin(), OptionalActions::Now, modes);
@@ -34,7 +41,15 @@ pub async fn ask_secret(question: &str) -> Result<Option<Secret>> {
 
 /// Asks for approval, and fails without it. `is_approved` is the option `--yes`.
 pub async fn confirm(question: &str, is_approved: bool) -> Result<()> {
-    if is_approved || matches!(ask(&format!("{question} [y/N]"), "--yes").await?.to_lowercase().as_str(), "y" | "yes") {
+    if is_approved
+        || matches!(
+            ask(&format!("{question} [y/N]"), "--yes")
+                .await?
+                .to_lowercase()
+                .as_str(),
+            "y" | "yes"
+        )
+    {
         Ok(())
     } else {
         Err(Error::new("cancelled").next("Nothing was changed."))

@@ -4,7 +4,8 @@ use rand::distr::{Alphanumeric, SampleString as _};
 use serde::Deserialize;
 use zeroize::Zeroizing;
 
-/// A password, key or token. It cannot be printed or serialized by accident, and its memory is wiped.
+/// A password, key or token. It cannot be printed or serialized by accident, and its memory is
+/// wiped.
 #[derive(Clone, Default, Deserialize, PartialEq, Eq)]
 #[serde(transparent)]
 pub struct Secret(Zeroizing<String>);

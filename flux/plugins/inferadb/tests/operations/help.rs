@@ -5,17 +5,47 @@ use crate::workspace::Workspace;
 #[test]
 fn every_command_has_examples_exit_codes_and_json() {
     let workspace = Workspace::new();
-    let reference =
-        [include_str!("../../../../../docs/operating-clusters.md"), include_str!("../../../../../docs/database-commands.md")]
-            .concat();
-    let for_clusters = ["status", "smoke", "kubeconfig", "talosconfig", "secrets list", "secrets rotate", "support-bundle"];
-    for command in for_clusters.into_iter().chain(["failover", "failback", "backup list", "backup now", "restore", "drill"]) {
-        let help =
-            workspace.run(&format!("{command} --help")).exits(0).says("Exit codes: 0").says("[possible values: text, json]");
-        let help = help.says("Examples:").says(&format!("  flux inferadb {command}")).stdout;
-        let options = help.lines().filter_map(|line| line.split_whitespace().take(2).find(|word| word.starts_with("--")));
+    let reference = [
+        include_str!("../../../../../docs/operating-clusters.md"),
+        include_str!("../../../../../docs/database-commands.md"),
+    ]
+    .concat();
+    let for_clusters = [
+        "status",
+        "smoke",
+        "kubeconfig",
+        "talosconfig",
+        "secrets list",
+        "secrets rotate",
+        "support-bundle",
+    ];
+    for command in for_clusters.into_iter().chain([
+        "failover",
+        "failback",
+        "backup list",
+        "backup now",
+        "restore",
+        "drill",
+    ]) {
+        let help = workspace
+            .run(&format!("{command} --help"))
+            .exits(0)
+            .says("Exit codes: 0")
+            .says("[possible values: text, json]");
+        let help = help
+            .says("Examples:")
+            .says(&format!("  flux inferadb {command}"))
+            .stdout;
+        let options = help.lines().filter_map(|line| {
+            line.split_whitespace()
+                .take(2)
+                .find(|word| word.starts_with("--"))
+        });
         for option in options.filter(|option| *option != "--help") {
-            assert!(reference.contains(&format!("`{option}")), "the reference does not describe `{command} {option}`");
+            assert!(
+                reference.contains(&format!("`{option}")),
+                "the reference does not describe `{command} {option}`"
+            );
         }
     }
 }

@@ -1,6 +1,11 @@
 //! Runs the commands for running clusters as a program, with one module for each command.
 
-#![allow(clippy::unwrap_used, clippy::panic, clippy::print_stdout, reason = "tests")]
+#![allow(
+    clippy::unwrap_used,
+    clippy::panic,
+    clippy::print_stdout,
+    reason = "tests"
+)]
 
 mod bootstrap;
 mod credentials;

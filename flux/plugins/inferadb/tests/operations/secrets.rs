@@ -6,25 +6,64 @@ use crate::workspace::Workspace;
 fn refuses_the_master_key_and_values_that_do_not_fit() {
     let workspace = Workspace::new();
     workspace.add_cluster("prod-nyc1", &[]);
-    workspace.add_cluster("dev-local", &[("PROVIDER_TYPE", "docker"), ("PROVIDER_REGION", "local")]);
+    workspace.add_cluster(
+        "dev-local",
+        &[("PROVIDER_TYPE", "docker"), ("PROVIDER_REGION", "local")],
+    );
     let master_key = "control's master key cannot be rotated. It encrypts";
     for (arguments, values, message) in [
         ("master_key", "", master_key),
         ("control-master-key --env prod", "", master_key),
         ("control/MASTER_KEY --env prod", "", master_key),
-        ("control --env prod --values a", r#"{"smtp_host": "a", "master_key": "planted"}"#, master_key),
-        ("control --env prod --values a", r#"{"planted": "a"}"#, "smtp_host, smtp_username, smtp_password"),
-        ("slack --env prod --values a", "planted", "the values do not fit the key `slack`"),
-        ("slack --env prod --values a", r#"{"token": ""}"#, "the values do not fit the key `slack`"),
-        ("slack --env prod --values planted", "", "cannot read the file in `--values`"),
-        ("engine --env prod --values a", r#"{"private_key": "planted"}"#, "It is generated"),
-        ("slack --env prod", "", "the token of the Slack bot cannot be generated. Pass `--values FILE`"),
-        ("engines --env prod", "", "unknown key `engines`. Available: foundationdb-ca, engine,"),
+        (
+            "control --env prod --values a",
+            r#"{"smtp_host": "a", "master_key": "planted"}"#,
+            master_key,
+        ),
+        (
+            "control --env prod --values a",
+            r#"{"planted": "a"}"#,
+            "smtp_host, smtp_username, smtp_password",
+        ),
+        (
+            "slack --env prod --values a",
+            "planted",
+            "the values do not fit the key `slack`",
+        ),
+        (
+            "slack --env prod --values a",
+            r#"{"token": ""}"#,
+            "the values do not fit the key `slack`",
+        ),
+        (
+            "slack --env prod --values planted",
+            "",
+            "cannot read the file in `--values`",
+        ),
+        (
+            "engine --env prod --values a",
+            r#"{"private_key": "planted"}"#,
+            "It is generated",
+        ),
+        (
+            "slack --env prod",
+            "",
+            "the token of the Slack bot cannot be generated. Pass `--values FILE`",
+        ),
+        (
+            "engines --env prod",
+            "",
+            "unknown key `engines`. Available: foundationdb-ca, engine,",
+        ),
         ("engine", "", "Pass `--env`"),
         ("engine --env dev", "", "`dev` has no secret store"),
     ] {
         workspace.write("a", values);
-        workspace.run(&format!("secrets rotate {arguments} --yes")).exits(2).says(message).hides(&["planted"]);
+        workspace
+            .run(&format!("secrets rotate {arguments} --yes"))
+            .exits(2)
+            .says(message)
+            .hides(&["planted"]);
     }
     assert_eq!(workspace.read("provider/calls"), "");
 }
@@ -33,7 +72,13 @@ fn refuses_the_master_key_and_values_that_do_not_fit() {
 fn refuses_credentials_of_another_account() {
     let workspace = Workspace::new();
     workspace.add_cluster("trial-nyc1", &[("ACCOUNT_ID", "111111111111")]);
-    workspace.write("provider/account", r#"{"id": "222222222222", "has_bucket": false, "quotas": [], "resources": []}"#);
-    workspace.run("secrets rotate engine --env trial --yes").exits(2).says("account 222222222222, but trial is in 111111111111");
+    workspace.write(
+        "provider/account",
+        r#"{"id": "222222222222", "has_bucket": false, "quotas": [], "resources": []}"#,
+    );
+    workspace
+        .run("secrets rotate engine --env trial --yes")
+        .exits(2)
+        .says("account 222222222222, but trial is in 111111111111");
     assert_eq!(workspace.read("provider/calls"), "account aws/us-east-1\n");
 }

@@ -15,7 +15,10 @@ fn start(name: &str, region: &str) -> (Workspace, Services) {
 
 /// Runs the test on a machine that trusts the CA in `ca.crt`.
 fn smoke(workspace: &Workspace, services: &Services, arguments: &str) -> Run {
-    let mut command = workspace.command(&format!("smoke {arguments} --connect-to 127.0.0.1:{}", services.port()));
+    let mut command = workspace.command(&format!(
+        "smoke {arguments} --connect-to 127.0.0.1:{}",
+        services.port()
+    ));
     Run::of(command.env("SSL_CERT_FILE", workspace.path("ca.crt"))).hides(&services.secrets())
 }
 
@@ -33,9 +36,19 @@ fn passes_without_credentials_and_leaves_nothing() {
 
 prod-nyc1 serves InferaDB at https://api.example.com
 ";
-    assert_eq!((run.stdout.as_str(), run.stderr.as_str()), (expected, "► Testing prod-nyc1\n"));
-    let json = smoke(&workspace, &services, "prod-nyc1 --output json").exits(0).json();
-    assert!(json["passed"] == true && json["checks"][5]["name"] == "deny" && json["cleanupError"].is_null(), "{json}");
+    assert_eq!(
+        (run.stdout.as_str(), run.stderr.as_str()),
+        (expected, "► Testing prod-nyc1\n")
+    );
+    let json = smoke(&workspace, &services, "prod-nyc1 --output json")
+        .exits(0)
+        .json();
+    assert!(
+        json["passed"] == true
+            && json["checks"][5]["name"] == "deny"
+            && json["cleanupError"].is_null(),
+        "{json}"
+    );
     assert_eq!((services.records(), services.allowed_checks()), (0, 2));
 }
 
@@ -43,19 +56,63 @@ prod-nyc1 serves InferaDB at https://api.example.com
 fn names_the_check_and_the_next_step_of_each_fault() {
     let (workspace, services) = start(PUBLIC_NAME, "nyc1");
     for (fault, check, detail, next_step) in [
-        (Fault::WrongAudience, "write", "answered 503: Unable to verify vault", "CONTROL_API_AUDIENCE"),
-        (Fault::ForbiddenAddress, "token", "answered 403: RBAC: access denied", "allowed_client_cidrs"),
-        (Fault::EngineDown, "region", "GET /healthz answered 503", "flux inferadb status prod"),
-        (Fault::ControlDown, "token", "answered 503: no healthy upstream", "flux inferadb status prod"),
-        (Fault::LostWrites, "allow", "answered 500: Type not found", "engine logs"),
-        (Fault::AllowsEverything, "deny", "allowed user:bob", "Roll back"),
-        (Fault::EchoesCredentials, "write", "Bearer [redacted]", "engine logs"),
+        (
+            Fault::WrongAudience,
+            "write",
+            "answered 503: Unable to verify vault",
+            "CONTROL_API_AUDIENCE",
+        ),
+        (
+            Fault::ForbiddenAddress,
+            "token",
+            "answered 403: RBAC: access denied",
+            "allowed_client_cidrs",
+        ),
+        (
+            Fault::EngineDown,
+            "region",
+            "GET /healthz answered 503",
+            "flux inferadb status prod",
+        ),
+        (
+            Fault::ControlDown,
+            "token",
+            "answered 503: no healthy upstream",
+            "flux inferadb status prod",
+        ),
+        (
+            Fault::LostWrites,
+            "allow",
+            "answered 500: Type not found",
+            "engine logs",
+        ),
+        (
+            Fault::AllowsEverything,
+            "deny",
+            "allowed user:bob",
+            "Roll back",
+        ),
+        (
+            Fault::EchoesCredentials,
+            "write",
+            "Bearer [redacted]",
+            "engine logs",
+        ),
     ] {
         services.inject(fault);
-        smoke(&workspace, &services, "prod-nyc1").exits(1).says(&format!("✗ {check}")).says(detail).says(next_step);
-        let json = smoke(&workspace, &services, "prod-nyc1 -o json").exits(1).json();
+        smoke(&workspace, &services, "prod-nyc1")
+            .exits(1)
+            .says(&format!("✗ {check}"))
+            .says(detail)
+            .says(next_step);
+        let json = smoke(&workspace, &services, "prod-nyc1 -o json")
+            .exits(1)
+            .json();
         let last = json["checks"].as_array().unwrap().last().unwrap();
-        assert!(json["passed"] == false && last["name"] == check && last["passed"] == false, "{json}");
+        assert!(
+            json["passed"] == false && last["name"] == check && last["passed"] == false,
+            "{json}"
+        );
         assert_eq!(services.records(), 0, "{fault:?}");
     }
 }
@@ -63,36 +120,73 @@ fn names_the_check_and_the_next_step_of_each_fault() {
 #[test]
 fn fails_if_another_region_answers() {
     let (workspace, services) = start(PUBLIC_NAME, "sfo1");
-    smoke(&workspace, &services, "prod-nyc1").exits(1).says("sfo1 answers instead of nyc1").says("which region is active");
+    smoke(&workspace, &services, "prod-nyc1")
+        .exits(1)
+        .says("sfo1 answers instead of nyc1")
+        .says("which region is active");
     let (workspace, services) = start(PUBLIC_NAME, "nyc1");
-    smoke(&workspace, &services, "prod-sfo1").exits(1).says("A standby serves no requests");
+    smoke(&workspace, &services, "prod-sfo1")
+        .exits(1)
+        .says("A standby serves no requests");
     assert!(services.secrets().is_empty());
 }
 
 #[test]
 fn sends_nothing_to_a_server_that_it_cannot_trust() {
     let (workspace, services) = start("other.example.com", "nyc1");
-    smoke(&workspace, &services, "prod-nyc1").exits(1).says("✗ tls").says("not valid for name");
+    smoke(&workspace, &services, "prod-nyc1")
+        .exits(1)
+        .says("✗ tls")
+        .says("not valid for name");
     assert!(services.secrets().is_empty());
 
     let (workspace, services) = start(PUBLIC_NAME, "nyc1");
-    workspace.write("other.crt", Services::start(PUBLIC_NAME, "nyc1").ca_certificate());
-    smoke(&workspace, &services, "prod-nyc1 --ca-file other.crt").exits(1).says("✗ tls").says("The test trusts `other.crt`");
-    workspace.run("smoke prod-nyc1 --url http://api.example.com").exits(2).says("without TLS");
-    workspace.run("smoke prod-nyc1 --url http://localhost --connect-to 192.0.2.1").exits(2).says("without TLS");
+    workspace.write(
+        "other.crt",
+        Services::start(PUBLIC_NAME, "nyc1").ca_certificate(),
+    );
+    smoke(&workspace, &services, "prod-nyc1 --ca-file other.crt")
+        .exits(1)
+        .says("✗ tls")
+        .says("The test trusts `other.crt`");
+    workspace
+        .run("smoke prod-nyc1 --url http://api.example.com")
+        .exits(2)
+        .says("without TLS");
+    workspace
+        .run("smoke prod-nyc1 --url http://localhost --connect-to 192.0.2.1")
+        .exits(2)
+        .says("without TLS");
     assert!(services.secrets().is_empty());
 }
 
 #[test]
 fn reaches_dev_on_this_machine() {
     let (workspace, services) = start("api.localhost", "local");
-    workspace.add_cluster("dev-local", &[("PROVIDER_TYPE", "docker"), ("PROVIDER_REGION", "local"), ("DNS_ZONE", "localhost")]);
-    workspace.run(&format!("smoke dev-local --ca-file ca.crt --url https://api.localhost:{}", services.port())).exits(0);
-    smoke(&workspace, &services, "dev-local").exits(0).says("at https://api.localhost:8443");
+    workspace.add_cluster(
+        "dev-local",
+        &[
+            ("PROVIDER_TYPE", "docker"),
+            ("PROVIDER_REGION", "local"),
+            ("DNS_ZONE", "localhost"),
+        ],
+    );
+    workspace
+        .run(&format!(
+            "smoke dev-local --ca-file ca.crt --url https://api.localhost:{}",
+            services.port()
+        ))
+        .exits(0);
+    smoke(&workspace, &services, "dev-local")
+        .exits(0)
+        .says("at https://api.localhost:8443");
 }
 
 #[test]
 fn lists_the_clusters_for_an_unknown_name() {
     let (workspace, _services) = start(PUBLIC_NAME, "nyc1");
-    workspace.run("smoke prod").exits(2).says("error: unknown cluster `prod`. Available: prod-nyc1, prod-sfo1.");
+    workspace
+        .run("smoke prod")
+        .exits(2)
+        .says("error: unknown cluster `prod`. Available: prod-nyc1, prod-sfo1.");
 }

@@ -13,20 +13,41 @@ use crate::workspace::Workspace;
 #[test]
 fn a_cluster_that_does_not_answer_is_a_row() {
     let workspace = Workspace::new();
-    for name in ["prod-frozen", "prod-stopped", "prod-slowcloud", "prod-loggedout", "staging-absent"] {
+    for name in [
+        "prod-frozen",
+        "prod-stopped",
+        "prod-slowcloud",
+        "prod-loggedout",
+        "staging-absent",
+    ] {
         workspace.add_cluster(name, &[]);
     }
     // The kernel accepts connections that nobody reads.
     let frozen = TcpListener::bind("127.0.0.1:0").unwrap();
     let ca = Services::start("a", "a").ca_certificate().to_owned();
-    workspace.add_credentials("prod-frozen", &format!("https://{}", frozen.local_addr().unwrap()), &ca);
+    workspace.add_credentials(
+        "prod-frozen",
+        &format!("https://{}", frozen.local_addr().unwrap()),
+        &ca,
+    );
     workspace.add_credentials("prod-stopped", "https://127.0.0.1:1", &ca);
-    workspace.set_condition("prod-stopped", "EtcdHealthy", "False", "1 of 3 members are healthy.");
+    workspace.set_condition(
+        "prod-stopped",
+        "EtcdHealthy",
+        "False",
+        "1 of 3 members are healthy.",
+    );
     workspace.write("provider/prod-slowcloud.hangs", "");
-    workspace.write("provider/prod-loggedout.error", "error: No credentials\n\nLog in.\x1b[2J");
+    workspace.write(
+        "provider/prod-loggedout.error",
+        "error: No credentials\n\nLog in.\x1b[2J",
+    );
 
     let started = Instant::now();
-    let run = workspace.run("status --timeout 5s").exits(0).hides(&["\x1b"]);
+    let run = workspace
+        .run("status --timeout 5s")
+        .exits(0)
+        .hides(&["\x1b"]);
     // Less than the timeout of a single request, and of the provider.
     assert!(started.elapsed() < Duration::from_secs(25));
     let run = run
@@ -41,19 +62,38 @@ fn a_cluster_that_does_not_answer_is_a_row() {
         .says("✗ etcd: 1 of 3 members are healthy.");
     assert_eq!(run.stderr, "► Checking 5 clusters\n");
 
-    let json = workspace.run("status staging --exit-code --output json").exits(1).json();
-    let [cluster] = json["clusters"].as_array().unwrap().as_slice() else { panic!("{json}") };
-    assert!(cluster["state"] == "not-found" && cluster["nodes"].is_null(), "{json}");
-    workspace.run("status stage").exits(2).says("unknown environment `stage`. Available: prod, staging.");
+    let json = workspace
+        .run("status staging --exit-code --output json")
+        .exits(1)
+        .json();
+    let [cluster] = json["clusters"].as_array().unwrap().as_slice() else {
+        panic!("{json}")
+    };
+    assert!(
+        cluster["state"] == "not-found" && cluster["nodes"].is_null(),
+        "{json}"
+    );
+    workspace
+        .run("status stage")
+        .exits(2)
+        .says("unknown environment `stage`. Available: prod, staging.");
 }
 
 #[test]
 fn a_watch_follows_changes_until_nobody_reads_it() {
     let workspace = Workspace::new();
     workspace.add_cluster("prod-nyc1", &[]);
-    let mut watch = workspace.command("status --watch --interval 100ms -o json").stdout(Stdio::piped()).spawn().unwrap();
-    let lines = BufReader::new(watch.stdout.take().unwrap()).lines().take(300);
-    let mut states = lines.map(|line| serde_json::from_str::<Value>(&line.unwrap()).unwrap()["clusters"][0]["state"].clone());
+    let mut watch = workspace
+        .command("status --watch --interval 100ms -o json")
+        .stdout(Stdio::piped())
+        .spawn()
+        .unwrap();
+    let lines = BufReader::new(watch.stdout.take().unwrap())
+        .lines()
+        .take(300);
+    let mut states = lines.map(|line| {
+        serde_json::from_str::<Value>(&line.unwrap()).unwrap()["clusters"][0]["state"].clone()
+    });
     assert_eq!(states.next().unwrap(), "not-found");
     workspace.write("provider/prod-nyc1.error", "error: No credentials");
     assert!(states.any(|state| state == "unreachable"));

@@ -27,8 +27,11 @@ pub(crate) struct Run {
 
 impl Workspace {
     pub(crate) fn new() -> Self {
-        let workspace = Self { folder: tempfile::tempdir().unwrap() };
-        // A shell writes it: a script that this process has open for writing could not be run by its other threads.
+        let workspace = Self {
+            folder: tempfile::tempdir().unwrap(),
+        };
+        // A shell writes it: a script that this process has open for writing could not be run by
+        // its other threads.
         workspace.write("provider/script", include_str!("provider.sh"));
         workspace.shell("install -m 700 provider/script provider/run && mkdir provider/store");
         workspace
@@ -51,8 +54,16 @@ impl Workspace {
 
     /// Runs a script that must succeed, and returns its output.
     pub(crate) fn shell(&self, script: &str) -> String {
-        let output = Command::new("sh").args(["-ec", script]).current_dir(self.folder.path()).output().unwrap();
-        assert!(output.status.success(), "{script}: {}", String::from_utf8_lossy(&output.stderr));
+        let output = Command::new("sh")
+            .args(["-ec", script])
+            .current_dir(self.folder.path())
+            .output()
+            .unwrap();
+        assert!(
+            output.status.success(),
+            "{script}: {}",
+            String::from_utf8_lossy(&output.stderr)
+        );
         String::from_utf8(output.stdout).unwrap().trim().to_owned()
     }
 
@@ -64,13 +75,19 @@ impl Workspace {
             "contexts": [{ "name": "a", "context": { "cluster": "a", "user": "a" } }],
             "current-context": "a",
         });
-        self.write(&format!("provider/{name}.kubeconfig"), &kubeconfig.to_string());
+        self.write(
+            &format!("provider/{name}.kubeconfig"),
+            &kubeconfig.to_string(),
+        );
         self.set_condition(name, "EtcdHealthy", "True", "3 of 3 members are healthy.");
         kubeconfig.to_string()
     }
 
     pub(crate) fn set_condition(&self, cluster: &str, name: &str, status: &str, message: &str) {
-        self.write(&format!("provider/{cluster}.health"), &json!({ name: { "status": status, "message": message } }).to_string());
+        self.write(
+            &format!("provider/{cluster}.health"),
+            &json!({ name: { "status": status, "message": message } }).to_string(),
+        );
     }
 
     /// Adds a cluster with a name such as `staging-nyc1`.
@@ -84,16 +101,24 @@ impl Workspace {
         for (key, value) in settings {
             data[key] = json!(value);
         }
-        let config_map =
-            json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "cluster-settings" }, "data": data });
-        self.write(&format!("flux/clusters/{name}/cluster-settings.yaml"), &config_map.to_string());
+        let config_map = json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "cluster-settings" }, "data": data });
+        self.write(
+            &format!("flux/clusters/{name}/cluster-settings.yaml"),
+            &config_map.to_string(),
+        );
     }
 
     /// Prepares the plugin, with nothing of the user's environment but `PATH`.
     pub(crate) fn command(&self, arguments: &str) -> Command {
         let mut command = Command::new(Path::new(env!("CARGO_BIN_EXE_flux-inferadb")));
-        command.args(arguments.split_whitespace()).current_dir(self.folder.path()).stdin(Stdio::null());
-        command.env_clear().env("PATH", std::env::var_os("PATH").unwrap()).env("HOME", self.path("home"));
+        command
+            .args(arguments.split_whitespace())
+            .current_dir(self.folder.path())
+            .stdin(Stdio::null());
+        command
+            .env_clear()
+            .env("PATH", std::env::var_os("PATH").unwrap())
+            .env("HOME", self.path("home"));
         command.env("INFERADB_PROVIDER", self.path("provider/run"));
         command
     }
@@ -106,9 +131,18 @@ impl Workspace {
 impl Run {
     pub(crate) fn of(command: &mut Command) -> Self {
         let output = command.output().unwrap();
-        let [stdout, stderr] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
-        println!("$ {:?}\n{stderr}{stdout}", command.get_args().collect::<Vec<_>>());
-        Self { code: output.status.code().unwrap(), stdout, stderr }.hides(&[ADMIN_TOKEN])
+        let [stdout, stderr] =
+            [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
+        println!(
+            "$ {:?}\n{stderr}{stdout}",
+            command.get_args().collect::<Vec<_>>()
+        );
+        Self {
+            code: output.status.code().unwrap(),
+            stdout,
+            stderr,
+        }
+        .hides(&[ADMIN_TOKEN])
     }
 
     #[track_caller]
@@ -120,14 +154,24 @@ impl Run {
     /// Checks for text on standard output or standard error.
     #[track_caller]
     pub(crate) fn says(self, text: &str) -> Self {
-        assert!(self.stdout.contains(text) || self.stderr.contains(text), "missing: {text}\n{}{}", self.stderr, self.stdout);
+        assert!(
+            self.stdout.contains(text) || self.stderr.contains(text),
+            "missing: {text}\n{}{}",
+            self.stderr,
+            self.stdout
+        );
         self
     }
 
     #[track_caller]
     pub(crate) fn hides(self, texts: &[impl AsRef<str>]) -> Self {
         for text in texts.iter().map(AsRef::as_ref) {
-            assert!(!self.stdout.contains(text) && !self.stderr.contains(text), "shown: {text}\n{}{}", self.stderr, self.stdout);
+            assert!(
+                !self.stdout.contains(text) && !self.stderr.contains(text),
+                "shown: {text}\n{}{}",
+                self.stderr,
+                self.stdout
+            );
         }
         self
     }

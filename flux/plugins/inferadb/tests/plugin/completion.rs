@@ -38,13 +38,19 @@ fn completes_commands_options_and_values() {
         (&["diff", "--kube-version", ""], ":4\n"),
         (&["build", "--clusters", "clusters", "de"], "dev\n:4\n"),
         (&["new-region", ""], ":4\n"),
-        (&["new-region", "lon1", "--provider", "d"], "digitalocean\ndocker\n:4\n"),
+        (
+            &["new-region", "lon1", "--provider", "d"],
+            "digitalocean\ndocker\n:4\n",
+        ),
         (&["new-region", "lon1", "--env", ""], "dev\nstaging\n:4\n"),
         (&["new-region", "lon1", "--env=s"], "--env=staging\n:4\n"),
         (&["status", ""], "dev\nstaging\n:4\n"),
         (&["smoke", "d"], "dev\n:4\n"),
         (&["secrets", "r"], "rotate\n:4\n"),
-        (&["secrets", "rotate", "engine", "--env", "s"], "staging\n:4\n"),
+        (
+            &["secrets", "rotate", "engine", "--env", "s"],
+            "staging\n:4\n",
+        ),
         (&["nonsense", ""], ":4\n"),
         (&[], ":4\n"),
     ] {
@@ -64,5 +70,8 @@ fn describes_candidates() {
 #[ignore = "needs kustomize"]
 fn succeeds_without_candidates() {
     let ran = Repo::new(&[]).run(&["__complete", "build", ""]);
-    assert_eq!((ran.code, ran.out.as_str(), ran.err.as_str()), (0, ":4\n", ""));
+    assert_eq!(
+        (ran.code, ran.out.as_str(), ran.err.as_str()),
+        (0, ":4\n", "")
+    );
 }

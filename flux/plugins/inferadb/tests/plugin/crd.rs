@@ -126,14 +126,19 @@ spec:
 ";
 
 fn repo(widget: &str) -> Repo {
-    let repo = Repo::new(&[("clusters/one/root.yaml", ROOT), ("apps/widget.yaml", widget), ("crds/widgets.yaml", CRD)]);
+    let repo = Repo::new(&[
+        ("clusters/one/root.yaml", ROOT),
+        ("apps/widget.yaml", widget),
+        ("crds/widgets.yaml", CRD),
+    ]);
     repo.write("apps/kustomization.yaml", "resources: [widget.yaml]\n");
     repo
 }
 
 fn validate(repo: &Repo, more: &[&str]) -> (Ran, Value) {
     let ran = repo.run(&[&["validate", "--clusters=clusters", "--output=json"], more].concat());
-    let out = serde_json::from_str(&ran.out).unwrap_or_else(|error| panic!("{error}: {}{}", ran.out, ran.err));
+    let out = serde_json::from_str(&ran.out)
+        .unwrap_or_else(|error| panic!("{error}: {}{}", ran.out, ran.err));
     (ran, out)
 }
 
@@ -141,9 +146,18 @@ fn validate(repo: &Repo, more: &[&str]) -> (Ran, Value) {
 fn findings(repo: &Repo, more: &[&str]) -> Vec<(String, u64, String)> {
     let (_, out) = validate(repo, more);
     let findings = out["findings"].as_array().unwrap().iter();
-    let own = findings.filter(|one| one["object"] == "Widget.example.com default/one" || one["file"] == "apps/widget.yaml");
+    let own = findings.filter(|one| {
+        one["object"] == "Widget.example.com default/one" || one["file"] == "apps/widget.yaml"
+    });
     let text = |one: &Value, key: &str| one[key].as_str().unwrap().to_owned();
-    own.map(|one| (text(one, "rule"), one["line"].as_u64().unwrap(), text(one, "message"))).collect()
+    own.map(|one| {
+        (
+            text(one, "rule"),
+            one["line"].as_u64().unwrap(),
+            text(one, "message"),
+        )
+    })
+    .collect()
 }
 
 const CRDS: &str = "--crd-location=crds";
@@ -152,8 +166,17 @@ const CRDS: &str = "--crd-location=crds";
 #[ignore = "needs kustomize"]
 fn valid_objects_have_no_findings() {
     let (ran, out) = validate(&repo(WIDGET), &[CRDS, "--require-schemas"]);
-    let widgets = out["findings"].as_array().unwrap().iter().filter(|one| one["file"] == "apps/widget.yaml");
-    assert_eq!(widgets.collect::<Vec<_>>(), Vec::<&Value>::new(), "{}", ran.err);
+    let widgets = out["findings"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .filter(|one| one["file"] == "apps/widget.yaml");
+    assert_eq!(
+        widgets.collect::<Vec<_>>(),
+        Vec::<&Value>::new(),
+        "{}",
+        ran.err
+    );
     assert_eq!(out["notEvaluated"], json!({}));
 }
 
@@ -161,36 +184,102 @@ fn valid_objects_have_no_findings() {
 #[ignore = "needs kustomize"]
 fn violations_have_the_line_of_their_field() {
     let cases = [
-        ("name: one\n  n", "name: forbidden\n  n", "crd-rule", 1, "the object: this name is taken"),
+        (
+            "name: one\n  n",
+            "name: forbidden\n  n",
+            "crd-rule",
+            1,
+            "the object: this name is taken",
+        ),
         // `min` has a default.
-        ("replicas: 3", "replicas: 1", "crd-rule", 6, "`spec`: at least 2 replicas"),
-        ("replicas: 3", "replicas: 3\n  namespace: system", "crd-rule", 6, "`spec`: another namespace"),
+        (
+            "replicas: 3",
+            "replicas: 1",
+            "crd-rule",
+            6,
+            "`spec`: at least 2 replicas",
+        ),
+        (
+            "replicas: 3",
+            "replicas: 3\n  namespace: system",
+            "crd-rule",
+            6,
+            "`spec`: another namespace",
+        ),
         (
             "every: 90s",
             "every: 30s",
             "crd-rule",
             10,
-            "`spec.every`: failed rule: !has(self.mode) || self.mode != 'Timed' || self.every >= duration('1m')",
+            "`spec.every`: failed rule: !has(self.mode) || self.mode != 'Timed' || self.every >= \
+             duration('1m')",
         ),
         (
             "  every: 90s\n",
             "",
             "crd-rule",
             6,
-            "`spec.every`: no such key: every evaluating rule: failed rule: !has(self.mode) || self.mode != 'Timed' || self.every >= duration('1m')",
+            "`spec.every`: no such key: every evaluating rule: failed rule: !has(self.mode) || \
+             self.mode != 'Timed' || self.every >= duration('1m')",
         ),
-        ("size: 20%", "size: 20", "crd-rule", 8, "`spec.size`: under 10, or a share"),
-        ("fd00::1", "'::ffff:1.2.3.4'", "crd-rule", 13, "`spec.hosts.1`: a name or an address"),
-        ("name: web\n  free", "name: w\n  free", "crd-rule", 19, "`spec.labels.app.kubernetes.io/name`: longer"),
-        ("name: api", "name: web", "schema", 16, "`spec.ports.1`: duplicate item. A previous item has the same `name`."),
-        ("mode: Timed", "mode: Other", "schema", 9, "`spec.mode`: value is not one of \"Plain\" or \"Timed\""),
-        ("size: 20%", "sise: 20%", "schema", 6, "`spec`: Additional properties are not allowed ('sise' was unexpected)"),
-        ("replicas: 3", "min: 3", "schema", 6, "`spec`: \"replicas\" is a required property"),
+        (
+            "size: 20%",
+            "size: 20",
+            "crd-rule",
+            8,
+            "`spec.size`: under 10, or a share",
+        ),
+        (
+            "fd00::1",
+            "'::ffff:1.2.3.4'",
+            "crd-rule",
+            13,
+            "`spec.hosts.1`: a name or an address",
+        ),
+        (
+            "name: web\n  free",
+            "name: w\n  free",
+            "crd-rule",
+            19,
+            "`spec.labels.app.kubernetes.io/name`: longer",
+        ),
+        (
+            "name: api",
+            "name: web",
+            "schema",
+            16,
+            "`spec.ports.1`: duplicate item. A previous item has the same `name`.",
+        ),
+        (
+            "mode: Timed",
+            "mode: Other",
+            "schema",
+            9,
+            "`spec.mode`: value is not one of \"Plain\" or \"Timed\"",
+        ),
+        (
+            "size: 20%",
+            "sise: 20%",
+            "schema",
+            6,
+            "`spec`: Additional properties are not allowed ('sise' was unexpected)",
+        ),
+        (
+            "replicas: 3",
+            "min: 3",
+            "schema",
+            6,
+            "`spec`: \"replicas\" is a required property",
+        ),
     ];
     for (from, to, rule, line, message) in cases {
         let widget = WIDGET.replacen(from, to, 1);
         assert_ne!(widget, WIDGET, "{from}");
-        assert_eq!(findings(&repo(&widget), &[CRDS]), [(rule.to_owned(), line, message.to_owned())], "{to}");
+        assert_eq!(
+            findings(&repo(&widget), &[CRDS]),
+            [(rule.to_owned(), line, message.to_owned())],
+            "{to}"
+        );
     }
 }
 
@@ -198,13 +287,23 @@ fn violations_have_the_line_of_their_field() {
 #[ignore = "needs kustomize"]
 fn definitions_come_from_files_and_from_the_cluster() {
     let wrong = WIDGET.replace("replicas: 3", "replicas: 1");
-    let message = [("crd-rule".to_owned(), 6, "`spec`: at least 2 replicas".to_owned())];
+    let message = [(
+        "crd-rule".to_owned(),
+        6,
+        "`spec`: at least 2 replicas".to_owned(),
+    )];
     let repo = repo(&wrong);
-    assert_eq!(findings(&repo, &["--crd-location=crds/widgets.yaml"]), message);
+    assert_eq!(
+        findings(&repo, &["--crd-location=crds/widgets.yaml"]),
+        message
+    );
     assert_eq!(findings(&repo, &[]), []);
     // A definition in the cluster takes precedence.
     repo.write("apps/crd.yaml", &CRD.replace("default: 2", "default: 1"));
-    repo.write("apps/kustomization.yaml", "resources: [widget.yaml, crd.yaml]\n");
+    repo.write(
+        "apps/kustomization.yaml",
+        "resources: [widget.yaml, crd.yaml]\n",
+    );
     assert_eq!(findings(&repo, &[CRDS]), []);
     repo.write("apps/crd.yaml", CRD);
     assert_eq!(findings(&repo, &[]), message);
@@ -218,8 +317,13 @@ fn definitions_take_precedence_over_json_schemas() {
         "schemas/example.com/widget_v1.json",
         r#"{"properties": {"spec": {"properties": {"replicas": {"type": "integer"}}}}}"#,
     );
-    let schemas = "--schema-location=schemas/{{.Group}}/{{.ResourceKind}}_{{.ResourceAPIVersion}}.json";
-    let message = [("schema".to_owned(), 7, "`spec.replicas`: value is not of type \"integer\"".to_owned())];
+    let schemas =
+        "--schema-location=schemas/{{.Group}}/{{.ResourceKind}}_{{.ResourceAPIVersion}}.json";
+    let message = [(
+        "schema".to_owned(),
+        7,
+        "`spec.replicas`: value is not of type \"integer\"".to_owned(),
+    )];
     assert_eq!(findings(&repo, &[schemas]), message);
     assert_eq!(findings(&repo, &[schemas, CRDS]), message);
 }
@@ -227,7 +331,8 @@ fn definitions_take_precedence_over_json_schemas() {
 #[test]
 #[ignore = "needs kustomize"]
 fn suggests_the_correct_kind() {
-    let schemas = "--schema-location=schemas/{{.Group}}/{{.ResourceKind}}_{{.ResourceAPIVersion}}.json";
+    let schemas =
+        "--schema-location=schemas/{{.Group}}/{{.ResourceKind}}_{{.ResourceAPIVersion}}.json";
     let with = |kind: &str, arguments: &[&str]| {
         let repo = repo(&WIDGET.replace("kind: Widget", &format!("kind: {kind}")));
         repo.write("schemas/example.com/widget_v1.json", "{}");
@@ -235,7 +340,8 @@ fn suggests_the_correct_kind() {
     };
     let meant = |kind: &str, known: &str| {
         let message = format!(
-            "`kind`: unknown kind `{kind}` in example.com/v1. Did you mean `{known}`? If not, add its schema with `--schema-location`."
+            "`kind`: unknown kind `{kind}` in example.com/v1. Did you mean `{known}`? If not, \
+             add its schema with `--schema-location`."
         );
         vec![("schema".to_owned(), 2, message)]
     };
@@ -250,8 +356,12 @@ fn suggests_the_correct_kind() {
     assert_eq!(with("wIdget", &[CRDS]), meant("wIdget", "Widget"));
     let own = repo("apiVersion: v1\nkind: configMap\nmetadata: {name: a, namespace: default}\n");
     own.write("schemas/core/configmap_v1.json", "{}");
-    let small = "`kind`: unknown kind `configMap`. Built-in kinds start with a capital letter.".to_owned();
-    assert_eq!(findings(&own, &[schemas]), [("schema".to_owned(), 2, small)]);
+    let small =
+        "`kind`: unknown kind `configMap`. Built-in kinds start with a capital letter.".to_owned();
+    assert_eq!(
+        findings(&own, &[schemas]),
+        [("schema".to_owned(), 2, small)]
+    );
 }
 
 #[test]
@@ -259,19 +369,33 @@ fn suggests_the_correct_kind() {
 fn rejects_invalid_schema_locations() {
     let repo = repo(WIDGET);
     for (location, why) in [
-        ("nowhere/{{.ResourceKind}}.json", "folder `nowhere` does not exist"),
-        ("https://example.com/{{.ResourceKind}}.json", "URLs are not supported. Use a local path, or `flux inferadb schemas`."),
+        (
+            "nowhere/{{.ResourceKind}}.json",
+            "folder `nowhere` does not exist",
+        ),
+        (
+            "https://example.com/{{.ResourceKind}}.json",
+            "URLs are not supported. Use a local path, or `flux inferadb schemas`.",
+        ),
         (
             "default",
-            "the path has no placeholder for the kind. Use `DIR/{{.Group}}/{{.ResourceKind}}_{{.ResourceAPIVersion}}.json`.",
+            "the path has no placeholder for the kind. Use \
+             `DIR/{{.Group}}/{{.ResourceKind}}_{{.ResourceAPIVersion}}.json`.",
         ),
         (
             "./{{ .NormalizedKubernetesVersion }}/{{.ResourceKind}}.json",
-            "unknown placeholder. Use `{{.Group}}`, `{{.ResourceKind}}`, `{{.ResourceAPIVersion}}`, `{{.KindSuffix}}`, `{{.StrictSuffix}}`.",
+            "unknown placeholder. Use `{{.Group}}`, `{{.ResourceKind}}`, \
+             `{{.ResourceAPIVersion}}`, `{{.KindSuffix}}`, `{{.StrictSuffix}}`.",
         ),
     ] {
         let ran = repo.run(&["validate", "--schema-location", location]);
-        assert_eq!((ran.code, ran.err), (2, format!("error: invalid `--schema-location {location}`: {why}\n")));
+        assert_eq!(
+            (ran.code, ran.err),
+            (
+                2,
+                format!("error: invalid `--schema-location {location}`: {why}\n")
+            )
+        );
     }
 }
 
@@ -284,7 +408,10 @@ fn rejects_versions_that_are_not_served() {
     assert!(findings(&repo, &[CRDS, "--strict"]).contains(&finding));
     // The cluster may have another version of the definition, unless the repository contains it.
     assert_eq!(findings(&repo, &[CRDS]), []);
-    repo.write("apps/kustomization.yaml", "resources: [widget.yaml, ../crds/widgets.yaml]\n");
+    repo.write(
+        "apps/kustomization.yaml",
+        "resources: [widget.yaml, ../crds/widgets.yaml]\n",
+    );
     assert_eq!(findings(&repo, &[CRDS]), [finding]);
 }
 
@@ -302,22 +429,46 @@ fn counts_unsupported_rules_and_reports_them_with_require_schemas() {
         &long,
     ] {
         let repo = repo(WIDGET);
-        repo.write("crds/widgets.yaml", &CRD.replace("self.metadata.name != 'forbidden'", &Value::from(rule).to_string()));
+        repo.write(
+            "crds/widgets.yaml",
+            &CRD.replace(
+                "self.metadata.name != 'forbidden'",
+                &Value::from(rule).to_string(),
+            ),
+        );
         let (ran, out) = validate(&repo, &[CRDS]);
-        assert_eq!(out["notEvaluated"], json!({"example.com/v1 Widget": [rule]}));
-        assert!(ran.err.contains("; 1 CRD rule not supported: example.com/v1 Widget"), "{}", ran.err);
+        assert_eq!(
+            out["notEvaluated"],
+            json!({"example.com/v1 Widget": [rule]})
+        );
+        assert!(
+            ran.err
+                .contains("; 1 CRD rule not supported: example.com/v1 Widget"),
+            "{}",
+            ran.err
+        );
         assert_eq!(findings(&repo, &[CRDS]), []);
-        let message = format!("`flux inferadb` cannot evaluate a validation in the CustomResourceDefinition: {rule}");
-        assert_eq!(findings(&repo, &[CRDS, "--require-schemas"]), [("schema-missing".to_owned(), 1, message)]);
+        let message = format!(
+            "`flux inferadb` cannot evaluate a validation in the CustomResourceDefinition: {rule}"
+        );
+        assert_eq!(
+            findings(&repo, &[CRDS, "--require-schemas"]),
+            [("schema-missing".to_owned(), 1, message)]
+        );
     }
 }
 
 #[test]
 #[ignore = "needs kustomize"]
 fn prints_violations_as_text() {
-    let ran = repo(&WIDGET.replace("replicas: 3", "replicas: 1")).run(&["validate", "--clusters=clusters", CRDS]);
+    let ran = repo(&WIDGET.replace("replicas: 3", "replicas: 1")).run(&[
+        "validate",
+        "--clusters=clusters",
+        CRDS,
+    ]);
     assert_eq!(ran.code, 1);
-    let line = "apps/widget.yaml:6: crd-rule: Widget.example.com default/one: `spec`: at least 2 replicas [one]";
+    let line = "apps/widget.yaml:6: crd-rule: Widget.example.com default/one: `spec`: at least 2 \
+                replicas [one]";
     assert!(ran.out.lines().any(|one| one == line), "{}", ran.out);
 }
 
@@ -325,10 +476,16 @@ fn prints_violations_as_text() {
 #[ignore = "needs kustomize"]
 fn reports_invalid_definitions() {
     let repo = repo(WIDGET);
-    repo.write("crds/widgets.yaml", &CRD.replace("openAPIV3Schema", "openAPISchema"));
-    let message =
-        "invalid schema for version v1 in the CustomResourceDefinition of `crds/widgets.yaml`: `openAPIV3Schema` is missing";
-    assert_eq!(findings(&repo, &[CRDS]), [("schema-missing".to_owned(), 1, message.to_owned())]);
+    repo.write(
+        "crds/widgets.yaml",
+        &CRD.replace("openAPIV3Schema", "openAPISchema"),
+    );
+    let message = "invalid schema for version v1 in the CustomResourceDefinition of \
+                   `crds/widgets.yaml`: `openAPIV3Schema` is missing";
+    assert_eq!(
+        findings(&repo, &[CRDS]),
+        [("schema-missing".to_owned(), 1, message.to_owned())]
+    );
     let ran = repo.run(&["validate", "--clusters=clusters", "--crd-location=nowhere"]);
     assert_eq!(ran.code, 2);
     assert!(ran.err.contains("cannot read `nowhere`"), "{}", ran.err);
@@ -337,7 +494,13 @@ fn reports_invalid_definitions() {
 /// Returns the rules that are not evaluated if the definition contains this one.
 fn not_evaluated(rule: &str) -> Value {
     let repo = repo(WIDGET);
-    repo.write("crds/widgets.yaml", &CRD.replace("self.metadata.name != 'forbidden'", &Value::from(rule).to_string()));
+    repo.write(
+        "crds/widgets.yaml",
+        &CRD.replace(
+            "self.metadata.name != 'forbidden'",
+            &Value::from(rule).to_string(),
+        ),
+    );
     validate(&repo, &[CRDS]).1["notEvaluated"].clone()
 }
 
@@ -349,10 +512,24 @@ fn does_not_evaluate_expensive_rules() {
         let open = format!("{forty}.{call}(x, ").repeat(depth);
         format!("{open}true{}", ")".repeat(depth))
     };
-    let grown = format!("'aaaaaaaaaa'{} != ''", ".replace('a', 'aaaaaaaaaa')".repeat(40));
-    let lists = format!("{forty}.map(x, {forty}.map(y, {forty}.map(z, {forty}.map(w, {forty})))).size() > 0");
-    for rule in [&nested(7, "all"), &nested(7, "exists"), &format!("{}.size() > 0", nested(6, "map")), &grown, &lists] {
-        assert_eq!(not_evaluated(rule), json!({"example.com/v1 Widget": [rule]}));
+    let grown = format!(
+        "'aaaaaaaaaa'{} != ''",
+        ".replace('a', 'aaaaaaaaaa')".repeat(40)
+    );
+    let lists = format!(
+        "{forty}.map(x, {forty}.map(y, {forty}.map(z, {forty}.map(w, {forty})))).size() > 0"
+    );
+    for rule in [
+        &nested(7, "all"),
+        &nested(7, "exists"),
+        &format!("{}.size() > 0", nested(6, "map")),
+        &grown,
+        &lists,
+    ] {
+        assert_eq!(
+            not_evaluated(rule),
+            json!({"example.com/v1 Widget": [rule]})
+        );
     }
     for rule in [
         &nested(2, "all"),
@@ -368,22 +545,34 @@ fn does_not_evaluate_expensive_rules() {
 fn reports_rules_as_not_evaluated_if_no_thread_starts() {
     let repo = repo(&WIDGET.replace("replicas: 3", "replicas: 1"));
     let kustomize = repo.path().join("kustomize.sh");
-    let script = format!("#!/bin/sh\nulimit -S -v unlimited\nexec '{}' \"$@\"\n", test_support::program("kustomize").display());
+    let script = format!(
+        "#!/bin/sh\nulimit -S -v unlimited\nexec '{}' \"$@\"\n",
+        test_support::program("kustomize").display()
+    );
     repo.write("kustomize.sh", &script);
     std::fs::set_permissions(&kustomize, std::fs::Permissions::from_mode(0o755)).unwrap();
     // Less memory than the stack of one thread.
     let output = std::process::Command::new("sh")
-        .args(["-c", "ulimit -S -v 240000 && exec \"$@\"", "sh", env!("CARGO_BIN_EXE_flux-inferadb")])
+        .args([
+            "-c",
+            "ulimit -S -v 240000 && exec \"$@\"",
+            "sh",
+            env!("CARGO_BIN_EXE_flux-inferadb"),
+        ])
         .args(["validate", "--clusters=clusters", "--output=json", CRDS])
         .current_dir(repo.path())
-        // Otherwise, glibc reserves 64 MB for each thread, and the small threads cannot always start either.
+        // Otherwise, glibc reserves 64 MB for each thread, and the small threads cannot always
+        // start either.
         .env("MALLOC_ARENA_MAX", "1")
         .env("KUSTOMIZE", &kustomize)
         .env("FLUX_INFERADB_CACHE", repo.cache())
         .output()
         .unwrap();
-    let out: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}: {output:?}"));
-    let rules = out["notEvaluated"]["example.com/v1 Widget"].as_array().unwrap_or_else(|| panic!("{out:#}"));
+    let out: Value = serde_json::from_slice(&output.stdout)
+        .unwrap_or_else(|error| panic!("{error}: {output:?}"));
+    let rules = out["notEvaluated"]["example.com/v1 Widget"]
+        .as_array()
+        .unwrap_or_else(|| panic!("{out:#}"));
     assert_eq!(rules.len(), 9, "{rules:#?}");
 }
 
@@ -395,10 +584,19 @@ fn lists_the_allowed_values() {
         repo.write("crds/widgets.yaml", &CRD.replace("[Plain, Timed]", values));
         findings(&repo, &[CRDS])
     };
-    let finding = |message: &str| [("schema".to_owned(), 9, format!("`spec.mode`: value is not one of {message}"))];
+    let finding = |message: &str| {
+        [(
+            "schema".to_owned(),
+            9,
+            format!("`spec.mode`: value is not one of {message}"),
+        )]
+    };
     assert_eq!(with("[A, B, C, D]"), finding(r#""A", "B", "C" or "D""#));
     let many = r#""A", "B", "C", "D", "E", "F", "G", "H", "I", "J", "K", "L" or 1 more"#;
-    assert_eq!(with("[A, B, C, D, E, F, G, H, I, J, K, L, M]"), finding(many));
+    assert_eq!(
+        with("[A, B, C, D, E, F, G, H, I, J, K, L, M]"),
+        finding(many)
+    );
 }
 
 #[test]
@@ -409,5 +607,8 @@ fn kinds_cannot_contain_a_path() {
     let schemas = "--schema-location=schemas/x/{{.ResourceKind}}_{{.ResourceAPIVersion}}.json";
     repo.write("schemas/x/y", "");
     let (_, out) = validate(&repo, &[schemas]);
-    assert!(out["withoutSchema"]["example.com/v1 ../secret/widget"] == 1, "{out:#}");
+    assert!(
+        out["withoutSchema"]["example.com/v1 ../secret/widget"] == 1,
+        "{out:#}"
+    );
 }

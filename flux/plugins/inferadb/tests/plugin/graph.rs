@@ -8,16 +8,28 @@ fn kustomization(name: &str, path: &str, depends_on: &str) -> String {
     )
 }
 
-const RELEASES: &str = "apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\nmetadata: {name: a, namespace: x}\nspec: {chart: {spec: {chart: alpha, version: 1.2.3}}}\n---\napiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\nmetadata: {name: b, namespace: x}\nspec: {suspend: true, dependsOn: [{name: a}]}\n";
+const RELEASES: &str = "apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\n\
+                        metadata: {name: a, namespace: x}\n\
+                        spec: {chart: {spec: {chart: alpha, version: 1.2.3}}}\n---\n\
+                        apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\n\
+                        metadata: {name: b, namespace: x}\n\
+                        spec: {suspend: true, dependsOn: [{name: a}]}\n";
 
 fn repo() -> Repo {
     Repo::new(&[
         (
             "clusters/one/all.yaml",
-            &format!("{}---\n{}", kustomization("apps", "./apps", "{name: infra}"), kustomization("infra", "./infra", "")),
+            &format!(
+                "{}---\n{}",
+                kustomization("apps", "./apps", "{name: infra}"),
+                kustomization("infra", "./infra", "")
+            ),
         ),
         ("infra/releases.yaml", RELEASES),
-        ("apps/a.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n"),
+        (
+            "apps/a.yaml",
+            "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n",
+        ),
     ])
 }
 
@@ -68,13 +80,24 @@ fn draws_nodes_and_edges_in_mermaid() {
 #[ignore = "needs kustomize"]
 fn draws_nodes_and_edges_in_dot() {
     let ran = repo().run(&["graph", "--output", "dot"]);
-    assert!(ran.out.starts_with("digraph fleet {\n") && ran.out.ends_with("}\n"), "{}", ran.out);
     assert!(
-        ran.out.contains("\"one Kustomization flux-system/infra\" -> \"one Kustomization flux-system/apps\";\n"),
+        ran.out.starts_with("digraph fleet {\n") && ran.out.ends_with("}\n"),
         "{}",
         ran.out
     );
-    assert!(ran.out.contains("\"one HelmRelease x/b\" [label=\"x/b\", shape=ellipse, style=dashed];\n"), "{}", ran.out);
+    assert!(
+        ran.out.contains(
+            "\"one Kustomization flux-system/infra\" -> \"one Kustomization flux-system/apps\";\n"
+        ),
+        "{}",
+        ran.out
+    );
+    assert!(
+        ran.out
+            .contains("\"one HelmRelease x/b\" [label=\"x/b\", shape=ellipse, style=dashed];\n"),
+        "{}",
+        ran.out
+    );
 }
 
 #[test]
@@ -83,15 +106,28 @@ fn draws_nodes_to_the_right_of_their_dependencies_in_svg() {
     let repo = repo();
     let ran = repo.run(&["graph", "--output", "svg", "one"]);
     let x = |name: &str| -> usize {
-        let line = ran.out.lines().find(|line| line.contains(&format!(">{name}</text>")) && line.contains("<text x=")).unwrap();
+        let line = ran
+            .out
+            .lines()
+            .find(|line| line.contains(&format!(">{name}</text>")) && line.contains("<text x="))
+            .unwrap();
         line.split('"').nth(1).unwrap().parse().unwrap()
     };
     assert!(x("flux-system/flux-system") < x("flux-system/infra"));
     assert!(x("flux-system/infra") < x("flux-system/apps"));
     assert!(x("x/a") < x("x/b"));
-    repo.write("clusters/two/a.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n");
+    repo.write(
+        "clusters/two/a.yaml",
+        "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n",
+    );
     let ran = repo.run(&["graph", "--output", "svg"]);
-    assert_eq!((ran.code, ran.err.trim()), (2, "error: `--output svg` supports one cluster only. Choose one of one, two."));
+    assert_eq!(
+        (ran.code, ran.err.trim()),
+        (
+            2,
+            "error: `--output svg` supports one cluster only. Choose one of one, two."
+        )
+    );
 }
 
 #[test]
@@ -125,9 +161,17 @@ fn reports_failed_kustomizations() {
     repo.write("apps/a.yaml", "no: object\n");
     let ran = repo.run(&["graph"]);
     assert_eq!(ran.code, 1);
-    assert!(ran.out.contains("Kustomization flux-system/apps (./apps) [failed], depends on"), "{}", ran.out);
     assert!(
-        ran.err.contains("error: one: Kustomization flux-system/apps (clusters/one/all.yaml:1): kustomize build failed: "),
+        ran.out
+            .contains("Kustomization flux-system/apps (./apps) [failed], depends on"),
+        "{}",
+        ran.out
+    );
+    assert!(
+        ran.err.contains(
+            "error: one: Kustomization flux-system/apps (clusters/one/all.yaml:1): kustomize \
+             build failed: "
+        ),
         "{}",
         ran.err
     );

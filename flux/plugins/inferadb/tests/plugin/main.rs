@@ -1,6 +1,12 @@
-//! Runs the plugin as a program, with one module for each command or subject. `repo` creates the repositories that they use.
+//! Runs the plugin as a program, with one module for each command or subject. `repo` creates the
+//! repositories that they use.
 
-#![allow(clippy::unwrap_used, clippy::panic, clippy::print_stdout, reason = "tests")]
+#![allow(
+    clippy::unwrap_used,
+    clippy::panic,
+    clippy::print_stdout,
+    reason = "tests"
+)]
 
 mod build;
 mod clusters;

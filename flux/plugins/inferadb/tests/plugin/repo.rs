@@ -12,33 +12,64 @@ pub(crate) fn build_this_repository(arguments: &[&str]) -> Value {
     build_in(repository(), arguments)
 }
 
-/// Returns the built clusters of this repository, then those on other clouds, with names such as `prod-sfo1 on gcp`.
+/// Returns the built clusters of this repository, then those on other clouds, with names such as
+/// `prod-sfo1 on gcp`.
 pub(crate) fn build_on_every_cloud(arguments: &[&str]) -> Vec<Value> {
     let list = |built: Value| built["clusters"].as_array().unwrap().clone();
     let mut clusters = list(build_this_repository(arguments));
-    for mut cluster in list(build_in(clouds::copy().path(), &[arguments, &clouds::clusters()].concat())) {
-        let moved = clouds::MOVED.iter().find(|moved| cluster["name"] == moved.cluster).unwrap();
+    for mut cluster in list(build_in(
+        clouds::copy().path(),
+        &[arguments, &clouds::clusters()].concat(),
+    )) {
+        let moved = clouds::MOVED
+            .iter()
+            .find(|moved| cluster["name"] == moved.cluster)
+            .unwrap();
         cluster["name"] = format!("{} on {}", moved.cluster, moved.cloud).into();
         clusters.push(cluster);
     }
-    assert_eq!(clusters.len(), std::fs::read_dir(repository().join("flux/clusters")).unwrap().count() + clouds::MOVED.len());
+    assert_eq!(
+        clusters.len(),
+        std::fs::read_dir(repository().join("flux/clusters"))
+            .unwrap()
+            .count()
+            + clouds::MOVED.len()
+    );
     clusters
 }
 
 fn build_in(root: &Path, arguments: &[&str]) -> Value {
     let mut command = Command::new(env!("CARGO_BIN_EXE_flux-inferadb"));
-    command.args(["build", "--output", "json"]).args(arguments).current_dir(root);
+    command
+        .args(["build", "--output", "json"])
+        .args(arguments)
+        .current_dir(root);
     if !arguments.contains(&"never") {
-        command.arg("--chart-location").arg(charts().join("{{.Chart}}-{{.Version}}")).env("HELM", program("helm"));
+        command
+            .arg("--chart-location")
+            .arg(charts().join("{{.Chart}}-{{.Version}}"))
+            .env("HELM", program("helm"));
     }
-    // Tests run in processes of their own, and take turns to share the work through the plugin's cache.
+    // Tests run in processes of their own, and take turns to share the work through the plugin's
+    // cache.
     let cache = Path::new(env!("CARGO_TARGET_TMPDIR")).join("flux-inferadb");
-    cached(&cache, &[env!("CARGO_BIN_EXE_flux-inferadb").into()], |_| {});
+    cached(
+        &cache,
+        &[env!("CARGO_BIN_EXE_flux-inferadb").into()],
+        |_| {},
+    );
     let turn = std::fs::File::create(cache.with_extension("turn")).unwrap();
     turn.lock().unwrap();
-    command.env("KUSTOMIZE", program("kustomize")).env("FLUX_INFERADB_CACHE", cache).env_remove("INFERADB_SCHEMA_DIR");
+    command
+        .env("KUSTOMIZE", program("kustomize"))
+        .env("FLUX_INFERADB_CACHE", cache)
+        .env_remove("INFERADB_SCHEMA_DIR");
     let output = command.output().unwrap();
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    assert!(
+        output.status.success(),
+        "{}",
+        String::from_utf8_lossy(&output.stderr)
+    );
     serde_json::from_slice(&output.stdout).unwrap()
 }
 
@@ -51,7 +82,10 @@ pub(crate) struct Repo {
 impl Repo {
     /// Creates a repository with the given paths and contents.
     pub(crate) fn new(files: &[(&str, &str)]) -> Self {
-        let repo = Repo { folder: tempfile::tempdir().unwrap(), cache: tempfile::tempdir().unwrap() };
+        let repo = Repo {
+            folder: tempfile::tempdir().unwrap(),
+            cache: tempfile::tempdir().unwrap(),
+        };
         for (path, content) in files {
             repo.write(path, content);
         }
@@ -92,7 +126,11 @@ impl Repo {
             .current_dir(self.path())
             .output()
             .unwrap();
-        assert!(output.status.success(), "git {arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
+        assert!(
+            output.status.success(),
+            "git {arguments:?}: {}",
+            String::from_utf8_lossy(&output.stderr)
+        );
     }
 
     /// Commits all files. Creates the git repository if there is none.
@@ -111,22 +149,35 @@ impl Repo {
 
     /// Runs the plugin in another folder, or with standard input.
     pub(crate) fn run_in(&self, folder: &Path, arguments: &[&str], input: impl Into<Stdio>) -> Ran {
-        Ran::new(&self.command(arguments).current_dir(folder).stdin(input).output().unwrap())
+        Ran::new(
+            &self
+                .command(arguments)
+                .current_dir(folder)
+                .stdin(input)
+                .output()
+                .unwrap(),
+        )
     }
 
     /// Returns a command for the plugin that does not depend on the settings of this machine.
     pub(crate) fn command(&self, arguments: &[&str]) -> Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_flux-inferadb"));
         command.args(arguments).current_dir(self.path());
-        command.env("KUSTOMIZE", program("kustomize")).env("FLUX_INFERADB_CACHE", self.cache()).env("NO_COLOR", "1");
-        command.env_remove("INFERADB_SCHEMA_DIR").env_remove("FLUX_INFERADB_MIRRORS");
+        command
+            .env("KUSTOMIZE", program("kustomize"))
+            .env("FLUX_INFERADB_CACHE", self.cache())
+            .env("NO_COLOR", "1");
+        command
+            .env_remove("INFERADB_SCHEMA_DIR")
+            .env_remove("FLUX_INFERADB_MIRRORS");
         command
     }
 
     /// Returns the JSON output of `build`.
     pub(crate) fn build(&self, arguments: &[&str]) -> Value {
         let ran = self.run(&[&["build", "--output", "json"], arguments].concat());
-        serde_json::from_str(&ran.out).unwrap_or_else(|error| panic!("{error}: {}{}", ran.out, ran.err))
+        serde_json::from_str(&ran.out)
+            .unwrap_or_else(|error| panic!("{error}: {}{}", ran.out, ran.err))
     }
 }
 
@@ -141,22 +192,35 @@ pub(crate) struct Ran {
 impl Ran {
     pub(crate) fn new(output: &Output) -> Self {
         let text = |bytes: &[u8]| String::from_utf8(bytes.to_vec()).unwrap();
-        Ran { code: output.status.code().unwrap(), out: text(&output.stdout), err: text(&output.stderr) }
+        Ran {
+            code: output.status.code().unwrap(),
+            out: text(&output.stdout),
+            err: text(&output.stderr),
+        }
     }
 }
 
 /// Finds a Kustomization in the output of `build`.
 pub(crate) fn kustomization<'v>(built: &'v Value, cluster: &str, name: &str) -> &'v Value {
     let clusters = built["clusters"].as_array().unwrap();
-    let cluster = clusters.iter().find(|one| one["name"] == cluster).unwrap_or_else(|| panic!("no cluster {cluster}"));
+    let cluster = clusters
+        .iter()
+        .find(|one| one["name"] == cluster)
+        .unwrap_or_else(|| panic!("no cluster {cluster}"));
     let all = cluster["kustomizations"].as_array().unwrap();
-    all.iter().find(|one| one["name"] == name).unwrap_or_else(|| panic!("no Kustomization {name} in {all:#?}"))
+    all.iter()
+        .find(|one| one["name"] == name)
+        .unwrap_or_else(|| panic!("no Kustomization {name} in {all:#?}"))
 }
 
 /// Finds an object of a Kustomization.
 pub(crate) fn object<'v>(kustomization: &'v Value, kind: &str, name: &str) -> &'v Value {
-    let objects = kustomization["objects"].as_array().unwrap_or_else(|| panic!("{kustomization:#}"));
-    let object = objects.iter().find(|one| one["kind"] == kind && one["metadata"]["name"] == name);
+    let objects = kustomization["objects"]
+        .as_array()
+        .unwrap_or_else(|| panic!("{kustomization:#}"));
+    let object = objects
+        .iter()
+        .find(|one| one["kind"] == kind && one["metadata"]["name"] == name);
     object.unwrap_or_else(|| panic!("no {kind} {name} in {kustomization:#}"))
 }
 

@@ -1,5 +1,5 @@
-//! The plugin is safe to run on untrusted repositories: it does not read or write other files, reveal or store secrets, hang, or
-//! leave processes and files behind.
+//! The plugin is safe to run on untrusted repositories: it does not read or write other files,
+//! reveal or store secrets, hang, or leave processes and files behind.
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -15,7 +15,10 @@ fn repo(more: &str, template: &str) -> Repo {
     Repo::new(&[
         ("clusters/one/apps.yaml", ROOT),
         ("apps/web.yaml", &release(more)),
-        ("charts/web/Chart.yaml", "apiVersion: v2\nname: web\nversion: 1.2.3\n"),
+        (
+            "charts/web/Chart.yaml",
+            "apiVersion: v2\nname: web\nversion: 1.2.3\n",
+        ),
         ("charts/web/values.yaml", "k: none\n"),
         ("charts/web/templates/a.yaml", template),
     ])
@@ -31,7 +34,11 @@ fn script(repo: &Repo, name: &str, lines: &str) -> String {
 
 /// Returns a fake helm.
 fn fake_helm(repo: &Repo, lines: &str) -> String {
-    script(repo, "helm", &format!("if [ \"$1\" = version ]; then echo v4.2.4; exit; fi\n{lines}"))
+    script(
+        repo,
+        "helm",
+        &format!("if [ \"$1\" = version ]; then echo v4.2.4; exit; fi\n{lines}"),
+    )
 }
 
 fn build(repo: &Repo, helm: &str, arguments: &[&str]) -> Ran {
@@ -40,8 +47,14 @@ fn build(repo: &Repo, helm: &str, arguments: &[&str]) -> Ran {
 
 fn names(repo: &Repo, helm: &str) -> Vec<String> {
     let built: Value = serde_json::from_str(&build(repo, helm, &["--output", "json"]).out).unwrap();
-    let objects = kustomization(&built, "one", "apps")["releases"][0]["objects"].as_array().unwrap().clone();
-    objects.iter().map(|one| one["metadata"]["name"].as_str().unwrap().to_owned()).collect()
+    let objects = kustomization(&built, "one", "apps")["releases"][0]["objects"]
+        .as_array()
+        .unwrap()
+        .clone();
+    objects
+        .iter()
+        .map(|one| one["metadata"]["name"].as_str().unwrap().to_owned())
+        .collect()
 }
 
 #[test]
@@ -51,11 +64,21 @@ fn fails_without_a_panic_if_no_thread_can_start() {
     repo.commit();
     // No system has the memory for such a stack.
     let mut plugin = Command::new(env!("CARGO_BIN_EXE_flux-inferadb"));
-    plugin.env("RUST_MIN_STACK", (1_u64 << 60).to_string()).env("FLUX_INFERADB_CACHE", repo.cache());
+    plugin
+        .env("RUST_MIN_STACK", (1_u64 << 60).to_string())
+        .env("FLUX_INFERADB_CACHE", repo.cache());
     plugin.env("KUSTOMIZE", test_support::program("kustomize"));
-    let output = plugin.arg("build").current_dir(repo.path()).output().unwrap();
+    let output = plugin
+        .arg("build")
+        .current_dir(repo.path())
+        .output()
+        .unwrap();
     let error = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.code() == Some(2) && error.contains("No thread could be started"), "{}: {error}", output.status);
+    assert!(
+        output.status.code() == Some(2) && error.contains("No thread could be started"),
+        "{}: {error}",
+        output.status
+    );
 }
 
 #[test]
@@ -69,15 +92,34 @@ fn release_names_cannot_be_options_of_helm() {
     let token = token.display().to_string();
     let template = format!("{MAP}data: {{k: {{{{ .Values.k | quote }}}}}}\n");
     for (more, error) in [
-        (format!("  releaseName: --output-dir={out}\n"), "invalid release name `"),
-        (format!("  releaseName: --set-file=k={token}\n"), "invalid release name `"),
+        (
+            format!("  releaseName: --output-dir={out}\n"),
+            "invalid release name `",
+        ),
+        (
+            format!("  releaseName: --set-file=k={token}\n"),
+            "invalid release name `",
+        ),
         ("  releaseName: Web\n".to_owned(), "invalid release name `"),
-        (format!("  targetNamespace: --set-file=k={token}\n  releaseName: web\n"), "invalid namespace `"),
+        (
+            format!("  targetNamespace: --set-file=k={token}\n  releaseName: web\n"),
+            "invalid namespace `",
+        ),
     ] {
         let ran = build(&repo(&more, &template), &helm, &[]);
         assert_eq!(ran.code, 1, "{more}{}", ran.err);
-        assert!(ran.err.starts_with(&format!("error: one: HelmRelease team/web (apps/web.yaml:1): {error}")), "{}", ran.err);
-        assert!(!ran.out.contains("s3cret") && !Path::new(&out).exists(), "{more}{}", ran.out);
+        assert!(
+            ran.err.starts_with(&format!(
+                "error: one: HelmRelease team/web (apps/web.yaml:1): {error}"
+            )),
+            "{}",
+            ran.err
+        );
+        assert!(
+            !ran.out.contains("s3cret") && !Path::new(&out).exists(),
+            "{more}{}",
+            ran.out
+        );
     }
     let ran = build(&repo("  releaseName: web.one-2\n", &template), &helm, &[]);
     assert_eq!((ran.code, ran.err.as_str()), (0, ""));
@@ -90,14 +132,43 @@ fn chart_names_cannot_be_paths() {
     let repo = repo("", MAP);
     let chart = |name: &str, version: &str| {
         let text = "apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\nmetadata: {name: web, namespace: team}\nspec:\n  interval: 1h\n";
-        repo.write("apps/web.yaml", &format!("{text}  chart: {{spec: {{chart: {name}, version: {version}, sourceRef: {{kind: HelmRepository, name: charts}}}}}}\n"));
-        build(&repo, &helm, &["--chart-location", "here/{{.Chart}}", "--chart-location", "here/x-{{.Version}}"])
+        repo.write(
+            "apps/web.yaml",
+            &format!(
+                "{text}  chart: {{spec: {{chart: {name}, version: {version}, sourceRef: {{kind: \
+                 HelmRepository, name: charts}}}}}}\n"
+            ),
+        );
+        build(
+            &repo,
+            &helm,
+            &[
+                "--chart-location",
+                "here/{{.Chart}}",
+                "--chart-location",
+                "here/x-{{.Version}}",
+            ],
+        )
     };
     repo.write("here/x", "");
-    assert!(chart("../charts/web", "1.2.3").err.contains("invalid chart name `../charts/web`"));
-    assert!(chart("web", "/../../charts/web").err.contains("invalid chart version `/../../charts/web`"));
+    assert!(
+        chart("../charts/web", "1.2.3")
+            .err
+            .contains("invalid chart name `../charts/web`")
+    );
+    assert!(
+        chart("web", "/../../charts/web")
+            .err
+            .contains("invalid chart version `/../../charts/web`")
+    );
     let ran = chart("web", "1.2.3");
-    assert!(ran.err.contains("was not found at `here/web`, `here/web.tgz`, `here/x-1.2.3`, `here/x-1.2.3.tgz`."), "{}", ran.err);
+    assert!(
+        ran.err.contains(
+            "was not found at `here/web`, `here/web.tgz`, `here/x-1.2.3`, `here/x-1.2.3.tgz`."
+        ),
+        "{}",
+        ran.err
+    );
 }
 
 #[test]
@@ -107,16 +178,37 @@ fn a_version_range_takes_precedence_over_a_tag() {
     let repo = repo("", MAP);
     repo.write(
         "apps/web.yaml",
-        "apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\nmetadata: {name: web, namespace: team}\nspec: {interval: 1h, chartRef: {kind: OCIRepository, name: web}}\n",
+        "apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\n\
+         metadata: {name: web, namespace: team}\n\
+         spec: {interval: 1h, chartRef: {kind: OCIRepository, name: web}}\n",
     );
     let source = |reference: &str| {
-        repo.write("apps/source.yaml", &format!("apiVersion: source.toolkit.fluxcd.io/v1\nkind: OCIRepository\nmetadata: {{name: web, namespace: team}}\nspec: {{url: 'oci://example.com/web', ref: {{{reference}}}}}\n"));
+        repo.write(
+            "apps/source.yaml",
+            &format!(
+                "apiVersion: source.toolkit.fluxcd.io/v1\nkind: OCIRepository\n\
+                 metadata: {{name: web, namespace: team}}\n\
+                 spec: {{url: 'oci://example.com/web', ref: {{{reference}}}}}\n"
+            ),
+        );
         build(&repo, &helm, &["--chart-location", "charts/{{.Chart}}"])
     };
     assert_eq!(source("tag: 1.2.3").err, "");
     let ran = source("tag: 1.2.3, semver: '>=1.0.0'");
-    assert!(ran.err.contains("is not rendered: OCIRepository web uses the latest version in `>=1.0.0`"), "{}", ran.err);
-    assert_eq!(source(&format!("tag: 1.2.3, semver: '>=1.0.0', digest: 'sha256:{}'", "0".repeat(64))).err, "");
+    assert!(
+        ran.err
+            .contains("is not rendered: OCIRepository web uses the latest version in `>=1.0.0`"),
+        "{}",
+        ran.err
+    );
+    assert_eq!(
+        source(&format!(
+            "tag: 1.2.3, semver: '>=1.0.0', digest: 'sha256:{}'",
+            "0".repeat(64)
+        ))
+        .err,
+        ""
+    );
 }
 
 #[test]
@@ -136,7 +228,10 @@ fn runs_only_the_hooks_of_an_installation() {
         .iter()
         .enumerate()
         .map(|(number, events)| {
-            format!("---\napiVersion: v1\nkind: ConfigMap\nmetadata: {{name: hook-{number}, annotations: {{helm.sh/hook: '{events}'}}}}\n")
+            format!(
+                "---\napiVersion: v1\nkind: ConfigMap\n\
+                 metadata: {{name: hook-{number}, annotations: {{helm.sh/hook: '{events}'}}}}\n"
+            )
         })
         .collect();
     let template = template.concat();
@@ -146,23 +241,35 @@ fn runs_only_the_hooks_of_an_installation() {
         names
     };
     assert_eq!(sorted(""), ["hook-0", "hook-1", "hook-6"]);
-    assert_eq!(sorted("  test: {enable: true}\n"), ["hook-0", "hook-1", "hook-5", "hook-6"]);
-    assert_eq!(sorted("  test: {enable: true}\n  install: {disableHooks: true}\n"), ["hook-1", "hook-5"]);
+    assert_eq!(
+        sorted("  test: {enable: true}\n"),
+        ["hook-0", "hook-1", "hook-5", "hook-6"]
+    );
+    assert_eq!(
+        sorted("  test: {enable: true}\n  install: {disableHooks: true}\n"),
+        ["hook-1", "hook-5"]
+    );
 }
 
 fn vars(password: &str) -> String {
     format!(
-        "apiVersion: v1\nkind: Secret\nmetadata: {{name: vars, namespace: flux-system}}\nstringData: {{PASSWORD: '{password}'}}\n---\napiVersion: v1\nkind: Secret\nmetadata: {{name: own, namespace: team}}\nstringData: {{password: '{password}'}}\n"
+        "apiVersion: v1\nkind: Secret\nmetadata: {{name: vars, namespace: flux-system}}\n\
+         stringData: {{PASSWORD: '{password}'}}\n---\napiVersion: v1\nkind: Secret\n\
+         metadata: {{name: own, namespace: team}}\nstringData: {{password: '{password}'}}\n"
     )
 }
 
-/// Returns a repository in which values contain secrets, through substitution and through `valuesFrom`.
+/// Returns a repository in which values contain secrets, through substitution and through
+/// `valuesFrom`.
 fn with_secrets(template: &str) -> Repo {
     let repo = repo(
         "  values: {inline: '${PASSWORD}'}\n  valuesFrom: [{kind: Secret, name: own, valuesKey: password, targetPath: own}]\n",
         template,
     );
-    repo.write("clusters/one/apps.yaml", &format!("{ROOT}  postBuild: {{substituteFrom: [{{kind: Secret, name: vars}}]}}\n"));
+    repo.write(
+        "clusters/one/apps.yaml",
+        &format!("{ROOT}  postBuild: {{substituteFrom: [{{kind: Secret, name: vars}}]}}\n"),
+    );
     repo
 }
 
@@ -172,33 +279,64 @@ fn hides_parts_of_secrets() {
     let helm = helm();
     for field in ["inline", "own"] {
         let template = format!(
-            "{MAP}data: {{part: '{{{{ index (splitList \":\" .Values.{field}) 1 }}}}', cut: '{{{{ trunc 4 (trimPrefix \"on\" (trimPrefix \"zqzq\" .Values.{field})) }}}}'}}\n"
+            "{MAP}data: {{part: '{{{{ index (splitList \":\" .Values.{field}) 1 }}}}', cut: \
+             '{{{{ trunc 4 (trimPrefix \"on\" (trimPrefix \"zqzq\" .Values.{field})) }}}}'}}\n"
         );
         let repo = with_secrets(&template);
         repo.write("clusters/one/vars.yaml", &vars("one:two:three"));
         repo.commit();
         repo.write("clusters/one/vars.yaml", &vars("one:four:three"));
         let ran = repo.run(&["diff", "HEAD", "--releases", "always", "--helm", &helm]);
-        assert!(ran.out.contains("~ changed: ConfigMap team/web (HelmRelease team/web)"), "{}{}", ran.out, ran.err);
+        assert!(
+            ran.out
+                .contains("~ changed: ConfigMap team/web (HelmRelease team/web)"),
+            "{}{}",
+            ran.out,
+            ran.err
+        );
         for secret in ["two", "four", "e:t", "e:f"] {
-            assert!(!ran.out.contains(secret) && !ran.err.contains(secret), "{secret}: {}{}", ran.out, ran.err);
+            assert!(
+                !ran.out.contains(secret) && !ran.err.contains(secret),
+                "{secret}: {}{}",
+                ran.out,
+                ran.err
+            );
         }
         // Errors of helm do not contain them either.
-        repo.write("charts/web/templates/a.yaml", &format!("{{{{ fail (join \"-\" (splitList \":\" .Values.{field})) }}}}\n"));
+        repo.write(
+            "charts/web/templates/a.yaml",
+            &format!("{{{{ fail (join \"-\" (splitList \":\" .Values.{field})) }}}}\n"),
+        );
         let ran = build(&repo, &helm, &[]);
         assert_eq!(ran.code, 1);
-        assert!(ran.err.contains("helm template failed: ") && !ran.err.contains("four"), "{}", ran.err);
+        assert!(
+            ran.err.contains("helm template failed: ") && !ran.err.contains("four"),
+            "{}",
+            ran.err
+        );
     }
     // Neither do errors about invalid values and names.
     let repo = with_secrets(MAP);
     repo.write("clusters/one/vars.yaml", &vars("*two"));
-    repo.write("apps/web.yaml", &release("  valuesFrom: [{kind: Secret, name: own, valuesKey: password}]\n"));
+    repo.write(
+        "apps/web.yaml",
+        &release("  valuesFrom: [{kind: Secret, name: own, valuesKey: password}]\n"),
+    );
     let ran = build(&repo, &helm, &[]);
-    assert!(ran.err.contains("Secret `team/own`, key `password`: invalid YAML: line 1"), "{}", ran.err);
+    assert!(
+        ran.err
+            .contains("Secret `team/own`, key `password`: invalid YAML: line 1"),
+        "{}",
+        ran.err
+    );
     repo.write("clusters/one/vars.yaml", &vars("--two"));
     repo.write("apps/web.yaml", &release("  releaseName: ${PASSWORD}\n"));
     let ran = build(&repo, &helm, &[]);
-    assert!(ran.err.contains("invalid release name. Use") && !ran.err.contains("two"), "{}", ran.err);
+    assert!(
+        ran.err.contains("invalid release name. Use") && !ran.err.contains("two"),
+        "{}",
+        ran.err
+    );
 }
 
 #[test]
@@ -209,23 +347,47 @@ fn diff_hides_the_results_of_substitution_functions() {
         &format!("{ROOT}  postBuild: {{substituteFrom: [{{kind: Secret, name: vars}}]}}\n"),
     )]);
     // The length of the secret equals that of its decoy.
-    repo.write("apps/map.yaml", &format!("{MAP}data: {{long: '${{#PASSWORD}}', part: '${{PASSWORD#*:}}', start: '${{PASSWORD:0:3}}', all: '${{PASSWORD:=x}}', open: here}}\n"));
+    repo.write(
+        "apps/map.yaml",
+        &format!(
+            "{MAP}data: {{long: '${{#PASSWORD}}', part: '${{PASSWORD#*:}}', start: \
+             '${{PASSWORD:0:3}}', all: '${{PASSWORD:=x}}', open: here}}\n"
+        ),
+    );
     let long = format!("zqz:{}", "b".repeat(35));
     repo.write("clusters/one/vars.yaml", &vars(&long));
     repo.commit();
-    repo.write("apps/map.yaml", &std::fs::read_to_string(repo.path().join("apps/map.yaml")).unwrap().replace("here", "there"));
+    repo.write(
+        "apps/map.yaml",
+        &std::fs::read_to_string(repo.path().join("apps/map.yaml"))
+            .unwrap()
+            .replace("here", "there"),
+    );
     let ran = repo.run(&["diff", "HEAD"]);
     assert!(ran.out.contains("+  open: there"), "{}{}", ran.out, ran.err);
     for line in ["long: '***'", "part: '***'", "all: '***'"] {
         assert!(ran.out.contains(line), "{}", ran.out);
     }
-    assert!(!ran.out.contains("bbb") && !ran.out.contains("39"), "{}", ran.out);
+    assert!(
+        !ran.out.contains("bbb") && !ran.out.contains("39"),
+        "{}",
+        ran.out
+    );
 }
 
 /// Returns the files in a folder that contain a text.
 fn files_containing(folder: &Path, text: &str) -> Vec<PathBuf> {
-    let files = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
-    files.filter(|file| std::fs::read(file).unwrap().windows(text.len()).any(|part| part == text.as_bytes())).collect()
+    let files = std::fs::read_dir(folder)
+        .unwrap()
+        .map(|entry| entry.unwrap().path());
+    files
+        .filter(|file| {
+            std::fs::read(file)
+                .unwrap()
+                .windows(text.len())
+                .any(|part| part == text.as_bytes())
+        })
+        .collect()
 }
 
 #[test]
@@ -236,10 +398,16 @@ fn does_not_cache_secrets() {
     std::fs::write(secrets.path(), vars("hunter2")).unwrap();
     let secrets = secrets.path().display().to_string();
     let repo = with_secrets(&format!(
-        "{MAP}data: {{own: '{{{{ .Values.own }}}}', inline: '{{{{ .Values.inline }}}}', open: in-the-open}}\n"
+        "{MAP}data: {{own: '{{{{ .Values.own }}}}', inline: '{{{{ .Values.inline }}}}', open: \
+         in-the-open}}\n"
     ));
     let ran = build(&repo, &helm, &["--vars", &secrets]);
-    assert!(ran.out.contains("inline: placeholder") && ran.out.contains("own: placeholder"), "{}{}", ran.out, ran.err);
+    assert!(
+        ran.out.contains("inline: placeholder") && ran.out.contains("own: placeholder"),
+        "{}{}",
+        ran.out,
+        ran.err
+    );
     assert!(files_containing(repo.cache(), "placeholder").is_empty());
     // Without a secret, the output is cached.
     repo.write("apps/web.yaml", &release(""));
@@ -252,12 +420,22 @@ fn does_not_cache_secrets() {
 fn temporary_files_are_private() {
     let repo = repo("", MAP);
     let stat = |file: &str| {
-        format!("printf 'apiVersion: v1\\nkind: ConfigMap\\nmetadata: {{name: m%s-%s}}\\n' $(/usr/bin/stat -c %a . {file})\n")
+        format!(
+            "printf 'apiVersion: v1\\nkind: ConfigMap\\nmetadata: {{name: m%s-%s}}\\n' $(/usr/bin/stat -c %a . {file})\n"
+        )
     };
     let helm = fake_helm(&repo, &stat("values.json"));
     assert_eq!(names(&repo, &helm), ["m700-600"]);
-    let kustomize = format!("if [ \"$1\" = version ]; then echo v5.8.1; exit; fi\n{}", stat("clusters/one/apps.yaml"));
-    let ran = repo.run(&["build", "--kustomize", &script(&repo, "kustomize", &kustomize), "--no-cache"]);
+    let kustomize = format!(
+        "if [ \"$1\" = version ]; then echo v5.8.1; exit; fi\n{}",
+        stat("clusters/one/apps.yaml")
+    );
+    let ran = repo.run(&[
+        "build",
+        "--kustomize",
+        &script(&repo, "kustomize", &kustomize),
+        "--no-cache",
+    ]);
     assert!(ran.out.contains("name: m700-600"), "{}{}", ran.out, ran.err);
 }
 
@@ -268,8 +446,17 @@ fn signals_stop_child_processes_and_delete_temporary_files() {
         let repo = with_secrets(MAP);
         repo.write("clusters/one/vars.yaml", &vars("hunter2"));
         let pipe = repo.cache().join("pipe");
-        assert!(Command::new("mkfifo").arg(&pipe).status().unwrap().success());
-        let helm = fake_helm(&repo, &format!("echo $$ > '{}'\nexec /bin/sleep 1000\n", pipe.display()));
+        assert!(
+            Command::new("mkfifo")
+                .arg(&pipe)
+                .status()
+                .unwrap()
+                .success()
+        );
+        let helm = fake_helm(
+            &repo,
+            &format!("echo $$ > '{}'\nexec /bin/sleep 1000\n", pipe.display()),
+        );
         let scratch = tempfile::tempdir().unwrap();
         let mut plugin = Command::new(env!("CARGO_BIN_EXE_flux-inferadb"))
             .args(["build", "--helm", &helm])
@@ -290,8 +477,14 @@ fn signals_stop_child_processes_and_delete_temporary_files() {
             std::thread::sleep(Duration::from_millis(10));
         }
         assert_eq!(folders(), 1);
-        let kill =
-            |arguments: &[&str]| Command::new("/bin/kill").args(arguments).stderr(Stdio::null()).status().unwrap().success();
+        let kill = |arguments: &[&str]| {
+            Command::new("/bin/kill")
+                .args(arguments)
+                .stderr(Stdio::null())
+                .status()
+                .unwrap()
+                .success()
+        };
         assert!(kill(&[&format!("-{signal}"), &plugin.id().to_string()]));
         assert_eq!(plugin.wait().unwrap().code(), Some(code), "{signal}");
         assert_eq!(folders(), 0, "{signal}");
@@ -306,7 +499,11 @@ fn stops_programs_with_endless_output() {
     let helm = fake_helm(&repo, "exec /usr/bin/yes\n");
     let ran = build(&repo, &helm, &[]);
     assert_eq!(ran.code, 1);
-    assert!(ran.err.contains("was stopped: it printed more than 64 MiB"), "{}", ran.err);
+    assert!(
+        ran.err.contains("was stopped: it printed more than 64 MiB"),
+        "{}",
+        ran.err
+    );
 }
 
 #[test]
@@ -317,13 +514,24 @@ fn rejects_other_programs_and_invalid_versions() {
     assert_eq!(ran.code, 2);
     assert_eq!(
         ran.err,
-        "error: `/bin/true` is not helm: `helm version` printed ``. Set the path of helm with `--helm` or HELM.\n"
+        "error: `/bin/true` is not helm: `helm version` printed ``. Set the path of helm with \
+         `--helm` or HELM.\n"
     );
     let helm = fake_helm(&repo, "");
-    for (option, told) in [("--kube-version", "abc"), ("--kube-version", "1.36 --x"), ("--api-versions", "a b")] {
+    for (option, told) in [
+        ("--kube-version", "abc"),
+        ("--kube-version", "1.36 --x"),
+        ("--api-versions", "a b"),
+    ] {
         let ran = build(&repo, &helm, &[option, told]);
         assert_eq!(ran.code, 2);
-        assert!(ran.err.starts_with(&format!("error: invalid `{option} {told}`: use the format ")), "{}", ran.err);
+        assert!(
+            ran.err.starts_with(&format!(
+                "error: invalid `{option} {told}`: use the format "
+            )),
+            "{}",
+            ran.err
+        );
     }
 }
 
@@ -332,7 +540,11 @@ fn rejects_other_programs_and_invalid_versions() {
 fn ignores_empty_environment_variables() {
     let repo = repo("", MAP);
     let bin = tempfile::tempdir().unwrap();
-    std::os::unix::fs::symlink(test_support::program("kustomize"), bin.path().join("kustomize")).unwrap();
+    std::os::unix::fs::symlink(
+        test_support::program("kustomize"),
+        bin.path().join("kustomize"),
+    )
+    .unwrap();
     let output = Command::new(env!("CARGO_BIN_EXE_flux-inferadb"))
         .args(["build", "--no-cache"])
         .current_dir(repo.path())
@@ -343,7 +555,11 @@ fn ignores_empty_environment_variables() {
         .unwrap();
     let message = String::from_utf8(output.stderr).unwrap();
     assert_eq!(output.status.code(), Some(0), "{message}");
-    assert!(message.starts_with("note: one: HelmRelease team/web is not rendered: helm is not installed"), "{message}");
+    assert!(
+        message
+            .starts_with("note: one: HelmRelease team/web is not rendered: helm is not installed"),
+        "{message}"
+    );
 }
 
 #[test]
@@ -354,6 +570,14 @@ fn diff_reports_releases_that_fail_on_both_sides() {
     repo.commit();
     let ran = repo.run(&["diff", "HEAD", "--releases", "always", "--helm", &helm]);
     assert_eq!(ran.code, 2);
-    assert_eq!(ran.out, "cluster one\n  ! HelmRelease team/web is not rendered in both revisions\n");
-    assert_eq!(ran.err.matches("helm template failed").count(), 1, "{}", ran.err);
+    assert_eq!(
+        ran.out,
+        "cluster one\n  ! HelmRelease team/web is not rendered in both revisions\n"
+    );
+    assert_eq!(
+        ran.err.matches("helm template failed").count(),
+        1,
+        "{}",
+        ran.err
+    );
 }

@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use aws_sdk_s3::types::{
-    AbortIncompleteMultipartUpload, BucketLifecycleConfiguration, ExpirationStatus, LifecycleExpiration, LifecycleRule,
-    LifecycleRuleFilter, NoncurrentVersionExpiration, Transition, TransitionStorageClass,
+    AbortIncompleteMultipartUpload, BucketLifecycleConfiguration, ExpirationStatus,
+    LifecycleExpiration, LifecycleRule, LifecycleRuleFilter, NoncurrentVersionExpiration,
+    Transition, TransitionStorageClass,
 };
 use clouds::{Error, Result};
 
@@ -34,55 +35,111 @@ fn to_i32(days: u32) -> i32 {
 
 fn rule(id: &str) -> aws_sdk_s3::types::builders::LifecycleRuleBuilder {
     let everything = LifecycleRuleFilter::builder().prefix("").build();
-    LifecycleRule::builder().id(id).status(ExpirationStatus::Enabled).filter(everything)
+    LifecycleRule::builder()
+        .id(id)
+        .status(ExpirationStatus::Enabled)
+        .filter(everything)
 }
 
 /// Returns the lifecycle rules for these settings.
 ///
-/// The first rule also removes expired delete markers. S3 does not allow that together with an expiration in days, so retention
-/// needs its own rule.
-fn rules(settings: Lifecycle) -> std::result::Result<Vec<LifecycleRule>, aws_sdk_s3::error::BuildError> {
-    let mut clean_up = rule(CLEAN_UP).expiration(LifecycleExpiration::builder().expired_object_delete_marker(true).build());
+/// The first rule also removes expired delete markers. S3 does not allow that together with an
+/// expiration in days, so retention needs its own rule.
+fn rules(
+    settings: Lifecycle,
+) -> std::result::Result<Vec<LifecycleRule>, aws_sdk_s3::error::BuildError> {
+    let mut clean_up = rule(CLEAN_UP).expiration(
+        LifecycleExpiration::builder()
+            .expired_object_delete_marker(true)
+            .build(),
+    );
     if let Some(after) = settings.noncurrent {
-        let expiration = NoncurrentVersionExpiration::builder().noncurrent_days(to_i32(after)).build();
+        let expiration = NoncurrentVersionExpiration::builder()
+            .noncurrent_days(to_i32(after))
+            .build();
         clean_up = clean_up.noncurrent_version_expiration(expiration);
     }
     if let Some(after) = settings.abort_incomplete {
-        let abort = AbortIncompleteMultipartUpload::builder().days_after_initiation(to_i32(after)).build();
+        let abort = AbortIncompleteMultipartUpload::builder()
+            .days_after_initiation(to_i32(after))
+            .build();
         clean_up = clean_up.abort_incomplete_multipart_upload(abort);
     }
     let mut all = vec![clean_up.build()?];
     if let Some(after) = settings.archive_after {
         let class = TransitionStorageClass::GlacierIr;
-        all.push(rule(ARCHIVE).transitions(Transition::builder().days(to_i32(after)).storage_class(class).build()).build()?);
+        all.push(
+            rule(ARCHIVE)
+                .transitions(
+                    Transition::builder()
+                        .days(to_i32(after))
+                        .storage_class(class)
+                        .build(),
+                )
+                .build()?,
+        );
     }
     if let Some(after) = settings.retention {
-        all.push(rule(EXPIRE).expiration(LifecycleExpiration::builder().days(to_i32(after)).build()).build()?);
+        all.push(
+            rule(EXPIRE)
+                .expiration(LifecycleExpiration::builder().days(to_i32(after)).build())
+                .build()?,
+        );
     }
     Ok(all)
 }
 
 fn is_managed(rule: &LifecycleRule) -> bool {
-    rule.id().is_some_and(|id| [CLEAN_UP, ARCHIVE, EXPIRE].contains(&id))
+    rule.id()
+        .is_some_and(|id| [CLEAN_UP, ARCHIVE, EXPIRE].contains(&id))
 }
 
 /// Returns the settings of the managed rules.
 fn from_rules(rules: &[LifecycleRule]) -> Lifecycle {
-    let enabled = || rules.iter().filter(|rule| is_managed(rule) && rule.status() == &ExpirationStatus::Enabled);
+    let enabled = || {
+        rules
+            .iter()
+            .filter(|rule| is_managed(rule) && rule.status() == &ExpirationStatus::Enabled)
+    };
     let number = |days: i32| u32::try_from(days).ok();
     Lifecycle {
-        noncurrent: enabled().find_map(|r| r.noncurrent_version_expiration()?.noncurrent_days().and_then(number)),
-        abort_incomplete: enabled().find_map(|r| r.abort_incomplete_multipart_upload()?.days_after_initiation().and_then(number)),
-        archive_after: enabled().find_map(|r| r.transitions().iter().find_map(|t| t.days().and_then(number))),
+        noncurrent: enabled().find_map(|r| {
+            r.noncurrent_version_expiration()?
+                .noncurrent_days()
+                .and_then(number)
+        }),
+        abort_incomplete: enabled().find_map(|r| {
+            r.abort_incomplete_multipart_upload()?
+                .days_after_initiation()
+                .and_then(number)
+        }),
+        archive_after: enabled().find_map(|r| {
+            r.transitions()
+                .iter()
+                .find_map(|t| t.days().and_then(number))
+        }),
         retention: enabled().find_map(|r| r.expiration()?.days().and_then(number)),
     }
 }
 
 /// Returns all lifecycle rules of a bucket.
-async fn read_rules(aws: &Aws, client: &aws_sdk_s3::Client, bucket: &str) -> Result<Vec<LifecycleRule>> {
+async fn read_rules(
+    aws: &Aws,
+    client: &aws_sdk_s3::Client,
+    bucket: &str,
+) -> Result<Vec<LifecycleRule>> {
     let response = aws
-        .call(Api::S3, "s3:GetLifecycleConfiguration", format!("bucket `{bucket}`"))
-        .send(|| client.get_bucket_lifecycle_configuration().bucket(bucket).send())
+        .call(
+            Api::S3,
+            "s3:GetLifecycleConfiguration",
+            format!("bucket `{bucket}`"),
+        )
+        .send(|| {
+            client
+                .get_bucket_lifecycle_configuration()
+                .bucket(bucket)
+                .send()
+        })
         .await;
     match response {
         Ok(response) => Ok(response.rules().to_vec()),
@@ -93,11 +150,18 @@ async fn read_rules(aws: &Aws, client: &aws_sdk_s3::Client, bucket: &str) -> Res
 
 /// Returns the lifecycle settings of a bucket.
 pub(crate) async fn read(aws: &Aws, region: &str, bucket: &str) -> Result<Lifecycle> {
-    Ok(from_rules(&read_rules(aws, &client(aws, region).await?, bucket).await?))
+    Ok(from_rules(
+        &read_rules(aws, &client(aws, region).await?, bucket).await?,
+    ))
 }
 
 /// Updates the managed rules, keeps all others, and waits until reads show it.
-pub(crate) async fn ensure(aws: &Aws, region: &str, bucket: &str, desired: Lifecycle) -> Result<()> {
+pub(crate) async fn ensure(
+    aws: &Aws,
+    region: &str,
+    bucket: &str,
+    desired: Lifecycle,
+) -> Result<()> {
     let client = client(aws, region).await?;
     let existing = read_rules(aws, &client, bucket).await?;
     if from_rules(&existing) == desired {
@@ -112,17 +176,23 @@ pub(crate) async fn ensure(aws: &Aws, region: &str, bucket: &str, desired: Lifec
     };
     let mut all = rules(desired).map_err(invalid)?;
     all.extend(existing.into_iter().filter(|rule| !is_managed(rule)));
-    let configuration = BucketLifecycleConfiguration::builder().set_rules(Some(all)).build().map_err(invalid)?;
+    let configuration = BucketLifecycleConfiguration::builder()
+        .set_rules(Some(all))
+        .build()
+        .map_err(invalid)?;
     aws.call(Api::S3, "s3:PutLifecycleConfiguration", object.as_str())
         .retry_not_found()
         .send(|| {
             let request = client.put_bucket_lifecycle_configuration().bucket(bucket);
-            request.lifecycle_configuration(configuration.clone()).send()
+            request
+                .lifecycle_configuration(configuration.clone())
+                .send()
         })
         .await?;
     let mut poll = Poll::new(CONSISTENCY_TIMEOUT, Duration::from_secs(2));
     while from_rules(&read_rules(aws, &client, bucket).await?) != desired {
-        poll.pause_or_timeout(&object, "updated with its lifecycle rules").await?;
+        poll.pause_or_timeout(&object, "updated with its lifecycle rules")
+            .await?;
     }
     Ok(())
 }
@@ -134,8 +204,17 @@ mod tests {
     #[test]
     fn settings_survive_a_round_trip() {
         for desired in [
-            Lifecycle { noncurrent: Some(7), abort_incomplete: Some(1), ..Lifecycle::default() },
-            Lifecycle { noncurrent: Some(7), abort_incomplete: Some(1), archive_after: Some(30), retention: Some(365) },
+            Lifecycle {
+                noncurrent: Some(7),
+                abort_incomplete: Some(1),
+                ..Lifecycle::default()
+            },
+            Lifecycle {
+                noncurrent: Some(7),
+                abort_incomplete: Some(1),
+                archive_after: Some(30),
+                retention: Some(365),
+            },
         ] {
             assert_eq!(from_rules(&rules(desired).unwrap()), desired);
         }
@@ -145,8 +224,14 @@ mod tests {
     fn ignores_unmanaged_rules() {
         let expiration = LifecycleExpiration::builder().days(3).build();
         let unmanaged = || rule("logs").expiration(expiration.clone()).build().unwrap();
-        let desired = Lifecycle { noncurrent: Some(7), abort_incomplete: Some(1), ..Lifecycle::default() };
-        let all: Vec<LifecycleRule> = std::iter::once(unmanaged()).chain(rules(desired).unwrap()).collect();
+        let desired = Lifecycle {
+            noncurrent: Some(7),
+            abort_incomplete: Some(1),
+            ..Lifecycle::default()
+        };
+        let all: Vec<LifecycleRule> = std::iter::once(unmanaged())
+            .chain(rules(desired).unwrap())
+            .collect();
         assert_eq!(from_rules(&all), desired);
         assert_eq!(from_rules(&[unmanaged()]), Lifecycle::default());
     }

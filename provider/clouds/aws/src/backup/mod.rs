@@ -6,7 +6,9 @@ mod security;
 
 use clouds::Progress;
 use clouds::list;
-use clouds::{AnchorResource, ApplyContext, BackupSpec, BackupState, Error, OwnershipId, ResourceKind, Result};
+use clouds::{
+    AnchorResource, ApplyContext, BackupSpec, BackupState, Error, OwnershipId, ResourceKind, Result,
+};
 
 use self::lifecycle::Lifecycle;
 use self::replication::Replicas;
@@ -25,7 +27,11 @@ fn lifecycle_of(spec: &BackupSpec) -> Lifecycle {
 }
 
 /// Creates or updates a backup store.
-pub(crate) async fn apply(aws: &Aws, spec: &BackupSpec, cx: &ApplyContext<'_, BackupState>) -> Result<BackupState> {
+pub(crate) async fn apply(
+    aws: &Aws,
+    spec: &BackupSpec,
+    cx: &ApplyContext<'_, BackupState>,
+) -> Result<BackupState> {
     let name = spec.name.as_str();
     let common = tags::common(&spec.scope, name, &spec.tags);
     let anchor = ensure_anchor(aws, spec, cx, &common).await?;
@@ -34,15 +40,23 @@ pub(crate) async fn apply(aws: &Aws, spec: &BackupSpec, cx: &ApplyContext<'_, Ba
         name.clone_into(&mut state.bucket);
         state.host = host(aws);
     });
-    tokio::try_join!(security::ensure(aws, aws.region(), name), lifecycle::ensure(aws, aws.region(), name, lifecycle_of(spec)))?;
+    tokio::try_join!(
+        security::ensure(aws, aws.region(), name),
+        lifecycle::ensure(aws, aws.region(), name, lifecycle_of(spec))
+    )?;
     let replica_spec = spec.replica.as_ref();
     let recorded = Replicas::from_tags(&anchor.tags);
     if replica_spec.is_none() && recorded.has_current() {
-        // The replica bucket stays, because it may be the only remaining backup. Only the replication ends.
+        // The replica bucket stays, because it may be the only remaining backup. Only the
+        // replication ends.
         replication::stop(aws, name).await?;
     }
-    // Record the replicas before the next one is created, so that an interruption leaves none unrecorded.
-    let (set, removed) = recorded.changes(replica_spec, &replication::missing(aws, name, &recorded).await?);
+    // Record the replicas before the next one is created, so that an interruption leaves none
+    // unrecorded.
+    let (set, removed) = recorded.changes(
+        replica_spec,
+        &replication::missing(aws, name, &recorded).await?,
+    );
     if !set.is_empty() || !removed.is_empty() {
         let removed: Vec<&str> = removed.iter().map(String::as_str).collect();
         anchors::update_tags(aws, ResourceKind::Backup, name, &set, &removed).await?;
@@ -55,11 +69,13 @@ pub(crate) async fn apply(aws: &Aws, spec: &BackupSpec, cx: &ApplyContext<'_, Ba
     if !set.is_empty() || !removed.is_empty() {
         let removed: Vec<&str> = removed.iter().map(String::as_str).collect();
         if let Some(replica) = replica_spec {
-            bucket::update_tags(aws, &replica.provider_region, &replica.name, &set, &removed).await?;
+            bucket::update_tags(aws, &replica.provider_region, &replica.name, &set, &removed)
+                .await?;
         }
         anchors::update_tags(aws, ResourceKind::Backup, name, &set, &removed).await?;
     }
-    let Some(anchor) = anchors::owned(aws, ResourceKind::Backup, name, cx.ownership_id).await? else {
+    let Some(anchor) = anchors::owned(aws, ResourceKind::Backup, name, cx.ownership_id).await?
+    else {
         return Err(Error::NotFound {
             object: format!("bucket `{name}`"),
             message: "it was deleted during this run. Plan again".to_owned(),
@@ -79,15 +95,24 @@ async fn ensure_anchor(
 ) -> Result<AnchorResource> {
     let not_owned = || Error::NotOwned {
         object: format!("bucket `{}`", spec.name),
-        message: "it belongs to this account but was not created for this backup store: choose another name".to_owned(),
+        message: "it belongs to this account but was not created for this backup store: choose \
+             another name"
+            .to_owned(),
     };
     let anchor = if let Some(given) = cx.anchor {
-        anchors::find(aws, ResourceKind::Backup, &given.id, FRESH).await?.ok_or_else(|| Error::NotFound {
-            object: format!("bucket `{}`", given.id),
-            message: "it was deleted during this run. Plan again".to_owned(),
-        })?
+        anchors::find(aws, ResourceKind::Backup, &given.id, FRESH)
+            .await?
+            .ok_or_else(|| Error::NotFound {
+                object: format!("bucket `{}`", given.id),
+                message: "it was deleted during this run. Plan again".to_owned(),
+            })?
     } else {
-        let mut all = tags::of_anchor(common.clone(), ResourceKind::Backup, &spec.name, cx.ownership_id);
+        let mut all = tags::of_anchor(
+            common.clone(),
+            ResourceKind::Backup,
+            &spec.name,
+            cx.ownership_id,
+        );
         if let Some(replica) = &spec.replica {
             all.insert(tags::REPLICA.to_owned(), replication::tag_value(replica));
         }
@@ -139,9 +164,17 @@ async fn describe(aws: &Aws, anchor: &AnchorResource) -> Result<BackupState> {
     })
 }
 
-/// Deletes a backup store with its current and former replicas. Unless `force` is set, all of them must be empty.
-pub(crate) async fn delete(aws: &Aws, id: &str, ownership_id: &OwnershipId, force: bool) -> Result<()> {
-    let Some(anchor) = anchors::owned(aws, ResourceKind::Backup, id, ownership_id).await? else { return Ok(()) };
+/// Deletes a backup store with its current and former replicas. Unless `force` is set, all of them
+/// must be empty.
+pub(crate) async fn delete(
+    aws: &Aws,
+    id: &str,
+    ownership_id: &OwnershipId,
+    force: bool,
+) -> Result<()> {
+    let Some(anchor) = anchors::owned(aws, ResourceKind::Backup, id, ownership_id).await? else {
+        return Ok(());
+    };
     let replicas = Replicas::from_tags(&anchor.tags).all();
     if !force {
         let mut not_empty = Vec::new();
@@ -154,10 +187,16 @@ pub(crate) async fn delete(aws: &Aws, id: &str, ownership_id: &OwnershipId, forc
             }
         }
         if !not_empty.is_empty() {
-            let buckets: Vec<String> = not_empty.iter().map(|name| format!("bucket `{name}`")).collect();
+            let buckets: Vec<String> = not_empty
+                .iter()
+                .map(|name| format!("bucket `{name}`"))
+                .collect();
             return Err(Error::NotEmpty {
                 object: format!("backup store `{id}`"),
-                message: format!("there are objects or noncurrent object versions in {}", list(&buckets)),
+                message: format!(
+                    "there are objects or noncurrent object versions in {}",
+                    list(&buckets)
+                ),
             });
         }
     }

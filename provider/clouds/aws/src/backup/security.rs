@@ -1,9 +1,9 @@
 //! Security settings of a bucket: versioning, encryption, blocked public access, TLS.
 
 use aws_sdk_s3::types::{
-    BucketVersioningStatus, ObjectOwnership, OwnershipControls, OwnershipControlsRule, PublicAccessBlockConfiguration,
-    ServerSideEncryption, ServerSideEncryptionByDefault, ServerSideEncryptionConfiguration, ServerSideEncryptionRule,
-    VersioningConfiguration,
+    BucketVersioningStatus, ObjectOwnership, OwnershipControls, OwnershipControlsRule,
+    PublicAccessBlockConfiguration, ServerSideEncryption, ServerSideEncryptionByDefault,
+    ServerSideEncryptionConfiguration, ServerSideEncryptionRule, VersioningConfiguration,
 };
 use clouds::{Error, Result};
 use serde_json::{Map, Value, json};
@@ -31,7 +31,11 @@ pub(crate) struct SecuritySettings {
 /// Reads a configuration that a bucket may lack. S3 returns a different error code for each.
 macro_rules! read_optional {
     ($aws:expr, $operation:literal, $bucket:expr, $send:expr, $missing:expr) => {
-        match $aws.call(Api::S3, $operation, format!("bucket `{}`", $bucket)).send($send).await {
+        match $aws
+            .call(Api::S3, $operation, format!("bucket `{}`", $bucket))
+            .send($send)
+            .await
+        {
             Ok(response) => Some(response),
             Err(failure) if failure.is($missing) => None,
             Err(failure) => return Err(Error::from(failure)),
@@ -42,11 +46,19 @@ macro_rules! read_optional {
 /// Returns the security settings of a bucket.
 pub(crate) async fn read(aws: &Aws, region: &str, bucket: &str) -> Result<SecuritySettings> {
     let client = &client(aws, region).await?;
-    let versioning = async {
-        let response =
-            read_optional!(aws, "s3:GetBucketVersioning", bucket, || client.get_bucket_versioning().bucket(bucket).send(), &[]);
-        Ok::<_, Error>(response.is_some_and(|response| response.status() == Some(&BucketVersioningStatus::Enabled)))
-    };
+    let versioning =
+        async {
+            let response = read_optional!(
+                aws,
+                "s3:GetBucketVersioning",
+                bucket,
+                || client.get_bucket_versioning().bucket(bucket).send(),
+                &[]
+            );
+            Ok::<_, Error>(response.is_some_and(|response| {
+                response.status() == Some(&BucketVersioningStatus::Enabled)
+            }))
+        };
     let encryption = async {
         let missing_code = &["ServerSideEncryptionConfigurationNotFoundError"];
         let response = read_optional!(
@@ -57,7 +69,12 @@ pub(crate) async fn read(aws: &Aws, region: &str, bucket: &str) -> Result<Securi
             missing_code
         );
         let rules = response.and_then(|response| response.server_side_encryption_configuration);
-        Ok(rules.is_some_and(|rules| rules.rules().iter().any(|r| r.apply_server_side_encryption_by_default().is_some())))
+        Ok(rules.is_some_and(|rules| {
+            rules
+                .rules()
+                .iter()
+                .any(|r| r.apply_server_side_encryption_by_default().is_some())
+        }))
     };
     let public_access = async {
         let missing_code = &["NoSuchPublicAccessBlockConfiguration"];
@@ -68,16 +85,18 @@ pub(crate) async fn read(aws: &Aws, region: &str, bucket: &str) -> Result<Securi
             || client.get_public_access_block().bucket(bucket).send(),
             missing_code
         );
-        Ok(response.and_then(|response| response.public_access_block_configuration).is_some_and(|public_access| {
-            [
-                public_access.block_public_acls(),
-                public_access.ignore_public_acls(),
-                public_access.block_public_policy(),
-                public_access.restrict_public_buckets(),
-            ]
-            .iter()
-            .all(|enabled| *enabled == Some(true))
-        }))
+        Ok(response
+            .and_then(|response| response.public_access_block_configuration)
+            .is_some_and(|public_access| {
+                [
+                    public_access.block_public_acls(),
+                    public_access.ignore_public_acls(),
+                    public_access.block_public_policy(),
+                    public_access.restrict_public_buckets(),
+                ]
+                .iter()
+                .all(|enabled| *enabled == Some(true))
+            }))
     };
     let ownership = async {
         let missing_code = &["OwnershipControlsNotFoundError"];
@@ -88,14 +107,29 @@ pub(crate) async fn read(aws: &Aws, region: &str, bucket: &str) -> Result<Securi
             || client.get_bucket_ownership_controls().bucket(bucket).send(),
             missing_code
         );
-        Ok(response.and_then(|response| response.ownership_controls).is_some_and(|controls| {
-            controls.rules().iter().any(|rule| rule.object_ownership() == &ObjectOwnership::BucketOwnerEnforced)
-        }))
+        Ok(response
+            .and_then(|response| response.ownership_controls)
+            .is_some_and(|controls| {
+                controls
+                    .rules()
+                    .iter()
+                    .any(|rule| rule.object_ownership() == &ObjectOwnership::BucketOwnerEnforced)
+            }))
     };
-    let policy = async { Ok(policy(aws, region, bucket).await?.is_some_and(|policy| is_tls_only(&policy))) };
+    let policy = async {
+        Ok(policy(aws, region, bucket)
+            .await?
+            .is_some_and(|policy| is_tls_only(&policy)))
+    };
     let (versioning, encrypted, public_access_blocked, owner_enforced, tls_only) =
         tokio::try_join!(versioning, encryption, public_access, ownership, policy)?;
-    Ok(SecuritySettings { versioning, encrypted, public_access_blocked, tls_only, owner_enforced })
+    Ok(SecuritySettings {
+        versioning,
+        encrypted,
+        public_access_blocked,
+        tls_only,
+        owner_enforced,
+    })
 }
 
 /// Returns the bucket policy.
@@ -109,15 +143,17 @@ async fn policy(aws: &Aws, region: &str, bucket: &str) -> Result<Option<Policy>>
         &["NoSuchBucketPolicy"]
     );
     let text = response.as_ref().and_then(|response| response.policy());
-    text.map(serde_json::from_str).transpose().map_err(|error| Error::Failed {
-        operation: "s3:GetBucketPolicy",
-        object: format!("bucket `{bucket}`"),
-        message: format!("its policy is not valid JSON: {error}"),
-    })
+    text.map(serde_json::from_str)
+        .transpose()
+        .map_err(|error| Error::Failed {
+            operation: "s3:GetBucketPolicy",
+            object: format!("bucket `{bucket}`"),
+            message: format!("its policy is not valid JSON: {error}"),
+        })
 }
 
-/// Returns the statements of a policy. `Statement` is a list or a single object (IAM user guide, "IAM JSON policy elements:
-/// Statement").
+/// Returns the statements of a policy. `Statement` is a list or a single object (IAM user guide,
+/// "IAM JSON policy elements: Statement").
 fn statements(policy: &Policy) -> &[Value] {
     match policy.get("Statement") {
         Some(Value::Array(all)) => all,
@@ -130,7 +166,10 @@ fn statements(policy: &Policy) -> &[Value] {
 fn is_tls_only(policy: &Policy) -> bool {
     statements(policy).iter().any(|statement| {
         statement.get("Effect").and_then(Value::as_str) == Some("Deny")
-            && statement.pointer("/Condition/Bool/aws:SecureTransport").and_then(Value::as_str) == Some("false")
+            && statement
+                .pointer("/Condition/Bool/aws:SecureTransport")
+                .and_then(Value::as_str)
+                == Some("false")
     })
 }
 
@@ -144,7 +183,8 @@ fn add_tls_only(policy: Option<Policy>, partition: &str, bucket: &str) -> Policy
         "Resource": [format!("arn:{partition}:s3:::{bucket}"), format!("arn:{partition}:s3:::{bucket}/*")],
         "Condition": { "Bool": { "aws:SecureTransport": "false" } },
     });
-    let mut policy = policy.unwrap_or_else(|| Policy::from_iter([("Version".to_owned(), "2012-10-17".into())]));
+    let mut policy =
+        policy.unwrap_or_else(|| Policy::from_iter([("Version".to_owned(), "2012-10-17".into())]));
     let mut statements = statements(&policy).to_vec();
     statements.retain(|statement| statement.get("Sid").and_then(Value::as_str) != Some(TLS_ONLY));
     statements.push(managed);
@@ -152,7 +192,8 @@ fn add_tls_only(policy: Option<Policy>, partition: &str, bucket: &str) -> Policy
     policy
 }
 
-/// Applies missing settings, all at once. Their order does not matter, because only the owner can read the new bucket.
+/// Applies missing settings, all at once. Their order does not matter, because only the owner can
+/// read the new bucket.
 ///
 /// S3 returns `OperationAborted` for conflicting changes, which is retried.
 pub(crate) async fn ensure(aws: &Aws, region: &str, bucket: &str) -> Result<()> {
@@ -165,10 +206,18 @@ pub(crate) async fn ensure(aws: &Aws, region: &str, bucket: &str) -> Result<()> 
         if actual.versioning {
             return Ok::<(), Error>(());
         }
-        let enabled = VersioningConfiguration::builder().status(BucketVersioningStatus::Enabled).build();
+        let enabled = VersioningConfiguration::builder()
+            .status(BucketVersioningStatus::Enabled)
+            .build();
         aws.call(Api::S3, "s3:PutBucketVersioning", object)
             .retry_not_found()
-            .send(|| client.put_bucket_versioning().bucket(bucket).versioning_configuration(enabled.clone()).send())
+            .send(|| {
+                client
+                    .put_bucket_versioning()
+                    .bucket(bucket)
+                    .versioning_configuration(enabled.clone())
+                    .send()
+            })
             .await?;
         Ok(())
     };
@@ -177,16 +226,24 @@ pub(crate) async fn ensure(aws: &Aws, region: &str, bucket: &str) -> Result<()> 
             return Ok(());
         }
         // S3-managed keys, because replication then needs no key grants.
-        let default = ServerSideEncryptionByDefault::builder().sse_algorithm(ServerSideEncryption::Aes256).build();
+        let default = ServerSideEncryptionByDefault::builder()
+            .sse_algorithm(ServerSideEncryption::Aes256)
+            .build();
         let default = default.map_err(|error| invalid_request(object, &error))?;
-        let rule = ServerSideEncryptionRule::builder().apply_server_side_encryption_by_default(default).build();
-        let rules = ServerSideEncryptionConfiguration::builder().rules(rule).build();
+        let rule = ServerSideEncryptionRule::builder()
+            .apply_server_side_encryption_by_default(default)
+            .build();
+        let rules = ServerSideEncryptionConfiguration::builder()
+            .rules(rule)
+            .build();
         let rules = rules.map_err(|error| invalid_request(object, &error))?;
         aws.call(Api::S3, "s3:PutEncryptionConfiguration", object)
             .retry_not_found()
             .send(|| {
                 let request = client.put_bucket_encryption().bucket(bucket);
-                request.server_side_encryption_configuration(rules.clone()).send()
+                request
+                    .server_side_encryption_configuration(rules.clone())
+                    .send()
             })
             .await?;
         Ok(())
@@ -205,7 +262,9 @@ pub(crate) async fn ensure(aws: &Aws, region: &str, bucket: &str) -> Result<()> 
             .retry_not_found()
             .send(|| {
                 let request = client.put_public_access_block().bucket(bucket);
-                request.public_access_block_configuration(all.clone()).send()
+                request
+                    .public_access_block_configuration(all.clone())
+                    .send()
             })
             .await?;
         Ok(())
@@ -214,12 +273,23 @@ pub(crate) async fn ensure(aws: &Aws, region: &str, bucket: &str) -> Result<()> 
         if actual.owner_enforced {
             return Ok(());
         }
-        let rule = OwnershipControlsRule::builder().object_ownership(ObjectOwnership::BucketOwnerEnforced).build();
+        let rule = OwnershipControlsRule::builder()
+            .object_ownership(ObjectOwnership::BucketOwnerEnforced)
+            .build();
         let rule = rule.map_err(|error| invalid_request(object, &error))?;
-        let controls = OwnershipControls::builder().rules(rule).build().map_err(|error| invalid_request(object, &error))?;
+        let controls = OwnershipControls::builder()
+            .rules(rule)
+            .build()
+            .map_err(|error| invalid_request(object, &error))?;
         aws.call(Api::S3, "s3:PutBucketOwnershipControls", object)
             .retry_not_found()
-            .send(|| client.put_bucket_ownership_controls().bucket(bucket).ownership_controls(controls.clone()).send())
+            .send(|| {
+                client
+                    .put_bucket_ownership_controls()
+                    .bucket(bucket)
+                    .ownership_controls(controls.clone())
+                    .send()
+            })
             .await?;
         Ok(())
     };
@@ -227,10 +297,21 @@ pub(crate) async fn ensure(aws: &Aws, region: &str, bucket: &str) -> Result<()> 
         if actual.tls_only {
             return Ok(());
         }
-        let policy = Value::from(add_tls_only(policy(aws, region, bucket).await?, &partition, bucket)).to_string();
+        let policy = Value::from(add_tls_only(
+            policy(aws, region, bucket).await?,
+            &partition,
+            bucket,
+        ))
+        .to_string();
         aws.call(Api::S3, "s3:PutBucketPolicy", object)
             .retry_not_found()
-            .send(|| client.put_bucket_policy().bucket(bucket).policy(&policy).send())
+            .send(|| {
+                client
+                    .put_bucket_policy()
+                    .bucket(bucket)
+                    .policy(&policy)
+                    .send()
+            })
             .await?;
         Ok(())
     };
@@ -253,7 +334,11 @@ mod tests {
         assert!(is_tls_only(&policy));
         assert_eq!(policy["Statement"].as_array().map(Vec::len), Some(2));
         assert_eq!(policy["Statement"][1]["Resource"][1], "arn:aws-cn:s3:::b/*");
-        assert_eq!(add_tls_only(Some(policy.clone()), "aws-cn", "b"), policy, "adding it again changes nothing");
+        assert_eq!(
+            add_tls_only(Some(policy.clone()), "aws-cn", "b"),
+            policy,
+            "adding it again changes nothing"
+        );
     }
 
     #[test]
@@ -261,7 +346,10 @@ mod tests {
         let audit = json!({ "Sid": "Audit", "Effect": "Allow" });
         let existing = json!({ "Version": "2008-10-17", "Id": "Logs", "Statement": audit });
         let policy = add_tls_only(Some(policy(&existing)), "aws", "b");
-        assert_eq!((&policy["Version"], &policy["Id"]), (&json!("2008-10-17"), &json!("Logs")));
+        assert_eq!(
+            (&policy["Version"], &policy["Id"]),
+            (&json!("2008-10-17"), &json!("Logs"))
+        );
         assert_eq!(policy["Statement"][0], audit);
         assert!(is_tls_only(&policy));
         let single = json!({ "Version": "2012-10-17", "Statement": policy["Statement"][1] });

@@ -10,19 +10,35 @@ use crate::call::{Api, Poll};
 use crate::client::Aws;
 use crate::inventory::FRESH;
 
-/// Timeout until the machine can use the new size, which takes seconds. The rest of the modification can take a day.
+/// Timeout until the machine can use the new size, which takes seconds. The rest of the
+/// modification can take a day.
 const RESIZE_TIMEOUT: Duration = Duration::from_mins(10);
 
-/// Grows the root disk of a machine to the given size, if it is smaller, and changes its type. Returns whether it has grown.
+/// Grows the root disk of a machine to the given size, if it is smaller, and changes its type.
+/// Returns whether it has grown.
 pub(crate) async fn change(aws: &Aws, machine_id: &str, disk: &RootDisk) -> Result<bool> {
     let object = format!("the root disk of machine `{machine_id}`");
-    let missing = || Error::NotFound { object: object.clone(), message: "it was detached or deleted".to_owned() };
+    let missing = || Error::NotFound {
+        object: object.clone(),
+        message: "it was detached or deleted".to_owned(),
+    };
     let instances = aws.instances(FRESH).await?;
-    let instance = instances.iter().find(|instance| instance.instance_id() == Some(machine_id)).ok_or_else(missing)?;
+    let instance = instances
+        .iter()
+        .find(|instance| instance.instance_id() == Some(machine_id))
+        .ok_or_else(missing)?;
     let id = root_volume_id(instance).ok_or_else(missing)?;
-    let current = volume(aws, id, &object).await?.as_ref().and_then(root_disk).ok_or_else(missing)?;
+    let current = volume(aws, id, &object)
+        .await?
+        .as_ref()
+        .and_then(root_disk)
+        .ok_or_else(missing)?;
     let size_gib = disk.size_gib.max(current.size_gib);
-    let changed = RootDisk { size_gib, volume_type: disk.volume_type.clone(), ..current.clone() };
+    let changed = RootDisk {
+        size_gib,
+        volume_type: disk.volume_type.clone(),
+        ..current.clone()
+    };
     if current == changed {
         wait_usable(aws, id, &object).await?;
         return Ok(false);
@@ -52,8 +68,10 @@ pub(crate) async fn change(aws: &Aws, machine_id: &str, disk: &RootDisk) -> Resu
 
 async fn volume(aws: &Aws, id: &str, object: &str) -> Result<Option<Volume>> {
     let client = &aws.clients().ec2;
-    let answer =
-        aws.call(Api::Ec2, "ec2:DescribeVolumes", object).send(|| client.describe_volumes().volume_ids(id).send()).await?;
+    let answer = aws
+        .call(Api::Ec2, "ec2:DescribeVolumes", object)
+        .send(|| client.describe_volumes().volume_ids(id).send())
+        .await?;
     Ok(answer.volumes().first().cloned())
 }
 
@@ -66,13 +84,23 @@ async fn wait_usable(aws: &Aws, id: &str, object: &str) -> Result<()> {
         let filter = Filter::builder().name("volume-id").values(id).build();
         let answer = aws
             .call(Api::Ec2, "ec2:DescribeVolumesModifications", object)
-            .send(|| client.describe_volumes_modifications().filters(filter.clone()).send())
+            .send(|| {
+                client
+                    .describe_volumes_modifications()
+                    .filters(filter.clone())
+                    .send()
+            })
             .await?;
-        let newest = answer.volumes_modifications().iter().max_by_key(|modification| modification.start_time().copied());
+        let newest = answer
+            .volumes_modifications()
+            .iter()
+            .max_by_key(|modification| modification.start_time().copied());
         match newest.and_then(|modification| modification.modification_state()) {
             Some(VolumeModificationState::Modifying) => {}
             Some(VolumeModificationState::Failed) => {
-                let message = newest.and_then(|modification| modification.status_message()).unwrap_or("EBS gives no reason");
+                let message = newest
+                    .and_then(|modification| modification.status_message())
+                    .unwrap_or("EBS gives no reason");
                 return Err(Error::Failed {
                     operation: "ec2:ModifyVolume",
                     object: object.to_owned(),

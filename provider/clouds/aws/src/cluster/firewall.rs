@@ -2,12 +2,15 @@
 //!
 //! Allowed to reach the nodes:
 //! - nodes of the same cluster: everything
-//! - the API load balancer: ports 6443 and 50000. Client addresses are not preserved, so its security group is the source.
-//! - `talos_api_allowed_cidrs`: port 50000, because upgrades and resets must address a specific node
+//! - the API load balancer: ports 6443 and 50000. Client addresses are not preserved, so its
+//!   security group is the source.
+//! - `talos_api_allowed_cidrs`: port 50000, because upgrades and resets must address a specific
+//!   node
 //! - the region's ingress load balancer: its two node ports
 //!
-//! Allowed to reach the API load balancer: the CIDR blocks for each API, and the nodes. If it has a public address, nodes connect
-//! from their own public addresses or those of NAT gateways ([`nodes_to_api`]).
+//! Allowed to reach the API load balancer: the CIDR blocks for each API, and the nodes. If it has a
+//! public address, nodes connect from their own public addresses or those of NAT gateways
+//! ([`nodes_to_api`]).
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
@@ -32,24 +35,29 @@ const _: () = assert!(clouds::aws::NODE_RULES == 1 + PORTS.len() + INGRESS_NODE_
 
 /// Returns the rules for the API load balancer, except for those of public addresses of nodes.
 pub(crate) fn api_rules(spec: &ClusterSpec, nodes: &str) -> BTreeSet<Rule> {
-    // A load balancer without a public address sees the private ones of the nodes, which a rule for their group matches.
+    // A load balancer without a public address sees the private ones of the nodes, which a rule for
+    // their group matches.
     let from_nodes = (!spec.public_api).then(|| Rule::group(KUBERNETES_API_PORT, nodes));
     Rule::from_cidrs(KUBERNETES_API_PORT, &spec.kubernetes_api_allowed_cidrs)
-        .chain(Rule::from_cidrs(TALOS_API_PORT, &spec.talos_api_allowed_cidrs))
+        .chain(Rule::from_cidrs(
+            TALOS_API_PORT,
+            &spec.talos_api_allowed_cidrs,
+        ))
         .chain(from_nodes)
         .collect()
 }
 
 /// Returns the rules for the nodes, without those for ingress.
 pub(crate) fn node_rules(spec: &ClusterSpec, nodes: &str, api: &str) -> BTreeSet<Rule> {
-    let mut rules: BTreeSet<Rule> = Rule::from_cidrs(TALOS_API_PORT, &spec.talos_api_allowed_cidrs).collect();
+    let mut rules: BTreeSet<Rule> =
+        Rule::from_cidrs(TALOS_API_PORT, &spec.talos_api_allowed_cidrs).collect();
     rules.insert(Rule::all_from_group(nodes));
     rules.extend(PORTS.iter().map(|port| Rule::group(port.target, api)));
     rules
 }
 
-/// Updates the rules of the API load balancer. Adds missing rules for nodes before it revokes CIDR blocks of the user, so that
-/// nodes stay connected.
+/// Updates the rules of the API load balancer. Adds missing rules for nodes before it revokes CIDR
+/// blocks of the user, so that nodes stay connected.
 pub(crate) async fn sync_api_rules(
     aws: &Aws,
     anchor: &AnchorResource,
@@ -57,29 +65,68 @@ pub(crate) async fn sync_api_rules(
     desired: &BTreeSet<Rule>,
     cidrs: &[Ipv4Net],
 ) -> Result<()> {
-    let addresses: Vec<Ipv4Addr> =
-        machines::list(aws, &anchor.id, FRESH).await?.into_iter().filter_map(|machine| machine.public_ip).collect();
-    nodes_to_api::sync(aws, anchor, api, &node_address_rules(cidrs, &addresses), Others::Keep).await?;
+    let addresses: Vec<Ipv4Addr> = machines::list(aws, &anchor.id, FRESH)
+        .await?
+        .into_iter()
+        .filter_map(|machine| machine.public_ip)
+        .collect();
+    nodes_to_api::sync(
+        aws,
+        anchor,
+        api,
+        &node_address_rules(cidrs, &addresses),
+        Others::Keep,
+    )
+    .await?;
     let ports = PORTS.map(|port| port.listener);
-    let description = |rule: &Rule| if matches!(rule.source, Source::Group(_)) { "nodes" } else { rule_description(rule) };
-    security_group::sync(aws, api, desired, description, |existing| existing.is_revocable(&ports)).await
+    let description = |rule: &Rule| {
+        if matches!(rule.source, Source::Group(_)) {
+            "nodes"
+        } else {
+            rule_description(rule)
+        }
+    };
+    security_group::sync(aws, api, desired, description, |existing| {
+        existing.is_revocable(&ports)
+    })
+    .await
 }
 
-/// Allows these addresses of a region's NAT gateways to reach the public API load balancers of its clusters.
-pub(crate) async fn allow_nat_gateways(aws: &Aws, region: &AnchorResource, addresses: &[Ipv4Addr]) -> Result<()> {
-    for cluster in anchors::clusters(aws, FRESH).await?.iter().filter(|cluster| cluster.scope == region.scope) {
-        let balancer = load_balancer::by_name(aws, anchors::vpc_id(region), &balancer_name(cluster), FRESH).await?;
+/// Allows these addresses of a region's NAT gateways to reach the public API load balancers of its
+/// clusters.
+pub(crate) async fn allow_nat_gateways(
+    aws: &Aws,
+    region: &AnchorResource,
+    addresses: &[Ipv4Addr],
+) -> Result<()> {
+    for cluster in anchors::clusters(aws, FRESH)
+        .await?
+        .iter()
+        .filter(|cluster| cluster.scope == region.scope)
+    {
+        let balancer =
+            load_balancer::by_name(aws, anchors::vpc_id(region), &balancer_name(cluster), FRESH)
+                .await?;
         let name = naming::api_security_group(&cluster.scope, &cluster.name);
         let api = security_group::by_name(aws, anchors::vpc_id(region), &name, FRESH).await?;
-        let (Some(_), Some(api)) = (balancer.filter(load_balancer::is_public), api) else { continue };
-        let desired = node_address_rules(&security_group::allowed_cidrs(&api, KUBERNETES_API_PORT), addresses);
+        let (Some(_), Some(api)) = (balancer.filter(load_balancer::is_public), api) else {
+            continue;
+        };
+        let desired = node_address_rules(
+            &security_group::allowed_cidrs(&api, KUBERNETES_API_PORT),
+            addresses,
+        );
         nodes_to_api::sync(aws, cluster, &api, &desired, Others::Keep).await?;
     }
     Ok(())
 }
 
 /// Allows nodes to reach the API load balancer from these public addresses, and from no others.
-pub(crate) async fn allow_nodes(aws: &Aws, cluster: &ClusterState, addresses: &[Ipv4Addr]) -> Result<()> {
+pub(crate) async fn allow_nodes(
+    aws: &Aws,
+    cluster: &ClusterState,
+    addresses: &[Ipv4Addr],
+) -> Result<()> {
     let id = cluster.api_firewall_id.as_str();
     let api = security_group::by_id(aws, id, FRESH).await?;
     let anchor = anchors::find(aws, ResourceKind::Cluster, &cluster.anchor_id, FRESH).await?;
@@ -89,12 +136,18 @@ pub(crate) async fn allow_nodes(aws: &Aws, cluster: &ClusterState, addresses: &[
             message: "it was deleted during this run. Plan again".to_owned(),
         });
     };
-    let desired = node_address_rules(&security_group::allowed_cidrs(&api, KUBERNETES_API_PORT), addresses);
+    let desired = node_address_rules(
+        &security_group::allowed_cidrs(&api, KUBERNETES_API_PORT),
+        addresses,
+    );
     nodes_to_api::sync(aws, &anchor, &api, &desired, Others::Revoke).await
 }
 
 /// Returns rules for the node addresses that no CIDR block of the user covers.
-pub(crate) fn node_address_rules(allowed_cidrs: &[Ipv4Net], addresses: &[Ipv4Addr]) -> BTreeSet<Rule> {
+pub(crate) fn node_address_rules(
+    allowed_cidrs: &[Ipv4Net],
+    addresses: &[Ipv4Addr],
+) -> BTreeSet<Rule> {
     let uncovered: Vec<Ipv4Net> = addresses
         .iter()
         .filter(|address| !allowed_cidrs.iter().any(|cidr| cidr.contains(*address)))
@@ -122,19 +175,32 @@ pub(crate) async fn sync_node_rules(
     desired: &BTreeSet<Rule>,
     ingress: Option<&str>,
 ) -> Result<()> {
-    let is_revocable = |existing: &ExistingRule| existing.is_revocable(&[TALOS_API_PORT]) && !is_ingress(&existing.rule, ingress);
+    let is_revocable = |existing: &ExistingRule| {
+        existing.is_revocable(&[TALOS_API_PORT]) && !is_ingress(&existing.rule, ingress)
+    };
     security_group::sync(aws, nodes, desired, rule_description, is_revocable).await
 }
 
-/// Returns whether the rule allows this security group, or any if `None`, to reach the ingress node ports.
+/// Returns whether the rule allows this security group, or any if `None`, to reach the ingress node
+/// ports.
 pub(super) fn is_ingress(rule: &Rule, group: Option<&str>) -> bool {
-    rule.port.is_some_and(|port| INGRESS_NODE_PORTS.contains(&port))
+    rule.port
+        .is_some_and(|port| INGRESS_NODE_PORTS.contains(&port))
         && matches!(&rule.source, Source::Group(source) if group.is_none_or(|group| group == source))
 }
 
 /// Allows or denies the region's ingress load balancer to reach its node ports.
-pub(crate) async fn allow_ingress(aws: &Aws, cluster: &ClusterState, region: &RegionState, allow: bool) -> Result<()> {
-    let Some(ingress) = region.ingress.as_ref().filter(|ingress| !ingress.firewall_id.is_empty()) else {
+pub(crate) async fn allow_ingress(
+    aws: &Aws,
+    cluster: &ClusterState,
+    region: &RegionState,
+    allow: bool,
+) -> Result<()> {
+    let Some(ingress) = region
+        .ingress
+        .as_ref()
+        .filter(|ingress| !ingress.firewall_id.is_empty())
+    else {
         return Ok(());
     };
     let Some(nodes) = security_group::by_id(aws, &cluster.anchor_id, FRESH).await? else {
@@ -146,22 +212,46 @@ pub(crate) async fn allow_ingress(aws: &Aws, cluster: &ClusterState, region: &Re
             message: "the cluster was deleted during this run. Plan again".to_owned(),
         });
     };
-    let rules: BTreeSet<Rule> = INGRESS_NODE_PORTS.iter().map(|port| Rule::group(*port, &ingress.firewall_id)).collect();
+    let rules: BTreeSet<Rule> = INGRESS_NODE_PORTS
+        .iter()
+        .map(|port| Rule::group(*port, &ingress.firewall_id))
+        .collect();
     if allow {
-        security_group::sync(aws, &nodes, &rules, rule_description, security_group::revoke_none).await
+        security_group::sync(
+            aws,
+            &nodes,
+            &rules,
+            rule_description,
+            security_group::revoke_none,
+        )
+        .await
     } else {
         let existing = security_group::rules(&nodes);
-        let revoked: Vec<&ExistingRule> = existing.iter().filter(|existing_rule| rules.contains(&existing_rule.rule)).collect();
+        let revoked: Vec<&ExistingRule> = existing
+            .iter()
+            .filter(|existing_rule| rules.contains(&existing_rule.rule))
+            .collect();
         security_group::revoke(aws, &cluster.anchor_id, &revoked).await
     }
 }
 
-/// Returns whether the region's ingress load balancer may reach the node ports, which means that the workers are its targets.
-pub(crate) async fn serves_ingress(aws: &Aws, id: &str, region: &RegionState, max_age: Duration) -> Result<bool> {
-    let Some(ingress) = &region.ingress else { return Ok(false) };
+/// Returns whether the region's ingress load balancer may reach the node ports, which means that
+/// the workers are its targets.
+pub(crate) async fn serves_ingress(
+    aws: &Aws,
+    id: &str,
+    region: &RegionState,
+    max_age: Duration,
+) -> Result<bool> {
+    let Some(ingress) = &region.ingress else {
+        return Ok(false);
+    };
     let nodes = security_group::by_id(aws, id, max_age).await?;
-    let allows_ingress =
-        |group| security_group::rules(&group).iter().any(|existing| is_ingress(&existing.rule, Some(&ingress.firewall_id)));
+    let allows_ingress = |group| {
+        security_group::rules(&group)
+            .iter()
+            .any(|existing| is_ingress(&existing.rule, Some(&ingress.firewall_id)))
+    };
     Ok(nodes.is_some_and(allows_ingress))
 }
 
@@ -171,10 +261,26 @@ mod tests {
 
     #[test]
     fn adds_rules_for_uncovered_nodes_only() {
-        let cidrs = |texts: &[&str]| texts.iter().map(|text| text.parse().unwrap()).collect::<Vec<Ipv4Net>>();
-        let nodes = ["203.0.113.7".parse().unwrap(), "198.51.100.9".parse().unwrap()];
-        assert_eq!(node_address_rules(&cidrs(&["0.0.0.0/0"]), &nodes), BTreeSet::new());
-        let rules: Vec<Rule> = node_address_rules(&cidrs(&["198.51.100.0/24"]), &nodes).into_iter().collect();
-        assert_eq!(rules, Rule::from_cidrs(KUBERNETES_API_PORT, &cidrs(&["203.0.113.7/32"])).collect::<Vec<_>>());
+        let cidrs = |texts: &[&str]| {
+            texts
+                .iter()
+                .map(|text| text.parse().unwrap())
+                .collect::<Vec<Ipv4Net>>()
+        };
+        let nodes = [
+            "203.0.113.7".parse().unwrap(),
+            "198.51.100.9".parse().unwrap(),
+        ];
+        assert_eq!(
+            node_address_rules(&cidrs(&["0.0.0.0/0"]), &nodes),
+            BTreeSet::new()
+        );
+        let rules: Vec<Rule> = node_address_rules(&cidrs(&["198.51.100.0/24"]), &nodes)
+            .into_iter()
+            .collect();
+        assert_eq!(
+            rules,
+            Rule::from_cidrs(KUBERNETES_API_PORT, &cidrs(&["203.0.113.7/32"])).collect::<Vec<_>>()
+        );
     }
 }

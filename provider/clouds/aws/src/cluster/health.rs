@@ -17,7 +17,10 @@ const CHECKS: [&str; 2] = ["instance-status.status", "system-status.status"];
 const PAGE: i32 = 1000;
 
 /// Returns the running instances of the region that fail a status check, and since when.
-pub(crate) async fn impaired(aws: &Aws, max_age: Duration) -> Result<Arc<BTreeMap<String, SystemTime>>> {
+pub(crate) async fn impaired(
+    aws: &Aws,
+    max_age: Duration,
+) -> Result<Arc<BTreeMap<String, SystemTime>>> {
     let own = aws.clone();
     aws.caches()
         .impaired
@@ -26,7 +29,11 @@ pub(crate) async fn impaired(aws: &Aws, max_age: Duration) -> Result<Arc<BTreeMa
             // EC2 returns instances that match all filters, so each check needs its own request.
             for check in CHECKS {
                 for status in read(&own, check).await? {
-                    let since = [status.instance_status(), status.system_status()].into_iter().flatten().filter_map(since).min();
+                    let since = [status.instance_status(), status.system_status()]
+                        .into_iter()
+                        .flatten()
+                        .filter_map(since)
+                        .min();
                     if let (Some(id), Some(since)) = (status.instance_id, since) {
                         impaired.insert(id, since);
                     }
@@ -45,8 +52,20 @@ async fn read(aws: &Aws, check: &str) -> Result<Vec<InstanceStatus>> {
         Api::Ec2,
         "ec2:DescribeInstanceStatus",
         "the status checks of the machines",
-        |token| client.describe_instance_status().filters(filter.clone()).max_results(PAGE).set_next_token(token).send(),
-        |mut page| (page.instance_statuses.take().unwrap_or_default(), page.next_token.take()),
+        |token| {
+            client
+                .describe_instance_status()
+                .filters(filter.clone())
+                .max_results(PAGE)
+                .set_next_token(token)
+                .send()
+        },
+        |mut page| {
+            (
+                page.instance_statuses.take().unwrap_or_default(),
+                page.next_token.take(),
+            )
+        },
     )
     .await
     .map_err(Error::from)?;
@@ -55,5 +74,9 @@ async fn read(aws: &Aws, check: &str) -> Result<Vec<InstanceStatus>> {
 
 /// Returns since when a check fails.
 fn since(summary: &InstanceStatusSummary) -> Option<SystemTime> {
-    summary.details().iter().filter_map(|detail| SystemTime::try_from(*detail.impaired_since()?).ok()).min()
+    summary
+        .details()
+        .iter()
+        .filter_map(|detail| SystemTime::try_from(*detail.impaired_since()?).ok())
+        .min()
 }

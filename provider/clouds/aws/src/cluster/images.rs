@@ -10,7 +10,12 @@ use crate::client::Aws;
 const TALOS_OWNER: &str = "540036508848";
 
 /// Returns the official image for a version, or the image with the given ID.
-pub(crate) async fn image(aws: &Aws, version: &str, architecture: &str, id: Option<&str>) -> Result<Image> {
+pub(crate) async fn image(
+    aws: &Aws,
+    version: &str,
+    architecture: &str,
+    id: Option<&str>,
+) -> Result<Image> {
     match id {
         Some(id) => custom_image(aws, id, architecture).await,
         None => official_image(aws, version, architecture).await,
@@ -23,19 +28,33 @@ async fn official_image(aws: &Aws, version: &str, architecture: &str) -> Result<
     let needs_uefi = needs_uefi(&image);
     let id = image.image_id.unwrap_or_default();
     let name = image.name.unwrap_or_default();
-    Ok(Image { id, name, architecture: architecture.to_owned(), needs_uefi })
+    Ok(Image {
+        id,
+        name,
+        architecture: architecture.to_owned(),
+        needs_uefi,
+    })
 }
 
 /// Returns the newest official image for a version.
-pub(super) async fn official(aws: &Aws, version: &str, architecture: &str) -> Result<aws_sdk_ec2::types::Image> {
+pub(super) async fn official(
+    aws: &Aws,
+    version: &str,
+    architecture: &str,
+) -> Result<aws_sdk_ec2::types::Image> {
     let name = format!("talos-{version}-{}-{architecture}", aws.region());
     let client = &aws.clients().ec2;
     let answer = aws
         .call(Api::Ec2, "ec2:DescribeImages", format!("image `{name}`"))
         .send(|| {
             // AWS deprecates public images after two years. They still boot.
-            let request = client.describe_images().owners(TALOS_OWNER).include_deprecated(true);
-            request.filters(Filter::builder().name("name").values(&name).build()).send()
+            let request = client
+                .describe_images()
+                .owners(TALOS_OWNER)
+                .include_deprecated(true);
+            request
+                .filters(Filter::builder().name("name").values(&name).build())
+                .send()
         })
         .await?;
     let newest = answer
@@ -46,7 +65,8 @@ pub(super) async fn official(aws: &Aws, version: &str, architecture: &str) -> Re
     newest.cloned().ok_or_else(|| Error::NotFound {
         object: format!("image `{name}`"),
         message: format!(
-            "account {TALOS_OWNER} (Sidero Labs) has no image with this name in `{}`: check the version, or set an image ID",
+            "account {TALOS_OWNER} (Sidero Labs) has no image with this name in `{}`: check the \
+             version, or set an image ID",
             aws.region()
         ),
     })
@@ -61,18 +81,28 @@ async fn custom_image(aws: &Aws, id: &str, architecture: &str) -> Result<Image> 
             let other = other.map_or("unknown", |other| other.as_str());
             return Err(Error::NotFound {
                 object: format!("image `{id}` for `{architecture}`"),
-                message: format!("`{id}` is an image for `{other}`, which is not supported. Choose another one"),
+                message: format!(
+                    "`{id}` is an image for `{other}`, which is not supported. Choose another one"
+                ),
             });
         }
     };
     if actual != architecture {
         return Err(Error::NotFound {
             object: format!("image `{id}` for `{architecture}`"),
-            message: format!("`{id}` is an image for `{actual}`. Choose one for the architecture of the machine types"),
+            message: format!(
+                "`{id}` is an image for `{actual}`. Choose one for the architecture of the \
+                 machine types"
+            ),
         });
     }
     let name = image.name().unwrap_or_default().to_owned();
-    Ok(Image { id: id.to_owned(), name, architecture: actual.to_owned(), needs_uefi: needs_uefi(&image) })
+    Ok(Image {
+        id: id.to_owned(),
+        name,
+        architecture: actual.to_owned(),
+        needs_uefi: needs_uefi(&image),
+    })
 }
 
 pub(super) fn needs_uefi(image: &aws_sdk_ec2::types::Image) -> bool {
@@ -83,24 +113,33 @@ async fn describe(aws: &Aws, id: &str) -> Result<aws_sdk_ec2::types::Image> {
     let client = &aws.clients().ec2;
     let missing = |message: &str| Error::NotFound {
         object: format!("image `{id}`"),
-        message: format!("it is not in `{}` or not shared with this account ({message})", aws.region()),
+        message: format!(
+            "it is not in `{}` or not shared with this account ({message})",
+            aws.region()
+        ),
     };
     let answer = aws
         .call(Api::Ec2, "ec2:DescribeImages", format!("image `{id}`"))
         .send(|| client.describe_images().image_ids(id).send())
         .await;
     let answer = match answer {
-        Err(failure) if failure.code.starts_with("InvalidAMIID") => return Err(missing(&failure.message)),
+        Err(failure) if failure.code.starts_with("InvalidAMIID") => {
+            return Err(missing(&failure.message));
+        }
         other => other?,
     };
-    let image = answer.images().first().ok_or_else(|| missing("AWS lists no such image"))?;
+    let image = answer
+        .images()
+        .first()
+        .ok_or_else(|| missing("AWS lists no such image"))?;
     if image.state() != Some(&ImageState::Available) {
         let state = image.state().map_or("unknown", ImageState::as_str);
         return Err(Error::Failed {
             operation: "ec2:DescribeImages",
             object: format!("image `{id}`"),
             message: format!(
-                "the image cannot be used, because its state is `{state}`. Choose another one, or wait until it is `available`"
+                "the image cannot be used, because its state is `{state}`. Choose another one, \
+                 or wait until it is `available`"
             ),
         });
     }
@@ -110,7 +149,11 @@ async fn describe(aws: &Aws, id: &str) -> Result<aws_sdk_ec2::types::Image> {
 
 pub(super) async fn cache_root_device(aws: &Aws, image: &aws_sdk_ec2::types::Image) {
     if let (Some(id), Some(device)) = (image.image_id(), image.root_device_name()) {
-        aws.caches().root_devices.lock().await.insert(id.to_owned(), device.to_owned());
+        aws.caches()
+            .root_devices
+            .lock()
+            .await
+            .insert(id.to_owned(), device.to_owned());
     }
 }
 
@@ -120,8 +163,11 @@ pub(crate) async fn root_device(aws: &Aws, image_id: &str) -> Result<String> {
         return Ok(device.clone());
     }
     let image = describe(aws, image_id).await?;
-    image.root_device_name().map(str::to_owned).ok_or_else(|| Error::NotFound {
-        object: format!("the root device of image `{image_id}`"),
-        message: "the image defines none, so it cannot boot".to_owned(),
-    })
+    image
+        .root_device_name()
+        .map(str::to_owned)
+        .ok_or_else(|| Error::NotFound {
+            object: format!("the root device of image `{image_id}`"),
+            message: "the image defines none, so it cannot boot".to_owned(),
+        })
 }

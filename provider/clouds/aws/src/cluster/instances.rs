@@ -1,7 +1,8 @@
 //! EC2 instances as machines.
 //!
-//! A restored backup and "launch more like this" copy the tags of an instance, but not its client token, and EC2 runs only one
-//! instance for a token. So the token tells a cluster's machines from their copies.
+//! A restored backup and "launch more like this" copy the tags of an instance, but not its client
+//! token, and EC2 runs only one instance for a token. So the token tells a cluster's machines from
+//! their copies.
 
 use std::time::Duration;
 
@@ -16,7 +17,9 @@ pub(crate) fn status(instance: &Instance) -> MachineStatus {
     match instance.state().and_then(|state| state.name()) {
         Some(InstanceStateName::Running) => MachineStatus::Running,
         Some(InstanceStateName::Stopping | InstanceStateName::Stopped) => MachineStatus::Stopped,
-        Some(InstanceStateName::ShuttingDown | InstanceStateName::Terminated) => MachineStatus::Terminated,
+        Some(InstanceStateName::ShuttingDown | InstanceStateName::Terminated) => {
+            MachineStatus::Terminated
+        }
         _ => MachineStatus::Pending,
     }
 }
@@ -30,11 +33,22 @@ pub(crate) fn machine(instance: &Instance) -> Option<Machine> {
         role,
         pool: tags.get(tags::POOL).cloned().unwrap_or_default(),
         index: tags.get(tags::INDEX)?.parse().ok()?,
-        machine_type: instance.instance_type().map(|kind| kind.as_str().to_owned()).unwrap_or_default(),
-        zone: instance.placement().and_then(|place| place.availability_zone()).unwrap_or_default().to_owned(),
+        machine_type: instance
+            .instance_type()
+            .map(|kind| kind.as_str().to_owned())
+            .unwrap_or_default(),
+        zone: instance
+            .placement()
+            .and_then(|place| place.availability_zone())
+            .unwrap_or_default()
+            .to_owned(),
         status: status(instance),
-        private_ip: instance.private_ip_address().and_then(|address| address.parse().ok()),
-        public_ip: instance.public_ip_address().and_then(|address| address.parse().ok()),
+        private_ip: instance
+            .private_ip_address()
+            .and_then(|address| address.parse().ok()),
+        public_ip: instance
+            .public_ip_address()
+            .and_then(|address| address.parse().ok()),
         talos_address: None,
         image_id: instance.image_id().unwrap_or_default().to_owned(),
         bundle_fingerprint: tags.get(tags::BUNDLE).cloned().unwrap_or_default(),
@@ -45,13 +59,22 @@ pub(crate) fn machine(instance: &Instance) -> Option<Machine> {
 /// Returns whether the tags name this cluster.
 pub(crate) fn belongs(tags: &Tags, scope: &Scope, cluster: &str) -> bool {
     let is = |key: &str, value: &str| tags.get(key).map(String::as_str) == Some(value);
-    is(tags::ENVIRONMENT, &scope.environment) && is(tags::REGION, &scope.region) && is(tags::CLUSTER, cluster)
+    is(tags::ENVIRONMENT, &scope.environment)
+        && is(tags::REGION, &scope.region)
+        && is(tags::CLUSTER, cluster)
 }
 
-/// Returns whether the provider created this instance. Otherwise, it is a copy of the machine that its tags name.
+/// Returns whether the provider created this instance. Otherwise, it is a copy of the machine that
+/// its tags name.
 fn is_original(instance: &Instance, machine: &Machine, anchor_id: &str) -> bool {
     let previous = machine.tags.get(tags::REPLACES).map_or("", String::as_str);
-    let token = naming::machine_token(anchor_id, machine.role, &machine.pool, machine.index, previous);
+    let token = naming::machine_token(
+        anchor_id,
+        machine.role,
+        &machine.pool,
+        machine.index,
+        previous,
+    );
     instance.client_token() == Some(token.as_str())
 }
 
@@ -71,23 +94,51 @@ pub(crate) async fn of_cluster(
     cluster: &str,
     max_age: Duration,
 ) -> Result<ClusterInstances> {
-    Ok(of_cluster_in(&aws.instances(max_age).await?, anchor_id, scope, cluster))
+    Ok(of_cluster_in(
+        &aws.instances(max_age).await?,
+        anchor_id,
+        scope,
+        cluster,
+    ))
 }
 
 /// Selects the instances with the tags of a cluster from an existing list.
-pub(crate) fn of_cluster_in(instances: &[Instance], anchor_id: &str, scope: &Scope, cluster: &str) -> ClusterInstances {
-    let tagged = instances.iter().filter_map(|instance| Some((instance, machine(instance)?)));
-    let mut tagged: Vec<_> = tagged.filter(|(_, machine)| belongs(&machine.tags, scope, cluster)).collect();
-    tagged.sort_by(|(_, a), (_, b)| (a.role, &a.pool, a.index, &a.id).cmp(&(b.role, &b.pool, b.index, &b.id)));
-    let (originals, copies): (Vec<_>, Vec<_>) =
-        tagged.into_iter().partition(|(instance, machine)| is_original(instance, machine, anchor_id));
-    let machines = |tagged: Vec<(&Instance, Machine)>| tagged.into_iter().map(|(_, machine)| machine).collect();
-    ClusterInstances { machines: machines(originals), copies: machines(copies) }
+pub(crate) fn of_cluster_in(
+    instances: &[Instance],
+    anchor_id: &str,
+    scope: &Scope,
+    cluster: &str,
+) -> ClusterInstances {
+    let tagged = instances
+        .iter()
+        .filter_map(|instance| Some((instance, machine(instance)?)));
+    let mut tagged: Vec<_> = tagged
+        .filter(|(_, machine)| belongs(&machine.tags, scope, cluster))
+        .collect();
+    tagged.sort_by(|(_, a), (_, b)| {
+        (a.role, &a.pool, a.index, &a.id).cmp(&(b.role, &b.pool, b.index, &b.id))
+    });
+    let (originals, copies): (Vec<_>, Vec<_>) = tagged
+        .into_iter()
+        .partition(|(instance, machine)| is_original(instance, machine, anchor_id));
+    let machines = |tagged: Vec<(&Instance, Machine)>| {
+        tagged.into_iter().map(|(_, machine)| machine).collect()
+    };
+    ClusterInstances {
+        machines: machines(originals),
+        copies: machines(copies),
+    }
 }
 
 /// Lists the copies of a cluster's machines, except terminated ones.
-pub(crate) async fn copies(aws: &Aws, anchor: &AnchorResource, max_age: Duration) -> Result<Vec<Machine>> {
-    let mut copies = of_cluster(aws, &anchor.id, &anchor.scope, &anchor.name, max_age).await?.copies;
+pub(crate) async fn copies(
+    aws: &Aws,
+    anchor: &AnchorResource,
+    max_age: Duration,
+) -> Result<Vec<Machine>> {
+    let mut copies = of_cluster(aws, &anchor.id, &anchor.scope, &anchor.name, max_age)
+        .await?
+        .copies;
     copies.retain(|machine| machine.status != MachineStatus::Terminated);
     Ok(copies)
 }

@@ -26,7 +26,9 @@ pub(crate) async fn list(aws: &Aws, anchor_id: &str, max_age: Duration) -> Resul
     let Some(anchor) = anchors::find(aws, ResourceKind::Cluster, anchor_id, max_age).await? else {
         return Ok(Vec::new());
     };
-    let mut machines = of_cluster(aws, anchor_id, &anchor.scope, &anchor.name, max_age).await?.machines;
+    let mut machines = of_cluster(aws, anchor_id, &anchor.scope, &anchor.name, max_age)
+        .await?
+        .machines;
     machines.retain(|machine| machine.status != MachineStatus::Terminated);
     proxy::set_addresses(aws, anchor_id, &mut machines).await?;
     Ok(machines)
@@ -35,8 +37,18 @@ pub(crate) async fn list(aws: &Aws, anchor_id: &str, max_age: Duration) -> Resul
 /// Creates a machine, or finds the one that an earlier attempt created, and waits until it runs.
 pub(crate) async fn create(aws: &Aws, cluster: &ClusterRef, spec: &MachineSpec) -> Result<Machine> {
     let name = spec.name();
-    let object = format!("machine `{name}` of cluster `{}` (a `{}` in `{}`)", cluster.name, spec.machine_type, spec.zone);
-    let instances = of_cluster(aws, &cluster.anchor_id, &cluster.scope, &cluster.name, FRESH).await?;
+    let object = format!(
+        "machine `{name}` of cluster `{}` (a `{}` in `{}`)",
+        cluster.name, spec.machine_type, spec.zone
+    );
+    let instances = of_cluster(
+        aws,
+        &cluster.anchor_id,
+        &cluster.scope,
+        &cluster.name,
+        FRESH,
+    )
+    .await?;
     let existing = instances.machines.into_iter().find(|machine| {
         (machine.role, &machine.pool, machine.index) == (spec.role, &spec.pool, spec.index)
             && machine.status != MachineStatus::Terminated
@@ -56,12 +68,18 @@ async fn wait_running(aws: &Aws, id: &str, public_address: bool, object: &str) -
     let mut runs_since = None;
     loop {
         let all = aws.instances(FRESH).await?;
-        if let Some(instance) = all.iter().find(|instance| instance.instance_id() == Some(id)) {
+        if let Some(instance) = all
+            .iter()
+            .find(|instance| instance.instance_id() == Some(id))
+        {
             match (status(instance), machine(instance)) {
                 (MachineStatus::Running, Some(machine)) if machine.private_ip.is_some() => {
                     // The public address may appear later than the state.
                     let since: Instant = *runs_since.get_or_insert_with(Instant::now);
-                    if machine.public_ip.is_some() || !public_address || since.elapsed() > CONSISTENCY_TIMEOUT {
+                    if machine.public_ip.is_some()
+                        || !public_address
+                        || since.elapsed() > CONSISTENCY_TIMEOUT
+                    {
                         return Ok(machine);
                     }
                 }
@@ -70,15 +88,18 @@ async fn wait_running(aws: &Aws, id: &str, public_address: bool, object: &str) -
                 _ => {}
             }
         }
-        poll.pause_or_timeout(&format!("{object} (`{id}`)"), "running").await?;
+        poll.pause_or_timeout(&format!("{object} (`{id}`)"), "running")
+            .await?;
     }
 }
 
 /// Starts an instance that somebody stopped.
 async fn start(aws: &Aws, id: &str, object: &str) -> Result<()> {
     let client = &aws.clients().ec2;
-    let started =
-        aws.call(Api::Ec2, "ec2:StartInstances", object).send(|| client.start_instances().instance_ids(id).send()).await;
+    let started = aws
+        .call(Api::Ec2, "ec2:StartInstances", object)
+        .send(|| client.start_instances().instance_ids(id).send())
+        .await;
     match started {
         Err(failure) if !failure.is(&["IncorrectInstanceState"]) => Err(failure.into()),
         _ => Ok(()),
@@ -89,36 +110,69 @@ async fn start(aws: &Aws, id: &str, object: &str) -> Result<()> {
 fn terminated_error(instance: &Instance, object: &str) -> Error {
     let reason = instance.state_reason();
     let code = reason.and_then(|reason| reason.code()).unwrap_or_default();
-    let message = reason.and_then(|reason| reason.message()).unwrap_or("EC2 gives no reason").to_owned();
+    let message = reason
+        .and_then(|reason| reason.message())
+        .unwrap_or("EC2 gives no reason")
+        .to_owned();
     let id = instance.instance_id().unwrap_or_default();
     let object = format!("{object} (`{id}`)");
     let quotas = ["VolumeLimitExceeded", "InstanceLimitExceeded"];
     if code.contains("InsufficientInstanceCapacity") {
-        Error::Capacity { operation: RUN, object, message: format!("{code}: {message}") }
+        Error::Capacity {
+            operation: RUN,
+            object,
+            message: format!("{code}: {message}"),
+        }
     } else if quotas.iter().any(|quota| code.contains(quota)) {
-        Error::Quota { operation: RUN, object, message: format!("{code}: {message}") }
-    } else if ["InvalidKMSKey", "Client.InternalError"].iter().any(|text| code.contains(text)) {
+        Error::Quota {
+            operation: RUN,
+            object,
+            message: format!("{code}: {message}"),
+        }
+    } else if ["InvalidKMSKey", "Client.InternalError"]
+        .iter()
+        .any(|text| code.contains(text))
+    {
         let message = format!(
-            "EC2 terminated the instance: {message}\n\nCheck that the KMS key of the disk is enabled, and that these credentials can \
-             use it. It is `aws.disk_kms_key_arn`, or the account's default key for EBS."
+            "EC2 terminated the instance: {message}\n\nCheck that the KMS key of the disk is \
+             enabled, and that these credentials can use it. It is `aws.disk_kms_key_arn`, or the \
+             account's default key for EBS."
         );
-        Error::Failed { operation: RUN, object, message }
+        Error::Failed {
+            operation: RUN,
+            object,
+            message,
+        }
     } else {
-        Error::Failed { operation: RUN, object, message: format!("EC2 terminated the instance: {message}") }
+        Error::Failed {
+            operation: RUN,
+            object,
+            message: format!("EC2 terminated the instance: {message}"),
+        }
     }
 }
 
 /// Sets a tag and waits until reads show it.
 pub(crate) async fn tag(aws: &Aws, id: &str, key: &str, value: &str) -> Result<()> {
-    tags::set_ec2_tags(aws, &[id.to_owned()], &Tags::from([(key.to_owned(), value.to_owned())])).await?;
+    tags::set_ec2_tags(
+        aws,
+        &[id.to_owned()],
+        &Tags::from([(key.to_owned(), value.to_owned())]),
+    )
+    .await?;
     let mut poll = Poll::new(CONSISTENCY_TIMEOUT, Duration::from_secs(2));
     loop {
         let all = aws.instances(FRESH).await?;
-        let instance = all.iter().find(|instance| instance.instance_id() == Some(id));
-        if instance.is_some_and(|instance| tags::from_ec2(instance.tags()).get(key).map(String::as_str) == Some(value)) {
+        let instance = all
+            .iter()
+            .find(|instance| instance.instance_id() == Some(id));
+        if instance.is_some_and(|instance| {
+            tags::from_ec2(instance.tags()).get(key).map(String::as_str) == Some(value)
+        }) {
             return Ok(());
         }
-        poll.pause_or_timeout(&format!("tag `{key}` of machine `{id}`"), "updated").await?;
+        poll.pause_or_timeout(&format!("tag `{key}` of machine `{id}`"), "updated")
+            .await?;
     }
 }
 
@@ -133,25 +187,41 @@ pub(crate) async fn terminate(aws: &Aws, ids: &[String]) -> Result<()> {
         let all = aws.instances(FRESH).await?;
         let remaining: Vec<&str> = all
             .iter()
-            .filter(|instance| instance.state().and_then(|state| state.name()) != Some(&InstanceStateName::Terminated))
+            .filter(|instance| {
+                instance.state().and_then(|state| state.name())
+                    != Some(&InstanceStateName::Terminated)
+            })
             .filter_map(|instance| instance.instance_id())
             .filter(|id| ids.iter().any(|requested| requested == id))
             .collect();
         if remaining.is_empty() {
             return Ok(());
         }
-        poll.pause_or_timeout(&format!("machines `{}`", remaining.join("`, `")), "terminated").await?;
+        poll.pause_or_timeout(
+            &format!("machines `{}`", remaining.join("`, `")),
+            "terminated",
+        )
+        .await?;
     }
 }
 
-/// Terminates up to 100 instances. EC2 rejects the whole request if one of them does not exist, so they are then terminated one
-/// by one.
+/// Terminates up to 100 instances. EC2 rejects the whole request if one of them does not exist, so
+/// they are then terminated one by one.
 async fn terminate_batch(aws: &Aws, ids: &[String]) -> Result<()> {
     let client = &aws.clients().ec2;
     let send = |batch: Vec<String>| async move {
-        aws.call(Api::Ec2, "ec2:TerminateInstances", format!("machines `{}`", batch.join("`, `")))
-            .send(|| client.terminate_instances().set_instance_ids(Some(batch.clone())).send())
-            .await
+        aws.call(
+            Api::Ec2,
+            "ec2:TerminateInstances",
+            format!("machines `{}`", batch.join("`, `")),
+        )
+        .send(|| {
+            client
+                .terminate_instances()
+                .set_instance_ids(Some(batch.clone()))
+                .send()
+        })
+        .await
     };
     match send(ids.to_vec()).await {
         Ok(_) => Ok(()),

@@ -23,7 +23,10 @@ use std::time::Duration;
 
 use aws_sdk_ec2::types::SecurityGroup;
 use clouds::Progress;
-use clouds::{AnchorResource, ApplyContext, ClusterSpec, ClusterState, Error, OwnershipId, ResourceKind, Result, VolumePolicy};
+use clouds::{
+    AnchorResource, ApplyContext, ClusterSpec, ClusterState, Error, OwnershipId, ResourceKind,
+    Result, VolumePolicy,
+};
 use futures_util::future::try_join_all;
 
 use self::api::{PORTS, balancer_name, target_group_names};
@@ -40,7 +43,11 @@ use super::security_group::{self, ExistingRule, Source};
 use super::{anchors, integration, naming, tags, token_issuer};
 
 /// Creates or updates the firewall, the API load balancer and the integration.
-pub(crate) async fn apply(aws: &Aws, spec: &ClusterSpec, cx: &ApplyContext<'_, ClusterState>) -> Result<ClusterState> {
+pub(crate) async fn apply(
+    aws: &Aws,
+    spec: &ClusterSpec,
+    cx: &ApplyContext<'_, ClusterState>,
+) -> Result<ClusterState> {
     let vpc = spec.region.network_id.as_str();
     let display = naming::cluster_name(&spec.scope, &spec.name);
     let tags = tags::of_cluster(&spec.scope, &spec.name, &display, &spec.tags);
@@ -61,9 +68,19 @@ pub(crate) async fn apply(aws: &Aws, spec: &ClusterSpec, cx: &ApplyContext<'_, C
         progress.update(|state| state.api_firewall_id.clone_from(&id));
         let desired = api_rules(spec, &anchor.id);
         let desired_nodes = node_rules(spec, &anchor.id, &id);
-        let ingress = spec.region.ingress.as_ref().map(|ingress| ingress.firewall_id.as_str());
+        let ingress = spec
+            .region
+            .ingress
+            .as_ref()
+            .map(|ingress| ingress.firewall_id.as_str());
         tokio::try_join!(
-            sync_api_rules(aws, &anchor, &api, &desired, &spec.kubernetes_api_allowed_cidrs),
+            sync_api_rules(
+                aws,
+                &anchor,
+                &api,
+                &desired,
+                &spec.kubernetes_api_allowed_cidrs
+            ),
             sync_node_rules(aws, &nodes, &desired_nodes, ingress),
         )?;
         Ok::<_, Error>(id)
@@ -91,13 +108,21 @@ pub(crate) async fn apply(aws: &Aws, spec: &ClusterSpec, cx: &ApplyContext<'_, C
         progress.update(|state| {
             load_balancer::arn_of(balancer).clone_into(&mut state.api_load_balancer_id);
             state.public_api = Some(load_balancer::is_public(balancer));
-            balancer.dns_name().unwrap_or_default().clone_into(&mut state.api_address);
+            balancer
+                .dns_name()
+                .unwrap_or_default()
+                .clone_into(&mut state.api_address);
         });
     })
     .await?;
-    tokio::try_join!(load_balancer::wait_active(aws, vpc, &name), Box::pin(integration::apply(aws, spec, &anchor, &tags)))?;
+    tokio::try_join!(
+        load_balancer::wait_active(aws, vpc, &name),
+        Box::pin(integration::apply(aws, spec, &anchor, &tags))
+    )?;
     update_tags(aws, spec, &anchor).await?;
-    let Some(anchor) = anchors::owned(aws, ResourceKind::Cluster, &anchor.id, cx.ownership_id).await? else {
+    let Some(anchor) =
+        anchors::owned(aws, ResourceKind::Cluster, &anchor.id, cx.ownership_id).await?
+    else {
         return Err(Error::NotFound {
             object: format!("security group `{}` of cluster `{}`", anchor.id, spec.name),
             message: "it was deleted during this run. Plan again".to_owned(),
@@ -108,8 +133,8 @@ pub(crate) async fn apply(aws: &Aws, spec: &ClusterSpec, cx: &ApplyContext<'_, C
     Ok(state)
 }
 
-/// Finds or creates the nodes' security group, and tags it with the ownership ID. Its name is unique in the VPC, so there is only
-/// one.
+/// Finds or creates the nodes' security group, and tags it with the ownership ID. Its name is
+/// unique in the VPC, so there is only one.
 async fn ensure_anchor(
     aws: &Aws,
     spec: &ClusterSpec,
@@ -117,25 +142,43 @@ async fn ensure_anchor(
     tags: &tags::Tags,
 ) -> Result<(AnchorResource, SecurityGroup)> {
     let group = if let Some(given) = cx.anchor {
-        security_group::by_id(aws, &given.id, FRESH).await?.ok_or_else(|| Error::NotFound {
-            object: format!("security group `{}` of cluster `{}`", given.id, spec.name),
-            message: "it was deleted during this run. Plan again".to_owned(),
-        })?
+        security_group::by_id(aws, &given.id, FRESH)
+            .await?
+            .ok_or_else(|| Error::NotFound {
+                object: format!("security group `{}` of cluster `{}`", given.id, spec.name),
+                message: "it was deleted during this run. Plan again".to_owned(),
+            })?
     } else {
-        let tags = tags::of_anchor(tags.clone(), ResourceKind::Cluster, &spec.name, cx.ownership_id);
+        let tags = tags::of_anchor(
+            tags.clone(),
+            ResourceKind::Cluster,
+            &spec.name,
+            cx.ownership_id,
+        );
         let name = naming::nodes_security_group(&spec.scope, &spec.name);
-        security_group::ensure(aws, &spec.region.network_id, &name, "Nodes of the cluster", &tags).await?
+        security_group::ensure(
+            aws,
+            &spec.region.network_id,
+            &name,
+            "Nodes of the cluster",
+            &tags,
+        )
+        .await?
     };
     let Some(anchor) = anchors::from_security_group(&group) else {
         return Err(Error::NotOwned {
             object: format!("security group `{}`", group.group_id().unwrap_or_default()),
-            message: format!("it has the name that cluster `{}` needs, but not its tags: delete it", spec.name),
+            message: format!(
+                "it has the name that cluster `{}` needs, but not its tags: delete it",
+                spec.name
+            ),
         });
     };
     Ok((anchors::adopt(aws, anchor, cx.ownership_id).await?, group))
 }
 
-/// Updates the user's tags on all objects. The anchor comes last: once it has the new tags, all objects have them.
+/// Updates the user's tags on all objects. The anchor comes last: once it has the new tags, all
+/// objects have them.
 async fn update_tags(aws: &Aws, spec: &ClusterSpec, anchor: &AnchorResource) -> Result<()> {
     let (changed, removed) = tags::difference(&anchor.tags, &spec.tags);
     if changed.is_empty() && removed.is_empty() {
@@ -146,7 +189,11 @@ async fn update_tags(aws: &Aws, spec: &ClusterSpec, anchor: &AnchorResource) -> 
     let vpc = &spec.region.network_id;
     let api = security_group::by_name(aws, vpc, &name, FRESH).await?;
     let node_groups = nodes_to_api::groups(&aws.security_groups(FRESH).await?, anchor, Some(vpc));
-    ids.extend(api.into_iter().chain(node_groups).filter_map(|group| group.group_id));
+    ids.extend(
+        api.into_iter()
+            .chain(node_groups)
+            .filter_map(|group| group.group_id),
+    );
     // The machines have the user's tags too.
     for machine in machines::list(aws, &anchor.id, FRESH).await? {
         ids.push(machine.id);
@@ -175,13 +222,24 @@ async fn update_tags(aws: &Aws, spec: &ClusterSpec, anchor: &AnchorResource) -> 
     anchors::update_tags(aws, ResourceKind::Cluster, &anchor.id, &changed, &removed).await
 }
 
-/// Deletes a cluster: machines and load balancer first, the anchor last. Objects that are still in use are retried.
-pub(crate) async fn delete(aws: &Aws, id: &str, ownership_id: &OwnershipId, volumes: VolumePolicy) -> Result<()> {
+/// Deletes a cluster: machines and load balancer first, the anchor last. Objects that are still in
+/// use are retried.
+pub(crate) async fn delete(
+    aws: &Aws,
+    id: &str,
+    ownership_id: &OwnershipId,
+    volumes: VolumePolicy,
+) -> Result<()> {
     let mut poll = Poll::new(DELETE_TIMEOUT, Duration::from_secs(10));
     loop {
-        let Some(anchor) = anchors::owned(aws, ResourceKind::Cluster, id, ownership_id).await? else { return Ok(()) };
+        let Some(anchor) = anchors::owned(aws, ResourceKind::Cluster, id, ownership_id).await?
+        else {
+            return Ok(());
+        };
         check_no_copies(aws, &anchor).await?;
-        if delete_parts(aws, &anchor, volumes).await? && security_group::delete(aws, &anchor.id).await? {
+        if delete_parts(aws, &anchor, volumes).await?
+            && security_group::delete(aws, &anchor.id).await?
+        {
             return Ok(());
         }
         poll.pause_or_timeout(
@@ -192,19 +250,32 @@ pub(crate) async fn delete(aws: &Aws, id: &str, ownership_id: &OwnershipId, volu
     }
 }
 
-/// Fails if a copy of a node uses the nodes' security group. EC2 would not delete the group, and the copy is not ours to delete.
+/// Fails if a copy of a node uses the nodes' security group. EC2 would not delete the group, and
+/// the copy is not ours to delete.
 async fn check_no_copies(aws: &Aws, anchor: &AnchorResource) -> Result<()> {
-    let (copies, all) = tokio::try_join!(instances::copies(aws, anchor, FRESH), aws.instances(FRESH))?;
+    let (copies, all) =
+        tokio::try_join!(instances::copies(aws, anchor, FRESH), aws.instances(FRESH))?;
     let uses_group = |id: &str| {
-        let instance = all.iter().find(|instance| instance.instance_id() == Some(id));
-        instance.is_some_and(|one| one.security_groups().iter().any(|group| group.group_id() == Some(anchor.id.as_str())))
+        let instance = all
+            .iter()
+            .find(|instance| instance.instance_id() == Some(id));
+        instance.is_some_and(|one| {
+            one.security_groups()
+                .iter()
+                .any(|group| group.group_id() == Some(anchor.id.as_str()))
+        })
     };
-    let Some(copy) = copies.iter().find(|copy| uses_group(&copy.id)) else { return Ok(()) };
+    let Some(copy) = copies.iter().find(|copy| uses_group(&copy.id)) else {
+        return Ok(());
+    };
     Err(Error::NotEmpty {
-        object: format!("security group `{}` of cluster `{}`", anchor.id, anchor.name),
+        object: format!(
+            "security group `{}` of cluster `{}`",
+            anchor.id, anchor.name
+        ),
         message: format!(
-            "instance `{}` is in it. The provider did not create this instance, which is a copy of node `{}`. Terminate it, or move \
-             it to another security group",
+            "instance `{}` is in it. The provider did not create this instance, which is a copy \
+             of node `{}`. Terminate it, or move it to another security group",
             copy.id,
             copy.name()
         ),
@@ -216,20 +287,40 @@ async fn delete_parts(aws: &Aws, anchor: &AnchorResource, volumes: VolumePolicy)
     let name = balancer_name(anchor);
     let target_group_names = target_group_names(anchor);
     let machines = async {
-        let existing: Vec<String> = machines::list(aws, &anchor.id, FRESH).await?.into_iter().map(|m| m.id).collect();
-        tokio::try_join!(machines::terminate(aws, &existing), groups::delete_all(aws, anchor))?;
+        let existing: Vec<String> = machines::list(aws, &anchor.id, FRESH)
+            .await?
+            .into_iter()
+            .map(|m| m.id)
+            .collect();
+        tokio::try_join!(
+            machines::terminate(aws, &existing),
+            groups::delete_all(aws, anchor)
+        )?;
         disk_images::delete_except(aws, &anchor.scope, &anchor.name, &BTreeSet::new()).await
     };
-    let load_balancer = load_balancer::delete_all(aws, anchors::vpc_id(anchor), &name, &target_group_names);
-    let ((), is_balancer_gone, ()) = tokio::try_join!(machines, load_balancer, token_issuer::delete(aws, anchor))?;
+    let load_balancer =
+        load_balancer::delete_all(aws, anchors::vpc_id(anchor), &name, &target_group_names);
+    let ((), is_balancer_gone, ()) =
+        tokio::try_join!(machines, load_balancer, token_issuer::delete(aws, anchor))?;
     if !is_balancer_gone || !Box::pin(integration::delete(aws, anchor, volumes)).await? {
         return Ok(false);
     }
     let all = aws.security_groups(FRESH).await?;
-    let Some(nodes) = all.iter().find(|group| group.group_id() == Some(anchor.id.as_str())) else { return Ok(true) };
+    let Some(nodes) = all
+        .iter()
+        .find(|group| group.group_id() == Some(anchor.id.as_str()))
+    else {
+        return Ok(true);
+    };
     let name = naming::api_security_group(&anchor.scope, &anchor.name);
-    let api = all.iter().find(|group| group.vpc_id() == nodes.vpc_id() && group.group_name() == Some(name.as_str())).cloned();
-    let groups = api.into_iter().chain(nodes_to_api::groups(&all, anchor, nodes.vpc_id())).filter_map(|group| group.group_id);
+    let api = all
+        .iter()
+        .find(|group| group.vpc_id() == nodes.vpc_id() && group.group_name() == Some(name.as_str()))
+        .cloned();
+    let groups = api
+        .into_iter()
+        .chain(nodes_to_api::groups(&all, anchor, nodes.vpc_id()))
+        .filter_map(|group| group.group_id);
     let deleted = try_join_all(groups.map(|id| async move {
         // A security group cannot be deleted while a rule of another group refers to it.
         let mut references: Vec<ExistingRule> = security_group::rules(nodes);

@@ -3,9 +3,11 @@
 use std::time::Duration;
 
 use aws_sdk_ec2::types::{
-    BlockDeviceMapping, EbsBlockDevice, Filter, HostnameType, HttpTokensState, IamInstanceProfileSpecification, Instance,
-    InstanceMetadataEndpointState, InstanceMetadataOptionsRequest, InstanceMetadataTagsState,
-    InstanceNetworkInterfaceSpecification, InstanceType, PrivateDnsNameOptionsRequest, ResourceType, VolumeType,
+    BlockDeviceMapping, EbsBlockDevice, Filter, HostnameType, HttpTokensState,
+    IamInstanceProfileSpecification, Instance, InstanceMetadataEndpointState,
+    InstanceMetadataOptionsRequest, InstanceMetadataTagsState,
+    InstanceNetworkInterfaceSpecification, InstanceType, PrivateDnsNameOptionsRequest,
+    ResourceType, VolumeType,
 };
 use clouds::{ClusterRef, Error, MachineSpec, MachineStatus, Result};
 
@@ -26,14 +28,26 @@ pub(crate) const RUN: &str = "ec2:RunInstances";
 
 /// Runs an instance and returns its ID.
 ///
-/// For a used client token, EC2 returns the same instance, even if it was terminated. The replacement of a terminated instance
-/// therefore gets its own token.
-pub(crate) async fn run(aws: &Aws, cluster: &ClusterRef, spec: &MachineSpec, object: &str) -> Result<String> {
+/// For a used client token, EC2 returns the same instance, even if it was terminated. The
+/// replacement of a terminated instance therefore gets its own token.
+pub(crate) async fn run(
+    aws: &Aws,
+    cluster: &ClusterRef,
+    spec: &MachineSpec,
+    object: &str,
+) -> Result<String> {
     let request = Request::new(aws, cluster, spec, object).await?;
-    // ID of the instance that this one follows, or its client token if EC2 no longer returns the ID.
+    // ID of the instance that this one follows, or its client token if EC2 no longer returns the
+    // ID.
     let mut previous = spec.replaces.clone().unwrap_or_default();
     for _ in 0..MAX_TOKENS {
-        let token = naming::machine_token(&cluster.anchor_id, spec.role, &spec.pool, spec.index, &previous);
+        let token = naming::machine_token(
+            &cluster.anchor_id,
+            spec.role,
+            &spec.pool,
+            spec.index,
+            &previous,
+        );
         match request.send(aws, &token, &previous, object).await? {
             Outcome::Exists(id) => return Ok(id),
             Outcome::Terminated(id) => previous = id.unwrap_or(token),
@@ -44,7 +58,8 @@ pub(crate) async fn run(aws: &Aws, cluster: &ClusterRef, spec: &MachineSpec, obj
         object: object.to_owned(),
         code: "IdempotentInstanceTerminated".to_owned(),
         message: format!(
-            "{MAX_TOKENS} instances for this machine were terminated within a day. Find out what terminates them, or try again after a day"
+            "{MAX_TOKENS} instances for this machine were terminated within a day. Find out what \
+             terminates them, or try again after a day"
         ),
     })
 }
@@ -68,14 +83,22 @@ struct Request<'a> {
 }
 
 impl<'a> Request<'a> {
-    async fn new(aws: &Aws, cluster: &'a ClusterRef, spec: &'a MachineSpec, object: &str) -> Result<Self> {
+    async fn new(
+        aws: &Aws,
+        cluster: &'a ClusterRef,
+        spec: &'a MachineSpec,
+        object: &str,
+    ) -> Result<Self> {
         let compressed = user_data::compress(&spec.user_data).map_err(|error| Error::Failed {
             operation: RUN,
             object: object.to_owned(),
             message: error.to_string(),
         })?;
         let name = spec.name();
-        let display = format!("{}-{}-{}-{name}", cluster.scope.environment, cluster.scope.region, cluster.name);
+        let display = format!(
+            "{}-{}-{}-{name}",
+            cluster.scope.environment, cluster.scope.region, cluster.name
+        );
         let mut tags = tags::of_cluster(&cluster.scope, &cluster.name, &display, &spec.tags);
         tags.insert(tags::ROLE.to_owned(), spec.role.as_str().to_owned());
         tags.insert(tags::POOL.to_owned(), spec.pool.clone());
@@ -85,7 +108,10 @@ impl<'a> Request<'a> {
             spec,
             security_group: &cluster.anchor_id,
             tags,
-            cluster_tag: spec.identity.as_ref().map(|_| tags::kubernetes_cluster(&cluster.scope, &cluster.name)),
+            cluster_tag: spec
+                .identity
+                .as_ref()
+                .map(|_| tags::kubernetes_cluster(&cluster.scope, &cluster.name)),
             user_data: user_data::base64(&compressed),
             root_device: images::root_device(aws, &spec.image_id).await?,
         })
@@ -103,21 +129,31 @@ impl<'a> Request<'a> {
             Ok(instance) => Some(instance.instance_id().unwrap_or_default().to_owned()),
             // An earlier attempt created it with another config. It is used as it is.
             Err(failure) if failure.is(&["IdempotentParameterMismatch"]) => None,
-            Err(failure) if failure.is(&["IdempotentInstanceTerminated"]) => return Ok(Outcome::Terminated(None)),
+            Err(failure) if failure.is(&["IdempotentInstanceTerminated"]) => {
+                return Ok(Outcome::Terminated(None));
+            }
             Err(failure) => return Err(failure.into()),
         };
         // The response may be a repetition of the first one, so read the current state.
         match find_instance(aws, token, returned_id.as_deref(), object).await? {
-            Some(instance) if status(&instance) == MachineStatus::Terminated => {
-                Ok(Outcome::Terminated(instance.instance_id().map(str::to_owned)))
-            }
-            Some(instance) => Ok(Outcome::Exists(instance.instance_id().unwrap_or_default().to_owned())),
+            Some(instance) if status(&instance) == MachineStatus::Terminated => Ok(
+                Outcome::Terminated(instance.instance_id().map(str::to_owned)),
+            ),
+            Some(instance) => Ok(Outcome::Exists(
+                instance.instance_id().unwrap_or_default().to_owned(),
+            )),
             // EC2 lists a terminated instance for an hour but remembers its token for a day.
             None => Ok(Outcome::Terminated(returned_id)),
         }
     }
 
-    async fn run_instances(&self, aws: &Aws, token: &str, tags: &Tags, object: &str) -> std::result::Result<Instance, Failure> {
+    async fn run_instances(
+        &self,
+        aws: &Aws,
+        token: &str,
+        tags: &Tags,
+        object: &str,
+    ) -> std::result::Result<Instance, Failure> {
         let client = &aws.clients().ec2;
         let spec = self.spec;
         let disk = EbsBlockDevice::builder()
@@ -141,20 +177,34 @@ impl<'a> Request<'a> {
             .associate_public_ip_address(spec.public_address)
             .delete_on_termination(true)
             .build();
-        let mut instance_tags: Tags = self.cluster_tag.iter().map(|key| (key.clone(), tags::OWNED.to_owned())).collect();
+        let mut instance_tags: Tags = self
+            .cluster_tag
+            .iter()
+            .map(|key| (key.clone(), tags::OWNED.to_owned()))
+            .collect();
         instance_tags.extend(tags.clone());
         let mut disk_tags = tags.clone();
-        disk_tags.extend(spec.root_disk.encryption_key.clone().map(|key| (tags::DISK_KEY.to_owned(), key)));
+        disk_tags.extend(
+            spec.root_disk
+                .encryption_key
+                .clone()
+                .map(|key| (tags::DISK_KEY.to_owned(), key)),
+        );
         let specifications = vec![
             tags::ec2_specification(ResourceType::Instance, &instance_tags),
             tags::ec2_specification(ResourceType::Volume, &disk_tags),
             tags::ec2_specification(ResourceType::NetworkInterface, tags),
         ];
-        let profile = spec.identity.as_ref().map(|name| IamInstanceProfileSpecification::builder().name(name).build());
-        // The node is then named after its instance ID. Talos omits the domain, without which the cloud controller manager finds
-        // no other name.
+        let profile = spec.identity.as_ref().map(|name| {
+            IamInstanceProfileSpecification::builder()
+                .name(name)
+                .build()
+        });
+        // The node is then named after its instance ID. Talos omits the domain, without which the
+        // cloud controller manager finds no other name.
         let hostname = profile.as_ref().map(|_| {
-            let options = PrivateDnsNameOptionsRequest::builder().hostname_type(HostnameType::ResourceName);
+            let options =
+                PrivateDnsNameOptionsRequest::builder().hostname_type(HostnameType::ResourceName);
             options.enable_resource_name_dns_a_record(true).build()
         });
         let answer = aws
@@ -175,31 +225,55 @@ impl<'a> Request<'a> {
                     .set_private_dns_name_options(hostname.clone())
                     .user_data(&self.user_data)
                     .metadata_options(metadata.clone())
-                    .block_device_mappings(BlockDeviceMapping::builder().device_name(&self.root_device).ebs(disk.clone()).build())
+                    .block_device_mappings(
+                        BlockDeviceMapping::builder()
+                            .device_name(&self.root_device)
+                            .ebs(disk.clone())
+                            .build(),
+                    )
                     .set_tag_specifications(Some(specifications.clone()))
                     .send()
             })
             .await?;
-        Ok(answer.instances.unwrap_or_default().into_iter().next().unwrap_or_else(|| Instance::builder().build()))
+        Ok(answer
+            .instances
+            .unwrap_or_default()
+            .into_iter()
+            .next()
+            .unwrap_or_else(|| Instance::builder().build()))
     }
 }
 
 /// Returns the instance with this ID or client token once reads show it, or `None` after a timeout.
-async fn find_instance(aws: &Aws, token: &str, id: Option<&str>, object: &str) -> Result<Option<Instance>> {
+async fn find_instance(
+    aws: &Aws,
+    token: &str,
+    id: Option<&str>,
+    object: &str,
+) -> Result<Option<Instance>> {
     let client = &aws.clients().ec2;
     let mut poll = Poll::new(CONSISTENCY_TIMEOUT, Duration::from_secs(2));
     loop {
         let instance = if let Some(id) = id {
-            aws.instances(FRESH).await?.iter().find(|i| i.instance_id() == Some(id)).cloned()
+            aws.instances(FRESH)
+                .await?
+                .iter()
+                .find(|i| i.instance_id() == Some(id))
+                .cloned()
         } else {
             let filter = Filter::builder().name("client-token").values(token).build();
             let answer = aws
                 .call(Api::Ec2, "ec2:DescribeInstances", object)
                 .send(|| client.describe_instances().filters(filter.clone()).send())
                 .await?;
-            // A token is valid once per zone, so there may be several instances. Prefer the one that runs.
-            let all = answer.reservations().iter().flat_map(aws_sdk_ec2::types::Reservation::instances);
-            all.min_by_key(|instance| status(instance) == MachineStatus::Terminated).cloned()
+            // A token is valid once per zone, so there may be several instances. Prefer the one
+            // that runs.
+            let all = answer
+                .reservations()
+                .iter()
+                .flat_map(aws_sdk_ec2::types::Reservation::instances);
+            all.min_by_key(|instance| status(instance) == MachineStatus::Terminated)
+                .cloned()
         };
         if instance.is_some() || !poll.pause().await {
             return Ok(instance);

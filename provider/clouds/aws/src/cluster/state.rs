@@ -15,28 +15,47 @@ use crate::{anchors, integration, load_balancer, naming, tags, token_issuer};
 
 /// Looks up an anchor by its ID, and returns the state of its cluster.
 pub(crate) async fn read(aws: &Aws, id: &str, max_age: Duration) -> Result<Option<ClusterState>> {
-    let Some(anchor) = anchors::find(aws, ResourceKind::Cluster, id, max_age).await? else { return Ok(None) };
-    let (mut state, integration_drift) =
-        tokio::try_join!(describe(aws, &anchor, max_age), integration::drift(aws, &anchor, max_age))?;
+    let Some(anchor) = anchors::find(aws, ResourceKind::Cluster, id, max_age).await? else {
+        return Ok(None);
+    };
+    let (mut state, integration_drift) = tokio::try_join!(
+        describe(aws, &anchor, max_age),
+        integration::drift(aws, &anchor, max_age)
+    )?;
     state.drift.extend(integration_drift);
-    state.drift.extend(super::groups::drift(aws, &anchor, max_age).await?);
+    state
+        .drift
+        .extend(super::groups::drift(aws, &anchor, max_age).await?);
     Ok(Some(state))
 }
 
 /// Returns the state of a cluster whose anchor is known.
-pub(crate) async fn describe(aws: &Aws, anchor: &AnchorResource, max_age: Duration) -> Result<ClusterState> {
+pub(crate) async fn describe(
+    aws: &Aws,
+    anchor: &AnchorResource,
+    max_age: Duration,
+) -> Result<ClusterState> {
     let name = balancer_name(anchor);
     let target_group_names = target_group_names(anchor);
     let (groups, balancer, existing, instances) = tokio::try_join!(
         aws.security_groups(max_age),
         load_balancer::by_name(aws, anchors::vpc_id(anchor), &name, max_age),
-        load_balancer::target_groups_by_name(aws, anchors::vpc_id(anchor), &target_group_names, max_age),
+        load_balancer::target_groups_by_name(
+            aws,
+            anchors::vpc_id(anchor),
+            &target_group_names,
+            max_age
+        ),
         instances::of_cluster(aws, &anchor.id, &anchor.scope, &anchor.name, max_age),
     )?;
-    let nodes = groups.iter().find(|group| group.group_id() == Some(anchor.id.as_str()));
+    let nodes = groups
+        .iter()
+        .find(|group| group.group_id() == Some(anchor.id.as_str()));
     let vpc = nodes.and_then(|group| group.vpc_id());
     let api_name = naming::api_security_group(&anchor.scope, &anchor.name);
-    let api = groups.iter().find(|group| group.vpc_id() == vpc && group.group_name() == Some(api_name.as_str()));
+    let api = groups
+        .iter()
+        .find(|group| group.vpc_id() == vpc && group.group_name() == Some(api_name.as_str()));
     let api_id = api.and_then(|group| group.group_id()).unwrap_or_default();
 
     let mut drift = Vec::new();
@@ -46,61 +65,109 @@ pub(crate) async fn describe(aws: &Aws, anchor: &AnchorResource, max_age: Durati
     if balancer.is_none() {
         drift.push("the API load balancer is missing".to_owned());
     }
-    if existing.iter().filter(|group| !group.load_balancer_arns().is_empty()).count() < PORTS.len() {
+    if existing
+        .iter()
+        .filter(|group| !group.load_balancer_arns().is_empty())
+        .count()
+        < PORTS.len()
+    {
         drift.push("the API load balancer has no listener or target group for a port".to_owned());
     }
     if let Some(nodes) = nodes {
         drift.extend(nodes_drift(nodes, &anchor.id, api_id));
     }
     if let Some(api) = api
-        && !reaches_api(&instances.machines, api, &nodes_to_api::groups(&groups, anchor, vpc))
+        && !reaches_api(
+            &instances.machines,
+            api,
+            &nodes_to_api::groups(&groups, anchor, vpc),
+        )
     {
-        drift.push("the API load balancer does not allow the public addresses of all nodes".to_owned());
+        drift.push(
+            "the API load balancer does not allow the public addresses of all nodes".to_owned(),
+        );
     }
     let rule = Rule::group(KUBERNETES_API_PORT, &anchor.id);
-    if balancer.as_ref().is_some_and(|balancer| !load_balancer::is_public(balancer))
-        && api.is_some_and(|group| !security_group::rules(group).iter().any(|existing| existing.rule == rule))
+    if balancer
+        .as_ref()
+        .is_some_and(|balancer| !load_balancer::is_public(balancer))
+        && api.is_some_and(|group| {
+            !security_group::rules(group)
+                .iter()
+                .any(|existing| existing.rule == rule)
+        })
     {
         drift.push("the API load balancer does not allow the nodes".to_owned());
     }
-    let talos = api.map(|group| security_group::allowed_cidrs(group, TALOS_API_PORT)).unwrap_or_default();
+    let talos = api
+        .map(|group| security_group::allowed_cidrs(group, TALOS_API_PORT))
+        .unwrap_or_default();
     if let Some(nodes) = nodes
         && security_group::allowed_cidrs(nodes, TALOS_API_PORT) != talos
     {
-        drift.push("nodes and load balancer allow different CIDR blocks for the Talos API".to_owned());
+        drift.push(
+            "nodes and load balancer allow different CIDR blocks for the Talos API".to_owned(),
+        );
     }
     Ok(ClusterState {
         anchor_id: anchor.id.clone(),
         api_firewall_id: api_id.to_owned(),
-        api_load_balancer_id: balancer.as_ref().map(load_balancer::arn_of).unwrap_or_default().to_owned(),
+        api_load_balancer_id: balancer
+            .as_ref()
+            .map(load_balancer::arn_of)
+            .unwrap_or_default()
+            .to_owned(),
         public_api: balancer.as_ref().map(load_balancer::is_public),
-        api_address: balancer.as_ref().and_then(|b| b.dns_name()).unwrap_or_default().to_owned(),
+        api_address: balancer
+            .as_ref()
+            .and_then(|b| b.dns_name())
+            .unwrap_or_default()
+            .to_owned(),
         internal_api_address: None,
         talos_api_address: None,
         node_cidr: None,
-        api_target_group_ids: existing.iter().filter_map(|group| group.target_group_arn()).map(str::to_owned).collect(),
+        api_target_group_ids: existing
+            .iter()
+            .filter_map(|group| group.target_group_arn())
+            .map(str::to_owned)
+            .collect(),
         kubernetes_api_allowed_cidrs: api
             .map(|group| security_group::allowed_cidrs(group, KUBERNETES_API_PORT))
             .unwrap_or_default(),
         talos_api_allowed_cidrs: talos,
-        allows_ingress: nodes
-            .is_some_and(|nodes| security_group::rules(nodes).iter().any(|it| super::firewall::is_ingress(&it.rule, None))),
+        allows_ingress: nodes.is_some_and(|nodes| {
+            security_group::rules(nodes)
+                .iter()
+                .any(|it| super::firewall::is_ingress(&it.rule, None))
+        }),
         token_issuer: token_issuer::recorded(aws, anchor).await?,
         integration: integration::recorded(anchor),
         tags: tags::user_tags(&anchor.tags),
         drift,
-        copies: instances.copies.iter().filter(|copy| copy.status != MachineStatus::Terminated).map(Machine::as_copy).collect(),
+        copies: instances
+            .copies
+            .iter()
+            .filter(|copy| copy.status != MachineStatus::Terminated)
+            .map(Machine::as_copy)
+            .collect(),
     })
 }
 
-/// Returns whether all nodes can reach the API load balancer. An instance gets another public address when it is stopped and
-/// started.
+/// Returns whether all nodes can reach the API load balancer. An instance gets another public
+/// address when it is stopped and started.
 fn reaches_api(machines: &[Machine], api: &SecurityGroup, node_groups: &[SecurityGroup]) -> bool {
-    let running = machines.iter().filter(|machine| machine.status == MachineStatus::Running);
+    let running = machines
+        .iter()
+        .filter(|machine| machine.status == MachineStatus::Running);
     let addresses: Vec<Ipv4Addr> = running.filter_map(|machine| machine.public_ip).collect();
-    let desired = node_address_rules(&security_group::allowed_cidrs(api, KUBERNETES_API_PORT), &addresses);
+    let desired = node_address_rules(
+        &security_group::allowed_cidrs(api, KUBERNETES_API_PORT),
+        &addresses,
+    );
     let existing: Vec<_> = node_groups.iter().flat_map(security_group::rules).collect();
-    desired.iter().all(|rule| existing.iter().any(|existing| existing.rule == *rule))
+    desired
+        .iter()
+        .all(|rule| existing.iter().any(|existing| existing.rule == *rule))
 }
 
 /// Reports missing rules that every cluster needs.
@@ -109,10 +176,18 @@ fn nodes_drift(nodes: &SecurityGroup, id: &str, api: &str) -> Vec<String> {
     let has = |desired: &Rule| rules.iter().any(|existing| existing.rule == *desired);
     let mut drift = Vec::new();
     if !has(&Rule::all_from_group(id)) {
-        drift.push("the security group of the nodes does not allow traffic between nodes".to_owned());
+        drift.push(
+            "the security group of the nodes does not allow traffic between nodes".to_owned(),
+        );
     }
-    for port in PORTS.iter().filter(|port| !api.is_empty() && !has(&Rule::group(port.target, api))) {
-        drift.push(format!("the security group of the nodes does not allow the API load balancer to reach port {}", port.target));
+    for port in PORTS
+        .iter()
+        .filter(|port| !api.is_empty() && !has(&Rule::group(port.target, api)))
+    {
+        drift.push(format!(
+            "the security group of the nodes does not allow the API load balancer to reach port {}",
+            port.target
+        ));
     }
     drift
 }

@@ -23,15 +23,27 @@ const MAX_DECOMPRESSED_SIZE: u64 = 4 * 1024 * 1024;
 /// First bytes of gzip data.
 const GZIP: &[u8] = &[0x1f, 0x8b];
 
-/// Compresses user data. The output has no time stamp, because EC2 accepts a client token again only with the same user data.
+/// Compresses user data. The output has no time stamp, because EC2 accepts a client token again
+/// only with the same user data.
 pub(crate) fn compress(data: &[u8]) -> std::result::Result<Zeroizing<Vec<u8>>, UserDataTooLarge> {
-    let mut encoder = GzBuilder::new().mtime(0).write(Vec::new(), Compression::best());
+    let mut encoder = GzBuilder::new()
+        .mtime(0)
+        .write(Vec::new(), Compression::best());
     // Writing to memory does not fail.
-    let compressed = encoder.write_all(data).and_then(|()| encoder.finish()).map(Zeroizing::new);
+    let compressed = encoder
+        .write_all(data)
+        .and_then(|()| encoder.finish())
+        .map(Zeroizing::new);
     match compressed {
         Ok(compressed) if compressed.len() <= LIMIT => Ok(compressed),
-        Ok(compressed) => Err(UserDataTooLarge { size: compressed.len(), limit: LIMIT }),
-        Err(_) => Err(UserDataTooLarge { size: data.len(), limit: LIMIT }),
+        Ok(compressed) => Err(UserDataTooLarge {
+            size: compressed.len(),
+            limit: LIMIT,
+        }),
+        Err(_) => Err(UserDataTooLarge {
+            size: data.len(),
+            limit: LIMIT,
+        }),
     }
 }
 
@@ -47,7 +59,11 @@ pub(super) fn decode(machine: &str, text: &str) -> Result<Zeroizing<Vec<u8>>> {
         code: String::new(),
         message,
     };
-    let decoded = Zeroizing::new(STANDARD.decode(text.trim()).map_err(|error| invalid(error.to_string()))?);
+    let decoded = Zeroizing::new(
+        STANDARD
+            .decode(text.trim())
+            .map_err(|error| invalid(error.to_string()))?,
+    );
     if !decoded.starts_with(GZIP) {
         return Ok(decoded);
     }
@@ -63,7 +79,11 @@ pub(super) fn decode(machine: &str, text: &str) -> Result<Zeroizing<Vec<u8>>> {
 pub(crate) async fn read(aws: &Aws, machine: &str) -> Result<Option<Zeroizing<Vec<u8>>>> {
     let client = &aws.clients().ec2;
     let answer = aws
-        .call(Api::Ec2, "ec2:DescribeInstanceAttribute", format!("the user data of `{machine}`"))
+        .call(
+            Api::Ec2,
+            "ec2:DescribeInstanceAttribute",
+            format!("the user data of `{machine}`"),
+        )
         .send(|| {
             let request = client.describe_instance_attribute().instance_id(machine);
             request.attribute(InstanceAttributeName::UserData).send()
@@ -83,7 +103,9 @@ mod tests {
 
     #[test]
     fn reports_the_size_of_too_large_user_data() {
-        let noise: Vec<u8> = (0..40_000u32).flat_map(|n| crate::naming::digest(&[&n.to_string()], 2).into_bytes()).collect();
+        let noise: Vec<u8> = (0..40_000u32)
+            .flat_map(|n| crate::naming::digest(&[&n.to_string()], 2).into_bytes())
+            .collect();
         let error = compress(&noise).unwrap_err();
         assert_eq!(error.limit, 16_384);
         assert!(error.size > 16_384);
@@ -91,7 +113,10 @@ mod tests {
 
     #[test]
     fn compression_is_deterministic() {
-        assert_eq!(*compress(b"machine: {}").unwrap(), *compress(b"machine: {}").unwrap());
+        assert_eq!(
+            *compress(b"machine: {}").unwrap(),
+            *compress(b"machine: {}").unwrap()
+        );
     }
 
     proptest! {

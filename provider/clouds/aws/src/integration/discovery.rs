@@ -1,6 +1,6 @@
-//! The tags by which controllers find the instances and subnets of a cluster (`tags.go` and `findELBSubnets` in
-//! `pkg/providers/v1` of kubernetes/cloud-provider-aws). Of the security groups, only the anchor has the cluster's tag: a node
-//! must have exactly one such group.
+//! The tags by which controllers find the instances and subnets of a cluster (`tags.go` and
+//! `findELBSubnets` in `pkg/providers/v1` of kubernetes/cloud-provider-aws). Of the security
+//! groups, only the anchor has the cluster's tag: a node must have exactly one such group.
 
 use aws_sdk_ec2::types::Instance;
 use clouds::{AnchorResource, Machine, MachineStatus, RegionState, Result, Topology};
@@ -18,7 +18,8 @@ const INTERNAL_ROLE: &str = "kubernetes.io/role/internal-elb";
 const SHARED: &str = "shared";
 
 fn machines(instances: &[Instance], anchor: &AnchorResource) -> Vec<Machine> {
-    let mut machines = instances::of_cluster_in(instances, &anchor.id, &anchor.scope, &anchor.name).machines;
+    let mut machines =
+        instances::of_cluster_in(instances, &anchor.id, &anchor.scope, &anchor.name).machines;
     machines.retain(|machine| machine.status != MachineStatus::Terminated);
     machines
 }
@@ -33,24 +34,49 @@ pub(super) async fn tag(
 ) -> Result<()> {
     let all = aws.all_subnets(FRESH).await?;
     let machines = machines(instances, anchor);
-    let untagged: Vec<String> =
-        machines.into_iter().filter(|machine| !machine.tags.contains_key(cluster_tag)).map(|machine| machine.id).collect();
-    tags::set_ec2_tags(aws, &untagged, &Tags::from([(cluster_tag.to_owned(), tags::OWNED.to_owned())])).await?;
+    let untagged: Vec<String> = machines
+        .into_iter()
+        .filter(|machine| !machine.tags.contains_key(cluster_tag))
+        .map(|machine| machine.id)
+        .collect();
+    tags::set_ec2_tags(
+        aws,
+        &untagged,
+        &Tags::from([(cluster_tag.to_owned(), tags::OWNED.to_owned())]),
+    )
+    .await?;
 
-    let role_of_nodes = if region.topology == Topology::Private { INTERNAL_ROLE } else { PUBLIC_ROLE };
-    for (subnets, role) in [(&region.subnets, role_of_nodes), (&region.public_subnets, PUBLIC_ROLE)] {
+    let role_of_nodes = if region.topology == Topology::Private {
+        INTERNAL_ROLE
+    } else {
+        PUBLIC_ROLE
+    };
+    for (subnets, role) in [
+        (&region.subnets, role_of_nodes),
+        (&region.public_subnets, PUBLIC_ROLE),
+    ] {
         let mut set = Tags::from([(cluster_tag.to_owned(), SHARED.to_owned())]);
         if !region.in_existing_network {
             set.insert(role.to_owned(), "1".to_owned());
         }
         let needs_tags = |id: &String| {
             let subnet = all.iter().find(|subnet| subnet.subnet_id() == Some(id));
-            let existing = subnet.map(|subnet| tags::from_ec2(subnet.tags())).unwrap_or_default();
-            // Every cluster can use a subnet without a cluster tag. Adding the first such tag would hide it from other clusters.
-            let is_for_all = region.in_existing_network && !existing.keys().any(|key| key.starts_with(tags::KUBERNETES_CLUSTER));
+            let existing = subnet
+                .map(|subnet| tags::from_ec2(subnet.tags()))
+                .unwrap_or_default();
+            // Every cluster can use a subnet without a cluster tag. Adding the first such tag would
+            // hide it from other clusters.
+            let is_for_all = region.in_existing_network
+                && !existing
+                    .keys()
+                    .any(|key| key.starts_with(tags::KUBERNETES_CLUSTER));
             !is_for_all && !set.keys().all(|key| existing.contains_key(key))
         };
-        let ids: Vec<String> = subnets.iter().map(|subnet| subnet.id.clone()).filter(needs_tags).collect();
+        let ids: Vec<String> = subnets
+            .iter()
+            .map(|subnet| subnet.id.clone())
+            .filter(needs_tags)
+            .collect();
         tags::set_ec2_tags(aws, &ids, &set).await?;
     }
     Ok(())
@@ -60,17 +86,35 @@ pub(super) async fn tag(
 pub(super) async fn untag(aws: &Aws, anchor: &AnchorResource, cluster_tag: &str) -> Result<()> {
     let (instances, subnets) = tokio::try_join!(aws.instances(FRESH), aws.all_subnets(FRESH))?;
     let machines = machines(&instances, anchor);
-    let subnets = subnets.iter().filter(|subnet| subnet.tags().iter().any(|tag| tag.key() == Some(cluster_tag)));
-    let ids: Vec<String> =
-        subnets.filter_map(|subnet| subnet.subnet_id.clone()).chain(machines.into_iter().map(|machine| machine.id)).collect();
+    let subnets = subnets.iter().filter(|subnet| {
+        subnet
+            .tags()
+            .iter()
+            .any(|tag| tag.key() == Some(cluster_tag))
+    });
+    let ids: Vec<String> = subnets
+        .filter_map(|subnet| subnet.subnet_id.clone())
+        .chain(machines.into_iter().map(|machine| machine.id))
+        .collect();
     tags::delete_ec2_tags(aws, &ids, &[cluster_tag]).await
 }
 
 /// Reports the objects of the cluster that have lost its tag.
-pub(super) fn drift(instances: &[Instance], anchor: &AnchorResource, cluster_tag: &str) -> Vec<String> {
-    let group = (!anchor.tags.contains_key(cluster_tag)).then(|| "the security group of the nodes".to_owned());
+pub(super) fn drift(
+    instances: &[Instance],
+    anchor: &AnchorResource,
+    cluster_tag: &str,
+) -> Vec<String> {
+    let group = (!anchor.tags.contains_key(cluster_tag))
+        .then(|| "the security group of the nodes".to_owned());
     let machines = machines(instances, anchor);
-    let nodes = machines.iter().filter(|machine| !machine.tags.contains_key(cluster_tag));
-    let objects = group.into_iter().chain(nodes.map(|machine| format!("node `{}`", machine.name())));
-    objects.map(|object| format!("{object} does not have the tag `{cluster_tag}`")).collect()
+    let nodes = machines
+        .iter()
+        .filter(|machine| !machine.tags.contains_key(cluster_tag));
+    let objects = group
+        .into_iter()
+        .chain(nodes.map(|machine| format!("node `{}`", machine.name())));
+    objects
+        .map(|object| format!("{object} does not have the tag `{cluster_tag}`"))
+        .collect()
 }

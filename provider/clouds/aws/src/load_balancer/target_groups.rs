@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
-use aws_sdk_elasticloadbalancingv2::types::{ProtocolEnum, TargetGroup, TargetGroupAttribute, TargetTypeEnum};
+use aws_sdk_elasticloadbalancingv2::types::{
+    ProtocolEnum, TargetGroup, TargetGroupAttribute, TargetTypeEnum,
+};
 use clouds::{AnchorResource, Result};
 use futures_util::future::try_join_all;
 
@@ -20,7 +22,8 @@ const CHECK_INTERVAL: i32 = 10;
 const CHECK_TIMEOUT: i32 = 5;
 /// Number of consecutive results that change a target's status.
 const CHECK_THRESHOLD: i32 = 2;
-/// Seconds that connections to a deregistered target may last. The default of 300 would delay every replacement.
+/// Seconds that connections to a deregistered target may last. The default of 300 would delay every
+/// replacement.
 const DEREGISTRATION_DELAY: &str = "30";
 /// Attribute that starts each connection with a PROXY protocol header, also those of health checks.
 const PROXY_PROTOCOL: &str = "proxy_protocol_v2.enabled";
@@ -42,40 +45,89 @@ pub(crate) fn target_group_name(prefix: &str, port: Port, anchor: &AnchorResourc
 }
 
 /// Returns the provider's target group with this name in the VPC.
-pub(crate) async fn target_group_by_name(aws: &Aws, vpc: &str, name: &str, max_age: Duration) -> Result<Option<TargetGroup>> {
+pub(crate) async fn target_group_by_name(
+    aws: &Aws,
+    vpc: &str,
+    name: &str,
+    max_age: Duration,
+) -> Result<Option<TargetGroup>> {
     Ok(named(aws, vpc, name, max_age).await?.own())
 }
 
 /// Returns those of these target groups that exist, in the same order.
-pub(crate) async fn target_groups_by_name(aws: &Aws, vpc: &str, names: &[String], max_age: Duration) -> Result<Vec<TargetGroup>> {
-    let groups = try_join_all(names.iter().map(|name| target_group_by_name(aws, vpc, name, max_age))).await?;
+pub(crate) async fn target_groups_by_name(
+    aws: &Aws,
+    vpc: &str,
+    names: &[String],
+    max_age: Duration,
+) -> Result<Vec<TargetGroup>> {
+    let groups = try_join_all(
+        names
+            .iter()
+            .map(|name| target_group_by_name(aws, vpc, name, max_age)),
+    )
+    .await?;
     Ok(groups.into_iter().flatten().collect())
 }
 
 async fn named(aws: &Aws, vpc: &str, name: &str, max_age: Duration) -> Result<Named<TargetGroup>> {
     let all = aws.target_groups(max_age).await?;
-    let Some(group) = all.iter().find(|group| group.target_group_name() == Some(name)) else { return Ok(Named::Nothing) };
-    Named::check(aws, group.clone(), group.target_group_arn().unwrap_or_default(), group.vpc_id() == Some(vpc)).await
+    let Some(group) = all
+        .iter()
+        .find(|group| group.target_group_name() == Some(name))
+    else {
+        return Ok(Named::Nothing);
+    };
+    Named::check(
+        aws,
+        group.clone(),
+        group.target_group_arn().unwrap_or_default(),
+        group.vpc_id() == Some(vpc),
+    )
+    .await
 }
 
 /// Creates the target group, or finds it. Returns its ARN.
 ///
-/// The health check is a TCP connection, because Talos responds to an unauthenticated `/readyz` with 401.
-pub(crate) async fn ensure_target_group(aws: &Aws, name: &str, port: Port, vpc: &str, tags: &Tags) -> Result<String> {
+/// The health check is a TCP connection, because Talos responds to an unauthenticated `/readyz`
+/// with 401.
+pub(crate) async fn ensure_target_group(
+    aws: &Aws,
+    name: &str,
+    port: Port,
+    vpc: &str,
+    tags: &Tags,
+) -> Result<String> {
     let client = &aws.clients().elb;
     let object = format!("target group `{name}`");
-    let health_check_port = port.health_check.map_or_else(|| "traffic-port".to_owned(), |port| port.to_string());
+    let health_check_port = port
+        .health_check
+        .map_or_else(|| "traffic-port".to_owned(), |port| port.to_string());
     let arn = if let Some(group) = named(aws, vpc, name, FRESH).await?.own_or_free()? {
         let arn = group.target_group_arn().unwrap_or_default().to_owned();
         if group.health_check_port() != Some(health_check_port.as_str()) {
-            aws.call(Api::Elb, "elasticloadbalancing:ModifyTargetGroup", object.as_str())
-                .send(|| client.modify_target_group().target_group_arn(&arn).health_check_port(&health_check_port).send())
-                .await?;
+            aws.call(
+                Api::Elb,
+                "elasticloadbalancing:ModifyTargetGroup",
+                object.as_str(),
+            )
+            .send(|| {
+                client
+                    .modify_target_group()
+                    .target_group_arn(&arn)
+                    .health_check_port(&health_check_port)
+                    .send()
+            })
+            .await?;
         }
         arn
     } else {
         let created = aws
-            .call(Api::Elb, "elasticloadbalancing:CreateTargetGroup", object.as_str())
+            .call(
+                Api::Elb,
+                "elasticloadbalancing:CreateTargetGroup",
+                object.as_str(),
+            )
             .retry_not_found()
             .retry_codes(&["InvalidVpc", "ValidationError"])
             .send(|| {
@@ -97,36 +149,81 @@ pub(crate) async fn ensure_target_group(aws: &Aws, name: &str, port: Port, vpc: 
                     .send()
             })
             .await?;
-        created.target_groups().first().and_then(|group| group.target_group_arn()).unwrap_or_default().to_owned()
+        created
+            .target_groups()
+            .first()
+            .and_then(|group| group.target_group_arn())
+            .unwrap_or_default()
+            .to_owned()
     };
     // If client addresses were preserved, a node could not reach itself through the load balancer.
     let attributes = [
         ("preserve_client_ip.enabled", "false"),
         ("deregistration_delay.timeout_seconds", DEREGISTRATION_DELAY),
-        (PROXY_PROTOCOL, if port.proxy_protocol { "true" } else { "false" }),
+        (
+            PROXY_PROTOCOL,
+            if port.proxy_protocol { "true" } else { "false" },
+        ),
     ];
-    let attributes: Vec<TargetGroupAttribute> =
-        attributes.iter().map(|(key, value)| TargetGroupAttribute::builder().key(*key).value(*value).build()).collect();
-    aws.call(Api::Elb, "elasticloadbalancing:ModifyTargetGroupAttributes", object)
-        .retry_not_found()
-        .send(|| client.modify_target_group_attributes().target_group_arn(&arn).set_attributes(Some(attributes.clone())).send())
-        .await?;
+    let attributes: Vec<TargetGroupAttribute> = attributes
+        .iter()
+        .map(|(key, value)| {
+            TargetGroupAttribute::builder()
+                .key(*key)
+                .value(*value)
+                .build()
+        })
+        .collect();
+    aws.call(
+        Api::Elb,
+        "elasticloadbalancing:ModifyTargetGroupAttributes",
+        object,
+    )
+    .retry_not_found()
+    .send(|| {
+        client
+            .modify_target_group_attributes()
+            .target_group_arn(&arn)
+            .set_attributes(Some(attributes.clone()))
+            .send()
+    })
+    .await?;
     Ok(arn)
 }
 
 /// Returns whether a target group sends the PROXY protocol, or `None` if it does not exist.
 pub(crate) async fn sends_proxy_protocol(aws: &Aws, arn: &str) -> Result<Option<bool>> {
     let client = &aws.clients().elb;
-    let call = aws.call(Api::Elb, "elasticloadbalancing:DescribeTargetGroupAttributes", format!("target group `{arn}`"));
-    let response = ignore_not_found(call.send(|| client.describe_target_group_attributes().target_group_arn(arn).send()).await)?;
-    let is_enabled =
-        |attribute: &TargetGroupAttribute| attribute.key() == Some(PROXY_PROTOCOL) && attribute.value() == Some("true");
+    let call = aws.call(
+        Api::Elb,
+        "elasticloadbalancing:DescribeTargetGroupAttributes",
+        format!("target group `{arn}`"),
+    );
+    let response = ignore_not_found(
+        call.send(|| {
+            client
+                .describe_target_group_attributes()
+                .target_group_arn(arn)
+                .send()
+        })
+        .await,
+    )?;
+    let is_enabled = |attribute: &TargetGroupAttribute| {
+        attribute.key() == Some(PROXY_PROTOCOL) && attribute.value() == Some("true")
+    };
     Ok(response.map(|response| response.attributes().iter().any(is_enabled)))
 }
 
 /// Deletes a target group. Returns `false` while a load balancer still uses it.
 pub(crate) async fn delete_target_group(aws: &Aws, arn: &str) -> Result<bool> {
     let client = &aws.clients().elb;
-    let call = aws.call(Api::Elb, "elasticloadbalancing:DeleteTargetGroup", format!("target group `{arn}`"));
-    is_gone(call.send(|| client.delete_target_group().target_group_arn(arn).send()).await)
+    let call = aws.call(
+        Api::Elb,
+        "elasticloadbalancing:DeleteTargetGroup",
+        format!("target group `{arn}`"),
+    );
+    is_gone(
+        call.send(|| client.delete_target_group().target_group_arn(arn).send())
+            .await,
+    )
 }

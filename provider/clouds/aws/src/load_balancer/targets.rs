@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use aws_sdk_elasticloadbalancingv2::types::{TargetDescription, TargetHealthDescription, TargetHealthStateEnum};
+use aws_sdk_elasticloadbalancingv2::types::{
+    TargetDescription, TargetHealthDescription, TargetHealthStateEnum,
+};
 use clouds::{Error, Result, TargetHealth};
 use futures_util::future::try_join_all;
 
@@ -17,24 +19,44 @@ const DRAIN_TIMEOUT: Duration = Duration::from_mins(2);
 
 /// Makes these machines the only targets of each group, besides those that Auto Scaling registers.
 pub(crate) async fn set_targets(aws: &Aws, groups: &[String], machines: &[String]) -> Result<()> {
-    try_join_all(groups.iter().map(|group| set_group_targets(aws, group, None, machines))).await?;
+    try_join_all(
+        groups
+            .iter()
+            .map(|group| set_group_targets(aws, group, None, machines)),
+    )
+    .await?;
     Ok(())
 }
 
 /// Registers these machines in each group, and deregisters the others of `own`.
-pub(crate) async fn set_own_targets(aws: &Aws, groups: &[String], own: &[String], machines: &[String]) -> Result<()> {
-    try_join_all(groups.iter().map(|group| set_group_targets(aws, group, Some(own), machines))).await?;
+pub(crate) async fn set_own_targets(
+    aws: &Aws,
+    groups: &[String],
+    own: &[String],
+    machines: &[String],
+) -> Result<()> {
+    try_join_all(
+        groups
+            .iter()
+            .map(|group| set_group_targets(aws, group, Some(own), machines)),
+    )
+    .await?;
     Ok(())
 }
 
 /// Returns the machines that all groups have and do not drain.
-pub(crate) async fn registered(aws: &Aws, groups: &[String]) -> Result<BTreeMap<String, TargetHealth>> {
+pub(crate) async fn registered(
+    aws: &Aws,
+    groups: &[String],
+) -> Result<BTreeMap<String, TargetHealth>> {
     let groups = try_join_all(groups.iter().map(|group| registered_in(aws, group))).await?;
     let in_all = groups.into_iter().reduce(|first, second| {
-        let in_both = first.into_iter().filter_map(|(id, health)| match second.get(&id)? {
-            TargetHealth::Healthy => Some((id, health)),
-            TargetHealth::Unhealthy => Some((id, TargetHealth::Unhealthy)),
-        });
+        let in_both = first
+            .into_iter()
+            .filter_map(|(id, health)| match second.get(&id)? {
+                TargetHealth::Healthy => Some((id, health)),
+                TargetHealth::Unhealthy => Some((id, TargetHealth::Unhealthy)),
+            });
         in_both.collect()
     });
     Ok(in_all.unwrap_or_default())
@@ -43,65 +65,137 @@ pub(crate) async fn registered(aws: &Aws, groups: &[String]) -> Result<BTreeMap<
 async fn registered_in(aws: &Aws, group: &str) -> Result<BTreeMap<String, TargetHealth>> {
     let client = &aws.clients().elb;
     let response = aws
-        .call(Api::Elb, "elasticloadbalancing:DescribeTargetHealth", format!("the targets of `{group}`"))
-        .send(|| client.describe_target_health().target_group_arn(group).send())
+        .call(
+            Api::Elb,
+            "elasticloadbalancing:DescribeTargetHealth",
+            format!("the targets of `{group}`"),
+        )
+        .send(|| {
+            client
+                .describe_target_health()
+                .target_group_arn(group)
+                .send()
+        })
         .await;
     let response = match response {
         Err(failure) if failure.is(&["TargetGroupNotFound"]) => return Ok(BTreeMap::new()),
         response => response?,
     };
-    let health = |target: &TargetHealthDescription| match target.target_health().and_then(|health| health.state()) {
+    let health = |target: &TargetHealthDescription| match target
+        .target_health()
+        .and_then(|health| health.state())
+    {
         Some(TargetHealthStateEnum::Healthy) => TargetHealth::Healthy,
         _ => TargetHealth::Unhealthy,
     };
-    let targets = response.target_health_descriptions().iter().filter(|target| !is_draining(target));
-    Ok(targets.filter_map(|target| Some((target_id(target)?.to_owned(), health(target)))).collect())
+    let targets = response
+        .target_health_descriptions()
+        .iter()
+        .filter(|target| !is_draining(target));
+    Ok(targets
+        .filter_map(|target| Some((target_id(target)?.to_owned(), health(target))))
+        .collect())
 }
 
 /// Without `own`, the caller owns all targets that no Auto Scaling group has launched.
-async fn set_group_targets(aws: &Aws, group: &str, own: Option<&[String]>, machines: &[String]) -> Result<()> {
+async fn set_group_targets(
+    aws: &Aws,
+    group: &str,
+    own: Option<&[String]>,
+    machines: &[String],
+) -> Result<()> {
     let client = &aws.clients().elb;
     let object = format!("the targets of `{group}`");
     let health = aws
-        .call(Api::Elb, "elasticloadbalancing:DescribeTargetHealth", object.as_str())
+        .call(
+            Api::Elb,
+            "elasticloadbalancing:DescribeTargetHealth",
+            object.as_str(),
+        )
         .retry_not_found()
-        .send(|| client.describe_target_health().target_group_arn(group).send())
+        .send(|| {
+            client
+                .describe_target_health()
+                .target_group_arn(group)
+                .send()
+        })
         .await?;
     let desired: BTreeSet<&str> = machines.iter().map(String::as_str).collect();
     let health = match own {
         Some(own) => {
             let is_own = |id: &str| desired.contains(id) || own.iter().any(|own| own == id);
-            health.target_health_descriptions().iter().filter(|target| target_id(target).is_some_and(is_own)).collect()
+            health
+                .target_health_descriptions()
+                .iter()
+                .filter(|target| target_id(target).is_some_and(is_own))
+                .collect()
         }
         None => without_groups(aws, health.target_health_descriptions(), &desired).await?,
     };
-    let actual: BTreeSet<&str> = health.iter().copied().filter(|target| !is_draining(target)).filter_map(target_id).collect();
+    let actual: BTreeSet<&str> = health
+        .iter()
+        .copied()
+        .filter(|target| !is_draining(target))
+        .filter_map(target_id)
+        .collect();
     let targets = |ids: Vec<&str>| -> Vec<TargetDescription> {
-        ids.into_iter().map(|id| TargetDescription::builder().id(id).build()).collect()
+        ids.into_iter()
+            .map(|id| TargetDescription::builder().id(id).build())
+            .collect()
     };
     let missing = targets(desired.difference(&actual).copied().collect());
     let surplus = targets(actual.difference(&desired).copied().collect());
     if !missing.is_empty() {
-        aws.call(Api::Elb, "elasticloadbalancing:RegisterTargets", object.as_str())
-            // ELB rejects a machine that has just started.
-            .retry_not_found()
-            .retry_codes(&["InvalidTarget"])
-            .send(|| client.register_targets().target_group_arn(group).set_targets(Some(missing.clone())).send())
-            .await?;
+        aws.call(
+            Api::Elb,
+            "elasticloadbalancing:RegisterTargets",
+            object.as_str(),
+        )
+        // ELB rejects a machine that has just started.
+        .retry_not_found()
+        .retry_codes(&["InvalidTarget"])
+        .send(|| {
+            client
+                .register_targets()
+                .target_group_arn(group)
+                .set_targets(Some(missing.clone()))
+                .send()
+        })
+        .await?;
     }
     if !surplus.is_empty() {
         let deleted = aws
-            .call(Api::Elb, "elasticloadbalancing:DeregisterTargets", object.as_str())
-            .send(|| client.deregister_targets().target_group_arn(group).set_targets(Some(surplus.clone())).send())
+            .call(
+                Api::Elb,
+                "elasticloadbalancing:DeregisterTargets",
+                object.as_str(),
+            )
+            .send(|| {
+                client
+                    .deregister_targets()
+                    .target_group_arn(group)
+                    .set_targets(Some(surplus.clone()))
+                    .send()
+            })
             .await;
         match deleted {
             Err(failure) if !failure.is(&["InvalidTarget"]) => return Err(Error::from(failure)),
             _ => {}
         }
     }
-    // Includes targets that an earlier attempt deregistered. The caller may terminate all of them next.
-    let deregistered: BTreeSet<&str> = health.iter().copied().filter_map(target_id).filter(|id| !desired.contains(id)).collect();
-    if deregistered.is_empty() { Ok(()) } else { wait_drained(aws, group, &deregistered).await }
+    // Includes targets that an earlier attempt deregistered. The caller may terminate all of them
+    // next.
+    let deregistered: BTreeSet<&str> = health
+        .iter()
+        .copied()
+        .filter_map(target_id)
+        .filter(|id| !desired.contains(id))
+        .collect();
+    if deregistered.is_empty() {
+        Ok(())
+    } else {
+        wait_drained(aws, group, &deregistered).await
+    }
 }
 
 fn target_id(target: &TargetHealthDescription) -> Option<&str> {
@@ -114,32 +208,61 @@ async fn without_groups<'t>(
     targets: &'t [TargetHealthDescription],
     desired: &BTreeSet<&str>,
 ) -> Result<Vec<&'t TargetHealthDescription>> {
-    if targets.iter().filter_map(target_id).all(|id| desired.contains(id)) {
+    if targets
+        .iter()
+        .filter_map(target_id)
+        .all(|id| desired.contains(id))
+    {
         return Ok(targets.iter().collect());
     }
     let instances = aws.instances(FRESH).await?;
-    let launched = instances.iter().filter(|instance| instance.tags().iter().any(|tag| tag.key() == Some(GROUP)));
-    let launched: BTreeSet<&str> = launched.filter_map(aws_sdk_ec2::types::Instance::instance_id).collect();
-    Ok(targets.iter().filter(|target| target_id(target).is_none_or(|id| !launched.contains(id))).collect())
+    let launched = instances
+        .iter()
+        .filter(|instance| instance.tags().iter().any(|tag| tag.key() == Some(GROUP)));
+    let launched: BTreeSet<&str> = launched
+        .filter_map(aws_sdk_ec2::types::Instance::instance_id)
+        .collect();
+    Ok(targets
+        .iter()
+        .filter(|target| target_id(target).is_none_or(|id| !launched.contains(id)))
+        .collect())
 }
 
 fn is_draining(target: &TargetHealthDescription) -> bool {
-    target.target_health().and_then(|health| health.state()) == Some(&TargetHealthStateEnum::Draining)
+    target.target_health().and_then(|health| health.state())
+        == Some(&TargetHealthStateEnum::Draining)
 }
 
-/// Waits until deregistered targets are drained. Until then, the load balancer still sends them traffic.
+/// Waits until deregistered targets are drained. Until then, the load balancer still sends them
+/// traffic.
 async fn wait_drained(aws: &Aws, group: &str, deregistered: &BTreeSet<&str>) -> Result<()> {
     let client = &aws.clients().elb;
     let mut poll = Poll::new(DRAIN_TIMEOUT, Duration::from_secs(5));
     loop {
         let health = aws
-            .call(Api::Elb, "elasticloadbalancing:DescribeTargetHealth", format!("the targets of `{group}`"))
-            .send(|| client.describe_target_health().target_group_arn(group).send())
+            .call(
+                Api::Elb,
+                "elasticloadbalancing:DescribeTargetHealth",
+                format!("the targets of `{group}`"),
+            )
+            .send(|| {
+                client
+                    .describe_target_health()
+                    .target_group_arn(group)
+                    .send()
+            })
             .await?;
         let is_deregistered = |target: &&TargetHealthDescription| {
-            target.target().and_then(|target| target.id()).is_some_and(|id| deregistered.contains(id))
+            target
+                .target()
+                .and_then(|target| target.id())
+                .is_some_and(|id| deregistered.contains(id))
         };
-        if !health.target_health_descriptions().iter().any(|target| is_deregistered(&target)) {
+        if !health
+            .target_health_descriptions()
+            .iter()
+            .any(|target| is_deregistered(&target))
+        {
             return Ok(());
         }
         if !poll.pause().await {

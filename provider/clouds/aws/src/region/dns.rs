@@ -18,16 +18,26 @@ fn set_identifier(scope: &Scope) -> String {
 
 /// Returns zone ID and record name from the anchor's tags.
 fn recorded_name(anchor: &AnchorResource) -> Option<(String, String)> {
-    Some((anchor.tags.get(tags::DNS_ZONE)?.clone(), anchor.tags.get(tags::DNS_RECORD)?.clone()))
+    Some((
+        anchor.tags.get(tags::DNS_ZONE)?.clone(),
+        anchor.tags.get(tags::DNS_RECORD)?.clone(),
+    ))
 }
 
 /// Returns the managed record: the one with our set identifier, or the simple alias record.
-fn find_managed<'a>(records: &'a [ResourceRecordSet], scope: &Scope) -> Option<&'a ResourceRecordSet> {
+fn find_managed<'a>(
+    records: &'a [ResourceRecordSet],
+    scope: &Scope,
+) -> Option<&'a ResourceRecordSet> {
     let identifier = set_identifier(scope);
     records
         .iter()
         .find(|set| set.set_identifier() == Some(identifier.as_str()))
-        .or_else(|| records.iter().find(|set| set.set_identifier().is_none() && set.alias_target().is_some()))
+        .or_else(|| {
+            records
+                .iter()
+                .find(|set| set.set_identifier().is_none() && set.alias_target().is_some())
+        })
 }
 
 /// Creates or updates record and health check, and deletes those with a previous name.
@@ -44,32 +54,56 @@ pub(crate) async fn ensure(
     let (Some(dns), Some(zone)) = (&spec.dns, zone_id) else {
         delete(aws, anchor).await?;
         if previous.is_some() {
-            anchors::update_tags(aws, ResourceKind::Region, &anchor.id, &tags::Tags::new(), &[tags::DNS_ZONE, tags::DNS_RECORD])
-                .await?;
+            anchors::update_tags(
+                aws,
+                ResourceKind::Region,
+                &anchor.id,
+                &tags::Tags::new(),
+                &[tags::DNS_ZONE, tags::DNS_RECORD],
+            )
+            .await?;
         }
         return Ok(None);
     };
     let fqdn = fqdn(&dns.record, &dns.zone);
     let current = (zone.to_owned(), fqdn.clone());
-    if previous.as_ref().is_some_and(|previous| *previous != current) {
+    if previous
+        .as_ref()
+        .is_some_and(|previous| *previous != current)
+    {
         delete_record(aws, anchor).await?;
     }
     let existing = records(aws, zone, &fqdn).await?;
     if previous.as_ref() != Some(&current) {
         check_conflicts(&existing, &set_identifier(&spec.scope), &fqdn, dns)?;
-        let tags =
-            tags::Tags::from([(tags::DNS_ZONE.to_owned(), current.0.clone()), (tags::DNS_RECORD.to_owned(), current.1.clone())]);
+        let tags = tags::Tags::from([
+            (tags::DNS_ZONE.to_owned(), current.0.clone()),
+            (tags::DNS_RECORD.to_owned(), current.1.clone()),
+        ]);
         anchors::update_tags(aws, ResourceKind::Region, &anchor.id, &tags, &[]).await?;
     }
     let health_check_id = match &dns.health_check {
         Some(check) => Some(
-            health_check::ensure(aws, (&spec.scope, &spec.tags), &anchor.id, check, balancer.dns_name().unwrap_or_default())
-                .await?,
+            health_check::ensure(
+                aws,
+                (&spec.scope, &spec.tags),
+                &anchor.id,
+                check,
+                balancer.dns_name().unwrap_or_default(),
+            )
+            .await?,
         ),
         None => None,
     };
     let wanted = desired_record(spec, dns, &fqdn, balancer, health_check_id.as_deref())?;
-    write(aws, zone, &fqdn, find_managed(&existing, &spec.scope), wanted).await?;
+    write(
+        aws,
+        zone,
+        &fqdn,
+        find_managed(&existing, &spec.scope),
+        wanted,
+    )
+    .await?;
     health_check::delete_all(aws, &anchor.id, health_check_id.as_deref()).await?;
     Ok(Some(DnsState {
         zone_id: zone.to_owned(),
@@ -94,10 +128,15 @@ fn desired_record(
             .hosted_zone_id(balancer.canonical_hosted_zone_id().unwrap_or_default())
             .evaluate_target_health(true)
             .build()?;
-        let mut record = ResourceRecordSet::builder().name(fqdn).r#type(RrType::A).alias_target(target);
+        let mut record = ResourceRecordSet::builder()
+            .name(fqdn)
+            .r#type(RrType::A)
+            .alias_target(target);
         if let Some(failover) = dns.failover {
             let role = ResourceRecordSetFailover::from(failover.as_str());
-            record = record.failover(role).set_identifier(set_identifier(&spec.scope));
+            record = record
+                .failover(role)
+                .set_identifier(set_identifier(&spec.scope));
             // Simple alias records have no health check.
             record = record.set_health_check_id(health_check_id.map(str::to_owned));
         }
@@ -118,25 +157,48 @@ pub(crate) enum RecordState {
 
 /// Returns the state of the record.
 pub(crate) async fn read(aws: &Aws, anchor: &AnchorResource) -> Result<RecordState> {
-    let Some((zone_id, fqdn)) = recorded_name(anchor) else { return Ok(RecordState::None) };
+    let Some((zone_id, fqdn)) = recorded_name(anchor) else {
+        return Ok(RecordState::None);
+    };
     let existing = records(aws, &zone_id, &fqdn).await?;
-    let Some(record) = find_managed(&existing, &anchor.scope) else { return Ok(RecordState::Missing) };
-    let target = normalize_domain(record.alias_target().map(AliasTarget::dns_name).unwrap_or_default());
-    let target = target.strip_prefix("dualstack.").unwrap_or(&target).to_owned();
+    let Some(record) = find_managed(&existing, &anchor.scope) else {
+        return Ok(RecordState::Missing);
+    };
+    let target = normalize_domain(
+        record
+            .alias_target()
+            .map(AliasTarget::dns_name)
+            .unwrap_or_default(),
+    );
+    let target = target
+        .strip_prefix("dualstack.")
+        .unwrap_or(&target)
+        .to_owned();
     let client = &aws.clients().route53;
     let zone = aws
-        .call(Api::Route53, "route53:GetHostedZone", format!("zone `{zone_id}`"))
+        .call(
+            Api::Route53,
+            "route53:GetHostedZone",
+            format!("zone `{zone_id}`"),
+        )
         .send(|| client.get_hosted_zone().id(&zone_id).send())
         .await?;
-    let zone = zone.hosted_zone().map(|zone| normalize_domain(zone.name())).unwrap_or_default();
+    let zone = zone
+        .hosted_zone()
+        .map(|zone| normalize_domain(zone.name()))
+        .unwrap_or_default();
     let state = describe(aws, &anchor.id, (zone_id, zone), record).await?;
     Ok(RecordState::Exists(Box::new(state), target))
 }
 
 async fn delete_record(aws: &Aws, anchor: &AnchorResource) -> Result<()> {
-    let Some((zone, fqdn)) = recorded_name(anchor) else { return Ok(()) };
+    let Some((zone, fqdn)) = recorded_name(anchor) else {
+        return Ok(());
+    };
     let existing = records(aws, &zone, &fqdn).await?;
-    let Some(record) = find_managed(&existing, &anchor.scope) else { return Ok(()) };
+    let Some(record) = find_managed(&existing, &anchor.scope) else {
+        return Ok(());
+    };
     remove(aws, &zone, &fqdn, record).await
 }
 

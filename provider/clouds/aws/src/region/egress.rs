@@ -1,4 +1,5 @@
-//! How the machines of a private region reach the internet: a route table in each zone, NAT gateways, and an endpoint for S3.
+//! How the machines of a private region reach the internet: a route table in each zone, NAT
+//! gateways, and an endpoint for S3.
 //!
 //! Existing networks have their own routes, so there is nothing to create in them.
 
@@ -25,7 +26,11 @@ fn is_managed(anchor: &AnchorResource) -> bool {
 
 /// Returns the public subnets that have a NAT gateway.
 fn nat_subnets(public: &[Subnet], single: bool) -> &[Subnet] {
-    if single { public.get(..1).unwrap_or_default() } else { public }
+    if single {
+        public.get(..1).unwrap_or_default()
+    } else {
+        public
+    }
 }
 
 fn has_single_gateway(tags: &Tags) -> bool {
@@ -33,38 +38,72 @@ fn has_single_gateway(tags: &Tags) -> bool {
 }
 
 /// Creates what is missing, and deletes surplus NAT gateways once no route uses them.
-pub(crate) async fn ensure(aws: &Aws, spec: &RegionSpec, anchor: &AnchorResource, subnets: &Subnets) -> Result<()> {
+pub(crate) async fn ensure(
+    aws: &Aws,
+    spec: &RegionSpec,
+    anchor: &AnchorResource,
+    subnets: &Subnets,
+) -> Result<()> {
     if !is_managed(anchor) {
         return Ok(());
     }
     // First, because reads compare the gateways with this tag.
     if has_single_gateway(&anchor.tags) != spec.single_nat_gateway {
         let tag = Tags::from([(tags::NAT_GATEWAYS.to_owned(), "1".to_owned())]);
-        let (set, removed): (Tags, &[&str]) =
-            if spec.single_nat_gateway { (tag, &[]) } else { (Tags::new(), &[tags::NAT_GATEWAYS]) };
+        let (set, removed): (Tags, &[&str]) = if spec.single_nat_gateway {
+            (tag, &[])
+        } else {
+            (Tags::new(), &[tags::NAT_GATEWAYS])
+        };
         anchors::update_tags(aws, ResourceKind::Region, &anchor.id, &set, removed).await?;
     }
     let parts = parts::read(aws, anchor, FRESH).await?;
-    let tables = try_join_all(subnets.nodes.iter().map(|subnet| ensure_table(aws, spec, anchor, &parts, subnet))).await?;
-    let ids: Vec<String> = tables.iter().filter_map(|table| table.route_table_id().map(str::to_owned)).collect();
+    let tables = try_join_all(
+        subnets
+            .nodes
+            .iter()
+            .map(|subnet| ensure_table(aws, spec, anchor, &parts, subnet)),
+    )
+    .await?;
+    let ids: Vec<String> = tables
+        .iter()
+        .filter_map(|table| table.route_table_id().map(str::to_owned))
+        .collect();
     let public = nat_subnets(&subnets.public, spec.single_nat_gateway);
     let (gateways, ()) = try_join(
-        try_join_all(public.iter().map(|subnet| nat::ensure(aws, spec, anchor, subnet))),
+        try_join_all(
+            public
+                .iter()
+                .map(|subnet| nat::ensure(aws, spec, anchor, subnet)),
+        ),
         s3_endpoint::ensure(aws, spec, anchor, &ids),
     )
     .await?;
     // Before the routes change, so that nodes stay connected.
     cluster::allow_nat_gateways(aws, anchor, &nat::public_addresses(&gateways)).await?;
     try_join_all(subnets.nodes.iter().zip(&tables).map(|(subnet, table)| {
-        let in_zone = public.iter().position(|public| public.zone == subnet.zone).unwrap_or_default();
-        let gateway = gateways.get(in_zone).and_then(|gateway| gateway.nat_gateway_id()).unwrap_or_default();
+        let in_zone = public
+            .iter()
+            .position(|public| public.zone == subnet.zone)
+            .unwrap_or_default();
+        let gateway = gateways
+            .get(in_zone)
+            .and_then(|gateway| gateway.nat_gateway_id())
+            .unwrap_or_default();
         routes::set_default_route(aws, table, gateway)
     }))
     .await?;
-    let keep: BTreeSet<String> = gateways.into_iter().filter_map(|gateway| gateway.nat_gateway_id).collect();
+    let keep: BTreeSet<String> = gateways
+        .into_iter()
+        .filter_map(|gateway| gateway.nat_gateway_id)
+        .collect();
     let mut poll = Poll::new(DELETE_TIMEOUT, Duration::from_secs(10));
     while !nat::delete_except(aws, anchor, &keep).await? {
-        poll.pause_or_timeout(&format!("the unused NAT gateways of network `{}`", anchor.id), "deleted").await?;
+        poll.pause_or_timeout(
+            &format!("the unused NAT gateways of network `{}`", anchor.id),
+            "deleted",
+        )
+        .await?;
     }
     Ok(())
 }
@@ -94,16 +133,28 @@ pub(crate) struct Egress {
 }
 
 /// Reads the NAT gateways and the endpoint, and finds what is missing.
-pub(crate) async fn read(aws: &Aws, anchor: &AnchorResource, parts: &Parts, subnets: &Subnets) -> Result<Egress> {
+pub(crate) async fn read(
+    aws: &Aws,
+    anchor: &AnchorResource,
+    parts: &Parts,
+    subnets: &Subnets,
+) -> Result<Egress> {
     if !is_managed(anchor) {
         return Ok(Egress::default());
     }
-    let (gateways, endpoints) = try_join(nat::list(aws, anchor), s3_endpoint::list(aws, anchor)).await?;
-    let usable: Vec<_> = gateways.iter().filter(|gateway| nat::is_usable(gateway)).collect();
+    let (gateways, endpoints) =
+        try_join(nat::list(aws, anchor), s3_endpoint::list(aws, anchor)).await?;
+    let usable: Vec<_> = gateways
+        .iter()
+        .filter(|gateway| nat::is_usable(gateway))
+        .collect();
     let single_nat_gateway = has_single_gateway(&anchor.tags);
     let mut drift = Vec::new();
     for subnet in nat_subnets(&subnets.public, single_nat_gateway) {
-        if !usable.iter().any(|gateway| gateway.subnet_id() == Some(subnet.id.as_str())) {
+        if !usable
+            .iter()
+            .any(|gateway| gateway.subnet_id() == Some(subnet.id.as_str()))
+        {
             drift.push(format!("zone `{}` has no NAT gateway", subnet.zone));
         }
     }
@@ -112,22 +163,49 @@ pub(crate) async fn read(aws: &Aws, anchor: &AnchorResource, parts: &Parts, subn
         drift.push(format!("network `{}` has no endpoint for S3", anchor.id));
     }
     for subnet in &subnets.nodes {
-        let table = parts.route_tables.iter().find(|table| routes::zone(table) == Some(subnet.zone.as_str()));
-        let is_associated = |table: &&RouteTable| table.associations().iter().any(|a| a.subnet_id() == Some(subnet.id.as_str()));
+        let table = parts
+            .route_tables
+            .iter()
+            .find(|table| routes::zone(table) == Some(subnet.zone.as_str()));
+        let is_associated = |table: &&RouteTable| {
+            table
+                .associations()
+                .iter()
+                .any(|a| a.subnet_id() == Some(subnet.id.as_str()))
+        };
         let Some(table) = table.filter(is_associated) else {
-            drift.push(format!("subnet `{}` does not use its route table", subnet.id));
+            drift.push(format!(
+                "subnet `{}` does not use its route table",
+                subnet.id
+            ));
             continue;
         };
         let target = routes::default_route(table);
-        if !usable.iter().any(|gateway| gateway.nat_gateway_id() == target) {
-            drift.push(format!("the default route of subnet `{}` does not point to a NAT gateway", subnet.id));
+        if !usable
+            .iter()
+            .any(|gateway| gateway.nat_gateway_id() == target)
+        {
+            drift.push(format!(
+                "the default route of subnet `{}` does not point to a NAT gateway",
+                subnet.id
+            ));
         }
-        let has_endpoint = |id: &str| endpoint.is_none_or(|endpoint| endpoint.route_table_ids().iter().any(|table| table == id));
+        let has_endpoint = |id: &str| {
+            endpoint
+                .is_none_or(|endpoint| endpoint.route_table_ids().iter().any(|table| table == id))
+        };
         if !table.route_table_id().is_some_and(has_endpoint) {
-            drift.push(format!("subnet `{}` does not use the endpoint for S3", subnet.id));
+            drift.push(format!(
+                "subnet `{}` does not use the endpoint for S3",
+                subnet.id
+            ));
         }
     }
-    Ok(Egress { single_nat_gateway, nat_addresses: nat::public_addresses(&gateways), drift })
+    Ok(Egress {
+        single_nat_gateway,
+        nat_addresses: nat::public_addresses(&gateways),
+        drift,
+    })
 }
 
 /// Returns the IDs of the objects that have the user's tags, except for the route tables.
@@ -135,11 +213,18 @@ pub(crate) async fn ids(aws: &Aws, anchor: &AnchorResource) -> Result<Vec<String
     if !is_managed(anchor) {
         return Ok(Vec::new());
     }
-    let (gateways, endpoints) = try_join(nat::list(aws, anchor), s3_endpoint::list(aws, anchor)).await?;
+    let (gateways, endpoints) =
+        try_join(nat::list(aws, anchor), s3_endpoint::list(aws, anchor)).await?;
     let addresses = gateways.iter().flat_map(NatGateway::nat_gateway_addresses);
-    let addresses: Vec<String> = addresses.filter_map(|address| address.allocation_id().map(str::to_owned)).collect();
-    let gateways = gateways.into_iter().filter_map(|gateway| gateway.nat_gateway_id);
-    let endpoints = endpoints.into_iter().filter_map(|endpoint| endpoint.vpc_endpoint_id);
+    let addresses: Vec<String> = addresses
+        .filter_map(|address| address.allocation_id().map(str::to_owned))
+        .collect();
+    let gateways = gateways
+        .into_iter()
+        .filter_map(|gateway| gateway.nat_gateway_id);
+    let endpoints = endpoints
+        .into_iter()
+        .filter_map(|endpoint| endpoint.vpc_endpoint_id);
     Ok(gateways.chain(endpoints).chain(addresses).collect())
 }
 
@@ -148,7 +233,10 @@ pub(crate) async fn delete(aws: &Aws, anchor: &AnchorResource) -> Result<bool> {
     if !is_managed(anchor) {
         return Ok(true);
     }
-    let (gateways, endpoint) =
-        try_join(nat::delete_except(aws, anchor, &BTreeSet::new()), s3_endpoint::delete(aws, anchor)).await?;
+    let (gateways, endpoint) = try_join(
+        nat::delete_except(aws, anchor, &BTreeSet::new()),
+        s3_endpoint::delete(aws, anchor),
+    )
+    .await?;
     Ok(gateways && endpoint)
 }

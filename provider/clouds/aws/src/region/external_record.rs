@@ -1,6 +1,8 @@
-//! The Route 53 record of a region on another cloud: an A record with the address of its ingress load balancer.
+//! The Route 53 record of a region on another cloud: an A record with the address of its ingress
+//! load balancer.
 //!
-//! Its set identifier names its owner. Simple records have none, so without failover it is a single weighted record.
+//! Its set identifier names its owner. Simple records have none, so without failover it is a single
+//! weighted record.
 
 use aws_sdk_route53::types::{ResourceRecord, ResourceRecordSet, RrType};
 use clouds::{DnsSpec, DnsState, Error, ExternalRecord, Result};
@@ -24,7 +26,13 @@ fn health_check_owner(record: &ExternalRecord) -> String {
     naming::digest(&[record.owner.as_str()], 24)
 }
 
-pub(crate) async fn apply(aws: &Aws, record: &ExternalRecord, spec: &DnsSpec, address: &str, tags: &Tags) -> Result<()> {
+pub(crate) async fn apply(
+    aws: &Aws,
+    record: &ExternalRecord,
+    spec: &DnsSpec,
+    address: &str,
+    tags: &Tags,
+) -> Result<()> {
     let zone = hosted_zone(aws, &record.zone).await?;
     let fqdn = fqdn(&record.name, &record.zone);
     let identifier = set_identifier(record);
@@ -32,17 +40,37 @@ pub(crate) async fn apply(aws: &Aws, record: &ExternalRecord, spec: &DnsSpec, ad
     let existing = records(aws, &zone, &fqdn).await?;
     check_conflicts(&existing, &identifier, &fqdn, spec)?;
     let check = match &spec.health_check {
-        Some(check) => Some(health_check::ensure(aws, (&record.scope, tags), &owner, check, address).await?),
+        Some(check) => {
+            Some(health_check::ensure(aws, (&record.scope, tags), &owner, check, address).await?)
+        }
         None => None,
     };
-    let desired = ResourceRecordSet::builder().name(&fqdn).r#type(RrType::A).ttl(TTL_SECONDS).set_identifier(&identifier);
+    let desired = ResourceRecordSet::builder()
+        .name(&fqdn)
+        .r#type(RrType::A)
+        .ttl(TTL_SECONDS)
+        .set_identifier(&identifier);
     let desired = match spec.failover {
-        Some(role) => desired.failover(role.as_str().into()).set_health_check_id(check.clone()),
+        Some(role) => desired
+            .failover(role.as_str().into())
+            .set_health_check_id(check.clone()),
         None => desired.weight(1),
     };
-    let desired = ResourceRecord::builder().value(address).build().and_then(|value| desired.resource_records(value).build());
-    let actual = existing.iter().find(|set| set.set_identifier() == Some(&identifier));
-    write(aws, &zone, &fqdn, actual, desired.map_err(|error| invalid(&fqdn, &error))?).await?;
+    let desired = ResourceRecord::builder()
+        .value(address)
+        .build()
+        .and_then(|value| desired.resource_records(value).build());
+    let actual = existing
+        .iter()
+        .find(|set| set.set_identifier() == Some(&identifier));
+    write(
+        aws,
+        &zone,
+        &fqdn,
+        actual,
+        desired.map_err(|error| invalid(&fqdn, &error))?,
+    )
+    .await?;
     health_check::delete_all(aws, &owner, check.as_deref()).await
 }
 
@@ -54,13 +82,28 @@ async fn find(aws: &Aws, record: &ExternalRecord) -> Result<Option<(String, Reso
     };
     let existing = records(aws, &zone, &fqdn(&record.name, &record.zone)).await?;
     let identifier = set_identifier(record);
-    Ok(existing.into_iter().find(|set| set.set_identifier() == Some(&identifier)).map(|set| (zone, set)))
+    Ok(existing
+        .into_iter()
+        .find(|set| set.set_identifier() == Some(&identifier))
+        .map(|set| (zone, set)))
 }
 
 pub(crate) async fn read(aws: &Aws, record: &ExternalRecord) -> Result<Option<(DnsState, String)>> {
-    let Some((zone_id, set)) = find(aws, record).await? else { return Ok(None) };
-    let addresses: Vec<&str> = set.resource_records().iter().map(ResourceRecord::value).collect();
-    let state = describe(aws, &health_check_owner(record), (zone_id, record.zone.clone()), &set).await?;
+    let Some((zone_id, set)) = find(aws, record).await? else {
+        return Ok(None);
+    };
+    let addresses: Vec<&str> = set
+        .resource_records()
+        .iter()
+        .map(ResourceRecord::value)
+        .collect();
+    let state = describe(
+        aws,
+        &health_check_owner(record),
+        (zone_id, record.zone.clone()),
+        &set,
+    )
+    .await?;
     Ok(Some((state, addresses.join(", "))))
 }
 

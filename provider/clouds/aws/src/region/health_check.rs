@@ -1,9 +1,10 @@
 //! The health check of a region's DNS record.
 //!
-//! It checks the name of the load balancer. With the record's own name, Route 53 would check the secondary once the primary has
-//! failed over (Route 53 API reference, `HealthCheckConfig$FullyQualifiedDomainName`). Route 53 sends that name as SNI and Host
-//! header, so the workload must serve the path for any host. A load balancer on another cloud is checked by its IP address,
-//! without SNI.
+//! It checks the name of the load balancer. With the record's own name, Route 53 would check the
+//! secondary once the primary has failed over (Route 53 API reference,
+//! `HealthCheckConfig$FullyQualifiedDomainName`). Route 53 sends that name as SNI and Host header,
+//! so the workload must serve the path for any host. A load balancer on another cloud is checked by
+//! its IP address, without SNI.
 
 use aws_sdk_route53::operation::change_tags_for_resource::builders::ChangeTagsForResourceFluentBuilder;
 use aws_sdk_route53::types::{HealthCheck, HealthCheckConfig, HealthCheckType, TagResourceType};
@@ -19,7 +20,8 @@ use crate::tags::{self, Tags};
 const HTTPS: i32 = 443;
 /// Maximum number of tags on a health check, and in one `ChangeTagsForResource`.
 const MAX_TAGS: usize = 10;
-/// Maximum number of caller references to try. Route 53 never accepts the reference of a deleted health check again.
+/// Maximum number of caller references to try. Route 53 never accepts the reference of a deleted
+/// health check again.
 const MAX_REFERENCES: u32 = 20;
 
 /// Returns the start of the caller references of a region's health checks.
@@ -35,16 +37,25 @@ pub(crate) async fn list(aws: &Aws, owner: &str) -> Result<Vec<HealthCheck>> {
         Api::Route53,
         "route53:ListHealthChecks",
         "the health checks",
-        |marker| client.list_health_checks().max_items(100).set_marker(marker).send(),
+        |marker| {
+            client
+                .list_health_checks()
+                .max_items(100)
+                .set_marker(marker)
+                .send()
+        },
         |page| (page.health_checks, page.next_marker),
     )
     .await?;
     let prefix = reference_prefix(owner);
-    Ok(checks.into_iter().filter(|check| check.caller_reference().starts_with(&prefix)).collect())
+    Ok(checks
+        .into_iter()
+        .filter(|check| check.caller_reference().starts_with(&prefix))
+        .collect())
 }
 
-/// Creates or updates the health check. Returns its ID. The interval cannot be changed, so another interval needs a new health
-/// check.
+/// Creates or updates the health check. Returns its ID. The interval cannot be changed, so another
+/// interval needs a new health check.
 pub(crate) async fn ensure(
     aws: &Aws,
     (scope, user_tags): (&Scope, &Tags),
@@ -54,14 +65,19 @@ pub(crate) async fn ensure(
 ) -> Result<String> {
     let interval = i32::from(spec.request_interval);
     let existing = list(aws, owner).await?;
-    let usable = existing
-        .iter()
-        .find(|check| check.health_check_config().is_some_and(|config| config.request_interval() == Some(interval)));
+    let usable = existing.iter().find(|check| {
+        check
+            .health_check_config()
+            .is_some_and(|config| config.request_interval() == Some(interval))
+    });
     let client = &aws.clients().route53;
     let object = format!("the health check of region `{}`", scope.region);
     let id = if let Some(check) = usable {
         let id = check.id().to_owned();
-        if !check.health_check_config().is_some_and(|config| has_settings(config, spec, address)) {
+        if !check
+            .health_check_config()
+            .is_some_and(|config| has_settings(config, spec, address))
+        {
             aws.call(Api::Route53, "route53:UpdateHealthCheck", object.as_str())
                 .send(|| {
                     client
@@ -84,15 +100,28 @@ pub(crate) async fn ensure(
     // Route 53 does not accept tags on creation.
     let desired = desired_tags(scope, user_tags);
     let actual = read_tags(aws, &id, &object).await?;
-    let set: Tags =
-        desired.iter().filter(|(key, value)| actual.get(*key) != Some(value)).map(|(k, v)| (k.clone(), v.clone())).collect();
-    let removed: Vec<String> = actual.keys().filter(|key| !desired.contains_key(*key)).cloned().collect();
+    let set: Tags = desired
+        .iter()
+        .filter(|(key, value)| actual.get(*key) != Some(value))
+        .map(|(k, v)| (k.clone(), v.clone()))
+        .collect();
+    let removed: Vec<String> = actual
+        .keys()
+        .filter(|key| !desired.contains_key(*key))
+        .cloned()
+        .collect();
     // Remove tags first, because of the limit.
     if !removed.is_empty() {
-        change_tags(aws, &id, &object, |request| request.set_remove_tag_keys(Some(removed.clone()))).await?;
+        change_tags(aws, &id, &object, |request| {
+            request.set_remove_tag_keys(Some(removed.clone()))
+        })
+        .await?;
     }
     if !set.is_empty() {
-        change_tags(aws, &id, &object, |request| request.set_add_tags(Some(tags::route53(&set)))).await?;
+        change_tags(aws, &id, &object, |request| {
+            request.set_add_tags(Some(tags::route53(&set)))
+        })
+        .await?;
     }
     Ok(id)
 }
@@ -114,23 +143,45 @@ async fn read_tags(aws: &Aws, id: &str, object: &str) -> Result<Tags> {
     let answer = aws
         .call(Api::Route53, "route53:ListTagsForResource", object)
         .retry_not_found()
-        .send(|| client.list_tags_for_resource().resource_type(TagResourceType::Healthcheck).resource_id(id).send())
+        .send(|| {
+            client
+                .list_tags_for_resource()
+                .resource_type(TagResourceType::Healthcheck)
+                .resource_id(id)
+                .send()
+        })
         .await?;
-    let tags = answer.resource_tag_set().map(aws_sdk_route53::types::ResourceTagSet::tags).unwrap_or_default();
-    Ok(tags.iter().map(|tag| (tag.key().unwrap_or_default().to_owned(), tag.value().unwrap_or_default().to_owned())).collect())
+    let tags = answer
+        .resource_tag_set()
+        .map(aws_sdk_route53::types::ResourceTagSet::tags)
+        .unwrap_or_default();
+    Ok(tags
+        .iter()
+        .map(|tag| {
+            (
+                tag.key().unwrap_or_default().to_owned(),
+                tag.value().unwrap_or_default().to_owned(),
+            )
+        })
+        .collect())
 }
 
 async fn change_tags(
     aws: &Aws,
     id: &str,
     object: &str,
-    change: impl Fn(ChangeTagsForResourceFluentBuilder) -> ChangeTagsForResourceFluentBuilder + Send + Sync,
+    change: impl Fn(ChangeTagsForResourceFluentBuilder) -> ChangeTagsForResourceFluentBuilder
+    + Send
+    + Sync,
 ) -> Result<()> {
     let client = &aws.clients().route53;
     aws.call(Api::Route53, "route53:ChangeTagsForResource", object)
         .retry_not_found()
         .send(|| {
-            let request = client.change_tags_for_resource().resource_type(TagResourceType::Healthcheck).resource_id(id);
+            let request = client
+                .change_tags_for_resource()
+                .resource_type(TagResourceType::Healthcheck)
+                .resource_id(id);
             change(request).send()
         })
         .await?;
@@ -138,7 +189,10 @@ async fn change_tags(
 }
 
 fn ip_address(address: &str) -> Option<String> {
-    address.parse::<std::net::Ipv4Addr>().is_ok().then(|| address.to_owned())
+    address
+        .parse::<std::net::Ipv4Addr>()
+        .is_ok()
+        .then(|| address.to_owned())
 }
 
 fn host_name(address: &str) -> Option<String> {
@@ -146,7 +200,8 @@ fn host_name(address: &str) -> Option<String> {
 }
 
 fn has_settings(config: &HealthCheckConfig, wanted: &HealthCheckSpec, address: &str) -> bool {
-    config.fully_qualified_domain_name().map(normalize_domain) == host_name(address).as_deref().map(normalize_domain)
+    config.fully_qualified_domain_name().map(normalize_domain)
+        == host_name(address).as_deref().map(normalize_domain)
         && config.ip_address() == ip_address(address).as_deref()
         && config.resource_path() == Some(wanted.path.as_str())
         && config.failure_threshold() == Some(wanted.failure_threshold.into())
@@ -154,7 +209,13 @@ fn has_settings(config: &HealthCheckConfig, wanted: &HealthCheckSpec, address: &
         && config.enable_sni().unwrap_or_default() == host_name(address).is_some()
 }
 
-async fn create(aws: &Aws, owner: &str, wanted: &HealthCheckSpec, address: &str, object: &str) -> Result<String> {
+async fn create(
+    aws: &Aws,
+    owner: &str,
+    wanted: &HealthCheckSpec,
+    address: &str,
+    object: &str,
+) -> Result<String> {
     let client = &aws.clients().route53;
     let config = HealthCheckConfig::builder()
         .r#type(HealthCheckType::Https)
@@ -172,19 +233,37 @@ async fn create(aws: &Aws, owner: &str, wanted: &HealthCheckSpec, address: &str,
             code: String::new(),
             message: error.to_string(),
         })?;
-    let settings = [wanted.path.as_str(), &wanted.failure_threshold.to_string(), &wanted.request_interval.to_string(), address];
+    let settings = [
+        wanted.path.as_str(),
+        &wanted.failure_threshold.to_string(),
+        &wanted.request_interval.to_string(),
+        address,
+    ];
     let hash = naming::digest(&settings, 12);
     let mut last_failure = None;
     for attempt in 0..MAX_REFERENCES {
         let reference = format!("{}{hash}-{attempt}", reference_prefix(owner));
         let created = aws
             .call(Api::Route53, "route53:CreateHealthCheck", object)
-            .send(|| client.create_health_check().caller_reference(&reference).health_check_config(config.clone()).send())
+            .send(|| {
+                client
+                    .create_health_check()
+                    .caller_reference(&reference)
+                    .health_check_config(config.clone())
+                    .send()
+            })
             .await;
         match created {
-            Ok(answer) => return Ok(answer.health_check().map(|check| check.id().to_owned()).unwrap_or_default()),
+            Ok(answer) => {
+                return Ok(answer
+                    .health_check()
+                    .map(|check| check.id().to_owned())
+                    .unwrap_or_default());
+            }
             // The reference belongs to a deleted health check.
-            Err(failure) if failure.is(&["HealthCheckAlreadyExists"]) => last_failure = Some(failure),
+            Err(failure) if failure.is(&["HealthCheckAlreadyExists"]) => {
+                last_failure = Some(failure)
+            }
             Err(failure) => return Err(failure.into()),
         }
     }
@@ -201,7 +280,11 @@ async fn create(aws: &Aws, owner: &str, wanted: &HealthCheckSpec, address: &str,
 
 /// Deletes the health checks of a region, except for one.
 pub(crate) async fn delete_all(aws: &Aws, owner: &str, kept: Option<&str>) -> Result<()> {
-    for check in list(aws, owner).await?.iter().filter(|check| Some(check.id()) != kept) {
+    for check in list(aws, owner)
+        .await?
+        .iter()
+        .filter(|check| Some(check.id()) != kept)
+    {
         delete(aws, check.id()).await?;
     }
     Ok(())
@@ -210,7 +293,11 @@ pub(crate) async fn delete_all(aws: &Aws, owner: &str, kept: Option<&str>) -> Re
 async fn delete(aws: &Aws, id: &str) -> Result<()> {
     let client = &aws.clients().route53;
     let deleted = aws
-        .call(Api::Route53, "route53:DeleteHealthCheck", format!("health check `{id}`"))
+        .call(
+            Api::Route53,
+            "route53:DeleteHealthCheck",
+            format!("health check `{id}`"),
+        )
         .send(|| client.delete_health_check().health_check_id(id).send())
         .await;
     match deleted {

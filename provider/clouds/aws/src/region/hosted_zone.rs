@@ -11,15 +11,27 @@ pub(crate) async fn hosted_zone(aws: &Aws, zone: &str) -> Result<String> {
     let client = &aws.clients().route53;
     let zone = normalize_domain(zone);
     let answer = aws
-        .call(Api::Route53, "route53:ListHostedZonesByName", format!("zone `{zone}`"))
-        .send(|| client.list_hosted_zones_by_name().dns_name(&zone).max_items(100).send())
+        .call(
+            Api::Route53,
+            "route53:ListHostedZonesByName",
+            format!("zone `{zone}`"),
+        )
+        .send(|| {
+            client
+                .list_hosted_zones_by_name()
+                .dns_name(&zone)
+                .max_items(100)
+                .send()
+        })
         .await?;
     let public: Vec<&str> = answer
         .hosted_zones()
         .iter()
         .filter(|hosted_zone| {
             normalize_domain(hosted_zone.name()) == zone
-                && !hosted_zone.config().is_some_and(aws_sdk_route53::types::HostedZoneConfig::private_zone)
+                && !hosted_zone
+                    .config()
+                    .is_some_and(aws_sdk_route53::types::HostedZoneConfig::private_zone)
         })
         .map(|hosted_zone| id_of(hosted_zone.id()))
         .collect();
@@ -27,14 +39,17 @@ pub(crate) async fn hosted_zone(aws: &Aws, zone: &str) -> Result<String> {
         [id] => Ok((*id).to_owned()),
         [] => Err(Error::NotFound {
             object: format!("DNS zone `{zone}`"),
-            message: "this account has no public Route 53 hosted zone with this name: create it, or choose another zone"
-                .to_owned(),
+            message:
+                "this account has no public Route 53 hosted zone with this name: create it, or \
+                 choose another zone"
+                    .to_owned(),
         }),
         several => Err(Error::Conflict {
             object: format!("DNS zone `{zone}`"),
             message: format!(
-                "this account has {} public hosted zones with this name (`{}`): keep the one whose name servers the parent domain or \
-                 registrar points to, and delete the others",
+                "this account has {} public hosted zones with this name (`{}`): keep the one \
+                 whose name servers the parent domain or registrar points to, and delete the \
+                 others",
                 several.len(),
                 several.join("`, `")
             ),
@@ -52,8 +67,18 @@ pub(crate) async fn dns_zone(aws: &Aws, zone: &str) -> Result<DnsZone> {
     let client = &aws.clients().route53;
     let id = hosted_zone(aws, zone).await?;
     let answer = aws
-        .call(Api::Route53, "route53:GetHostedZone", format!("zone `{zone}`"))
+        .call(
+            Api::Route53,
+            "route53:GetHostedZone",
+            format!("zone `{zone}`"),
+        )
         .send(|| client.get_hosted_zone().id(&id).send())
         .await?;
-    Ok(DnsZone { id, name_servers: answer.delegation_set.map(|set| set.name_servers).unwrap_or_default() })
+    Ok(DnsZone {
+        id,
+        name_servers: answer
+            .delegation_set
+            .map(|set| set.name_servers)
+            .unwrap_or_default(),
+    })
 }

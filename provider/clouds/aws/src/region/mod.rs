@@ -1,4 +1,5 @@
-//! Regions. The VPC is the anchor, or the security group of the ingress load balancer in an existing VPC ([`existing`]).
+//! Regions. The VPC is the anchor, or the security group of the ingress load balancer in an
+//! existing VPC ([`existing`]).
 
 mod dns;
 mod egress;
@@ -23,7 +24,8 @@ use std::time::Duration;
 use clouds::Progress;
 use clouds::check_no_members;
 use clouds::{
-    AnchorResource, ApplyContext, Error, NetworkSpec, OwnershipId, RegionSpec, RegionState, ResourceKind, Result, Topology,
+    AnchorResource, ApplyContext, Error, NetworkSpec, OwnershipId, RegionSpec, RegionState,
+    ResourceKind, Result, Topology,
 };
 use futures_util::future::try_join;
 use tokio::time::Instant;
@@ -48,7 +50,11 @@ use super::{anchors, naming, security_group, tags};
 const UNMANAGED_TIMEOUT: Duration = Duration::from_mins(5);
 
 /// Creates or updates a region.
-pub(crate) async fn apply(aws: &Aws, spec: &RegionSpec, cx: &ApplyContext<'_, RegionState>) -> Result<RegionState> {
+pub(crate) async fn apply(
+    aws: &Aws,
+    spec: &RegionSpec,
+    cx: &ApplyContext<'_, RegionState>,
+) -> Result<RegionState> {
     // Fail before anything is created.
     let zone = match &spec.dns {
         Some(dns) => Some(hosted_zone(aws, &dns.zone).await?),
@@ -82,7 +88,10 @@ pub(crate) async fn apply(aws: &Aws, spec: &RegionSpec, cx: &ApplyContext<'_, Re
         });
         Ok::<_, Error>(subnets)
     };
-    let [http, https] = PORTS.map(|port| Port { proxy_protocol: spec.ingress_proxy_protocol, ..port });
+    let [http, https] = PORTS.map(|port| Port {
+        proxy_protocol: spec.ingress_proxy_protocol,
+        ..port
+    });
     let (subnets, security_group, first, second) = tokio::try_join!(
         network,
         ingress::ensure_security_group(aws, spec, &anchor, &tags),
@@ -98,13 +107,19 @@ pub(crate) async fn apply(aws: &Aws, spec: &RegionSpec, cx: &ApplyContext<'_, Re
         vpc,
         public: spec.public_ingress,
         security_groups: vec![security_group_id.to_owned()],
-        subnets: if in_public_subnets { &subnets.public } else { &subnets.nodes },
+        subnets: if in_public_subnets {
+            &subnets.public
+        } else {
+            &subnets.nodes
+        },
         tags: &tags,
     };
     let ports = [(http, first), (https, second)];
     let ingress = async {
         load_balancer::ensure_with_listeners(aws, &balancer_spec, &ports, |balancer| {
-            progress.update(|state| state.ingress = Some(ingress::state(balancer, security_group_id, &target_groups)));
+            progress.update(|state| {
+                state.ingress = Some(ingress::state(balancer, security_group_id, &target_groups))
+            });
         })
         .await?;
         // Route 53 rejects aliases of load balancers that are still provisioned.
@@ -117,7 +132,9 @@ pub(crate) async fn apply(aws: &Aws, spec: &RegionSpec, cx: &ApplyContext<'_, Re
     update_tags(aws, spec, &anchor).await?;
     vpc::delete_duplicates(aws, spec, &anchor.id).await?;
     // Another apply may have adopted the region in the meantime.
-    let Some(anchor) = anchors::owned(aws, ResourceKind::Region, &anchor.id, cx.ownership_id).await? else {
+    let Some(anchor) =
+        anchors::owned(aws, ResourceKind::Region, &anchor.id, cx.ownership_id).await?
+    else {
         return Err(Error::NotFound {
             object: description(&anchor),
             message: "it was deleted during this run. Plan again".to_owned(),
@@ -128,7 +145,8 @@ pub(crate) async fn apply(aws: &Aws, spec: &RegionSpec, cx: &ApplyContext<'_, Re
     Ok(state)
 }
 
-/// Updates the user's tags on all objects. The anchor comes last: once it has the new tags, all objects have them.
+/// Updates the user's tags on all objects. The anchor comes last: once it has the new tags, all
+/// objects have them.
 async fn update_tags(aws: &Aws, spec: &RegionSpec, anchor: &AnchorResource) -> Result<()> {
     let (changed, removed) = tags::difference(&anchor.tags, &spec.tags);
     if changed.is_empty() && removed.is_empty() {
@@ -138,7 +156,13 @@ async fn update_tags(aws: &Aws, spec: &RegionSpec, anchor: &AnchorResource) -> R
     if !anchors::is_in_existing_vpc(anchor) {
         ids = parts::ids(&parts::read(aws, anchor, FRESH).await?);
         ids.extend(egress::ids(aws, anchor).await?);
-        let group = security_group::by_name(aws, &anchor.id, &naming::ingress_security_group(&spec.scope), FRESH).await?;
+        let group = security_group::by_name(
+            aws,
+            &anchor.id,
+            &naming::ingress_security_group(&spec.scope),
+            FRESH,
+        )
+        .await?;
         ids.extend(group.and_then(|group| group.group_id().map(str::to_owned)));
     }
     let mut arns = Vec::new();
@@ -169,11 +193,18 @@ pub(crate) async fn delete(aws: &Aws, id: &str, ownership_id: &OwnershipId) -> R
     let started = Instant::now();
     let mut logged_cause: Option<String> = None;
     loop {
-        let Some(anchor) = anchors::owned(aws, ResourceKind::Region, id, ownership_id).await? else { return Ok(()) };
+        let Some(anchor) = anchors::owned(aws, ResourceKind::Region, id, ownership_id).await?
+        else {
+            return Ok(());
+        };
         check_no_clusters(aws, &anchor).await?;
         let in_existing_vpc = anchors::is_in_existing_vpc(&anchor);
         if delete_parts(aws, &anchor).await? {
-            let is_gone = if in_existing_vpc { security_group::delete(aws, id).await? } else { vpc::delete(aws, id).await? };
+            let is_gone = if in_existing_vpc {
+                security_group::delete(aws, id).await?
+            } else {
+                vpc::delete(aws, id).await?
+            };
             if is_gone {
                 return Ok(());
             }
@@ -181,7 +212,10 @@ pub(crate) async fn delete(aws: &Aws, id: &str, ownership_id: &OwnershipId) -> R
         let in_time = poll.pause().await;
         if !in_existing_vpc && let Some(cause) = interfaces::unmanaged(aws, id).await? {
             if started.elapsed() > UNMANAGED_TIMEOUT {
-                return Err(Error::NotEmpty { object: format!("network `{id}`"), message: cause });
+                return Err(Error::NotEmpty {
+                    object: format!("network `{id}`"),
+                    message: cause,
+                });
             }
             // The user can remove them while the provider waits.
             if logged_cause.as_ref() != Some(&cause) {
@@ -201,17 +235,25 @@ pub(crate) async fn delete(aws: &Aws, id: &str, ownership_id: &OwnershipId) -> R
 
 /// Describes the anchor for messages.
 fn description(anchor: &AnchorResource) -> String {
-    let kind = if anchors::is_in_existing_vpc(anchor) { "security group" } else { "network" };
+    let kind = if anchors::is_in_existing_vpc(anchor) {
+        "security group"
+    } else {
+        "network"
+    };
     format!("{kind} `{}`", anchor.id)
 }
 
-/// Fails if the region contains clusters. In an existing VPC, there can be clusters of other regions.
+/// Fails if the region contains clusters. In an existing VPC, there can be clusters of other
+/// regions.
 async fn check_no_clusters(aws: &Aws, anchor: &AnchorResource) -> Result<()> {
     let groups = aws.security_groups(FRESH).await?;
-    let in_network = groups.iter().filter(|group| group.vpc_id() == Some(anchors::vpc_id(anchor)));
+    let in_network = groups
+        .iter()
+        .filter(|group| group.vpc_id() == Some(anchors::vpc_id(anchor)));
     let clusters = in_network.filter_map(anchors::from_security_group);
-    let clusters: Vec<AnchorResource> =
-        clusters.filter(|cluster| !anchors::is_in_existing_vpc(anchor) || cluster.scope == anchor.scope).collect();
+    let clusters: Vec<AnchorResource> = clusters
+        .filter(|cluster| !anchors::is_in_existing_vpc(anchor) || cluster.scope == anchor.scope)
+        .collect();
     check_no_members(&anchor.name, &clusters)
 }
 
@@ -219,18 +261,26 @@ async fn check_no_clusters(aws: &Aws, anchor: &AnchorResource) -> Result<()> {
 async fn delete_parts(aws: &Aws, anchor: &AnchorResource) -> Result<bool> {
     let name = balancer_name(anchor);
     let target_group_names = target_group_names(anchor);
-    let delete_balancer = load_balancer::delete_all(aws, anchors::vpc_id(anchor), &name, &target_group_names);
+    let delete_balancer =
+        load_balancer::delete_all(aws, anchors::vpc_id(anchor), &name, &target_group_names);
     let ((), is_balancer_gone) = try_join(dns::delete(aws, anchor), delete_balancer).await?;
     if !is_balancer_gone || anchors::is_in_existing_vpc(anchor) {
         return Ok(is_balancer_gone);
     }
-    let group = security_group::by_name(aws, &anchor.id, &naming::ingress_security_group(&anchor.scope), FRESH).await?;
+    let group = security_group::by_name(
+        aws,
+        &anchor.id,
+        &naming::ingress_security_group(&anchor.scope),
+        FRESH,
+    )
+    .await?;
     let delete_group = async {
         match group.as_ref().and_then(|group| group.group_id()) {
             Some(id) => security_group::delete(aws, id).await,
             None => Ok(true),
         }
     };
-    let (is_group_gone, is_network_gone) = try_join(delete_group, network::delete(aws, anchor)).await?;
+    let (is_group_gone, is_network_gone) =
+        try_join(delete_group, network::delete(aws, anchor)).await?;
     Ok(is_group_gone && is_network_gone)
 }

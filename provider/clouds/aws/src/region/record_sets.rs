@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use aws_sdk_route53::error::BuildError;
 use aws_sdk_route53::types::{
-    Change, ChangeAction, ChangeBatch, ChangeStatus, ResourceRecordSet, ResourceRecordSetFailover, RrType,
+    Change, ChangeAction, ChangeBatch, ChangeStatus, ResourceRecordSet, ResourceRecordSetFailover,
+    RrType,
 };
 use clouds::{DnsSpec, DnsState, Error, Failover, HealthCheckSpec, Result};
 
@@ -20,51 +21,87 @@ const SYNC_TIMEOUT: Duration = Duration::from_mins(10);
 
 /// Returns the full name of a record.
 pub(super) fn fqdn(name: &str, zone: &str) -> String {
-    if name.is_empty() { normalize_domain(zone) } else { normalize_domain(&format!("{name}.{zone}")) }
+    if name.is_empty() {
+        normalize_domain(zone)
+    } else {
+        normalize_domain(&format!("{name}.{zone}"))
+    }
 }
 
 /// Lists the A records with this name.
 pub(super) async fn records(aws: &Aws, zone: &str, fqdn: &str) -> Result<Vec<ResourceRecordSet>> {
     let client = &aws.clients().route53;
     let answer = aws
-        .call(Api::Route53, "route53:ListResourceRecordSets", format!("record `{fqdn}`"))
+        .call(
+            Api::Route53,
+            "route53:ListResourceRecordSets",
+            format!("record `{fqdn}`"),
+        )
         .send(|| {
-            let request = client.list_resource_record_sets().hosted_zone_id(zone).max_items(100);
-            request.start_record_name(fqdn).start_record_type(RrType::A).send()
+            let request = client
+                .list_resource_record_sets()
+                .hosted_zone_id(zone)
+                .max_items(100);
+            request
+                .start_record_name(fqdn)
+                .start_record_type(RrType::A)
+                .send()
         })
         .await;
     let answer = match answer {
         Err(failure) if failure.is(&["NoSuchHostedZone"]) => return Ok(Vec::new()),
         other => other?,
     };
-    let matches = |set: &&ResourceRecordSet| set.r#type() == &RrType::A && normalize_domain(set.name()) == fqdn;
-    Ok(answer.resource_record_sets().iter().filter(matches).cloned().collect())
+    let matches = |set: &&ResourceRecordSet| {
+        set.r#type() == &RrType::A && normalize_domain(set.name()) == fqdn
+    };
+    Ok(answer
+        .resource_record_sets()
+        .iter()
+        .filter(matches)
+        .cloned()
+        .collect())
 }
 
 /// Fails if unmanaged records prevent the record from being created.
-pub(super) fn check_conflicts(existing: &[ResourceRecordSet], identifier: &str, fqdn: &str, dns: &DnsSpec) -> Result<()> {
-    let not_owned = |message: String| Error::NotOwned { object: format!("DNS record `{fqdn}`"), message };
-    for set in existing.iter().filter(|set| set.set_identifier() != Some(identifier)) {
+pub(super) fn check_conflicts(
+    existing: &[ResourceRecordSet],
+    identifier: &str,
+    fqdn: &str,
+    dns: &DnsSpec,
+) -> Result<()> {
+    let not_owned = |message: String| Error::NotOwned {
+        object: format!("DNS record `{fqdn}`"),
+        message,
+    };
+    for set in existing
+        .iter()
+        .filter(|set| set.set_identifier() != Some(identifier))
+    {
         match (set.set_identifier(), set.failover(), dns.failover) {
             (None, _, _) => {
-                let message = "the zone already has an A record with this name: delete it, or choose another `record`";
+                let message = "the zone already has an A record with this name: delete it, or \
+                               choose another `record`";
                 return Err(not_owned(message.to_owned()));
             }
             (Some(other), Some(role), Some(own)) if role.as_str() == own.as_str() => {
                 return Err(not_owned(format!(
-                    "the record with ID `{other}` is already the {} record of this name: change `failover`, or choose another `record`",
+                    "the record with ID `{other}` is already the {} record of this name: change \
+                     `failover`, or choose another `record`",
                     own.as_str()
                 )));
             }
             (Some(_), Some(_), Some(_)) => {}
             (Some(other), Some(_), None) => {
                 return Err(not_owned(format!(
-                    "the record with ID `{other}` has this name and failover routing: set `failover`, or choose another `record`"
+                    "the record with ID `{other}` has this name and failover routing: set \
+                     `failover`, or choose another `record`"
                 )));
             }
             (Some(other), None, _) => {
                 return Err(not_owned(format!(
-                    "the record with ID `{other}` has this name and another routing policy: delete it, or choose another `record`"
+                    "the record with ID `{other}` has this name and another routing policy: \
+                     delete it, or choose another `record`"
                 )));
             }
         }
@@ -77,7 +114,10 @@ fn matches(actual: &ResourceRecordSet, desired: &ResourceRecordSet) -> bool {
     let target = |set: &ResourceRecordSet| {
         set.alias_target().map(|alias| {
             let name = normalize_domain(alias.dns_name());
-            (name.strip_prefix("dualstack.").unwrap_or(&name).to_owned(), alias.hosted_zone_id().to_owned())
+            (
+                name.strip_prefix("dualstack.").unwrap_or(&name).to_owned(),
+                alias.hosted_zone_id().to_owned(),
+            )
         })
     };
     target(actual) == target(desired)
@@ -98,9 +138,11 @@ pub(super) async fn write(
     let mut changes = Vec::new();
     match actual {
         Some(actual) if matches(actual, &desired) => return Ok(()),
-        // A record with another set identifier or routing policy is a different one, and the two cannot coexist.
+        // A record with another set identifier or routing policy is a different one, and the two
+        // cannot coexist.
         Some(actual)
-            if actual.set_identifier() != desired.set_identifier() || actual.weight().is_some() != desired.weight().is_some() =>
+            if actual.set_identifier() != desired.set_identifier()
+                || actual.weight().is_some() != desired.weight().is_some() =>
         {
             changes.push((ChangeAction::Delete, actual.clone()));
             changes.push((ChangeAction::Create, desired));
@@ -116,9 +158,15 @@ pub(super) async fn write(
         }
     };
     match result {
-        // The response to an earlier attempt was lost. The name was free before, so the record is ours.
-        Err(failure) if failure.is(&["InvalidChangeBatch"]) && failure.message.contains("already exists") => {
-            let retry = changes.into_iter().filter(|(action, _)| *action != ChangeAction::Delete);
+        // The response to an earlier attempt was lost. The name was free before, so the record is
+        // ours.
+        Err(failure)
+            if failure.is(&["InvalidChangeBatch"])
+                && failure.message.contains("already exists") =>
+        {
+            let retry = changes
+                .into_iter()
+                .filter(|(action, _)| *action != ChangeAction::Delete);
             let retry = retry.map(|(_, set)| (ChangeAction::Upsert, set)).collect();
             change(aws, zone, fqdn, retry).await.map_err(Into::into)
         }
@@ -126,8 +174,8 @@ pub(super) async fn write(
     }
 }
 
-/// Returns whether Route 53 does not know the load balancer of an alias yet, which can last some minutes after its creation
-/// (boto/boto#2519).
+/// Returns whether Route 53 does not know the load balancer of an alias yet, which can last some
+/// minutes after its creation (boto/boto#2519).
 fn is_unknown_target(failure: &Failure) -> bool {
     failure.is(&["InvalidChangeBatch"]) && failure.message.contains("that target was not found")
 }
@@ -142,16 +190,36 @@ async fn change(
     let client = &aws.clients().route53;
     let changes: Vec<Change> = changes
         .into_iter()
-        .filter_map(|(action, set)| Change::builder().action(action).resource_record_set(set).build().ok())
+        .filter_map(|(action, set)| {
+            Change::builder()
+                .action(action)
+                .resource_record_set(set)
+                .build()
+                .ok()
+        })
         .collect();
-    let Ok(batch) = ChangeBatch::builder().set_changes(Some(changes)).build() else { return Ok(()) };
+    let Ok(batch) = ChangeBatch::builder().set_changes(Some(changes)).build() else {
+        return Ok(());
+    };
     let created = aws
-        .call(Api::Route53, "route53:ChangeResourceRecordSets", format!("record `{fqdn}`"))
+        .call(
+            Api::Route53,
+            "route53:ChangeResourceRecordSets",
+            format!("record `{fqdn}`"),
+        )
         // The health check may not be visible yet.
         .retry_not_found()
-        .send(|| client.change_resource_record_sets().hosted_zone_id(zone).change_batch(batch.clone()).send())
+        .send(|| {
+            client
+                .change_resource_record_sets()
+                .hosted_zone_id(zone)
+                .change_batch(batch.clone())
+                .send()
+        })
         .await?;
-    let Some(info) = created.change_info() else { return Ok(()) };
+    let Some(info) = created.change_info() else {
+        return Ok(());
+    };
     if info.status() == &ChangeStatus::Insync {
         return Ok(());
     }
@@ -159,10 +227,17 @@ async fn change(
     let mut poll = Poll::new(SYNC_TIMEOUT, Duration::from_secs(5));
     while poll.pause().await {
         let now = aws
-            .call(Api::Route53, "route53:GetChange", format!("record `{fqdn}`"))
+            .call(
+                Api::Route53,
+                "route53:GetChange",
+                format!("record `{fqdn}`"),
+            )
             .send(|| client.get_change().id(&id).send())
             .await?;
-        if now.change_info().is_some_and(|info| info.status() == &ChangeStatus::Insync) {
+        if now
+            .change_info()
+            .is_some_and(|info| info.status() == &ChangeStatus::Insync)
+        {
             return Ok(());
         }
     }
@@ -194,18 +269,42 @@ pub(super) async fn describe(
         fqdn: normalize_domain(record.name()),
         zone,
         failover,
-        health_check: check.and_then(|check| check.health_check_config()).map(|config| HealthCheckSpec {
-            path: config.resource_path().unwrap_or_default().to_owned(),
-            failure_threshold: config.failure_threshold().and_then(|n| n.try_into().ok()).unwrap_or_default(),
-            request_interval: config.request_interval().and_then(|n| n.try_into().ok()).unwrap_or_default(),
-        }),
+        health_check: check
+            .and_then(|check| check.health_check_config())
+            .map(|config| HealthCheckSpec {
+                path: config.resource_path().unwrap_or_default().to_owned(),
+                failure_threshold: config
+                    .failure_threshold()
+                    .and_then(|n| n.try_into().ok())
+                    .unwrap_or_default(),
+                request_interval: config
+                    .request_interval()
+                    .and_then(|n| n.try_into().ok())
+                    .unwrap_or_default(),
+            }),
         health_check_id: check.map(|check| check.id().to_owned()),
     })
 }
 
-pub(super) async fn remove(aws: &Aws, zone: &str, fqdn: &str, record: &ResourceRecordSet) -> Result<()> {
-    match change(aws, zone, fqdn, vec![(ChangeAction::Delete, record.clone())]).await {
-        Err(failure) if failure.is(&["InvalidChangeBatch"]) && failure.message.contains("not found") => Ok(()),
+pub(super) async fn remove(
+    aws: &Aws,
+    zone: &str,
+    fqdn: &str,
+    record: &ResourceRecordSet,
+) -> Result<()> {
+    match change(
+        aws,
+        zone,
+        fqdn,
+        vec![(ChangeAction::Delete, record.clone())],
+    )
+    .await
+    {
+        Err(failure)
+            if failure.is(&["InvalidChangeBatch"]) && failure.message.contains("not found") =>
+        {
+            Ok(())
+        }
         other => other.map_err(Into::into),
     }
 }

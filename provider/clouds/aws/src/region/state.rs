@@ -25,7 +25,11 @@ pub(crate) async fn read(aws: &Aws, id: &str, max_age: Duration) -> Result<Optio
 }
 
 /// Returns the state of a region whose anchor is known.
-pub(crate) async fn describe(aws: &Aws, anchor: &AnchorResource, max_age: Duration) -> Result<RegionState> {
+pub(crate) async fn describe(
+    aws: &Aws,
+    anchor: &AnchorResource,
+    max_age: Duration,
+) -> Result<RegionState> {
     let group_name = naming::ingress_security_group(&anchor.scope);
     let balancer_name = balancer_name(anchor);
     let target_group_names = target_group_names(anchor);
@@ -33,27 +37,63 @@ pub(crate) async fn describe(aws: &Aws, anchor: &AnchorResource, max_age: Durati
         read_network(aws, anchor, max_age),
         security_group::by_name(aws, anchors::vpc_id(anchor), &group_name, max_age),
         load_balancer::by_name(aws, anchors::vpc_id(anchor), &balancer_name, max_age),
-        load_balancer::target_groups_by_name(aws, anchors::vpc_id(anchor), &target_group_names, max_age),
+        load_balancer::target_groups_by_name(
+            aws,
+            anchors::vpc_id(anchor),
+            &target_group_names,
+            max_age
+        ),
         dns::read(aws, anchor),
     )?;
-    let arns: Vec<String> = existing.iter().filter_map(|group| group.target_group_arn()).map(str::to_owned).collect();
-    let Network { subnets, egress, mut drift } = network;
+    let arns: Vec<String> = existing
+        .iter()
+        .filter_map(|group| group.target_group_arn())
+        .map(str::to_owned)
+        .collect();
+    let Network {
+        subnets,
+        egress,
+        mut drift,
+    } = network;
     drift.extend(security_group_drift(group.as_ref()));
-    let proxy_protocol = try_join_all(arns.iter().map(|arn| load_balancer::sends_proxy_protocol(aws, arn))).await?;
+    let proxy_protocol = try_join_all(
+        arns.iter()
+            .map(|arn| load_balancer::sends_proxy_protocol(aws, arn)),
+    )
+    .await?;
     if proxy_protocol.contains(&Some(true)) && proxy_protocol.contains(&Some(false)) {
-        drift.push("only one port of the ingress load balancer sends the PROXY protocol".to_owned());
+        drift
+            .push("only one port of the ingress load balancer sends the PROXY protocol".to_owned());
     }
     match &balancer {
         None => drift.push("the ingress load balancer is missing".to_owned()),
         Some(balancer) => {
-            let used = existing.iter().filter(|group| !group.load_balancer_arns().is_empty()).count();
+            let used = existing
+                .iter()
+                .filter(|group| !group.load_balancer_arns().is_empty())
+                .count();
             if used < PORTS.len() {
-                drift.push("the ingress load balancer has no listener or target group for a port".to_owned());
+                drift.push(
+                    "the ingress load balancer has no listener or target group for a port"
+                        .to_owned(),
+                );
             }
-            let served: BTreeSet<&str> = balancer.availability_zones().iter().filter_map(|zone| zone.subnet_id()).collect();
-            let in_public_subnets = load_balancer::is_public(balancer) && anchors::topology(anchor) == Topology::Private;
-            let desired = if in_public_subnets { &subnets.public } else { &subnets.nodes };
-            if desired.iter().any(|subnet| !served.contains(subnet.id.as_str())) {
+            let served: BTreeSet<&str> = balancer
+                .availability_zones()
+                .iter()
+                .filter_map(|zone| zone.subnet_id())
+                .collect();
+            let in_public_subnets = load_balancer::is_public(balancer)
+                && anchors::topology(anchor) == Topology::Private;
+            let desired = if in_public_subnets {
+                &subnets.public
+            } else {
+                &subnets.nodes
+            };
+            if desired
+                .iter()
+                .any(|subnet| !served.contains(subnet.id.as_str()))
+            {
                 drift.push("the ingress load balancer does not serve every subnet".to_owned());
             }
             let address = naming::normalize_domain(balancer.dns_name().unwrap_or_default());
@@ -70,7 +110,10 @@ pub(crate) async fn describe(aws: &Aws, anchor: &AnchorResource, max_age: Durati
         }
         dns::RecordState::Exists(state, _) => Some(*state),
     };
-    let group_id = group.as_ref().and_then(|group| group.group_id()).unwrap_or_default();
+    let group_id = group
+        .as_ref()
+        .and_then(|group| group.group_id())
+        .unwrap_or_default();
     let ingress = balancer.as_ref().map(|balancer| IngressState {
         allowed_cidrs: group.as_ref().map(allowed_cidrs).unwrap_or_default(),
         proxy_protocol: proxy_protocol.contains(&Some(true)),
@@ -105,25 +148,46 @@ async fn read_network(aws: &Aws, anchor: &AnchorResource, max_age: Duration) -> 
     if anchors::is_in_existing_vpc(anchor) {
         let subnets = existing::subnets(aws, anchor, max_age).await?;
         let missing = existing::missing_subnets(anchor, &subnets);
-        let drift = missing.map(|id| format!("subnet `{id}` of the existing network was deleted")).collect();
+        let drift = missing
+            .map(|id| format!("subnet `{id}` of the existing network was deleted"))
+            .collect();
         let nat_addresses = match anchors::topology(anchor) {
             Topology::Public => Vec::new(),
-            Topology::Private => nat::public_addresses(&nat::in_vpc(aws, anchors::vpc_id(anchor)).await?),
+            Topology::Private => {
+                nat::public_addresses(&nat::in_vpc(aws, anchors::vpc_id(anchor)).await?)
+            }
         };
-        return Ok(Network { subnets, egress: Egress { nat_addresses, ..Egress::default() }, drift });
+        return Ok(Network {
+            subnets,
+            egress: Egress {
+                nat_addresses,
+                ..Egress::default()
+            },
+            drift,
+        });
     }
-    let (parts, dns) = tokio::try_join!(parts::read(aws, anchor, max_age), vpc::dns_attributes(aws, &anchor.id, false))?;
+    let (parts, dns) = tokio::try_join!(
+        parts::read(aws, anchor, max_age),
+        vpc::dns_attributes(aws, &anchor.id, false)
+    )?;
     let subnets = parts::subnets(&parts);
     let mut egress = egress::read(aws, anchor, &parts, &subnets).await?;
     let mut drift = network_drift(anchor, &parts, &subnets, dns);
     drift.append(&mut egress.drift);
-    Ok(Network { subnets, egress, drift })
+    Ok(Network {
+        subnets,
+        egress,
+        drift,
+    })
 }
 
 /// Returns the CIDR blocks that may reach both ports.
 fn allowed_cidrs(group: &SecurityGroup) -> Vec<Ipv4Net> {
     let second = security_group::allowed_cidrs(group, PORTS[1].listener);
-    security_group::allowed_cidrs(group, PORTS[0].listener).into_iter().filter(|range| second.contains(range)).collect()
+    security_group::allowed_cidrs(group, PORTS[0].listener)
+        .into_iter()
+        .filter(|range| second.contains(range))
+        .collect()
 }
 
 fn security_group_drift(group: Option<&SecurityGroup>) -> Vec<String> {
@@ -133,20 +197,35 @@ fn security_group_drift(group: Option<&SecurityGroup>) -> Vec<String> {
             if security_group::allowed_cidrs(group, PORTS[0].listener)
                 != security_group::allowed_cidrs(group, PORTS[1].listener) =>
         {
-            vec!["ports 80 and 443 of the ingress load balancer allow different CIDR blocks".to_owned()]
+            vec![
+                "ports 80 and 443 of the ingress load balancer allow different CIDR blocks"
+                    .to_owned(),
+            ]
         }
         Some(_) => Vec::new(),
     }
 }
 
-fn network_drift(anchor: &AnchorResource, parts: &Parts, subnets: &Subnets, dns: DnsAttributes) -> Vec<String> {
+fn network_drift(
+    anchor: &AnchorResource,
+    parts: &Parts,
+    subnets: &Subnets,
+    dns: DnsAttributes,
+) -> Vec<String> {
     let is_private = anchors::topology(anchor) == Topology::Private;
-    let public = if is_private { &subnets.public } else { &subnets.nodes };
+    let public = if is_private {
+        &subnets.public
+    } else {
+        &subnets.nodes
+    };
     let mut drift = Vec::new();
     if !dns.support || !dns.host_names {
         drift.push(format!("DNS names are disabled in network `{}`", anchor.id));
     }
-    let gateway = parts.gateways.iter().find(|gateway| !gateway.attachments().is_empty());
+    let gateway = parts
+        .gateways
+        .iter()
+        .find(|gateway| !gateway.attachments().is_empty());
     let gateway = gateway.and_then(|gateway| gateway.internet_gateway_id());
     if gateway.is_none() {
         drift.push(format!("network `{}` has no internet gateway", anchor.id));
@@ -154,14 +233,25 @@ fn network_drift(anchor: &AnchorResource, parts: &Parts, subnets: &Subnets, dns:
     if subnets.nodes.is_empty() {
         drift.push(format!("network `{}` has no subnet", anchor.id));
     }
-    match parts.route_tables.iter().find(|table| routes::zone(table).is_none()) {
-        None => drift.push(format!("network `{}` has no managed route table", anchor.id)),
+    match parts
+        .route_tables
+        .iter()
+        .find(|table| routes::zone(table).is_none())
+    {
+        None => drift.push(format!(
+            "network `{}` has no managed route table",
+            anchor.id
+        )),
         Some(table) => {
             if gateway.is_some() && routes::default_route(table) != gateway {
                 drift.push("the default route does not point to the internet gateway".to_owned());
             }
             for id in public.iter().map(|subnet| subnet.id.as_str()) {
-                if !table.associations().iter().any(|association| association.subnet_id() == Some(id)) {
+                if !table
+                    .associations()
+                    .iter()
+                    .any(|association| association.subnet_id() == Some(id))
+                {
                     drift.push(format!("subnet `{id}` does not use the route table"));
                 }
             }
@@ -170,8 +260,15 @@ fn network_drift(anchor: &AnchorResource, parts: &Parts, subnets: &Subnets, dns:
     if is_private {
         return drift;
     }
-    for subnet in parts.subnets.iter().filter(|subnet| subnet.map_public_ip_on_launch() != Some(true)) {
-        drift.push(format!("subnet `{}` does not assign public addresses", subnet.subnet_id().unwrap_or_default()));
+    for subnet in parts
+        .subnets
+        .iter()
+        .filter(|subnet| subnet.map_public_ip_on_launch() != Some(true))
+    {
+        drift.push(format!(
+            "subnet `{}` does not assign public addresses",
+            subnet.subnet_id().unwrap_or_default()
+        ));
     }
     drift
 }

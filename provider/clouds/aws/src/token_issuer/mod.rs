@@ -1,9 +1,11 @@
 //! Token issuers: a public bucket with the documents, and an OIDC provider in IAM.
 //!
-//! The anchor of the cluster has the URL in a tag before either exists, so that a deletion finds them after an interruption.
+//! The anchor of the cluster has the URL in a tag before either exists, so that a deletion finds
+//! them after an interruption.
 //!
-//! Whoever controls the documents can assume the role of every pod. So IAM trusts the URL of the bucket only while the account
-//! has it: the bucket is created first and deleted last. Everything in it that the provider did not write is drift.
+//! Whoever controls the documents can assume the role of every pod. So IAM trusts the URL of the
+//! bucket only while the account has it: the bucket is created first and deleted last. Everything
+//! in it that the provider did not write is drift.
 
 mod account;
 mod documents;
@@ -11,7 +13,9 @@ mod oidc_provider;
 mod public_bucket;
 
 use clouds::issuer_documents;
-use clouds::{AnchorResource, ClusterRef, Error, ResourceKind, Result, TokenIssuer, TokenIssuerSpec};
+use clouds::{
+    AnchorResource, ClusterRef, Error, ResourceKind, Result, TokenIssuer, TokenIssuerSpec,
+};
 
 pub(crate) use self::account::allows_public_buckets;
 use super::client::Aws;
@@ -21,17 +25,29 @@ use super::s3_endpoint::default_host;
 use super::tags::{self, Tags};
 use super::{anchors, bucket, bucket_content, naming};
 
-/// Returns the URL of the public bucket. Its name has no dots, so that the certificate of S3 is valid for it.
+/// Returns the URL of the public bucket. Its name has no dots, so that the certificate of S3 is
+/// valid for it.
 fn bucket_url(aws: &Aws, anchor_id: &str) -> String {
-    format!("https://{}.{}", naming::token_issuer_bucket(anchor_id), default_host(aws.region()))
+    format!(
+        "https://{}.{}",
+        naming::token_issuer_bucket(anchor_id),
+        default_host(aws.region())
+    )
 }
 
 /// Publishes the documents and registers the issuer in IAM.
-pub(crate) async fn apply(aws: &Aws, cluster: &ClusterRef, spec: &TokenIssuerSpec) -> Result<TokenIssuer> {
+pub(crate) async fn apply(
+    aws: &Aws,
+    cluster: &ClusterRef,
+    spec: &TokenIssuerSpec,
+) -> Result<TokenIssuer> {
     let bucket_url = bucket_url(aws, &cluster.anchor_id);
     let url = spec.url.clone().unwrap_or_else(|| bucket_url.clone());
     record(aws, cluster, &url).await?;
-    let display = format!("{}-oidc", naming::cluster_name(&cluster.scope, &cluster.name));
+    let display = format!(
+        "{}-oidc",
+        naming::cluster_name(&cluster.scope, &cluster.name)
+    );
     let all = tags::of_cluster(&cluster.scope, &cluster.name, &display, &spec.tags);
     if url == bucket_url {
         let name = naming::token_issuer_bucket(&cluster.anchor_id);
@@ -45,16 +61,22 @@ pub(crate) async fn apply(aws: &Aws, cluster: &ClusterRef, spec: &TokenIssuerSpe
         documents::publish(aws, &name, &issuer_documents(&url, &spec.keys)).await?;
     }
     let provider_id = oidc_provider::ensure(aws, cluster, &url, &all, &spec.tags).await?;
-    Ok(TokenIssuer { url, provider_id: Some(provider_id) })
+    Ok(TokenIssuer {
+        url,
+        provider_id: Some(provider_id),
+    })
 }
 
-/// Sets the URL in the tags of the anchor. Deletes the issuer with another URL that a failed apply has left.
+/// Sets the URL in the tags of the anchor. Deletes the issuer with another URL that a failed apply
+/// has left.
 async fn record(aws: &Aws, cluster: &ClusterRef, url: &str) -> Result<()> {
     let id = &cluster.anchor_id;
-    let anchor = anchors::find(aws, ResourceKind::Cluster, id, FRESH).await?.ok_or_else(|| Error::NotFound {
-        object: format!("security group `{id}` of cluster `{}`", cluster.name),
-        message: "it was deleted during this run. Plan again".to_owned(),
-    })?;
+    let anchor = anchors::find(aws, ResourceKind::Cluster, id, FRESH)
+        .await?
+        .ok_or_else(|| Error::NotFound {
+            object: format!("security group `{id}` of cluster `{}`", cluster.name),
+            message: "it was deleted during this run. Plan again".to_owned(),
+        })?;
     match anchor.tags.get(tags::TOKEN_ISSUER) {
         Some(recorded) if recorded == url => return Ok(()),
         Some(recorded) if *recorded == bucket_url(aws, id) => delete(aws, &anchor).await?,
@@ -67,13 +89,25 @@ async fn record(aws: &Aws, cluster: &ClusterRef, url: &str) -> Result<()> {
 
 /// Returns the token issuer in the tags of a cluster's anchor.
 pub(crate) async fn recorded(aws: &Aws, anchor: &AnchorResource) -> Result<Option<TokenIssuer>> {
-    let Some(url) = anchor.tags.get(tags::TOKEN_ISSUER) else { return Ok(None) };
-    Ok(Some(TokenIssuer { url: url.clone(), provider_id: Some(oidc_provider::arn(aws.identity().await?, url)) }))
+    let Some(url) = anchor.tags.get(tags::TOKEN_ISSUER) else {
+        return Ok(None);
+    };
+    Ok(Some(TokenIssuer {
+        url: url.clone(),
+        provider_id: Some(oidc_provider::arn(aws.identity().await?, url)),
+    }))
 }
 
-/// Returns why AWS refuses the tokens of a cluster, or accepts those of others, one sentence for each reason.
-pub(crate) async fn drift(aws: &Aws, anchor: &AnchorResource, keys: Option<&str>) -> Result<Vec<String>> {
-    let Some(issuer) = recorded(aws, anchor).await? else { return Ok(Vec::new()) };
+/// Returns why AWS refuses the tokens of a cluster, or accepts those of others, one sentence for
+/// each reason.
+pub(crate) async fn drift(
+    aws: &Aws,
+    anchor: &AnchorResource,
+    keys: Option<&str>,
+) -> Result<Vec<String>> {
+    let Some(issuer) = recorded(aws, anchor).await? else {
+        return Ok(Vec::new());
+    };
     let of_bucket = async {
         if issuer.url != bucket_url(aws, &anchor.id) {
             return Ok(Vec::new());
@@ -81,12 +115,15 @@ pub(crate) async fn drift(aws: &Aws, anchor: &AnchorResource, keys: Option<&str>
         let name = naming::token_issuer_bucket(&anchor.id);
         if bucket::tags(aws, aws.region(), &name).await?.is_none() {
             return Ok(vec![format!(
-                "this account no longer has the bucket `{name}` of the OIDC issuer, and whoever has its name can assume the roles of pods"
+                "this account no longer has the bucket `{name}` of the OIDC issuer, and whoever \
+                 has its name can assume the roles of pods"
             )]);
         }
         let expected = keys.map(|keys| issuer_documents(&issuer.url, keys));
-        let (settings, documents) =
-            tokio::try_join!(public_bucket::drift(aws, &name), documents::drift(aws, &name, expected.as_ref()))?;
+        let (settings, documents) = tokio::try_join!(
+            public_bucket::drift(aws, &name),
+            documents::drift(aws, &name, expected.as_ref())
+        )?;
         Ok([settings, documents].concat())
     };
     let arn = oidc_provider::arn(aws.identity().await?, &issuer.url);
@@ -96,20 +133,31 @@ pub(crate) async fn drift(aws: &Aws, anchor: &AnchorResource, keys: Option<&str>
 
 /// Deletes the OIDC provider, and then the bucket. Leaves those of others.
 pub(crate) async fn delete(aws: &Aws, anchor: &AnchorResource) -> Result<()> {
-    let Some(url) = anchor.tags.get(tags::TOKEN_ISSUER) else { return Ok(()) };
-    let cluster = ClusterRef { scope: anchor.scope.clone(), name: anchor.name.clone(), anchor_id: anchor.id.clone() };
+    let Some(url) = anchor.tags.get(tags::TOKEN_ISSUER) else {
+        return Ok(());
+    };
+    let cluster = ClusterRef {
+        scope: anchor.scope.clone(),
+        name: anchor.name.clone(),
+        anchor_id: anchor.id.clone(),
+    };
     oidc_provider::delete(aws, &cluster, url).await?;
     let name = naming::token_issuer_bucket(&anchor.id);
-    if !bucket::tags(aws, aws.region(), &name).await?.is_some_and(|existing| belongs(&existing, &cluster.scope, &cluster.name)) {
+    if !bucket::tags(aws, aws.region(), &name)
+        .await?
+        .is_some_and(|existing| belongs(&existing, &cluster.scope, &cluster.name))
+    {
         return Ok(());
     }
     // Whatever URL the tag has.
-    if let Some(foreign) = oidc_provider::delete(aws, &cluster, &bucket_url(aws, &anchor.id)).await? {
+    if let Some(foreign) =
+        oidc_provider::delete(aws, &cluster, &bucket_url(aws, &anchor.id)).await?
+    {
         return Err(Error::NotOwned {
             object: format!("OIDC provider `{foreign}`"),
             message: format!(
-                "it does not have the tags of the cluster, but trusts bucket `{name}`. Once that is deleted, any account can take its \
-                 name. Delete the OIDC provider first"
+                "it does not have the tags of the cluster, but trusts bucket `{name}`. Once that \
+                 is deleted, any account can take its name. Delete the OIDC provider first"
             ),
         });
     }

@@ -1,7 +1,8 @@
 //! The bucket of an issuer. Everybody can read its documents, and it grants nothing else.
 
 use aws_sdk_s3::types::{
-    BucketCannedAcl, ObjectOwnership, OwnershipControls, OwnershipControlsRule, PublicAccessBlockConfiguration,
+    BucketCannedAcl, ObjectOwnership, OwnershipControls, OwnershipControlsRule,
+    PublicAccessBlockConfiguration,
 };
 use clouds::{ClusterRef, DISCOVERY, Error, KEYS, Result};
 use serde_json::{Value, json};
@@ -23,8 +24,13 @@ struct Settings {
 
 /// Allows a public policy, and blocks public ACLs.
 fn access_block() -> PublicAccessBlockConfiguration {
-    let block = PublicAccessBlockConfiguration::builder().block_public_acls(true).ignore_public_acls(true);
-    block.block_public_policy(false).restrict_public_buckets(false).build()
+    let block = PublicAccessBlockConfiguration::builder()
+        .block_public_acls(true)
+        .ignore_public_acls(true);
+    block
+        .block_public_policy(false)
+        .restrict_public_buckets(false)
+        .build()
 }
 
 /// Returns the policy that lets everybody read the documents, and nothing else.
@@ -42,17 +48,29 @@ fn public_policy(partition: &str, bucket: &str) -> Value {
     })
 }
 
-/// Returns the form of a policy that can be compared. S3 can return it in another one than it was written.
+/// Returns the form of a policy that can be compared. S3 can return it in another one than it was
+/// written.
 fn normalized(value: Value) -> Value {
     match value {
         Value::Array(items) => {
             let mut items: Vec<Value> = items.into_iter().map(normalized).collect();
             items.sort_by_cached_key(Value::to_string);
-            if items.len() == 1 { items.remove(0) } else { Value::Array(items) }
+            if items.len() == 1 {
+                items.remove(0)
+            } else {
+                Value::Array(items)
+            }
         }
         Value::Object(fields) => {
-            let object: Value = fields.into_iter().map(|(key, value)| (key, normalized(value))).collect();
-            if object == json!({ "AWS": "*" }) { json!("*") } else { object }
+            let object: Value = fields
+                .into_iter()
+                .map(|(key, value)| (key, normalized(value)))
+                .collect();
+            if object == json!({ "AWS": "*" }) {
+                json!("*")
+            } else {
+                object
+            }
         }
         other => other,
     }
@@ -71,14 +89,21 @@ async fn settings(aws: &Aws, bucket: &str) -> Result<Settings> {
     let partition = &aws.identity().await?.partition;
     let call = |operation| aws.call(Api::S3, operation, format!("bucket `{bucket}`"));
     let (block, policy, ownership) = tokio::join!(
-        call("s3:GetBucketPublicAccessBlock").send(|| client.get_public_access_block().bucket(bucket).send()),
+        call("s3:GetBucketPublicAccessBlock")
+            .send(|| client.get_public_access_block().bucket(bucket).send()),
         call("s3:GetBucketPolicy").send(|| client.get_bucket_policy().bucket(bucket).send()),
-        call("s3:GetBucketOwnershipControls").send(|| client.get_bucket_ownership_controls().bucket(bucket).send()),
+        call("s3:GetBucketOwnershipControls")
+            .send(|| client.get_bucket_ownership_controls().bucket(bucket).send()),
     );
-    let block = optional(block, "NoSuchPublicAccessBlockConfiguration")?.and_then(|it| it.public_access_block_configuration);
-    let policy = optional(policy, "NoSuchBucketPolicy")?.and_then(|it| serde_json::from_str(it.policy()?).ok());
-    let ownership = optional(ownership, "OwnershipControlsNotFoundError")?.and_then(|it| it.ownership_controls);
-    let is_enforced = |rule: &OwnershipControlsRule| rule.object_ownership == ObjectOwnership::BucketOwnerEnforced;
+    let block = optional(block, "NoSuchPublicAccessBlockConfiguration")?
+        .and_then(|it| it.public_access_block_configuration);
+    let policy = optional(policy, "NoSuchBucketPolicy")?
+        .and_then(|it| serde_json::from_str(it.policy()?).ok());
+    let ownership =
+        optional(ownership, "OwnershipControlsNotFoundError")?.and_then(|it| it.ownership_controls);
+    let is_enforced = |rule: &OwnershipControlsRule| {
+        rule.object_ownership == ObjectOwnership::BucketOwnerEnforced
+    };
     Ok(Settings {
         has_access_block: block == Some(access_block()),
         has_policy: policy.map(normalized) == Some(normalized(public_policy(partition, bucket))),
@@ -88,38 +113,71 @@ async fn settings(aws: &Aws, bucket: &str) -> Result<Settings> {
 
 /// Returns the settings that were changed, one sentence each.
 pub(super) async fn drift(aws: &Aws, bucket: &str) -> Result<Vec<String>> {
-    let Settings { has_access_block, has_policy, disables_acls } = settings(aws, bucket).await?;
+    let Settings {
+        has_access_block,
+        has_policy,
+        disables_acls,
+    } = settings(aws, bucket).await?;
     let checks = [
-        (has_access_block, "the public access settings of the OIDC issuer's bucket were changed"),
-        (has_policy, "the policy of the OIDC issuer's bucket was changed"),
+        (
+            has_access_block,
+            "the public access settings of the OIDC issuer's bucket were changed",
+        ),
+        (
+            has_policy,
+            "the policy of the OIDC issuer's bucket was changed",
+        ),
         (disables_acls, "the bucket of the OIDC issuer allows ACLs"),
     ];
-    Ok(checks.into_iter().filter(|(is_intact, _)| !is_intact).map(|(_, text)| text.to_owned()).collect())
+    Ok(checks
+        .into_iter()
+        .filter(|(is_intact, _)| !is_intact)
+        .map(|(_, text)| text.to_owned())
+        .collect())
 }
 
 /// Creates the bucket, or restores its settings and the user's tags.
-pub(super) async fn ensure(aws: &Aws, cluster: &ClusterRef, name: &str, all: &Tags, user: &Tags) -> Result<()> {
+pub(super) async fn ensure(
+    aws: &Aws,
+    cluster: &ClusterRef,
+    name: &str,
+    all: &Tags,
+    user: &Tags,
+) -> Result<()> {
     let existing = bucket::ensure(aws, aws.region(), name, all).await.map_err(|error| match error {
         // The user cannot choose the name.
         Error::NotOwned { object, .. } => Error::NotOwned {
             object,
-            message: "another account or region has the name of the OIDC issuer's bucket, so IAM must not trust it. Replace the cluster"
+            message: "another account or region has the name of the OIDC issuer's bucket, so IAM must \
+                 not trust it. Replace the cluster"
                 .to_owned(),
         },
         other => other,
     })?;
     let object = format!("bucket `{name}`");
     if !belongs(&existing, &cluster.scope, &cluster.name) {
-        let message = format!("it was not created for cluster `{}`: delete it", cluster.name);
+        let message = format!(
+            "it was not created for cluster `{}`: delete it",
+            cluster.name
+        );
         return Err(Error::NotOwned { object, message });
     }
     let settings = settings(aws, name).await?;
     let client = &bucket::client(aws, aws.region()).await?;
-    let call = |operation| aws.call(Api::S3, operation, object.as_str()).retry_not_found();
+    let call = |operation| {
+        aws.call(Api::S3, operation, object.as_str())
+            .retry_not_found()
+    };
     // A new bucket blocks public policies, even if reads do not show that yet.
     if !settings.has_access_block || !settings.has_policy {
         call("s3:PutBucketPublicAccessBlock")
-            .send(|| client.put_public_access_block().bucket(name).public_access_block_configuration(access_block()).send())
+            .send(|| {
+                client
+                    .put_public_access_block()
+                    .bucket(name)
+                    .public_access_block_configuration(access_block())
+                    .send()
+            })
             .await?;
     }
     if !settings.has_policy {
@@ -127,7 +185,13 @@ pub(super) async fn ensure(aws: &Aws, cluster: &ClusterRef, name: &str, all: &Ta
         call("s3:PutBucketPolicy")
             // The previous setting applies for a while. The code is `AccessDenied`.
             .retry_message("BlockPublicPolicy")
-            .send(|| client.put_bucket_policy().bucket(name).policy(&policy).send())
+            .send(|| {
+                client
+                    .put_bucket_policy()
+                    .bucket(name)
+                    .policy(&policy)
+                    .send()
+            })
             .await?;
     }
     if !settings.disables_acls {
@@ -141,24 +205,39 @@ pub(super) async fn ensure(aws: &Aws, cluster: &ClusterRef, name: &str, all: &Ta
     bucket::update_tags(aws, aws.region(), name, &set, &removed).await
 }
 
-/// S3 disables ACLs only if that of the bucket grants nothing (S3 user guide, "Prerequisites for disabling ACLs").
+/// S3 disables ACLs only if that of the bucket grants nothing (S3 user guide, "Prerequisites for
+/// disabling ACLs").
 async fn disable_acls(aws: &Aws, bucket: &str, object: &str) -> Result<()> {
     let client = &bucket::client(aws, aws.region()).await?;
     let reset = aws
         .call(Api::S3, "s3:PutBucketAcl", object)
-        .send(|| client.put_bucket_acl().bucket(bucket).acl(BucketCannedAcl::Private).send())
+        .send(|| {
+            client
+                .put_bucket_acl()
+                .bucket(bucket)
+                .acl(BucketCannedAcl::Private)
+                .send()
+        })
         .await;
     match reset {
         // They are disabled, but reads do not show it yet.
         Err(failure) if failure.is(&["AccessControlListNotSupported"]) => return Ok(()),
         other => drop(other?),
     }
-    let rule = OwnershipControlsRule::builder().object_ownership(ObjectOwnership::BucketOwnerEnforced).build();
+    let rule = OwnershipControlsRule::builder()
+        .object_ownership(ObjectOwnership::BucketOwnerEnforced)
+        .build();
     let controls = rule.and_then(|rule| OwnershipControls::builder().rules(rule).build());
     let controls = controls.map_err(|error| bucket::invalid_request(object, &error))?;
     aws.call(Api::S3, "s3:PutBucketOwnershipControls", object)
         .retry_codes(&["InvalidBucketAclWithObjectOwnership"])
-        .send(|| client.put_bucket_ownership_controls().bucket(bucket).ownership_controls(controls.clone()).send())
+        .send(|| {
+            client
+                .put_bucket_ownership_controls()
+                .bucket(bucket)
+                .ownership_controls(controls.clone())
+                .send()
+        })
         .await?;
     Ok(())
 }
@@ -176,10 +255,19 @@ mod tests {
         };
         assert!(is_own("Principal", json!({ "AWS": ["*"] })));
         assert!(is_own("Action", json!(["s3:GetObject"])));
-        assert!(is_own("Resource", json!([format!("arn:aws:s3:::b/{KEYS}"), format!("arn:aws:s3:::b/{DISCOVERY}")])));
+        assert!(is_own(
+            "Resource",
+            json!([
+                format!("arn:aws:s3:::b/{KEYS}"),
+                format!("arn:aws:s3:::b/{DISCOVERY}")
+            ])
+        ));
         assert!(!is_own("Principal", json!({ "AWS": "123456789012" })));
         assert!(!is_own("Action", json!(["s3:GetObject", "s3:PutObject"])));
         assert!(!is_own("Resource", json!("arn:aws:s3:::b/*")));
-        assert!(!is_own("Condition", json!({ "Bool": { "aws:SecureTransport": "false" } })));
+        assert!(!is_own(
+            "Condition",
+            json!({ "Bool": { "aws:SecureTransport": "false" } })
+        ));
     }
 }

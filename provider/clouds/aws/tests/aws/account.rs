@@ -24,13 +24,24 @@ pub(crate) struct Account {
 impl Account {
     pub(crate) async fn start() -> Self {
         let filter = tracing_subscriber::EnvFilter::from_default_env();
-        let _ = tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr).try_init();
-        let sandbox = Sandbox::start_cloud(SandboxConfig::default()).await.expect("a sandbox");
+        let _ = tracing_subscriber::fmt()
+            .with_env_filter(filter)
+            .with_writer(std::io::stderr)
+            .try_init();
+        let sandbox = Sandbox::start_cloud(SandboxConfig::default())
+            .await
+            .expect("a sandbox");
         let access_key_id = sandbox.aws().credentials()[0].access_key_id.clone();
         let credentials_file = NamedTempFile::new().unwrap();
-        let profile = format!("[sandbox]\naws_access_key_id = {access_key_id}\naws_secret_access_key = {SECRET}\n");
+        let profile = format!(
+            "[sandbox]\naws_access_key_id = {access_key_id}\naws_secret_access_key = {SECRET}\n"
+        );
         std::fs::write(&credentials_file, profile).unwrap();
-        Self { sandbox, access_key_id, credentials_file }
+        Self {
+            sandbox,
+            access_key_id,
+            credentials_file,
+        }
     }
 
     /// Returns a CIDR block for a region.
@@ -40,7 +51,9 @@ impl Account {
 
     /// Returns a new client, which has cached nothing.
     pub(crate) async fn connect(&self) -> Arc<dyn Cloud> {
-        let endpoints = AwsSettings::ENDPOINT_NAMES.iter().map(|name| ((*name).to_owned(), self.sandbox.aws().endpoint()));
+        let endpoints = AwsSettings::ENDPOINT_NAMES
+            .iter()
+            .map(|name| ((*name).to_owned(), self.sandbox.aws().endpoint()));
         let settings = AwsSettings {
             profile: Some("sandbox".to_owned()),
             shared_config_files: vec!["/dev/null".into()],
@@ -48,7 +61,9 @@ impl Account {
             endpoints: endpoints.collect(),
             ..AwsSettings::default()
         };
-        clouds_aws::connect(REGION, settings).await.expect("settings")
+        clouds_aws::connect(REGION, settings)
+            .await
+            .expect("settings")
     }
 
     /// Returns the configuration for clients of the SDK.
@@ -56,7 +71,13 @@ impl Account {
         aws_config::defaults(BehaviorVersion::latest())
             .region(REGION)
             .endpoint_url(self.sandbox.aws().endpoint())
-            .credentials_provider(Credentials::new(&self.access_key_id, SECRET, None, None, "sandbox"))
+            .credentials_provider(Credentials::new(
+                &self.access_key_id,
+                SECRET,
+                None,
+                None,
+                "sandbox",
+            ))
             .load()
             .await
     }

@@ -1,5 +1,5 @@
-//! Connecting to AWS: proxies, profiles, credentials and interrupted downloads. Tests that depend on the environment run in a
-//! process of their own.
+//! Connecting to AWS: proxies, profiles, credentials and interrupted downloads. Tests that depend
+//! on the environment run in a process of their own.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpListener;
@@ -20,28 +20,48 @@ fn proxy() -> (String, JoinHandle<String>) {
         let (mut stream, _) = listener.accept().unwrap();
         let mut head = [0; 1024];
         let read = stream.read(&mut head).unwrap();
-        stream.write_all(b"HTTP/1.1 403 Forbidden\r\ncontent-length: 0\r\n\r\n").unwrap();
-        String::from_utf8_lossy(&head[..read]).lines().next().unwrap_or_default().to_owned()
+        stream
+            .write_all(b"HTTP/1.1 403 Forbidden\r\ncontent-length: 0\r\n\r\n")
+            .unwrap();
+        String::from_utf8_lossy(&head[..read])
+            .lines()
+            .next()
+            .unwrap_or_default()
+            .to_owned()
     });
     (url, request)
 }
 
 fn settings() -> AwsSettings {
-    AwsSettings { max_retries: Some(0), endpoints: [("sts".to_owned(), STS.to_owned())].into(), ..AwsSettings::default() }
+    AwsSettings {
+        max_retries: Some(0),
+        endpoints: [("sts".to_owned(), STS.to_owned())].into(),
+        ..AwsSettings::default()
+    }
 }
 
 /// Reads the account with only these environment variables. Returns `account ID`, or the error.
 ///
-/// A test cannot change its own environment safely. So this runs `test`, which must be the caller, again in a child process.
-/// There, the first call of this function reads the account and exits.
+/// A test cannot change its own environment safely. So this runs `test`, which must be the caller,
+/// again in a child process. There, the first call of this function reads the account and exits.
 #[allow(clippy::exit, reason = "ends the child process")]
 fn read_account(test: &str, environment: &[(&str, &str)]) -> String {
     const CHILD: &str = "READ_ACCOUNT";
     const RESULT: &str = "result of the child process: ";
     if std::env::var_os(CHILD).is_some() {
         let profile = std::env::var("PROFILE_OF_THE_SETTINGS").ok();
-        let settings = AwsSettings { skip_credentials_validation: profile.is_some(), profile, ..settings() };
-        let account = async { clouds_aws::connect("us-east-1", settings).await.unwrap().account().await };
+        let settings = AwsSettings {
+            skip_credentials_validation: profile.is_some(),
+            profile,
+            ..settings()
+        };
+        let account = async {
+            clouds_aws::connect("us-east-1", settings)
+                .await
+                .unwrap()
+                .account()
+                .await
+        };
         match tokio::runtime::Runtime::new().unwrap().block_on(account) {
             Ok(account) => println!("{RESULT}account {account}"),
             Err(error) => println!("{RESULT}{error}"),
@@ -59,7 +79,11 @@ fn read_account(test: &str, environment: &[(&str, &str)]) -> String {
         .output()
         .unwrap();
     let stdout = String::from_utf8_lossy(&output.stdout);
-    stdout.split_once(RESULT).unwrap_or_else(|| panic!("`{test}` has not read the account: {output:?}")).1.to_owned()
+    stdout
+        .split_once(RESULT)
+        .unwrap_or_else(|| panic!("`{test}` has not read the account: {output:?}"))
+        .1
+        .to_owned()
 }
 
 #[test]
@@ -67,9 +91,16 @@ fn uses_the_proxy_of_the_environment() {
     let (url, request) = proxy();
     read_account(
         "uses_the_proxy_of_the_environment",
-        &[("HTTPS_PROXY", &url), ("AWS_ACCESS_KEY_ID", "a"), ("AWS_SECRET_ACCESS_KEY", "b")],
+        &[
+            ("HTTPS_PROXY", &url),
+            ("AWS_ACCESS_KEY_ID", "a"),
+            ("AWS_SECRET_ACCESS_KEY", "b"),
+        ],
     );
-    assert_eq!(request.join().unwrap(), "CONNECT sts.us-east-1.amazonaws.com:443 HTTP/1.1");
+    assert_eq!(
+        request.join().unwrap(),
+        "CONNECT sts.us-east-1.amazonaws.com:443 HTTP/1.1"
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -77,7 +108,11 @@ async fn uses_the_proxy_of_the_settings() {
     let (url, request) = proxy();
     let folder = tempfile::tempdir().unwrap();
     let keys = folder.path().join("credentials");
-    std::fs::write(&keys, "[ops]\naws_access_key_id = a\naws_secret_access_key = b\n").unwrap();
+    std::fs::write(
+        &keys,
+        "[ops]\naws_access_key_id = a\naws_secret_access_key = b\n",
+    )
+    .unwrap();
     let settings = AwsSettings {
         http_proxy: Some(url),
         no_proxy: Some("example.com".to_owned()),
@@ -87,13 +122,21 @@ async fn uses_the_proxy_of_the_settings() {
     };
     let cloud = clouds_aws::connect("us-east-1", settings).await.unwrap();
     cloud.account().await.unwrap_err();
-    assert_eq!(request.join().unwrap(), "CONNECT sts.us-east-1.amazonaws.com:443 HTTP/1.1");
+    assert_eq!(
+        request.join().unwrap(),
+        "CONNECT sts.us-east-1.amazonaws.com:443 HTTP/1.1"
+    );
 }
 
 #[test]
 fn missing_credentials_list_the_searched_places() {
     let message = read_account("missing_credentials_list_the_searched_places", &[]);
-    for text in ["no credentials for AWS", "AWS_ACCESS_KEY_ID", "~/.aws/credentials", "instance metadata service"] {
+    for text in [
+        "no credentials for AWS",
+        "AWS_ACCESS_KEY_ID",
+        "~/.aws/credentials",
+        "instance metadata service",
+    ] {
         assert!(message.contains(text), "`{text}` is not in: {message}");
     }
 }
@@ -102,7 +145,11 @@ fn missing_credentials_list_the_searched_places() {
 fn a_configured_profile_overrides_keys_in_the_environment() {
     let folder = tempfile::tempdir().unwrap();
     let keys = folder.path().join("credentials");
-    std::fs::write(&keys, "[ops]\naws_access_key_id = a\naws_secret_access_key = b\naws_account_id = 111111111111\n").unwrap();
+    std::fs::write(
+        &keys,
+        "[ops]\naws_access_key_id = a\naws_secret_access_key = b\naws_account_id = 111111111111\n",
+    )
+    .unwrap();
     let account = |profile: &str| {
         read_account(
             "a_configured_profile_overrides_keys_in_the_environment",
@@ -119,21 +166,40 @@ fn a_configured_profile_overrides_keys_in_the_environment() {
     assert!(message.contains("account 111111111111"), "{message}");
     let message = account("absent");
     assert!(!message.contains("222222222222"), "{message}");
-    assert!(message.contains("profile `absent` was not defined"), "{message}");
-    assert!(message.contains("- the profile `absent` in ~/.aws/config and ~/.aws/credentials"), "{message}");
+    assert!(
+        message.contains("profile `absent` was not defined"),
+        "{message}"
+    );
+    assert!(
+        message.contains("- the profile `absent` in ~/.aws/config and ~/.aws/credentials"),
+        "{message}"
+    );
 }
 
 #[tokio::test]
 async fn invalid_settings_are_named() {
-    let missing = AwsSettings { custom_ca_bundle: Some(PathBuf::from("/nonexistent.pem")), ..settings() };
-    let wrong = AwsSettings { http_proxy: Some("socks5://127.0.0.1:1".to_owned()), ..settings() };
+    let missing = AwsSettings {
+        custom_ca_bundle: Some(PathBuf::from("/nonexistent.pem")),
+        ..settings()
+    };
+    let wrong = AwsSettings {
+        http_proxy: Some("socks5://127.0.0.1:1".to_owned()),
+        ..settings()
+    };
     for (settings, name) in [(missing, "custom_ca_bundle"), (wrong, "http_proxy")] {
-        let error = clouds_aws::connect("us-east-1", settings).await.err().expect("an error");
-        assert!(matches!(error, Error::Settings { setting, .. } if setting == name), "{error:?}");
+        let error = clouds_aws::connect("us-east-1", settings)
+            .await
+            .err()
+            .expect("an error");
+        assert!(
+            matches!(error, Error::Settings { setting, .. } if setting == name),
+            "{error:?}"
+        );
     }
 }
 
-/// Starts a server that closes the connection after each of its responses. Returns its URL and the requests in lower case.
+/// Starts a server that closes the connection after each of its responses. Returns its URL and the
+/// requests in lower case.
 fn server(responses: [&'static str; 3]) -> (String, JoinHandle<Vec<String>>) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
@@ -141,7 +207,9 @@ fn server(responses: [&'static str; 3]) -> (String, JoinHandle<Vec<String>>) {
         let mut requests = Vec::new();
         for response in responses {
             let (mut stream, _) = listener.accept().unwrap();
-            let lines = BufReader::new(stream.try_clone().unwrap()).lines().map(Result::unwrap);
+            let lines = BufReader::new(stream.try_clone().unwrap())
+                .lines()
+                .map(Result::unwrap);
             let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
             requests.push(head.join("\n").to_lowercase());
             stream.write_all(response.as_bytes()).unwrap();
@@ -154,13 +222,18 @@ fn server(responses: [&'static str; 3]) -> (String, JoinHandle<Vec<String>>) {
 #[tokio::test(flavor = "multi_thread")]
 async fn continues_an_interrupted_download() {
     let (url, requests) = server([
-        "HTTP/1.1 404 Not Found\r\nconnection: close\r\n\r\n<Error><Code>ServerSideEncryptionConfigurationNotFoundError</Code></Error>",
+        "HTTP/1.1 404 Not Found\r\nconnection: close\r\n\r\n\
+         <Error><Code>ServerSideEncryptionConfigurationNotFoundError</Code></Error>",
         "HTTP/1.1 200 OK\r\nconnection: close\r\netag: \"a\"\r\ncontent-length: 10\r\n\r\n0123",
         "HTTP/1.1 206 Partial Content\r\nconnection: close\r\ncontent-length: 6\r\n\r\n456789",
     ]);
     let folder = tempfile::tempdir().unwrap();
     let keys = folder.path().join("credentials");
-    std::fs::write(&keys, "[ops]\naws_access_key_id = a\naws_secret_access_key = b\n").unwrap();
+    std::fs::write(
+        &keys,
+        "[ops]\naws_access_key_id = a\naws_secret_access_key = b\n",
+    )
+    .unwrap();
     let settings = AwsSettings {
         profile: Some("ops".to_owned()),
         shared_credentials_files: vec![keys],
@@ -169,12 +242,22 @@ async fn continues_an_interrupted_download() {
         ..settings()
     };
     let cloud = clouds_aws::connect("us-east-1", settings).await.unwrap();
-    let mut download = cloud.bucket("snapshots", Some("123456789012")).await.unwrap().download("a.snapshot").await.unwrap();
+    let mut download = cloud
+        .bucket("snapshots", Some("123456789012"))
+        .await
+        .unwrap()
+        .download("a.snapshot")
+        .await
+        .unwrap();
     let mut content = Vec::new();
     while let Some(part) = download.next().await.unwrap() {
         content.extend_from_slice(&part);
     }
     assert_eq!(content, b"0123456789");
     let requests = requests.join().unwrap();
-    assert!(requests[2].contains("range: bytes=4-") && requests[2].contains("if-match: \"a\""), "{}", requests[2]);
+    assert!(
+        requests[2].contains("range: bytes=4-") && requests[2].contains("if-match: \"a\""),
+        "{}",
+        requests[2]
+    );
 }

@@ -1,13 +1,14 @@
-//! Drops calls after increasingly long times, each with a new client. In the end, exactly one of each object must exist, and
-//! after the deletion none.
+//! Drops calls after increasingly long times, each with a new client. In the end, exactly one of
+//! each object must exist, and after the deletion none.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use clouds::{
-    ApplyContext, BackupSpec, Cloud, ClusterRef, ClusterSpec, MachineRole, MachineSpec, NetworkSpec, OwnershipId, RegionSpec,
-    ReplicaSpec, ResourceKind, Result, RootDisk, Scope, Topology,
+    ApplyContext, BackupSpec, Cloud, ClusterRef, ClusterSpec, MachineRole, MachineSpec,
+    NetworkSpec, OwnershipId, RegionSpec, ReplicaSpec, ResourceKind, Result, RootDisk, Scope,
+    Topology,
 };
 use zeroize::Zeroizing;
 
@@ -18,10 +19,14 @@ const STEP: Duration = Duration::from_millis(25);
 const MAX_ATTEMPTS: u32 = 400;
 
 fn scope() -> Scope {
-    Scope { environment: "abandoned".to_owned(), region: "nyc1".to_owned() }
+    Scope {
+        environment: "abandoned".to_owned(),
+        region: "nyc1".to_owned(),
+    }
 }
 
-/// Repeats an attempt until it completes. Each one is dropped after a while and has a new client and ownership ID.
+/// Repeats an attempt until it completes. Each one is dropped after a while and has a new client
+/// and ownership ID.
 async fn until_completed<T, F>(
     account: &Account,
     what: &str,
@@ -33,7 +38,9 @@ where
     for number in 1..=MAX_ATTEMPTS {
         let cloud = account.connect().await;
         let ownership_id = OwnershipId::random();
-        if let Ok(done) = tokio::time::timeout(STEP * number, attempt(cloud, ownership_id.clone())).await {
+        if let Ok(done) =
+            tokio::time::timeout(STEP * number, attempt(cloud, ownership_id.clone())).await
+        {
             eprintln!("{what}: completed at attempt {number}");
             return (done.expect("completed attempt"), ownership_id);
         }
@@ -60,13 +67,23 @@ async fn resumes_interrupted_regions_and_clusters() {
     };
     let (region, region_owner) = until_completed(&account, "region", |cloud, ownership_id| {
         let spec = spec.clone();
-        async move { cloud.apply_region(&spec, &ApplyContext::new(&ownership_id, None)).await }
+        async move {
+            cloud
+                .apply_region(&spec, &ApplyContext::new(&ownership_id, None))
+                .await
+        }
     })
     .await;
     assert_eq!(region.drift, Vec::<String>::new());
     let client = account.connect().await;
     let anchors = client.anchors(ResourceKind::Region).await.unwrap();
-    assert_eq!(anchors.iter().filter(|anchor| anchor.scope == scope()).count(), 1);
+    assert_eq!(
+        anchors
+            .iter()
+            .filter(|anchor| anchor.scope == scope())
+            .count(),
+        1
+    );
 
     let spec = ClusterSpec {
         scope: scope(),
@@ -82,13 +99,19 @@ async fn resumes_interrupted_regions_and_clusters() {
         let spec = spec.clone();
         let region = region.clone();
         async move {
-            let cluster = cloud.apply_cluster(&spec, &ApplyContext::new(&ownership_id, None)).await?;
+            let cluster = cloud
+                .apply_cluster(&spec, &ApplyContext::new(&ownership_id, None))
+                .await?;
             cloud.allow_ingress(&cluster, &region, true).await?;
             let image = cloud.image("v1.13.9", "amd64", None).await?;
-            let cluster_ref = ClusterRef { scope: scope(), name: "prod".to_owned(), anchor_id: cluster.anchor_id.clone() };
+            let cluster_ref = ClusterRef {
+                scope: scope(),
+                name: "prod".to_owned(),
+                anchor_id: cluster.anchor_id.clone(),
+            };
             for index in 0..3u32 {
-                // Each attempt has another config, as with new certificates. EC2 then rejects the client token, and the existing
-                // machine is used.
+                // Each attempt has another config, as with new certificates. EC2 then rejects the
+                // client token, and the existing machine is used.
                 let spec = MachineSpec {
                     role: MachineRole::Worker,
                     pool: "general".to_owned(),
@@ -99,7 +122,11 @@ async fn resumes_interrupted_regions_and_clusters() {
                     subnet_id: region.subnets[index as usize].id.clone(),
                     public_address: true,
                     image_id: image.id.clone(),
-                    root_disk: RootDisk { size_gib: 20, volume_type: "gp3".to_owned(), encryption_key: None },
+                    root_disk: RootDisk {
+                        size_gib: 20,
+                        volume_type: "gp3".to_owned(),
+                        encryption_key: None,
+                    },
                     user_data: Zeroizing::new(format!("# {ownership_id}\n").into_bytes()),
                     bundle_fingerprint: "0123456789abcdef".to_owned(),
                     identity: None,
@@ -121,7 +148,11 @@ async fn resumes_interrupted_regions_and_clusters() {
     until_completed(&account, "deletion of the cluster", |cloud, _| {
         let id = id.clone();
         let ownership_id = ownership_id.clone();
-        async move { cloud.delete_cluster(&id, &ownership_id, clouds::VolumePolicy::Retain).await }
+        async move {
+            cloud
+                .delete_cluster(&id, &ownership_id, clouds::VolumePolicy::Retain)
+                .await
+        }
     })
     .await;
     let id = region.network_id;
@@ -133,7 +164,14 @@ async fn resumes_interrupted_regions_and_clusters() {
     })
     .await;
     let client = account.connect().await;
-    assert!(!client.anchors(ResourceKind::Region).await.unwrap().iter().any(|anchor| anchor.scope == scope()));
+    assert!(
+        !client
+            .anchors(ResourceKind::Region)
+            .await
+            .unwrap()
+            .iter()
+            .any(|anchor| anchor.scope == scope())
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -156,10 +194,17 @@ async fn resumes_interrupted_backup_stores() {
     };
     let (state, ownership_id) = until_completed(&account, "backup", |cloud, ownership_id| {
         let spec = spec.clone();
-        async move { cloud.apply_backup(&spec, &ApplyContext::new(&ownership_id, None)).await }
+        async move {
+            cloud
+                .apply_backup(&spec, &ApplyContext::new(&ownership_id, None))
+                .await
+        }
     })
     .await;
-    assert!(state.versioning && state.encrypted && state.public_access_blocked && state.tls_only, "{state:?}");
+    assert!(
+        state.versioning && state.encrypted && state.public_access_blocked && state.tls_only,
+        "{state:?}"
+    );
     assert!(state.replica.is_some());
     until_completed(&account, "deletion of the backup store", |cloud, _| {
         let name = spec.name.clone();
@@ -167,5 +212,13 @@ async fn resumes_interrupted_backup_stores() {
         async move { cloud.delete_backup(&name, &ownership_id, true).await }
     })
     .await;
-    assert_eq!(account.connect().await.anchor(ResourceKind::Backup, &spec.name).await.unwrap(), None);
+    assert_eq!(
+        account
+            .connect()
+            .await
+            .anchor(ResourceKind::Backup, &spec.name)
+            .await
+            .unwrap(),
+        None
+    );
 }

@@ -14,9 +14,10 @@ const NEVER_ALLOWED: &str = "iam:DeleteRolePermissionsBoundary";
 /// Size limit of a managed policy, without white space (IAM user guide, "IAM and AWS STS quotas").
 const MAX_CHARACTERS: usize = 6144;
 
-/// Permissions that calls need implicitly: deleting versions of objects, tags on creation, passing a role to S3, the key of
-/// encrypted objects, and what `CreateLoadBalancer` needs (Elastic Load Balancing user guide, "Elastic Load Balancing API
-/// permissions", and automat-it/terraform-aws-eks-auxiliary#54).
+/// Permissions that calls need implicitly: deleting versions of objects, tags on creation, passing
+/// a role to S3, the key of encrypted objects, and what `CreateLoadBalancer` needs (Elastic Load
+/// Balancing user guide, "Elastic Load Balancing API permissions", and
+/// automat-it/terraform-aws-eks-auxiliary#54).
 const IMPLICIT: [&str; 10] = [
     "s3:DeleteObjectVersion",
     "s3:TagResource",
@@ -30,10 +31,14 @@ const IMPLICIT: [&str; 10] = [
     "ec2:GetSecurityGroupsForVpc",
 ];
 
-/// Collects the IAM actions of the calls in the sources, without tests and without policies for others.
+/// Collects the IAM actions of the calls in the sources, without tests and without policies for
+/// others.
 fn called() -> BTreeSet<String> {
     let mut operations = BTreeSet::new();
-    collect(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src"), &mut operations);
+    collect(
+        &Path::new(env!("CARGO_MANIFEST_DIR")).join("src"),
+        &mut operations,
+    );
     operations
 }
 
@@ -49,16 +54,38 @@ fn collect(folder: &Path, operations: &mut BTreeSet<String>) {
         }
         let text = std::fs::read_to_string(path).unwrap();
         let code = text.split("#[cfg(test)]").next().unwrap_or_default();
-        for line in code.lines().filter(|line| !line.contains("\"Action\":") && !line.contains("\"Condition\":")) {
-            operations.extend(line.split('"').skip(1).step_by(2).filter(|literal| is_operation(literal)).map(str::to_owned));
+        for line in code
+            .lines()
+            .filter(|line| !line.contains("\"Action\":") && !line.contains("\"Condition\":"))
+        {
+            operations.extend(
+                line.split('"')
+                    .skip(1)
+                    .step_by(2)
+                    .filter(|literal| is_operation(literal))
+                    .map(str::to_owned),
+            );
         }
     }
 }
 
 fn is_operation(literal: &str) -> bool {
-    let Some((service, name)) = literal.split_once(':') else { return false };
-    ["autoscaling", "ebs", "ec2", "elasticloadbalancing", "iam", "route53", "s3", "secretsmanager", "servicequotas", "sts"]
-        .contains(&service)
+    let Some((service, name)) = literal.split_once(':') else {
+        return false;
+    };
+    [
+        "autoscaling",
+        "ebs",
+        "ec2",
+        "elasticloadbalancing",
+        "iam",
+        "route53",
+        "s3",
+        "secretsmanager",
+        "servicequotas",
+        "sts",
+    ]
+    .contains(&service)
         && name.starts_with(|c: char| c.is_ascii_uppercase())
         && name.chars().all(|c| c.is_ascii_alphanumeric())
 }
@@ -75,10 +102,18 @@ fn required() -> BTreeSet<String> {
 fn documented_policy_matches_the_calls() {
     let page = test_support::repository().join("docs/guides/aws-permissions.md");
     let page = std::fs::read_to_string(page).unwrap();
-    let policies = page.split("```json").skip(1).filter_map(|rest| rest.split("```").next());
-    let policies: Vec<Value> = policies.map(|policy| serde_json::from_str(policy).expect("a policy")).collect();
+    let policies = page
+        .split("```json")
+        .skip(1)
+        .filter_map(|rest| rest.split("```").next());
+    let policies: Vec<Value> = policies
+        .map(|policy| serde_json::from_str(policy).expect("a policy"))
+        .collect();
     for policy in &policies {
-        assert!(policy.to_string().len() <= MAX_CHARACTERS, "IAM refuses this policy, because it is too long: {policy}");
+        assert!(
+            policy.to_string().len() <= MAX_CHARACTERS,
+            "IAM refuses this policy, because it is too long: {policy}"
+        );
     }
     let allowed: BTreeSet<String> = policies
         .iter()
@@ -88,9 +123,18 @@ fn documented_policy_matches_the_calls() {
         .map(|action| action.as_str().unwrap().to_owned())
         .collect();
     let required = required();
-    assert!(required.len() > 90, "too few calls were found: {required:?}");
+    assert!(
+        required.len() > 90,
+        "too few calls were found: {required:?}"
+    );
     let missing: Vec<_> = required.difference(&allowed).collect();
     let unused: Vec<_> = allowed.difference(&required).collect();
-    assert!(missing.is_empty(), "docs/guides/aws-permissions.md does not allow {missing:?}: add them");
-    assert!(unused.is_empty(), "docs/guides/aws-permissions.md allows {unused:?}, which nothing calls: remove them");
+    assert!(
+        missing.is_empty(),
+        "docs/guides/aws-permissions.md does not allow {missing:?}: add them"
+    );
+    assert!(
+        unused.is_empty(),
+        "docs/guides/aws-permissions.md allows {unused:?}, which nothing calls: remove them"
+    );
 }

@@ -1,6 +1,7 @@
 //! Calls to DigitalOcean's API.
 //!
-//! A token has 250 calls a minute and 5,000 an hour. So all reads and waits share one list of each kind of object.
+//! A token has 250 calls a minute and 5,000 an hour. So all reads and waits share one list of each
+//! kind of object.
 
 pub(crate) mod types;
 
@@ -62,7 +63,14 @@ impl Api {
         })))
     }
 
-    async fn send(&self, operation: &'static str, method: Method, path: &str, body: Bytes, repeat: Repeat) -> Called<Json> {
+    async fn send(
+        &self,
+        operation: &'static str,
+        method: Method,
+        path: &str,
+        body: Bytes,
+        repeat: Repeat,
+    ) -> Called<Json> {
         let object = format!("`{}`", path.split('?').next().unwrap_or(path));
         let authorization = Zeroizing::new(format!("Bearer {}", self.0.token.trim()));
         let request = || {
@@ -74,23 +82,43 @@ impl Api {
                 .body(body.clone())
         };
         let response = self.0.sender.send(repeat, &request).await;
-        let response = response.map_err(|message| Failure::without_response(operation, &object, message))?;
+        let response =
+            response.map_err(|message| Failure::without_response(operation, &object, message))?;
         // Callers that need a body notice that it is missing.
         let mut json: Json = serde_json::from_slice(response.body()).unwrap_or_default();
         if response.status().is_success() {
             remove_nulls(&mut json);
             return Ok(json);
         }
-        let text = |key: &str| json[key].as_str().map_or_else(|| response.status().to_string(), str::to_owned);
-        Err(Failure { operation, object, status: Some(response.status().as_u16()), code: text("id"), message: text("message") })
+        let text = |key: &str| {
+            json[key]
+                .as_str()
+                .map_or_else(|| response.status().to_string(), str::to_owned)
+        };
+        Err(Failure {
+            operation,
+            object,
+            status: Some(response.status().as_u16()),
+            code: text("id"),
+            message: text("message"),
+        })
     }
 
     /// Makes a change that can be repeated. Retries while a load balancer is busy.
-    pub(crate) async fn change(&self, operation: &'static str, method: Method, path: &str, body: Option<&Json>) -> Called<Json> {
+    pub(crate) async fn change(
+        &self,
+        operation: &'static str,
+        method: Method,
+        path: &str,
+        body: Option<&Json>,
+    ) -> Called<Json> {
         let body = Bytes::from(body.map(Json::to_string).unwrap_or_default());
         let mut poll = Poll::new(CHANGE_TIMEOUT, LONGEST_PAUSE);
         loop {
-            match self.send(operation, method.clone(), path, body.clone(), Repeat::Safe).await {
+            match self
+                .send(operation, method.clone(), path, body.clone(), Repeat::Safe)
+                .await
+            {
                 Err(failure) if failure.message.contains(BUSY) && poll.pause().await => {}
                 result => return result,
             }
@@ -98,8 +126,19 @@ impl Api {
     }
 
     /// Returns the object under a key of the response.
-    pub(crate) async fn get<T: DeserializeOwned>(&self, operation: &'static str, path: &str, key: &str) -> Called<T> {
-        parse(operation, &self.send(operation, Method::GET, path, Bytes::new(), Repeat::Safe).await?, key)
+    pub(crate) async fn get<T: DeserializeOwned>(
+        &self,
+        operation: &'static str,
+        path: &str,
+        key: &str,
+    ) -> Called<T> {
+        parse(
+            operation,
+            &self
+                .send(operation, Method::GET, path, Bytes::new(), Repeat::Safe)
+                .await?,
+            key,
+        )
     }
 
     /// Reads all pages of a list.
@@ -116,12 +155,19 @@ impl Api {
         let mut first_total = None;
         loop {
             let url = format!("{path}?per_page={PAGE_SIZE}&page={page}{query}");
-            let response = self.send(operation, Method::GET, &url, Bytes::new(), Repeat::Safe).await?;
+            let response = self
+                .send(operation, Method::GET, &url, Bytes::new(), Repeat::Safe)
+                .await?;
             let total = response["meta"]["total"].as_u64();
-            // Pages are offsets. After a deletion, the next one would skip an object, which would then look lost.
+            // Pages are offsets. After a deletion, the next one would skip an object, which would
+            // then look lost.
             if *first_total.get_or_insert(total) != total {
                 if !poll.pause().await {
-                    return Err(Failure::without_response(operation, &format!("`{path}`"), "the list keeps changing".to_owned()));
+                    return Err(Failure::without_response(
+                        operation,
+                        &format!("`{path}`"),
+                        "the list keeps changing".to_owned(),
+                    ));
                 }
                 (items, page, first_total) = (Vec::new(), 1, None);
                 continue;
@@ -143,31 +189,62 @@ impl Api {
 
     pub(crate) async fn sizes(&self) -> Result<Arc<Vec<Size>>> {
         let api = self.clone();
-        self.0.sizes.get(Duration::MAX, || async move { Ok(api.pages("sizes:read", "/v2/sizes", "", "sizes").await?) }).await
+        self.0
+            .sizes
+            .get(Duration::MAX, || async move {
+                Ok(api.pages("sizes:read", "/v2/sizes", "", "sizes").await?)
+            })
+            .await
     }
 
     /// Lists all objects of a kind, in all regions.
     pub(crate) async fn list<T: Resource>(&self, max_age: Duration) -> Result<Arc<Vec<T>>> {
         let api = self.clone();
-        let read = || async move { Ok(api.pages(T::READ, T::PATH, T::QUERY, &format!("{}s", T::KEY)).await?) };
+        let read = || async move {
+            Ok(api
+                .pages(T::READ, T::PATH, T::QUERY, &format!("{}s", T::KEY))
+                .await?)
+        };
         T::cache(&self.0.caches).get(max_age, read).await
     }
 
-    pub(crate) async fn filter<T: Resource>(&self, max_age: Duration, is_wanted: impl Fn(&T) -> bool) -> Result<Vec<T>> {
-        Ok(self.list::<T>(max_age).await?.iter().filter(|object| is_wanted(object)).cloned().collect())
+    pub(crate) async fn filter<T: Resource>(
+        &self,
+        max_age: Duration,
+        is_wanted: impl Fn(&T) -> bool,
+    ) -> Result<Vec<T>> {
+        Ok(self
+            .list::<T>(max_age)
+            .await?
+            .iter()
+            .filter(|object| is_wanted(object))
+            .cloned()
+            .collect())
     }
 
-    pub(crate) async fn find<T: Resource>(&self, max_age: Duration, is_wanted: impl Fn(&T) -> bool) -> Result<Option<T>> {
+    pub(crate) async fn find<T: Resource>(
+        &self,
+        max_age: Duration,
+        is_wanted: impl Fn(&T) -> bool,
+    ) -> Result<Option<T>> {
         Ok(self.filter(max_age, is_wanted).await?.into_iter().next())
     }
 
     /// Lists objects until `check` returns a value. Returns `None` after the timeout.
-    pub(crate) async fn watch<T: Resource, R>(&self, timeout: Duration, check: impl Fn(&[T]) -> Option<R>) -> Result<Option<R>> {
+    pub(crate) async fn watch<T: Resource, R>(
+        &self,
+        timeout: Duration,
+        check: impl Fn(&[T]) -> Option<R>,
+    ) -> Result<Option<R>> {
         let started = Instant::now();
         let mut poll = Poll::new(timeout, LONGEST_PAUSE);
         T::cache(&self.0.caches).invalidate();
         loop {
-            let result = check(&self.list::<T>((started.elapsed() / 4).min(LONGEST_PAUSE)).await?);
+            let result = check(
+                &self
+                    .list::<T>((started.elapsed() / 4).min(LONGEST_PAUSE))
+                    .await?,
+            );
             if result.is_some() || !poll.pause().await {
                 return Ok(result);
             }
@@ -175,29 +252,57 @@ impl Api {
     }
 
     /// Waits until the list has this object in a state.
-    pub(crate) async fn wait<T: Resource>(&self, object: &T, awaited: &'static str, is_done: impl Fn(&T) -> bool) -> Result<T> {
+    pub(crate) async fn wait<T: Resource>(
+        &self,
+        object: &T,
+        awaited: &'static str,
+        is_done: impl Fn(&T) -> bool,
+    ) -> Result<T> {
         let path = object.path();
-        let done = self.watch(CHANGE_TIMEOUT, |all: &[T]| all.iter().find(|one| one.path() == path && is_done(one)).cloned());
+        let done = self.watch(CHANGE_TIMEOUT, |all: &[T]| {
+            all.iter()
+                .find(|one| one.path() == path && is_done(one))
+                .cloned()
+        });
         done.await?.ok_or_else(|| timeout(object, awaited))
     }
 
     /// Starts to create an object. `is_same` recognizes it.
     ///
-    /// The API has no idempotency tokens, and most names can repeat. So a request without a response is repeated only if no such
-    /// object appears, and one that appears even later is deleted.
-    pub(crate) async fn create<T: Resource>(&self, name: &str, body: &impl Serialize, is_same: impl Fn(&T) -> bool) -> Result<T> {
+    /// The API has no idempotency tokens, and most names can repeat. So a request without a
+    /// response is repeated only if no such object appears, and one that appears even later is
+    /// deleted.
+    pub(crate) async fn create<T: Resource>(
+        &self,
+        name: &str,
+        body: &impl Serialize,
+        is_same: impl Fn(&T) -> bool,
+    ) -> Result<T> {
         let object = describe::<T>(name);
-        let body = serde_json::to_vec(body).map_err(|error| Failure::without_response(T::CREATE, &object, error.to_string()))?;
+        let body = serde_json::to_vec(body)
+            .map_err(|error| Failure::without_response(T::CREATE, &object, error.to_string()))?;
         let body = Bytes::from_owner(Zeroizing::new(body));
         let mut attempts = 1;
         let created: T = loop {
-            let response = self.send(T::CREATE, Method::POST, T::PATH, body.clone(), Repeat::Unsafe).await;
+            let response = self
+                .send(
+                    T::CREATE,
+                    Method::POST,
+                    T::PATH,
+                    body.clone(),
+                    Repeat::Unsafe,
+                )
+                .await;
             let failure = match response.and_then(|response| parse(T::CREATE, &response, T::KEY)) {
                 Ok(created) => break created,
                 Err(failure) => failure,
             };
             if failure.is_ambiguous()
-                && let Some(created) = self.watch(LISTING_DELAY, |all: &[T]| all.iter().find(|one| is_same(one)).cloned()).await?
+                && let Some(created) = self
+                    .watch(LISTING_DELAY, |all: &[T]| {
+                        all.iter().find(|one| is_same(one)).cloned()
+                    })
+                    .await?
             {
                 break created;
             }
@@ -208,26 +313,49 @@ impl Api {
         };
         T::cache(&self.0.caches).invalidate();
         if attempts > 1 {
-            self.delete_all(|other: &T| is_same(other) && other.path() != created.path()).await?;
+            self.delete_all(|other: &T| is_same(other) && other.path() != created.path())
+                .await?;
         }
         Ok(created)
     }
 
     /// Changes an object. The caller waits until the list shows the change.
-    pub(crate) async fn update<T: Resource>(&self, method: Method, object: &T, body: &Json) -> Result<()> {
-        let changed = self.change(T::UPDATE, method, &object.path(), Some(body)).await;
-        changed.map(drop).map_err(|failure| Failure { object: describe::<T>(object.name()), ..failure }.into())
+    pub(crate) async fn update<T: Resource>(
+        &self,
+        method: Method,
+        object: &T,
+        body: &Json,
+    ) -> Result<()> {
+        let changed = self
+            .change(T::UPDATE, method, &object.path(), Some(body))
+            .await;
+        changed.map(drop).map_err(|failure| {
+            Failure {
+                object: describe::<T>(object.name()),
+                ..failure
+            }
+            .into()
+        })
     }
 
     /// Deletes the objects that meet a condition, and waits until they are no longer listed.
-    pub(crate) async fn delete_all<T: Resource>(&self, is_wanted: impl Fn(&T) -> bool) -> Result<()> {
+    pub(crate) async fn delete_all<T: Resource>(
+        &self,
+        is_wanted: impl Fn(&T) -> bool,
+    ) -> Result<()> {
         let objects = self.filter(FRESH, is_wanted).await?;
-        let Some(first) = objects.first() else { return Ok(()) };
+        let Some(first) = objects.first() else {
+            return Ok(());
+        };
         for object in &objects {
             self.delete(object).await?;
         }
         let paths: Vec<String> = objects.iter().map(Resource::path).collect();
-        let gone = self.watch(CHANGE_TIMEOUT, |all: &[T]| all.iter().all(|one| !paths.contains(&one.path())).then_some(()));
+        let gone = self.watch(CHANGE_TIMEOUT, |all: &[T]| {
+            all.iter()
+                .all(|one| !paths.contains(&one.path()))
+                .then_some(())
+        });
         gone.await?.ok_or_else(|| timeout(first, "deleted"))
     }
 
@@ -235,14 +363,24 @@ impl Api {
     pub(crate) async fn delete<T: Resource>(&self, object: &T) -> Called<()> {
         let mut poll = Poll::new(Duration::from_mins(5), LONGEST_PAUSE);
         loop {
-            let failure = if_exists(self.change(T::DELETE, Method::DELETE, &object.path(), None).await).err();
-            // A deleted image is not a 404 (`resource_custom_image.go` in digitalocean/terraform-provider-digitalocean).
-            let Some(failure) = failure.filter(|failure| !failure.message.contains("already deleted")) else {
+            let failure = if_exists(
+                self.change(T::DELETE, Method::DELETE, &object.path(), None)
+                    .await,
+            )
+            .err();
+            // A deleted image is not a 404 (`resource_custom_image.go` in
+            // digitalocean/terraform-provider-digitalocean).
+            let Some(failure) =
+                failure.filter(|failure| !failure.message.contains("already deleted"))
+            else {
                 T::cache(&self.0.caches).invalidate();
                 return Ok(());
             };
             if failure.status != Some(422) || !poll.pause().await {
-                return Err(Failure { object: describe::<T>(object.name()), ..failure });
+                return Err(Failure {
+                    object: describe::<T>(object.name()),
+                    ..failure
+                });
             }
         }
     }
@@ -253,12 +391,22 @@ fn describe<T: Resource>(name: &str) -> String {
 }
 
 fn timeout<T: Resource>(object: &T, awaited: &'static str) -> Error {
-    Error::Timeout { object: describe::<T>(object.name()), awaited, seconds: CHANGE_TIMEOUT.as_secs() }
+    Error::Timeout {
+        object: describe::<T>(object.name()),
+        awaited,
+        seconds: CHANGE_TIMEOUT.as_secs(),
+    }
 }
 
 /// Returns the value under a key of a response.
-pub(crate) fn parse<T: DeserializeOwned>(operation: &'static str, response: &Json, key: &str) -> Called<T> {
-    T::deserialize(&response[key]).map_err(|error| Failure::without_response(operation, &format!("`{key}`"), error.to_string()))
+pub(crate) fn parse<T: DeserializeOwned>(
+    operation: &'static str,
+    response: &Json,
+    key: &str,
+) -> Called<T> {
+    T::deserialize(&response[key]).map_err(|error| {
+        Failure::without_response(operation, &format!("`{key}`"), error.to_string())
+    })
 }
 
 /// The API sends null for some empty lists and strings.

@@ -7,7 +7,8 @@ use ipnet::Ipv4Net;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-/// A kind of object that the API lists, creates and deletes. Calls have the name of the token scope that they need.
+/// A kind of object that the API lists, creates and deletes. Calls have the name of the token scope
+/// that they need.
 pub(crate) trait Resource: DeserializeOwned + Clone + Send + Sync + 'static {
     const PATH: &str;
     /// Parameters of the list.
@@ -126,11 +127,19 @@ pub(crate) struct Droplet {
 impl Droplet {
     /// Returns the `public` or the `private` address.
     pub(crate) fn address(&self, kind: &str) -> Option<Ipv4Addr> {
-        self.networks.v4.iter().find(|address| address.r#type == kind)?.ip_address.parse().ok()
+        self.networks
+            .v4
+            .iter()
+            .find(|address| address.r#type == kind)?
+            .ip_address
+            .parse()
+            .ok()
     }
 
     pub(crate) fn has_tag(&self, tag: &str) -> bool {
-        self.tags.iter().any(|other| other.eq_ignore_ascii_case(tag))
+        self.tags
+            .iter()
+            .any(|other| other.eq_ignore_ascii_case(tag))
     }
 }
 

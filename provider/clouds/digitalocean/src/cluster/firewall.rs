@@ -1,4 +1,5 @@
-//! The firewall of a cluster's Droplets. It blocks what no rule allows, in both directions and on both interfaces.
+//! The firewall of a cluster's Droplets. It blocks what no rule allows, in both directions and on
+//! both interfaces.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -33,18 +34,34 @@ type Permissions = BTreeSet<Permission>;
 
 fn permission(protocol: &str, ports: &str, kind: &str, peer: &str) -> Permission {
     // A single address and its CIDR block mean the same.
-    let suffix = if kind == ADDRESSES && peer.parse::<std::net::Ipv4Addr>().is_ok() { "/32" } else { "" };
-    let ports = if ["", "0"].contains(&ports) { ALL_PORTS } else { ports };
-    Permission { protocol: protocol.to_owned(), ports: ports.to_owned(), kind: kind.to_owned(), peer: format!("{peer}{suffix}") }
+    let suffix = if kind == ADDRESSES && peer.parse::<std::net::Ipv4Addr>().is_ok() {
+        "/32"
+    } else {
+        ""
+    };
+    let ports = if ["", "0"].contains(&ports) {
+        ALL_PORTS
+    } else {
+        ports
+    };
+    Permission {
+        protocol: protocol.to_owned(),
+        ports: ports.to_owned(),
+        kind: kind.to_owned(),
+        peer: format!("{peer}{suffix}"),
+    }
 }
 
 fn from_rules(rules: &[FirewallRule]) -> Permissions {
     let mut permissions = Permissions::new();
     for rule in rules {
         for (kind, peers) in &rule.peers {
-            let peers =
-                peers.as_array().into_iter().flatten().map(|peer| peer.as_str().map_or_else(|| peer.to_string(), str::to_owned));
-            permissions.extend(peers.map(|peer| permission(&rule.protocol, &rule.ports, kind, &peer)));
+            let peers = peers.as_array().into_iter().flatten().map(|peer| {
+                peer.as_str()
+                    .map_or_else(|| peer.to_string(), str::to_owned)
+            });
+            permissions
+                .extend(peers.map(|peer| permission(&rule.protocol, &rule.ports, kind, &peer)));
         }
     }
     permissions
@@ -53,8 +70,19 @@ fn from_rules(rules: &[FirewallRule]) -> Permissions {
 /// Returns one rule for each port, because a firewall can have only 50.
 fn to_rules(permissions: &Permissions, direction: &str) -> Vec<Json> {
     let mut rules: BTreeMap<_, BTreeMap<_, Vec<_>>> = BTreeMap::new();
-    for Permission { protocol, ports, kind, peer } in permissions {
-        rules.entry((protocol, ports)).or_default().entry(kind).or_default().push(peer);
+    for Permission {
+        protocol,
+        ports,
+        kind,
+        peer,
+    } in permissions
+    {
+        rules
+            .entry((protocol, ports))
+            .or_default()
+            .entry(kind)
+            .or_default()
+            .push(peer);
     }
     rules
         .into_iter()
@@ -66,7 +94,9 @@ fn to_rules(permissions: &Permissions, direction: &str) -> Vec<Json> {
 }
 
 fn outbound() -> Permissions {
-    PROTOCOLS.map(|protocol| permission(protocol, ALL_PORTS, ADDRESSES, "0.0.0.0/0")).into()
+    PROTOCOLS
+        .map(|protocol| permission(protocol, ALL_PORTS, ADDRESSES, "0.0.0.0/0"))
+        .into()
 }
 
 /// What differs between the firewalls of clusters.
@@ -89,7 +119,9 @@ impl NodeFirewall {
     pub(super) async fn read(api: &Api, cluster: &Anchor, max_age: Duration) -> Result<Self> {
         let name = naming::object(&cluster.record.id);
         Ok(Self {
-            existing: api.find(max_age, |firewall: &Firewall| firewall.name == name).await?,
+            existing: api
+                .find(max_age, |firewall: &Firewall| firewall.name == name)
+                .await?,
             from_api: from_balancer(api, Balancer::api(&cluster.vpc, &cluster.record.id)).await?,
             from_ingress: from_balancer(api, Balancer::ingress(&cluster.vpc)).await?,
             tag: naming::tag(&cluster.record.id),
@@ -98,20 +130,38 @@ impl NodeFirewall {
     }
 
     pub(super) fn access(&self) -> Access {
-        let Some(existing) = &self.existing else { return Access::default() };
+        let Some(existing) = &self.existing else {
+            return Access::default();
+        };
         let inbound = from_rules(&existing.inbound_rules);
-        let talos_api =
-            inbound.iter().filter(|one| one.protocol == "tcp" && one.ports == TALOS_API_PORT && one.kind == ADDRESSES);
-        let mut talos_api_cidrs: Vec<Ipv4Net> = talos_api.filter_map(|one| one.peer.parse().ok()).collect();
+        let talos_api = inbound.iter().filter(|one| {
+            one.protocol == "tcp" && one.ports == TALOS_API_PORT && one.kind == ADDRESSES
+        });
+        let mut talos_api_cidrs: Vec<Ipv4Net> =
+            talos_api.filter_map(|one| one.peer.parse().ok()).collect();
         talos_api_cidrs.sort();
-        Access { talos_api_cidrs, allows_ingress: !inbound.is_disjoint(&self.from_ingress) }
+        Access {
+            talos_api_cidrs,
+            allows_ingress: !inbound.is_disjoint(&self.from_ingress),
+        }
     }
 
     fn inbound(&self, access: &Access) -> Permissions {
         let mut inbound = self.from_api.clone();
-        inbound.extend(PROTOCOLS.map(|protocol| permission(protocol, ALL_PORTS, "tags", &self.tag)));
-        inbound.extend(access.talos_api_cidrs.iter().map(|cidr| permission("tcp", TALOS_API_PORT, ADDRESSES, &cidr.to_string())));
-        inbound.extend(self.from_ingress.iter().filter(|_| access.allows_ingress).cloned());
+        inbound
+            .extend(PROTOCOLS.map(|protocol| permission(protocol, ALL_PORTS, "tags", &self.tag)));
+        inbound.extend(
+            access
+                .talos_api_cidrs
+                .iter()
+                .map(|cidr| permission("tcp", TALOS_API_PORT, ADDRESSES, &cidr.to_string())),
+        );
+        inbound.extend(
+            self.from_ingress
+                .iter()
+                .filter(|_| access.allows_ingress)
+                .cloned(),
+        );
         inbound
     }
 
@@ -124,23 +174,39 @@ impl NodeFirewall {
     pub(super) fn drift(&self) -> Option<&'static str> {
         match &self.existing {
             None => Some("the firewall of the nodes is missing"),
-            Some(existing) if existing.status == "failed" => Some("DigitalOcean could not apply the firewall of the nodes"),
-            Some(existing) => (!self.matches(existing, &self.access())).then_some("the firewall of the nodes has other rules"),
+            Some(existing) if existing.status == "failed" => {
+                Some("DigitalOcean could not apply the firewall of the nodes")
+            }
+            Some(existing) => (!self.matches(existing, &self.access()))
+                .then_some("the firewall of the nodes has other rules"),
         }
     }
 }
 
 async fn from_balancer(api: &Api, balancer: Balancer<'_>) -> Result<Permissions> {
-    let Some(existing) = balancer.find(api, CACHED).await? else { return Ok(Permissions::new()) };
-    Ok(balancer.ports.map(|(_, port)| permission("tcp", &port.to_string(), "load_balancer_uids", &existing.id)).into())
+    let Some(existing) = balancer.find(api, CACHED).await? else {
+        return Ok(Permissions::new());
+    };
+    Ok(balancer
+        .ports
+        .map(|(_, port)| permission("tcp", &port.to_string(), "load_balancer_uids", &existing.id))
+        .into())
 }
 
 /// Creates or updates the firewall, and waits until its rules apply.
-pub(super) async fn apply(api: &Api, cluster: &Anchor, change: impl FnOnce(&mut Access)) -> Result<()> {
+pub(super) async fn apply(
+    api: &Api,
+    cluster: &Anchor,
+    change: impl FnOnce(&mut Access),
+) -> Result<()> {
     let current = NodeFirewall::read(api, cluster, FRESH).await?;
     let mut access = current.access();
     change(&mut access);
-    if current.existing.as_ref().is_some_and(|existing| existing.status != "failed" && current.matches(existing, &access)) {
+    if current
+        .existing
+        .as_ref()
+        .is_some_and(|existing| existing.status != "failed" && current.matches(existing, &access))
+    {
         return Ok(());
     }
     let body = json!({
@@ -151,14 +217,29 @@ pub(super) async fn apply(api: &Api, cluster: &Anchor, change: impl FnOnce(&mut 
         "outbound_rules": to_rules(&outbound(), "destinations"),
     });
     let firewall = match &current.existing {
-        Some(existing) => api.update(Method::PUT, existing, &body).await.map(|()| existing.clone())?,
-        None => api.create(&current.name, &body, |other: &Firewall| other.name == current.name).await?,
+        Some(existing) => api
+            .update(Method::PUT, existing, &body)
+            .await
+            .map(|()| existing.clone())?,
+        None => {
+            api.create(&current.name, &body, |other: &Firewall| {
+                other.name == current.name
+            })
+            .await?
+        }
     };
-    let firewall =
-        api.wait(&firewall, "applied", |firewall| firewall.status != "waiting" && current.matches(firewall, &access)).await?;
+    let firewall = api
+        .wait(&firewall, "applied", |firewall| {
+            firewall.status != "waiting" && current.matches(firewall, &access)
+        })
+        .await?;
     if firewall.status == "failed" {
         let message = "its status is `failed`. Apply again".to_owned();
-        return Err(Error::Failed { operation: Firewall::UPDATE, object: format!("firewall `{}`", firewall.name), message });
+        return Err(Error::Failed {
+            operation: Firewall::UPDATE,
+            object: format!("firewall `{}`", firewall.name),
+            message,
+        });
     }
     Ok(())
 }

@@ -10,8 +10,8 @@ use async_trait::async_trait;
 use clouds::ResourceKind::Cluster;
 use clouds::tags::Tags;
 use clouds::{
-    ApplyContext, ClusterApi, ClusterImport, ClusterSpec, ClusterState, OwnershipId, RegionState, Result, TargetHealth,
-    VolumePolicy,
+    ApplyContext, ClusterApi, ClusterImport, ClusterSpec, ClusterState, OwnershipId, RegionState,
+    Result, TargetHealth, VolumePolicy,
 };
 
 use self::firewall::NodeFirewall;
@@ -26,18 +26,36 @@ use crate::{images, integration, naming, tags};
 
 #[async_trait]
 impl ClusterApi for DigitalOcean {
-    async fn apply_cluster(&self, spec: &ClusterSpec, cx: &ApplyContext<'_, ClusterState>) -> Result<ClusterState> {
+    async fn apply_cluster(
+        &self,
+        spec: &ClusterSpec,
+        cx: &ApplyContext<'_, ClusterState>,
+    ) -> Result<ClusterState> {
         let anchor = match cx.anchor {
             Some(anchor) => anchors::require(self, Cluster, &anchor.id, cx.ownership_id).await?,
             None => ensure_anchor(self, spec, cx.ownership_id).await?,
         };
         let id = &anchor.record.id;
-        cx.observer.observe(&ClusterState { anchor_id: id.clone(), tags: anchor.record.tags.clone(), ..ClusterState::default() });
+        cx.observer.observe(&ClusterState {
+            anchor_id: id.clone(),
+            tags: anchor.record.tags.clone(),
+            ..ClusterState::default()
+        });
         let nodes = droplets::of_cluster(&self.api, id, FRESH).await?;
         // The plan has checked that the Talos API has the same CIDR blocks.
-        let lists = AccessLists::allowing(&spec.kubernetes_api_allowed_cidrs, &public_addresses(&nodes));
-        Balancer::api(&anchor.vpc, id).apply(&self.api, &lists).await?;
-        firewall::apply(&self.api, &anchor, |access| access.talos_api_cidrs.clone_from(&spec.talos_api_allowed_cidrs)).await?;
+        let lists = AccessLists::allowing(
+            &spec.kubernetes_api_allowed_cidrs,
+            &public_addresses(&nodes),
+        );
+        Balancer::api(&anchor.vpc, id)
+            .apply(&self.api, &lists)
+            .await?;
+        firewall::apply(&self.api, &anchor, |access| {
+            access
+                .talos_api_cidrs
+                .clone_from(&spec.talos_api_allowed_cidrs)
+        })
+        .await?;
         machines::ssh_key::ensure(&self.api, id).await?;
         update_tags(self, &anchor, &nodes, &spec.tags).await?;
         // Another apply may have adopted the cluster in the meantime.
@@ -45,7 +63,9 @@ impl ClusterApi for DigitalOcean {
         let change = |record: &mut Record| {
             record.tags.clone_from(&spec.tags);
             let integration = record.integration.take().unwrap_or_default();
-            record.integration = (spec.integration.is_some() || integration.previous_issuer.is_some()).then_some(integration);
+            record.integration = (spec.integration.is_some()
+                || integration.previous_issuer.is_some())
+            .then_some(integration);
         };
         let state = describe(self, &anchors::update(self, anchor, change).await?).await?;
         cx.observer.observe(&state);
@@ -53,35 +73,62 @@ impl ClusterApi for DigitalOcean {
     }
 
     async fn read_cluster(&self, anchor_id: &str) -> Result<Option<ClusterState>> {
-        let Some(anchor) = anchors::find(self, Cluster, anchor_id, CACHED).await? else { return Ok(None) };
+        let Some(anchor) = anchors::find(self, Cluster, anchor_id, CACHED).await? else {
+            return Ok(None);
+        };
         describe(self, &anchor).await.map(Some)
     }
 
-    async fn import_details(&self, cluster: &ClusterState, _: &RegionState) -> Result<ClusterImport> {
-        Ok(ClusterImport { serves_ingress: cluster.allows_ingress, ..ClusterImport::default() })
+    async fn import_details(
+        &self,
+        cluster: &ClusterState,
+        _: &RegionState,
+    ) -> Result<ClusterImport> {
+        Ok(ClusterImport {
+            serves_ingress: cluster.allows_ingress,
+            ..ClusterImport::default()
+        })
     }
 
-    async fn delete_cluster(&self, anchor_id: &str, ownership_id: &OwnershipId, volumes: VolumePolicy) -> Result<()> {
-        let Some(anchor) = anchors::owned(self, Cluster, anchor_id, ownership_id).await? else { return Ok(()) };
+    async fn delete_cluster(
+        &self,
+        anchor_id: &str,
+        ownership_id: &OwnershipId,
+        volumes: VolumePolicy,
+    ) -> Result<()> {
+        let Some(anchor) = anchors::owned(self, Cluster, anchor_id, ownership_id).await? else {
+            return Ok(());
+        };
         let name = naming::object(anchor_id);
         // First, so that no Droplet runs without its firewall.
         machines::delete_all(self, &anchor).await?;
-        self.api.delete_all(|firewall: &Firewall| firewall.name == name).await?;
-        Balancer::api(&anchor.vpc, anchor_id).delete(&self.api).await?;
+        self.api
+            .delete_all(|firewall: &Firewall| firewall.name == name)
+            .await?;
+        Balancer::api(&anchor.vpc, anchor_id)
+            .delete(&self.api)
+            .await?;
         self.api.delete_all(|key: &SshKey| key.name == name).await?;
         if volumes == VolumePolicy::Delete {
             integration::delete_volumes(self, &anchor).await?;
         }
         images::delete_unused(&self.api, anchor_id).await?;
         tags::delete_all(&self.api, anchor_id).await?;
-        self.records.delete(&anchor.vpc.id, Cluster, &anchor.record).await
+        self.records
+            .delete(&anchor.vpc.id, Cluster, &anchor.record)
+            .await
     }
 
     async fn set_targets(&self, target_group_ids: &[String], machine_ids: &[String]) -> Result<()> {
         targets::set(self, target_group_ids, None, machine_ids).await
     }
 
-    async fn set_own_targets(&self, target_group_ids: &[String], own: &[String], targets: &[String]) -> Result<()> {
+    async fn set_own_targets(
+        &self,
+        target_group_ids: &[String],
+        own: &[String],
+        targets: &[String],
+    ) -> Result<()> {
         targets::set(self, target_group_ids, Some(own), targets).await
     }
 
@@ -92,11 +139,22 @@ impl ClusterApi for DigitalOcean {
     async fn allow_nodes(&self, cluster: &ClusterState, addresses: &[Ipv4Addr]) -> Result<()> {
         let anchor = anchor_of(self, cluster).await?;
         let lists = AccessLists::allowing(&cluster.kubernetes_api_allowed_cidrs, addresses);
-        Balancer::api(&anchor.vpc, &cluster.anchor_id).apply(&self.api, &lists).await.map(drop)
+        Balancer::api(&anchor.vpc, &cluster.anchor_id)
+            .apply(&self.api, &lists)
+            .await
+            .map(drop)
     }
 
-    async fn allow_ingress(&self, cluster: &ClusterState, _: &RegionState, allow: bool) -> Result<()> {
-        firewall::apply(&self.api, &anchor_of(self, cluster).await?, |access| access.allows_ingress = allow).await
+    async fn allow_ingress(
+        &self,
+        cluster: &ClusterState,
+        _: &RegionState,
+        allow: bool,
+    ) -> Result<()> {
+        firewall::apply(&self.api, &anchor_of(self, cluster).await?, |access| {
+            access.allows_ingress = allow
+        })
+        .await
     }
 }
 
@@ -106,12 +164,24 @@ async fn anchor_of(cloud: &DigitalOcean, cluster: &ClusterState) -> Result<Ancho
         .ok_or_else(|| anchors::deleted("cluster", &cluster.anchor_id))
 }
 
-async fn ensure_anchor(cloud: &DigitalOcean, spec: &ClusterSpec, owner: &OwnershipId) -> Result<Anchor> {
+async fn ensure_anchor(
+    cloud: &DigitalOcean,
+    spec: &ClusterSpec,
+    owner: &OwnershipId,
+) -> Result<Anchor> {
     if let Some(anchor) = anchors::named(cloud, Cluster, &spec.scope, &spec.name).await? {
         return anchor.owned_by(owner);
     }
-    let record = Record::new(&naming::new_cluster_id(&spec.name), &spec.name, owner, &spec.tags);
-    cloud.records.create(&spec.region.network_id, Cluster, &record).await?;
+    let record = Record::new(
+        &naming::new_cluster_id(&spec.name),
+        &spec.name,
+        owner,
+        &spec.tags,
+    );
+    cloud
+        .records
+        .create(&spec.region.network_id, Cluster, &record)
+        .await?;
     anchors::named(cloud, Cluster, &spec.scope, &spec.name)
         .await?
         .ok_or_else(|| anchors::deleted("cluster", &spec.name))?
@@ -119,7 +189,12 @@ async fn ensure_anchor(cloud: &DigitalOcean, spec: &ClusterSpec, owner: &Ownersh
 }
 
 /// Gives the Droplets the user's tags, and the tag of the firewall if somebody has removed it.
-async fn update_tags(cloud: &DigitalOcean, anchor: &Anchor, nodes: &[Droplet], user: &Tags) -> Result<()> {
+async fn update_tags(
+    cloud: &DigitalOcean,
+    anchor: &Anchor,
+    nodes: &[Droplet],
+    user: &Tags,
+) -> Result<()> {
     let mut desired = tags::of_user(user);
     desired.push(naming::tag(&anchor.record.id));
     for tag in &desired {
@@ -134,7 +209,10 @@ async fn update_tags(cloud: &DigitalOcean, anchor: &Anchor, nodes: &[Droplet], u
 }
 
 fn public_addresses(nodes: &[Droplet]) -> Vec<Ipv4Addr> {
-    nodes.iter().filter_map(|droplet| droplet.address("public")).collect()
+    nodes
+        .iter()
+        .filter_map(|droplet| droplet.address("public"))
+        .collect()
 }
 
 async fn describe(cloud: &DigitalOcean, anchor: &Anchor) -> Result<ClusterState> {
@@ -154,15 +232,28 @@ async fn describe(cloud: &DigitalOcean, anchor: &Anchor) -> Result<ClusterState>
         drift: firewall.drift().map(str::to_owned).into_iter().collect(),
         ..ClusterState::default()
     };
-    let exposed = nodes.iter().filter(|droplet| !droplet.has_tag(&naming::tag(id)));
-    state.drift.extend(exposed.map(|droplet| format!("Droplet `{}` has lost the tag of its firewall", droplet.name)));
+    let exposed = nodes
+        .iter()
+        .filter(|droplet| !droplet.has_tag(&naming::tag(id)));
+    state.drift.extend(exposed.map(|droplet| {
+        format!(
+            "Droplet `{}` has lost the tag of its firewall",
+            droplet.name
+        )
+    }));
     let Some(api) = balancer.find(&cloud.api, CACHED).await? else {
-        state.drift.push("the API load balancer is missing".to_owned());
+        state
+            .drift
+            .push("the API load balancer is missing".to_owned());
         return Ok(state);
     };
     let cidrs = api.firewall.cidrs();
-    if !balancer.is_intact(&api) || api.firewall != AccessLists::allowing(&cidrs, &public_addresses(&nodes)) {
-        state.drift.push("the API load balancer has other settings".to_owned());
+    if !balancer.is_intact(&api)
+        || api.firewall != AccessLists::allowing(&cidrs, &public_addresses(&nodes))
+    {
+        state
+            .drift
+            .push("the API load balancer has other settings".to_owned());
     }
     Ok(ClusterState {
         kubernetes_api_allowed_cidrs: cidrs,

@@ -14,16 +14,25 @@ pub(super) const CREATED_AS: &str = "inferadb.com/droplet";
 
 /// Returns the ID of the cluster that has created a Droplet.
 pub(super) fn cluster_id(droplet: &Droplet) -> Option<String> {
-    MachineTag::all(&droplet.tags).into_iter().find(|tag| tag.key == CREATED_AS).map(|tag| tag.cluster_id)
+    MachineTag::all(&droplet.tags)
+        .into_iter()
+        .find(|tag| tag.key == CREATED_AS)
+        .map(|tag| tag.cluster_id)
 }
 
 pub(crate) async fn of_cluster(api: &Api, id: &str, max_age: Duration) -> Result<Vec<Droplet>> {
-    api.filter(max_age, |droplet: &Droplet| droplet.status != "archive" && cluster_id(droplet).as_deref() == Some(id)).await
+    api.filter(max_age, |droplet: &Droplet| {
+        droplet.status != "archive" && cluster_id(droplet).as_deref() == Some(id)
+    })
+    .await
 }
 
 /// Returns `None` if the Droplet does not have the tags of a machine.
 pub(super) fn machine(droplet: &Droplet, zone: &str) -> Option<Machine> {
-    let tags: Tags = MachineTag::all(&droplet.tags).into_iter().map(|tag| (tag.key, tag.value)).collect();
+    let tags: Tags = MachineTag::all(&droplet.tags)
+        .into_iter()
+        .map(|tag| (tag.key, tag.value))
+        .collect();
     Some(Machine {
         id: droplet.id.to_string(),
         role: MachineRole::from_name(tags.get(tags::ROLE)?)?,

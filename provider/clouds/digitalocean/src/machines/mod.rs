@@ -6,7 +6,9 @@ pub(crate) mod ssh_key;
 mod user_data;
 
 use async_trait::async_trait;
-use clouds::{Bucket, ClusterRef, Error, Image, Machine, MachineApi, MachineSpec, MachineType, Result};
+use clouds::{
+    Bucket, ClusterRef, Error, Image, Machine, MachineApi, MachineSpec, MachineType, Result,
+};
 
 use crate::anchors::{self, Anchor};
 use crate::api::types::Droplet;
@@ -26,7 +28,9 @@ impl MachineApi for DigitalOcean {
             });
         }
         let sizes = self.api.sizes().await?;
-        let size = sizes.iter().find(|size| size.slug == name && size.regions.iter().any(|region| region == self.region()));
+        let size = sizes.iter().find(|size| {
+            size.slug == name && size.regions.iter().any(|region| region == self.region())
+        });
         Ok(size.map(|size| MachineType {
             name: size.slug.clone(),
             architecture: ARCHITECTURE.to_owned(),
@@ -47,9 +51,13 @@ impl MachineApi for DigitalOcean {
 
     async fn machines(&self, cluster_anchor_id: &str) -> Result<Vec<Machine>> {
         let droplets = droplets::of_cluster(&self.api, cluster_anchor_id, CACHED).await?;
-        let mut machines: Vec<Machine> =
-            droplets.iter().filter_map(|droplet| droplets::machine(droplet, self.region())).collect();
-        machines.sort_by(|a, b| (a.role, &a.pool, a.index, &a.id).cmp(&(b.role, &b.pool, b.index, &b.id)));
+        let mut machines: Vec<Machine> = droplets
+            .iter()
+            .filter_map(|droplet| droplets::machine(droplet, self.region()))
+            .collect();
+        machines.sort_by(|a, b| {
+            (a.role, &a.pool, a.index, &a.id).cmp(&(b.role, &b.pool, b.index, &b.id))
+        });
         Ok(machines)
     }
 
@@ -59,15 +67,27 @@ impl MachineApi for DigitalOcean {
 
     async fn tag_machine(&self, machine_id: &str, key: &str, value: &str) -> Result<()> {
         let missing = || anchors::deleted("Droplet", machine_id);
-        let droplet =
-            self.api.find(FRESH, |droplet: &Droplet| droplet.id.to_string() == machine_id).await?.ok_or_else(missing)?;
+        let droplet = self
+            .api
+            .find(FRESH, |droplet: &Droplet| {
+                droplet.id.to_string() == machine_id
+            })
+            .await?
+            .ok_or_else(missing)?;
         let cluster_id = droplets::cluster_id(&droplet).ok_or_else(missing)?;
         let mut previous = MachineTag::all(&droplet.tags);
         previous.retain(|tag| tag.key == key);
         let droplet = [droplet];
         if previous.pop_if(|last| last.value == value).is_none() {
-            let version = previous.last().map_or(0, |last| last.version.saturating_add(1));
-            let tag = MachineTag { cluster_id, key: key.to_owned(), version, value: value.to_owned() };
+            let version = previous
+                .last()
+                .map_or(0, |last| last.version.saturating_add(1));
+            let tag = MachineTag {
+                cluster_id,
+                key: key.to_owned(),
+                version,
+                value: value.to_owned(),
+            };
             tags::add(&self.api, &tag.name(), &droplet).await?;
         }
         for tag in previous {
@@ -89,14 +109,23 @@ impl MachineApi for DigitalOcean {
     }
 }
 
-/// Deletes the Droplets of a cluster, also those that have no tags yet, and the copies of their user data.
+/// Deletes the Droplets of a cluster, also those that have no tags yet, and the copies of their
+/// user data.
 pub(crate) async fn delete_all(cloud: &DigitalOcean, cluster: &Anchor) -> Result<()> {
     let bucket = cloud.records.bucket(&cluster.vpc.id);
     let id = &cluster.record.id;
-    let keys: Vec<String> = bucket.list(&user_data::folder(id)).await?.into_iter().map(|copy| copy.key).collect();
+    let keys: Vec<String> = bucket
+        .list(&user_data::folder(id))
+        .await?
+        .into_iter()
+        .map(|copy| copy.key)
+        .collect();
     let is_own = |droplet: &Droplet| {
         droplets::cluster_id(droplet).as_ref() == Some(id)
-            || (droplet.vpc_uuid == cluster.vpc.id && keys.iter().any(|key| user_data::droplet_name(key) == droplet.name))
+            || (droplet.vpc_uuid == cluster.vpc.id
+                && keys
+                    .iter()
+                    .any(|key| user_data::droplet_name(key) == droplet.name))
     };
     cloud.api.delete_all(is_own).await?;
     bucket.delete(&keys).await

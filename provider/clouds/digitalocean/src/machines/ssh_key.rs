@@ -1,4 +1,5 @@
-//! DigitalOcean requires an SSH key for Droplets from custom images. Talos has no SSH, and nobody keeps the private key.
+//! DigitalOcean requires an SSH key for Droplets from custom images. Talos has no SSH, and nobody
+//! keeps the private key.
 
 use aws_lc_rs::signature::{Ed25519KeyPair, KeyPair};
 use base64::Engine;
@@ -22,7 +23,19 @@ pub(crate) async fn ensure(api: &Api, cluster_id: &str) -> Result<SshKey> {
         message: format!("cannot generate it: {error}"),
     })?;
     // RFC 8709, section 4.
-    let encoded = STANDARD.encode([b"\0\0\0\x0bssh-ed25519\0\0\0\x20", pair.public_key().as_ref()].concat());
-    let key = api.create(&name, &json!({ "name": name, "public_key": format!("ssh-ed25519 {encoded}") }), is_same).await?;
+    let encoded = STANDARD.encode(
+        [
+            b"\0\0\0\x0bssh-ed25519\0\0\0\x20",
+            pair.public_key().as_ref(),
+        ]
+        .concat(),
+    );
+    let key = api
+        .create(
+            &name,
+            &json!({ "name": name, "public_key": format!("ssh-ed25519 {encoded}") }),
+            is_same,
+        )
+        .await?;
     api.wait(&key, "listed", |_| true).await
 }

@@ -26,27 +26,57 @@ pub(super) fn droplet_name(key: &str) -> &str {
 
 pub(super) fn key(droplet: &Droplet) -> Option<String> {
     let machine = droplets::machine(droplet, "")?;
-    Some(format!("{}{}/{}", folder(&droplets::cluster_id(droplet)?), machine.name(), machine.tags.get(CREATED_AS)?))
+    Some(format!(
+        "{}{}/{}",
+        folder(&droplets::cluster_id(droplet)?),
+        machine.name(),
+        machine.tags.get(CREATED_AS)?
+    ))
 }
 
 /// Returns the bucket and the key of a Droplet's copy.
-pub(super) async fn location(cloud: &DigitalOcean, droplet: &Droplet) -> Result<Option<(Space, String)>> {
-    let Some(cluster_id) = droplets::cluster_id(droplet) else { return Ok(None) };
+pub(super) async fn location(
+    cloud: &DigitalOcean,
+    droplet: &Droplet,
+) -> Result<Option<(Space, String)>> {
+    let Some(cluster_id) = droplets::cluster_id(droplet) else {
+        return Ok(None);
+    };
     let anchor = anchors::find(cloud, Cluster, &cluster_id, CACHED).await?;
-    Ok(anchor.map(|anchor| cloud.records.bucket(&anchor.vpc.id)).zip(key(droplet)))
+    Ok(anchor
+        .map(|anchor| cloud.records.bucket(&anchor.vpc.id))
+        .zip(key(droplet)))
 }
 
 #[async_trait]
 impl UserDataApi for DigitalOcean {
     fn check_user_data(&self, user_data: &[u8]) -> std::result::Result<(), UserDataTooLarge> {
-        if user_data.len() <= LIMIT { Ok(()) } else { Err(UserDataTooLarge { size: user_data.len(), limit: LIMIT }) }
+        if user_data.len() <= LIMIT {
+            Ok(())
+        } else {
+            Err(UserDataTooLarge {
+                size: user_data.len(),
+                limit: LIMIT,
+            })
+        }
     }
 
     async fn user_data(&self, machine_id: &str) -> Result<Option<Zeroizing<Vec<u8>>>> {
-        let Some(droplet) = self.api.find(CACHED, |droplet: &Droplet| droplet.id.to_string() == machine_id).await? else {
+        let Some(droplet) = self
+            .api
+            .find(CACHED, |droplet: &Droplet| {
+                droplet.id.to_string() == machine_id
+            })
+            .await?
+        else {
             return Ok(None);
         };
-        let Some((bucket, key)) = location(self, &droplet).await? else { return Ok(None) };
-        Ok(bucket.get(&key).await?.map(|content| Zeroizing::new(content.into())))
+        let Some((bucket, key)) = location(self, &droplet).await? else {
+            return Ok(None);
+        };
+        Ok(bucket
+            .get(&key)
+            .await?
+            .map(|content| Zeroizing::new(content.into())))
     }
 }

@@ -6,8 +6,8 @@ mod vpc;
 use async_trait::async_trait;
 use clouds::ResourceKind::{Backup, Cluster, Region};
 use clouds::{
-    ApplyContext, IngressState, NetworkSpec, OwnershipId, RegionApi, RegionSpec, RegionState, Result, Subnet, check_no_members,
-    existing_network_unsupported,
+    ApplyContext, IngressState, NetworkSpec, OwnershipId, RegionApi, RegionSpec, RegionState,
+    Result, Subnet, check_no_members, existing_network_unsupported,
 };
 use ipnet::Ipv4Net;
 
@@ -27,16 +27,34 @@ impl RegionApi for DigitalOcean {
 
     /// Includes other regions, because no two VPCs of a team may overlap.
     async fn networks(&self) -> Result<Vec<(String, Ipv4Net)>> {
-        Ok(self.api.list::<Vpc>(CACHED).await?.iter().map(|vpc| (vpc.id.clone(), vpc.ip_range)).collect())
+        Ok(self
+            .api
+            .list::<Vpc>(CACHED)
+            .await?
+            .iter()
+            .map(|vpc| (vpc.id.clone(), vpc.ip_range))
+            .collect())
     }
 
-    async fn apply_region(&self, spec: &RegionSpec, cx: &ApplyContext<'_, RegionState>) -> Result<RegionState> {
+    async fn apply_region(
+        &self,
+        spec: &RegionSpec,
+        cx: &ApplyContext<'_, RegionState>,
+    ) -> Result<RegionState> {
         let id = match (cx.anchor, &spec.network) {
             (Some(anchor), _) => anchor.id.clone(),
-            (None, NetworkSpec::New(cidr)) => vpc::ensure(self, &spec.scope, *cidr, cx.ownership_id).await?.id,
-            (None, NetworkSpec::Existing(network)) => return Err(existing_network_unsupported(&network.id)),
+            (None, NetworkSpec::New(cidr)) => {
+                vpc::ensure(self, &spec.scope, *cidr, cx.ownership_id)
+                    .await?
+                    .id
+            }
+            (None, NetworkSpec::Existing(network)) => {
+                return Err(existing_network_unsupported(&network.id));
+            }
         };
-        let vpc = anchors::require(self, Region, &id, cx.ownership_id).await?.vpc;
+        let vpc = anchors::require(self, Region, &id, cx.ownership_id)
+            .await?
+            .vpc;
         cx.observer.observe(&network_state(&vpc));
         vpc::give_up_default(&self.api, &vpc).await?;
         self.records.bucket(&id).ensure().await?;
@@ -46,24 +64,51 @@ impl RegionApi for DigitalOcean {
             self.records.write_region(&id, &record).await?;
         }
         let balancer = Balancer::ingress(&vpc).with_proxy_protocol(spec.ingress_proxy_protocol);
-        let ingress = balancer.apply(&self.api, &AccessLists::allowing(&spec.ingress_allowed_cidrs, &[])).await?;
-        dns::apply(self, &id, record, spec.dns.as_ref().map(|dns| dns::entry(dns, &ingress.ip))).await?;
+        let ingress = balancer
+            .apply(
+                &self.api,
+                &AccessLists::allowing(&spec.ingress_allowed_cidrs, &[]),
+            )
+            .await?;
+        dns::apply(
+            self,
+            &id,
+            record,
+            spec.dns.as_ref().map(|dns| dns::entry(dns, &ingress.ip)),
+        )
+        .await?;
         // Another apply may have adopted the region in the meantime.
-        let state = describe(self, &anchors::require(self, Region, &id, cx.ownership_id).await?.vpc).await?;
+        let state = describe(
+            self,
+            &anchors::require(self, Region, &id, cx.ownership_id)
+                .await?
+                .vpc,
+        )
+        .await?;
         cx.observer.observe(&state);
         Ok(state)
     }
 
     async fn read_region(&self, anchor_id: &str) -> Result<Option<RegionState>> {
-        let Some(anchor) = anchors::find(self, Region, anchor_id, CACHED).await? else { return Ok(None) };
+        let Some(anchor) = anchors::find(self, Region, anchor_id, CACHED).await? else {
+            return Ok(None);
+        };
         describe(self, &anchor.vpc).await.map(Some)
     }
 
     async fn delete_region(&self, anchor_id: &str, ownership_id: &OwnershipId) -> Result<()> {
-        let Some(Anchor { vpc, scope, .. }) = anchors::owned(self, Region, anchor_id, ownership_id).await? else { return Ok(()) };
+        let Some(Anchor { vpc, scope, .. }) =
+            anchors::owned(self, Region, anchor_id, ownership_id).await?
+        else {
+            return Ok(());
+        };
         let mut members = anchors::list(self, Cluster, FRESH).await?;
         members.extend(anchors::list(self, Backup, FRESH).await?);
-        let members: Vec<_> = members.iter().filter(|member| member.vpc.id == vpc.id).map(Anchor::resource).collect();
+        let members: Vec<_> = members
+            .iter()
+            .filter(|member| member.vpc.id == vpc.id)
+            .map(Anchor::resource)
+            .collect();
         check_no_members(&scope.region, &members)?;
         vpc::check_no_droplets(&self.api, &vpc).await?;
         // The DNS record first, because other customers get the address of the load balancer.
@@ -85,7 +130,11 @@ fn network_state(vpc: &Vpc) -> RegionState {
         anchor_id: vpc.id.clone(),
         network_id: vpc.id.clone(),
         cidr: Some(vpc.ip_range),
-        subnets: vec![Subnet { id: vpc.id.clone(), zone: vpc.region.clone(), cidr: vpc.ip_range }],
+        subnets: vec![Subnet {
+            id: vpc.id.clone(),
+            zone: vpc.region.clone(),
+            cidr: vpc.ip_range,
+        }],
         ..RegionState::default()
     }
 }
@@ -95,8 +144,12 @@ async fn describe(cloud: &DigitalOcean, vpc: &Vpc) -> Result<RegionState> {
     let balancer = Balancer::ingress(vpc);
     if let Some(ingress) = balancer.find(&cloud.api, CACHED).await? {
         let balancer = balancer.with_proxy_protocol(ingress.enable_proxy_protocol);
-        if !balancer.is_intact(&ingress) || ingress.firewall != AccessLists::allowing(&ingress.firewall.cidrs(), &[]) {
-            state.drift.push("the ingress load balancer has other settings".to_owned());
+        if !balancer.is_intact(&ingress)
+            || ingress.firewall != AccessLists::allowing(&ingress.firewall.cidrs(), &[])
+        {
+            state
+                .drift
+                .push("the ingress load balancer has other settings".to_owned());
         }
         state.ingress = Some(IngressState {
             public: true,
@@ -109,12 +162,26 @@ async fn describe(cloud: &DigitalOcean, vpc: &Vpc) -> Result<RegionState> {
         });
     }
     let Some(record) = cloud.records.region(&vpc.id).await? else {
-        state.drift.push(format!("bucket `{}` with the records of the region is missing", cloud.records.bucket(&vpc.id).name));
+        state.drift.push(format!(
+            "bucket `{}` with the records of the region is missing",
+            cloud.records.bucket(&vpc.id).name
+        ));
         return Ok(state);
     };
     let address = state.ingress.as_ref().map(|ingress| &ingress.address);
-    if record.dns.len() > 1 || record.dns.iter().any(|entry| Some(&entry.address) != address) {
-        state.drift.push("the region has an outdated DNS record".to_owned());
+    if record.dns.len() > 1
+        || record
+            .dns
+            .iter()
+            .any(|entry| Some(&entry.address) != address)
+    {
+        state
+            .drift
+            .push("the region has an outdated DNS record".to_owned());
     }
-    Ok(RegionState { dns: dns::read(&cloud.api, &record).await?, tags: record.tags, ..state })
+    Ok(RegionState {
+        dns: dns::read(&cloud.api, &record).await?,
+        tags: record.tags,
+        ..state
+    })
 }

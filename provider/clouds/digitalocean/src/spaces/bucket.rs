@@ -20,13 +20,24 @@ pub(crate) struct Space {
 
 impl Spaces {
     pub(crate) fn bucket(&self, name: &str) -> Space {
-        Space { spaces: self.clone(), name: name.to_owned() }
+        Space {
+            spaces: self.clone(),
+            name: name.to_owned(),
+        }
     }
 
-    /// Lists the team's buckets in this region. Only this shows who owns one: a stranger's bucket can allow every request.
+    /// Lists the team's buckets in this region. Only this shows who owns one: a stranger's bucket
+    /// can allow every request.
     pub(crate) async fn own_buckets(&self) -> Result<Vec<String>> {
-        let list = self.request("spaces:ListBuckets", Method::GET, String::new()).read("ListAllMyBucketsResult").await?;
-        Ok(list.all("Bucket").iter().map(|bucket| bucket.text("Name")).collect())
+        let list = self
+            .request("spaces:ListBuckets", Method::GET, String::new())
+            .read("ListAllMyBucketsResult")
+            .await?;
+        Ok(list
+            .all("Bucket")
+            .iter()
+            .map(|bucket| bucket.text("Name"))
+            .collect())
     }
 }
 
@@ -36,7 +47,8 @@ impl Space {
     }
 
     pub(crate) fn object(&self, operation: &'static str, method: Method, key: &str) -> Request<'_> {
-        self.spaces.request(operation, method, format!("{}/{key}", self.name))
+        self.spaces
+            .request(operation, method, format!("{}/{key}", self.name))
     }
 
     pub(crate) async fn is_own(&self) -> Result<bool> {
@@ -50,15 +62,24 @@ impl Space {
         }
         let object = format!("bucket `{}`", self.name);
         // A repeated request also finds the name taken.
-        let is_taken = match self.request("spaces:CreateBucket", Method::PUT).header("x-amz-acl", "private").send().await {
+        let is_taken = match self
+            .request("spaces:CreateBucket", Method::PUT)
+            .header("x-amz-acl", "private")
+            .send()
+            .await
+        {
             Err(failure) if failure.code.starts_with("BucketAlready") => true,
             created => created.map(|_| false)?,
         };
-        let mut poll = Poll::new(Duration::from_secs(if is_taken { 3 } else { 300 }), Duration::from_secs(5));
+        let mut poll = Poll::new(
+            Duration::from_secs(if is_taken { 3 } else { 300 }),
+            Duration::from_secs(5),
+        );
         while !self.is_own().await? {
             match poll.pause_or_timeout(&object, "listed").await {
                 Err(_) if is_taken => {
-                    let message = "another team or region has this name. Choose another one".to_owned();
+                    let message =
+                        "another team or region has this name. Choose another one".to_owned();
                     return Err(Error::NotOwned { object, message });
                 }
                 paused => paused?,
@@ -69,29 +90,52 @@ impl Space {
 
     /// Returns whether the bucket's ACL grants something to a group, such as all users.
     pub(crate) async fn is_public(&self) -> Result<bool> {
-        let acl = self.request("spaces:GetBucketAcl", Method::GET).query("acl", "").read("AccessControlPolicy").await?;
+        let acl = self
+            .request("spaces:GetBucketAcl", Method::GET)
+            .query("acl", "")
+            .read("AccessControlPolicy")
+            .await?;
         Ok(!acl.all("URI").is_empty())
     }
 
     pub(crate) async fn get(&self, key: &str) -> Result<Option<Bytes>> {
-        Ok(if_exists(self.object("spaces:GetObject", Method::GET, key).send().await)?.map(http::Response::into_body))
+        Ok(if_exists(
+            self.object("spaces:GetObject", Method::GET, key)
+                .send()
+                .await,
+        )?
+        .map(http::Response::into_body))
     }
 
     /// Returns key and version of the first objects and delete markers.
     pub(crate) async fn first_versions(&self) -> Result<Vec<(String, Option<String>)>> {
-        let list =
-            self.request("spaces:ListObjectVersions", Method::GET).query("versions", "").read("ListVersionsResult").await?;
-        let entries = list.all("Version").into_iter().chain(list.all("DeleteMarker"));
-        Ok(entries.map(|entry| (entry.text("Key"), Some(entry.text("VersionId")))).collect())
+        let list = self
+            .request("spaces:ListObjectVersions", Method::GET)
+            .query("versions", "")
+            .read("ListVersionsResult")
+            .await?;
+        let entries = list
+            .all("Version")
+            .into_iter()
+            .chain(list.all("DeleteMarker"));
+        Ok(entries
+            .map(|entry| (entry.text("Key"), Some(entry.text("VersionId"))))
+            .collect())
     }
 
     pub(super) async fn delete_versions(&self, objects: &[(String, Option<String>)]) -> Result<()> {
         for batch in objects.chunks(1000) {
             let entry = |(key, version): &(String, Option<String>)| {
-                let version = version.as_ref().map(|id| format!("<VersionId>{}</VersionId>", escape(id))).unwrap_or_default();
+                let version = version
+                    .as_ref()
+                    .map(|id| format!("<VersionId>{}</VersionId>", escape(id)))
+                    .unwrap_or_default();
                 format!("<Object><Key>{}</Key>{version}</Object>", escape(key))
             };
-            let content = format!("<Quiet>true</Quiet>{}", batch.iter().map(entry).collect::<String>());
+            let content = format!(
+                "<Quiet>true</Quiet>{}",
+                batch.iter().map(entry).collect::<String>()
+            );
             self.request("spaces:DeleteObjects", Method::POST)
                 .query("delete", "")
                 .xml("Delete", &content)
@@ -117,7 +161,11 @@ impl Space {
 
     /// Deletes the bucket, which must be empty.
     pub(crate) async fn delete_bucket(&self) -> Result<()> {
-        match if_exists(self.request("spaces:DeleteBucket", Method::DELETE).send().await) {
+        match if_exists(
+            self.request("spaces:DeleteBucket", Method::DELETE)
+                .send()
+                .await,
+        ) {
             Err(failure) if failure.code == "BucketNotEmpty" => Err(self.not_empty()),
             deleted => Ok(deleted.map(drop)?),
         }
@@ -125,6 +173,9 @@ impl Space {
 
     pub(crate) fn not_empty(&self) -> Error {
         let object = format!("bucket `{}`", self.name);
-        Error::NotEmpty { message: format!("there are objects in {object}"), object }
+        Error::NotEmpty {
+            message: format!("there are objects in {object}"),
+            object,
+        }
     }
 }

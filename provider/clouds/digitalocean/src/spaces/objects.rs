@@ -27,18 +27,35 @@ impl Bucket for Space {
     }
 
     async fn put(&self, key: &str, content: &[u8], _: Option<&str>) -> Result<()> {
-        self.object("spaces:PutObject", Method::PUT, key).body(content).send().await?;
+        self.object("spaces:PutObject", Method::PUT, key)
+            .body(content)
+            .send()
+            .await?;
         Ok(())
     }
 
     async fn upload(&self, key: &str, _: Option<&str>) -> Result<Box<dyn Upload>> {
-        let request = self.object("spaces:CreateMultipartUpload", Method::POST, key).query("uploads", "");
-        let id = request.read("InitiateMultipartUploadResult").await?.text("UploadId");
-        Ok(Box::new(MultipartUpload { bucket: self.clone(), key: key.to_owned(), id, buffer: Vec::new(), parts: Vec::new() }))
+        let request = self
+            .object("spaces:CreateMultipartUpload", Method::POST, key)
+            .query("uploads", "");
+        let id = request
+            .read("InitiateMultipartUploadResult")
+            .await?
+            .text("UploadId");
+        Ok(Box::new(MultipartUpload {
+            bucket: self.clone(),
+            key: key.to_owned(),
+            id,
+            buffer: Vec::new(),
+            parts: Vec::new(),
+        }))
     }
 
     async fn abort_uploads(&self, prefix: &str) -> Result<()> {
-        let request = self.request("spaces:ListMultipartUploads", Method::GET).query("uploads", "").query("prefix", prefix);
+        let request = self
+            .request("spaces:ListMultipartUploads", Method::GET)
+            .query("uploads", "")
+            .query("prefix", prefix);
         loop {
             let list = request.read("ListMultipartUploadsResult").await?;
             let mut has_aborted = false;
@@ -55,13 +72,16 @@ impl Bucket for Space {
         let mut objects: Vec<StoredObject> = Vec::new();
         loop {
             let marker = objects.last().map_or("", |last| &last.key);
-            let request = self.request("spaces:ListObjects", Method::GET).query("prefix", prefix).query("marker", marker);
+            let request = self
+                .request("spaces:ListObjects", Method::GET)
+                .query("prefix", prefix)
+                .query("marker", marker);
             let list = request.read("ListBucketResult").await?;
             let page = list.all("Contents");
-            objects.extend(
-                page.iter()
-                    .map(|entry| StoredObject { key: entry.text("Key"), size: entry.text("Size").parse().unwrap_or_default() }),
-            );
+            objects.extend(page.iter().map(|entry| StoredObject {
+                key: entry.text("Key"),
+                size: entry.text("Size").parse().unwrap_or_default(),
+            }));
             if page.is_empty() || list.text("IsTruncated") != "true" {
                 return Ok(objects);
             }
@@ -69,17 +89,28 @@ impl Bucket for Space {
     }
 
     async fn delete(&self, keys: &[String]) -> Result<()> {
-        self.delete_versions(&keys.iter().map(|key| (key.clone(), None)).collect::<Vec<_>>()).await
+        self.delete_versions(
+            &keys
+                .iter()
+                .map(|key| (key.clone(), None))
+                .collect::<Vec<_>>(),
+        )
+        .await
     }
 
     async fn download(&self, key: &str) -> Result<Box<dyn Download>> {
         const OPERATION: &str = "spaces:HeadObject";
         let object = format!("object `{key}`");
         let Some(head) = if_exists(self.object(OPERATION, Method::HEAD, key).send().await)? else {
-            return Err(Error::NotFound { object, message: format!("bucket `{}` has no object with this key", self.name) });
+            return Err(Error::NotFound {
+                object,
+                message: format!("bucket `{}` has no object with this key", self.name),
+            });
         };
         let size = header(&head, "content-length").parse();
-        let size = size.map_err(|_| Failure::without_response(OPERATION, &object, "the response has no size".to_owned()))?;
+        let size = size.map_err(|_| {
+            Failure::without_response(OPERATION, &object, "the response has no size".to_owned())
+        })?;
         Ok(Box::new(RangeDownload {
             bucket: self.clone(),
             key: key.to_owned(),
@@ -91,12 +122,23 @@ impl Bucket for Space {
 }
 
 fn header<'r>(response: &'r Response<Bytes>, name: &str) -> &'r str {
-    response.headers().get(name).and_then(|value| value.to_str().ok()).unwrap_or_default()
+    response
+        .headers()
+        .get(name)
+        .and_then(|value| value.to_str().ok())
+        .unwrap_or_default()
 }
 
 /// Returns whether the upload existed.
 async fn abort(bucket: &Space, key: &str, id: &str) -> Result<bool> {
-    Ok(if_exists(bucket.object("spaces:AbortMultipartUpload", Method::DELETE, key).query("uploadId", id).send().await)?.is_some())
+    Ok(if_exists(
+        bucket
+            .object("spaces:AbortMultipartUpload", Method::DELETE, key)
+            .query("uploadId", id)
+            .send()
+            .await,
+    )?
+    .is_some())
 }
 
 struct MultipartUpload {
@@ -111,10 +153,19 @@ struct MultipartUpload {
 impl MultipartUpload {
     async fn flush(&mut self) -> Result<()> {
         let number = (self.parts.len() + 1).to_string();
-        let request = self.bucket.object("spaces:UploadPart", Method::PUT, &self.key);
-        let response = request.query("uploadId", &self.id).query("partNumber", &number).body(&self.buffer).send().await?;
-        self.parts
-            .push(format!("<Part><PartNumber>{number}</PartNumber><ETag>{}</ETag></Part>", escape(header(&response, "etag"))));
+        let request = self
+            .bucket
+            .object("spaces:UploadPart", Method::PUT, &self.key);
+        let response = request
+            .query("uploadId", &self.id)
+            .query("partNumber", &number)
+            .body(&self.buffer)
+            .send()
+            .await?;
+        self.parts.push(format!(
+            "<Part><PartNumber>{number}</PartNumber><ETag>{}</ETag></Part>",
+            escape(header(&response, "etag"))
+        ));
         self.buffer.clear();
         Ok(())
     }
@@ -132,8 +183,14 @@ impl Upload for MultipartUpload {
 
     async fn complete(mut self: Box<Self>) -> Result<()> {
         self.flush().await?;
-        let request = self.bucket.object("spaces:CompleteMultipartUpload", Method::POST, &self.key).query("uploadId", &self.id);
-        request.xml("CompleteMultipartUpload", &self.parts.concat()).read("CompleteMultipartUploadResult").await?;
+        let request = self
+            .bucket
+            .object("spaces:CompleteMultipartUpload", Method::POST, &self.key)
+            .query("uploadId", &self.id);
+        request
+            .xml("CompleteMultipartUpload", &self.parts.concat())
+            .read("CompleteMultipartUploadResult")
+            .await?;
         Ok(())
     }
 
@@ -145,7 +202,8 @@ impl Upload for MultipartUpload {
 struct RangeDownload {
     bucket: Space,
     key: String,
-    /// Keeps the parts of two versions from being mixed. Not with `If-Match`, which Spaces can misread (slatedb/slatedb#1818).
+    /// Keeps the parts of two versions from being mixed. Not with `If-Match`, which Spaces can
+    /// misread (slatedb/slatedb#1818).
     etag: String,
     size: u64,
     offset: u64,
@@ -162,11 +220,20 @@ impl Download for RangeDownload {
             return Ok(None);
         }
         let end = self.size.min(self.offset + PART_SIZE as u64);
-        let request = self.bucket.object("spaces:GetObject", Method::GET, &self.key);
-        let response = request.header("range", &format!("bytes={}-{}", self.offset, end - 1)).send().await?;
+        let request = self
+            .bucket
+            .object("spaces:GetObject", Method::GET, &self.key);
+        let response = request
+            .header("range", &format!("bytes={}-{}", self.offset, end - 1))
+            .send()
+            .await?;
         if header(&response, "etag") != self.etag {
             let message = "it has changed during the download. Apply again".to_owned();
-            return Err(Error::Failed { operation: "spaces:GetObject", object: format!("object `{}`", self.key), message });
+            return Err(Error::Failed {
+                operation: "spaces:GetObject",
+                object: format!("object `{}`", self.key),
+                message,
+            });
         }
         self.offset = end;
         Ok(Some(response.into_body()))

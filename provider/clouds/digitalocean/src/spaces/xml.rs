@@ -20,7 +20,11 @@ impl Xml {
         loop {
             match reader.read_event() {
                 Ok(Event::Start(start)) if start.name().as_ref() == name => {
-                    elements.extend(reader.read_text(start.name()).map(|content| Self(content.into_inner().into_owned())));
+                    elements.extend(
+                        reader
+                            .read_text(start.name())
+                            .map(|content| Self(content.into_inner().into_owned())),
+                    );
                 }
                 Ok(Event::Eof) | Err(_) => return elements,
                 Ok(_) => {}
@@ -30,6 +34,10 @@ impl Xml {
 
     /// Returns the text of the first element with this name. Empty if there is none.
     pub(crate) fn text(&self, name: &str) -> String {
-        self.all(name).first().and_then(|content| unescape(&content.0).ok()).unwrap_or_default().into_owned()
+        self.all(name)
+            .first()
+            .and_then(|content| unescape(&content.0).ok())
+            .unwrap_or_default()
+            .into_owned()
     }
 }

@@ -6,9 +6,10 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use clouds::digitalocean::DigitalOceanSettings;
 use clouds::{
-    AnchorResource, AnchorTag, ApplyContext, BackupSpec, BackupState, Cloud, ClusterRef, ClusterSpec, ClusterState, DiskImage,
-    DiskImageSource, DiskImageSpec, DnsSpec, Machine, MachineRole, MachineSpec, NetworkSpec, OwnershipId, ProviderType,
-    RegionSpec, RegionState, ResourceKind, Result, RootDisk, Scope, Topology, VolumePolicy,
+    AnchorResource, AnchorTag, ApplyContext, BackupSpec, BackupState, Cloud, ClusterRef,
+    ClusterSpec, ClusterState, DiskImage, DiskImageSource, DiskImageSpec, DnsSpec, Machine,
+    MachineRole, MachineSpec, NetworkSpec, OwnershipId, ProviderType, RegionSpec, RegionState,
+    ResourceKind, Result, RootDisk, Scope, Topology, VolumePolicy,
 };
 use ipnet::Ipv4Net;
 use sandbox::digitalocean::{Config, Sandbox};
@@ -17,7 +18,12 @@ use serde_json::Value as Json;
 pub(crate) const BUCKET: &str = "test-backup";
 
 pub(crate) async fn start() -> Sandbox {
-    Sandbox::start(Config { runs_nodes: false, ..Config::default() }).await.unwrap()
+    Sandbox::start(Config {
+        runs_nodes: false,
+        ..Config::default()
+    })
+    .await
+    .unwrap()
 }
 
 pub(crate) fn settings(sandbox: &Sandbox) -> DigitalOceanSettings {
@@ -35,15 +41,27 @@ pub(crate) fn settings(sandbox: &Sandbox) -> DigitalOceanSettings {
 
 /// Returns the objects of a kind, such as `droplets`.
 pub(crate) fn list(sandbox: &Sandbox, kind: &str) -> Json {
-    sandbox.call("GET", &format!("/v2/{kind}"), &Json::Null).unwrap()[kind].take()
+    sandbox
+        .call("GET", &format!("/v2/{kind}"), &Json::Null)
+        .unwrap()[kind]
+        .take()
 }
 
 /// Asserts that exactly what [`Run::apply`] creates exists.
 #[track_caller]
 pub(crate) fn assert_complete(sandbox: &Sandbox) {
-    let mut kinds: Vec<String> = sandbox.inventory().into_iter().map(|object| object.kind).filter(|kind| kind != "tag").collect();
+    let mut kinds: Vec<String> = sandbox
+        .inventory()
+        .into_iter()
+        .map(|object| object.kind)
+        .filter(|kind| kind != "tag")
+        .collect();
     kinds.sort();
-    assert_eq!(kinds.join(" "), "bucket bucket domain-record droplet firewall image load-balancer load-balancer ssh-key vpc");
+    assert_eq!(
+        kinds.join(" "),
+        "bucket bucket domain-record droplet firewall image load-balancer load-balancer ssh-key \
+         vpc"
+    );
 }
 
 pub(crate) async fn destroy(sandbox: &Sandbox) {
@@ -53,7 +71,10 @@ pub(crate) async fn destroy(sandbox: &Sandbox) {
 }
 
 fn scope() -> Scope {
-    Scope { environment: "test".to_owned(), region: "nyc1".to_owned() }
+    Scope {
+        environment: "test".to_owned(),
+        region: "nyc1".to_owned(),
+    }
 }
 
 /// One process of the provider, and its configuration.
@@ -80,8 +101,12 @@ impl Run {
     }
 
     async fn adopt(&self, kind: ResourceKind) -> Result<Option<AnchorResource>> {
-        let Some(anchor) = self.cloud.anchors(kind).await?.pop() else { return Ok(None) };
-        self.cloud.tag_anchor(&anchor, &AnchorTag::Owner(self.owner.clone())).await?;
+        let Some(anchor) = self.cloud.anchors(kind).await?.pop() else {
+            return Ok(None);
+        };
+        self.cloud
+            .tag_anchor(&anchor, &AnchorTag::Owner(self.owner.clone()))
+            .await?;
         Ok(Some(anchor))
     }
 
@@ -105,7 +130,15 @@ impl Run {
             ports: BTreeMap::new(),
             tags: self.tags.clone(),
         };
-        self.cloud.apply_region(&spec, &ApplyContext::new(&self.owner, self.adopt(ResourceKind::Region).await?.as_ref())).await
+        self.cloud
+            .apply_region(
+                &spec,
+                &ApplyContext::new(
+                    &self.owner,
+                    self.adopt(ResourceKind::Region).await?.as_ref(),
+                ),
+            )
+            .await
     }
 
     pub(crate) async fn backup(&self) -> Result<BackupState> {
@@ -119,7 +152,15 @@ impl Run {
             replica: None,
             tags: self.tags.clone(),
         };
-        self.cloud.apply_backup(&spec, &ApplyContext::new(&self.owner, self.adopt(ResourceKind::Backup).await?.as_ref())).await
+        self.cloud
+            .apply_backup(
+                &spec,
+                &ApplyContext::new(
+                    &self.owner,
+                    self.adopt(ResourceKind::Backup).await?.as_ref(),
+                ),
+            )
+            .await
     }
 
     async fn cluster(&self, region: &RegionState) -> Result<ClusterState> {
@@ -133,13 +174,36 @@ impl Run {
             integration: None,
             tags: self.tags.clone(),
         };
-        self.cloud.apply_cluster(&spec, &ApplyContext::new(&self.owner, self.adopt(ResourceKind::Cluster).await?.as_ref())).await
+        self.cloud
+            .apply_cluster(
+                &spec,
+                &ApplyContext::new(
+                    &self.owner,
+                    self.adopt(ResourceKind::Cluster).await?.as_ref(),
+                ),
+            )
+            .await
     }
 
-    pub(crate) async fn machine(&self, region: &RegionState, cluster: &ClusterState, index: u32) -> Result<Machine> {
-        let cluster = ClusterRef { scope: scope(), name: "demo".to_owned(), anchor_id: cluster.anchor_id.clone() };
-        let schematic = ProviderType::DigitalOcean.descriptor().imported_schematic().unwrap().to_owned();
-        let source = Url(format!("https://factory.talos.dev/image/{schematic}/v1.14.1/digital-ocean-amd64.raw.gz"));
+    pub(crate) async fn machine(
+        &self,
+        region: &RegionState,
+        cluster: &ClusterState,
+        index: u32,
+    ) -> Result<Machine> {
+        let cluster = ClusterRef {
+            scope: scope(),
+            name: "demo".to_owned(),
+            anchor_id: cluster.anchor_id.clone(),
+        };
+        let schematic = ProviderType::DigitalOcean
+            .descriptor()
+            .imported_schematic()
+            .unwrap()
+            .to_owned();
+        let source = Url(format!(
+            "https://factory.talos.dev/image/{schematic}/v1.14.1/digital-ocean-amd64.raw.gz"
+        ));
         let image = DiskImageSpec {
             schematic,
             talos_version: "v1.14.1".to_owned(),
@@ -156,7 +220,11 @@ impl Run {
             subnet_id: region.subnets[0].id.clone(),
             public_address: true,
             image_id: self.cloud.upload_image(&cluster, &image, &source).await?.id,
-            root_disk: RootDisk { size_gib: 50, volume_type: String::new(), encryption_key: None },
+            root_disk: RootDisk {
+                size_gib: 50,
+                volume_type: String::new(),
+                encryption_key: None,
+            },
             user_data: self.user_data.as_bytes().to_vec().into(),
             bundle_fingerprint: "0123".to_owned(),
             identity: None,
@@ -170,18 +238,29 @@ impl Run {
         self.backup().await?;
         let cluster = self.cluster(&region).await?;
         let machine = self.machine(&region, &cluster, 0).await?;
-        self.cloud.allow_nodes(&cluster, machine.public_ip.as_slice()).await?;
-        self.cloud.set_targets(&cluster.api_target_group_ids, std::slice::from_ref(&machine.id)).await?;
+        self.cloud
+            .allow_nodes(&cluster, machine.public_ip.as_slice())
+            .await?;
+        self.cloud
+            .set_targets(
+                &cluster.api_target_group_ids,
+                std::slice::from_ref(&machine.id),
+            )
+            .await?;
         self.cloud.allow_ingress(&cluster, &region, true).await?;
         Ok((region, cluster, machine))
     }
 
     pub(crate) async fn destroy(&self) -> Result<()> {
         if let Some(anchor) = self.adopt(ResourceKind::Cluster).await? {
-            self.cloud.delete_cluster(&anchor.id, &self.owner, VolumePolicy::Retain).await?;
+            self.cloud
+                .delete_cluster(&anchor.id, &self.owner, VolumePolicy::Retain)
+                .await?;
         }
         if let Some(anchor) = self.adopt(ResourceKind::Backup).await? {
-            self.cloud.delete_backup(&anchor.id, &self.owner, true).await?;
+            self.cloud
+                .delete_backup(&anchor.id, &self.owner, true)
+                .await?;
         }
         if let Some(anchor) = self.adopt(ResourceKind::Region).await? {
             self.cloud.delete_region(&anchor.id, &self.owner).await?;

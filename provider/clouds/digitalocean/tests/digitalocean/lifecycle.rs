@@ -18,33 +18,62 @@ async fn a_second_apply_only_reads_even_with_small_pages() {
     let before = sandbox.ledger().newest();
     let (region, cluster, _) = run.apply().await.unwrap();
     for call in sandbox.ledger().calls_after(before) {
-        assert!(["GET ", "Get", "List"].iter().any(|verb| call.action.starts_with(verb)), "{call:?}");
+        assert!(
+            ["GET ", "Get", "List"]
+                .iter()
+                .any(|verb| call.action.starts_with(verb)),
+            "{call:?}"
+        );
     }
     assert_eq!([region.drift, cluster.drift].concat(), Vec::<String>::new());
-    assert_eq!(cluster.kubernetes_api_allowed_cidrs, run.cidrs, "without the addresses of nodes");
+    assert_eq!(
+        cluster.kubernetes_api_allowed_cidrs, run.cidrs,
+        "without the addresses of nodes"
+    );
     destroy(&sandbox).await;
 }
 
 #[tokio::test]
 async fn an_empty_list_of_cidr_blocks_allows_nobody() {
     let sandbox = start().await;
-    let region = Run { cidrs: Vec::new(), ..Run::new(&sandbox) }.region().await.unwrap();
+    let region = Run {
+        cidrs: Vec::new(),
+        ..Run::new(&sandbox)
+    }
+    .region()
+    .await
+    .unwrap();
     assert_eq!(region.ingress.unwrap().allowed_cidrs, []);
-    assert_eq!(list(&sandbox, "load_balancers")[0]["firewall"]["deny"], json!(["cidr:0.0.0.0/0"]));
+    assert_eq!(
+        list(&sandbox, "load_balancers")[0]["firewall"]["deny"],
+        json!(["cidr:0.0.0.0/0"])
+    );
 }
 
 #[tokio::test]
 async fn tags_of_the_user_are_on_droplets_but_select_none_for_the_firewall() {
     let sandbox = start().await;
-    sandbox.call("POST", "/v2/tags", &json!({ "name": "Team:A_b" })).unwrap();
+    sandbox
+        .call("POST", "/v2/tags", &json!({ "name": "Team:A_b" }))
+        .unwrap();
     for (value, tag) in [("a/b", "Team:A_b"), ("c", "team:c"), ("a/b", "Team:A_b")] {
         let tags = BTreeMap::from([("team".to_owned(), value.to_owned())]);
-        let (region, cluster, _) = Run { tags: tags.clone(), ..Run::new(&sandbox) }.apply().await.unwrap();
+        let (region, cluster, _) = Run {
+            tags: tags.clone(),
+            ..Run::new(&sandbox)
+        }
+        .apply()
+        .await
+        .unwrap();
         assert_eq!((&region.tags, &cluster.tags), (&tags, &tags));
-        let mut names: Vec<String> = serde_json::from_value(list(&sandbox, "droplets")[0]["tags"].take()).unwrap();
+        let mut names: Vec<String> =
+            serde_json::from_value(list(&sandbox, "droplets")[0]["tags"].take()).unwrap();
         names.retain(|name| !name.starts_with("inferadb:"));
         assert_eq!(names, [tag]);
-        assert_eq!(list(&sandbox, "firewalls")[0]["tags"], json!([format!("inferadb:{}", cluster.anchor_id)]));
+        assert_eq!(
+            list(&sandbox, "firewalls")[0]["tags"],
+            json!([format!("inferadb:{}", cluster.anchor_id)])
+        );
     }
 }
 
@@ -53,18 +82,48 @@ async fn reports_and_reverts_out_of_band_changes() {
     let sandbox = start().await;
     let (region, cluster, _) = Run::new(&sandbox).apply().await.unwrap();
     let mut firewall = list(&sandbox, "firewalls")[0].take();
-    firewall["inbound_rules"] = json!([{ "protocol": "tcp", "ports": "all", "sources": { "addresses": ["0.0.0.0/0"] } }]);
+    firewall["inbound_rules"] =
+        json!([{ "protocol": "tcp", "ports": "all", "sources": { "addresses": ["0.0.0.0/0"] } }]);
     firewall["outbound_rules"] = json!([]);
-    sandbox.call("PUT", &format!("/v2/firewalls/{}", firewall["id"].as_str().unwrap()), &firewall).unwrap();
+    sandbox
+        .call(
+            "PUT",
+            &format!("/v2/firewalls/{}", firewall["id"].as_str().unwrap()),
+            &firewall,
+        )
+        .unwrap();
     for mut balancer in list(&sandbox, "load_balancers").as_array().unwrap().clone() {
-        balancer["firewall"]["allow"].as_array_mut().unwrap().push("ip:203.0.113.7".into());
+        balancer["firewall"]["allow"]
+            .as_array_mut()
+            .unwrap()
+            .push("ip:203.0.113.7".into());
         (balancer["region"], balancer["size_unit"]) = ("nyc1".into(), 3.into());
-        sandbox.call("PUT", &format!("/v2/load_balancers/{}", balancer["id"].as_str().unwrap()), &balancer).unwrap();
+        sandbox
+            .call(
+                "PUT",
+                &format!("/v2/load_balancers/{}", balancer["id"].as_str().unwrap()),
+                &balancer,
+            )
+            .unwrap();
     }
     let drift = async || {
         let cloud = Run::new(&sandbox).cloud;
-        let of_region = cloud.read_region(&region.anchor_id).await.unwrap().unwrap().drift;
-        [of_region, cloud.read_cluster(&cluster.anchor_id).await.unwrap().unwrap().drift].concat()
+        let of_region = cloud
+            .read_region(&region.anchor_id)
+            .await
+            .unwrap()
+            .unwrap()
+            .drift;
+        [
+            of_region,
+            cloud
+                .read_cluster(&cluster.anchor_id)
+                .await
+                .unwrap()
+                .unwrap()
+                .drift,
+        ]
+        .concat()
     };
     assert_eq!(
         drift().await,
@@ -76,10 +135,25 @@ async fn reports_and_reverts_out_of_band_changes() {
     );
     Run::new(&sandbox).apply().await.unwrap();
     assert_eq!(drift().await, Vec::<String>::new());
-    assert_eq!(list(&sandbox, "load_balancers")[0]["size_unit"], 3, "the user's size stays");
+    assert_eq!(
+        list(&sandbox, "load_balancers")[0]["size_unit"],
+        3,
+        "the user's size stays"
+    );
 
-    sandbox.call("DELETE", &format!("/v2/tags/inferadb:{}", cluster.anchor_id), &Json::Null).unwrap();
-    assert!(drift().await.concat().contains("has lost the tag of its firewall"));
+    sandbox
+        .call(
+            "DELETE",
+            &format!("/v2/tags/inferadb:{}", cluster.anchor_id),
+            &Json::Null,
+        )
+        .unwrap();
+    assert!(
+        drift()
+            .await
+            .concat()
+            .contains("has lost the tag of its firewall")
+    );
     Run::new(&sandbox).apply().await.unwrap();
     assert_eq!(drift().await, Vec::<String>::new());
     assert_complete(&sandbox);
@@ -91,16 +165,53 @@ async fn the_dns_record_follows_the_load_balancer_and_spares_others() {
     let sandbox = start().await;
     let addresses = || {
         let records = sandbox.call("GET", RECORDS, &Json::Null).unwrap();
-        let records = records["domain_records"].as_array().unwrap().iter().filter(|record| record["type"] == "A");
-        records.map(|record| json!([record["name"], record["data"]])).collect::<Json>()
+        let records = records["domain_records"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .filter(|record| record["type"] == "A");
+        records
+            .map(|record| json!([record["name"], record["data"]]))
+            .collect::<Json>()
     };
-    sandbox.call("POST", RECORDS, &json!({ "type": "A", "name": "www", "data": "192.0.2.1" })).unwrap();
+    sandbox
+        .call(
+            "POST",
+            RECORDS,
+            &json!({ "type": "A", "name": "www", "data": "192.0.2.1" }),
+        )
+        .unwrap();
     let ingress = Run::new(&sandbox).region().await.unwrap().ingress.unwrap();
-    assert!(matches!(Run { record: "www", ..Run::new(&sandbox) }.region().await, Err(Error::NotOwned { .. })));
-    sandbox.call("DELETE", &format!("/v2/load_balancers/{}", ingress.id), &Json::Null).unwrap();
+    assert!(matches!(
+        Run {
+            record: "www",
+            ..Run::new(&sandbox)
+        }
+        .region()
+        .await,
+        Err(Error::NotOwned { .. })
+    ));
+    sandbox
+        .call(
+            "DELETE",
+            &format!("/v2/load_balancers/{}", ingress.id),
+            &Json::Null,
+        )
+        .unwrap();
     for (record, name) in [("api", "api"), ("", "@")] {
-        let ingress = Run { record, ..Run::new(&sandbox) }.region().await.unwrap().ingress.unwrap();
-        assert_eq!(addresses(), json!([["www", "192.0.2.1"], [name, ingress.address]]));
+        let ingress = Run {
+            record,
+            ..Run::new(&sandbox)
+        }
+        .region()
+        .await
+        .unwrap()
+        .ingress
+        .unwrap();
+        assert_eq!(
+            addresses(),
+            json!([["www", "192.0.2.1"], [name, ingress.address]])
+        );
     }
     Run::new(&sandbox).destroy().await.unwrap();
     assert_eq!(addresses(), json!([["www", "192.0.2.1"]]));
@@ -113,16 +224,38 @@ async fn only_the_owner_deletes() {
     let stranger = OwnershipId::random();
     let (region, cluster, _) = run.apply().await.unwrap();
     for result in [
-        run.cloud.delete_cluster(&cluster.anchor_id, &stranger, VolumePolicy::Retain).await,
+        run.cloud
+            .delete_cluster(&cluster.anchor_id, &stranger, VolumePolicy::Retain)
+            .await,
         run.cloud.delete_backup(BUCKET, &stranger, true).await,
         run.cloud.delete_region(&region.anchor_id, &stranger).await,
     ] {
-        assert!(matches!(result, Err(Error::OwnershipMismatch { .. })), "{result:?}");
+        assert!(
+            matches!(result, Err(Error::OwnershipMismatch { .. })),
+            "{result:?}"
+        );
     }
-    assert!(matches!(run.cloud.delete_region(&region.anchor_id, &run.owner).await, Err(Error::NotEmpty { .. })));
+    assert!(matches!(
+        run.cloud.delete_region(&region.anchor_id, &run.owner).await,
+        Err(Error::NotEmpty { .. })
+    ));
     assert_complete(&sandbox);
 
-    sandbox.call("PATCH", &format!("/v2/vpcs/{}", region.anchor_id), &json!({ "description": "ours" })).unwrap();
-    let anchor = Run::new(&sandbox).cloud.anchors(ResourceKind::Region).await.unwrap().remove(0);
-    assert!(anchor.finished && anchor.ownership_id.is_none(), "it needs an import: {anchor:?}");
+    sandbox
+        .call(
+            "PATCH",
+            &format!("/v2/vpcs/{}", region.anchor_id),
+            &json!({ "description": "ours" }),
+        )
+        .unwrap();
+    let anchor = Run::new(&sandbox)
+        .cloud
+        .anchors(ResourceKind::Region)
+        .await
+        .unwrap()
+        .remove(0);
+    assert!(
+        anchor.finished && anchor.ownership_id.is_none(),
+        "it needs an import: {anchor:?}"
+    );
 }

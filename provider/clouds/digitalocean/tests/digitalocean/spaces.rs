@@ -24,9 +24,20 @@ async fn stores_large_objects_and_deletes_their_versions_only_with_force() {
     run.region().await.unwrap();
     let backup = run.backup().await.unwrap();
     assert!(backup.versioning && backup.public_access_blocked);
-    assert_eq!([backup.noncurrent_days, backup.abort_incomplete_days, backup.retention_days], [7, 3, 90].map(Some));
+    assert_eq!(
+        [
+            backup.noncurrent_days,
+            backup.abort_incomplete_days,
+            backup.retention_days
+        ],
+        [7, 3, 90].map(Some)
+    );
 
-    let bucket = clouds_digitalocean::connect("sfo3", settings(&sandbox)).unwrap().bucket(BUCKET, None).await.unwrap();
+    let bucket = clouds_digitalocean::connect("sfo3", settings(&sandbox))
+        .unwrap()
+        .bucket(BUCKET, None)
+        .await
+        .unwrap();
     assert_eq!(bucket.region(), "nyc3");
     let keys = ["a/b & <ü>+%", "a/c"].map(str::to_owned);
     let content = b"0123456".repeat(1_400_000);
@@ -36,7 +47,16 @@ async fn stores_large_objects_and_deletes_their_versions_only_with_force() {
     }
     upload.complete().await.unwrap();
     bucket.put(&keys[1], b"", None).await.unwrap();
-    assert_eq!(bucket.list("a/").await.unwrap().into_iter().map(|object| object.key).collect::<Vec<_>>(), keys);
+    assert_eq!(
+        bucket
+            .list("a/")
+            .await
+            .unwrap()
+            .into_iter()
+            .map(|object| object.key)
+            .collect::<Vec<_>>(),
+        keys
+    );
     let mut download = bucket.download(&keys[0]).await.unwrap();
     let mut read = Vec::new();
     while let Some(part) = download.next().await.unwrap() {
@@ -49,8 +69,14 @@ async fn stores_large_objects_and_deletes_their_versions_only_with_force() {
     assert!(matches!(download.next().await, Err(Error::Failed { .. })));
 
     bucket.delete(&keys).await.unwrap();
-    assert!(matches!(bucket.download(&keys[0]).await, Err(Error::NotFound { .. })));
-    assert!(matches!(run.cloud.delete_backup(BUCKET, &run.owner, false).await, Err(Error::NotEmpty { .. })));
+    assert!(matches!(
+        bucket.download(&keys[0]).await,
+        Err(Error::NotFound { .. })
+    ));
+    assert!(matches!(
+        run.cloud.delete_backup(BUCKET, &run.owner, false).await,
+        Err(Error::NotEmpty { .. })
+    ));
     for key in &keys {
         bucket.upload(key, None).await.unwrap();
     }

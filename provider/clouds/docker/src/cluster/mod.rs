@@ -9,7 +9,8 @@ use std::time::Duration;
 
 use clouds::tags;
 use clouds::{
-    AnchorResource, ApplyContext, ClusterImport, ClusterSpec, ClusterState, Error, OwnershipId, RegionState, ResourceKind, Result,
+    AnchorResource, ApplyContext, ClusterImport, ClusterSpec, ClusterState, Error, OwnershipId,
+    RegionState, ResourceKind, Result,
 };
 
 pub(crate) use self::cleanup::terminate;
@@ -26,14 +27,28 @@ use super::{ANYWHERE, anchors, labels, naming, tag_volumes, targets, volumes};
 const KUBERNETES_API_PORT: u16 = 6443;
 
 /// Creates or updates the API load balancer.
-pub(crate) async fn apply(docker: &Docker, spec: &ClusterSpec, cx: &ApplyContext<'_, ClusterState>) -> Result<ClusterState> {
+pub(crate) async fn apply(
+    docker: &Docker,
+    spec: &ClusterSpec,
+    cx: &ApplyContext<'_, ClusterState>,
+) -> Result<ClusterState> {
     let network = network::require(docker, &spec.scope).await?;
     let common = labels::of_cluster(&spec.scope, &spec.name, &spec.tags);
-    let id = cx.anchor.map_or_else(|| naming::cluster(&spec.scope, &spec.name), |anchor| anchor.id.clone());
+    let id = cx.anchor.map_or_else(
+        || naming::cluster(&spec.scope, &spec.name),
+        |anchor| anchor.id.clone(),
+    );
     if cx.anchor.is_none() {
-        let labels = labels::of_anchor(common.clone(), ResourceKind::Cluster, &spec.name, cx.ownership_id);
+        let labels = labels::of_anchor(
+            common.clone(),
+            ResourceKind::Cluster,
+            &spec.name,
+            cx.ownership_id,
+        );
         let existing = volumes::create(docker, &id, &labels).await?;
-        if existing.get(tags::KIND).map(String::as_str) != Some(tags::kind_name(ResourceKind::Cluster)) {
+        if existing.get(tags::KIND).map(String::as_str)
+            != Some(tags::kind_name(ResourceKind::Cluster))
+        {
             return Err(Error::NotOwned {
                 object: format!("volume `{id}`"),
                 message: format!("delete it with `docker volume rm {id}`"),
@@ -44,7 +59,9 @@ pub(crate) async fn apply(docker: &Docker, spec: &ClusterSpec, cx: &ApplyContext
         object: format!("volume `{id}` of cluster `{}`", spec.name),
         message: "it was deleted during this run. Plan again".to_owned(),
     };
-    let (anchor, object) = adopt(docker, ResourceKind::Cluster, &id, cx.ownership_id).await?.ok_or_else(not_found)?;
+    let (anchor, object) = adopt(docker, ResourceKind::Cluster, &id, cx.ownership_id)
+        .await?
+        .ok_or_else(not_found)?;
     cx.observer.observe(&ClusterState {
         anchor_id: id.clone(),
         tags: labels::user_tags(&anchor.tags),
@@ -56,20 +73,31 @@ pub(crate) async fn apply(docker: &Docker, spec: &ClusterSpec, cx: &ApplyContext
         scope: &spec.scope,
         network,
         volume: id.clone(),
-        ports: [KUBERNETES_API_PORT, TALOS_API_PORT].map(|container_port| Port { container_port, host_port: None }).to_vec(),
+        ports: [KUBERNETES_API_PORT, TALOS_API_PORT]
+            .map(|container_port| Port {
+                container_port,
+                host_port: None,
+            })
+            .to_vec(),
         labels: common,
     };
     load_balancer::ensure(docker, load_balancer).await?;
     cleanup::delete_leftovers(docker, &anchor).await?;
     update_tags(docker, &anchor, &object, &spec.tags).await?;
-    let (anchor, _) = owned(docker, ResourceKind::Cluster, &id, cx.ownership_id).await?.ok_or_else(not_found)?;
+    let (anchor, _) = owned(docker, ResourceKind::Cluster, &id, cx.ownership_id)
+        .await?
+        .ok_or_else(not_found)?;
     let state = describe(docker, &anchor, FRESH).await?;
     cx.observer.observe(&state);
     Ok(state)
 }
 
 /// Returns the cluster with this anchor.
-pub(crate) async fn read(docker: &Docker, id: &str, max_age: Duration) -> Result<Option<ClusterState>> {
+pub(crate) async fn read(
+    docker: &Docker,
+    id: &str,
+    max_age: Duration,
+) -> Result<Option<ClusterState>> {
     match anchors::find(docker, ResourceKind::Cluster, id, max_age).await? {
         Some((anchor, _)) => describe(docker, &anchor, max_age).await.map(Some),
         None => Ok(None),
@@ -77,29 +105,45 @@ pub(crate) async fn read(docker: &Docker, id: &str, max_age: Duration) -> Result
 }
 
 /// Returns the cluster of an anchor.
-async fn describe(docker: &Docker, anchor: &AnchorResource, max_age: Duration) -> Result<ClusterState> {
+async fn describe(
+    docker: &Docker,
+    anchor: &AnchorResource,
+    max_age: Duration,
+) -> Result<ClusterState> {
     let containers = docker.containers(max_age).await?;
     let name = naming::api(&anchor.id);
     let api = containers.iter().find(|container| container.name == name);
     let mut drift = Vec::new();
     match api {
         None => drift.push("the API load balancer is missing".to_owned()),
-        Some(container) if container.state != State::Running => drift.push("the API load balancer is not running".to_owned()),
+        Some(container) if container.state != State::Running => {
+            drift.push("the API load balancer is not running".to_owned())
+        }
         Some(_) => {}
     }
     let host_port = |container: &Container, port| {
-        network_bindings::host_port(container, port).map(|host_port| docker.published_address().with_port(host_port))
+        network_bindings::host_port(container, port)
+            .map(|host_port| docker.published_address().with_port(host_port))
     };
     Ok(ClusterState {
         anchor_id: anchor.id.clone(),
         api_firewall_id: String::new(),
         public_api: None,
-        api_load_balancer_id: api.map(|container| container.name.clone()).unwrap_or_default(),
-        api_address: api.and_then(|container| host_port(container, KUBERNETES_API_PORT)).unwrap_or_default(),
-        internal_api_address: api.and_then(network_bindings::address).map(|address| address.to_string()),
+        api_load_balancer_id: api
+            .map(|container| container.name.clone())
+            .unwrap_or_default(),
+        api_address: api
+            .and_then(|container| host_port(container, KUBERNETES_API_PORT))
+            .unwrap_or_default(),
+        internal_api_address: api
+            .and_then(network_bindings::address)
+            .map(|address| address.to_string()),
         talos_api_address: api.and_then(|container| host_port(container, TALOS_API_PORT)),
         node_cidr: None,
-        api_target_group_ids: api.map(|container| container.name.clone()).into_iter().collect(),
+        api_target_group_ids: api
+            .map(|container| container.name.clone())
+            .into_iter()
+            .collect(),
         kubernetes_api_allowed_cidrs: vec![ANYWHERE],
         talos_api_allowed_cidrs: vec![ANYWHERE],
         allows_ingress: true,
@@ -111,8 +155,13 @@ async fn describe(docker: &Docker, anchor: &AnchorResource, max_age: Duration) -
     })
 }
 
-/// Returns whether the region's ingress load balancer has any of the machines as target. Machines have no root disks.
-pub(crate) async fn import_details(docker: &Docker, cluster: &ClusterState, region: &RegionState) -> Result<ClusterImport> {
+/// Returns whether the region's ingress load balancer has any of the machines as target. Machines
+/// have no root disks.
+pub(crate) async fn import_details(
+    docker: &Docker,
+    cluster: &ClusterState,
+    region: &RegionState,
+) -> Result<ClusterImport> {
     let machines = machines::list(docker, &cluster.anchor_id, CACHED).await?;
     let targets = match &region.ingress {
         Some(ingress) => targets::registered(docker, &ingress.target_group_ids).await?,
@@ -121,16 +170,24 @@ pub(crate) async fn import_details(docker: &Docker, cluster: &ClusterState, regi
     Ok(ClusterImport {
         permissions_boundary: None,
         root_disks: BTreeMap::new(),
-        serves_ingress: machines.iter().any(|machine| targets.contains_key(&machine.id)),
+        serves_ingress: machines
+            .iter()
+            .any(|machine| targets.contains_key(&machine.id)),
     })
 }
 
 /// Deletes a cluster: machines and load balancer first, the anchor last.
 pub(crate) async fn delete(docker: &Docker, id: &str, ownership_id: &OwnershipId) -> Result<()> {
-    let Some((anchor, object)) = owned(docker, ResourceKind::Cluster, id, ownership_id).await? else { return Ok(()) };
+    let Some((anchor, object)) = owned(docker, ResourceKind::Cluster, id, ownership_id).await?
+    else {
+        return Ok(());
+    };
     targets::remove_cluster(docker, &anchor).await?;
     let api = naming::api(id);
-    tokio::try_join!(cleanup::delete_all(docker, &anchor), load_balancer::delete(docker, &api, None))?;
+    tokio::try_join!(
+        cleanup::delete_all(docker, &anchor),
+        load_balancer::delete(docker, &api, None)
+    )?;
     tag_volumes::delete_tags(docker, &object).await?;
     volumes::delete_released(docker, id).await?;
     delete_orphans(docker, &anchor.scope).await

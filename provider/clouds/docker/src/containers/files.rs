@@ -1,7 +1,8 @@
 //! Files and environment of a container, running or not.
 
 use bollard::query_parameters::{
-    ContainerArchiveInfoOptions, DownloadFromContainerOptions, InspectContainerOptions, UploadToContainerOptions,
+    ContainerArchiveInfoOptions, DownloadFromContainerOptions, InspectContainerOptions,
+    UploadToContainerOptions,
 };
 use clouds::Result;
 use futures_util::StreamExt;
@@ -26,7 +27,9 @@ async fn exists(docker: &Docker, object: &str, id: &str, path: &str) -> Result<b
         .engine()
         .call("docker:ContainerArchiveInfo", object, |client| {
             let id = id.to_owned();
-            let options = ContainerArchiveInfoOptions { path: path.to_owned() };
+            let options = ContainerArchiveInfoOptions {
+                path: path.to_owned(),
+            };
             async move { client.get_container_archive_info(&id, Some(options)).await }
         })
         .await;
@@ -38,26 +41,46 @@ async fn exists(docker: &Docker, object: &str, id: &str, path: &str) -> Result<b
 }
 
 /// Unpacks an archive in a folder of a container.
-pub(crate) async fn upload(docker: &Docker, object: &str, id: &str, folder: &str, archive: &[u8]) -> Result<()> {
+pub(crate) async fn upload(
+    docker: &Docker,
+    object: &str,
+    id: &str,
+    folder: &str,
+    archive: &[u8],
+) -> Result<()> {
     docker
         .engine()
         .call("docker:PutContainerArchive", object, |client| {
-            let options = UploadToContainerOptions { path: folder.to_owned(), ..UploadToContainerOptions::default() };
+            let options = UploadToContainerOptions {
+                path: folder.to_owned(),
+                ..UploadToContainerOptions::default()
+            };
             let id = id.to_owned();
             let archive = archive.to_vec();
-            async move { client.upload_to_container(&id, Some(options), bollard::body_full(archive.into())).await }
+            async move {
+                client
+                    .upload_to_container(&id, Some(options), bollard::body_full(archive.into()))
+                    .await
+            }
         })
         .await?;
     Ok(())
 }
 
 /// Returns a path of a container as an archive, which is empty if the path does not exist.
-pub(crate) async fn download(docker: &Docker, object: &str, id: &str, path: &str) -> Result<Vec<u8>> {
+pub(crate) async fn download(
+    docker: &Docker,
+    object: &str,
+    id: &str,
+    path: &str,
+) -> Result<Vec<u8>> {
     let archive = docker
         .engine()
         .call("docker:ContainerArchive", object, |client| {
             let id = id.to_owned();
-            let options = DownloadFromContainerOptions { path: path.to_owned() };
+            let options = DownloadFromContainerOptions {
+                path: path.to_owned(),
+            };
             async move {
                 let mut chunks = Box::pin(client.download_from_container(&id, Some(options)));
                 let mut archive = Vec::new();
@@ -75,19 +98,40 @@ pub(crate) async fn download(docker: &Docker, object: &str, id: &str, path: &str
 }
 
 /// Returns the value of an environment variable of a container.
-pub(crate) async fn environment(docker: &Docker, id: &str, name: &str) -> Result<Option<Zeroizing<String>>> {
+pub(crate) async fn environment(
+    docker: &Docker,
+    id: &str,
+    name: &str,
+) -> Result<Option<Zeroizing<String>>> {
     let inspected = docker
         .engine()
-        .call("docker:ContainerInspect", &format!("container `{id}`"), |client| {
-            let id = id.to_owned();
-            async move { client.inspect_container(&id, None::<InspectContainerOptions>).await }
-        })
+        .call(
+            "docker:ContainerInspect",
+            &format!("container `{id}`"),
+            |client| {
+                let id = id.to_owned();
+                async move {
+                    client
+                        .inspect_container(&id, None::<InspectContainerOptions>)
+                        .await
+                }
+            },
+        )
         .await;
     let container = match inspected {
         Err(failure) if failure.is_not_found() => return Ok(None),
         answer => answer?,
     };
-    let mut values = container.config.and_then(|config| config.env).unwrap_or_default().into_iter().map(Zeroizing::new);
+    let mut values = container
+        .config
+        .and_then(|config| config.env)
+        .unwrap_or_default()
+        .into_iter()
+        .map(Zeroizing::new);
     let prefix = format!("{name}=");
-    Ok(values.find_map(|value| value.strip_prefix(&prefix).map(|value| Zeroizing::new(value.to_owned()))))
+    Ok(values.find_map(|value| {
+        value
+            .strip_prefix(&prefix)
+            .map(|value| Zeroizing::new(value.to_owned()))
+    }))
 }

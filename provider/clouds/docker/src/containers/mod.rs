@@ -9,7 +9,8 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use bollard::models::{
-    ContainerCreateBody, EndpointIpamConfig, EndpointSettings, HostConfig, NetworkingConfig, PortBinding, RestartPolicy,
+    ContainerCreateBody, EndpointIpamConfig, EndpointSettings, HostConfig, NetworkingConfig,
+    PortBinding, RestartPolicy,
 };
 use bollard::query_parameters::CreateContainerOptions;
 use clouds::poll::Poll;
@@ -31,7 +32,12 @@ const MAX_ATTEMPTS: usize = 50;
 
 /// Returns the current container with this name.
 pub(crate) async fn find(docker: &Docker, name: &str) -> Result<Option<Container>> {
-    Ok(docker.containers(FRESH).await?.iter().find(|container| container.name == name).cloned())
+    Ok(docker
+        .containers(FRESH)
+        .await?
+        .iter()
+        .find(|container| container.name == name)
+        .cloned())
 }
 
 /// Creates the container, or finds it, and starts it. Its name is unique in the engine.
@@ -59,7 +65,8 @@ pub(crate) async fn ensure(docker: &Docker, spec: &ContainerSpec) -> Result<Cont
                 unpause(docker, &spec.object, &existing.id).await?;
                 continue;
             }
-            // It crashes with a previous image, so recreate it with the new one. Its named volumes stay.
+            // It crashes with a previous image, so recreate it with the new one. Its named volumes
+            // stay.
             State::Restarting if spec.body.image.as_ref() != Some(&existing.image) => {
                 remove(docker, &existing.id).await?;
                 continue;
@@ -68,7 +75,9 @@ pub(crate) async fn ensure(docker: &Docker, spec: &ContainerSpec) -> Result<Cont
                 remove(docker, &existing.id).await?;
                 continue;
             }
-            State::Restarting => return Err(crash_error(docker, &spec.object, &spec.name, &existing.id).await),
+            State::Restarting => {
+                return Err(crash_error(docker, &spec.object, &spec.name, &existing.id).await);
+            }
             State::Created => ensure_files(docker, spec, &existing.id).await?,
             State::Stopped => {}
         }
@@ -81,11 +90,17 @@ pub(crate) async fn ensure(docker: &Docker, spec: &ContainerSpec) -> Result<Cont
                 _ => {}
             },
             // Its address and ports were taken while it was stopped.
-            Start::PortInUse(message) if existing.state == State::Stopped || spec.binding.is_some() => {
+            Start::PortInUse(message)
+                if existing.state == State::Stopped || spec.binding.is_some() =>
+            {
                 return Err(port_in_use_error(docker, spec, &existing, &message).await?);
             }
             Start::PortInUse(message) => {
-                let requested: Vec<u16> = spec.ports.iter().filter_map(|port| port.host_port).collect();
+                let requested: Vec<u16> = spec
+                    .ports
+                    .iter()
+                    .filter_map(|port| port.host_port)
+                    .collect();
                 let used = ports_in_use(&message, &existing);
                 let error = port_in_use_error(docker, spec, &existing, &message).await?;
                 remove(docker, &existing.id).await?;
@@ -95,19 +110,23 @@ pub(crate) async fn ensure(docker: &Docker, spec: &ContainerSpec) -> Result<Cont
                 unavailable.ports.extend(used);
             }
             Start::AddressInUse if existing.state == State::Stopped || spec.binding.is_some() => {
-                let address = network_bindings::address(&existing).map(|address| address.to_string()).unwrap_or_default();
+                let address = network_bindings::address(&existing)
+                    .map(|address| address.to_string())
+                    .unwrap_or_default();
                 return Err(Error::Failed {
                     operation: START,
                     object: spec.object.clone(),
                     message: format!(
-                        "another container uses its address {address} in network `{}`. Find it with `docker network inspect {}`, \
-                         and stop it",
+                        "another container uses its address {address} in network `{}`. Find it \
+                         with `docker network inspect {}`, and stop it",
                         spec.network.name, spec.network.name
                     ),
                 });
             }
             Start::AddressInUse => {
-                unavailable.addresses.extend(network_bindings::address(&existing));
+                unavailable
+                    .addresses
+                    .extend(network_bindings::address(&existing));
                 remove(docker, &existing.id).await?;
             }
         }
@@ -116,8 +135,8 @@ pub(crate) async fn ensure(docker: &Docker, spec: &ContainerSpec) -> Result<Cont
         operation: START,
         object: spec.object.clone(),
         message: format!(
-            "{MAX_ATTEMPTS} attempts found no free address in network `{}` or no free port on the Docker host. Stop containers or \
-             programs that use them",
+            "{MAX_ATTEMPTS} attempts found no free address in network `{}` or no free port on \
+             the Docker host. Stop containers or programs that use them",
             spec.network.name
         ),
     })
@@ -128,29 +147,50 @@ async fn create(docker: &Docker, spec: &ContainerSpec, unavailable: &Unavailable
     // Held from the choice of address and ports until reads show the container.
     let _lock = docker.binding_lock().lock().await;
     let containers = docker.containers(FRESH).await?;
-    if containers.iter().any(|container| container.name == spec.name) {
+    if containers
+        .iter()
+        .any(|container| container.name == spec.name)
+    {
         return Ok(());
     }
-    let choose = || NetworkBinding::choose(&spec.name, &spec.network, &spec.ports, &containers, unavailable);
-    let binding = spec.binding.clone().or_else(choose).ok_or_else(|| Error::Failed {
-        operation: "docker:ContainerCreate",
-        object: spec.object.clone(),
-        message: format!(
-            "there is no free address in network `{}` or no free port on the Docker host. Stop containers or programs that use them",
-            spec.network.name
-        ),
-    })?;
+    let choose = || {
+        NetworkBinding::choose(
+            &spec.name,
+            &spec.network,
+            &spec.ports,
+            &containers,
+            unavailable,
+        )
+    };
+    let binding = spec
+        .binding
+        .clone()
+        .or_else(choose)
+        .ok_or_else(|| Error::Failed {
+            operation: "docker:ContainerCreate",
+            object: spec.object.clone(),
+            message: format!(
+                "there is no free address in network `{}` or no free port on the Docker host. \
+                 Stop containers or programs that use them",
+                spec.network.name
+            ),
+        })?;
     let body = body(docker, spec, &binding);
     let created = docker
         .write("docker:ContainerCreate", &spec.object, |client| {
             let body = body.clone();
-            let options = CreateContainerOptions { name: Some(spec.name.clone()), ..CreateContainerOptions::default() };
+            let options = CreateContainerOptions {
+                name: Some(spec.name.clone()),
+                ..CreateContainerOptions::default()
+            };
             async move { client.create_container(Some(options), body).await }
         })
         .await;
     match created {
         Ok(_) => Ok(()),
-        Err(failure) if failure.is_conflict() && failure.message_contains(&["already in use"]) => Ok(()),
+        Err(failure) if failure.is_conflict() && failure.message_contains(&["already in use"]) => {
+            Ok(())
+        }
         Err(failure) => Err(failure.into()),
     }
 }
@@ -158,8 +198,12 @@ async fn create(docker: &Docker, spec: &ContainerSpec, unavailable: &Unavailable
 fn body(docker: &Docker, spec: &ContainerSpec, binding: &NetworkBinding) -> ContainerCreateBody {
     let key = |port: u16| format!("{port}/tcp");
     let host_ip = docker.published_address().bound_to;
-    let binding_of =
-        |host_port: u16| Some(vec![PortBinding { host_ip: Some(host_ip.clone()), host_port: Some(host_port.to_string()) }]);
+    let binding_of = |host_port: u16| {
+        Some(vec![PortBinding {
+            host_ip: Some(host_ip.clone()),
+            host_port: Some(host_port.to_string()),
+        }])
+    };
     let mut labels = spec.labels.clone();
     labels.extend(binding.labels());
     let endpoint = EndpointSettings {
@@ -171,14 +215,29 @@ fn body(docker: &Docker, spec: &ContainerSpec, binding: &NetworkBinding) -> Cont
     };
     ContainerCreateBody {
         labels: Some(labels.into_iter().collect()),
-        exposed_ports: Some(binding.ports.iter().map(|(container_port, _)| key(*container_port)).collect()),
+        exposed_ports: Some(
+            binding
+                .ports
+                .iter()
+                .map(|(container_port, _)| key(*container_port))
+                .collect(),
+        ),
         host_config: Some(HostConfig {
             network_mode: Some(spec.network.name.clone()),
             port_bindings: Some(
-                binding.ports.iter().map(|(container_port, host_port)| (key(*container_port), binding_of(*host_port))).collect(),
+                binding
+                    .ports
+                    .iter()
+                    .map(|(container_port, host_port)| {
+                        (key(*container_port), binding_of(*host_port))
+                    })
+                    .collect(),
             ),
             // Restarts the clusters after a reboot of the host.
-            restart_policy: Some(RestartPolicy { name: Some(spec.restart), maximum_retry_count: None }),
+            restart_policy: Some(RestartPolicy {
+                name: Some(spec.restart),
+                maximum_retry_count: None,
+            }),
             ..spec.host.clone()
         }),
         networking_config: Some(NetworkingConfig {

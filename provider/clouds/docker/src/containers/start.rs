@@ -25,7 +25,11 @@ pub(crate) async fn start(docker: &Docker, object: &str, id: &str) -> Result<Sta
     let started = docker
         .write(START, object, |client| {
             let id = id.to_owned();
-            async move { client.start_container(&id, None::<StartContainerOptions>).await }
+            async move {
+                client
+                    .start_container(&id, None::<StartContainerOptions>)
+                    .await
+            }
         })
         .await;
     match started {
@@ -33,16 +37,20 @@ pub(crate) async fn start(docker: &Docker, object: &str, id: &str) -> Result<Sta
         // It was deleted, which the next read shows.
         Err(failure) if failure.is_not_found() => Ok(Start::Ok),
         Err(failure) if is_port_in_use(&failure) => Ok(Start::PortInUse(failure.message)),
-        Err(failure) if failure.message_contains(&["address already in use"]) => Ok(Start::AddressInUse),
+        Err(failure) if failure.message_contains(&["address already in use"]) => {
+            Ok(Start::AddressInUse)
+        }
         Err(failure) => Err(explain(failure)),
     }
 }
 
-/// Returns whether a host port is in use. For another container Docker reports `port is already allocated`, for another program
-/// `bind: address already in use`, and for an address in the network `Address already in use`.
+/// Returns whether a host port is in use. For another container Docker reports
+/// `port is already allocated`, for another program `bind: address already in use`, and for an
+/// address in the network `Address already in use`.
 fn is_port_in_use(failure: &Failure) -> bool {
     failure.message_contains(&["port is already allocated", "ports are not available"])
-        || (failure.message_contains(&["address already in use"]) && failure.message_contains(&["bind", "listen"]))
+        || (failure.message_contains(&["address already in use"])
+            && failure.message_contains(&["bind", "listen"]))
 }
 
 /// Adds an explanation to known messages of Docker.
@@ -50,9 +58,11 @@ fn explain(failure: Failure) -> Error {
     let hint = if failure.message_contains(&["disable_ipv6"]) {
         "The kernel of the Docker host does not support IPv6, which Talos needs in containers"
     } else if failure.message_contains(&["operation not permitted", "unable to apply caps"]) {
-        "The engine cannot run privileged containers, which Talos needs. It may be rootless, or run in a container itself"
+        "The engine cannot run privileged containers, which Talos needs. It may be rootless, or \
+         run in a container itself"
     } else if failure.message_contains(&["cgroup"]) {
-        "The engine cannot set up control groups. Talos needs cgroup v2; `docker info` shows the `Cgroup Version`"
+        "The engine cannot set up control groups. Talos needs cgroup v2; `docker info` shows the \
+         `Cgroup Version`"
     } else if failure.message_contains(&["cannot allocate memory", "no space left"]) {
         "The Docker host is low on memory or disk space: `docker system df` shows the disk usage"
     } else {
@@ -62,14 +72,26 @@ fn explain(failure: Failure) -> Error {
     Failure { message, ..failure }.into()
 }
 
-/// Returns the host port that Docker's message names, or all published ports if it names none, as in
-/// `failed to listen on TCP socket`.
+/// Returns the host port that Docker's message names, or all published ports if it names none, as
+/// in `failed to listen on TCP socket`.
 ///
-/// The port of the container can follow: `failed to bind host port for 0.0.0.0:8080:172.18.0.2:80/tcp`.
+/// The port of the container can follow:
+/// `failed to bind host port for 0.0.0.0:8080:172.18.0.2:80/tcp`.
 pub(super) fn ports_in_use(message: &str, container: &Container) -> Vec<u16> {
-    let published: Vec<u16> = network_bindings::published_ports(container).into_iter().map(|(_, port)| port).collect();
-    let number = |text: &str| text.split(|c: char| !c.is_ascii_digit()).next().and_then(|digits| digits.parse::<u16>().ok());
-    let named = message.split(':').skip(1).filter_map(number).find(|port| published.contains(port));
+    let published: Vec<u16> = network_bindings::published_ports(container)
+        .into_iter()
+        .map(|(_, port)| port)
+        .collect();
+    let number = |text: &str| {
+        text.split(|c: char| !c.is_ascii_digit())
+            .next()
+            .and_then(|digits| digits.parse::<u16>().ok())
+    };
+    let named = message
+        .split(':')
+        .skip(1)
+        .filter_map(number)
+        .find(|port| published.contains(port));
     named.map_or(published, |port| vec![port])
 }
 
@@ -82,18 +104,29 @@ pub(crate) async fn port_in_use_error(
 ) -> Result<Error> {
     let containers = docker.containers(FRESH).await?;
     let ports = ports_in_use(message, existing);
-    let user = containers.iter().filter(|other| other.id != existing.id).find_map(|other| {
-        let port = other.ports.iter().find(|port| ports.contains(port))?;
-        Some((port.to_string(), format!("container `{}` publishes it", other.name)))
-    });
+    let user = containers
+        .iter()
+        .filter(|other| other.id != existing.id)
+        .find_map(|other| {
+            let port = other.ports.iter().find(|port| ports.contains(port))?;
+            Some((
+                port.to_string(),
+                format!("container `{}` publishes it", other.name),
+            ))
+        });
     let (port, user_description) = user.unwrap_or_else(|| {
         let filter = ports.iter().map(|port| format!("sport = :{port}")).collect::<Vec<_>>().join(" or ");
         let ports = ports.iter().map(u16::to_string).collect::<Vec<_>>().join(" or ");
-        (ports, format!("another program on the Docker host listens on it (`ss -ltnp '{filter}'` shows which one)"))
+        (ports, format!("another program on the Docker host listens on it (`ss -ltnp '{filter}'` shows which \
+             one)"))
     });
     // The provider chooses all other ports itself.
     let is_configured = spec.ports.iter().any(|port| port.host_port.is_some());
-    let next_step = if is_configured { "Stop it, or set another port with `ports`" } else { "Stop it" };
+    let next_step = if is_configured {
+        "Stop it, or set another port with `ports`"
+    } else {
+        "Stop it"
+    };
     Ok(Error::Failed {
         operation: START,
         object: spec.object.clone(),
@@ -101,14 +134,23 @@ pub(crate) async fn port_in_use_error(
     })
 }
 
-/// Returns how often Docker has restarted a crashed container, or `None` if the container does not exist.
+/// Returns how often Docker has restarted a crashed container, or `None` if the container does not
+/// exist.
 pub(crate) async fn restart_count(docker: &Docker, id: &str) -> Result<Option<i64>> {
     let inspected = docker
         .engine()
-        .call("docker:ContainerInspect", &format!("container `{id}`"), |client| {
-            let id = id.to_owned();
-            async move { client.inspect_container(&id, None::<InspectContainerOptions>).await }
-        })
+        .call(
+            "docker:ContainerInspect",
+            &format!("container `{id}`"),
+            |client| {
+                let id = id.to_owned();
+                async move {
+                    client
+                        .inspect_container(&id, None::<InspectContainerOptions>)
+                        .await
+                }
+            },
+        )
         .await;
     match inspected {
         Ok(container) => Ok(Some(container.restart_count.unwrap_or_default())),
@@ -128,7 +170,11 @@ pub(crate) async fn restart(docker: &Docker, id: &str) -> Result<()> {
 }
 
 fn in_use_error(id: &str, message: String) -> Error {
-    Error::Failed { operation: START, object: format!("container `{id}`"), message }
+    Error::Failed {
+        operation: START,
+        object: format!("container `{id}`"),
+        message,
+    }
 }
 
 pub(crate) async fn unpause(docker: &Docker, object: &str, id: &str) -> Result<()> {
@@ -145,17 +191,25 @@ pub(crate) async fn unpause(docker: &Docker, object: &str, id: &str) -> Result<(
     }
 }
 
-/// Returns an error with the reason why a container does not run: its exit code and its last log lines.
+/// Returns an error with the reason why a container does not run: its exit code and its last log
+/// lines.
 pub(crate) async fn crash_error(docker: &Docker, object: &str, name: &str, id: &str) -> Error {
     let inspected = docker
         .engine()
         .call("docker:ContainerInspect", object, |client| {
             let id = id.to_owned();
-            async move { client.inspect_container(&id, None::<InspectContainerOptions>).await }
+            async move {
+                client
+                    .inspect_container(&id, None::<InspectContainerOptions>)
+                    .await
+            }
         })
         .await;
     let state = inspected.ok().and_then(|container| container.state);
-    let code = state.as_ref().and_then(|state| state.exit_code).unwrap_or_default();
+    let code = state
+        .as_ref()
+        .and_then(|state| state.exit_code)
+        .unwrap_or_default();
     let out_of_memory = state.as_ref().and_then(|state| state.oom_killed) == Some(true);
     let reason = if out_of_memory {
         "it ran out of memory: choose a larger `machine_type`".to_owned()
@@ -165,7 +219,10 @@ pub(crate) async fn crash_error(docker: &Docker, object: &str, name: &str, id: &
     Error::Failed {
         operation: START,
         object: object.to_owned(),
-        message: format!("{reason}. Last log lines (`docker logs {name}`):\n{}", last_log_lines(docker, id).await),
+        message: format!(
+            "{reason}. Last log lines (`docker logs {name}`):\n{}",
+            last_log_lines(docker, id).await
+        ),
     }
 }
 
@@ -173,7 +230,12 @@ async fn last_log_lines(docker: &Docker, id: &str) -> String {
     let read = docker
         .engine()
         .call("docker:ContainerLogs", "a container", |client| {
-            let options = LogsOptions { stdout: true, stderr: true, tail: "10".to_owned(), ..LogsOptions::default() };
+            let options = LogsOptions {
+                stdout: true,
+                stderr: true,
+                tail: "10".to_owned(),
+                ..LogsOptions::default()
+            };
             let id = id.to_owned();
             async move {
                 let lines = client.logs(&id, Some(options));
@@ -196,7 +258,10 @@ mod tests {
 
     #[test]
     fn finds_the_host_port_in_messages_of_docker() {
-        let binding = NetworkBinding { address: "172.18.0.2".parse().unwrap(), ports: vec![(443, 80), (80, 8080)] };
+        let binding = NetworkBinding {
+            address: "172.18.0.2".parse().unwrap(),
+            ports: vec![(443, 80), (80, 8080)],
+        };
         let container = Container {
             id: "a".to_owned(),
             name: "a".to_owned(),
@@ -207,14 +272,27 @@ mod tests {
             ports: Vec::new(),
         };
         for message in [
-            "driver failed programming external connectivity on endpoint a (0f5e): Bind for 0.0.0.0:8080 failed: port is already allocated",
+            "driver failed programming external connectivity on endpoint a (0f5e): Bind for \
+             0.0.0.0:8080 failed: port is already allocated",
             "Error starting userland proxy: listen tcp4 0.0.0.0:8080: bind: address already in use",
             "failed to bind host port for 0.0.0.0:8080:172.18.0.2:80/tcp: address already in use",
             "failed to bind host port [::]:8080/tcp: address already in use",
         ] {
             assert_eq!(ports_in_use(message, &container), [8080], "{message}");
         }
-        assert_eq!(ports_in_use("Bind for 0.0.0.0:80 failed: port is already allocated", &container), [80]);
-        assert_eq!(ports_in_use("failed to listen on TCP socket: address already in use", &container), [80, 8080]);
+        assert_eq!(
+            ports_in_use(
+                "Bind for 0.0.0.0:80 failed: port is already allocated",
+                &container
+            ),
+            [80]
+        );
+        assert_eq!(
+            ports_in_use(
+                "failed to listen on TCP socket: address already in use",
+                &container
+            ),
+            [80, 8080]
+        );
     }
 }

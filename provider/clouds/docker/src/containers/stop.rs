@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
-use bollard::query_parameters::{RemoveContainerOptions, RenameContainerOptions, StopContainerOptions};
+use bollard::query_parameters::{
+    RemoveContainerOptions, RenameContainerOptions, StopContainerOptions,
+};
 use clouds::Result;
 use clouds::poll::Poll;
 
@@ -19,13 +21,22 @@ pub(crate) async fn rename(docker: &Docker, object: &str, id: &str, name: &str) 
     let renamed = docker
         .write("docker:ContainerRename", object, |client| {
             let id = id.to_owned();
-            let options = RenameContainerOptions { name: name.to_owned() };
+            let options = RenameContainerOptions {
+                name: name.to_owned(),
+            };
             async move { client.rename_container(&id, options).await }
         })
         .await;
     match renamed {
-        // Docker rejects the current name, which the container has if the response to an earlier attempt was lost.
-        Err(failure) if find(docker, name).await?.is_none_or(|container| container.id != id) => Err(failure.into()),
+        // Docker rejects the current name, which the container has if the response to an earlier
+        // attempt was lost.
+        Err(failure)
+            if find(docker, name)
+                .await?
+                .is_none_or(|container| container.id != id) =>
+        {
+            Err(failure.into())
+        }
         _ => Ok(()),
     }
 }
@@ -45,7 +56,10 @@ pub(crate) async fn stop(docker: &Docker, id: &str) -> Result<()> {
     let object = format!("container `{id}`");
     let stopped = docker
         .write("docker:ContainerStop", &object, |client| {
-            let options = StopContainerOptions { t: Some(STOP_SECONDS), ..StopContainerOptions::default() };
+            let options = StopContainerOptions {
+                t: Some(STOP_SECONDS),
+                ..StopContainerOptions::default()
+            };
             let id = id.to_owned();
             async move { client.stop_container(&id, Some(options)).await }
         })
@@ -62,11 +76,19 @@ pub(crate) async fn remove(docker: &Docker, id: &str) -> Result<()> {
     loop {
         let lock = docker.stop_lock().lock().await;
         let removed = docker
-            .write("docker:ContainerDelete", &format!("container `{id}`"), |client| {
-                let options = RemoveContainerOptions { v: true, force: true, ..RemoveContainerOptions::default() };
-                let id = id.to_owned();
-                async move { client.remove_container(&id, Some(options)).await }
-            })
+            .write(
+                "docker:ContainerDelete",
+                &format!("container `{id}`"),
+                |client| {
+                    let options = RemoveContainerOptions {
+                        v: true,
+                        force: true,
+                        ..RemoveContainerOptions::default()
+                    };
+                    let id = id.to_owned();
+                    async move { client.remove_container(&id, Some(options)).await }
+                },
+            )
             .await;
         drop(lock);
         match removed {
@@ -76,7 +98,8 @@ pub(crate) async fn remove(docker: &Docker, id: &str) -> Result<()> {
             Err(failure) => return Err(failure.into()),
             Ok(()) => return Ok(()),
         }
-        poll.pause_or_timeout(&format!("container `{id}`"), "deleted").await?;
+        poll.pause_or_timeout(&format!("container `{id}`"), "deleted")
+            .await?;
     }
 }
 
@@ -88,7 +111,8 @@ mod tests {
     use super::*;
     use clouds::docker::DockerSettings;
 
-    /// Starts an engine that renames container `a` to `b`, but closes the connection instead of responding. Returns its address.
+    /// Starts an engine that renames container `a` to `b`, but closes the connection instead of
+    /// responding. Returns its address.
     fn engine() -> String {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let address = format!("tcp://{}", listener.local_addr().unwrap());
@@ -105,14 +129,22 @@ mod tests {
                     if !std::mem::replace(&mut is_renamed, true) {
                         continue;
                     }
-                    (400, r#"{"message":"Renaming a container with the same name as its current name"}"#)
+                    (
+                        400,
+                        r#"{"message":"Renaming a container with the same name as its current name"}"#,
+                    )
                 } else if head[0].contains("/containers/json") {
                     (200, r#"[{"Id":"a","Names":["/b"],"State":"running"}]"#)
                 } else {
                     (200, r#"{"ApiVersion":"1.47"}"#)
                 };
                 let length = body.len();
-                write!(stream, "HTTP/1.1 {status} -\r\nconnection: close\r\ncontent-length: {length}\r\n\r\n{body}").unwrap();
+                write!(
+                    stream,
+                    "HTTP/1.1 {status} -\r\nconnection: close\r\ncontent-length: {length}\r\n\r\n\
+                     {body}"
+                )
+                .unwrap();
             }
         });
         address
@@ -120,9 +152,19 @@ mod tests {
 
     #[tokio::test]
     async fn a_rename_succeeds_if_its_first_response_is_lost() {
-        let settings = DockerSettings { host: Some(engine()), ..DockerSettings::default() };
+        let settings = DockerSettings {
+            host: Some(engine()),
+            ..DockerSettings::default()
+        };
         let docker = Docker::connect(settings).await.unwrap();
-        rename(&docker, "machine `general-0`", "a", "b").await.unwrap();
-        assert!(rename(&docker, "machine `general-0`", "a", "c").await.is_err(), "another name is not ignored");
+        rename(&docker, "machine `general-0`", "a", "b")
+            .await
+            .unwrap();
+        assert!(
+            rename(&docker, "machine `general-0`", "a", "c")
+                .await
+                .is_err(),
+            "another name is not ignored"
+        );
     }
 }

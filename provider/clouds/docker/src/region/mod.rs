@@ -1,6 +1,7 @@
 //! Regions. The network is the anchor.
 //!
-//! The ports of the ingress load balancer are published on the host. There is no firewall and no DNS.
+//! The ports of the ingress load balancer are published on the host. There is no firewall and no
+//! DNS.
 
 pub(crate) mod network;
 
@@ -10,8 +11,8 @@ use std::time::Duration;
 use clouds::check_no_members;
 use clouds::existing_network_unsupported;
 use clouds::{
-    AnchorResource, ApplyContext, Error, IngressState, NetworkSpec, OwnershipId, RegionSpec, RegionState, ResourceKind, Result,
-    Scope, Subnet,
+    AnchorResource, ApplyContext, Error, IngressState, NetworkSpec, OwnershipId, RegionSpec,
+    RegionState, ResourceKind, Result, Scope, Subnet,
 };
 
 use super::anchors::{adopt, delete_orphans, owned, update_tags};
@@ -22,7 +23,11 @@ use super::network_bindings::{self, Port};
 use super::{ANYWHERE, ZONE, anchors, containers, labels, naming, tag_volumes};
 
 /// Creates or updates a region.
-pub(crate) async fn apply(docker: &Docker, spec: &RegionSpec, cx: &ApplyContext<'_, RegionState>) -> Result<RegionState> {
+pub(crate) async fn apply(
+    docker: &Docker,
+    spec: &RegionSpec,
+    cx: &ApplyContext<'_, RegionState>,
+) -> Result<RegionState> {
     if let Some(dns) = &spec.dns {
         return Err(no_dns(&dns.zone));
     }
@@ -36,11 +41,21 @@ pub(crate) async fn apply(docker: &Docker, spec: &RegionSpec, cx: &ApplyContext<
     };
     let id = match cx.anchor {
         Some(anchor) => anchor.id.clone(),
-        None => network::ensure(docker, spec, cidr, cx.ownership_id).await?.id,
+        None => {
+            network::ensure(docker, spec, cidr, cx.ownership_id)
+                .await?
+                .id
+        }
     };
-    let (anchor, object) = adopt(docker, ResourceKind::Region, &id, cx.ownership_id).await?.ok_or_else(|| not_found(&id))?;
-    let mut state =
-        RegionState { anchor_id: anchor.id.clone(), network_id: anchor.id.clone(), cidr: anchor.cidr, ..RegionState::default() };
+    let (anchor, object) = adopt(docker, ResourceKind::Region, &id, cx.ownership_id)
+        .await?
+        .ok_or_else(|| not_found(&id))?;
+    let mut state = RegionState {
+        anchor_id: anchor.id.clone(),
+        network_id: anchor.id.clone(),
+        cidr: anchor.cidr,
+        ..RegionState::default()
+    };
     state.subnets = subnets(&anchor);
     state.tags = labels::user_tags(&anchor.tags);
     cx.observer.observe(&state);
@@ -51,7 +66,9 @@ pub(crate) async fn apply(docker: &Docker, spec: &RegionSpec, cx: &ApplyContext<
     cx.observer.observe(&state);
     update_tags(docker, &anchor, &object, &spec.tags).await?;
     // Another apply may have adopted the region in the meantime.
-    let Some((anchor, _)) = owned(docker, ResourceKind::Region, &id, cx.ownership_id).await? else { return Err(not_found(&id)) };
+    let Some((anchor, _)) = owned(docker, ResourceKind::Region, &id, cx.ownership_id).await? else {
+        return Err(not_found(&id));
+    };
     let state = describe(docker, &anchor, FRESH).await?;
     cx.observer.observe(&state);
     Ok(state)
@@ -65,11 +82,14 @@ pub(crate) fn no_dns(zone: &str) -> Error {
     }
 }
 
-/// Creates the ingress load balancer, or finds it. Recreates it with the same targets if other ports are configured.
+/// Creates the ingress load balancer, or finds it. Recreates it with the same targets if other
+/// ports are configured.
 async fn ensure_ingress(docker: &Docker, spec: &RegionSpec, network: Network) -> Result<Container> {
     let name = naming::ingress(&spec.scope);
     if let Some(existing) = containers::find(docker, &name).await? {
-        let published: BTreeMap<u16, u16> = network_bindings::published_ports(&existing).into_iter().collect();
+        let published: BTreeMap<u16, u16> = network_bindings::published_ports(&existing)
+            .into_iter()
+            .collect();
         if published != spec.ports && labels::belongs(&existing.labels, &spec.scope) {
             load_balancer::delete(docker, &name, None).await?;
         }
@@ -77,7 +97,10 @@ async fn ensure_ingress(docker: &Docker, spec: &RegionSpec, network: Network) ->
     let ports = spec
         .ports
         .iter()
-        .map(|(container_port, host_port)| Port { container_port: *container_port, host_port: Some(*host_port) })
+        .map(|(container_port, host_port)| Port {
+            container_port: *container_port,
+            host_port: Some(*host_port),
+        })
         .collect();
     let load_balancer = LoadBalancerSpec {
         volume: name.clone(),
@@ -92,7 +115,15 @@ async fn ensure_ingress(docker: &Docker, spec: &RegionSpec, network: Network) ->
 }
 
 fn subnets(anchor: &AnchorResource) -> Vec<Subnet> {
-    anchor.cidr.map(|cidr| Subnet { id: anchor.id.clone(), zone: ZONE.to_owned(), cidr }).into_iter().collect()
+    anchor
+        .cidr
+        .map(|cidr| Subnet {
+            id: anchor.id.clone(),
+            zone: ZONE.to_owned(),
+            cidr,
+        })
+        .into_iter()
+        .collect()
 }
 
 fn ingress_state(docker: &Docker, container: &Container) -> IngressState {
@@ -104,26 +135,40 @@ fn ingress_state(docker: &Docker, container: &Container) -> IngressState {
         target_group_ids: vec![container.name.clone()],
         allowed_cidrs: vec![ANYWHERE],
         proxy_protocol: false,
-        ports: network_bindings::published_ports(container).into_iter().collect(),
+        ports: network_bindings::published_ports(container)
+            .into_iter()
+            .collect(),
     }
 }
 
 /// Returns the region with this anchor.
-pub(crate) async fn read(docker: &Docker, id: &str, max_age: Duration) -> Result<Option<RegionState>> {
+pub(crate) async fn read(
+    docker: &Docker,
+    id: &str,
+    max_age: Duration,
+) -> Result<Option<RegionState>> {
     match anchors::find(docker, ResourceKind::Region, id, max_age).await? {
         Some((anchor, _)) => describe(docker, &anchor, max_age).await.map(Some),
         None => Ok(None),
     }
 }
 
-async fn describe(docker: &Docker, anchor: &AnchorResource, max_age: Duration) -> Result<RegionState> {
+async fn describe(
+    docker: &Docker,
+    anchor: &AnchorResource,
+    max_age: Duration,
+) -> Result<RegionState> {
     let containers = docker.containers(max_age).await?;
     let name = naming::ingress(&anchor.scope);
-    let ingress = containers.iter().find(|container| container.name == name && labels::belongs(&container.labels, &anchor.scope));
+    let ingress = containers.iter().find(|container| {
+        container.name == name && labels::belongs(&container.labels, &anchor.scope)
+    });
     let mut drift = Vec::new();
     match ingress {
         None => drift.push("the ingress load balancer is missing".to_owned()),
-        Some(container) if container.state != State::Running => drift.push("the ingress load balancer is not running".to_owned()),
+        Some(container) if container.state != State::Running => {
+            drift.push("the ingress load balancer is not running".to_owned())
+        }
         Some(_) => {}
     }
     Ok(RegionState {
@@ -142,7 +187,10 @@ async fn describe(docker: &Docker, anchor: &AnchorResource, max_age: Duration) -
 
 /// Deletes a region.
 pub(crate) async fn delete(docker: &Docker, id: &str, ownership_id: &OwnershipId) -> Result<()> {
-    let Some((anchor, object)) = owned(docker, ResourceKind::Region, id, ownership_id).await? else { return Ok(()) };
+    let Some((anchor, object)) = owned(docker, ResourceKind::Region, id, ownership_id).await?
+    else {
+        return Ok(());
+    };
     check_no_clusters_or_backups(docker, &anchor.scope).await?;
     let name = naming::ingress(&anchor.scope);
     // Check before anything is deleted.
@@ -153,7 +201,10 @@ pub(crate) async fn delete(docker: &Docker, id: &str, ownership_id: &OwnershipId
         check_no_unmanaged_containers(docker, &anchor.scope, &object.name).await?;
         return Err(Error::NotEmpty {
             object: format!("network `{}`", object.name),
-            message: format!("Docker did not delete it: `docker network inspect {}` shows what is in it", object.name),
+            message: format!(
+                "Docker did not delete it: `docker network inspect {}` shows what is in it",
+                object.name
+            ),
         });
     }
     delete_orphans(docker, &anchor.scope).await
@@ -166,7 +217,11 @@ async fn check_no_clusters_or_backups(docker: &Docker, scope: &Scope) -> Result<
     check_no_members(&scope.region, &members)
 }
 
-async fn check_no_unmanaged_containers(docker: &Docker, scope: &Scope, network: &str) -> Result<()> {
+async fn check_no_unmanaged_containers(
+    docker: &Docker,
+    scope: &Scope,
+    network: &str,
+) -> Result<()> {
     let containers = docker.containers(FRESH).await?;
     let unmanaged: Vec<String> = containers
         .iter()
@@ -179,6 +234,9 @@ async fn check_no_unmanaged_containers(docker: &Docker, scope: &Scope, network: 
     }
     Err(Error::NotEmpty {
         object: format!("network `{network}`"),
-        message: format!("it contains unmanaged containers: {}. Delete or disconnect them first", unmanaged.join(", ")),
+        message: format!(
+            "it contains unmanaged containers: {}. Delete or disconnect them first",
+            unmanaged.join(", ")
+        ),
     })
 }

@@ -7,8 +7,8 @@ use futures_util::future::try_join_all;
 use google_cloud_compute_v1::model::target_tcp_proxy::ProxyHeader;
 use google_cloud_compute_v1::model::{
     Address, BackendService, ForwardingRule, GlobalSetLabelsRequest, HealthCheck, InstanceGroup,
-    InstanceGroupsSetNamedPortsRequest, RegionSetLabelsRequest, SecurityPolicy, TargetTcpProxiesSetProxyHeaderRequest,
-    TargetTcpProxy,
+    InstanceGroupsSetNamedPortsRequest, RegionSetLabelsRequest, SecurityPolicy,
+    TargetTcpProxiesSetProxyHeaderRequest, TargetTcpProxy,
 };
 use ipnet::Ipv4Net;
 
@@ -37,13 +37,21 @@ pub(crate) struct BalancerState {
 }
 
 /// Refuses CIDR blocks that an internal load balancer would not enforce.
-pub(crate) fn check_cidrs(public: bool, network: Ipv4Net, attribute: &str, cidrs: &[Ipv4Net]) -> Result<()> {
+pub(crate) fn check_cidrs(
+    public: bool,
+    network: Ipv4Net,
+    attribute: &str,
+    cidrs: &[Ipv4Net],
+) -> Result<()> {
     if public || cidrs.iter().any(|cidr| cidr.contains(&network)) {
         return Ok(());
     }
     Err(Error::Unsupported {
         feature: format!("`{attribute}` without the region's network"),
-        message: format!("internal load balancers on Google Cloud accept every client in their network. Add `{network}`"),
+        message: format!(
+            "internal load balancers on Google Cloud accept every client in their network. Add \
+             `{network}`"
+        ),
     })
 }
 
@@ -77,35 +85,58 @@ impl Balancer<'_> {
     async fn own_groups(&self) -> Result<Vec<String>> {
         let compute = &self.cloud.compute;
         let zones = compute.zones().await?.iter().cloned().map(Location::Zone);
-        Ok(zones.map(|zone| compute.path::<InstanceGroup>(&zone, &self.name)).collect())
+        Ok(zones
+            .map(|zone| compute.path::<InstanceGroup>(&zone, &self.name))
+            .collect())
     }
 
     async fn reserve_address(&self) -> Result<String> {
         let mut poll = poll();
         loop {
-            if let Some(address) = self.cloud.compute.ensure(&self.at, &self.address()).await?.address {
+            if let Some(address) = self
+                .cloud
+                .compute
+                .ensure(&self.at, &self.address())
+                .await?
+                .address
+            {
                 return Ok(address);
             }
-            poll.pause_or_timeout(&format!("address `{}`", self.name), "reserved").await?;
+            poll.pause_or_timeout(&format!("address `{}`", self.name), "reserved")
+                .await?;
         }
     }
 
     fn has_ports(&self, group: &InstanceGroup) -> bool {
-        self.group().named_ports.iter().all(|port| group.named_ports.contains(port))
+        self.group()
+            .named_ports
+            .iter()
+            .all(|port| group.named_ports.contains(port))
     }
 
     async fn apply_group(&self, zone: &str) -> Result<()> {
         let compute = &self.cloud.compute;
         let name = &self.name;
         let desired = self.group();
-        let group = compute.ensure(&Location::Zone(zone.to_owned()), &desired).await?;
+        let group = compute
+            .ensure(&Location::Zone(zone.to_owned()), &desired)
+            .await?;
         if self.has_ports(&group) {
             return Ok(());
         }
         let body = InstanceGroupsSetNamedPortsRequest::new().set_named_ports(desired.named_ports);
         let call = "compute.instanceGroups.update";
         let body = body.set_or_clear_fingerprint(group.fingerprint);
-        change!(compute, call, name, InstanceGroups.set_named_ports().set_zone(zone).set_instance_group(name).set_body(body))
+        change!(
+            compute,
+            call,
+            name,
+            InstanceGroups
+                .set_named_ports()
+                .set_zone(zone)
+                .set_instance_group(name)
+                .set_body(body)
+        )
     }
 
     async fn apply_service(&self, port: Port, groups: &[String]) -> Result<()> {
@@ -127,14 +158,24 @@ impl Balancer<'_> {
                     compute,
                     call,
                     name,
-                    RegionHealthChecks.update().set_region(region).set_health_check(name).set_body(check)
+                    RegionHealthChecks
+                        .update()
+                        .set_region(region)
+                        .set_health_check(name)
+                        .set_body(check)
                 )?;
             }
         }
         while_stale(|| async {
-            let current = compute.ensure(&self.at, &self.service(port, BackendService::new(), groups)).await?;
+            let current = compute
+                .ensure(&self.at, &self.service(port, BackendService::new(), groups))
+                .await?;
             let desired = self.service(port, current.clone(), groups);
-            if is_like(&current, &desired) { Ok(()) } else { update_service(compute, &self.at, &desired).await }
+            if is_like(&current, &desired) {
+                Ok(())
+            } else {
+                update_service(compute, &self.at, &desired).await
+            }
         })
         .await
     }
@@ -151,7 +192,15 @@ impl Balancer<'_> {
         if self.is_public() && is_like(&current, &self.proxy(port)) {
             let call = "compute.targetTcpProxies.update";
             let body = TargetTcpProxiesSetProxyHeaderRequest::new().set_proxy_header(header);
-            return change!(compute, call, name, TargetTcpProxies.set_proxy_header().set_target_tcp_proxy(name).set_body(body));
+            return change!(
+                compute,
+                call,
+                name,
+                TargetTcpProxies
+                    .set_proxy_header()
+                    .set_target_tcp_proxy(name)
+                    .set_body(body)
+            );
         }
         // A regional proxy cannot change.
         self.delete_part::<ForwardingRule>(port).await?;
@@ -187,15 +236,26 @@ impl Balancer<'_> {
     }
 
     pub(crate) async fn read_address(&self) -> Result<Option<String>> {
-        Ok(self.cloud.compute.find::<Address>(&self.at, &self.owner, &self.name).await?.and_then(|address| address.address))
+        Ok(self
+            .cloud
+            .compute
+            .find::<Address>(&self.at, &self.owner, &self.name)
+            .await?
+            .and_then(|address| address.address))
     }
 
     /// Returns `None` if it has no address. `nodes` is [`BalancerSpec::nodes`].
     pub(crate) async fn read(&self, nodes: &[Ipv4Addr]) -> Result<Option<BalancerState>> {
-        let Some(address) = self.read_address().await? else { return Ok(None) };
+        let Some(address) = self.read_address().await? else {
+            return Ok(None);
+        };
         let compute = &self.cloud.compute;
         let groups = self.own_groups().await?;
-        let mut state = BalancerState { id: compute.path::<Address>(&self.at, &self.name), address, ..BalancerState::default() };
+        let mut state = BalancerState {
+            id: compute.path::<Address>(&self.at, &self.name),
+            address,
+            ..BalancerState::default()
+        };
         let mut headers = Vec::new();
         for (index, port) in self.ports.into_iter().enumerate() {
             let (check, service, proxy, rule) = tokio::try_join!(
@@ -204,33 +264,66 @@ impl Balancer<'_> {
                 self.find::<TargetTcpProxy>(port),
                 self.find::<ForwardingRule>(port)
             )?;
-            let (cidrs, has_nodes) = self.allowed(port, if index == 0 { nodes } else { &[] }).await?;
+            let (cidrs, has_nodes) = self
+                .allowed(port, if index == 0 { nodes } else { &[] })
+                .await?;
             state.allowed_cidrs[index] = cidrs;
-            headers.extend(proxy.as_ref().map(|proxy| proxy.proxy_header == Some(ProxyHeader::ProxyV1)));
+            headers.extend(
+                proxy
+                    .as_ref()
+                    .map(|proxy| proxy.proxy_header == Some(ProxyHeader::ProxyV1)),
+            );
             let is_uniform = headers.first() == headers.last();
             let parts = [
-                ("health check", check.map(|check| is_like(&check, &self.health_check(port)))),
-                ("backend service", service.map(|service| is_like(&service, &self.service(port, service.clone(), &groups)))),
+                (
+                    "health check",
+                    check.map(|check| is_like(&check, &self.health_check(port))),
+                ),
+                (
+                    "backend service",
+                    service.map(|service| {
+                        is_like(&service, &self.service(port, service.clone(), &groups))
+                    }),
+                ),
                 ("security policy", Some(has_nodes)),
-                ("target proxy", proxy.map(|proxy| is_uniform && is_like(&proxy, &self.proxy(port)))),
-                ("forwarding rule", rule.map(|rule| is_like(&rule, &self.rule(port, &state.address)))),
+                (
+                    "target proxy",
+                    proxy.map(|proxy| is_uniform && is_like(&proxy, &self.proxy(port))),
+                ),
+                (
+                    "forwarding rule",
+                    rule.map(|rule| is_like(&rule, &self.rule(port, &state.address))),
+                ),
             ];
-            state.drift.extend(parts.into_iter().filter_map(|(kind, is_intact)| drift(kind, &self.name_of(port), is_intact)));
+            state.drift.extend(
+                parts
+                    .into_iter()
+                    .filter_map(|(kind, is_intact)| drift(kind, &self.name_of(port), is_intact)),
+            );
         }
         state.proxy_protocol = headers.contains(&true);
         let all = compute.list_zonal::<InstanceGroup>(CACHED).await?;
-        let have_ports = all.iter().all(|group| group.name() != self.name || self.has_ports(group));
-        state.drift.extend(drift("instance group", &self.name, Some(have_ports)));
+        let have_ports = all
+            .iter()
+            .all(|group| group.name() != self.name || self.has_ports(group));
+        state
+            .drift
+            .extend(drift("instance group", &self.name, Some(have_ports)));
         if let Some(old) = self.counterpart()
             && let Some(address) = old.read_address().await?
         {
-            state.drift.push(format!("the former load balancer at {address} still exists"));
+            state.drift.push(format!(
+                "the former load balancer at {address} still exists"
+            ));
         }
         Ok(Some(state))
     }
 
     async fn delete_part<K: Kind>(&self, port: Port) -> Result<()> {
-        self.cloud.compute.delete_own::<K>(&self.at, &self.owner, &self.name_of(port)).await
+        self.cloud
+            .compute
+            .delete_own::<K>(&self.at, &self.owner, &self.name_of(port))
+            .await
     }
 
     /// Deletes all but the instance groups.
@@ -240,22 +333,43 @@ impl Balancer<'_> {
             self.delete_part::<TargetTcpProxy>(port).await?;
             self.delete_part::<BackendService>(port).await?;
             self.delete_part::<HealthCheck>(port).await?;
-            if self.is_public() { self.delete_part::<SecurityPolicy>(port).await } else { Ok(()) }
+            if self.is_public() {
+                self.delete_part::<SecurityPolicy>(port).await
+            } else {
+                Ok(())
+            }
         };
         try_join_all(self.ports.map(delete)).await?;
-        self.cloud.compute.delete_own::<Address>(&self.at, &self.owner, &self.name).await
+        self.cloud
+            .compute
+            .delete_own::<Address>(&self.at, &self.owner, &self.name)
+            .await
     }
 
     /// Deletes the load balancer that this one has replaced.
     pub(crate) async fn delete_counterpart(&self) -> Result<()> {
-        let Some(old) = self.counterpart() else { return Ok(()) };
+        let Some(old) = self.counterpart() else {
+            return Ok(());
+        };
         old.delete_front().await
     }
 
     pub(crate) async fn delete(&self) -> Result<()> {
         tokio::try_join!(self.delete_front(), self.delete_counterpart())?;
         let compute = &self.cloud.compute;
-        let zones: Vec<Location> = compute.zones().await?.iter().cloned().map(Location::Zone).collect();
-        try_join_all(zones.iter().map(|zone| compute.delete_own::<InstanceGroup>(zone, &self.owner, &self.name))).await.map(drop)
+        let zones: Vec<Location> = compute
+            .zones()
+            .await?
+            .iter()
+            .cloned()
+            .map(Location::Zone)
+            .collect();
+        try_join_all(
+            zones
+                .iter()
+                .map(|zone| compute.delete_own::<InstanceGroup>(zone, &self.owner, &self.name)),
+        )
+        .await
+        .map(drop)
     }
 }

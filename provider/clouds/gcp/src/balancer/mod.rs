@@ -1,8 +1,9 @@
-//! Proxy load balancers. Talos cannot be behind passthrough ones (docs/architecture-decisions/0083).
+//! Proxy load balancers. Talos cannot be behind passthrough ones
+//! (docs/architecture-decisions/0083).
 //!
-//! A load balancer has one address, and an instance group in each zone. Each of its ports has a forwarding rule, a proxy, a
-//! backend service and a health check. [`parts`] defines them, and [`lifecycle`] manages them. [`armor`] limits the clients, and
-//! [`targets`] registers instances.
+//! A load balancer has one address, and an instance group in each zone. Each of its ports has a
+//! forwarding rule, a proxy, a backend service and a health check. [`parts`] defines them, and
+//! [`lifecycle`] manages them. [`armor`] limits the clients, and [`targets`] registers instances.
 
 mod armor;
 mod lifecycle;

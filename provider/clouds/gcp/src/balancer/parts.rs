@@ -2,8 +2,8 @@
 
 use clouds::Result;
 use google_cloud_compute_v1::model::{
-    Address, Backend, BackendService, ConnectionDraining, ForwardingRule, HealthCheck, InstanceGroup, NamedPort, TCPHealthCheck,
-    TargetTcpProxy,
+    Address, Backend, BackendService, ConnectionDraining, ForwardingRule, HealthCheck,
+    InstanceGroup, NamedPort, TCPHealthCheck, TargetTcpProxy,
 };
 
 use crate::anchors::Anchor;
@@ -16,8 +16,26 @@ pub(crate) struct Port {
     pub(crate) target: u16,
 }
 
-pub(crate) const API_PORTS: [Port; 2] = [Port { listener: 6443, target: 6443 }, Port { listener: 50000, target: 50000 }];
-pub(crate) const INGRESS_PORTS: [Port; 2] = [Port { listener: 80, target: 30080 }, Port { listener: 443, target: 30443 }];
+pub(crate) const API_PORTS: [Port; 2] = [
+    Port {
+        listener: 6443,
+        target: 6443,
+    },
+    Port {
+        listener: 50000,
+        target: 50000,
+    },
+];
+pub(crate) const INGRESS_PORTS: [Port; 2] = [
+    Port {
+        listener: 80,
+        target: 30080,
+    },
+    Port {
+        listener: 443,
+        target: 30443,
+    },
+];
 
 /// The default of 30 seconds would end watches and gRPC streams.
 const IDLE_TIMEOUT_SECONDS: i32 = 3600;
@@ -49,8 +67,19 @@ pub(crate) struct Balancer<'a> {
 
 impl<'a> Balancer<'a> {
     fn new(cloud: &'a Gcp, anchor: &'a Anchor, suffix: &str, ports: [Port; 2]) -> Self {
-        let at = if anchor.record.public { Location::Global } else { Location::Region };
-        Self { cloud, anchor, name: format!("{}-{suffix}", anchor.record.id), owner: anchor.owner(), ports, at }
+        let at = if anchor.record.public {
+            Location::Global
+        } else {
+            Location::Region
+        };
+        Self {
+            cloud,
+            anchor,
+            name: format!("{}-{suffix}", anchor.record.id),
+            owner: anchor.owner(),
+            ports,
+            at,
+        }
     }
 
     pub(crate) fn api(cloud: &'a Gcp, cluster: &'a Anchor) -> Self {
@@ -65,10 +94,19 @@ impl<'a> Balancer<'a> {
         self.at == Location::Global
     }
 
-    /// Returns the internal counterpart of a public load balancer, or the reverse. Only private regions have the choice.
+    /// Returns the internal counterpart of a public load balancer, or the reverse. Only private
+    /// regions have the choice.
     pub(super) fn counterpart(&self) -> Option<Self> {
-        let at = if self.is_public() { Location::Region } else { Location::Global };
-        self.anchor.record.network.private.then(|| Self { at, ..self.clone() })
+        let at = if self.is_public() {
+            Location::Region
+        } else {
+            Location::Global
+        };
+        self.anchor
+            .record
+            .network
+            .private
+            .then(|| Self { at, ..self.clone() })
     }
 
     /// Returns the name of all objects of a port.
@@ -81,25 +119,39 @@ impl<'a> Balancer<'a> {
     }
 
     pub(super) async fn find<K: Kind>(&self, port: Port) -> Result<Option<K>> {
-        self.cloud.compute.find(&self.at, &self.owner, &self.name_of(port)).await
+        self.cloud
+            .compute
+            .find(&self.at, &self.owner, &self.name_of(port))
+            .await
     }
 
     /// Returns the paths of its backend services.
     pub(crate) fn target_group_ids(&self) -> Vec<String> {
-        self.ports.map(|port| self.path::<BackendService>(port)).into()
+        self.ports
+            .map(|port| self.path::<BackendService>(port))
+            .into()
     }
 
     fn scheme(&self) -> &'static str {
-        if self.is_public() { "EXTERNAL" } else { "INTERNAL_MANAGED" }
+        if self.is_public() {
+            "EXTERNAL"
+        } else {
+            "INTERNAL_MANAGED"
+        }
     }
 
     pub(super) fn address(&self) -> Address {
-        let address = Address::new().set_name(&self.name).set_description(&self.owner);
+        let address = Address::new()
+            .set_name(&self.name)
+            .set_description(&self.owner);
         if self.is_public() {
             return address;
         }
         let subnet = self.anchor.record.network.subnet_path(self.cloud);
-        address.set_address_type("INTERNAL").set_purpose("SHARED_LOADBALANCER_VIP").set_subnetwork(subnet)
+        address
+            .set_address_type("INTERNAL")
+            .set_purpose("SHARED_LOADBALANCER_VIP")
+            .set_subnetwork(subnet)
     }
 
     /// Without a network, an empty group cannot be a backend.
@@ -124,7 +176,12 @@ impl<'a> Balancer<'a> {
     }
 
     /// Returns a backend service with the provider's settings, and with at least these groups.
-    pub(super) fn service(&self, port: Port, base: BackendService, groups: &[String]) -> BackendService {
+    pub(super) fn service(
+        &self,
+        port: Port,
+        base: BackendService,
+        groups: &[String],
+    ) -> BackendService {
         with_groups(base, groups)
             .set_name(self.name_of(port))
             .set_description(&self.owner)
@@ -133,12 +190,16 @@ impl<'a> Balancer<'a> {
             .set_port_name(port.name())
             .set_health_checks([self.path::<HealthCheck>(port)])
             .set_timeout_sec(IDLE_TIMEOUT_SECONDS)
-            .set_connection_draining(ConnectionDraining::new().set_draining_timeout_sec(DRAIN_SECONDS))
+            .set_connection_draining(
+                ConnectionDraining::new().set_draining_timeout_sec(DRAIN_SECONDS),
+            )
     }
 
     /// Without its header, which can change.
     pub(super) fn proxy(&self, port: Port) -> TargetTcpProxy {
-        let proxy = TargetTcpProxy::new().set_name(self.name_of(port)).set_description(&self.owner);
+        let proxy = TargetTcpProxy::new()
+            .set_name(self.name_of(port))
+            .set_description(&self.owner);
         proxy.set_service(self.path::<BackendService>(port))
     }
 
@@ -155,39 +216,65 @@ impl<'a> Balancer<'a> {
         if self.is_public() {
             rule
         } else {
-            rule.set_network(network.path(self.cloud)).set_subnetwork(network.subnet_path(self.cloud))
+            rule.set_network(network.path(self.cloud))
+                .set_subnetwork(network.subnet_path(self.cloud))
         }
     }
 }
 
 /// Returns the paths of the instance groups behind a backend service.
 pub(super) fn groups_of(service: &BackendService) -> Vec<String> {
-    service.backends.iter().filter_map(|backend| Some(path_of(backend.group.as_ref()?).to_owned())).collect()
+    service
+        .backends
+        .iter()
+        .filter_map(|backend| Some(path_of(backend.group.as_ref()?).to_owned()))
+        .collect()
 }
 
 pub(super) fn with_groups(mut service: BackendService, groups: &[String]) -> BackendService {
     for group in groups {
         if !groups_of(&service).contains(group) {
-            let backend = Backend::new().set_group(group).set_balancing_mode("CONNECTION").set_capacity_scaler(1.0_f32);
-            service.backends.push(backend.set_max_connections_per_instance(CONNECTIONS_PER_INSTANCE));
+            let backend = Backend::new()
+                .set_group(group)
+                .set_balancing_mode("CONNECTION")
+                .set_capacity_scaler(1.0_f32);
+            service
+                .backends
+                .push(backend.set_max_connections_per_instance(CONNECTIONS_PER_INSTANCE));
         }
     }
     service
 }
 
 /// Fails if the service has changed since it was read.
-pub(super) async fn update_service(compute: &Compute, at: &Location, service: &BackendService) -> Result<()> {
+pub(super) async fn update_service(
+    compute: &Compute,
+    at: &Location,
+    service: &BackendService,
+) -> Result<()> {
     let name = service.name();
     let region = &compute.region;
     if *at == Location::Global {
         let call = "compute.backendServices.update";
-        return change!(compute, call, name, BackendServices.update().set_backend_service(name).set_body(service.clone()));
+        return change!(
+            compute,
+            call,
+            name,
+            BackendServices
+                .update()
+                .set_backend_service(name)
+                .set_body(service.clone())
+        );
     }
     let call = "compute.regionBackendServices.update";
     change!(
         compute,
         call,
         name,
-        RegionBackendServices.update().set_region(region).set_backend_service(name).set_body(service.clone())
+        RegionBackendServices
+            .update()
+            .set_region(region)
+            .set_backend_service(name)
+            .set_body(service.clone())
     )
 }

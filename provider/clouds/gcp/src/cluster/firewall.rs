@@ -25,7 +25,9 @@ pub(super) struct Rules<'a> {
 }
 
 fn tcp(ports: &[Port]) -> [Allowed; 1] {
-    [Allowed::new().set_ip_protocol("tcp").set_ports(ports.iter().map(|port| port.target.to_string()))]
+    [Allowed::new()
+        .set_ip_protocol("tcp")
+        .set_ports(ports.iter().map(|port| port.target.to_string()))]
 }
 
 /// Also notices sources of a kind that the desired rule does not have.
@@ -46,20 +48,30 @@ impl Rules<'_> {
     }
 
     fn nodes(&self) -> Firewall {
-        self.rule("nodes").set_source_tags([&self.cluster.record.id]).set_allowed([Allowed::new().set_ip_protocol("all")])
+        self.rule("nodes")
+            .set_source_tags([&self.cluster.record.id])
+            .set_allowed([Allowed::new().set_ip_protocol("all")])
     }
 
     /// Upgrades and resets must address a specific node.
     fn clients(&self, cidrs: &[Ipv4Net]) -> Firewall {
         let ranges: BTreeSet<String> = cidrs.iter().map(Ipv4Net::to_string).collect();
-        self.rule("clients").set_source_ranges(ranges).set_allowed(tcp(&API_PORTS[1..]))
+        self.rule("clients")
+            .set_source_ranges(ranges)
+            .set_allowed(tcp(&API_PORTS[1..]))
     }
 
     fn balancer(&self, name: &str, role: MachineRole, ports: &[Port]) -> Firewall {
         let record = &self.cluster.record;
-        let proxies = record.network.private.then(|| record.network.proxy_cidr().to_string());
-        let rule = self.rule(name).set_source_ranges(FRONT_ENDS.into_iter().chain(proxies.as_deref()));
-        rule.set_target_tags([role_tag(&record.id, role)]).set_allowed(tcp(ports))
+        let proxies = record
+            .network
+            .private
+            .then(|| record.network.proxy_cidr().to_string());
+        let rule = self
+            .rule(name)
+            .set_source_ranges(FRONT_ENDS.into_iter().chain(proxies.as_deref()));
+        rule.set_target_tags([role_tag(&record.id, role)])
+            .set_allowed(tcp(ports))
     }
 
     fn api(&self) -> Firewall {
@@ -74,24 +86,42 @@ impl Rules<'_> {
         let compute = &self.cloud.compute;
         let name = rule.name();
         if !is_desired {
-            return compute.delete_own::<Firewall>(&Global, rule.owner(), name).await;
+            return compute
+                .delete_own::<Firewall>(&Global, rule.owner(), name)
+                .await;
         }
         if is_same(&compute.ensure(&Global, &rule).await?, &rule) {
             return Ok(());
         }
-        // Not a patch, because Google's crate leaves out empty lists, so that a patch cannot clear one.
-        change!(compute, "compute.firewalls.update", name, Firewalls.update().set_firewall(name).set_body(rule.clone()))
+        // Not a patch, because Google's crate leaves out empty lists, so that a patch cannot clear
+        // one.
+        change!(
+            compute,
+            "compute.firewalls.update",
+            name,
+            Firewalls.update().set_firewall(name).set_body(rule.clone())
+        )
     }
 
     async fn find(&self, rule: &Firewall) -> Result<Option<Firewall>> {
-        self.cloud.compute.find(&Global, rule.owner(), rule.name()).await
+        self.cloud
+            .compute
+            .find(&Global, rule.owner(), rule.name())
+            .await
     }
 
     pub(super) async fn apply(&self, talos_api_cidrs: &[Ipv4Net]) -> Result<()> {
         // A rule without sources would allow everyone.
         let clients = self.set(self.clients(talos_api_cidrs), !talos_api_cidrs.is_empty());
         let ingress = self.set(self.ingress(), self.allows_ingress().await?);
-        try_join_all([self.set(self.nodes(), true), self.set(self.api(), true), clients, ingress]).await.map(drop)
+        try_join_all([
+            self.set(self.nodes(), true),
+            self.set(self.api(), true),
+            clients,
+            ingress,
+        ])
+        .await
+        .map(drop)
     }
 
     pub(super) async fn allow_ingress(&self, allow: bool) -> Result<()> {
@@ -104,24 +134,53 @@ impl Rules<'_> {
 
     /// Returns the CIDR blocks that can reach the Talos API of the nodes, sorted.
     pub(super) async fn talos_api_cidrs(&self) -> Result<Vec<Ipv4Net>> {
-        let ranges = self.find(&self.clients(&[])).await?.unwrap_or_default().source_ranges;
-        let parse = |range: &String| range.parse().or_else(|_| range.parse::<Ipv4Addr>().map(Ipv4Net::from)).ok();
-        Ok(ranges.iter().filter_map(parse).collect::<BTreeSet<_>>().into_iter().collect())
+        let ranges = self
+            .find(&self.clients(&[]))
+            .await?
+            .unwrap_or_default()
+            .source_ranges;
+        let parse = |range: &String| {
+            range
+                .parse()
+                .or_else(|_| range.parse::<Ipv4Addr>().map(Ipv4Net::from))
+                .ok()
+        };
+        Ok(ranges
+            .iter()
+            .filter_map(parse)
+            .collect::<BTreeSet<_>>()
+            .into_iter()
+            .collect())
     }
 
     pub(super) async fn drift(&self) -> Result<Vec<String>> {
         let mut changes = Vec::new();
         let clients = self.clients(&self.talos_api_cidrs().await?);
-        for (rule, is_optional) in [(self.nodes(), false), (self.api(), false), (clients, true), (self.ingress(), true)] {
-            let is_intact = self.find(&rule).await?.map(|actual| is_same(&actual, &rule));
-            changes.extend(drift("firewall rule", rule.name(), is_intact.or(is_optional.then_some(true))));
+        for (rule, is_optional) in [
+            (self.nodes(), false),
+            (self.api(), false),
+            (clients, true),
+            (self.ingress(), true),
+        ] {
+            let is_intact = self
+                .find(&rule)
+                .await?
+                .map(|actual| is_same(&actual, &rule));
+            changes.extend(drift(
+                "firewall rule",
+                rule.name(),
+                is_intact.or(is_optional.then_some(true)),
+            ));
         }
         Ok(changes)
     }
 
     pub(super) async fn delete(&self) -> Result<()> {
-        try_join_all([self.nodes(), self.api(), self.clients(&[]), self.ingress()].map(|rule| self.set(rule, false)))
-            .await
-            .map(drop)
+        try_join_all(
+            [self.nodes(), self.api(), self.clients(&[]), self.ingress()]
+                .map(|rule| self.set(rule, false)),
+        )
+        .await
+        .map(drop)
     }
 }

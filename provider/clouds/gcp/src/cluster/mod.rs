@@ -10,8 +10,8 @@ use async_trait::async_trait;
 use clouds::ResourceKind::{Cluster, Region};
 use clouds::gcp::naming;
 use clouds::{
-    ApplyContext, ClusterApi, ClusterImport, ClusterSpec, ClusterState, OwnershipId, RegionState, Result, TargetHealth,
-    VolumePolicy,
+    ApplyContext, ClusterApi, ClusterImport, ClusterSpec, ClusterState, OwnershipId, RegionState,
+    Result, TargetHealth, VolumePolicy,
 };
 use futures_util::future::try_join_all;
 
@@ -28,31 +28,79 @@ use crate::{groups, images, machines};
 
 #[async_trait]
 impl ClusterApi for Gcp {
-    async fn apply_cluster(&self, spec: &ClusterSpec, cx: &ApplyContext<'_, ClusterState>) -> Result<ClusterState> {
-        let allowed_cidrs = [&spec.kubernetes_api_allowed_cidrs[..], &spec.talos_api_allowed_cidrs[..]];
-        for (attribute, cidrs) in ["kubernetes_api_allowed_cidrs", "talos_api_allowed_cidrs"].into_iter().zip(allowed_cidrs) {
-            check_cidrs(spec.public_api, spec.region.cidr.unwrap_or_default(), attribute, cidrs)?;
+    async fn apply_cluster(
+        &self,
+        spec: &ClusterSpec,
+        cx: &ApplyContext<'_, ClusterState>,
+    ) -> Result<ClusterState> {
+        let allowed_cidrs = [
+            &spec.kubernetes_api_allowed_cidrs[..],
+            &spec.talos_api_allowed_cidrs[..],
+        ];
+        for (attribute, cidrs) in ["kubernetes_api_allowed_cidrs", "talos_api_allowed_cidrs"]
+            .into_iter()
+            .zip(allowed_cidrs)
+        {
+            check_cidrs(
+                spec.public_api,
+                spec.region.cidr.unwrap_or_default(),
+                attribute,
+                cidrs,
+            )?;
         }
         let id = &naming::cluster_id(&spec.scope, &spec.name);
-        let configure =
-            |record: &mut Record| record.set_access(spec.public_api, API_PORTS.map(|port| port.listener), allowed_cidrs);
+        let configure = |record: &mut Record| {
+            record.set_access(
+                spec.public_api,
+                API_PORTS.map(|port| port.listener),
+                allowed_cidrs,
+            )
+        };
         if cx.anchor.is_none() {
             let mut record = Record::new(self, id, &spec.scope, &spec.name, cx.ownership_id);
-            record.network = anchors::require(self, Region, &spec.region.anchor_id).await?.record.network;
+            record.network = anchors::require(self, Region, &spec.region.anchor_id)
+                .await?
+                .record
+                .network;
             configure(&mut record);
             anchors::create(self, Cluster, &record, &spec.tags).await?;
         }
-        let anchor = anchors::require(self, Cluster, id).await?.owned_by(self, cx.ownership_id)?;
-        let anchor = &anchor.update(self, &|anchor| configure(&mut anchor.record)).await?;
-        cx.observer.observe(&ClusterState { anchor_id: id.clone(), tags: anchor.labels.clone(), ..ClusterState::default() });
+        let anchor = anchors::require(self, Cluster, id)
+            .await?
+            .owned_by(self, cx.ownership_id)?;
+        let anchor = &anchor
+            .update(self, &|anchor| configure(&mut anchor.record))
+            .await?;
+        cx.observer.observe(&ClusterState {
+            anchor_id: id.clone(),
+            tags: anchor.labels.clone(),
+            ..ClusterState::default()
+        });
         let nodes = &node::of_cluster(self, id, FRESH).await?;
         // First, because IAM takes minutes to show its changes everywhere.
-        Box::pin(account::apply(self, anchor, spec.integration.as_ref(), !nodes.is_empty())).await?;
-        let labels = LabelChange { previous: &anchor.labels, desired: &spec.tags };
+        Box::pin(account::apply(
+            self,
+            anchor,
+            spec.integration.as_ref(),
+            !nodes.is_empty(),
+        ))
+        .await?;
+        let labels = LabelChange {
+            previous: &anchor.labels,
+            desired: &spec.tags,
+        };
         let addresses = public_addresses(self, anchor, nodes).await?;
-        let api = BalancerSpec { allowed_cidrs, nodes: &addresses, proxy_protocol: false, labels };
+        let api = BalancerSpec {
+            allowed_cidrs,
+            nodes: &addresses,
+            proxy_protocol: false,
+            labels,
+        };
         let balancer = Balancer::api(self, anchor);
-        let rules = Rules { cloud: self, cluster: anchor };
+        let rules = Rules {
+            cloud: self,
+            cluster: anchor,
+        };
         tokio::try_join!(
             Box::pin(balancer.apply(&api)),
             Box::pin(rules.apply(&spec.talos_api_allowed_cidrs)),
@@ -60,32 +108,54 @@ impl ClusterApi for Gcp {
         )?;
         balancer.delete_counterpart().await?;
         // Another apply may have adopted the cluster in the meantime.
-        let anchor =
-            anchor.update(self, &|anchor| anchor.labels.clone_from(&spec.tags)).await?.owned_by(self, cx.ownership_id)?;
+        let anchor = anchor
+            .update(self, &|anchor| anchor.labels.clone_from(&spec.tags))
+            .await?
+            .owned_by(self, cx.ownership_id)?;
         let state = describe(self, &anchor).await?;
         cx.observer.observe(&state);
         Ok(state)
     }
 
     async fn read_cluster(&self, anchor_id: &str) -> Result<Option<ClusterState>> {
-        let Some(anchor) = anchors::cached(self, Cluster, anchor_id).await? else { return Ok(None) };
+        let Some(anchor) = anchors::cached(self, Cluster, anchor_id).await? else {
+            return Ok(None);
+        };
         describe(self, &anchor).await.map(Some)
     }
 
-    async fn import_details(&self, cluster: &ClusterState, _: &RegionState) -> Result<ClusterImport> {
+    async fn import_details(
+        &self,
+        cluster: &ClusterState,
+        _: &RegionState,
+    ) -> Result<ClusterImport> {
         let root_disks = machines::root_disks(self, &cluster.anchor_id).await?;
-        Ok(ClusterImport { root_disks, serves_ingress: cluster.allows_ingress, ..ClusterImport::default() })
+        Ok(ClusterImport {
+            root_disks,
+            serves_ingress: cluster.allows_ingress,
+            ..ClusterImport::default()
+        })
     }
 
-    async fn delete_cluster(&self, anchor_id: &str, ownership_id: &OwnershipId, policy: VolumePolicy) -> Result<()> {
-        let Some(anchor) = &anchors::owned(self, Cluster, anchor_id, ownership_id).await? else { return Ok(()) };
+    async fn delete_cluster(
+        &self,
+        anchor_id: &str,
+        ownership_id: &OwnershipId,
+        policy: VolumePolicy,
+    ) -> Result<()> {
+        let Some(anchor) = &anchors::owned(self, Cluster, anchor_id, ownership_id).await? else {
+            return Ok(());
+        };
         groups::delete_except(self, anchor, &BTreeSet::new()).await?;
         machines::delete_all(self, anchor_id).await?;
         if policy == VolumePolicy::Delete {
             volumes::delete(self, anchor_id).await?;
         }
         let balancer = Balancer::api(self, anchor);
-        let rules = Rules { cloud: self, cluster: anchor };
+        let rules = Rules {
+            cloud: self,
+            cluster: anchor,
+        };
         tokio::try_join!(
             Box::pin(balancer.delete()),
             Box::pin(rules.delete()),
@@ -100,7 +170,12 @@ impl ClusterApi for Gcp {
         targets::set(&self.compute, target_group_ids, None, machine_ids).await
     }
 
-    async fn set_own_targets(&self, target_group_ids: &[String], own: &[String], targets: &[String]) -> Result<()> {
+    async fn set_own_targets(
+        &self,
+        target_group_ids: &[String],
+        own: &[String],
+        targets: &[String],
+    ) -> Result<()> {
         targets::set(&self.compute, target_group_ids, Some(own), targets).await
     }
 
@@ -109,25 +184,47 @@ impl ClusterApi for Gcp {
     }
 
     async fn allow_nodes(&self, cluster: &ClusterState, addresses: &[Ipv4Addr]) -> Result<()> {
-        Balancer::api(self, &anchors::require(self, Cluster, &cluster.anchor_id).await?).set_nodes(API_PORTS[0], addresses).await
+        Balancer::api(
+            self,
+            &anchors::require(self, Cluster, &cluster.anchor_id).await?,
+        )
+        .set_nodes(API_PORTS[0], addresses)
+        .await
     }
 
-    async fn allow_ingress(&self, cluster: &ClusterState, _: &RegionState, allow: bool) -> Result<()> {
-        Rules { cloud: self, cluster: &anchors::require(self, Cluster, &cluster.anchor_id).await? }.allow_ingress(allow).await
+    async fn allow_ingress(
+        &self,
+        cluster: &ClusterState,
+        _: &RegionState,
+        allow: bool,
+    ) -> Result<()> {
+        Rules {
+            cloud: self,
+            cluster: &anchors::require(self, Cluster, &cluster.anchor_id).await?,
+        }
+        .allow_ingress(allow)
+        .await
     }
 }
 
 /// Returns the addresses from which the nodes reach a public load balancer.
 async fn public_addresses(cloud: &Gcp, cluster: &Anchor, nodes: &[Node]) -> Result<Vec<Ipv4Addr>> {
     let nat = network::nat_address(cloud, &cluster.record.network).await?;
-    Ok(nodes.iter().filter_map(|node| node.machine()?.public_ip).chain(nat).collect())
+    Ok(nodes
+        .iter()
+        .filter_map(|node| node.machine()?.public_ip)
+        .chain(nat)
+        .collect())
 }
 
 async fn describe(cloud: &Gcp, cluster: &Anchor) -> Result<ClusterState> {
     let id = &cluster.record.id;
     let balancer = Balancer::api(cloud, cluster);
     let rules = Rules { cloud, cluster };
-    let all = node::all(cloud, CACHED).await?.into_iter().filter(|node| node.cluster_id() == id);
+    let all = node::all(cloud, CACHED)
+        .await?
+        .into_iter()
+        .filter(|node| node.cluster_id() == id);
     let (copies, nodes): (Vec<Node>, Vec<Node>) = all.partition(Node::is_copy);
     let mut state = ClusterState {
         anchor_id: id.clone(),
@@ -137,20 +234,38 @@ async fn describe(cloud: &Gcp, cluster: &Anchor) -> Result<ClusterState> {
         integration: account::recorded(cloud, cluster),
         tags: cluster.labels.clone(),
         drift: rules.drift().await?,
-        copies: copies.iter().filter_map(|copy| Some(copy.machine()?.as_copy())).collect(),
+        copies: copies
+            .iter()
+            .filter_map(|copy| Some(copy.machine()?.as_copy()))
+            .collect(),
         ..ClusterState::default()
     };
-    let cut_off = nodes.iter().filter(|node| !node.missing_network_tags().is_empty());
-    state.drift.extend(cut_off.map(|node| format!("instance `{}` has lost a network tag", node.id())));
-    let Some(api) = Box::pin(balancer.read(&public_addresses(cloud, cluster, &nodes).await?)).await? else {
-        state.drift.push("the API load balancer is missing".to_owned());
+    let cut_off = nodes
+        .iter()
+        .filter(|node| !node.missing_network_tags().is_empty());
+    state
+        .drift
+        .extend(cut_off.map(|node| format!("instance `{}` has lost a network tag", node.id())));
+    let Some(api) =
+        Box::pin(balancer.read(&public_addresses(cloud, cluster, &nodes).await?)).await?
+    else {
+        state
+            .drift
+            .push("the API load balancer is missing".to_owned());
         return Ok(state);
     };
     let [kubernetes_api_allowed_cidrs, talos_api_cidrs] = api.allowed_cidrs;
     state.drift.extend(api.drift);
-    state.drift.extend(api.proxy_protocol.then(|| "the API load balancer sends the PROXY protocol".to_owned()));
+    state.drift.extend(
+        api.proxy_protocol
+            .then(|| "the API load balancer sends the PROXY protocol".to_owned()),
+    );
     if talos_api_cidrs != state.talos_api_allowed_cidrs {
-        state.drift.push("the nodes and the API load balancer allow different CIDR blocks to reach the Talos API".to_owned());
+        state.drift.push(
+            "the nodes and the API load balancer allow different CIDR blocks to reach the Talos \
+             API"
+            .to_owned(),
+        );
     }
     Ok(ClusterState {
         api_load_balancer_id: api.id,

@@ -13,15 +13,27 @@ use crate::compute::{FRESH, Kind, Location, last_segment, unsigned};
 
 async fn disks(cloud: &Gcp, cluster_id: &str) -> Result<Vec<Disk>> {
     let mut disks = cloud.compute.list_zonal::<Disk>(FRESH).await?;
-    disks.retain(|disk| disk.labels.get(naming::CLUSTER_LABEL).is_some_and(|id| id == cluster_id));
+    disks.retain(|disk| {
+        disk.labels
+            .get(naming::CLUSTER_LABEL)
+            .is_some_and(|id| id == cluster_id)
+    });
     Ok(disks)
 }
 
 pub(super) async fn delete(cloud: &Gcp, cluster_id: &str) -> Result<()> {
     let delete = |disk: Disk| async move {
-        cloud.compute.delete::<Disk>(&Location::Zone(last_segment(disk.zone.as_ref()).to_owned()), disk.name()).await
+        cloud
+            .compute
+            .delete::<Disk>(
+                &Location::Zone(last_segment(disk.zone.as_ref()).to_owned()),
+                disk.name(),
+            )
+            .await
     };
-    try_join_all(disks(cloud, cluster_id).await?.into_iter().map(delete)).await.map(drop)
+    try_join_all(disks(cloud, cluster_id).await?.into_iter().map(delete))
+        .await
+        .map(drop)
 }
 
 /// The driver writes the claim into the description.
@@ -34,15 +46,31 @@ fn claim(disk: &Disk) -> Option<String> {
 #[async_trait]
 impl IntegrationApi for Gcp {
     fn provider_id(&self, machine: &Machine) -> Option<String> {
-        Some(format!("gce://{}/{}/{}", self.project(), machine.zone, machine.id))
+        Some(format!(
+            "gce://{}/{}/{}",
+            self.project(),
+            machine.zone,
+            machine.id
+        ))
     }
 
     async fn check_cluster_id(&self, scope: &Scope, name: &str) -> Result<()> {
-        anchors::check_id(self, ResourceKind::Cluster, &naming::cluster_id(scope, name), scope, name).await
+        anchors::check_id(
+            self,
+            ResourceKind::Cluster,
+            &naming::cluster_id(scope, name),
+            scope,
+            name,
+        )
+        .await
     }
 
     async fn volumes(&self, cluster_id: &str) -> Result<Vec<Volume>> {
-        let volume = |disk: &Disk| Volume { claim: claim(disk), id: disk.name().to_owned(), size_gib: unsigned(disk.size_gb) };
+        let volume = |disk: &Disk| Volume {
+            claim: claim(disk),
+            id: disk.name().to_owned(),
+            size_gib: unsigned(disk.size_gb),
+        };
         let mut volumes: Vec<Volume> = disks(self, cluster_id).await?.iter().map(volume).collect();
         volumes.sort();
         Ok(volumes)

@@ -70,7 +70,8 @@ services! {
     RegionHealthChecks RegionTargetTcpProxies Regions Routers SecurityPolicies Subnetworks TargetTcpProxies
 }
 
-/// Sends a request and returns the response: `read!(compute, PERMISSION, name, Regions.get().set_region(name))`.
+/// Sends a request and returns the response:
+/// `read!(compute, PERMISSION, name, Regions.get().set_region(name))`.
 macro_rules! read {
     ($compute:expr, $operation:expr, $name:expr, $service:ident.$method:ident() $($setters:tt)*) => {{
         let service: google_cloud_compute_v1::client::$service = $compute.service().await?;
@@ -99,8 +100,8 @@ macro_rules! pages {
     }};
 }
 
-/// Like [`read`], but waits for the operation. A request ID makes the request safe to repeat. Use `without_id` for the few
-/// methods that take none.
+/// Like [`read`], but waits for the operation. A request ID makes the request safe to repeat. Use
+/// `without_id` for the few methods that take none.
 macro_rules! change {
     ($compute:expr, $operation:expr, $name:expr, without_id $service:ident $($request:tt)*) => {{
         let service: google_cloud_compute_v1::client::$service = $compute.service().await?;
@@ -117,7 +118,12 @@ macro_rules! change {
 pub(crate) use {change, pages, read};
 
 impl Compute {
-    pub(crate) fn new(project: &str, region: &str, endpoint: String, credentials: Credentials) -> Self {
+    pub(crate) fn new(
+        project: &str,
+        region: &str,
+        endpoint: String,
+        credentials: Credentials,
+    ) -> Self {
         Self {
             project: project.to_owned(),
             region: region.to_owned(),
@@ -132,16 +138,27 @@ impl Compute {
 
     pub(crate) async fn service<S: Service>(&self) -> Result<S> {
         let mut services = self.services.lock().await;
-        if let Some(service) = services.get(&TypeId::of::<S>()).and_then(|service| service.0.downcast_ref::<S>()) {
+        if let Some(service) = services
+            .get(&TypeId::of::<S>())
+            .and_then(|service| service.0.downcast_ref::<S>())
+        {
             return Ok(service.clone());
         }
-        let unreachable = |error| Error::Unreachable { endpoint: self.endpoint.clone(), message: causes(&error) };
+        let unreachable = |error| Error::Unreachable {
+            endpoint: self.endpoint.clone(),
+            message: causes(&error),
+        };
         let service = S::build(self).await.map_err(unreachable)?;
         services.insert(TypeId::of::<S>(), Untyped(Box::new(service.clone())));
         Ok(service)
     }
 
-    pub(crate) async fn send<T>(&self, call: &'static str, name: &str, attempt: &(dyn Fn() -> Attempt<T> + Sync)) -> Result<T> {
+    pub(crate) async fn send<T>(
+        &self,
+        call: &'static str,
+        name: &str,
+        attempt: &(dyn Fn() -> Attempt<T> + Sync),
+    ) -> Result<T> {
         let mut retry = Retry::new(call, name);
         loop {
             let permit = self.requests.acquire().await;
@@ -165,7 +182,11 @@ impl Compute {
             loop {
                 // With the same ID, Google would return the failed operation again.
                 let id = uuid();
-                let ended = async { self.wait(self.send(call, name, &|| attempt(&id)).await?, name).await }.await;
+                let ended = async {
+                    self.wait(self.send(call, name, &|| attempt(&id)).await?, name)
+                        .await
+                }
+                .await;
                 self.lists.lock().await.clear();
                 let Some(failure) = ended? else { return Ok(()) };
                 retry.after(failure).await?;
@@ -179,25 +200,67 @@ impl Compute {
         // `hashicorp/google` waits this long for a security policy.
         let mut poll = Poll::new(Duration::from_hours(1), Duration::from_secs(5));
         while operation.status != Some(operation::Status::Done) {
-            poll.pause_or_timeout(&format!("operation `{id}` on `{name}`"), "done").await?;
-            operation = if let Some(zone) = operation.zone.as_ref().and_then(|url| url.rsplit('/').next()) {
-                read!(self, "compute.zoneOperations.get", id, Instances.get_operation().set_zone(zone).set_operation(id))
+            poll.pause_or_timeout(&format!("operation `{id}` on `{name}`"), "done")
+                .await?;
+            operation = if let Some(zone) = operation
+                .zone
+                .as_ref()
+                .and_then(|url| url.rsplit('/').next())
+            {
+                read!(
+                    self,
+                    "compute.zoneOperations.get",
+                    id,
+                    Instances.get_operation().set_zone(zone).set_operation(id)
+                )
             } else if operation.region.is_some() {
                 let call = "compute.regionOperations.get";
-                read!(self, call, id, Subnetworks.get_operation().set_region(&self.region).set_operation(id))
+                read!(
+                    self,
+                    call,
+                    id,
+                    Subnetworks
+                        .get_operation()
+                        .set_region(&self.region)
+                        .set_operation(id)
+                )
             } else {
-                read!(self, "compute.globalOperations.get", id, Networks.get_operation().set_operation(id))
+                read!(
+                    self,
+                    "compute.globalOperations.get",
+                    id,
+                    Networks.get_operation().set_operation(id)
+                )
             }?;
         }
         Ok(operation.error.map(|error| Failure::Refused {
-            status: operation.http_error_status_code.and_then(|status| status.try_into().ok()).unwrap_or(400),
-            reasons: error.errors.iter().filter_map(|error| error.code.clone()).collect(),
-            message: error.errors.into_iter().filter_map(|error| error.message).collect::<Vec<_>>().join(" "),
+            status: operation
+                .http_error_status_code
+                .and_then(|status| status.try_into().ok())
+                .unwrap_or(400),
+            reasons: error
+                .errors
+                .iter()
+                .filter_map(|error| error.code.clone())
+                .collect(),
+            message: error
+                .errors
+                .into_iter()
+                .filter_map(|error| error.message)
+                .collect::<Vec<_>>()
+                .join(" "),
         }))
     }
 }
 
 fn uuid() -> String {
     let bits = |count: u32| rand::random::<u64>() >> (64 - count);
-    format!("{:08x}-{:04x}-4{:03x}-8{:03x}-{:012x}", bits(32), bits(16), bits(12), bits(12), bits(48))
+    format!(
+        "{:08x}-{:04x}-4{:03x}-8{:03x}-{:012x}",
+        bits(32),
+        bits(16),
+        bits(12),
+        bits(12),
+        bits(48)
+    )
 }

@@ -12,7 +12,8 @@ pub(crate) trait Kind: Clone + Send + Sync + 'static {
     const COLLECTION: &str;
 
     fn name(&self) -> &str;
-    /// Returns the description, which names the anchor of the provider's objects. Most kinds have no labels.
+    /// Returns the description, which names the anchor of the provider's objects. Most kinds have
+    /// no labels.
     fn owner(&self) -> &str;
     async fn get(compute: &Compute, at: &Location, name: &str) -> Result<Self>;
     async fn list(compute: &Compute, at: &Location) -> Result<Vec<Self>>;
@@ -50,8 +51,8 @@ macro_rules! locate {
     };
 }
 
-/// Each line has a type, its collection, the setter of its name in requests, and for each location its service and the name in
-/// its permissions.
+/// Each line has a type, its collection, the setter of its name in requests, and for each location
+/// its service and the name in its permissions.
 macro_rules! kinds {
     ($($kind:ident $collection:literal $set_name:ident $places:tt)*) => {$(
         #[async_trait]

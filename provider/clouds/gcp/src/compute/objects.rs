@@ -1,4 +1,5 @@
-//! Finds, creates and deletes objects of any kind. Names are unique, so no repeated call creates a second one.
+//! Finds, creates and deletes objects of any kind. Names are unique, so no repeated call creates a
+//! second one.
 
 use std::any::TypeId;
 use std::sync::Arc;
@@ -22,7 +23,8 @@ pub(crate) const FRESH: Duration = Duration::ZERO;
 
 /// Returns the name in a URL.
 pub(crate) fn last_segment(url: Option<&String>) -> &str {
-    url.and_then(|url| url.rsplit('/').next()).unwrap_or_default()
+    url.and_then(|url| url.rsplit('/').next())
+        .unwrap_or_default()
 }
 
 /// Returns a URL as `projects/…`. Requests can have this form, and responses have whole URLs.
@@ -30,13 +32,19 @@ pub(crate) fn path_of(url: &str) -> &str {
     url.split_once("/compute/v1/").map_or(url, |(_, path)| path)
 }
 
-/// Returns whether an object has all fields that are set in the desired one. Google adds defaults, and can reorder lists.
+/// Returns whether an object has all fields that are set in the desired one. Google adds defaults,
+/// and can reorder lists.
 pub(crate) fn is_like<T: Serialize>(actual: &T, desired: &T) -> bool {
     fn includes(actual: &Value, desired: &Value) -> bool {
         match (actual, desired) {
-            (_, Value::Object(fields)) => fields.iter().all(|(key, value)| includes(&actual[key], value)),
+            (_, Value::Object(fields)) => fields
+                .iter()
+                .all(|(key, value)| includes(&actual[key], value)),
             (Value::Array(actual), Value::Array(desired)) => {
-                actual.len() == desired.len() && desired.iter().all(|one| actual.iter().any(|other| includes(other, one)))
+                actual.len() == desired.len()
+                    && desired
+                        .iter()
+                        .all(|one| actual.iter().any(|other| includes(other, one)))
             }
             (Value::String(actual), Value::String(desired)) => path_of(actual) == path_of(desired),
             (Value::Null, Value::Bool(false)) => true,
@@ -48,7 +56,9 @@ pub(crate) fn is_like<T: Serialize>(actual: &T, desired: &T) -> bool {
 
 /// Goes through text, for which Google's crate has compiled the serializers already.
 pub(crate) fn to_json(object: &impl Serialize) -> Value {
-    serde_json::to_vec(object).and_then(|text| serde_json::from_slice(&text)).unwrap_or_default()
+    serde_json::to_vec(object)
+        .and_then(|text| serde_json::from_slice(&text))
+        .unwrap_or_default()
 }
 
 impl Compute {
@@ -59,18 +69,33 @@ impl Compute {
             Location::Region => format!("regions/{}", self.region),
             Location::Zone(zone) => format!("zones/{zone}"),
         };
-        format!("projects/{}/{location}/{}/{name}", self.project, K::COLLECTION)
+        format!(
+            "projects/{}/{location}/{}/{name}",
+            self.project,
+            K::COLLECTION
+        )
     }
 
     pub(crate) async fn read_region(&self) -> Result<Region> {
-        read!(self, "compute.regions.get", &self.region, Regions.get().set_region(&self.region))
+        read!(
+            self,
+            "compute.regions.get",
+            &self.region,
+            Regions.get().set_region(&self.region)
+        )
     }
 
-    /// Returns the zones of the region that end in one letter, sorted. The others are for accelerators.
+    /// Returns the zones of the region that end in one letter, sorted. The others are for
+    /// accelerators.
     pub(crate) async fn zones(&self) -> Result<&[String]> {
         let read = || async {
-            let mut zones: Vec<_> =
-                self.read_region().await?.zones.iter().map(|url| last_segment(Some(url)).to_owned()).collect();
+            let mut zones: Vec<_> = self
+                .read_region()
+                .await?
+                .zones
+                .iter()
+                .map(|url| last_segment(Some(url)).to_owned())
+                .collect();
             zones.retain(|zone| zone.len() == self.region.len() + 2);
             zones.sort();
             Ok::<_, Error>(zones)
@@ -86,22 +111,53 @@ impl Compute {
         let compute = self.clone();
         let at = at.clone();
         let read = Box::pin(async move { Ok(Untyped(Box::new(K::list(&compute, &at).await?))) });
-        Ok(share(&shared, max_age, read).await?.0.downcast_ref::<Vec<K>>().cloned().unwrap_or_default())
+        Ok(share(&shared, max_age, read)
+            .await?
+            .0
+            .downcast_ref::<Vec<K>>()
+            .cloned()
+            .unwrap_or_default())
     }
 
-    /// Lists the objects of all zones. Unlike an aggregated list, this does not depend on other regions.
+    /// Lists the objects of all zones. Unlike an aggregated list, this does not depend on other
+    /// regions.
     pub(crate) async fn list_zonal<K: Kind>(&self, max_age: Duration) -> Result<Vec<K>> {
-        let zones: Vec<Location> = self.zones().await?.iter().cloned().map(Location::Zone).collect();
-        Ok(try_join_all(zones.iter().map(|zone| self.list(zone, max_age))).await?.into_iter().flatten().collect())
+        let zones: Vec<Location> = self
+            .zones()
+            .await?
+            .iter()
+            .cloned()
+            .map(Location::Zone)
+            .collect();
+        Ok(
+            try_join_all(zones.iter().map(|zone| self.list(zone, max_age)))
+                .await?
+                .into_iter()
+                .flatten()
+                .collect(),
+        )
     }
 
     /// Returns an object of an owner from the cached list.
-    pub(crate) async fn find<K: Kind>(&self, at: &Location, owner: &str, name: &str) -> Result<Option<K>> {
-        Ok(self.list::<K>(at, CACHED).await?.into_iter().find(|object| object.name() == name && object.owner() == owner))
+    pub(crate) async fn find<K: Kind>(
+        &self,
+        at: &Location,
+        owner: &str,
+        name: &str,
+    ) -> Result<Option<K>> {
+        Ok(self
+            .list::<K>(at, CACHED)
+            .await?
+            .into_iter()
+            .find(|object| object.name() == name && object.owner() == owner))
     }
 
     /// Creates an object unless it exists, and returns it. Fails if it has another owner.
-    pub(crate) fn ensure<'a, K: Kind>(&'a self, at: &'a Location, desired: &'a K) -> BoxFuture<'a, Result<K>> {
+    pub(crate) fn ensure<'a, K: Kind>(
+        &'a self,
+        at: &'a Location,
+        desired: &'a K,
+    ) -> BoxFuture<'a, Result<K>> {
         Box::pin(async move {
             let object = format!("`{}`", self.path::<K>(at, desired.name()));
             let mut poll = poll();
@@ -113,14 +169,20 @@ impl Compute {
                 }
                 existing = if_exists(K::get(self, at, desired.name()).await)?;
             }
-            existing.filter(|existing| existing.owner() == desired.owner()).ok_or_else(|| {
-                let message = format!("its description is not `{}`. Delete it, or choose another `name`", desired.owner());
-                Error::NotOwned { object, message }
-            })
+            existing
+                .filter(|existing| existing.owner() == desired.owner())
+                .ok_or_else(|| {
+                    let message = format!(
+                        "its description is not `{}`. Delete it, or choose another `name`",
+                        desired.owner()
+                    );
+                    Error::NotOwned { object, message }
+                })
         })
     }
 
-    /// Deletes an object if it exists. It can count as used for a while after its last user is gone.
+    /// Deletes an object if it exists. It can count as used for a while after its last user is
+    /// gone.
     pub(crate) async fn delete<K: Kind>(&self, at: &Location, name: &str) -> Result<()> {
         let mut poll = Poll::new(Duration::from_mins(1), Duration::from_secs(5));
         loop {
@@ -132,14 +194,28 @@ impl Compute {
     }
 
     /// Deletes an object if it has this owner.
-    pub(crate) async fn delete_own<K: Kind>(&self, at: &Location, owner: &str, name: &str) -> Result<()> {
-        let is_own = if_exists(K::get(self, at, name).await)?.is_some_and(|object| object.owner() == owner);
-        if is_own { self.delete::<K>(at, name).await } else { Ok(()) }
+    pub(crate) async fn delete_own<K: Kind>(
+        &self,
+        at: &Location,
+        owner: &str,
+        name: &str,
+    ) -> Result<()> {
+        let is_own =
+            if_exists(K::get(self, at, name).await)?.is_some_and(|object| object.owner() == owner);
+        if is_own {
+            self.delete::<K>(at, name).await
+        } else {
+            Ok(())
+        }
     }
 }
 
 /// Not generic, so that it is compiled once.
-async fn share(list: &SharedRead<Untyped>, max_age: Duration, read: BoxFuture<'static, Result<Untyped>>) -> Result<Arc<Untyped>> {
+async fn share(
+    list: &SharedRead<Untyped>,
+    max_age: Duration,
+    read: BoxFuture<'static, Result<Untyped>>,
+) -> Result<Arc<Untyped>> {
     list.get(max_age, || read).await
 }
 
@@ -154,5 +230,7 @@ pub(crate) fn drift(kind: &str, name: &str, is_intact: Option<bool>) -> Option<S
 
 /// Returns a size or count, which the API has as an optional signed number.
 pub(crate) fn unsigned(number: Option<impl TryInto<u32>>) -> u32 {
-    number.and_then(|number| number.try_into().ok()).unwrap_or_default()
+    number
+        .and_then(|number| number.try_into().ok())
+        .unwrap_or_default()
 }

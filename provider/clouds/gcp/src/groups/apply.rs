@@ -7,8 +7,9 @@ use clouds::{GroupSpec, MachineApi, NodeTemplate, Result};
 use futures_util::future::try_join_all;
 use google_cloud_compute_v1::model::managed_instance::InstanceStatus;
 use google_cloud_compute_v1::model::{
-    InstanceGroupManager, InstanceGroupManagerInstanceLifecyclePolicy, InstanceGroupManagerUpdatePolicy,
-    InstanceGroupManagersDeleteInstancesRequest, InstanceGroupManagersSetInstanceTemplateRequest, InstanceTemplate, Scheduling,
+    InstanceGroupManager, InstanceGroupManagerInstanceLifecyclePolicy,
+    InstanceGroupManagerUpdatePolicy, InstanceGroupManagersDeleteInstancesRequest,
+    InstanceGroupManagersSetInstanceTemplateRequest, InstanceTemplate, Scheduling,
 };
 
 use super::state::{POOL_ZONES, REVISION, as_backend, is_leaving, managers, members};
@@ -20,38 +21,94 @@ use crate::compute::{FRESH, Kind, change, last_segment, to_json, unsigned};
 use crate::failure::{IN_USE, if_exists, unless};
 use crate::machines::template::{GROUP, item, properties};
 
-/// The cluster autoscaler finds the groups of a pool by the part before the zone. Google appends five characters for instances.
+/// The cluster autoscaler finds the groups of a pool by the part before the zone. Google appends
+/// five characters for instances.
 fn group_name(cluster: &Anchor, pool: &str, zone: &str) -> String {
-    format!("{}--{}", naming::shorten(&format!("{}-{pool}", cluster.record.id), 55), zone.rsplit('-').next().unwrap_or_default())
+    format!(
+        "{}--{}",
+        naming::shorten(&format!("{}-{pool}", cluster.record.id), 55),
+        zone.rsplit('-').next().unwrap_or_default()
+    )
 }
 
-/// Describes the nodes of an empty group (`cloudprovider/gce/templates.go` in kubernetes/autoscaler). It knows no Talos, and
-/// uses the distribution only to estimate reserved memory.
+/// Describes the nodes of an empty group (`cloudprovider/gce/templates.go` in
+/// kubernetes/autoscaler). It knows no Talos, and uses the distribution only to estimate reserved
+/// memory.
 fn kube_env(template: &NodeTemplate, architecture: &str) -> String {
-    let labels: Vec<String> = template.labels.iter().map(|(key, value)| format!("{key}={value}")).collect();
-    let taints: Vec<String> =
-        template.taints.iter().map(|it| if it.contains('=') { it.clone() } else { it.replacen(':', "=:", 1) }).collect();
+    let labels: Vec<String> = template
+        .labels
+        .iter()
+        .map(|(key, value)| format!("{key}={value}"))
+        .collect();
+    let taints: Vec<String> = template
+        .taints
+        .iter()
+        .map(|it| {
+            if it.contains('=') {
+                it.clone()
+            } else {
+                it.replacen(':', "=:", 1)
+            }
+        })
+        .collect();
     let labels = labels.join(",");
     let taints = taints.join(",");
-    format!("AUTOSCALER_ENV_VARS: node_labels={labels};node_taints={taints};os=linux;os_distribution=cos;arch={architecture}\n")
+    format!(
+        "AUTOSCALER_ENV_VARS: \
+         node_labels={labels};node_taints={taints};os=linux;os_distribution=cos;arch={architecture}\n"
+    )
 }
 
 /// Templates cannot change, so the name ends in a hash of the content.
-async fn template(cloud: &Gcp, cluster: &Anchor, spec: &GroupSpec, group: &str) -> Result<InstanceTemplate> {
+async fn template(
+    cloud: &Gcp,
+    cluster: &Anchor,
+    spec: &GroupSpec,
+    group: &str,
+) -> Result<InstanceTemplate> {
     let machine = &spec.machine;
     let zones = spec.pool_zones.join(",");
-    let architecture = cloud.machine_type(&machine.machine_type).await?.map(|it| it.architecture).unwrap_or_default();
-    let tags = [(GROUP, group), (REVISION, &spec.revision), (POOL_ZONES, &zones)];
-    let mut properties = properties(&cluster.record.id, machine, &machine.root_disk.volume_type, &tags);
-    let description = spec.node_template.as_ref().map(|template| item("kube-env", &kube_env(template, &architecture)));
-    properties.metadata.get_or_insert_default().items.extend(description);
+    let architecture = cloud
+        .machine_type(&machine.machine_type)
+        .await?
+        .map(|it| it.architecture)
+        .unwrap_or_default();
+    let tags = [
+        (GROUP, group),
+        (REVISION, &spec.revision),
+        (POOL_ZONES, &zones),
+    ];
+    let mut properties = properties(
+        &cluster.record.id,
+        machine,
+        &machine.root_disk.volume_type,
+        &tags,
+    );
+    let description = spec
+        .node_template
+        .as_ref()
+        .map(|template| item("kube-env", &kube_env(template, &architecture)));
+    properties
+        .metadata
+        .get_or_insert_default()
+        .items
+        .extend(description);
     // Groups refuse the action `DELETE`.
-    let spot = Scheduling::new().set_provisioning_model("SPOT").set_preemptible(true).set_instance_termination_action("STOP");
-    properties.scheduling = spec.spot.as_ref().map(|_| spot.set_automatic_restart(false).set_on_host_maintenance("TERMINATE"));
+    let spot = Scheduling::new()
+        .set_provisioning_model("SPOT")
+        .set_preemptible(true)
+        .set_instance_termination_action("STOP");
+    properties.scheduling = spec.spot.as_ref().map(|_| {
+        spot.set_automatic_restart(false)
+            .set_on_host_maintenance("TERMINATE")
+    });
     let mut content = to_json(&properties);
     content.sort_all_objects();
     let name = format!("{group:.54}-{}", naming::hash(&content.to_string()));
-    Ok(InstanceTemplate::new().set_name(name).set_description(cluster.owner()).set_properties(properties))
+    Ok(InstanceTemplate::new()
+        .set_name(name)
+        .set_description(cluster.owner())
+        .set_properties(properties))
 }
 
 pub(super) async fn resize(cloud: &Gcp, zone: &str, name: &str, size: u32) -> Result<()> {
@@ -61,7 +118,11 @@ pub(super) async fn resize(cloud: &Gcp, zone: &str, name: &str, size: u32) -> Re
         cloud.compute,
         call,
         name,
-        InstanceGroupManagers.resize().set_zone(zone).set_instance_group_manager(name).set_size(size)
+        InstanceGroupManagers
+            .resize()
+            .set_zone(zone)
+            .set_instance_group_manager(name)
+            .set_size(size)
     )
 }
 
@@ -70,11 +131,23 @@ pub(super) async fn apply(cloud: &Gcp, cluster: &Anchor, spec: &GroupSpec) -> Re
     let pool = &spec.machine.pool;
     let zone = &spec.machine.zone;
     let name = &group_name(cluster, pool, zone);
-    let limits =
-        GroupLimits { pool: pool.clone(), min: spec.size.min, max: spec.size.max, autoscaled: spec.node_template.is_some() };
+    let limits = GroupLimits {
+        pool: pool.clone(),
+        min: spec.size.min,
+        max: spec.size.max,
+        autoscaled: spec.node_template.is_some(),
+    };
     // First, because reads and deletions look for groups only if the anchor has any.
-    cluster.update(cloud, &|anchor| drop(anchor.record.groups.insert(name.clone(), limits.clone()))).await?;
-    let template = compute.ensure(&Global, &template(cloud, cluster, spec, name).await?).await?.name.unwrap_or_default();
+    cluster
+        .update(cloud, &|anchor| {
+            drop(anchor.record.groups.insert(name.clone(), limits.clone()))
+        })
+        .await?;
+    let template = compute
+        .ensure(&Global, &template(cloud, cluster, spec, name).await?)
+        .await?
+        .name
+        .unwrap_or_default();
     let path = compute.path::<InstanceTemplate>(&Global, &template);
     let desired = InstanceGroupManager::new()
         .set_name(name)
@@ -86,15 +159,26 @@ pub(super) async fn apply(cloud: &Gcp, cluster: &Anchor, spec: &GroupSpec) -> Re
         // The provider replaces outdated nodes itself, after draining them.
         .set_update_policy(InstanceGroupManagerUpdatePolicy::new().set_type("OPPORTUNISTIC"))
         // By default, a preempted instance would come back with its old template.
-        .set_instance_lifecycle_policy(InstanceGroupManagerInstanceLifecyclePolicy::new().set_force_update_on_repair("YES"));
-    let InstanceGroupManager { instance_template, target_size, .. } = compute.ensure(&Zone(zone.clone()), &desired).await?;
+        .set_instance_lifecycle_policy(
+            InstanceGroupManagerInstanceLifecyclePolicy::new().set_force_update_on_repair("YES"),
+        );
+    let InstanceGroupManager {
+        instance_template,
+        target_size,
+        ..
+    } = compute.ensure(&Zone(zone.clone()), &desired).await?;
     if last_segment(instance_template.as_ref()) != template {
-        let body = InstanceGroupManagersSetInstanceTemplateRequest::new().set_instance_template(path);
+        let body =
+            InstanceGroupManagersSetInstanceTemplateRequest::new().set_instance_template(path);
         change!(
             compute,
             "compute.instanceGroupManagers.update",
             name,
-            InstanceGroupManagers.set_instance_template().set_zone(zone).set_instance_group_manager(name).set_body(body)
+            InstanceGroupManagers
+                .set_instance_template()
+                .set_zone(zone)
+                .set_instance_group_manager(name)
+                .set_body(body)
         )?;
     }
     if unsigned(target_size) < spec.size.min {
@@ -106,20 +190,28 @@ pub(super) async fn apply(cloud: &Gcp, cluster: &Anchor, spec: &GroupSpec) -> Re
     targets::set_services(cloud, &owner, &backend, &spec.target_group_ids).await
 }
 
-/// Shrinks a group by up to `limit` instances that do not run. A resize could delete nodes that are not drained.
+/// Shrinks a group by up to `limit` instances that do not run. A resize could delete nodes that are
+/// not drained.
 async fn cancel_launches(cloud: &Gcp, zone: &str, name: &str, limit: u32) -> Result<()> {
     let mut waiting = members(cloud, zone, name).await?;
-    waiting.retain(|member| !is_leaving(member) && member.instance_status != Some(InstanceStatus::Running));
+    waiting.retain(|member| {
+        !is_leaving(member) && member.instance_status != Some(InstanceStatus::Running)
+    });
     waiting.truncate(limit as usize);
     if waiting.is_empty() {
         return Ok(());
     }
-    let body = InstanceGroupManagersDeleteInstancesRequest::new().set_instances(waiting.into_iter().filter_map(|it| it.instance));
+    let body = InstanceGroupManagersDeleteInstancesRequest::new()
+        .set_instances(waiting.into_iter().filter_map(|it| it.instance));
     change!(
         cloud.compute,
         "compute.instanceGroupManagers.update",
         name,
-        InstanceGroupManagers.delete_instances().set_zone(zone).set_instance_group_manager(name).set_body(body)
+        InstanceGroupManagers
+            .delete_instances()
+            .set_zone(zone)
+            .set_instance_group_manager(name)
+            .set_body(body)
     )
 }
 
@@ -127,29 +219,59 @@ async fn delete(cloud: &Gcp, cluster: &Anchor, manager: &InstanceGroupManager) -
     let zone = last_segment(manager.zone.as_ref());
     let (owner, backend) = as_backend(cloud, cluster, zone, manager.name());
     targets::set_services(cloud, &owner, &backend, &[]).await?;
-    cloud.compute.delete::<InstanceGroupManager>(&Zone(zone.to_owned()), manager.name()).await
+    cloud
+        .compute
+        .delete::<InstanceGroupManager>(&Zone(zone.to_owned()), manager.name())
+        .await
 }
 
-/// Deletes the groups other than those with these pools and zones, and the templates that no group has.
-pub(crate) async fn delete_except(cloud: &Gcp, cluster: &Anchor, kept: &BTreeSet<(String, String)>) -> Result<()> {
+/// Deletes the groups other than those with these pools and zones, and the templates that no group
+/// has.
+pub(crate) async fn delete_except(
+    cloud: &Gcp,
+    cluster: &Anchor,
+    kept: &BTreeSet<(String, String)>,
+) -> Result<()> {
     if cluster.record.groups.is_empty() {
         return Ok(());
     }
-    let names: BTreeSet<String> = kept.iter().map(|(pool, zone)| group_name(cluster, pool, zone)).collect();
-    let (kept, others): (Vec<_>, Vec<_>) =
-        managers(cloud, cluster, FRESH).await?.into_iter().partition(|it| names.contains(it.name()));
+    let names: BTreeSet<String> = kept
+        .iter()
+        .map(|(pool, zone)| group_name(cluster, pool, zone))
+        .collect();
+    let (kept, others): (Vec<_>, Vec<_>) = managers(cloud, cluster, FRESH)
+        .await?
+        .into_iter()
+        .partition(|it| names.contains(it.name()));
     try_join_all(others.iter().map(|manager| delete(cloud, cluster, manager))).await?;
-    let mut unused = cloud.compute.list::<InstanceTemplate>(&Global, FRESH).await?;
+    let mut unused = cloud
+        .compute
+        .list::<InstanceTemplate>(&Global, FRESH)
+        .await?;
     unused.retain(|it| {
-        it.owner() == cluster.owner() && kept.iter().all(|group| last_segment(group.instance_template.as_ref()) != it.name())
+        it.owner() == cluster.owner()
+            && kept
+                .iter()
+                .all(|group| last_segment(group.instance_template.as_ref()) != it.name())
     });
     for template in &unused {
         if kept.is_empty() {
-            cloud.compute.delete::<InstanceTemplate>(&Global, template.name()).await?;
+            cloud
+                .compute
+                .delete::<InstanceTemplate>(&Global, template.name())
+                .await?;
         } else {
             // Instances of a group can still have it.
-            unless(IN_USE, if_exists(InstanceTemplate::delete(&cloud.compute, &Global, template.name()).await))?;
+            unless(
+                IN_USE,
+                if_exists(InstanceTemplate::delete(&cloud.compute, &Global, template.name()).await),
+            )?;
         }
     }
-    cluster.update(cloud, &|anchor| anchor.record.groups.retain(|name, _| names.contains(name))).await.map(drop)
+    cluster
+        .update(cloud, &|anchor| {
+            anchor.record.groups.retain(|name, _| names.contains(name))
+        })
+        .await
+        .map(drop)
 }

@@ -7,8 +7,12 @@ use std::collections::BTreeSet;
 
 use async_trait::async_trait;
 use clouds::ResourceKind::Cluster;
-use clouds::{ClusterRef, Group, GroupApi, GroupSpec, Groups, LaunchFailure, Replacement, Result, RootDisk};
-use google_cloud_compute_v1::model::{Instance, InstanceGroupManager, InstanceGroupManagersAbandonInstancesRequest};
+use clouds::{
+    ClusterRef, Group, GroupApi, GroupSpec, Groups, LaunchFailure, Replacement, Result, RootDisk,
+};
+use google_cloud_compute_v1::model::{
+    Instance, InstanceGroupManager, InstanceGroupManagersAbandonInstancesRequest,
+};
 use zeroize::Zeroizing;
 
 pub(crate) use self::apply::delete_except;
@@ -20,7 +24,12 @@ use crate::machines::node;
 use crate::machines::template::{USER_DATA, root_disk, value};
 
 async fn manager(cloud: &Gcp, group: &Group) -> Result<InstanceGroupManager> {
-    InstanceGroupManager::get(&cloud.compute, &Location::Zone(group.zone.clone()), &group.id).await
+    InstanceGroupManager::get(
+        &cloud.compute,
+        &Location::Zone(group.zone.clone()),
+        &group.id,
+    )
+    .await
 }
 
 #[async_trait]
@@ -34,22 +43,43 @@ impl GroupApi for Gcp {
     }
 
     async fn apply_group(&self, cluster: &ClusterRef, spec: &GroupSpec) -> Result<()> {
-        Box::pin(apply::apply(self, &anchors::require(self, Cluster, &cluster.anchor_id).await?, spec)).await
+        Box::pin(apply::apply(
+            self,
+            &anchors::require(self, Cluster, &cluster.anchor_id).await?,
+            spec,
+        ))
+        .await
     }
 
     async fn group_template(&self, group: &Group) -> Result<(Zeroizing<Vec<u8>>, RootDisk)> {
         let template = state::template(self, &manager(self, group).await?).await?;
-        let user_data = Zeroizing::new(value(template.metadata.as_ref(), USER_DATA).unwrap_or_default().into());
+        let user_data = Zeroizing::new(
+            value(template.metadata.as_ref(), USER_DATA)
+                .unwrap_or_default()
+                .into(),
+        );
         let disk = template.disks.into_iter().next().unwrap_or_default();
         let content = disk.initialize_params.unwrap_or_default();
-        Ok((user_data, root_disk(content.disk_size_gb, content.disk_type.as_ref(), disk.disk_encryption_key.as_ref())))
+        Ok((
+            user_data,
+            root_disk(
+                content.disk_size_gb,
+                content.disk_type.as_ref(),
+                disk.disk_encryption_key.as_ref(),
+            ),
+        ))
     }
 
     async fn launch_failure(&self, group: &Group) -> Result<Option<LaunchFailure>> {
         state::launch_failure(self, group).await
     }
 
-    async fn detach_machines(&self, group: &Group, machine_ids: &[String], replacement: Replacement) -> Result<()> {
+    async fn detach_machines(
+        &self,
+        group: &Group,
+        machine_ids: &[String],
+        replacement: Replacement,
+    ) -> Result<()> {
         let Group { id: name, zone, .. } = group;
         let mut paths = Vec::new();
         for member in state::members(self, zone, name).await? {
@@ -66,7 +96,8 @@ impl GroupApi for Gcp {
         if paths.is_empty() {
             return Ok(());
         }
-        // Abandoning always shrinks the group. It grows first, so that an interruption leaves too many nodes and not too few.
+        // Abandoning always shrinks the group. It grows first, so that an interruption leaves too
+        // many nodes and not too few.
         if replacement == Replacement::Launch {
             let size = unsigned(manager(self, group).await?.target_size);
             apply::resize(self, zone, name, size + unsigned(Some(paths.len()))).await?;
@@ -76,21 +107,44 @@ impl GroupApi for Gcp {
             self.compute,
             "compute.instanceGroupManagers.update",
             name,
-            InstanceGroupManagers.abandon_instances().set_zone(zone).set_instance_group_manager(name).set_body(body)
+            InstanceGroupManagers
+                .abandon_instances()
+                .set_zone(zone)
+                .set_instance_group_manager(name)
+                .set_body(body)
         )
     }
 
-    /// Only notes it. The cluster autoscaler uses a group for as long as one of its flags matches the name.
+    /// Only notes it. The cluster autoscaler uses a group for as long as one of its flags matches
+    /// the name.
     async fn close_group(&self, group: &Group) -> Result<()> {
         let close = |anchor: &mut Anchor| {
-            anchor.record.groups.entry(group.id.clone()).and_modify(|limits| (limits.min, limits.autoscaled) = (0, false));
+            anchor
+                .record
+                .groups
+                .entry(group.id.clone())
+                .and_modify(|limits| (limits.min, limits.autoscaled) = (0, false));
         };
         let clusters = anchors::list(self, Cluster, CACHED).await?;
-        let Some(cluster) = clusters.iter().find(|it| it.record.groups.contains_key(&group.id)) else { return Ok(()) };
+        let Some(cluster) = clusters
+            .iter()
+            .find(|it| it.record.groups.contains_key(&group.id))
+        else {
+            return Ok(());
+        };
         cluster.update(self, &close).await.map(drop)
     }
 
-    async fn delete_groups_except(&self, cluster: &ClusterRef, kept: &BTreeSet<(String, String)>) -> Result<()> {
-        delete_except(self, &anchors::require(self, Cluster, &cluster.anchor_id).await?, kept).await
+    async fn delete_groups_except(
+        &self,
+        cluster: &ClusterRef,
+        kept: &BTreeSet<(String, String)>,
+    ) -> Result<()> {
+        delete_except(
+            self,
+            &anchors::require(self, Cluster, &cluster.anchor_id).await?,
+            kept,
+        )
+        .await
     }
 }

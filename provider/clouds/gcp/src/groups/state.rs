@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use clouds::ResourceKind::{Cluster, Region};
-use clouds::{Group, GroupMachine, GroupSize, Groups, LaunchFailure, MachineStatus, Result, Spot, tags};
+use clouds::{
+    Group, GroupMachine, GroupSize, Groups, LaunchFailure, MachineStatus, Result, Spot, tags,
+};
 use futures_util::future::try_join_all;
 use google_cloud_compute_v1::model::managed_instance::CurrentAction;
 use google_cloud_compute_v1::model::scheduling::ProvisioningModel;
@@ -25,9 +27,19 @@ pub(super) const POOL_ZONES: &str = "inferadb.com/zones";
 /// Tag of instances that the provider has taken out of their group, or is about to.
 pub(super) const DETACHED: &str = "inferadb.com/detached";
 
-pub(super) async fn managers(cloud: &Gcp, cluster: &Anchor, max_age: Duration) -> Result<Vec<InstanceGroupManager>> {
-    let managers = cloud.compute.list_zonal::<InstanceGroupManager>(max_age).await?;
-    Ok(managers.into_iter().filter(|manager| manager.owner() == cluster.owner()).collect())
+pub(super) async fn managers(
+    cloud: &Gcp,
+    cluster: &Anchor,
+    max_age: Duration,
+) -> Result<Vec<InstanceGroupManager>> {
+    let managers = cloud
+        .compute
+        .list_zonal::<InstanceGroupManager>(max_age)
+        .await?;
+    Ok(managers
+        .into_iter()
+        .filter(|manager| manager.owner() == cluster.owner())
+        .collect())
 }
 
 /// Includes instances that the group has yet to create.
@@ -40,19 +52,38 @@ pub(super) async fn members(cloud: &Gcp, zone: &str, name: &str) -> Result<Vec<M
 }
 
 pub(super) fn is_leaving(member: &ManagedInstance) -> bool {
-    matches!(member.current_action, Some(CurrentAction::Abandoning | CurrentAction::Deleting))
+    matches!(
+        member.current_action,
+        Some(CurrentAction::Abandoning | CurrentAction::Deleting)
+    )
 }
 
-pub(super) async fn template(cloud: &Gcp, manager: &InstanceGroupManager) -> Result<InstanceProperties> {
+pub(super) async fn template(
+    cloud: &Gcp,
+    manager: &InstanceGroupManager,
+) -> Result<InstanceProperties> {
     let name = last_segment(manager.instance_template.as_ref());
-    let listed =
-        cloud.compute.list::<InstanceTemplate>(&Location::Global, CACHED).await?.into_iter().find(|it| it.name() == name);
-    Ok(listed.and_then(|template| template.properties).unwrap_or_default())
+    let listed = cloud
+        .compute
+        .list::<InstanceTemplate>(&Location::Global, CACHED)
+        .await?
+        .into_iter()
+        .find(|it| it.name() == name);
+    Ok(listed
+        .and_then(|template| template.properties)
+        .unwrap_or_default())
 }
 
 /// Returns the owner of the ingress load balancer, and the path by which it knows a group.
-pub(super) fn as_backend(cloud: &Gcp, cluster: &Anchor, zone: &str, name: &str) -> (String, String) {
-    let path = cloud.compute.path::<InstanceGroup>(&Location::Zone(zone.to_owned()), name);
+pub(super) fn as_backend(
+    cloud: &Gcp,
+    cluster: &Anchor,
+    zone: &str,
+    name: &str,
+) -> (String, String) {
+    let path = cloud
+        .compute
+        .path::<InstanceGroup>(&Location::Zone(zone.to_owned()), name);
     (anchors::owner(Region, &cluster.record.network.name), path)
 }
 
@@ -68,7 +99,12 @@ fn machine(node: &Node, is_settled: bool) -> GroupMachine {
 }
 
 /// Also returns the IDs of all members, with those that are leaving.
-async fn describe(cloud: &Gcp, cluster: &Anchor, manager: &InstanceGroupManager, nodes: &[Node]) -> Result<(Group, Vec<String>)> {
+async fn describe(
+    cloud: &Gcp,
+    cluster: &Anchor,
+    manager: &InstanceGroupManager,
+    nodes: &[Node],
+) -> Result<(Group, Vec<String>)> {
     let name = manager.name();
     let zone = last_segment(manager.zone.as_ref());
     let (owner, path) = as_backend(cloud, cluster, zone, name);
@@ -79,66 +115,116 @@ async fn describe(cloud: &Gcp, cluster: &Anchor, manager: &InstanceGroupManager,
     let tag = |key: &str| tags.get(key).cloned().unwrap_or_default();
     let limits = cluster.record.groups.get(name).cloned().unwrap_or_default();
     let launched = |member: &ManagedInstance| {
-        let node = nodes.iter().find(|node| node.id() == last_segment(member.instance.as_ref()))?;
+        let node = nodes
+            .iter()
+            .find(|node| node.id() == last_segment(member.instance.as_ref()))?;
         // A preempted instance is stopped until there is capacity again.
         let counts = !is_leaving(member) && node.status() != MachineStatus::Stopped;
         counts.then(|| machine(node, member.current_action == Some(CurrentAction::None)))
     };
     let mut machines: Vec<GroupMachine> = members.iter().filter_map(launched).collect();
     machines.sort_by(|a, b| a.id.cmp(&b.id));
-    let is_spot = template.scheduling.is_some_and(|it| it.provisioning_model == Some(ProvisioningModel::Spot));
+    let is_spot = template
+        .scheduling
+        .is_some_and(|it| it.provisioning_model == Some(ProvisioningModel::Spot));
     let group = Group {
         id: name.to_owned(),
         pool: limits.pool,
         zone: zone.to_owned(),
-        pool_zones: tag(POOL_ZONES).split_terminator(',').map(str::to_owned).collect(),
+        pool_zones: tag(POOL_ZONES)
+            .split_terminator(',')
+            .map(str::to_owned)
+            .collect(),
         revision: tag(REVISION),
         image_id: tag(IMAGE),
         machine_types: Vec::from_iter(template.machine_type),
-        size: GroupSize { min: limits.min, max: limits.max },
+        size: GroupSize {
+            min: limits.min,
+            max: limits.max,
+        },
         desired: unsigned(manager.target_size),
-        spot: is_spot.then_some(Spot { on_demand_base: 0, max_price: None }),
+        spot: is_spot.then_some(Spot {
+            on_demand_base: 0,
+            max_price: None,
+        }),
         is_autoscaled: limits.autoscaled,
         target_group_ids,
         role: None,
         machines,
-        detaching: members.iter().filter(|member| member.current_action == Some(CurrentAction::Abandoning)).count(),
+        detaching: members
+            .iter()
+            .filter(|member| member.current_action == Some(CurrentAction::Abandoning))
+            .count(),
     };
-    Ok((group, members.iter().map(|member| last_segment(member.instance.as_ref()).to_owned()).collect()))
+    Ok((
+        group,
+        members
+            .iter()
+            .map(|member| last_segment(member.instance.as_ref()).to_owned())
+            .collect(),
+    ))
 }
 
 pub(super) async fn list(cloud: &Gcp, cluster_id: &str, max_age: Duration) -> Result<Groups> {
-    let cluster = anchors::cached(cloud, Cluster, cluster_id).await?.filter(|cluster| !cluster.record.groups.is_empty());
+    let cluster = anchors::cached(cloud, Cluster, cluster_id)
+        .await?
+        .filter(|cluster| !cluster.record.groups.is_empty());
     let mut nodes = node::all(cloud, if cluster.is_some() { max_age } else { CACHED }).await?;
     nodes.retain(|node| node.cluster_id() == cluster_id && !node.tag(GROUP).is_empty());
     let mut described = Vec::new();
     if let Some(cluster) = &cluster {
         let managers = managers(cloud, cluster, max_age).await?;
-        described = try_join_all(managers.iter().map(|manager| describe(cloud, cluster, manager, &nodes))).await?;
+        described = try_join_all(
+            managers
+                .iter()
+                .map(|manager| describe(cloud, cluster, manager, &nodes)),
+        )
+        .await?;
     }
     let (mut groups, members): (Vec<Group>, Vec<Vec<String>>) = described.into_iter().unzip();
     groups.sort_by(|a, b| (&a.pool, &a.zone).cmp(&(&b.pool, &b.zone)));
-    let is_detached = |node: &&Node| node.tag(DETACHED) == node.id() && members.iter().flatten().all(|id| id != node.id());
+    let is_detached = |node: &&Node| {
+        node.tag(DETACHED) == node.id() && members.iter().flatten().all(|id| id != node.id())
+    };
     Ok(Groups {
         groups,
-        detached: nodes.iter().filter(is_detached).map(|node| machine(node, true)).collect(),
+        detached: nodes
+            .iter()
+            .filter(is_detached)
+            .map(|node| machine(node, true))
+            .collect(),
         addresses: nodes.iter().filter_map(Node::private_ip).collect(),
     })
 }
 
-pub(super) async fn launch_failure(cloud: &Gcp, Group { id, zone, .. }: &Group) -> Result<Option<LaunchFailure>> {
+pub(super) async fn launch_failure(
+    cloud: &Gcp,
+    Group { id, zone, .. }: &Group,
+) -> Result<Option<LaunchFailure>> {
     // The list of errors also has those that are over, but only it tells attempts apart.
-    if members(cloud, zone, id).await?.iter().all(|member| member.last_attempt.as_ref().is_none_or(|it| it.errors.is_none())) {
+    if members(cloud, zone, id).await?.iter().all(|member| {
+        member
+            .last_attempt
+            .as_ref()
+            .is_none_or(|it| it.errors.is_none())
+    }) {
         return Ok(None);
     }
     let errors = pages!(
         cloud.compute, "compute.instanceGroupManagers.list", id,
         items of InstanceGroupManagers.list_errors().set_zone(zone).set_instance_group_manager(id)
     )?;
-    let last = errors.into_iter().filter_map(|entry| entry.timestamp.zip(entry.error)).max_by(|a, b| a.0.cmp(&b.0));
+    let last = errors
+        .into_iter()
+        .filter_map(|entry| entry.timestamp.zip(entry.error))
+        .max_by(|a, b| a.0.cmp(&b.0));
     Ok(last.map(|(time, error)| {
         let cause = error.message.unwrap_or_default();
-        let failure = Failure::Refused { status: 400, reasons: Vec::from_iter(error.code), message: cause.clone() };
+        let failure = Failure::Refused {
+            status: 400,
+            reasons: Vec::from_iter(error.code),
+            message: cause.clone(),
+        };
         LaunchFailure {
             id: time,
             cause,

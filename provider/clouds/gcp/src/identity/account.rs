@@ -1,4 +1,5 @@
-//! The service account of the control plane, with a custom role. Workers have no account, so their pods cannot get a token.
+//! The service account of the control plane, with a custom role. Workers have no account, so their
+//! pods cannot get a token.
 //!
 //! The names are random, because Google blocks the ID of a deleted role for weeks.
 
@@ -16,8 +17,8 @@ use crate::client::Gcp;
 use crate::failure::{EXISTS, if_exists, unless, while_stale};
 use crate::rest::{items, text};
 
-/// For the node controllers of the cloud controller manager, the controller of the CSI driver, and the cluster autoscaler.
-/// Sorted. docs/gcp.md has a link to this list.
+/// For the node controllers of the cloud controller manager, the controller of the CSI driver, and
+/// the cluster autoscaler. Sorted. docs/gcp.md has a link to this list.
 const PERMISSIONS: &[&str] = &[
     "compute.disks.create",
     "compute.disks.delete",
@@ -58,10 +59,21 @@ struct Account<'a> {
 impl<'a> Account<'a> {
     /// Returns `None` unless the provider manages the account.
     fn of(cloud: &'a Gcp, cluster: &'a Anchor) -> Option<Self> {
-        cluster.record.accounts.as_ref().filter(|accounts| accounts.control_plane.is_none())?;
+        cluster
+            .record
+            .accounts
+            .as_ref()
+            .filter(|accounts| accounts.control_plane.is_none())?;
         let id = format!("inferadb-{}", cluster.record.nonce);
         let email = format!("{id}@{}.iam.gserviceaccount.com", cloud.project());
-        Some(Self { cloud, cluster, email, role_id: id.replace('-', "_"), id, project: format!("projects/{}", cloud.project()) })
+        Some(Self {
+            cloud,
+            cluster,
+            email,
+            role_id: id.replace('-', "_"),
+            id,
+            project: format!("projects/{}", cloud.project()),
+        })
     }
 
     fn role(&self) -> String {
@@ -69,32 +81,69 @@ impl<'a> Account<'a> {
     }
 
     async fn read_role(&self) -> Result<Option<Value>> {
-        if_exists(self.cloud.iam.request("iam.roles.get", Method::GET, &self.role()).send().await)
+        if_exists(
+            self.cloud
+                .iam
+                .request("iam.roles.get", Method::GET, &self.role())
+                .send()
+                .await,
+        )
     }
 
     /// From the list, because IAM can deny the read of an account that does not exist.
     async fn exists(&self) -> Result<bool> {
-        let request = self.cloud.iam.request("iam.serviceAccounts.list", Method::GET, &self.project).segment("serviceAccounts");
-        Ok(request.query("pageSize", "100").pages("accounts").await?.iter().any(|account| account["email"] == self.email))
+        let request = self
+            .cloud
+            .iam
+            .request("iam.serviceAccounts.list", Method::GET, &self.project)
+            .segment("serviceAccounts");
+        Ok(request
+            .query("pageSize", "100")
+            .pages("accounts")
+            .await?
+            .iter()
+            .any(|account| account["email"] == self.email))
     }
 
     async fn apply_role(&self, title: &str) -> Result<()> {
         let iam = &self.cloud.iam;
-        let role =
-            json!({ "title": title, "description": self.cluster.owner(), "stage": "GA", "includedPermissions": PERMISSIONS });
+        let role = json!({ "title": title, "description": self.cluster.owner(), "stage": "GA", "includedPermissions": PERMISSIONS });
         let Some(current) = self.read_role().await? else {
-            let request = iam.request("iam.roles.create", Method::POST, &self.project).segment("roles");
-            return unless(EXISTS, request.json(&json!({ "roleId": self.role_id, "role": role })).send().await).map(drop);
+            let request = iam
+                .request("iam.roles.create", Method::POST, &self.project)
+                .segment("roles");
+            return unless(
+                EXISTS,
+                request
+                    .json(&json!({ "roleId": self.role_id, "role": role }))
+                    .send()
+                    .await,
+            )
+            .map(drop);
         };
         if current["deleted"] == true {
-            let request = iam.request("iam.roles.undelete", Method::POST, &format!("{}:undelete", self.role()));
-            request.json(&json!({ "etag": current["etag"] })).send().await?;
+            let request = iam.request(
+                "iam.roles.undelete",
+                Method::POST,
+                &format!("{}:undelete", self.role()),
+            );
+            request
+                .json(&json!({ "etag": current["etag"] }))
+                .send()
+                .await?;
         }
-        let mut permissions: Vec<String> = items(&current["includedPermissions"]).iter().map(text).collect();
+        let mut permissions: Vec<String> = items(&current["includedPermissions"])
+            .iter()
+            .map(text)
+            .collect();
         permissions.sort();
         if permissions != PERMISSIONS || current["stage"] != "GA" {
             let request = iam.request("iam.roles.update", Method::PATCH, &self.role());
-            request.query("updateMask", "includedPermissions,stage").json(&role).send().await?;
+            request
+                .query("updateMask", "includedPermissions,stage")
+                .json(&role)
+                .send()
+                .await?;
         }
         Ok(())
     }
@@ -102,10 +151,15 @@ impl<'a> Account<'a> {
     async fn apply(&self) -> Result<()> {
         let title = format!("Control plane of {}", self.cluster.record.id);
         if !self.exists().await? {
-            let body =
-                json!({ "accountId": self.id, "serviceAccount": { "displayName": title, "description": self.cluster.owner() } });
-            let request = self.cloud.iam.request("iam.serviceAccounts.create", Method::POST, &self.project);
-            unless(EXISTS, request.segment("serviceAccounts").json(&body).send().await)?;
+            let body = json!({ "accountId": self.id, "serviceAccount": { "displayName": title, "description": self.cluster.owner() } });
+            let request =
+                self.cloud
+                    .iam
+                    .request("iam.serviceAccounts.create", Method::POST, &self.project);
+            unless(
+                EXISTS,
+                request.segment("serviceAccounts").json(&body).send().await,
+            )?;
         }
         self.apply_role(&title).await?;
         // The policy refuses new accounts and roles for a while.
@@ -121,16 +175,26 @@ impl<'a> Account<'a> {
 
     async fn read_policy(&self) -> Result<Value> {
         let path = format!("{}:getIamPolicy", self.project);
-        let request = self.cloud.resource_manager.request("resourcemanager.projects.getIamPolicy", Method::POST, &path);
+        let request = self.cloud.resource_manager.request(
+            "resourcemanager.projects.getIamPolicy",
+            Method::POST,
+            &path,
+        );
         // An older version would drop the conditions of other bindings.
-        request.json(&json!({ "options": { "requestedPolicyVersion": 3 } })).send().await
+        request
+            .json(&json!({ "options": { "requestedPolicyVersion": 3 } }))
+            .send()
+            .await
     }
 
-    /// Makes the account the only member of its role in the project's policy, or removes the role from it.
+    /// Makes the account the only member of its role in the project's policy, or removes the role
+    /// from it.
     async fn bind(&self, is_bound: bool) -> Result<()> {
         let policy = self.read_policy().await?;
-        let (own, mut bindings): (Vec<_>, Vec<_>) =
-            items(&policy["bindings"]).iter().cloned().partition(|it| it["role"] == self.role());
+        let (own, mut bindings): (Vec<_>, Vec<_>) = items(&policy["bindings"])
+            .iter()
+            .cloned()
+            .partition(|it| it["role"] == self.role());
         let desired = is_bound.then(|| json!({ "role": self.role(), "members": [format!("serviceAccount:{}", self.email)] }));
         if own == desired.as_slice() {
             return Ok(());
@@ -145,35 +209,64 @@ impl<'a> Account<'a> {
             });
         }
         bindings.extend(desired);
-        let body =
-            json!({ "policy": { "version": 3, "etag": policy["etag"], "bindings": bindings }, "updateMask": "bindings,etag" });
+        let body = json!({ "policy": { "version": 3, "etag": policy["etag"], "bindings": bindings }, "updateMask": "bindings,etag" });
         let path = format!("{}:setIamPolicy", self.project);
-        self.cloud.resource_manager.request(operation, Method::POST, &path).json(&body).send().await.map(drop)
+        self.cloud
+            .resource_manager
+            .request(operation, Method::POST, &path)
+            .json(&body)
+            .send()
+            .await
+            .map(drop)
     }
 
     async fn delete(&self) -> Result<()> {
         let iam = &self.cloud.iam;
         while_stale(|| self.bind(false)).await?;
-        // The checks come after the attempts, because a list can lack a new account, and a repeated deletion fails.
-        let deleted = if_exists(iam.request("iam.roles.delete", Method::DELETE, &self.role()).send().await);
-        if deleted.is_err() && self.read_role().await?.is_some_and(|role| role["deleted"] != true) {
+        // The checks come after the attempts, because a list can lack a new account, and a repeated
+        // deletion fails.
+        let deleted = if_exists(
+            iam.request("iam.roles.delete", Method::DELETE, &self.role())
+                .send()
+                .await,
+        );
+        if deleted.is_err()
+            && self
+                .read_role()
+                .await?
+                .is_some_and(|role| role["deleted"] != true)
+        {
             return deleted.map(drop);
         }
-        let request = iam.request("iam.serviceAccounts.delete", Method::DELETE, &self.project).segment("serviceAccounts");
+        let request = iam
+            .request("iam.serviceAccounts.delete", Method::DELETE, &self.project)
+            .segment("serviceAccounts");
         let deleted = if_exists(request.segment(&self.email).send().await);
-        if deleted.is_err() && self.exists().await? { deleted.map(drop) } else { Ok(()) }
+        if deleted.is_err() && self.exists().await? {
+            deleted.map(drop)
+        } else {
+            Ok(())
+        }
     }
 }
 
-pub(crate) async fn apply(cloud: &Gcp, cluster: &Anchor, spec: Option<&IntegrationSpec>, has_nodes: bool) -> Result<()> {
-    let desired =
-        spec.map(|spec| Accounts { control_plane: spec.control_plane_identity.clone(), worker: spec.worker_identity.clone() });
+pub(crate) async fn apply(
+    cloud: &Gcp,
+    cluster: &Anchor,
+    spec: Option<&IntegrationSpec>,
+    has_nodes: bool,
+) -> Result<()> {
+    let desired = spec.map(|spec| Accounts {
+        control_plane: spec.control_plane_identity.clone(),
+        worker: spec.worker_identity.clone(),
+    });
     if desired != cluster.record.accounts {
         if has_nodes && desired.is_some() {
             return Err(Error::Unsupported {
                 feature: "changing the service accounts of existing nodes".to_owned(),
                 message:
-                    "Google would have to stop them. Restore `cloud_integration` and the block `gcp`, or destroy the cluster"
+                    "Google would have to stop them. Restore `cloud_integration` and the block \
+                     `gcp`, or destroy the cluster"
                         .to_owned(),
             });
         }
@@ -181,14 +274,19 @@ pub(crate) async fn apply(cloud: &Gcp, cluster: &Anchor, spec: Option<&Integrati
         federation::delete(cloud, cluster).await?;
         let mut planned = cluster.clone();
         planned.record.accounts.clone_from(&desired);
-        // Once the anchor has the account, the cluster cannot be deleted without the permissions for these reads.
+        // Once the anchor has the account, the cluster cannot be deleted without the permissions
+        // for these reads.
         if let Some(account) = Account::of(cloud, &planned) {
             tokio::try_join!(account.exists(), account.read_role(), account.read_policy())?;
         }
     }
     // First, so that a deletion finds what an interrupted apply has created.
-    let cluster = cluster.update(cloud, &|anchor| anchor.record.accounts.clone_from(&desired)).await?;
-    let Some(account) = Account::of(cloud, &cluster) else { return Ok(()) };
+    let cluster = cluster
+        .update(cloud, &|anchor| anchor.record.accounts.clone_from(&desired))
+        .await?;
+    let Some(account) = Account::of(cloud, &cluster) else {
+        return Ok(());
+    };
     account.apply().await
 }
 
@@ -201,13 +299,18 @@ pub(crate) fn recorded(cloud: &Gcp, cluster: &Anchor) -> Option<IntegrationState
     Some(IntegrationState {
         cluster_id: cluster.record.id.clone(),
         cluster_tag: naming::CLUSTER_LABEL.to_owned(),
-        control_plane_identity: identity(accounts.control_plane, Account::of(cloud, cluster).map(|account| account.email)),
+        control_plane_identity: identity(
+            accounts.control_plane,
+            Account::of(cloud, cluster).map(|account| account.email),
+        ),
         worker_identity: identity(accounts.worker, None),
         previous_issuer: None,
     })
 }
 
 pub(crate) async fn delete(cloud: &Gcp, cluster: &Anchor) -> Result<()> {
-    let Some(account) = Account::of(cloud, cluster) else { return Ok(()) };
+    let Some(account) = Account::of(cloud, cluster) else {
+        return Ok(());
+    };
     account.delete().await
 }

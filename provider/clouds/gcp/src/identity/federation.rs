@@ -1,11 +1,14 @@
-//! Workload identity federation: a pool whose provider has the public keys of the cluster, so that nothing must be published.
+//! Workload identity federation: a pool whose provider has the public keys of the cluster, so that
+//! nothing must be published.
 //!
-//! Google keeps a deleted pool for 30 days, and blocks its ID. A new cluster with the same name restores it. Its provider was
-//! disabled before the deletion, so the old keys get no new tokens.
+//! Google keeps a deleted pool for 30 days, and blocks its ID. A new cluster with the same name
+//! restores it. Its provider was disabled before the deletion, so the old keys get no new tokens.
 
 use async_trait::async_trait;
 use clouds::ResourceKind::Cluster;
-use clouds::{AnchorResource, ClusterRef, Error, Result, TokenIssuer, TokenIssuerApi, TokenIssuerSpec};
+use clouds::{
+    AnchorResource, ClusterRef, Error, Result, TokenIssuer, TokenIssuerApi, TokenIssuerSpec,
+};
 use http::Method;
 use serde_json::{Value, json};
 
@@ -31,7 +34,10 @@ struct Object<'a> {
 fn pool<'a>(cloud: &'a Gcp, cluster: &'a Anchor) -> Object<'a> {
     Object {
         cloud,
-        collection: format!("projects/{}/locations/global/workloadIdentityPools", cloud.project()),
+        collection: format!(
+            "projects/{}/locations/global/workloadIdentityPools",
+            cloud.project()
+        ),
         id: &cluster.record.id,
         id_parameter: "workloadIdentityPoolId",
         permissions: [
@@ -71,7 +77,13 @@ fn provider_settings(cluster: &Anchor, keys: &str) -> Value {
 fn trust(object: &Value) -> Value {
     let oidc = &object["oidc"];
     let keys: Value = serde_json::from_str(&text(&oidc["jwksJson"])).unwrap_or_default();
-    json!([object["disabled"] == true, object["attributeMapping"], oidc["issuerUri"], items(&oidc["allowedAudiences"]), keys])
+    json!([
+        object["disabled"] == true,
+        object["attributeMapping"],
+        oidc["issuerUri"],
+        items(&oidc["allowedAudiences"]),
+        keys
+    ])
 }
 
 fn is_deleted(object: &Value) -> bool {
@@ -84,7 +96,13 @@ impl Object<'_> {
     }
 
     async fn read(&self) -> Result<Option<Value>> {
-        if_exists(self.cloud.iam.request(self.permissions[0], Method::GET, &self.path()).send().await)
+        if_exists(
+            self.cloud
+                .iam
+                .request(self.permissions[0], Method::GET, &self.path())
+                .send()
+                .await,
+        )
     }
 
     async fn active(&self) -> Result<Option<Value>> {
@@ -104,11 +122,20 @@ impl Object<'_> {
         let mut operation = sent?;
         while operation["done"] != true {
             poll.pause_or_timeout(&object, "changed").await?;
-            operation = self.cloud.iam.request(self.permissions[0], Method::GET, &text(&operation["name"])).send().await?;
+            operation = self
+                .cloud
+                .iam
+                .request(self.permissions[0], Method::GET, &text(&operation["name"]))
+                .send()
+                .await?;
         }
-        operation
-            .get("error")
-            .map_or(Ok(()), |error| Err(Error::Failed { operation: call, object, message: text(&error["message"]) }))
+        operation.get("error").map_or(Ok(()), |error| {
+            Err(Error::Failed {
+                operation: call,
+                object,
+                message: text(&error["message"]),
+            })
+        })
     }
 
     /// Creates, restores and updates the object until it has the desired `fields`.
@@ -121,15 +148,24 @@ impl Object<'_> {
         loop {
             let current = self.read().await?;
             let request = match &current {
-                None => iam.request(create, Method::POST, &self.collection).query(self.id_parameter, self.id).json(desired),
+                None => iam
+                    .request(create, Method::POST, &self.collection)
+                    .query(self.id_parameter, self.id)
+                    .json(desired),
                 Some(current) if current["description"] != desired["description"] => {
-                    return Err(Error::NotOwned { object, message: "choose another `name` for the cluster".to_owned() });
+                    return Err(Error::NotOwned {
+                        object,
+                        message: "choose another `name` for the cluster".to_owned(),
+                    });
                 }
-                Some(current) if is_deleted(current) => {
-                    iam.request(undelete, Method::POST, &format!("{path}:undelete")).json(&json!({}))
-                }
+                Some(current) if is_deleted(current) => iam
+                    .request(undelete, Method::POST, &format!("{path}:undelete"))
+                    .json(&json!({})),
                 Some(current) if trust(current) == trust(desired) => return Ok(()),
-                Some(_) => iam.request(update, Method::PATCH, &path).query("updateMask", fields).json(desired),
+                Some(_) => iam
+                    .request(update, Method::PATCH, &path)
+                    .query("updateMask", fields)
+                    .json(desired),
             };
             self.change(request, current.as_ref()).await?;
             if self.read().await? == current {
@@ -142,12 +178,21 @@ impl Object<'_> {
 async fn issuer(cloud: &Gcp, cluster: &Anchor, url: &str) -> Result<TokenIssuer> {
     // Audiences and principals need the number of the project.
     let number = format!("projects/{}/", cloud.project_number().await?);
-    let id = provider(cloud, cluster).path().replacen(&format!("projects/{}/", cloud.project()), &number, 1);
-    Ok(TokenIssuer { url: url.to_owned(), provider_id: Some(id) })
+    let id = provider(cloud, cluster).path().replacen(
+        &format!("projects/{}/", cloud.project()),
+        &number,
+        1,
+    );
+    Ok(TokenIssuer {
+        url: url.to_owned(),
+        provider_id: Some(id),
+    })
 }
 
 pub(crate) async fn recorded(cloud: &Gcp, cluster: &Anchor) -> Result<Option<TokenIssuer>> {
-    let Some(url) = &cluster.record.issuer else { return Ok(None) };
+    let Some(url) = &cluster.record.issuer else {
+        return Ok(None);
+    };
     issuer(cloud, cluster, url).await.map(Some)
 }
 
@@ -157,41 +202,100 @@ pub(crate) async fn delete(cloud: &Gcp, cluster: &Anchor) -> Result<()> {
     }
     let pool = pool(cloud, cluster);
     let provider = provider(cloud, cluster);
-    if let Some(current) = pool.active().await?.filter(|pool| pool["description"] == cluster.owner()) {
+    if let Some(current) = pool
+        .active()
+        .await?
+        .filter(|pool| pool["description"] == cluster.owner())
+    {
         if let Some(current) = provider.active().await? {
-            let request = cloud.iam.request(provider.permissions[2], Method::PATCH, &provider.path());
-            provider.change(request.query("updateMask", "disabled").json(&json!({ "disabled": true })), Some(&current)).await?;
+            let request =
+                cloud
+                    .iam
+                    .request(provider.permissions[2], Method::PATCH, &provider.path());
+            provider
+                .change(
+                    request
+                        .query("updateMask", "disabled")
+                        .json(&json!({ "disabled": true })),
+                    Some(&current),
+                )
+                .await?;
         }
-        pool.change(cloud.iam.request("iam.workloadIdentityPools.delete", Method::DELETE, &pool.path()), Some(&current)).await?;
+        pool.change(
+            cloud.iam.request(
+                "iam.workloadIdentityPools.delete",
+                Method::DELETE,
+                &pool.path(),
+            ),
+            Some(&current),
+        )
+        .await?;
     }
-    cluster.update(cloud, &|anchor| anchor.record.issuer = None).await.map(drop)
+    cluster
+        .update(cloud, &|anchor| anchor.record.issuer = None)
+        .await
+        .map(drop)
 }
 
 #[async_trait]
 impl TokenIssuerApi for Gcp {
-    async fn apply_token_issuer(&self, cluster: &ClusterRef, spec: &TokenIssuerSpec) -> Result<TokenIssuer> {
+    async fn apply_token_issuer(
+        &self,
+        cluster: &ClusterRef,
+        spec: &TokenIssuerSpec,
+    ) -> Result<TokenIssuer> {
         let url = spec.url.as_deref().unwrap_or(DEFAULT_ISSUER);
         let cluster = anchors::require(self, Cluster, &cluster.anchor_id).await?;
-        // Once the anchor has the issuer, the cluster cannot be deleted without the permission for this read.
+        // Once the anchor has the issuer, the cluster cannot be deleted without the permission for
+        // this read.
         pool(self, &cluster).read().await?;
         // First, so that a deletion finds what an interrupted apply has created.
-        let cluster = &cluster.update(self, &|anchor| anchor.record.issuer = Some(url.to_owned())).await?;
-        pool(self, cluster).apply(&json!({ "description": cluster.owner(), "disabled": false }), "disabled").await?;
-        let fields = "disabled,attributeMapping,oidc.allowed_audiences,oidc.issuer_uri,oidc.jwks_json";
-        provider(self, cluster).apply(&provider_settings(cluster, &spec.keys), fields).await?;
+        let cluster = &cluster
+            .update(self, &|anchor| anchor.record.issuer = Some(url.to_owned()))
+            .await?;
+        pool(self, cluster)
+            .apply(
+                &json!({ "description": cluster.owner(), "disabled": false }),
+                "disabled",
+            )
+            .await?;
+        let fields =
+            "disabled,attributeMapping,oidc.allowed_audiences,oidc.issuer_uri,oidc.jwks_json";
+        provider(self, cluster)
+            .apply(&provider_settings(cluster, &spec.keys), fields)
+            .await?;
         issuer(self, cluster, url).await
     }
 
-    async fn token_issuer_drift(&self, cluster: &AnchorResource, keys: Option<&str>) -> Result<Vec<String>> {
-        let cluster = anchors::cached(self, Cluster, &cluster.id).await?.filter(|cluster| cluster.record.issuer.is_some());
-        let Some(cluster) = &cluster else { return Ok(Vec::new()) };
-        let is_enabled = pool(self, cluster).active().await?.map(|pool| pool["disabled"] != true);
+    async fn token_issuer_drift(
+        &self,
+        cluster: &AnchorResource,
+        keys: Option<&str>,
+    ) -> Result<Vec<String>> {
+        let cluster = anchors::cached(self, Cluster, &cluster.id)
+            .await?
+            .filter(|cluster| cluster.record.issuer.is_some());
+        let Some(cluster) = &cluster else {
+            return Ok(Vec::new());
+        };
+        let is_enabled = pool(self, cluster)
+            .active()
+            .await?
+            .map(|pool| pool["disabled"] != true);
         if let Some(change) = drift("workload identity pool", &cluster.record.id, is_enabled) {
             return Ok(vec![change]);
         }
         let is_intact = provider(self, cluster).active().await?.map(|current| {
-            trust(&current) == trust(&provider_settings(cluster, keys.unwrap_or(&text(&current["oidc"]["jwksJson"]))))
+            trust(&current)
+                == trust(&provider_settings(
+                    cluster,
+                    keys.unwrap_or(&text(&current["oidc"]["jwksJson"])),
+                ))
         });
-        Ok(Vec::from_iter(drift("the provider of workload identity pool", &cluster.record.id, is_intact)))
+        Ok(Vec::from_iter(drift(
+            "the provider of workload identity pool",
+            &cluster.record.id,
+            is_intact,
+        )))
     }
 }

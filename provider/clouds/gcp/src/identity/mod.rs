@@ -1,4 +1,5 @@
-//! Identities of a cluster with an integration: a service [`account`] for its control plane, and [`federation`] for its pods.
+//! Identities of a cluster with an integration: a service [`account`] for its control plane, and
+//! [`federation`] for its pods.
 
 pub(crate) mod account;
 pub(crate) mod federation;

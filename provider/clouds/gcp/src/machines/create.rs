@@ -13,11 +13,20 @@ use crate::compute::{FRESH, Kind, Location, change};
 use crate::failure::{if_exists, poll};
 
 pub(super) async fn create(cloud: &Gcp, cluster_id: &str, spec: &MachineSpec) -> Result<Machine> {
-    let is_same = |machine: &Machine| machine.name() == spec.name() && Some(&machine.id) != spec.replaces.as_ref();
-    let existing = node::of_cluster(cloud, cluster_id, FRESH).await?.iter().filter_map(Node::machine).find(is_same);
+    let is_same = |machine: &Machine| {
+        machine.name() == spec.name() && Some(&machine.id) != spec.replaces.as_ref()
+    };
+    let existing = node::of_cluster(cloud, cluster_id, FRESH)
+        .await?
+        .iter()
+        .filter_map(Node::machine)
+        .find(is_same);
     let (id, zone) = match existing {
         Some(machine) => (machine.id, machine.zone),
-        None => (Box::pin(launch(cloud, cluster_id, spec)).await?, spec.zone.clone()),
+        None => (
+            Box::pin(launch(cloud, cluster_id, spec)).await?,
+            spec.zone.clone(),
+        ),
     };
     user_data::confirm_name(cloud, cluster_id, &id).await?;
     start(cloud, &zone, &id).await
@@ -25,12 +34,27 @@ pub(super) async fn create(cloud: &Gcp, cluster_id: &str, spec: &MachineSpec) ->
 
 fn instance(cluster_id: &str, spec: &MachineSpec, name: &str) -> Instance {
     let index = spec.index.to_string();
-    let tags = [(CREATED_AS, name), (tags::INDEX, &index), (tags::REPLACES, spec.replaces.as_deref().unwrap_or_default())];
-    let common = properties(cluster_id, spec, &format!("zones/{}/diskTypes/{}", spec.zone, spec.root_disk.volume_type), &tags);
+    let tags = [
+        (CREATED_AS, name),
+        (tags::INDEX, &index),
+        (tags::REPLACES, spec.replaces.as_deref().unwrap_or_default()),
+    ];
+    let common = properties(
+        cluster_id,
+        spec,
+        &format!(
+            "zones/{}/diskTypes/{}",
+            spec.zone, spec.root_disk.volume_type
+        ),
+        &tags,
+    );
     Instance::new()
         .set_name(name)
         .set_description(anchors::owner(ResourceKind::Cluster, cluster_id))
-        .set_machine_type(format!("zones/{}/machineTypes/{}", spec.zone, spec.machine_type))
+        .set_machine_type(format!(
+            "zones/{}/machineTypes/{}",
+            spec.zone, spec.machine_type
+        ))
         .set_disks(common.disks)
         .set_network_interfaces(common.network_interfaces)
         .set_service_accounts(common.service_accounts)
@@ -46,14 +70,26 @@ async fn launch(cloud: &Gcp, cluster_id: &str, spec: &MachineSpec) -> Result<Str
     loop {
         let name = user_data::reserve_name(cloud, cluster_id, spec).await?;
         let desired = instance(cluster_id, spec, &name);
-        let actual = cloud.compute.ensure(&at, &desired).await?.metadata.unwrap_or_default();
-        if desired.metadata.unwrap_or_default().items.iter().all(|item| actual.items.contains(item)) {
+        let actual = cloud
+            .compute
+            .ensure(&at, &desired)
+            .await?
+            .metadata
+            .unwrap_or_default();
+        if desired
+            .metadata
+            .unwrap_or_default()
+            .items
+            .iter()
+            .all(|item| actual.items.contains(item))
+        {
             return Ok(name);
         }
         // It comes from the request of a killed apply, which had other secrets or settings.
         cloud.compute.delete::<Instance>(&at, &name).await?;
         user_data::delete(cloud, &name).await?;
-        poll.pause_or_timeout(&format!("machine `{}`", spec.name()), "created").await?;
+        poll.pause_or_timeout(&format!("machine `{}`", spec.name()), "created")
+            .await?;
     }
 }
 
@@ -65,18 +101,37 @@ async fn start(cloud: &Gcp, zone: &str, id: &str) -> Result<Machine> {
     let at = Location::Zone(zone.to_owned());
     loop {
         // Through the list, so that later reads have it.
-        let node = compute.list(&at, FRESH).await?.into_iter().filter_map(Node::new).find(|node| node.id() == id);
+        let node = compute
+            .list(&at, FRESH)
+            .await?
+            .into_iter()
+            .filter_map(Node::new)
+            .find(|node| node.id() == id);
         match node.and_then(|node| node.machine().zip(node.instance.status)) {
             Some((machine, Status::Running)) => return Ok(machine),
             Some((_, Status::Terminated | Status::Stopped)) => {
-                change!(compute, "compute.instances.start", id, Instances.start().set_zone(zone).set_instance(id))?;
+                change!(
+                    compute,
+                    "compute.instances.start",
+                    id,
+                    Instances.start().set_zone(zone).set_instance(id)
+                )?;
             }
             Some((_, Status::Suspended)) => {
-                change!(compute, "compute.instances.resume", id, Instances.resume().set_zone(zone).set_instance(id))?;
+                change!(
+                    compute,
+                    "compute.instances.resume",
+                    id,
+                    Instances.resume().set_zone(zone).set_instance(id)
+                )?;
             }
             None if if_exists(Instance::get(compute, &at, id).await)?.is_none() => {
                 let message = "Google accepted it, but then deleted it. Apply again".to_owned();
-                return Err(Error::Failed { operation: "compute.instances.create", object, message });
+                return Err(Error::Failed {
+                    operation: "compute.instances.create",
+                    object,
+                    message,
+                });
             }
             _ => {}
         }

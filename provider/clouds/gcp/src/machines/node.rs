@@ -1,4 +1,5 @@
-//! Existing instances that have the provider's tags. The ID of a machine is the name of its instance.
+//! Existing instances that have the provider's tags. The ID of a machine is the name of its
+//! instance.
 
 use std::net::Ipv4Addr;
 use std::time::Duration;
@@ -6,7 +7,9 @@ use std::time::Duration;
 use clouds::tags::{self, Tags};
 use clouds::{Machine, MachineRole, MachineStatus, Result};
 use google_cloud_compute_v1::model::instance::Status;
-use google_cloud_compute_v1::model::{Disk, Instance, InstancesSetLabelsRequest, Metadata, ZoneSetLabelsRequest};
+use google_cloud_compute_v1::model::{
+    Disk, Instance, InstancesSetLabelsRequest, Metadata, ZoneSetLabelsRequest,
+};
 use serde_json::json;
 
 use super::template::{CREATED_AS, GROUP, IMAGE, TAGS, USER_DATA, item, role_tag, tags_in, value};
@@ -22,21 +25,41 @@ pub(crate) struct Node {
 
 /// Lists the nodes of all clusters, and their copies.
 pub(crate) async fn all(cloud: &Gcp, max_age: Duration) -> Result<Vec<Node>> {
-    Ok(cloud.compute.list_zonal(max_age).await?.into_iter().filter_map(Node::new).collect())
+    Ok(cloud
+        .compute
+        .list_zonal(max_age)
+        .await?
+        .into_iter()
+        .filter_map(Node::new)
+        .collect())
 }
 
 /// Includes the nodes of groups.
-pub(crate) async fn of_cluster(cloud: &Gcp, cluster_id: &str, max_age: Duration) -> Result<Vec<Node>> {
-    Ok(all(cloud, max_age).await?.into_iter().filter(|node| node.cluster_id() == cluster_id && !node.is_copy()).collect())
+pub(crate) async fn of_cluster(
+    cloud: &Gcp,
+    cluster_id: &str,
+    max_age: Duration,
+) -> Result<Vec<Node>> {
+    Ok(all(cloud, max_age)
+        .await?
+        .into_iter()
+        .filter(|node| node.cluster_id() == cluster_id && !node.is_copy())
+        .collect())
 }
 
 pub(crate) async fn find(cloud: &Gcp, id: &str) -> Result<Option<Node>> {
-    Ok(all(cloud, CACHED).await?.into_iter().find(|node| node.id() == id))
+    Ok(all(cloud, CACHED)
+        .await?
+        .into_iter()
+        .find(|node| node.id() == id))
 }
 
 impl Node {
     pub(super) fn new(instance: Instance) -> Option<Self> {
-        Some(Self { tags: tags_in(instance.metadata.as_ref())?, instance: Box::new(instance) })
+        Some(Self {
+            tags: tags_in(instance.metadata.as_ref())?,
+            instance: Box::new(instance),
+        })
     }
 
     pub(crate) fn id(&self) -> &str {
@@ -61,7 +84,11 @@ impl Node {
 
     /// A group names its instances `GROUP-XXXX`.
     pub(crate) fn is_copy(&self) -> bool {
-        self.id() != self.tag(CREATED_AS) && self.id().rsplit_once('-').is_none_or(|(group, _)| group != self.tag(GROUP))
+        self.id() != self.tag(CREATED_AS)
+            && self
+                .id()
+                .rsplit_once('-')
+                .is_none_or(|(group, _)| group != self.tag(GROUP))
     }
 
     pub(super) fn user_data(&self) -> Option<&[u8]> {
@@ -69,17 +96,30 @@ impl Node {
     }
 
     pub(crate) fn private_ip(&self) -> Option<Ipv4Addr> {
-        self.instance.network_interfaces.first()?.network_ip.as_ref()?.parse().ok()
+        self.instance
+            .network_interfaces
+            .first()?
+            .network_ip
+            .as_ref()?
+            .parse()
+            .ok()
     }
 
     pub(super) fn disk_name(&self) -> &str {
-        last_segment(self.instance.disks.first().and_then(|disk| disk.source.as_ref()))
+        last_segment(
+            self.instance
+                .disks
+                .first()
+                .and_then(|disk| disk.source.as_ref()),
+        )
     }
 
     pub(crate) fn status(&self) -> MachineStatus {
         match self.instance.status {
             Some(Status::Running) => MachineStatus::Running,
-            Some(Status::Pending | Status::Provisioning | Status::Staging) => MachineStatus::Pending,
+            Some(Status::Pending | Status::Provisioning | Status::Staging) => {
+                MachineStatus::Pending
+            }
             // Also `TERMINATED`: such an instance keeps its disk, and can start again.
             _ => MachineStatus::Stopped,
         }
@@ -87,7 +127,11 @@ impl Node {
 
     /// Returns `None` for the nodes of groups, which have no index.
     pub(crate) fn machine(&self) -> Option<Machine> {
-        let access = self.instance.network_interfaces.first().and_then(|interface| interface.access_configs.first());
+        let access = self
+            .instance
+            .network_interfaces
+            .first()
+            .and_then(|interface| interface.access_configs.first());
         Some(Machine {
             id: self.id().to_owned(),
             role: MachineRole::from_name(self.tag(tags::ROLE))?,
@@ -101,7 +145,13 @@ impl Node {
             talos_address: None,
             image_id: self.tag(IMAGE).to_owned(),
             bundle_fingerprint: self.tag(tags::BUNDLE).to_owned(),
-            tags: self.instance.labels.clone().into_iter().chain(self.tags.clone()).collect(),
+            tags: self
+                .instance
+                .labels
+                .clone()
+                .into_iter()
+                .chain(self.tags.clone())
+                .collect(),
         })
     }
 
@@ -109,7 +159,8 @@ impl Node {
         Instance::get(&cloud.compute, &self.location(), self.id()).await
     }
 
-    /// Sets or removes a key of the metadata, depending on the current one. The API replaces all keys at once.
+    /// Sets or removes a key of the metadata, depending on the current one. The API replaces all
+    /// keys at once.
     pub(super) async fn set_metadata(
         &self,
         cloud: &Gcp,
@@ -125,9 +176,20 @@ impl Node {
             if value(Some(&metadata), key) == new.as_deref() {
                 return Ok(());
             }
-            metadata.items.retain(|item| item.key.as_deref() != Some(key));
+            metadata
+                .items
+                .retain(|item| item.key.as_deref() != Some(key));
             metadata.items.extend(new.map(|value| item(key, &value)));
-            change!(cloud.compute, call, id, Instances.set_metadata().set_zone(zone).set_instance(id).set_body(metadata))
+            change!(
+                cloud.compute,
+                call,
+                id,
+                Instances
+                    .set_metadata()
+                    .set_zone(zone)
+                    .set_instance(id)
+                    .set_body(metadata)
+            )
         })
         .await
     }
@@ -142,9 +204,17 @@ impl Node {
     }
 
     pub(crate) fn missing_network_tags(&self) -> Vec<String> {
-        let of_role = MachineRole::from_name(self.tag(tags::ROLE)).map(|role| role_tag(self.cluster_id(), role));
+        let of_role = MachineRole::from_name(self.tag(tags::ROLE))
+            .map(|role| role_tag(self.cluster_id(), role));
         let desired = of_role.into_iter().chain([self.cluster_id().to_owned()]);
-        desired.filter(|tag| self.instance.tags.as_ref().is_none_or(|tags| !tags.items.contains(tag))).collect()
+        desired
+            .filter(|tag| {
+                self.instance
+                    .tags
+                    .as_ref()
+                    .is_none_or(|tags| !tags.items.contains(tag))
+            })
+            .collect()
     }
 
     /// Restores the network tags, and changes the labels of the instance and its root disk.
@@ -163,31 +233,58 @@ impl Node {
                     compute,
                     "compute.instances.setTags",
                     id,
-                    Instances.set_tags().set_zone(zone).set_instance(id).set_body(body)
+                    Instances
+                        .set_tags()
+                        .set_zone(zone)
+                        .set_instance(id)
+                        .set_body(body)
                 )?;
             }
             if labels.of(&self.instance.labels).is_none() {
                 return Ok(());
             }
-            // The disk first, because the instance tells the next apply whether anything is left to do.
-            let Disk { labels: old, label_fingerprint, .. } = Disk::get(compute, &self.location(), name).await?;
+            // The disk first, because the instance tells the next apply whether anything is left to
+            // do.
+            let Disk {
+                labels: old,
+                label_fingerprint,
+                ..
+            } = Disk::get(compute, &self.location(), name).await?;
             if let Some(new) = labels.of(&old) {
-                let body = ZoneSetLabelsRequest::new().set_labels(new).set_or_clear_label_fingerprint(label_fingerprint);
+                let body = ZoneSetLabelsRequest::new()
+                    .set_labels(new)
+                    .set_or_clear_label_fingerprint(label_fingerprint);
                 change!(
                     compute,
                     "compute.disks.setLabels",
                     name,
-                    Disks.set_labels().set_zone(zone).set_resource(name).set_body(body)
+                    Disks
+                        .set_labels()
+                        .set_zone(zone)
+                        .set_resource(name)
+                        .set_body(body)
                 )?;
             }
-            let Instance { labels: old, label_fingerprint, .. } = self.current(cloud).await?;
-            let Some(new) = labels.of(&old) else { return Ok(()) };
-            let body = InstancesSetLabelsRequest::new().set_labels(new).set_or_clear_label_fingerprint(label_fingerprint);
+            let Instance {
+                labels: old,
+                label_fingerprint,
+                ..
+            } = self.current(cloud).await?;
+            let Some(new) = labels.of(&old) else {
+                return Ok(());
+            };
+            let body = InstancesSetLabelsRequest::new()
+                .set_labels(new)
+                .set_or_clear_label_fingerprint(label_fingerprint);
             change!(
                 compute,
                 "compute.instances.setLabels",
                 id,
-                Instances.set_labels().set_zone(zone).set_instance(id).set_body(body)
+                Instances
+                    .set_labels()
+                    .set_zone(zone)
+                    .set_instance(id)
+                    .set_body(body)
             )
         };
         // A group can delete its instances at any time.

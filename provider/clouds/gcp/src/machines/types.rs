@@ -8,7 +8,8 @@ use crate::client::Gcp;
 use crate::compute::{read, unsigned};
 use crate::failure::if_exists;
 
-/// The quotas that a region reports, by machine series. Newer series have theirs only in the Cloud Quotas API.
+/// The quotas that a region reports, by machine series. Newer series have theirs only in the Cloud
+/// Quotas API.
 const QUOTAS: &[(&str, &str)] = &[
     ("c2", "C2_CPUS"),
     ("c2d", "C2D_CPUS"),
@@ -22,38 +23,80 @@ const QUOTAS: &[(&str, &str)] = &[
 ];
 
 async fn in_zone(cloud: &Gcp, zone: &str, name: &str) -> Result<Option<model::MachineType>> {
-    if_exists(read!(cloud.compute, "compute.machineTypes.get", name, MachineTypes.get().set_zone(zone).set_machine_type(name)))
+    if_exists(read!(
+        cloud.compute,
+        "compute.machineTypes.get",
+        name,
+        MachineTypes.get().set_zone(zone).set_machine_type(name)
+    ))
 }
 
 pub(super) async fn find(cloud: &Gcp, name: &str) -> Result<Option<MachineType>> {
     let mut known = cloud.machine_types.lock().await;
     // For a name of another cloud, Google would report an invalid request.
-    if known.contains_key(name) || !name.bytes().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == b'-') {
+    if known.contains_key(name)
+        || !name
+            .bytes()
+            .all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == b'-')
+    {
         return Ok(known.get(name).cloned());
     }
     let zones = cloud.compute.zones().await?;
     let offers = try_join_all(zones.iter().map(|zone| in_zone(cloud, zone, name))).await?;
-    let Some(first) = offers.iter().flatten().next() else { return Ok(None) };
+    let Some(first) = offers.iter().flatten().next() else {
+        return Ok(None);
+    };
     let machine_type = MachineType {
         name: name.to_owned(),
-        architecture: if first.architecture == Some(machine_type::Architecture::Arm64) { "arm64" } else { "amd64" }.to_owned(),
+        architecture: if first.architecture == Some(machine_type::Architecture::Arm64) {
+            "arm64"
+        } else {
+            "amd64"
+        }
+        .to_owned(),
         vcpus: unsigned(first.guest_cpus),
         memory_mib: unsigned(first.memory_mb).into(),
-        zones: zones.iter().zip(&offers).filter(|(_, offer)| offer.is_some()).map(|(zone, _)| zone.clone()).collect(),
+        zones: zones
+            .iter()
+            .zip(&offers)
+            .filter(|(_, offer)| offer.is_some())
+            .map(|(zone, _)| zone.clone())
+            .collect(),
         boots_uefi: true,
     };
     known.insert(name.to_owned(), machine_type.clone());
     Ok(Some(machine_type))
 }
 
-#[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the API has whole numbers as floats")]
-pub(super) async fn quota(cloud: &Gcp, machine_type: &str, pricing: Pricing) -> Result<Option<VcpuQuota>> {
+#[allow(
+    clippy::cast_possible_truncation,
+    clippy::cast_sign_loss,
+    reason = "the API has whole numbers as floats"
+)]
+pub(super) async fn quota(
+    cloud: &Gcp,
+    machine_type: &str,
+    pricing: Pricing,
+) -> Result<Option<VcpuQuota>> {
     let quotas = cloud.compute.read_region().await?.quotas;
     let find = |name: &'static str| {
-        let quota = quotas.iter().find(|quota| quota.metric == Some(name.into()))?;
-        Some(VcpuQuota { name, limit: quota.limit.filter(|limit| *limit >= 0.0)? as u32, used: quota.usage? as u32 })
+        let quota = quotas
+            .iter()
+            .find(|quota| quota.metric == Some(name.into()))?;
+        Some(VcpuQuota {
+            name,
+            limit: quota.limit.filter(|limit| *limit >= 0.0)? as u32,
+            used: quota.usage? as u32,
+        })
     };
     // Spot VMs count towards the standard quota until the project has one for them.
     let spot = find("PREEMPTIBLE_CPUS").filter(|quota| pricing == Pricing::Spot && quota.limit > 0);
-    Ok(spot.or_else(|| find(QUOTAS.iter().find(|(series, _)| machine_type.split('-').next() == Some(series))?.1)))
+    Ok(spot.or_else(|| {
+        find(
+            QUOTAS
+                .iter()
+                .find(|(series, _)| machine_type.split('-').next() == Some(series))?
+                .1,
+        )
+    }))
 }

@@ -1,7 +1,8 @@
 //! The secret of each single instance, which has two purposes.
 //!
-//! It is created first, and so reserves the name of the instance: a resumed apply uses that name again, even if no list shows the
-//! instance yet. Later, the user data moves into it, because every viewer of a project can read the metadata of its instances.
+//! It is created first, and so reserves the name of the instance: a resumed apply uses that name
+//! again, even if no list shows the instance yet. Later, the user data moves into it, because every
+//! viewer of a project can read the metadata of its instances.
 
 use async_trait::async_trait;
 use clouds::tags::Tags;
@@ -23,7 +24,8 @@ const PREFIX: &str = "inferadb-node-";
 
 // Annotations.
 const CLUSTER: &str = "inferadb-cluster";
-/// The node that the name is reserved for. Removed once the instance exists, so that no later one gets its name.
+/// The node that the name is reserved for. Removed once the instance exists, so that no later one
+/// gets its name.
 const RESERVED_FOR: &str = "inferadb-reserved-for";
 
 fn secret_id(instance: &str) -> String {
@@ -31,15 +33,38 @@ fn secret_id(instance: &str) -> String {
 }
 
 /// Returns the name for a new instance, which is also its name in Kubernetes.
-pub(super) async fn reserve_name(cloud: &Gcp, cluster_id: &str, spec: &MachineSpec) -> Result<String> {
-    let node = format!("{}/{}/{}", spec.zone, spec.name(), spec.replaces.as_deref().unwrap_or_default());
-    let annotations = Tags::from([(CLUSTER.to_owned(), cluster_id.to_owned()), (RESERVED_FOR.to_owned(), node)]);
+pub(super) async fn reserve_name(
+    cloud: &Gcp,
+    cluster_id: &str,
+    spec: &MachineSpec,
+) -> Result<String> {
+    let node = format!(
+        "{}/{}/{}",
+        spec.zone,
+        spec.name(),
+        spec.replaces.as_deref().unwrap_or_default()
+    );
+    let annotations = Tags::from([
+        (CLUSTER.to_owned(), cluster_id.to_owned()),
+        (RESERVED_FOR.to_owned(), node),
+    ]);
     let secrets = cloud.secrets.list(FRESH).await?;
-    if let Some(name) = secrets.iter().filter(|it| it.annotations == annotations).find_map(|it| it.id().strip_prefix(PREFIX)) {
+    if let Some(name) = secrets
+        .iter()
+        .filter(|it| it.annotations == annotations)
+        .find_map(|it| it.id().strip_prefix(PREFIX))
+    {
         return Ok(name.to_owned());
     }
-    let name = format!("{:.56}-{:06x}", format!("{cluster_id}-{}", spec.name()), rand::random::<u32>() >> 8);
-    cloud.secrets.create(&secret_id(&name), &Tags::new(), &annotations).await?;
+    let name = format!(
+        "{:.56}-{:06x}",
+        format!("{cluster_id}-{}", spec.name()),
+        rand::random::<u32>() >> 8
+    );
+    cloud
+        .secrets
+        .create(&secret_id(&name), &Tags::new(), &annotations)
+        .await?;
     Ok(name)
 }
 
@@ -49,7 +74,12 @@ pub(super) async fn confirm_name(cloud: &Gcp, cluster_id: &str, instance: &str) 
     let annotations = &Tags::from([(CLUSTER.to_owned(), cluster_id.to_owned())]);
     while_stale(|| async {
         match cloud.secrets.get(id).await? {
-            Some(secret) => cloud.secrets.update(&secret, &secret.labels, annotations).await,
+            Some(secret) => {
+                cloud
+                    .secrets
+                    .update(&secret, &secret.labels, annotations)
+                    .await
+            }
             None => cloud.secrets.create(id, &Tags::new(), annotations).await,
         }
     })
@@ -64,19 +94,38 @@ pub(super) async fn delete(cloud: &Gcp, instance: &str) -> Result<()> {
 pub(crate) async fn delete_unused(cloud: &Gcp, cluster_id: &str) -> Result<()> {
     let secrets = cloud.secrets.list(CACHED).await?;
     let instances = cloud.compute.list_zonal::<Instance>(FRESH).await?;
-    let mut unused: Vec<&str> = secrets.iter().filter(|it| it.annotation(CLUSTER) == cluster_id).map(Secret::id).collect();
-    unused.retain(|id| instances.iter().all(|instance| secret_id(instance.name()) != *id));
-    try_join_all(unused.iter().map(|id| cloud.secrets.delete(id))).await.map(drop)
+    let mut unused: Vec<&str> = secrets
+        .iter()
+        .filter(|it| it.annotation(CLUSTER) == cluster_id)
+        .map(Secret::id)
+        .collect();
+    unused.retain(|id| {
+        instances
+            .iter()
+            .all(|instance| secret_id(instance.name()) != *id)
+    });
+    try_join_all(unused.iter().map(|id| cloud.secrets.delete(id)))
+        .await
+        .map(drop)
 }
 
 #[async_trait]
 impl UserDataApi for Gcp {
     fn check_user_data(&self, user_data: &[u8]) -> std::result::Result<(), UserDataTooLarge> {
-        if user_data.len() <= LIMIT { Ok(()) } else { Err(UserDataTooLarge { size: user_data.len(), limit: LIMIT }) }
+        if user_data.len() <= LIMIT {
+            Ok(())
+        } else {
+            Err(UserDataTooLarge {
+                size: user_data.len(),
+                limit: LIMIT,
+            })
+        }
     }
 
     async fn user_data(&self, machine_id: &str) -> Result<Option<Zeroizing<Vec<u8>>>> {
-        let Some(node) = node::find(self, machine_id).await? else { return Ok(None) };
+        let Some(node) = node::find(self, machine_id).await? else {
+            return Ok(None);
+        };
         match node.user_data() {
             Some(user_data) => Ok(Some(Zeroizing::new(user_data.to_vec()))),
             None => self.secrets.value(&secret_id(machine_id)).await,
@@ -84,10 +133,16 @@ impl UserDataApi for Gcp {
     }
 
     async fn hide_user_data(&self, machine_id: &str) -> Result<()> {
-        let node = node::find(self, machine_id).await?.ok_or_else(|| deleted(machine_id))?;
-        let Some(user_data) = node.user_data() else { return Ok(()) };
+        let node = node::find(self, machine_id)
+            .await?
+            .ok_or_else(|| deleted(machine_id))?;
+        let Some(user_data) = node.user_data() else {
+            return Ok(());
+        };
         confirm_name(self, node.cluster_id(), machine_id).await?;
-        self.secrets.set_value(&secret_id(machine_id), user_data).await?;
+        self.secrets
+            .set_value(&secret_id(machine_id), user_data)
+            .await?;
         node.set_metadata(self, USER_DATA, &|_| None).await
     }
 }

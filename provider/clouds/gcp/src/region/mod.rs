@@ -7,8 +7,8 @@ use async_trait::async_trait;
 use clouds::ResourceKind::{Backup, Cluster, Region};
 use clouds::gcp::naming;
 use clouds::{
-    ApplyContext, IngressState, NetworkSpec, OwnershipId, RegionApi, RegionSpec, RegionState, Result, Subnet, Topology,
-    check_no_members, existing_network_unsupported,
+    ApplyContext, IngressState, NetworkSpec, OwnershipId, RegionApi, RegionSpec, RegionState,
+    Result, Subnet, Topology, check_no_members, existing_network_unsupported,
 };
 use google_cloud_compute_v1::model::Subnetwork;
 use ipnet::Ipv4Net;
@@ -30,57 +30,105 @@ impl RegionApi for Gcp {
     /// A network has no CIDR block of its own, so those of others count with each of their subnets.
     async fn networks(&self) -> Result<Vec<(String, Ipv4Net)>> {
         let regions = anchors::list(self, Region, CACHED).await?;
-        let subnets = self.compute.list::<Subnetwork>(&Location::Region, CACHED).await?;
-        let own: Vec<_> = regions.iter().map(|region| (region.record.network.path(self), region.record.network.cidr)).collect();
-        let all = subnets.into_iter().filter_map(|it| Some((path_of(&it.network?).to_owned(), it.ip_cidr_range?.parse().ok()?)));
-        Ok(all.filter(|(id, _)| own.iter().all(|(other, _)| other != id)).chain(own.clone()).collect())
+        let subnets = self
+            .compute
+            .list::<Subnetwork>(&Location::Region, CACHED)
+            .await?;
+        let own: Vec<_> = regions
+            .iter()
+            .map(|region| (region.record.network.path(self), region.record.network.cidr))
+            .collect();
+        let all = subnets.into_iter().filter_map(|it| {
+            Some((
+                path_of(&it.network?).to_owned(),
+                it.ip_cidr_range?.parse().ok()?,
+            ))
+        });
+        Ok(all
+            .filter(|(id, _)| own.iter().all(|(other, _)| other != id))
+            .chain(own.clone())
+            .collect())
     }
 
-    async fn apply_region(&self, spec: &RegionSpec, cx: &ApplyContext<'_, RegionState>) -> Result<RegionState> {
+    async fn apply_region(
+        &self,
+        spec: &RegionSpec,
+        cx: &ApplyContext<'_, RegionState>,
+    ) -> Result<RegionState> {
         let cidr = match &spec.network {
             NetworkSpec::New(cidr) => *cidr,
-            NetworkSpec::Existing(network) => return Err(existing_network_unsupported(&network.id)),
+            NetworkSpec::Existing(network) => {
+                return Err(existing_network_unsupported(&network.id));
+            }
         };
-        check_cidrs(spec.public_ingress, cidr, "ingress_allowed_cidrs", &spec.ingress_allowed_cidrs)?;
+        check_cidrs(
+            spec.public_ingress,
+            cidr,
+            "ingress_allowed_cidrs",
+            &spec.ingress_allowed_cidrs,
+        )?;
         let id = naming::region_id(&spec.scope, self.region());
         let zones = self.compute.zones().await?;
         if cx.anchor.is_none() {
-            let mut record = Record::new(self, &id, &spec.scope, &spec.scope.region, cx.ownership_id);
+            let mut record =
+                Record::new(self, &id, &spec.scope, &spec.scope.region, cx.ownership_id);
             let private = spec.topology == Topology::Private;
-            record.network = NetworkRecord { name: id.clone(), cidr, private, ..NetworkRecord::default() };
+            record.network = NetworkRecord {
+                name: id.clone(),
+                cidr,
+                private,
+                ..NetworkRecord::default()
+            };
             configure(&mut record, spec, zones);
             anchors::create(self, Region, &record, &spec.tags).await?;
         }
-        let anchor = anchors::require(self, Region, &id).await?.owned_by(self, cx.ownership_id)?;
-        let anchor = anchor.update(self, &|anchor| configure(&mut anchor.record, spec, zones)).await?;
+        let anchor = anchors::require(self, Region, &id)
+            .await?
+            .owned_by(self, cx.ownership_id)?;
+        let anchor = anchor
+            .update(self, &|anchor| configure(&mut anchor.record, spec, zones))
+            .await?;
         cx.observer.observe(&recorded_state(self, &anchor));
         Box::pin(network::apply(self, &anchor)).await?;
         let ingress = BalancerSpec {
             allowed_cidrs: [&spec.ingress_allowed_cidrs; 2],
             nodes: &[],
             proxy_protocol: spec.ingress_proxy_protocol,
-            labels: LabelChange { previous: &anchor.labels, desired: &spec.tags },
+            labels: LabelChange {
+                previous: &anchor.labels,
+                desired: &spec.tags,
+            },
         };
         let balancer = Balancer::ingress(self, &anchor);
         let address = balancer.apply(&ingress).await?;
         dns::apply(self, &anchor, spec.dns.as_ref().zip(Some(address.as_str()))).await?;
         balancer.delete_counterpart().await?;
         // Another apply may have adopted the region in the meantime.
-        let anchor =
-            anchor.update(self, &|anchor| anchor.labels.clone_from(&spec.tags)).await?.owned_by(self, cx.ownership_id)?;
+        let anchor = anchor
+            .update(self, &|anchor| anchor.labels.clone_from(&spec.tags))
+            .await?
+            .owned_by(self, cx.ownership_id)?;
         let state = describe(self, &anchor).await?;
         cx.observer.observe(&state);
         Ok(state)
     }
 
     async fn read_region(&self, anchor_id: &str) -> Result<Option<RegionState>> {
-        let Some(anchor) = anchors::cached(self, Region, anchor_id).await? else { return Ok(None) };
+        let Some(anchor) = anchors::cached(self, Region, anchor_id).await? else {
+            return Ok(None);
+        };
         describe(self, &anchor).await.map(Some)
     }
 
     async fn delete_region(&self, anchor_id: &str, ownership_id: &OwnershipId) -> Result<()> {
-        let Some(anchor) = anchors::owned(self, Region, anchor_id, ownership_id).await? else { return Ok(()) };
-        let mut candidates = [anchors::list(self, Cluster, FRESH).await?, anchors::list(self, Backup, CACHED).await?].concat();
+        let Some(anchor) = anchors::owned(self, Region, anchor_id, ownership_id).await? else {
+            return Ok(());
+        };
+        let mut candidates = [
+            anchors::list(self, Cluster, FRESH).await?,
+            anchors::list(self, Backup, CACHED).await?,
+        ]
+        .concat();
         candidates.retain(|member| member.record.scope() == anchor.record.scope());
         let mut members = Vec::new();
         for member in candidates {
@@ -103,27 +151,51 @@ impl RegionApi for Gcp {
 fn configure(record: &mut Record, spec: &RegionSpec, all_zones: &[String]) {
     let zones = &mut record.network.zones;
     if spec.zones.is_empty() {
-        let others: Vec<String> = all_zones.iter().filter(|zone| !zones.contains(zone)).cloned().collect();
-        zones.extend(others.into_iter().take(DEFAULT_ZONES.saturating_sub(zones.len())));
+        let others: Vec<String> = all_zones
+            .iter()
+            .filter(|zone| !zones.contains(zone))
+            .cloned()
+            .collect();
+        zones.extend(
+            others
+                .into_iter()
+                .take(DEFAULT_ZONES.saturating_sub(zones.len())),
+        );
     } else {
         zones.clone_from(&spec.zones);
     }
     zones.sort();
     record.network.single_nat_gateway = spec.single_nat_gateway;
-    record.set_access(spec.public_ingress, INGRESS_PORTS.map(|port| port.listener), [&spec.ingress_allowed_cidrs; 2]);
+    record.set_access(
+        spec.public_ingress,
+        INGRESS_PORTS.map(|port| port.listener),
+        [&spec.ingress_allowed_cidrs; 2],
+    );
 }
 
 fn recorded_state(cloud: &Gcp, region: &Anchor) -> RegionState {
     let network = &region.record.network;
-    let subnet = |zone: &String| Subnet { id: network.subnet_path(cloud), zone: zone.clone(), cidr: network.node_cidr() };
+    let subnet = |zone: &String| Subnet {
+        id: network.subnet_path(cloud),
+        zone: zone.clone(),
+        cidr: network.node_cidr(),
+    };
     let subnets: Vec<Subnet> = network.zones.iter().map(subnet).collect();
     RegionState {
         anchor_id: region.record.id.clone(),
         network_id: network.path(cloud),
         cidr: Some(network.cidr),
-        topology: if network.private { Topology::Private } else { Topology::Public },
+        topology: if network.private {
+            Topology::Private
+        } else {
+            Topology::Public
+        },
         // Public addresses need no subnet of their own.
-        public_subnets: if network.private { subnets.clone() } else { Vec::new() },
+        public_subnets: if network.private {
+            subnets.clone()
+        } else {
+            Vec::new()
+        },
         subnets,
         single_nat_gateway: network.single_nat_gateway,
         tags: region.labels.clone(),
@@ -139,16 +211,27 @@ async fn describe(cloud: &Gcp, region: &Anchor) -> Result<RegionState> {
         network::nat_address(cloud, &region.record.network),
         dns::read(cloud, region)
     )?;
-    let mut state = RegionState { drift, dns, nat_addresses: Vec::from_iter(nat), ..recorded_state(cloud, region) };
+    let mut state = RegionState {
+        drift,
+        dns,
+        nat_addresses: Vec::from_iter(nat),
+        ..recorded_state(cloud, region)
+    };
     let records = &region.record.dns;
     let address = ingress.as_ref().map(|ingress| &ingress.address);
     if records.len() > 1 || records.iter().any(|entry| Some(&entry.address) != address) {
-        state.drift.push("the region has an outdated DNS record".to_owned());
+        state
+            .drift
+            .push("the region has an outdated DNS record".to_owned());
     }
-    let Some(ingress) = ingress else { return Ok(state) };
+    let Some(ingress) = ingress else {
+        return Ok(state);
+    };
     let [http, https] = ingress.allowed_cidrs;
     state.drift.extend(ingress.drift);
-    state.drift.extend((http != https).then(|| "ports 80 and 443 allow different CIDR blocks".to_owned()));
+    state
+        .drift
+        .extend((http != https).then(|| "ports 80 and 443 allow different CIDR blocks".to_owned()));
     state.ingress = Some(IngressState {
         id: ingress.id,
         public: region.record.public,

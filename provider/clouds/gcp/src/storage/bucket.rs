@@ -21,7 +21,11 @@ pub(crate) struct StorageBucket {
 
 impl StorageBucket {
     pub(crate) fn new(cloud: &Gcp, name: &str) -> Self {
-        Self { rest: cloud.storage.clone(), name: name.to_owned(), location: cloud.region().to_owned() }
+        Self {
+            rest: cloud.storage.clone(),
+            name: name.to_owned(),
+            location: cloud.region().to_owned(),
+        }
     }
 
     /// Returns the settings that keep a bucket private.
@@ -30,18 +34,28 @@ impl StorageBucket {
     }
 
     pub(crate) fn request(&self, operation: &'static str, method: Method) -> Request<'_> {
-        self.rest.request(operation, method, "b").segment(&self.name)
+        self.rest
+            .request(operation, method, "b")
+            .segment(&self.name)
     }
 
     fn objects(&self, operation: &'static str, method: Method) -> Request<'_> {
         self.request(operation, method).segment("o")
     }
 
-    /// Returns the settings of the bucket, if the project has it. Reading it by name would not tell a stranger's bucket from a
-    /// missing permission.
+    /// Returns the settings of the bucket, if the project has it. Reading it by name would not tell
+    /// a stranger's bucket from a missing permission.
     pub(crate) async fn find(&self, cloud: &Gcp) -> Result<Option<Value>> {
-        let request = self.rest.request("storage.buckets.list", Method::GET, "b").query("project", cloud.project());
-        Ok(request.query("prefix", &self.name).pages("items").await?.into_iter().find(|bucket| bucket["name"] == self.name))
+        let request = self
+            .rest
+            .request("storage.buckets.list", Method::GET, "b")
+            .query("project", cloud.project());
+        Ok(request
+            .query("prefix", &self.name)
+            .pages("items")
+            .await?
+            .into_iter()
+            .find(|bucket| bucket["name"] == self.name))
     }
 
     /// Creates a private bucket, unless the project has it. `settings` is an object.
@@ -49,13 +63,19 @@ impl StorageBucket {
         settings["name"] = json!(self.name);
         settings["location"] = json!(self.location);
         settings["iamConfiguration"] = Self::private_access();
-        let request = self.rest.request("storage.buckets.create", Method::POST, "b").query("project", cloud.project());
+        let request = self
+            .rest
+            .request("storage.buckets.create", Method::POST, "b")
+            .query("project", cloud.project());
         let is_new = unless(EXISTS, request.json(&settings).send().await)?.is_some();
         let object = format!("bucket `{}`", self.name);
         let mut poll = poll();
         while self.find(cloud).await?.is_none() {
             if !is_new {
-                return Err(Error::NotOwned { object, message: "another project has it. Choose another `name`".to_owned() });
+                return Err(Error::NotOwned {
+                    object,
+                    message: "another project has it. Choose another `name`".to_owned(),
+                });
             }
             poll.pause_or_timeout(&object, "listed").await?;
         }
@@ -70,21 +90,43 @@ impl StorageBucket {
         while let Some(page) = if_exists(request.query("versions", "true").send().await)? {
             for versions in items(&page["items"]).chunks(CONCURRENT_DELETIONS) {
                 if !force {
-                    let message = "it has objects or old versions. To delete them, apply `force_destroy = true` first".to_owned();
+                    let message = "it has objects or old versions. To delete them, apply \
+                                   `force_destroy = true` first"
+                        .to_owned();
                     return Err(Error::NotEmpty { object, message });
                 }
                 try_join_all(versions.iter().map(|version| self.delete_version(version))).await?;
             }
-            let Some(token) = page["nextPageToken"].as_str() else { break };
+            let Some(token) = page["nextPageToken"].as_str() else {
+                break;
+            };
             request = all.clone().query("pageToken", token);
         }
-        let deleted = unless(EXISTS, if_exists(self.request("storage.buckets.delete", Method::DELETE).send().await))?;
-        deleted.map(drop).ok_or_else(|| Error::NotEmpty { object, message: "stop what writes to it".to_owned() })
+        let deleted = unless(
+            EXISTS,
+            if_exists(
+                self.request("storage.buckets.delete", Method::DELETE)
+                    .send()
+                    .await,
+            ),
+        )?;
+        deleted.map(drop).ok_or_else(|| Error::NotEmpty {
+            object,
+            message: "stop what writes to it".to_owned(),
+        })
     }
 
     async fn delete_version(&self, version: &Value) -> Result<()> {
-        let request = self.objects("storage.objects.delete", Method::DELETE).segment(&text(&version["name"]));
-        if_exists(request.query("generation", &text(&version["generation"])).send().await).map(drop)
+        let request = self
+            .objects("storage.objects.delete", Method::DELETE)
+            .segment(&text(&version["name"]));
+        if_exists(
+            request
+                .query("generation", &text(&version["generation"]))
+                .send()
+                .await,
+        )
+        .map(drop)
     }
 }
 
@@ -96,7 +138,10 @@ impl ObjectApi for Gcp {
             object: format!("bucket `{name}`"),
             message: format!("project `{}` has no bucket with this name", self.project()),
         })?;
-        Ok(Box::new(StorageBucket { location: text(&settings["location"]).to_lowercase(), ..bucket }))
+        Ok(Box::new(StorageBucket {
+            location: text(&settings["location"]).to_lowercase(),
+            ..bucket
+        }))
     }
 }
 
@@ -122,7 +167,9 @@ impl Bucket for StorageBucket {
     }
 
     async fn upload(&self, key: &str, _: Option<&str>) -> Result<Box<dyn Upload>> {
-        Ok(Box::new(ResumableUpload::start(&self.rest, &self.name, key).await?))
+        Ok(Box::new(
+            ResumableUpload::start(&self.rest, &self.name, key).await?,
+        ))
     }
 
     /// Incomplete resumable uploads cannot be listed, and expire after a week.
@@ -131,20 +178,41 @@ impl Bucket for StorageBucket {
     }
 
     async fn list(&self, prefix: &str) -> Result<Vec<StoredObject>> {
-        let objects = self.objects("storage.objects.list", Method::GET).query("prefix", prefix).pages("items").await?;
-        let stored = |it: &Value| StoredObject { key: text(&it["name"]), size: text(&it["size"]).parse().unwrap_or_default() };
+        let objects = self
+            .objects("storage.objects.list", Method::GET)
+            .query("prefix", prefix)
+            .pages("items")
+            .await?;
+        let stored = |it: &Value| StoredObject {
+            key: text(&it["name"]),
+            size: text(&it["size"]).parse().unwrap_or_default(),
+        };
         Ok(objects.iter().map(stored).collect())
     }
 
     async fn delete(&self, keys: &[String]) -> Result<()> {
         for key in keys {
-            if_exists(self.objects("storage.objects.delete", Method::DELETE).segment(key).send().await)?;
+            if_exists(
+                self.objects("storage.objects.delete", Method::DELETE)
+                    .segment(key)
+                    .send()
+                    .await,
+            )?;
         }
         Ok(())
     }
 
     async fn download(&self, key: &str) -> Result<Box<dyn Download>> {
-        let response = self.objects("storage.objects.get", Method::GET).segment(key).query("alt", "media").open().await?;
-        Ok(Box::new(ObjectDownload { key: key.to_owned(), size: response.content_length().unwrap_or_default(), response }))
+        let response = self
+            .objects("storage.objects.get", Method::GET)
+            .segment(key)
+            .query("alt", "media")
+            .open()
+            .await?;
+        Ok(Box::new(ObjectDownload {
+            key: key.to_owned(),
+            size: response.content_length().unwrap_or_default(),
+            response,
+        }))
     }
 }

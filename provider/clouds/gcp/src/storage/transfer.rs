@@ -28,21 +28,42 @@ fn header<'r>(response: &'r Response, name: &str) -> Option<&'r str> {
 }
 
 fn failed(key: &str, cause: &str) -> Error {
-    Error::Failed { operation: OPERATION, object: format!("`{key}`"), message: format!("{cause}. Try again") }
+    Error::Failed {
+        operation: OPERATION,
+        object: format!("`{key}`"),
+        message: format!("{cause}. Try again"),
+    }
 }
 
 impl ResumableUpload {
     pub(super) async fn start(rest: &Rest, bucket: &str, key: &str) -> Result<Self> {
-        let mut request = rest.request(OPERATION, Method::POST, "b").segment(bucket).segment("o");
-        request.url.set_path(&format!("/upload{}", request.url.path()));
-        let response = request.query("uploadType", "resumable").query("name", key).json(&json!({ "name": key })).open().await?;
+        let mut request = rest
+            .request(OPERATION, Method::POST, "b")
+            .segment(bucket)
+            .segment("o");
+        request
+            .url
+            .set_path(&format!("/upload{}", request.url.path()));
+        let response = request
+            .query("uploadType", "resumable")
+            .query("name", key)
+            .json(&json!({ "name": key }))
+            .open()
+            .await?;
         let location = header(&response, "location").and_then(|url| Url::parse(url).ok());
-        let location = location.ok_or_else(|| failed(key, "the response has no URL for the upload"))?;
+        let location =
+            location.ok_or_else(|| failed(key, "the response has no URL for the upload"))?;
         // The token goes to no other host.
         let mut session = rest.url.clone();
         session.set_path(location.path());
         session.set_query(location.query());
-        Ok(Self { rest: rest.clone(), key: key.to_owned(), session, stored: 0, pending: BytesMut::new() })
+        Ok(Self {
+            rest: rest.clone(),
+            key: key.to_owned(),
+            session,
+            stored: 0,
+            pending: BytesMut::new(),
+        })
     }
 
     fn request(&self, method: Method, body: Bytes) -> Request<'_> {
@@ -51,16 +72,26 @@ impl ResumableUpload {
         request
     }
 
-    /// Sends the next part, of which Google can store less than all. Returns whether the object is complete.
+    /// Sends the next part, of which Google can store less than all. Returns whether the object is
+    /// complete.
     async fn send_part(&mut self, total: &str) -> Result<bool> {
         let part = Bytes::copy_from_slice(&self.pending[..self.pending.len().min(PART_SIZE)]);
         let end = self.stored + part.len();
-        let range = if part.is_empty() { "*".to_owned() } else { format!("{}-{}", self.stored, end - 1) };
-        let response = self.request(Method::PUT, part).header("content-range", &format!("bytes {range}/{total}")).open().await?;
+        let range = if part.is_empty() {
+            "*".to_owned()
+        } else {
+            format!("{}-{}", self.stored, end - 1)
+        };
+        let response = self
+            .request(Method::PUT, part)
+            .header("content-range", &format!("bytes {range}/{total}"))
+            .open()
+            .await?;
         if response.status().is_success() {
             return Ok(true);
         }
-        let last = header(&response, "range").and_then(|range| range.strip_prefix("bytes=0-")?.parse::<usize>().ok());
+        let last = header(&response, "range")
+            .and_then(|range| range.strip_prefix("bytes=0-")?.parse::<usize>().ok());
         let last = last.filter(|last| (self.stored..end).contains(last));
         let stored = last.ok_or_else(|| failed(&self.key, "Google has not stored a part"))? + 1;
         self.pending.advance(stored - self.stored);
@@ -89,7 +120,11 @@ impl Upload for ResumableUpload {
 
     /// Google confirms this with the status 499.
     async fn abort(self: Box<Self>) -> Result<()> {
-        unless("499", if_exists(self.request(Method::DELETE, Bytes::new()).open().await)).map(drop)
+        unless(
+            "499",
+            if_exists(self.request(Method::DELETE, Bytes::new()).open().await),
+        )
+        .map(drop)
     }
 }
 
@@ -106,6 +141,9 @@ impl Download for ObjectDownload {
     }
 
     async fn next(&mut self) -> Result<Option<Bytes>> {
-        self.response.chunk().await.map_err(|error| Failure::from(error).into_error("storage.objects.get", &self.key))
+        self.response
+            .chunk()
+            .await
+            .map_err(|error| Failure::from(error).into_error("storage.objects.get", &self.key))
     }
 }

@@ -6,10 +6,11 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use clouds::gcp::GcpSettings;
 use clouds::{
-    AnchorResource, AnchorTag, ApplyContext, BackupSpec, BackupState, Cloud, ClusterRef, ClusterSpec, ClusterState, DiskImage,
-    DiskImageSource, DiskImageSpec, DnsSpec, GroupSize, GroupSpec, IntegrationSpec, Machine, MachineRole, MachineSpec,
-    NetworkSpec, NodeTemplate, OwnershipId, ProviderType, RegionSpec, RegionState, ResourceKind, Result, RootDisk, Scope, Spot,
-    TokenIssuerSpec, Topology, VolumePolicy,
+    AnchorResource, AnchorTag, ApplyContext, BackupSpec, BackupState, Cloud, ClusterRef,
+    ClusterSpec, ClusterState, DiskImage, DiskImageSource, DiskImageSpec, DnsSpec, GroupSize,
+    GroupSpec, IntegrationSpec, Machine, MachineRole, MachineSpec, NetworkSpec, NodeTemplate,
+    OwnershipId, ProviderType, RegionSpec, RegionState, ResourceKind, Result, RootDisk, Scope,
+    Spot, TokenIssuerSpec, Topology, VolumePolicy,
 };
 use ipnet::Ipv4Net;
 use sandbox::gcp::{Config, Sandbox};
@@ -18,7 +19,12 @@ use serde_json::{Value as Json, json};
 pub(crate) const BUCKET: &str = "test-backup";
 
 pub(crate) async fn start() -> Sandbox {
-    Sandbox::start(Config { runs_nodes: false, ..Config::default() }).await.unwrap()
+    Sandbox::start(Config {
+        runs_nodes: false,
+        ..Config::default()
+    })
+    .await
+    .unwrap()
 }
 
 pub(crate) fn settings(sandbox: &Sandbox) -> GcpSettings {
@@ -58,11 +64,18 @@ pub(crate) async fn destroy(sandbox: &Sandbox) {
 }
 
 pub(crate) fn cluster_ref() -> ClusterRef {
-    ClusterRef { scope: scope(), name: "demo".to_owned(), anchor_id: "test-nyc1-demo".to_owned() }
+    ClusterRef {
+        scope: scope(),
+        name: "demo".to_owned(),
+        anchor_id: "test-nyc1-demo".to_owned(),
+    }
 }
 
 fn scope() -> Scope {
-    Scope { environment: "test".to_owned(), region: "nyc1".to_owned() }
+    Scope {
+        environment: "test".to_owned(),
+        region: "nyc1".to_owned(),
+    }
 }
 
 /// One process of the provider, and its configuration.
@@ -85,7 +98,10 @@ impl Run {
         Self {
             cloud,
             owner: OwnershipId::random(),
-            cidrs: vec!["10.116.0.0/16".parse().unwrap(), "192.0.2.0/24".parse().unwrap()],
+            cidrs: vec![
+                "10.116.0.0/16".parse().unwrap(),
+                "192.0.2.0/24".parse().unwrap(),
+            ],
             topology: Topology::Public,
             public_ingress: true,
             proxy_protocol: false,
@@ -97,8 +113,12 @@ impl Run {
     }
 
     async fn adopt(&self, kind: ResourceKind) -> Result<Option<AnchorResource>> {
-        let Some(anchor) = self.cloud.anchors(kind).await?.pop() else { return Ok(None) };
-        self.cloud.tag_anchor(&anchor, &AnchorTag::Owner(self.owner.clone())).await?;
+        let Some(anchor) = self.cloud.anchors(kind).await?.pop() else {
+            return Ok(None);
+        };
+        self.cloud
+            .tag_anchor(&anchor, &AnchorTag::Owner(self.owner.clone()))
+            .await?;
         Ok(Some(anchor))
     }
 
@@ -112,11 +132,24 @@ impl Run {
             zones: Vec::new(),
             ingress_allowed_cidrs: self.cidrs.clone(),
             ingress_proxy_protocol: self.proxy_protocol,
-            dns: Some(DnsSpec { zone: "inferadb.com".to_owned(), record: "api".to_owned(), failover: None, health_check: None }),
+            dns: Some(DnsSpec {
+                zone: "inferadb.com".to_owned(),
+                record: "api".to_owned(),
+                failover: None,
+                health_check: None,
+            }),
             ports: BTreeMap::new(),
             tags: self.tags.clone(),
         };
-        self.cloud.apply_region(&spec, &ApplyContext::new(&self.owner, self.adopt(ResourceKind::Region).await?.as_ref())).await
+        self.cloud
+            .apply_region(
+                &spec,
+                &ApplyContext::new(
+                    &self.owner,
+                    self.adopt(ResourceKind::Region).await?.as_ref(),
+                ),
+            )
+            .await
     }
 
     pub(crate) async fn backup(&self) -> Result<BackupState> {
@@ -130,7 +163,15 @@ impl Run {
             replica: None,
             tags: self.tags.clone(),
         };
-        self.cloud.apply_backup(&spec, &ApplyContext::new(&self.owner, self.adopt(ResourceKind::Backup).await?.as_ref())).await
+        self.cloud
+            .apply_backup(
+                &spec,
+                &ApplyContext::new(
+                    &self.owner,
+                    self.adopt(ResourceKind::Backup).await?.as_ref(),
+                ),
+            )
+            .await
     }
 
     async fn cluster(&self, region: &RegionState) -> Result<ClusterState> {
@@ -144,12 +185,27 @@ impl Run {
             integration: Some(IntegrationSpec::default()),
             tags: self.tags.clone(),
         };
-        self.cloud.apply_cluster(&spec, &ApplyContext::new(&self.owner, self.adopt(ResourceKind::Cluster).await?.as_ref())).await
+        self.cloud
+            .apply_cluster(
+                &spec,
+                &ApplyContext::new(
+                    &self.owner,
+                    self.adopt(ResourceKind::Cluster).await?.as_ref(),
+                ),
+            )
+            .await
     }
 
     pub(crate) async fn machine_spec(&self, region: &RegionState) -> Result<MachineSpec> {
-        let schematic = ProviderType::Gcp.descriptor().imported_schematic().unwrap().to_owned();
-        let source = Url(format!("http://{}/image/{schematic}/v1.14.1/gcp-amd64.raw.tar.gz", self.image_factory));
+        let schematic = ProviderType::Gcp
+            .descriptor()
+            .imported_schematic()
+            .unwrap()
+            .to_owned();
+        let source = Url(format!(
+            "http://{}/image/{schematic}/v1.14.1/gcp-amd64.raw.tar.gz",
+            self.image_factory
+        ));
         let image = DiskImageSpec {
             schematic,
             talos_version: "v1.14.1".to_owned(),
@@ -165,8 +221,16 @@ impl Run {
             zone: region.subnets[0].zone.clone(),
             subnet_id: region.subnets[0].id.clone(),
             public_address: self.topology == Topology::Public,
-            image_id: self.cloud.upload_image(&cluster_ref(), &image, &source).await?.id,
-            root_disk: RootDisk { size_gib: 50, volume_type: "pd-balanced".to_owned(), encryption_key: None },
+            image_id: self
+                .cloud
+                .upload_image(&cluster_ref(), &image, &source)
+                .await?
+                .id,
+            root_disk: RootDisk {
+                size_gib: 50,
+                volume_type: "pd-balanced".to_owned(),
+                encryption_key: None,
+            },
             user_data: self.user_data.as_bytes().to_vec().into(),
             bundle_fingerprint: "0123".to_owned(),
             identity: None,
@@ -175,7 +239,11 @@ impl Run {
     }
 
     pub(crate) async fn group_spec(&self, region: &RegionState) -> Result<GroupSpec> {
-        let machine = MachineSpec { role: MachineRole::Worker, pool: "spot".to_owned(), ..self.machine_spec(region).await? };
+        let machine = MachineSpec {
+            role: MachineRole::Worker,
+            pool: "spot".to_owned(),
+            ..self.machine_spec(region).await?
+        };
         Ok(GroupSpec {
             revision: "1".to_owned(),
             pool_zones: vec![machine.zone.clone()],
@@ -183,8 +251,14 @@ impl Run {
             machine,
             size: GroupSize { min: 0, max: 3 },
             initial_size: 0,
-            spot: Some(Spot { on_demand_base: 0, max_price: None }),
-            node_template: Some(NodeTemplate { labels: self.tags.clone(), taints: vec!["spot:NoSchedule".to_owned()] }),
+            spot: Some(Spot {
+                on_demand_base: 0,
+                max_price: None,
+            }),
+            node_template: Some(NodeTemplate {
+                labels: self.tags.clone(),
+                taints: vec!["spot:NoSchedule".to_owned()],
+            }),
             target_group_ids: region.ingress.clone().unwrap().target_group_ids,
             role: None,
         })
@@ -199,10 +273,24 @@ impl Run {
     pub(crate) async fn drift(&self) -> Vec<String> {
         let cloud = &self.cloud;
         let id = &cluster_ref().anchor_id;
-        let anchor = cloud.anchor(ResourceKind::Cluster, id).await.unwrap().unwrap();
-        let mut drift = cloud.read_region("test-nyc1-us-east4").await.unwrap().unwrap().drift;
+        let anchor = cloud
+            .anchor(ResourceKind::Cluster, id)
+            .await
+            .unwrap()
+            .unwrap();
+        let mut drift = cloud
+            .read_region("test-nyc1-us-east4")
+            .await
+            .unwrap()
+            .unwrap()
+            .drift;
         drift.extend(cloud.read_cluster(id).await.unwrap().unwrap().drift);
-        drift.extend(cloud.token_issuer_drift(&anchor, Some(&self.keys())).await.unwrap());
+        drift.extend(
+            cloud
+                .token_issuer_drift(&anchor, Some(&self.keys()))
+                .await
+                .unwrap(),
+        );
         drift
     }
 
@@ -210,25 +298,58 @@ impl Run {
         let region = self.region().await?;
         self.backup().await?;
         let cluster = self.cluster(&region).await?;
-        let issuer = TokenIssuerSpec { url: None, keys: self.keys(), tags: self.tags.clone() };
-        self.cloud.apply_token_issuer(&cluster_ref(), &issuer).await?;
-        let identity = cluster.integration.clone().map(|integration| integration.control_plane_identity.name);
-        let machine =
-            self.cloud.create_machine(&cluster_ref(), &MachineSpec { identity, ..self.machine_spec(&region).await? }).await?;
+        let issuer = TokenIssuerSpec {
+            url: None,
+            keys: self.keys(),
+            tags: self.tags.clone(),
+        };
+        self.cloud
+            .apply_token_issuer(&cluster_ref(), &issuer)
+            .await?;
+        let identity = cluster
+            .integration
+            .clone()
+            .map(|integration| integration.control_plane_identity.name);
+        let machine = self
+            .cloud
+            .create_machine(
+                &cluster_ref(),
+                &MachineSpec {
+                    identity,
+                    ..self.machine_spec(&region).await?
+                },
+            )
+            .await?;
         self.cloud.hide_user_data(&machine.id).await?;
-        self.cloud.apply_group(&cluster_ref(), &self.group_spec(&region).await?).await?;
-        self.cloud.allow_nodes(&cluster, &[machine.public_ip.as_slice(), &region.nat_addresses].concat()).await?;
-        self.cloud.set_targets(&cluster.api_target_group_ids, std::slice::from_ref(&machine.id)).await?;
+        self.cloud
+            .apply_group(&cluster_ref(), &self.group_spec(&region).await?)
+            .await?;
+        self.cloud
+            .allow_nodes(
+                &cluster,
+                &[machine.public_ip.as_slice(), &region.nat_addresses].concat(),
+            )
+            .await?;
+        self.cloud
+            .set_targets(
+                &cluster.api_target_group_ids,
+                std::slice::from_ref(&machine.id),
+            )
+            .await?;
         self.cloud.allow_ingress(&cluster, &region, true).await?;
         Ok((region, cluster, machine))
     }
 
     pub(crate) async fn destroy(&self) -> Result<()> {
         if let Some(anchor) = self.adopt(ResourceKind::Cluster).await? {
-            self.cloud.delete_cluster(&anchor.id, &self.owner, VolumePolicy::Delete).await?;
+            self.cloud
+                .delete_cluster(&anchor.id, &self.owner, VolumePolicy::Delete)
+                .await?;
         }
         if let Some(anchor) = self.adopt(ResourceKind::Backup).await? {
-            self.cloud.delete_backup(&anchor.id, &self.owner, true).await?;
+            self.cloud
+                .delete_backup(&anchor.id, &self.owner, true)
+                .await?;
         }
         if let Some(anchor) = self.adopt(ResourceKind::Region).await? {
             self.cloud.delete_region(&anchor.id, &self.owner).await?;
@@ -242,7 +363,14 @@ struct Url(String);
 #[async_trait]
 impl DiskImageSource for Url {
     async fn open(&self) -> std::result::Result<DiskImage, String> {
-        let image = reqwest::get(&self.0).await.unwrap().error_for_status().unwrap().bytes().await.unwrap();
+        let image = reqwest::get(&self.0)
+            .await
+            .unwrap()
+            .error_for_status()
+            .unwrap()
+            .bytes()
+            .await
+            .unwrap();
         Ok(Box::pin(futures_util::stream::iter([Ok(image)])))
     }
 

@@ -12,18 +12,50 @@ async fn changes_cidr_blocks_and_labels() {
     let mut run = Run::new(&sandbox);
     run.apply().await.unwrap();
     (run.proxy_protocol, run.tags) = (true, [("cost".to_owned(), "b".to_owned())].into());
-    let many: Vec<Ipv4Net> = "198.51.100.0/24".parse::<Ipv4Net>().unwrap().subnets(29).unwrap().collect();
-    for (cidrs, policies) in [(&many[..25], Some(&4)), (&many[5..], Some(&4)), (&[], Some(&4)), (&[Ipv4Net::default()], None)] {
+    let many: Vec<Ipv4Net> = "198.51.100.0/24"
+        .parse::<Ipv4Net>()
+        .unwrap()
+        .subnets(29)
+        .unwrap()
+        .collect();
+    for (cidrs, policies) in [
+        (&many[..25], Some(&4)),
+        (&many[5..], Some(&4)),
+        (&[], Some(&4)),
+        (&[Ipv4Net::default()], None),
+    ] {
         run.cidrs = cidrs.to_vec();
         let (region, cluster, machine) = run.apply().await.unwrap();
         let ingress = region.ingress.unwrap();
-        assert_eq!([ingress.allowed_cidrs, cluster.kubernetes_api_allowed_cidrs, cluster.talos_api_allowed_cidrs], [cidrs; 3]);
-        assert_eq!((counts(&sandbox).get("security-policy"), ingress.proxy_protocol), (policies, true));
+        assert_eq!(
+            [
+                ingress.allowed_cidrs,
+                cluster.kubernetes_api_allowed_cidrs,
+                cluster.talos_api_allowed_cidrs
+            ],
+            [cidrs; 3]
+        );
+        assert_eq!(
+            (
+                counts(&sandbox).get("security-policy"),
+                ingress.proxy_protocol
+            ),
+            (policies, true)
+        );
         assert_eq!(run.drift().await, [""; 0]);
         let zonal = |kind| format!("zones/us-east4-a/{kind}/{}", machine.id);
         let rule = "global/forwardingRules/test-nyc1-demo-api-6443".to_owned();
-        for path in [zonal("instances"), zonal("disks"), rule, format!("/storage/v1/b/{BUCKET}")] {
-            assert_eq!(get(&sandbox, &path)["labels"], json!({ "cost": "b" }), "{path}");
+        for path in [
+            zonal("instances"),
+            zonal("disks"),
+            rule,
+            format!("/storage/v1/b/{BUCKET}"),
+        ] {
+            assert_eq!(
+                get(&sandbox, &path)["labels"],
+                json!({ "cost": "b" }),
+                "{path}"
+            );
         }
     }
     destroy(&sandbox).await;
@@ -36,26 +68,73 @@ async fn reports_and_reverts_out_of_band_changes() {
     let instance = format!("zones/us-east4-a/instances/{}", machine.id);
     let service = "global/backendServices/test-nyc1-demo-api-6443";
     for (method, path, body) in [
-        ("PATCH", "global/firewalls/test-nyc1-demo-from-nodes", json!({ "sourceRanges": ["0.0.0.0/0"] })),
-        ("PATCH", "global/healthChecks/test-nyc1-demo-api-6443", json!({ "tcpHealthCheck": { "port": 1 } })),
-        ("PATCH", service, json!({ "timeoutSec": 30, "fingerprint": get(&sandbox, service)["fingerprint"] })),
-        ("POST", "global/backendServices/test-nyc1-demo-api-50000/setSecurityPolicy", json!({})),
-        ("POST", &format!("{instance}/setTags"), json!({ "fingerprint": get(&sandbox, &instance)["tags"]["fingerprint"] })),
-        ("DELETE", "global/forwardingRules/test-nyc1-us-east4-ingress-443", Json::Null),
-        ("DELETE", "/v1/projects/inferadb-sandbox/locations/global/workloadIdentityPools/test-nyc1-demo", Json::Null),
+        (
+            "PATCH",
+            "global/firewalls/test-nyc1-demo-from-nodes",
+            json!({ "sourceRanges": ["0.0.0.0/0"] }),
+        ),
+        (
+            "PATCH",
+            "global/healthChecks/test-nyc1-demo-api-6443",
+            json!({ "tcpHealthCheck": { "port": 1 } }),
+        ),
+        (
+            "PATCH",
+            service,
+            json!({ "timeoutSec": 30, "fingerprint": get(&sandbox, service)["fingerprint"] }),
+        ),
+        (
+            "POST",
+            "global/backendServices/test-nyc1-demo-api-50000/setSecurityPolicy",
+            json!({}),
+        ),
+        (
+            "POST",
+            &format!("{instance}/setTags"),
+            json!({ "fingerprint": get(&sandbox, &instance)["tags"]["fingerprint"] }),
+        ),
+        (
+            "DELETE",
+            "global/forwardingRules/test-nyc1-us-east4-ingress-443",
+            Json::Null,
+        ),
+        (
+            "DELETE",
+            "/v1/projects/inferadb-sandbox/locations/global/workloadIdentityPools/test-nyc1-demo",
+            Json::Null,
+        ),
     ] {
         sandbox.call(method, path, &body).unwrap();
     }
     let drift = Run::new(&sandbox).drift().await;
     assert_eq!(drift.len(), 7, "{drift:#?}");
 
-    sandbox.call("POST", &format!("{instance}/stop"), &Json::Null).unwrap();
-    let role = sandbox.inventory().into_iter().find(|object| object.kind == "role").unwrap().name;
-    sandbox.call("DELETE", &format!("/v1/projects/inferadb-sandbox/roles/{role}"), &Json::Null).unwrap();
+    sandbox
+        .call("POST", &format!("{instance}/stop"), &Json::Null)
+        .unwrap();
+    let role = sandbox
+        .inventory()
+        .into_iter()
+        .find(|object| object.kind == "role")
+        .unwrap()
+        .name;
+    sandbox
+        .call(
+            "DELETE",
+            &format!("/v1/projects/inferadb-sandbox/roles/{role}"),
+            &Json::Null,
+        )
+        .unwrap();
     let run = Run::new(&sandbox);
-    assert_eq!(run.cloud.machines(&cluster.anchor_id).await.unwrap()[0].status, MachineStatus::Stopped);
+    assert_eq!(
+        run.cloud.machines(&cluster.anchor_id).await.unwrap()[0].status,
+        MachineStatus::Stopped
+    );
     assert_eq!(run.apply().await.unwrap().2.id, machine.id);
-    assert_eq!((run.drift().await, counts(&sandbox)["role"]), (Vec::new(), 1));
+    assert_eq!(
+        (run.drift().await, counts(&sandbox)["role"]),
+        (Vec::new(), 1)
+    );
     destroy(&sandbox).await;
 }
 
@@ -69,9 +148,25 @@ async fn groups_and_the_dns_record_follow_a_replaced_ingress() {
         (run.public_ingress, run.proxy_protocol) = (public, proxy_protocol);
         let region = run.region().await.unwrap();
         let ingress = region.ingress.unwrap();
-        assert_eq!((!ingress.address.starts_with("10.116."), ingress.proxy_protocol), (public, proxy_protocol));
-        assert_eq!(run.cloud.groups(&cluster.anchor_id).await.unwrap().groups[0].target_group_ids, ingress.target_group_ids);
-        assert_eq!((region.dns.is_some(), region.drift, counts(&sandbox)["forwarding-rule"]), (true, Vec::new(), 4));
+        assert_eq!(
+            (
+                !ingress.address.starts_with("10.116."),
+                ingress.proxy_protocol
+            ),
+            (public, proxy_protocol)
+        );
+        assert_eq!(
+            run.cloud.groups(&cluster.anchor_id).await.unwrap().groups[0].target_group_ids,
+            ingress.target_group_ids
+        );
+        assert_eq!(
+            (
+                region.dns.is_some(),
+                region.drift,
+                counts(&sandbox)["forwarding-rule"]
+            ),
+            (true, Vec::new(), 4)
+        );
     }
     destroy(&sandbox).await;
 }
@@ -83,15 +178,36 @@ async fn a_new_cluster_gets_the_deleted_pool_with_its_own_keys() {
         let mut run = Run::new(&sandbox);
         run.key_id = key_id;
         let id = run.apply().await.unwrap().1.anchor_id;
-        let provider = run.cloud.read_cluster(&id).await.unwrap().unwrap().token_issuer.unwrap().provider_id.unwrap();
-        assert!(get(&sandbox, &format!("/v1/{provider}"))["oidc"]["jwksJson"].as_str().unwrap().contains(key_id));
-        assert_eq!((run.drift().await, sandbox.instances_with_user_data()), (Vec::new(), Vec::new()));
+        let provider = run
+            .cloud
+            .read_cluster(&id)
+            .await
+            .unwrap()
+            .unwrap()
+            .token_issuer
+            .unwrap()
+            .provider_id
+            .unwrap();
+        assert!(
+            get(&sandbox, &format!("/v1/{provider}"))["oidc"]["jwksJson"]
+                .as_str()
+                .unwrap()
+                .contains(key_id)
+        );
+        assert_eq!(
+            (run.drift().await, sandbox.instances_with_user_data()),
+            (Vec::new(), Vec::new())
+        );
 
         let claim = json!({ "kubernetes.io/created-for/pvc/namespace": "db", "kubernetes.io/created-for/pvc/name": "data" });
-        let disk =
-            json!({ "name": "pvc-1", "sizeGb": "10", "labels": { "kubernetes-cluster": id }, "description": claim.to_string() });
-        sandbox.call("POST", "zones/us-east4-b/disks", &disk).unwrap();
-        assert_eq!(run.cloud.volumes(&id).await.unwrap()[0].claim.as_deref(), Some("db/data"));
+        let disk = json!({ "name": "pvc-1", "sizeGb": "10", "labels": { "kubernetes-cluster": id }, "description": claim.to_string() });
+        sandbox
+            .call("POST", "zones/us-east4-b/disks", &disk)
+            .unwrap();
+        assert_eq!(
+            run.cloud.volumes(&id).await.unwrap()[0].claim.as_deref(),
+            Some("db/data")
+        );
         destroy(&sandbox).await;
     }
 }
@@ -101,7 +217,14 @@ async fn stores_objects_in_parts_and_keeps_old_versions() {
     let sandbox = start().await;
     let run = Run::new(&sandbox);
     let state = run.backup().await.unwrap();
-    assert_eq!([state.noncurrent_days, state.archive_after_days, state.retention_days], [7, 30, 90].map(Some));
+    assert_eq!(
+        [
+            state.noncurrent_days,
+            state.archive_after_days,
+            state.retention_days
+        ],
+        [7, 30, 90].map(Some)
+    );
     let bucket = run.cloud.bucket(BUCKET, None).await.unwrap();
     let key = "a b/c+d%2F?";
     for content in [Vec::new(), b"abc".repeat(3 << 20)] {
@@ -113,9 +236,18 @@ async fn stores_objects_in_parts_and_keeps_old_versions() {
         }
         assert!(read == content && download.size() == bucket.list("a b/").await.unwrap()[0].size);
     }
-    bucket.upload("aborted", None).await.unwrap().abort().await.unwrap();
+    bucket
+        .upload("aborted", None)
+        .await
+        .unwrap()
+        .abort()
+        .await
+        .unwrap();
     bucket.delete(&[key.to_owned()]).await.unwrap();
     assert_eq!(bucket.list("").await.unwrap(), []);
-    assert!(matches!(run.cloud.delete_backup(BUCKET, &run.owner, false).await, Err(Error::NotEmpty { .. })));
+    assert!(matches!(
+        run.cloud.delete_backup(BUCKET, &run.owner, false).await,
+        Err(Error::NotEmpty { .. })
+    ));
     destroy(&sandbox).await;
 }

@@ -1,5 +1,6 @@
-//! The role in the documentation allows what the client calls. The sandbox does not enforce permissions, so those that a call
-//! needs for the objects that it refers to, such as `compute.subnetworks.use`, are not tested.
+//! The role in the documentation allows what the client calls. The sandbox does not enforce
+//! permissions, so those that a call needs for the objects that it refers to, such as
+//! `compute.subnetworks.use`, are not tested.
 
 use sandbox::gcp::Sandbox;
 use sandbox::ledger::Call;
@@ -16,21 +17,35 @@ fn permission(call: &Call) -> Option<String> {
         (_, "getHealth") => (kind, "get"),
         _ if method.starts_with("list") => (kind, "list"),
         (_, "get" | "delete") => (kind, method),
-        (_, "patch") | ("instanceGroups" | "instanceGroupManagers" | "securityPolicies" | "targetTcpProxies", _) => {
-            (kind, "update")
-        }
+        (_, "patch")
+        | (
+            "instanceGroups" | "instanceGroupManagers" | "securityPolicies" | "targetTcpProxies",
+            _,
+        ) => (kind, "update"),
         other => other,
     };
-    let kind = if kind == "providers" { "workloadIdentityPoolProviders" } else { kind };
+    let kind = if kind == "providers" {
+        "workloadIdentityPoolProviders"
+    } else {
+        kind
+    };
     // As in `roles/iam.workloadIdentityPoolAdmin`.
     if kind.starts_with("workloadIdentityPool") {
         return Some(format!("iam.googleapis.com/{kind}.{verb}"));
     }
-    Some(format!("{}.{kind}.{verb}", call.service.trim_start_matches("cloud")))
+    Some(format!(
+        "{}.{kind}.{verb}",
+        call.service.trim_start_matches("cloud")
+    ))
 }
 
 pub(crate) fn assert_allowed(sandbox: &Sandbox) {
-    let mut needed: Vec<String> = sandbox.ledger().calls().iter().filter_map(permission).collect();
+    let mut needed: Vec<String> = sandbox
+        .ledger()
+        .calls()
+        .iter()
+        .filter_map(permission)
+        .collect();
     assert!(!needed.is_empty());
     needed.retain(|permission| !ROLE.contains(&format!("- {permission}\n")));
     assert!(needed.is_empty(), "docs/gcp-role.yaml lacks {needed:?}");

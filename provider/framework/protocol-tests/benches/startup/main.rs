@@ -1,9 +1,15 @@
-//! Compares how fast the provider starts with terraform-provider-time, a small official provider in Go. Terraform starts each
-//! provider several times per command. Fails if the provider is not fast enough, or uses too much memory.
+//! Compares how fast the provider starts with terraform-provider-time, a small official provider in
+//! Go. Terraform starts each provider several times per command. Fails if the provider is not fast
+//! enough, or uses too much memory.
 //!
 //! Run it with `make bench`, which builds both programs.
 
-#![allow(clippy::unwrap_used, clippy::panic, clippy::print_stdout, reason = "benchmark")]
+#![allow(
+    clippy::unwrap_used,
+    clippy::panic,
+    clippy::print_stdout,
+    reason = "benchmark"
+)]
 
 mod plugin;
 
@@ -22,7 +28,8 @@ const MAX_MEMORY: u64 = 15_000;
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> ExitCode {
-    // Linkers write files in a way that counts more of their pages as used memory than those of an installed program.
+    // Linkers write files in a way that counts more of their pages as used memory than those of an
+    // installed program.
     let folder = TempDir::new().unwrap();
     let install = |program: std::path::PathBuf| {
         let path = folder.path().join(program.file_name().unwrap());
@@ -43,14 +50,30 @@ async fn main() -> ExitCode {
     let their_time = median_time(&mut their_starts);
     let ratio = time.as_secs_f64() / their_time.as_secs_f64();
     println!("\nStart a provider and read its schema over mutual TLS");
-    println!("  {:<46} {:>8.1} ms", "terraform-provider-time", their_time.as_secs_f64() * 1000.0);
-    println!("  {:<46} {:>8.1} ms", "terraform-provider-inferadb", time.as_secs_f64() * 1000.0);
-    let is_fast = check(&format!("{ratio:.2} × terraform-provider-time (limit: {MAX_RATIO})"), ratio <= MAX_RATIO);
+    println!(
+        "  {:<46} {:>8.1} ms",
+        "terraform-provider-time",
+        their_time.as_secs_f64() * 1000.0
+    );
+    println!(
+        "  {:<46} {:>8.1} ms",
+        "terraform-provider-inferadb",
+        time.as_secs_f64() * 1000.0
+    );
+    let is_fast = check(
+        &format!("{ratio:.2} × terraform-provider-time (limit: {MAX_RATIO})"),
+        ratio <= MAX_RATIO,
+    );
     let is_small = our_starts
         .iter()
         .filter_map(|start| start.peak_memory)
         .max()
-        .is_none_or(|memory| check(&format!("{memory} kB of memory (limit: {MAX_MEMORY} kB)"), memory <= MAX_MEMORY));
+        .is_none_or(|memory| {
+            check(
+                &format!("{memory} kB of memory (limit: {MAX_MEMORY} kB)"),
+                memory <= MAX_MEMORY,
+            )
+        });
     ExitCode::from(u8::from(!(is_fast && is_small)))
 }
 

@@ -11,7 +11,9 @@ use proto::tfplugin5;
 use proto::tfplugin5::provider_client::ProviderClient;
 use protocol_tests::{Handshake, Identity, client_config, command_of, connect_with};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::{WebPkiSupportedAlgorithms, aws_lc_rs, verify_tls12_signature, verify_tls13_signature};
+use rustls::crypto::{
+    WebPkiSupportedAlgorithms, aws_lc_rs, verify_tls12_signature, verify_tls13_signature,
+};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{DigitallySignedStruct, SignatureScheme};
 use tempfile::TempDir;
@@ -26,13 +28,24 @@ pub(crate) struct Start {
 pub(crate) async fn start(program: &Path, identity: &Identity) -> Start {
     let socket_directory = TempDir::new().unwrap();
     let started = Instant::now();
-    let mut provider = command_of(program, identity, socket_directory.path()).stderr(Stdio::null()).spawn().unwrap();
+    let mut provider = command_of(program, identity, socket_directory.path())
+        .stderr(Stdio::null())
+        .spawn()
+        .unwrap();
     let handshake = Handshake::read(provider.stdout.take().unwrap()).await;
     let verifier = Arc::new(ExactCertificate::new(&handshake.certificate));
-    let tls = identity.connector(client_config().dangerous().with_custom_certificate_verifier(verifier));
+    let tls = identity.connector(
+        client_config()
+            .dangerous()
+            .with_custom_certificate_verifier(verifier),
+    );
     let channel = connect_with(&handshake, Some(tls)).await.unwrap();
     let mut connection = ProviderClient::new(channel).max_decoding_message_size(usize::MAX);
-    let schema = connection.get_schema(tfplugin5::get_provider_schema::Request {}).await.unwrap().into_inner();
+    let schema = connection
+        .get_schema(tfplugin5::get_provider_schema::Request {})
+        .await
+        .unwrap()
+        .into_inner();
     let time = started.elapsed();
     assert!(!schema.resource_schemas.is_empty());
     let peak_memory = provider.id().and_then(peak_memory);
@@ -42,11 +55,14 @@ pub(crate) async fn start(program: &Path, identity: &Identity) -> Start {
 
 fn peak_memory(process: u32) -> Option<u64> {
     let status = std::fs::read_to_string(format!("/proc/{process}/status")).ok()?;
-    let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:"))?;
+    let line = status
+        .lines()
+        .find_map(|line| line.strip_prefix("VmHWM:"))?;
     line.trim().strip_suffix(" kB")?.parse().ok()
 }
 
-/// Accepts only the certificate from the handshake. Providers in Go use a CA certificate for their server, which rustls rejects.
+/// Accepts only the certificate from the handshake. Providers in Go use a CA certificate for their
+/// server, which rustls rejects.
 #[derive(Debug)]
 struct ExactCertificate {
     certificate: CertificateDer<'static>,
@@ -56,7 +72,10 @@ struct ExactCertificate {
 impl ExactCertificate {
     fn new(base64: &str) -> Self {
         let certificate = CertificateDer::from(STANDARD_NO_PAD.decode(base64).unwrap());
-        Self { certificate, algorithms: aws_lc_rs::default_provider().signature_verification_algorithms }
+        Self {
+            certificate,
+            algorithms: aws_lc_rs::default_provider().signature_verification_algorithms,
+        }
     }
 }
 

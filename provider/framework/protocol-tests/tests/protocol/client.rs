@@ -49,7 +49,15 @@ impl Client {
         let handshake = Handshake::read(child.stdout.take().unwrap()).await;
         let channel = connect(&handshake, Some(&identity)).await.unwrap();
         let provider = ProviderClient::new(channel.clone()).max_decoding_message_size(usize::MAX);
-        Self { child, handshake, identity, channel, provider, directory: TempDir::new().unwrap(), socket_directory }
+        Self {
+            child,
+            handshake,
+            identity,
+            channel,
+            provider,
+            directory: TempDir::new().unwrap(),
+            socket_directory,
+        }
     }
 
     /// Starts and configures the provider.
@@ -80,7 +88,12 @@ impl Client {
             prior_private: private.to_vec(),
             ..Default::default()
         };
-        let response = self.provider.plan_resource_change(request).await.unwrap().into_inner();
+        let response = self
+            .provider
+            .plan_resource_change(request)
+            .await
+            .unwrap()
+            .into_inner();
         Planned {
             diagnostics: format_diagnostics(&response.diagnostics),
             state: response.planned_state.as_ref().map_or(Json::Null, decode),
@@ -91,7 +104,12 @@ impl Client {
 
     /// Applies a plan.
     pub(crate) async fn apply(&mut self, prior: &Json, planned: &Planned) -> State {
-        let response = self.provider.apply_resource_change(apply_request(prior, planned)).await.unwrap().into_inner();
+        let response = self
+            .provider
+            .apply_resource_change(apply_request(prior, planned))
+            .await
+            .unwrap()
+            .into_inner();
         State::new(response)
     }
 
@@ -111,18 +129,32 @@ impl Client {
             private: private.to_vec(),
             ..Default::default()
         };
-        let response = self.provider.read_resource(request).await.unwrap().into_inner();
+        let response = self
+            .provider
+            .read_resource(request)
+            .await
+            .unwrap()
+            .into_inner();
         assert_eq!(format_diagnostics(&response.diagnostics), "");
-        (response.new_state.as_ref().map_or(Json::Null, decode), response.private)
+        (
+            response.new_state.as_ref().map_or(Json::Null, decode),
+            response.private,
+        )
     }
 
     /// Waits for the process to exit.
     pub(crate) async fn wait_for_exit(&mut self) -> ExitStatus {
-        tokio::time::timeout(TIMEOUT, self.child.wait()).await.expect("the provider keeps running").unwrap()
+        tokio::time::timeout(TIMEOUT, self.child.wait())
+            .await
+            .expect("the provider keeps running")
+            .unwrap()
     }
 }
 
-pub(crate) fn apply_request(prior: &Json, planned: &Planned) -> tfplugin5::apply_resource_change::Request {
+pub(crate) fn apply_request(
+    prior: &Json,
+    planned: &Planned,
+) -> tfplugin5::apply_resource_change::Request {
     tfplugin5::apply_resource_change::Request {
         type_name: "notes_note".into(),
         prior_state: Some(encode(prior)),
@@ -178,7 +210,10 @@ pub(crate) const UNKNOWN: &str = "\u{0}unknown";
 pub(crate) fn encode(json: &Json) -> tfplugin5::DynamicValue {
     let mut msgpack = Vec::new();
     rmpv::encode::write_value(&mut msgpack, &to_raw(json)).unwrap();
-    tfplugin5::DynamicValue { msgpack, json: Vec::new() }
+    tfplugin5::DynamicValue {
+        msgpack,
+        json: Vec::new(),
+    }
 }
 
 fn to_raw(json: &Json) -> Raw {
@@ -189,7 +224,12 @@ fn to_raw(json: &Json) -> Raw {
         Json::String(text) if text == UNKNOWN => Raw::Ext(0, vec![0]),
         Json::String(text) => Raw::from(text.as_str()),
         Json::Array(elements) => Raw::Array(elements.iter().map(to_raw).collect()),
-        Json::Object(entries) => Raw::Map(entries.iter().map(|(key, value)| (Raw::from(key.as_str()), to_raw(value))).collect()),
+        Json::Object(entries) => Raw::Map(
+            entries
+                .iter()
+                .map(|(key, value)| (Raw::from(key.as_str()), to_raw(value)))
+                .collect(),
+        ),
     }
 }
 
@@ -205,7 +245,10 @@ fn from_raw(raw: &Raw) -> Json {
         Raw::String(text) => json!(text.as_str().unwrap()),
         Raw::Ext(..) => json!(UNKNOWN),
         Raw::Array(elements) => elements.iter().map(from_raw).collect(),
-        Raw::Map(entries) => entries.iter().map(|(key, value)| (key.as_str().unwrap().to_owned(), from_raw(value))).collect(),
+        Raw::Map(entries) => entries
+            .iter()
+            .map(|(key, value)| (key.as_str().unwrap().to_owned(), from_raw(value)))
+            .collect(),
         other => panic!("{other}"),
     }
 }
@@ -214,18 +257,30 @@ fn from_raw(raw: &Raw) -> Json {
 pub(crate) fn format_diagnostics(diagnostics: &[tfplugin5::Diagnostic]) -> String {
     let lines = diagnostics.iter().map(|diagnostic| {
         let severity = diagnostic.severity().as_str_name().to_lowercase();
-        let location = diagnostic.attribute.as_ref().map(|path| format!(" at {}", format_path(path))).unwrap_or_default();
-        format!("{severity}{location}: {}. {}", diagnostic.summary, diagnostic.detail).trim_end().to_owned()
+        let location = diagnostic
+            .attribute
+            .as_ref()
+            .map(|path| format!(" at {}", format_path(path)))
+            .unwrap_or_default();
+        format!(
+            "{severity}{location}: {}. {}",
+            diagnostic.summary, diagnostic.detail
+        )
+        .trim_end()
+        .to_owned()
     });
     lines.collect::<Vec<_>>().join("\n")
 }
 
 fn format_path(path: &tfplugin5::AttributePath) -> String {
     use tfplugin5::attribute_path::step::Selector;
-    let steps = path.steps.iter().map(|step| match step.selector.as_ref().unwrap() {
-        Selector::AttributeName(name) => format!(".{name}"),
-        Selector::ElementKeyString(key) => format!("[{key}]"),
-        Selector::ElementKeyInt(index) => format!("[{index}]"),
-    });
+    let steps = path
+        .steps
+        .iter()
+        .map(|step| match step.selector.as_ref().unwrap() {
+            Selector::AttributeName(name) => format!(".{name}"),
+            Selector::ElementKeyString(key) => format!("[{key}]"),
+            Selector::ElementKeyInt(index) => format!("[{index}]"),
+        });
     steps.collect::<String>().trim_start_matches('.').to_owned()
 }

@@ -1,6 +1,11 @@
 //! Starts providers that use the framework, and sends them the same requests as Terraform.
 
-#![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "tests")]
+#![allow(
+    clippy::expect_used,
+    clippy::panic,
+    clippy::unwrap_used,
+    reason = "tests"
+)]
 
 mod client;
 mod ephemeral;

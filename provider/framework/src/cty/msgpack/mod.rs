@@ -1,4 +1,5 @@
-//! Encodes and decodes values as MessagePack, the protocol's format. Compatible with go-cty's `msgpack` package.
+//! Encodes and decodes values as MessagePack, the protocol's format. Compatible with go-cty's
+//! `msgpack` package.
 
 use std::collections::BTreeMap;
 
@@ -38,7 +39,10 @@ pub(crate) enum Error {
     TrailingBytes(usize),
     /// The value has the wrong type.
     #[error("expected {expected}, got {actual}")]
-    WrongType { expected: &'static str, actual: &'static str },
+    WrongType {
+        expected: &'static str,
+        actual: &'static str,
+    },
     /// The object lacks an attribute.
     #[error("attribute `{0}` is missing")]
     MissingAttribute(String),
@@ -71,37 +75,54 @@ pub(crate) fn encode(value: &Cty, ty: &Type) -> Result<Vec<u8>, Error> {
 
 fn from_raw(raw: Raw, ty: &Type) -> Result<Cty, Error> {
     let actual = noun(&raw);
-    let wrong_type = || Error::WrongType { expected: ty.noun(), actual };
+    let wrong_type = || Error::WrongType {
+        expected: ty.noun(),
+        actual,
+    };
     match (ty, raw) {
         (_, Raw::Nil) => Ok(Cty::Null),
         (_, Raw::Ext(kind, body)) => unknown(kind, &body, ty),
         (Type::Dynamic, Raw::Array(parts)) => dynamic(parts),
         (Type::Bool, Raw::Boolean(value)) => Ok(Cty::Bool(value)),
-        (Type::String, Raw::String(text)) => text.into_str().map(Cty::String).ok_or_else(wrong_type),
-        (Type::Number, raw) => number(&raw).map(Cty::Number).ok_or_else(wrong_type),
-        (Type::List(element), Raw::Array(elements)) => {
-            elements.into_iter().map(|raw| from_raw(raw, element)).collect::<Result<_, _>>().map(Cty::List)
+        (Type::String, Raw::String(text)) => {
+            text.into_str().map(Cty::String).ok_or_else(wrong_type)
         }
+        (Type::Number, raw) => number(&raw).map(Cty::Number).ok_or_else(wrong_type),
+        (Type::List(element), Raw::Array(elements)) => elements
+            .into_iter()
+            .map(|raw| from_raw(raw, element))
+            .collect::<Result<_, _>>()
+            .map(Cty::List),
         (Type::Set(element), Raw::Array(elements)) => {
-            let mut elements: Vec<Cty> = elements.into_iter().map(|raw| from_raw(raw, element)).collect::<Result<_, _>>()?;
+            let mut elements: Vec<Cty> = elements
+                .into_iter()
+                .map(|raw| from_raw(raw, element))
+                .collect::<Result<_, _>>()?;
             elements.sort();
             Ok(Cty::List(elements))
         }
-        (Type::Tuple(types), Raw::Array(elements)) if types.len() == elements.len() => {
-            elements.into_iter().zip(types).map(|(raw, ty)| from_raw(raw, ty)).collect::<Result<_, _>>().map(Cty::List)
-        }
+        (Type::Tuple(types), Raw::Array(elements)) if types.len() == elements.len() => elements
+            .into_iter()
+            .zip(types)
+            .map(|(raw, ty)| from_raw(raw, ty))
+            .collect::<Result<_, _>>()
+            .map(Cty::List),
         (Type::Map(element), Raw::Map(entries)) => entries
             .into_iter()
             .map(|(key, raw)| Ok((text(key)?, from_raw(raw, element)?)))
             .collect::<Result<_, Error>>()
             .map(Cty::Map),
         (Type::Object(attributes), Raw::Map(entries)) => {
-            let mut entries =
-                entries.into_iter().map(|(key, raw)| Ok((text(key)?, raw))).collect::<Result<BTreeMap<_, _>, Error>>()?;
+            let mut entries = entries
+                .into_iter()
+                .map(|(key, raw)| Ok((text(key)?, raw)))
+                .collect::<Result<BTreeMap<_, _>, Error>>()?;
             let object = attributes
                 .iter()
                 .map(|(name, ty)| {
-                    let raw = entries.remove(name).ok_or_else(|| Error::MissingAttribute(name.clone()))?;
+                    let raw = entries
+                        .remove(name)
+                        .ok_or_else(|| Error::MissingAttribute(name.clone()))?;
                     Ok((name.clone(), from_raw(raw, ty)?))
                 })
                 .collect::<Result<_, Error>>()?;
@@ -143,13 +164,17 @@ fn dynamic(parts: Vec<Raw>) -> Result<Cty, Error> {
         Raw::String(json) => serde_json::from_slice(json.as_bytes()).ok(),
         _ => None,
     };
-    let ty = ty.as_ref().and_then(Type::from_json).ok_or_else(malformed)?;
+    let ty = ty
+        .as_ref()
+        .and_then(Type::from_json)
+        .ok_or_else(malformed)?;
     let value = from_raw(value, &ty)?;
     Ok(Cty::Dynamic(Box::new(ty), Box::new(value)))
 }
 
 fn unknown(kind: i8, body: &[u8], ty: &Type) -> Result<Cty, Error> {
-    // go-cty writes one byte of padding for an unknown value without refinements, and accepts any extension type for it.
+    // go-cty writes one byte of padding for an unknown value without refinements, and accepts any
+    // extension type for it.
     if body.len() <= 1 {
         return Ok(Cty::unknown());
     }
@@ -158,7 +183,9 @@ fn unknown(kind: i8, body: &[u8], ty: &Type) -> Result<Cty, Error> {
     }
     let mut rest = body;
     let raw = rmpv::decode::read_value_with_max_depth(&mut rest, MAX_DEPTH)?;
-    let Raw::Map(entries) = raw else { return Err(Error::Malformed("refinement")) };
+    let Raw::Map(entries) = raw else {
+        return Err(Error::Malformed("refinement"));
+    };
     let mut refinement = Refinement::none();
     for (key, value) in entries {
         let malformed = || Error::Malformed("refinement");
@@ -172,8 +199,12 @@ fn unknown(kind: i8, body: &[u8], ty: &Type) -> Result<Cty, Error> {
             PREFIX => refinement.prefix = Some(text(value)?),
             MINIMUM => refinement.minimum = Some(bound(value)?),
             MAXIMUM => refinement.maximum = Some(bound(value)?),
-            MINIMUM_LENGTH => refinement.minimum_length = Some(value.as_u64().ok_or_else(malformed)?),
-            MAXIMUM_LENGTH => refinement.maximum_length = Some(value.as_u64().ok_or_else(malformed)?),
+            MINIMUM_LENGTH => {
+                refinement.minimum_length = Some(value.as_u64().ok_or_else(malformed)?)
+            }
+            MAXIMUM_LENGTH => {
+                refinement.maximum_length = Some(value.as_u64().ok_or_else(malformed)?)
+            }
             // Ignoring refinements of newer versions is allowed.
             _ => {}
         }
@@ -183,9 +214,14 @@ fn unknown(kind: i8, body: &[u8], ty: &Type) -> Result<Cty, Error> {
 
 fn bound(raw: Raw) -> Result<Bound, Error> {
     let malformed = || Error::Malformed("bound");
-    let Raw::Array(parts) = raw else { return Err(malformed()) };
+    let Raw::Array(parts) = raw else {
+        return Err(malformed());
+    };
     let [value, inclusive]: [Raw; 2] = parts.try_into().map_err(|_| malformed())?;
-    Ok(Bound { value: number(&value).ok_or_else(malformed)?, inclusive: inclusive.as_bool().ok_or_else(malformed)? })
+    Ok(Bound {
+        value: number(&value).ok_or_else(malformed)?,
+        inclusive: inclusive.as_bool().ok_or_else(malformed)?,
+    })
 }
 
 /// Drops refinements that do not apply to `ty`, because go-cty rejects them.
@@ -193,7 +229,11 @@ fn applicable(refinement: &Refinement, ty: &Type) -> Refinement {
     let not_null = refinement.not_null;
     match ty {
         Type::Dynamic => Refinement::none(),
-        Type::String => Refinement { not_null, prefix: refinement.prefix.clone(), ..Refinement::none() },
+        Type::String => Refinement {
+            not_null,
+            prefix: refinement.prefix.clone(),
+            ..Refinement::none()
+        },
         Type::Number => Refinement {
             not_null,
             minimum: refinement.minimum.clone(),
@@ -206,7 +246,10 @@ fn applicable(refinement: &Refinement, ty: &Type) -> Refinement {
             maximum_length: refinement.maximum_length,
             ..Refinement::none()
         },
-        Type::Bool | Type::Tuple(_) | Type::Object(_) => Refinement { not_null, ..Refinement::none() },
+        Type::Bool | Type::Tuple(_) | Type::Object(_) => Refinement {
+            not_null,
+            ..Refinement::none()
+        },
     }
 }
 
@@ -221,12 +264,17 @@ fn to_raw(value: &Cty, ty: &Type) -> Result<Raw, Error> {
         (Type::Bool, Cty::Bool(value)) => Ok(Raw::Boolean(*value)),
         (Type::String, Cty::String(text)) => Ok(Raw::from(text.as_str())),
         (Type::Number, Cty::Number(number)) => Ok(raw_number(number)),
-        (Type::List(element) | Type::Set(element), Cty::List(elements)) => {
-            elements.iter().map(|value| to_raw(value, element)).collect::<Result<_, _>>().map(Raw::Array)
-        }
-        (Type::Tuple(types), Cty::List(elements)) if types.len() == elements.len() => {
-            elements.iter().zip(types).map(|(value, ty)| to_raw(value, ty)).collect::<Result<_, _>>().map(Raw::Array)
-        }
+        (Type::List(element) | Type::Set(element), Cty::List(elements)) => elements
+            .iter()
+            .map(|value| to_raw(value, element))
+            .collect::<Result<_, _>>()
+            .map(Raw::Array),
+        (Type::Tuple(types), Cty::List(elements)) if types.len() == elements.len() => elements
+            .iter()
+            .zip(types)
+            .map(|(value, ty)| to_raw(value, ty))
+            .collect::<Result<_, _>>()
+            .map(Raw::Array),
         (Type::Map(element), Cty::Map(entries)) => entries
             .iter()
             .map(|(key, value)| Ok((Raw::from(key.as_str()), to_raw(value, element)?)))
@@ -235,12 +283,17 @@ fn to_raw(value: &Cty, ty: &Type) -> Result<Raw, Error> {
         (Type::Object(attributes), Cty::Map(entries)) => attributes
             .iter()
             .map(|(name, ty)| {
-                let value = entries.get(name).ok_or_else(|| Error::MissingAttribute(name.clone()))?;
+                let value = entries
+                    .get(name)
+                    .ok_or_else(|| Error::MissingAttribute(name.clone()))?;
                 Ok((Raw::from(name.as_str()), to_raw(value, ty)?))
             })
             .collect::<Result<_, Error>>()
             .map(Raw::Map),
-        _ => Err(Error::WrongType { expected: ty.noun(), actual: "another type" }),
+        _ => Err(Error::WrongType {
+            expected: ty.noun(),
+            actual: "another type",
+        }),
     }
 }
 
@@ -262,14 +315,26 @@ fn raw_unknown(refinement: &Refinement) -> Result<Raw, Error> {
         add(IS_NULL, Raw::from(false));
     }
     if let Some(prefix) = &refinement.prefix {
-        add(PREFIX, Raw::from(&prefix[..prefix.floor_char_boundary(MAX_PREFIX)]));
+        add(
+            PREFIX,
+            Raw::from(&prefix[..prefix.floor_char_boundary(MAX_PREFIX)]),
+        );
     }
-    for (key, bound) in [(MINIMUM, &refinement.minimum), (MAXIMUM, &refinement.maximum)] {
+    for (key, bound) in [
+        (MINIMUM, &refinement.minimum),
+        (MAXIMUM, &refinement.maximum),
+    ] {
         if let Some(Bound { value, inclusive }) = bound {
-            add(key, Raw::Array(vec![raw_number(value), Raw::from(*inclusive)]));
+            add(
+                key,
+                Raw::Array(vec![raw_number(value), Raw::from(*inclusive)]),
+            );
         }
     }
-    for (key, length) in [(MINIMUM_LENGTH, refinement.minimum_length), (MAXIMUM_LENGTH, refinement.maximum_length)] {
+    for (key, length) in [
+        (MINIMUM_LENGTH, refinement.minimum_length),
+        (MAXIMUM_LENGTH, refinement.maximum_length),
+    ] {
         if let Some(length) = length {
             add(key, Raw::from(length));
         }

@@ -23,7 +23,11 @@ fn encodes_like_go_cty() {
         (Cty::Null, Type::String, &b"\xc0"[..]),
         (Cty::unknown(), Type::String, b"\xd4\x00\x00"),
         (not_null, Type::Bool, b"\xc7\x03\x0c\x81\x01\xc2"),
-        (prefixed, Type::String, b"\xc7\x07\x0c\x82\x01\xc2\x02\xa2i-"),
+        (
+            prefixed,
+            Type::String,
+            b"\xc7\x07\x0c\x82\x01\xc2\x02\xa2i-",
+        ),
         (tenth, Type::Number, b"\xa30.1"),
         (half, Type::Number, b"\xcb\x3f\xe0\x00\x00\x00\x00\x00\x00"),
         (any, Type::Dynamic, b"\x92\xc4\x06\"bool\"\xc3"),
@@ -35,10 +39,23 @@ fn encodes_like_go_cty() {
 
 #[test]
 fn keeps_bounds_of_refinements() {
-    let bound = |value, inclusive| Some(Bound { value: Number::Integer(value), inclusive });
-    let range = Cty::Unknown(Refinement { minimum: bound(0, true), maximum: bound(10, false), ..Refinement::none() });
+    let bound = |value, inclusive| {
+        Some(Bound {
+            value: Number::Integer(value),
+            inclusive,
+        })
+    };
+    let range = Cty::Unknown(Refinement {
+        minimum: bound(0, true),
+        maximum: bound(10, false),
+        ..Refinement::none()
+    });
     assert_eq!(roundtrip(&range, &Type::Number), range);
-    let length = Refinement { minimum_length: Some(1), maximum_length: Some(3), ..Refinement::not_null() };
+    let length = Refinement {
+        minimum_length: Some(1),
+        maximum_length: Some(3),
+        ..Refinement::not_null()
+    };
     let length = Cty::Unknown(length);
     assert_eq!(roundtrip(&length, &list_of(Type::String)), length);
 }
@@ -46,29 +63,43 @@ fn keeps_bounds_of_refinements() {
 #[test]
 fn drops_refinements_of_other_types() {
     let prefixed = Cty::Unknown(Refinement::not_null().with_prefix("x"));
-    assert_eq!(roundtrip(&prefixed, &Type::Bool), Cty::Unknown(Refinement::not_null()));
+    assert_eq!(
+        roundtrip(&prefixed, &Type::Bool),
+        Cty::Unknown(Refinement::not_null())
+    );
     assert_eq!(roundtrip(&prefixed, &Type::Dynamic), Cty::unknown());
 }
 
 #[test]
 fn decodes_unknown_refined_to_null_as_null() {
-    assert_eq!(decode(b"\xc7\x03\x0c\x81\x01\xc3", &Type::String).unwrap(), Cty::Null);
+    assert_eq!(
+        decode(b"\xc7\x03\x0c\x81\x01\xc3", &Type::String).unwrap(),
+        Cty::Null
+    );
 }
 
 #[test]
 fn truncates_long_prefixes_between_characters() {
     let long = Cty::Unknown(Refinement::none().with_prefix("ü".repeat(300)));
-    let Cty::Unknown(refinement) = roundtrip(&long, &Type::String) else { panic!() };
+    let Cty::Unknown(refinement) = roundtrip(&long, &Type::String) else {
+        panic!()
+    };
     assert_eq!(refinement.prefix, Some("ü".repeat(128)));
 }
 
 #[test]
 fn decodes_all_number_encodings() {
     for (bytes, number) in [
-        (&b"\xcf\xff\xff\xff\xff\xff\xff\xff\xff"[..], Number::Decimal("18446744073709551615".into())),
+        (
+            &b"\xcf\xff\xff\xff\xff\xff\xff\xff\xff"[..],
+            Number::Decimal("18446744073709551615".into()),
+        ),
         (b"\xca\x3f\x00\x00\x00", Number::Float(0.5f64.to_bits())),
         (b"\xcb\x40\x08\x00\x00\x00\x00\x00\x00", Number::Integer(3)),
-        (b"\xcb\x3f\xb9\x99\x99\x99\x99\x99\x9a", Number::Decimal("0.1".into())),
+        (
+            b"\xcb\x3f\xb9\x99\x99\x99\x99\x99\x9a",
+            Number::Decimal("0.1".into()),
+        ),
         (b"\xa33.0", Number::Integer(3)),
     ] {
         assert_eq!(decode(bytes, &Type::Number).unwrap(), Cty::Number(number));
@@ -76,7 +107,12 @@ fn decodes_all_number_encodings() {
 }
 
 fn types() -> impl Strategy<Value = Type> {
-    let leaf = prop_oneof![Just(Type::Bool), Just(Type::Number), Just(Type::String), Just(Type::Dynamic)];
+    let leaf = prop_oneof![
+        Just(Type::Bool),
+        Just(Type::Number),
+        Just(Type::String),
+        Just(Type::Dynamic)
+    ];
     leaf.prop_recursive(4, 24, 4, |inner| {
         let boxed = inner.clone().prop_map(Box::new);
         prop_oneof![
@@ -91,32 +127,44 @@ fn types() -> impl Strategy<Value = Type> {
 
 fn refinement() -> impl Strategy<Value = Refinement> {
     let bound = || proptest::option::of((any::<i64>().prop_map(Number::Integer), any::<bool>()));
-    (any::<bool>(), proptest::option::of(".{0,20}"), bound(), bound(), any::<Option<u32>>(), any::<Option<u32>>()).prop_map(
-        |(not_null, prefix, minimum, maximum, minimum_length, maximum_length)| Refinement {
-            not_null,
-            prefix,
-            minimum: minimum.map(|(value, inclusive)| Bound { value, inclusive }),
-            maximum: maximum.map(|(value, inclusive)| Bound { value, inclusive }),
-            minimum_length: minimum_length.map(Into::into),
-            maximum_length: maximum_length.map(Into::into),
-        },
+    (
+        any::<bool>(),
+        proptest::option::of(".{0,20}"),
+        bound(),
+        bound(),
+        any::<Option<u32>>(),
+        any::<Option<u32>>(),
     )
+        .prop_map(
+            |(not_null, prefix, minimum, maximum, minimum_length, maximum_length)| Refinement {
+                not_null,
+                prefix,
+                minimum: minimum.map(|(value, inclusive)| Bound { value, inclusive }),
+                maximum: maximum.map(|(value, inclusive)| Bound { value, inclusive }),
+                minimum_length: minimum_length.map(Into::into),
+                maximum_length: maximum_length.map(Into::into),
+            },
+        )
 }
 
 fn number() -> impl Strategy<Value = Number> {
-    prop_oneof![any::<i64>().prop_map(Number::Integer), any::<f64>().prop_filter_map("not a number", Number::from_f64),]
+    prop_oneof![
+        any::<i64>().prop_map(Number::Integer),
+        any::<f64>().prop_filter_map("not a number", Number::from_f64),
+    ]
 }
 
 fn values(ty: &Type) -> BoxedStrategy<Cty> {
     let target = ty.clone();
-    let unknown = refinement().prop_map(move |refinement| Cty::Unknown(applicable(&refinement, &target)));
+    let unknown =
+        refinement().prop_map(move |refinement| Cty::Unknown(applicable(&refinement, &target)));
     let known = match ty {
         Type::Bool => any::<bool>().prop_map(Cty::Bool).boxed(),
         Type::Number => number().prop_map(Cty::Number).boxed(),
         Type::String => any::<String>().prop_map(Cty::String).boxed(),
-        Type::Dynamic => {
-            (any::<String>()).prop_map(|text| Cty::Dynamic(Box::new(Type::String), Box::new(Cty::String(text)))).boxed()
-        }
+        Type::Dynamic => (any::<String>())
+            .prop_map(|text| Cty::Dynamic(Box::new(Type::String), Box::new(Cty::String(text))))
+            .boxed(),
         Type::List(element) => vec(values(element), 0..4).prop_map(Cty::List).boxed(),
         Type::Set(element) => vec(values(element), 0..4)
             .prop_map(|mut elements| {
@@ -124,12 +172,21 @@ fn values(ty: &Type) -> BoxedStrategy<Cty> {
                 Cty::List(elements)
             })
             .boxed(),
-        Type::Map(element) => btree_map(any::<String>(), values(element), 0..4).prop_map(Cty::Map).boxed(),
-        Type::Tuple(types) => types.iter().map(values).collect::<Vec<_>>().prop_map(Cty::List).boxed(),
+        Type::Map(element) => btree_map(any::<String>(), values(element), 0..4)
+            .prop_map(Cty::Map)
+            .boxed(),
+        Type::Tuple(types) => types
+            .iter()
+            .map(values)
+            .collect::<Vec<_>>()
+            .prop_map(Cty::List)
+            .boxed(),
         Type::Object(attributes) => {
             let names: Vec<String> = attributes.keys().cloned().collect();
             let elements: Vec<_> = attributes.values().map(values).collect();
-            elements.prop_map(move |values| Cty::Map(names.iter().cloned().zip(values).collect())).boxed()
+            elements
+                .prop_map(move |values| Cty::Map(names.iter().cloned().zip(values).collect()))
+                .boxed()
         }
     };
     prop_oneof![1 => Just(Cty::Null), 1 => unknown, 6 => known].boxed()
@@ -174,6 +231,8 @@ proptest! {
 fn rejects_missing_and_extra_attributes() {
     let ty = Type::Object([("a".to_owned(), Type::Bool)].into());
     assert!(matches!(decode(b"\x80", &ty), Err(Error::MissingAttribute(name)) if name == "a"));
-    assert!(matches!(decode(b"\x82\xa1a\xc3\xa1b\xc3", &ty), Err(Error::ExtraAttribute(name)) if name == "b"));
+    assert!(
+        matches!(decode(b"\x82\xa1a\xc3\xa1b\xc3", &ty), Err(Error::ExtraAttribute(name)) if name == "b")
+    );
     assert!(decode(b"\x81\xa1a\xc3\xc3", &ty).is_err());
 }

@@ -9,13 +9,21 @@ use crate::properties::Property;
 impl Executor {
     pub(super) fn remove_lost_members(&mut self) -> Outcome {
         self.wait_for_quorum()?;
-        self.operate(Operation::LeaveEtcd, None, |world| (world.lost_voters, world.lost_learners) = (0, 0))
+        self.operate(Operation::LeaveEtcd, None, |world| {
+            (world.lost_voters, world.lost_learners) = (0, 0)
+        })
     }
 
     pub(super) fn set_targets(&mut self, targets: &[MachineId]) -> Outcome {
         self.operate(Operation::SetTargets, None, |world| {
-            for machine in world.machines.iter_mut().filter(|machine| machine.id.is_named()) {
-                machine.is_target = targets.iter().any(|id| machine.id.in_cloud() == id.0.as_bytes());
+            for machine in world
+                .machines
+                .iter_mut()
+                .filter(|machine| machine.id.is_named())
+            {
+                machine.is_target = targets
+                    .iter()
+                    .any(|id| machine.id.in_cloud() == id.0.as_bytes());
             }
         })
     }
@@ -25,19 +33,31 @@ impl Executor {
         match task {
             Task::Bootstrap => self.bootstrap()?,
             Task::Snapshot => {
-                Property::Snapshots
-                    .forbids(self.world.applied.is_none(), "a cluster that was never in service takes a snapshot")?;
+                Property::Snapshots.forbids(
+                    self.world.applied.is_none(),
+                    "a cluster that was never in service takes a snapshot",
+                )?;
                 self.wait_for_quorum()?;
             }
             _ => self.wait_for_api()?,
         }
         self.provider.completed.insert(task);
         self.operate(Operation::Task, None, |world| match task {
-            Task::AdaptRestoredObjects => (world.has_restored_objects, world.manifests) = (false, kubernetes),
-            Task::InitializeNodes => world.machines.iter_mut().for_each(|it| it.has_provider_id |= it.is_registered),
+            Task::AdaptRestoredObjects => {
+                (world.has_restored_objects, world.manifests) = (false, kubernetes)
+            }
+            Task::InitializeNodes => world
+                .machines
+                .iter_mut()
+                .for_each(|it| it.has_provider_id |= it.is_registered),
             Task::UpdateManifests => world.manifests = kubernetes,
             Task::RestartPods => {
-                world.ca_of_pods = world.named().filter(|it| it.votes()).map(|it| it.config.cas.issuing).min().unwrap_or(0);
+                world.ca_of_pods = world
+                    .named()
+                    .filter(|it| it.votes())
+                    .map(|it| it.config.cas.issuing)
+                    .min()
+                    .unwrap_or(0);
             }
             Task::CleanUp => world.lost_nodes = 0,
             Task::Bootstrap | Task::Snapshot | Task::PrepareKubernetes => {}
@@ -46,13 +66,19 @@ impl Executor {
 
     fn bootstrap(&mut self) -> Outcome {
         if self.world.voters() == 0 {
-            let id = self.world.named().find(|it| it.is_control_plane()).ok_or(Stop::Lacks("the machine"))?.id;
+            let id = self
+                .world
+                .named()
+                .find(|it| it.is_control_plane())
+                .ok_or(Stop::Lacks("the machine"))?
+                .id;
             self.wait_for("a healthy node", id, Machine::runs_etcd)?;
             let restores = self.provider.config.restores;
             let version = self.machine(id)?.config.api_server();
             self.operate(Operation::Bootstrap, Some(id), |world| {
                 world.update(id, |machine| machine.member = Member::Voter);
-                (world.has_restored_objects, world.manifests) = (restores, version.filter(|_| !restores).unwrap_or(0));
+                (world.has_restored_objects, world.manifests) =
+                    (restores, version.filter(|_| !restores).unwrap_or(0));
             })?;
         }
         self.wait_for_quorum()

@@ -71,22 +71,47 @@ impl From<Violation> for Stop {
 }
 
 pub(super) fn require(condition: bool, what: &'static str) -> Outcome {
-    if condition { Ok(()) } else { Err(Stop::Lacks(what)) }
+    if condition {
+        Ok(())
+    } else {
+        Err(Stop::Lacks(what))
+    }
 }
 
 impl Executor {
-    pub(super) fn new(world: World, provider: Provider, pace: Pace, fault: Option<(usize, Fault)>) -> Self {
+    pub(super) fn new(
+        world: World,
+        provider: Provider,
+        pace: Pace,
+        fault: Option<(usize, Fault)>,
+    ) -> Self {
         let (history, plans, placed) = Default::default();
-        Self { world, provider, history, shown: None, plans, placed, is_surprised: false, pace, fault }
+        Self {
+            world,
+            provider,
+            history,
+            shown: None,
+            plans,
+            placed,
+            is_surprised: false,
+            pace,
+            fault,
+        }
     }
 
     pub(super) fn machine(&self, id: Id) -> Result<Machine, Stop> {
-        self.world.machine(id).copied().ok_or(Stop::Lacks("the machine"))
+        self.world
+            .machine(id)
+            .copied()
+            .ok_or(Stop::Lacks("the machine"))
     }
 
     /// Returns the world at the last observation.
     pub(super) fn observed_world(&self) -> &World {
-        self.history.iter().rfind(|moment| moment.steps < self.plans.len()).map_or(&self.world, |moment| &moment.world)
+        self.history
+            .iter()
+            .rfind(|moment| moment.steps < self.plans.len())
+            .map_or(&self.world, |moment| &moment.world)
     }
 
     pub(super) fn observed(&self, id: Id) -> Option<Machine> {
@@ -94,7 +119,11 @@ impl Executor {
     }
 
     pub(super) fn find(&self, id: &MachineId) -> Result<Machine, Stop> {
-        self.world.named().find(|machine| machine.id.in_cloud() == id.0.as_bytes()).copied().ok_or(Stop::Lacks("the machine"))
+        self.world
+            .named()
+            .find(|machine| machine.id.in_cloud() == id.0.as_bytes())
+            .copied()
+            .ok_or(Stop::Lacks("the machine"))
     }
 
     /// Checks the choice of a plan's first step.
@@ -102,65 +131,132 @@ impl Executor {
         self.plans.push(plan.clone());
         self.is_surprised = false;
         self.world.is_committed |= plan.steps[0].is_irreversible;
-        let Step::Nodes { action, targets, .. } = &plan.steps[0].step else { return Ok(()) };
+        let Step::Nodes {
+            action, targets, ..
+        } = &plan.steps[0].step
+        else {
+            return Ok(());
+        };
         for target in targets {
             let machine = self.find(&target.id)?;
             check_action(&self.world, &self.provider.config, *action, &machine)?;
             let is_risky = matches!(
                 action,
-                Action::UpgradeTalos | Action::Rebuild | Action::Remove(_) | Action::SetVersion(Component::ApiServer)
+                Action::UpgradeTalos
+                    | Action::Rebuild
+                    | Action::Remove(_)
+                    | Action::SetVersion(Component::ApiServer)
             );
-            let is_saved = self.provider.completed.contains(&Task::Snapshot) || !self.world.has_quorum();
-            Property::Snapshots.forbids(is_risky && machine.votes() && !is_saved, "no snapshot precedes a risk to etcd")?;
+            let is_saved =
+                self.provider.completed.contains(&Task::Snapshot) || !self.world.has_quorum();
+            Property::Snapshots.forbids(
+                is_risky && machine.votes() && !is_saved,
+                "no snapshot precedes a risk to etcd",
+            )?;
         }
         Ok(())
     }
 
-    pub(super) fn operate(&mut self, operation: Operation, id: Option<Id>, change: impl FnOnce(&mut World)) -> Outcome {
+    pub(super) fn operate(
+        &mut self,
+        operation: Operation,
+        id: Option<Id>,
+        change: impl FnOnce(&mut World),
+    ) -> Outcome {
         change(&mut self.world);
         let mut result = Ok(());
-        if let Some(before) = self.history.last().filter(|_| self.world.applied.is_some() && !self.is_surprised) {
-            let is_announced = self.plans.last().is_some_and(|plan| plan.steps[0].interrupts_api) && before.world.voters() == 1;
+        if let Some(before) = self
+            .history
+            .last()
+            .filter(|_| self.world.applied.is_some() && !self.is_surprised)
+        {
+            let is_announced = self
+                .plans
+                .last()
+                .is_some_and(|plan| plan.steps[0].interrupts_api)
+                && before.world.voters() == 1;
             // A reboot that is meant to bring the quorum back can coincide with its return.
-            let may_interrupt = is_announced || (operation == Operation::Reboot && !self.observed_world().has_quorum());
-            result = check_operation([&before.world, &self.world], &self.provider.config, (operation, id), may_interrupt);
+            let may_interrupt = is_announced
+                || (operation == Operation::Reboot && !self.observed_world().has_quorum());
+            result = check_operation(
+                [&before.world, &self.world],
+                &self.provider.config,
+                (operation, id),
+                may_interrupt,
+            );
             // A machine that has only begun to serve since the observation has no pods yet.
-            if id.is_none_or(|id| !id.is_named() || self.observed(id).is_some_and(|machine| machine.serves())) {
-                result = result.and(check_capacity([&before.world, &self.world], &self.provider.config, operation));
+            if id.is_none_or(|id| {
+                !id.is_named() || self.observed(id).is_some_and(|machine| machine.serves())
+            }) {
+                result = result.and(check_capacity(
+                    [&before.world, &self.world],
+                    &self.provider.config,
+                    operation,
+                ));
             }
         }
         if let Some((_, fault)) = self.fault.filter(|(index, _)| *index == self.history.len()) {
             (self.world, self.is_surprised) = (fault.strike(&self.world), true);
         }
-        self.history.push(Moment { operation, id, world: self.world.clone(), steps: self.plans.len() });
-        let is_hidden = self.world.applied.is_some() && id.is_some_and(|id| !self.has_shown(operation, id));
-        Ok(result.and(Property::Approval.forbids(is_hidden, "the plan did not show a reboot or a deletion"))?)
+        self.history.push(Moment {
+            operation,
+            id,
+            world: self.world.clone(),
+            steps: self.plans.len(),
+        });
+        let is_hidden =
+            self.world.applied.is_some() && id.is_some_and(|id| !self.has_shown(operation, id));
+        Ok(result.and(
+            Property::Approval.forbids(is_hidden, "the plan did not show a reboot or a deletion"),
+        )?)
     }
 
     fn has_shown(&self, operation: Operation, id: Id) -> bool {
         let shows = |step: &Step| match step {
-            Step::Nodes { action, targets, .. } if action.deletes() || (action.reboots() && operation == Operation::Reboot) => {
+            Step::Nodes {
+                action, targets, ..
+            } if action.deletes() || (action.reboots() && operation == Operation::Reboot) => {
                 targets.iter().any(|target| target.node == id.node())
             }
-            Step::ApplyGroups { pool, .. } | Step::RollGroups { pool, .. } | Step::RemoveGroups { pool, .. } => {
-                !id.is_named() && pool == id.pool.as_str()
-            }
+            Step::ApplyGroups { pool, .. }
+            | Step::RollGroups { pool, .. }
+            | Step::RemoveGroups { pool, .. } => !id.is_named() && pool == id.pool.as_str(),
             _ => false,
         };
         !matches!(operation, Operation::Reboot | Operation::Terminate)
-            || self.shown.iter().flat_map(|plan| &plan.steps).any(|planned| shows(&planned.step))
+            || self
+                .shown
+                .iter()
+                .flat_map(|plan| &plan.steps)
+                .any(|planned| shows(&planned.step))
     }
 
     /// Runs an operation on a machine, unless it would change nothing.
-    pub(super) fn change(&mut self, operation: Operation, id: Id, change: impl FnOnce(&mut Machine)) -> Outcome {
+    pub(super) fn change(
+        &mut self,
+        operation: Operation,
+        id: Id,
+        change: impl FnOnce(&mut Machine),
+    ) -> Outcome {
         let before = self.machine(id)?;
         let mut after = before;
         change(&mut after);
         after.is_overdue &= !after.is_ready();
-        if after == before { Ok(()) } else { self.operate(operation, Some(id), |world| world.update(id, |it| *it = after)) }
+        if after == before {
+            Ok(())
+        } else {
+            self.operate(operation, Some(id), |world| {
+                world.update(id, |it| *it = after)
+            })
+        }
     }
 
-    pub(super) fn wait(&mut self, what: &'static str, first: Option<Id>, condition: impl Fn(&World) -> bool) -> Outcome {
+    pub(super) fn wait(
+        &mut self,
+        what: &'static str,
+        first: Option<Id>,
+        condition: impl Fn(&World) -> bool,
+    ) -> Outcome {
         while !condition(&self.world) {
             let (operation, id) = self.world.progress(first).ok_or(Stop::Lacks(what))?;
             self.operate(operation, Some(id), |_| ())?;
@@ -168,8 +264,15 @@ impl Executor {
         Ok(())
     }
 
-    pub(super) fn wait_for(&mut self, what: &'static str, id: Id, condition: fn(&Machine) -> bool) -> Outcome {
-        self.wait(what, Some(id), |world| world.machine(id).is_some_and(condition))
+    pub(super) fn wait_for(
+        &mut self,
+        what: &'static str,
+        id: Id,
+        condition: fn(&Machine) -> bool,
+    ) -> Outcome {
+        self.wait(what, Some(id), |world| {
+            world.machine(id).is_some_and(condition)
+        })
     }
 
     pub(super) fn wait_for_api(&mut self) -> Outcome {

@@ -1,4 +1,5 @@
-//! One `terraform apply`: refresh and plan, and then observe, plan and run the first step until none is left.
+//! One `terraform apply`: refresh and plan, and then observe, plan and run the first step until
+//! none is left.
 
 mod cluster;
 mod executor;
@@ -48,7 +49,11 @@ pub struct Run {
 impl Apply {
     /// Returns an apply without faults.
     pub fn of(config: Config) -> Self {
-        Self { config, pace: Pace::Slow, fault: None }
+        Self {
+            config,
+            pace: Pace::Slow,
+            fault: None,
+        }
     }
 
     /// Runs it to its end.
@@ -60,36 +65,86 @@ impl Apply {
         if self.config.autoscales && world.had_fault {
             size = size.min(world.count(|machine| machine.id.pool.is_main()));
         }
-        world.promised = [world.promised[0].min(size), world.promised[1].min(if self.config.ingress { size } else { 0 })];
+        world.promised = [
+            world.promised[0].min(size),
+            world.promised[1].min(if self.config.ingress { size } else { 0 }),
+        ];
         let mut executor = Executor::new(world, provider, self.pace, self.fault);
         let mut stop = self.converge(before, &mut executor, plans).err();
-        let is_revert = before.applied == Some(self.config) && !before.is_committed && !before.had_fault && self.fault.is_none();
-        let differs = |it: &Machine| it.image.talos != self.config.talos || it.stored_ca != before.ca.0;
+        let is_revert = before.applied == Some(self.config)
+            && !before.is_committed
+            && !before.had_fault
+            && self.fault.is_none();
+        let differs =
+            |it: &Machine| it.image.talos != self.config.talos || it.stored_ca != before.ca.0;
         let is_kept = match &stop {
             None => executor.provider.config != self.config || executor.world.any(differs),
-            Some(stop) => matches!(stop, Stop::Refused(Refusal::KubernetesSkew(..) | Refusal::TalosSkew(..))),
+            Some(stop) => matches!(
+                stop,
+                Stop::Refused(Refusal::KubernetesSkew(..) | Refusal::TalosSkew(..))
+            ),
         };
         if is_revert && is_kept {
-            stop = Some(Violation(Property::Revert, "a step cannot be undone, but was not marked").into());
+            stop = Some(
+                Violation(
+                    Property::Revert,
+                    "a step cannot be undone, but was not marked",
+                )
+                .into(),
+            );
         }
-        let world = if executor.history.is_empty() && stop.is_some() { before.clone() } else { executor.world.saved() };
-        Run { history: executor.history, world, stop, plans: executor.plans }
+        let world = if executor.history.is_empty() && stop.is_some() {
+            before.clone()
+        } else {
+            executor.world.saved()
+        };
+        Run {
+            history: executor.history,
+            world,
+            stop,
+            plans: executor.plans,
+        }
     }
 
-    fn converge(self, before: &World, executor: &mut Executor, plans: &mut Plans) -> Result<(), Stop> {
+    fn converge(
+        self,
+        before: &World,
+        executor: &mut Executor,
+        plans: &mut Plans,
+    ) -> Result<(), Stop> {
         let config = executor.provider.config;
         let observed = executor.provider.observe(&executor.world);
         let shown = plans.get(&config, &observed).map_err(Stop::Refused)?;
-        if shown.steps.is_empty() && before.applied.is_some_and(|applied| applied == config || applied == self.config) {
-            return Ok(check_result(&executor.world, &executor.provider, &shown.warnings)?);
+        if shown.steps.is_empty()
+            && before
+                .applied
+                .is_some_and(|applied| applied == config || applied == self.config)
+        {
+            return Ok(check_result(
+                &executor.world,
+                &executor.provider,
+                &shown.warnings,
+            )?);
         }
         let is_update = before.applied.is_some();
-        let approval = if is_update { Approval::of(&observed, &shown) } else { Approval::default() };
-        // The plan cannot know what a silent machine runs, or who is a member of an etcd without a quorum.
-        let is_hidden = |it: &Machine| !it.is_up() && (it.record.config != Some(it.config) || it.record.image != Some(it.image));
-        // After a fault, a machine that is still joining can turn out to be the better one of its node.
+        let approval = if is_update {
+            Approval::of(&observed, &shown)
+        } else {
+            Approval::default()
+        };
+        // The plan cannot know what a silent machine runs, or who is a member of an etcd without a
+        // quorum.
+        let is_hidden = |it: &Machine| {
+            !it.is_up()
+                && (it.record.config != Some(it.config) || it.record.image != Some(it.image))
+        };
+        // After a fault, a machine that is still joining can turn out to be the better one of its
+        // node.
         let is_open = before.had_fault && before.any(Machine::is_learner);
-        let is_foreseeable = self.fault.is_none() && !is_open && before.api_responds() && !executor.world.named().any(is_hidden);
+        let is_foreseeable = self.fault.is_none()
+            && !is_open
+            && before.api_responds()
+            && !executor.world.named().any(is_hidden);
         executor.provider.is_applying = true;
         executor.shown = Some(shown.clone());
         executor.operate(Operation::Plan, None, |_| ())?;
@@ -98,14 +153,26 @@ impl Apply {
             let mut observed = executor.provider.observe(&executor.world);
             approval.defer_repairs(&mut observed);
             let plan = plans.get(&config, &observed);
-            Property::Approval.forbids(is_foreseeable && plan.is_err(), "the apply is refused after its plan was accepted")?;
+            Property::Approval.forbids(
+                is_foreseeable && plan.is_err(),
+                "the apply is refused after its plan was accepted",
+            )?;
             let plan = plan.map_err(Stop::Refused)?;
-            let waits = plan.steps.first().is_some_and(|it| matches!(it.step, Step::Nodes { action: Action::Contact, .. }));
+            let waits = plan.steps.first().is_some_and(|it| {
+                matches!(
+                    it.step,
+                    Step::Nodes {
+                        action: Action::Contact,
+                        ..
+                    }
+                )
+            });
             if is_update
                 && !waits
                 && let Some(excess) = approval.excess(&plan).pop_first()
             {
-                Property::Approval.forbids(is_foreseeable, "the apply needs more than its plan showed")?;
+                Property::Approval
+                    .forbids(is_foreseeable, "the apply needs more than its plan showed")?;
                 return Err(Stop::NeedsNewPlan(excess));
             }
             let Some(first) = plan.steps.first() else {
@@ -113,8 +180,16 @@ impl Apply {
                     check_result(&executor.world, &executor.provider, &plan.warnings)?;
                     check_zones([before, &executor.world], &config, &shown, &executor.placed)?;
                 }
-                for machine in executor.world.machines.iter_mut().filter(|it| it.id.is_named() && it.is_up()) {
-                    machine.record = Record { image: Some(machine.image), config: Some(machine.config) };
+                for machine in executor
+                    .world
+                    .machines
+                    .iter_mut()
+                    .filter(|it| it.id.is_named() && it.is_up())
+                {
+                    machine.record = Record {
+                        image: Some(machine.image),
+                        config: Some(machine.config),
+                    };
                 }
                 executor.world.applied = Some(config);
                 executor.world.promise(&config);
@@ -123,11 +198,19 @@ impl Apply {
             executor.begin(&plan)?;
             executor.settle_at(Pace::Racing)?;
             match &first.step {
-                Step::Create { nodes, kubernetes } => nodes.iter().try_for_each(|node| executor.create(node, kubernetes)),
-                Step::Nodes { action, targets, at_once } => executor.change_nodes(*action, targets, *at_once),
+                Step::Create { nodes, kubernetes } => nodes
+                    .iter()
+                    .try_for_each(|node| executor.create(node, kubernetes)),
+                Step::Nodes {
+                    action,
+                    targets,
+                    at_once,
+                } => executor.change_nodes(*action, targets, *at_once),
                 Step::RemoveLostMembers => executor.remove_lost_members(),
                 Step::SetTargets(targets) => executor.set_targets(targets),
-                Step::ApplyGroups { pool, sizes, trust } => executor.apply_groups(pool, sizes, *trust),
+                Step::ApplyGroups { pool, sizes, trust } => {
+                    executor.apply_groups(pool, sizes, *trust)
+                }
                 Step::RollGroups { pool, trust } => executor.roll_groups(pool, *trust),
                 Step::RemoveGroups { pool, zones } => executor.remove_groups(pool, zones),
                 Step::Task(task) => executor.run_task(*task),
@@ -140,7 +223,10 @@ impl Apply {
 impl World {
     /// Returns a world with this cluster. Its autoscaling pool has as many nodes as it may.
     pub fn with(config: Config) -> Self {
-        let mut world = Apply::of(config).run(&Self::default(), &mut Plans::default()).world.scaled_up(&config);
+        let mut world = Apply::of(config)
+            .run(&Self::default(), &mut Plans::default())
+            .world
+            .scaled_up(&config);
         world.is_committed = false;
         world
     }

@@ -1,4 +1,5 @@
-//! The steps for single machines. They do what the planner says, without safety checks that could hide its bugs.
+//! The steps for single machines. They do what the planner says, without safety checks that could
+//! hide its bugs.
 
 use planner::{Action, NewNode, Target, Trust, Version};
 
@@ -11,25 +12,49 @@ impl Executor {
     pub(super) fn create(&mut self, new: &NewNode, kubernetes: &Version) -> Outcome {
         let config = self.provider.config;
         let pool = Pool::named(&new.node.pool.to_string());
-        let id = self.world.next_id(pool, u8::try_from(new.node.index).unwrap_or_default());
+        let id = self
+            .world
+            .next_id(pool, u8::try_from(new.node.index).unwrap_or_default());
         let nodes = config.nodes(pool);
         let zone = new.zone.parse().unwrap_or_default();
-        match self.provider.zones.get(&id.place()).filter(|zone| nodes.zones.contains(**zone)) {
-            Some(former) => Property::Placement.forbids(*former != zone, "a replacement leaves its zone")?,
+        match self
+            .provider
+            .zones
+            .get(&id.place())
+            .filter(|zone| nodes.zones.contains(**zone))
+        {
+            Some(former) => {
+                Property::Placement.forbids(*former != zone, "a replacement leaves its zone")?
+            }
             None => self.placed.push((pool, zone)),
         }
-        let is_taken = self.world.count(|machine| machine.id.place() == id.place()) > usize::from(!config.rebuilds_machines);
-        Property::Convergence.forbids(is_taken, "the cloud refuses another machine for the node")?;
+        let is_taken = self.world.count(|machine| machine.id.place() == id.place())
+            > usize::from(!config.rebuilds_machines);
+        Property::Convergence
+            .forbids(is_taken, "the cloud refuses another machine for the node")?;
         require(self.world.has_capacity(zone), "capacity")?;
         let mut template = self.provider.template(pool, new.trust);
-        template.config.versions = template.config.versions.map(|version| version.and(Some(minor(kubernetes))));
+        template.config.versions = template
+            .config
+            .versions
+            .map(|version| version.and(Some(minor(kubernetes))));
         let generation = if id.index == 0 { nodes.generation } else { 0 };
         self.provider.created.push(id);
         self.provider.started.push(id);
-        self.operate(Operation::Create, Some(id), |world| world.add(Machine { generation, ..Machine::new(id, zone, template) }))
+        self.operate(Operation::Create, Some(id), |world| {
+            world.add(Machine {
+                generation,
+                ..Machine::new(id, zone, template)
+            })
+        })
     }
 
-    pub(super) fn change_nodes(&mut self, action: Action, targets: &[Target], at_once: usize) -> Outcome {
+    pub(super) fn change_nodes(
+        &mut self,
+        action: Action,
+        targets: &[Target],
+        at_once: usize,
+    ) -> Outcome {
         for (index, batch) in targets.chunks(at_once).enumerate() {
             if self.is_surprised && (action.reboots() || action.deletes()) {
                 break;
@@ -40,7 +65,8 @@ impl Executor {
                 self.begin_action(action, &machine, target.trust)?;
                 ids.push(machine.id);
             }
-            ids.into_iter().try_for_each(|id| self.complete_action(action, id, index == 0))?;
+            ids.into_iter()
+                .try_for_each(|id| self.complete_action(action, id, index == 0))?;
         }
         Ok(())
     }
@@ -54,12 +80,18 @@ impl Executor {
                 require(self.world.has_capacity(machine.zone), "capacity")?;
                 self.provider.started.push(id);
                 self.change(Operation::Start, id, |it| {
-                    it.status = if it.status == Status::Stopped { Status::Booting } else { it.status }
+                    it.status = if it.status == Status::Stopped {
+                        Status::Booting
+                    } else {
+                        it.status
+                    }
                 })
             }
             Action::Contact | Action::Verify => self.contact(id),
             Action::Configure(change) => {
-                let next = self.provider.next_config(&self.world, id.pool, &running, trust);
+                let next = self
+                    .provider
+                    .next_config(&self.world, id.pool, &running, trust);
                 if running.needs_reboot_for(&next) || change.may_reboot() {
                     self.reboot(id, |it| (it.config, it.record.config) = (next, None))
                 } else {
@@ -71,36 +103,63 @@ impl Executor {
                 next.versions[component as usize] = Some(self.provider.config.kubernetes);
                 self.configure(id, next)
             }
-            Action::SetTrust => self.configure(id, MachineConfig { cas: specified.config.cas, ..running }),
+            Action::SetTrust => self.configure(
+                id,
+                MachineConfig {
+                    cas: specified.config.cas,
+                    ..running
+                },
+            ),
             Action::SetIssuer(issuer) => self.configure(id, MachineConfig { issuer, ..running }),
             Action::Label => self.label(id),
-            Action::ChangeDisk => self.change(Operation::GrowDisk, id, |it| it.disk = it.disk.max(specified.disk)),
+            Action::ChangeDisk => self.change(Operation::GrowDisk, id, |it| {
+                it.disk = it.disk.max(specified.disk)
+            }),
             Action::UpgradeTalos => {
-                self.install(id, Some(Image { talos: specified.image.talos.max(machine.image.talos), ..specified.image }))?;
+                self.install(
+                    id,
+                    Some(Image {
+                        talos: specified.image.talos.max(machine.image.talos),
+                        ..specified.image
+                    }),
+                )?;
                 self.reboot(id, |_| ())
             }
             Action::KeepInstallation => self.install(id, None),
-            Action::Rebuild => self.reboot(id, |it| (it.image, it.stored_ca) = (specified.image, specified.config.cas.issuing)),
+            Action::Rebuild => self.reboot(id, |it| {
+                (it.image, it.stored_ca) = (specified.image, specified.config.cas.issuing)
+            }),
             Action::RejoinEtcd => {
                 self.wait_for_quorum()?;
                 self.provider.started.push(id);
                 self.reboot(id, |it| (it.member, it.record.config) = (Member::No, None))
             }
             Action::Remove(_) => self.remove(id),
-            Action::Discard => self.operate(Operation::Terminate, Some(id), |world| world.terminate(id)),
+            Action::Discard => {
+                self.operate(Operation::Terminate, Some(id), |world| world.terminate(id))
+            }
         }
     }
 
     fn complete_action(&mut self, action: Action, id: Id, is_first: bool) -> Outcome {
-        let (Some(before), observed) = (self.observed(id), self.observed_world()) else { return Ok(()) };
+        let (Some(before), observed) = (self.observed(id), self.observed_world()) else {
+            return Ok(());
+        };
         let is_booting = self.world.applied.is_none() || self.provider.started.contains(&id);
         let was_verified = before.record.config.is_some() && !is_booting;
-        let has_etcd =
-            if observed.has_quorum() { before.member == Member::Voter } else { observed.count(Machine::is_control_plane) == 1 };
+        let has_etcd = if observed.has_quorum() {
+            before.member == Member::Voter
+        } else {
+            observed.count(Machine::is_control_plane) == 1
+        };
         let checks_health = match action {
-            Action::Configure(_) if before.is_control_plane() => !is_booting && (was_verified || (has_etcd && before.votes())),
+            Action::Configure(_) if before.is_control_plane() => {
+                !is_booting && (was_verified || (has_etcd && before.votes()))
+            }
             Action::Configure(_) => !is_booting && is_first,
-            Action::SetVersion(_) | Action::SetTrust | Action::SetIssuer(_) | Action::Verify => true,
+            Action::SetVersion(_) | Action::SetTrust | Action::SetIssuer(_) | Action::Verify => {
+                true
+            }
             Action::UpgradeTalos | Action::Rebuild | Action::RejoinEtcd => false,
             _ => return Ok(()),
         };
@@ -112,12 +171,18 @@ impl Executor {
             self.return_to_service(id)?;
             self.label(id)?;
             self.provider.started.retain(|other| *other != id);
-        } else if action.reboots() && self.world.applied.is_some() && (has_etcd || !before.is_control_plane()) {
+        } else if action.reboots()
+            && self.world.applied.is_some()
+            && (has_etcd || !before.is_control_plane())
+        {
             self.return_to_service(id)?;
         }
         let is_verified = action == Action::Verify || was_verified;
         self.change(Operation::Record, id, |it| {
-            it.record = Record { image: Some(it.image), config: is_verified.then_some(it.config) }
+            it.record = Record {
+                image: Some(it.image),
+                config: is_verified.then_some(it.config),
+            }
         })
     }
 
@@ -127,7 +192,9 @@ impl Executor {
 
     fn configure(&mut self, id: Id, next: MachineConfig) -> Outcome {
         self.contact(id)?;
-        self.change(Operation::Configure, id, |it| (it.config, it.record.config) = (next, None))
+        self.change(Operation::Configure, id, |it| {
+            (it.config, it.record.config) = (next, None)
+        })
     }
 
     fn install(&mut self, id: Id, image: Option<Image>) -> Outcome {
@@ -143,9 +210,14 @@ impl Executor {
 
     fn drain(&mut self, id: Id) -> Outcome {
         self.wait_for_api()?;
-        self.change(Operation::Cordon, id, |it| it.is_cordoned = it.is_registered)?;
+        self.change(Operation::Cordon, id, |it| {
+            it.is_cordoned = it.is_registered
+        })?;
         let machine = self.machine(id)?;
-        require(!self.world.blocks_drains || machine.is_control_plane() || !machine.is_ready(), "the eviction of pods")
+        require(
+            !self.world.blocks_drains || machine.is_control_plane() || !machine.is_ready(),
+            "the eviction of pods",
+        )
     }
 
     fn reboot(&mut self, id: Id, change: impl FnOnce(&mut Machine)) -> Outcome {
@@ -153,9 +225,10 @@ impl Executor {
         // The reboot of a control-plane node may be what brings the API back.
         let observed = self.observed_world();
         let machine = self.machine(id)?;
-        let may_repair_api = !observed.api_responds() && (machine.record.config.is_none() || self.provider.started.contains(&id));
-        let skips_drain =
-            machine.is_control_plane() && (may_repair_api || observed.voters() == 1 || machine.member != Member::Voter);
+        let may_repair_api = !observed.api_responds()
+            && (machine.record.config.is_none() || self.provider.started.contains(&id));
+        let skips_drain = machine.is_control_plane()
+            && (may_repair_api || observed.voters() == 1 || machine.member != Member::Voter);
         if self.world.applied.is_some() && !skips_drain {
             self.drain(id)?;
             self.contact(id)?;
@@ -167,7 +240,9 @@ impl Executor {
     }
 
     fn return_to_service(&mut self, id: Id) -> Outcome {
-        self.wait_for("a healthy node", id, |it| it.is_ready() && it.is_control_plane() == it.votes())?;
+        self.wait_for("a healthy node", id, |it| {
+            it.is_ready() && it.is_control_plane() == it.votes()
+        })?;
         self.wait_for_api()?;
         self.change(Operation::Uncordon, id, |it| it.is_cordoned = false)
     }
@@ -175,18 +250,24 @@ impl Executor {
     pub(super) fn remove(&mut self, id: Id) -> Outcome {
         let observed = self.observed_world();
         let before = self.observed(id).filter(Machine::is_control_plane);
-        let skips_drain = before.is_some_and(|machine| !machine.votes()) && !observed.api_responds();
+        let skips_drain =
+            before.is_some_and(|machine| !machine.votes()) && !observed.api_responds();
         // If it began to vote just before its termination, etcd would lose its quorum for good.
         let may_be_needed = observed.count(Machine::votes) <= observed.voters().div_ceil(2);
-        let waits = may_be_needed && before.is_some_and(|machine| matches!(machine.member, Member::No | Member::Learner));
-        if waits && let Err(violation @ Stop::Violated(_)) = self.wait_for("a vote", id, Machine::votes) {
+        let waits = may_be_needed
+            && before.is_some_and(|machine| matches!(machine.member, Member::No | Member::Learner));
+        if waits
+            && let Err(violation @ Stop::Violated(_)) = self.wait_for("a vote", id, Machine::votes)
+        {
             return Err(violation);
         }
         if !skips_drain {
             self.drain(id)?;
         }
         self.change(Operation::SetTargets, id, |it| it.is_target = false)?;
-        if before.is_some_and(|machine| machine.member != Member::No) || (waits && self.machine(id)?.votes()) {
+        if before.is_some_and(|machine| machine.member != Member::No)
+            || (waits && self.machine(id)?.votes())
+        {
             self.wait_for_quorum()?;
             self.change(Operation::LeaveEtcd, id, |it| it.member = Member::Left)?;
         }
@@ -196,6 +277,8 @@ impl Executor {
             return Ok(());
         }
         self.wait_for_api()?;
-        self.operate(Operation::DeleteNode, Some(id), |world| world.lost_nodes -= 1)
+        self.operate(Operation::DeleteNode, Some(id), |world| {
+            world.lost_nodes -= 1
+        })
     }
 }

@@ -10,7 +10,12 @@ use crate::scenarios::{autoscaling, servers};
 fn describe(world: &World, config: Config) -> Vec<String> {
     let spec = config.spec();
     let observed = world.observe(config);
-    plan(&spec, &observed).unwrap().describe(&spec, &observed, "none").lines().map(String::from).collect()
+    plan(&spec, &observed)
+        .unwrap()
+        .describe(&spec, &observed, "none")
+        .lines()
+        .map(String::from)
+        .collect()
 }
 
 fn describe_change(base: Config, changes: &[&str]) -> Vec<String> {
@@ -20,8 +25,14 @@ fn describe_change(base: Config, changes: &[&str]) -> Vec<String> {
 /// Returns a cluster ten minutes after these nodes have died.
 fn with_dead(config: Config, nodes: &[&str]) -> World {
     let world = World::with(config);
-    let dead = world.machines.iter().filter(|machine| nodes.contains(&machine.id.to_string().as_str()));
-    dead.fold(world.clone(), |world, machine| Fault::Dies(machine.id).strike(&world)).later()
+    let dead = world
+        .machines
+        .iter()
+        .filter(|machine| nodes.contains(&machine.id.to_string().as_str()));
+    dead.fold(world.clone(), |world, machine| {
+        Fault::Dies(machine.id).strike(&world)
+    })
+    .later()
 }
 
 #[test]
@@ -33,7 +44,10 @@ fn describes_an_upgrade_with_its_outage() {
         "   This step cannot be undone.",
         "3. Replace 2 nodes (create replacement and then destroy): general-0 (a), general-1 (b)",
     ];
-    assert_eq!(describe_change(servers(1, 2), &["Talos", "worker type"]), expected);
+    assert_eq!(
+        describe_change(servers(1, 2), &["Talos", "worker type"]),
+        expected
+    );
 }
 
 #[test]
@@ -47,21 +61,30 @@ fn a_renamed_autoscaling_pool_keeps_its_size() {
 
 #[test]
 fn moves_only_the_nodes_of_a_removed_zone() {
-    let expected = ["1. Replace 2 nodes (create replacement and then destroy): general-0 (b), general-3 (c)"];
+    let expected =
+        ["1. Replace 2 nodes (create replacement and then destroy): general-0 (b), general-3 (c)"];
     assert_eq!(describe_change(servers(1, 4), &["worker zones"]), expected);
 }
 
 #[test]
 fn a_new_node_goes_to_the_zone_with_the_fewest() {
     let world = World::with(servers(1, 2).with(&["worker zones"]).unwrap());
-    assert_eq!(describe(&world, servers(1, 3)), ["1. Create 1 node: general-2 (a)"]);
+    assert_eq!(
+        describe(&world, servers(1, 3)),
+        ["1. Create 1 node: general-2 (a)"]
+    );
 }
 
 #[test]
 fn repairs_a_node_in_its_zone() {
-    let expected =
-        ["1. Replace 1 node (unhealthy, destroy and then create replacement): general-1", "2. Create 1 node: general-1 (b)"];
-    assert_eq!(describe(&with_dead(servers(3, 3), &["general-1"]), servers(3, 3)), expected);
+    let expected = [
+        "1. Replace 1 node (unhealthy, destroy and then create replacement): general-1",
+        "2. Create 1 node: general-1 (b)",
+    ];
+    assert_eq!(
+        describe(&with_dead(servers(3, 3), &["general-1"]), servers(3, 3)),
+        expected
+    );
 }
 
 #[test]
@@ -69,31 +92,62 @@ fn says_why_it_does_not_repair() {
     use NoRepair::{Cluster, ControlPlane, OnlyMember, Pool};
     let cases: [(u8, &[&str], &[NoRepair]); 3] = [
         (1, &["control-plane-0"], &[OnlyMember]),
-        (3, &["control-plane-0", "control-plane-2"], &[ControlPlane, ControlPlane]),
-        (3, &["general-0", "general-1", "control-plane-0"], &[Pool, Pool, Cluster]),
+        (
+            3,
+            &["control-plane-0", "control-plane-2"],
+            &[ControlPlane, ControlPlane],
+        ),
+        (
+            3,
+            &["general-0", "general-1", "control-plane-0"],
+            &[Pool, Pool, Cluster],
+        ),
     ];
     for (control_plane, dead, reasons) in cases {
         let config = servers(control_plane, 3);
         let observed = with_dead(config, dead).observe(config);
-        let node = |name: &str| observed.machines.iter().find(|it| it.node.to_string() == name).unwrap().node.clone();
-        let warnings = reasons.iter().zip(dead).map(|(reason, name)| Warning::NotRepaired(*reason, node(name)));
+        let node = |name: &str| {
+            observed
+                .machines
+                .iter()
+                .find(|it| it.node.to_string() == name)
+                .unwrap()
+                .node
+                .clone()
+        };
+        let warnings = reasons
+            .iter()
+            .zip(dead)
+            .map(|(reason, name)| Warning::NotRepaired(*reason, node(name)));
         let mut plan = plan(&config.spec(), &observed).unwrap();
-        plan.warnings.retain(|warning| matches!(warning, Warning::NotRepaired(..)));
-        assert_eq!((plan.steps, plan.warnings), (Vec::new(), warnings.collect()));
+        plan.warnings
+            .retain(|warning| matches!(warning, Warning::NotRepaired(..)));
+        assert_eq!(
+            (plan.steps, plan.warnings),
+            (Vec::new(), warnings.collect())
+        );
     }
 }
 
 /// The apply observes and plans once for each step.
 #[test]
 fn only_replacements_need_more_steps_for_1000_workers() {
-    for (change, most_steps) in [("both versions", 20), ("reboot patch", 10), ("rename", 10), ("worker type", 501)] {
+    for (change, most_steps) in [
+        ("both versions", 20),
+        ("reboot patch", 10),
+        ("rename", 10),
+        ("worker type", 501),
+    ] {
         let config = servers(3, 1).with(&[change]).unwrap();
         let mut spec = config.spec();
         let mut observed = World::with(servers(3, 1)).observe(config);
         let worker = observed.machines.pop().unwrap();
         observed.machines.extend((0..1000).map(|index| Machine {
             id: MachineId(format!("i-{index:017}")),
-            node: NodeName { index, ..worker.node.clone() },
+            node: NodeName {
+                index,
+                ..worker.node.clone()
+            },
             ..worker.clone()
         }));
         let pool = spec.pools.values_mut().next_back().unwrap();

@@ -8,18 +8,50 @@ use crate::cluster::access::machines::{DISK_TAG, DiskTag};
 use crate::cluster::execute::run::{Context, ObservedNode, RESPONSE_TIMEOUT};
 use crate::diagnostics;
 
-pub(crate) async fn change_disk(cx: &Context<'_>, node: ObservedNode<'_>) -> Result<(), Diagnostics> {
+pub(crate) async fn change_disk(
+    cx: &Context<'_>,
+    node: ObservedNode<'_>,
+) -> Result<(), Diagnostics> {
     let desired = cx.desired(&node.state.node)?;
-    cx.report(&format!("Changing the disk: {} GiB of {}", desired.disk_size, desired.disk_type));
+    cx.report(&format!(
+        "Changing the disk: {} GiB of {}",
+        desired.disk_size, desired.disk_type
+    ));
     let grew_in = if node.state.disk == Disk::TooSmall {
-        &cx.within(RESPONSE_TIMEOUT).boot_id(&node.address()?).await.map_err(|error| cx.wait_error(error))?
+        &cx.within(RESPONSE_TIMEOUT)
+            .boot_id(&node.address()?)
+            .await
+            .map_err(|error| cx.wait_error(error))?
     } else {
         DiskTag::of(&node.machine.tags).map_or("", |tag| tag.grew_in)
     };
-    let tag = DiskTag { size: desired.disk_size, disk_type: &desired.disk_type, grew_in };
-    cx.run.tag(node.machine, DISK_TAG, &DiskTag { disk_type: "", ..tag }.value()).await?;
-    let disk = RootDisk { size_gib: desired.disk_size, volume_type: desired.disk_type.clone(), encryption_key: None };
+    let tag = DiskTag {
+        size: desired.disk_size,
+        disk_type: &desired.disk_type,
+        grew_in,
+    };
+    cx.run
+        .tag(
+            node.machine,
+            DISK_TAG,
+            &DiskTag {
+                disk_type: "",
+                ..tag
+            }
+            .value(),
+        )
+        .await?;
+    let disk = RootDisk {
+        size_gib: desired.disk_size,
+        volume_type: desired.disk_type.clone(),
+        encryption_key: None,
+    };
     let changed = cx.run.cloud().change_disk(&node.machine.id, &disk).await;
-    changed.map_err(|error| diagnostics::apply_error(&format!("Cannot change the disk of node `{}`", node.name()), &error))?;
+    changed.map_err(|error| {
+        diagnostics::apply_error(
+            &format!("Cannot change the disk of node `{}`", node.name()),
+            &error,
+        )
+    })?;
     cx.run.tag(node.machine, DISK_TAG, &tag.value()).await
 }

@@ -18,14 +18,21 @@ use crate::cluster::snapshots::store::delete_old_snapshots;
 use crate::cluster::spec::groups::GROUP_LABEL;
 use crate::cluster::spec::machine_config::NODE_LABEL;
 
-/// When Kubernetes marks the node of a lost machine as not ready. By default, that takes 50 seconds.
+/// When Kubernetes marks the node of a lost machine as not ready. By default, that takes 50
+/// seconds.
 const UNREACHABLE_AFTER: Duration = Duration::from_secs(90);
 
 const POLL_INTERVAL: Duration = Duration::from_secs(3);
 
 pub(crate) async fn clean_up(cx: &Context<'_>) -> Result<(), Diagnostics> {
     let run = cx.run;
-    if matches!(run.mode, Mode::Create { is_resumed: false, .. }) {
+    if matches!(
+        run.mode,
+        Mode::Create {
+            is_resumed: false,
+            ..
+        }
+    ) {
         return Ok(());
     }
     cx.report("Cleaning up");
@@ -36,36 +43,58 @@ pub(crate) async fn clean_up(cx: &Context<'_>) -> Result<(), Diagnostics> {
     if let Err(error) = run.cloud().delete_unused_images(&run.cluster_ref()).await {
         tracing::warn!(%error, "cannot delete images that no node uses, the next apply tries it again");
     }
-    // Only now. Otherwise, the retries of a failed upgrade would replace the snapshots from before it.
+    // Only now. Otherwise, the retries of a failed upgrade would replace the snapshots from before
+    // it.
     if cx.observed.observation.completed.contains(&Task::Snapshot)
         && let Err(error) = delete_old_snapshots(run.provider, run.spec, &cx.keyring.bundle).await
     {
         let error = error.detail_text();
-        let detail = format!("{error}\n\nThe cluster is up to date. The next apply that takes a snapshot tries again.");
-        run.recorder.warn(Diagnostic::warning("Cannot delete old etcd snapshots").detail(detail).at(path!("etcd_snapshots")));
+        let detail = format!(
+            "{error}\n\nThe cluster is up to date. The next apply that takes a snapshot tries \
+             again."
+        );
+        run.recorder.warn(
+            Diagnostic::warning("Cannot delete old etcd snapshots")
+                .detail(detail)
+                .at(path!("etcd_snapshots")),
+        );
     }
     Ok(())
 }
 
-/// Deletes the Kubernetes nodes of lost machines. There is no cloud controller that does it, and the pods of a StatefulSet would
-/// wait for these nodes forever.
+/// Deletes the Kubernetes nodes of lost machines. There is no cloud controller that does it, and
+/// the pods of a StatefulSet would wait for these nodes forever.
 async fn delete_kubernetes_nodes(cx: &Context<'_>) -> Result<(), Diagnostics> {
     let operation = &cx.operation;
     let machines = &cx.observed.machines;
-    let addresses: BTreeSet<String> =
-        machines.iter().filter_map(|machine| machine.private_ip).map(|address| address.to_string()).collect();
+    let addresses: BTreeSet<String> = machines
+        .iter()
+        .filter_map(|machine| machine.private_ip)
+        .map(|address| address.to_string())
+        .collect();
     let give_up_at = Instant::now() + UNREACHABLE_AFTER;
     loop {
         let nodes = cx.kubernetes_nodes().await?;
         let predecessors = predecessors(operation, machines, &nodes).await?;
         let is_lost = |node: &&Node| {
-            let has_machine = node.internal_ips.iter().any(|address| addresses.contains(address));
-            node.labels.contains_key(NODE_LABEL) && (!has_machine || predecessors.contains(&node.name))
+            let has_machine = node
+                .internal_ips
+                .iter()
+                .any(|address| addresses.contains(address));
+            node.labels.contains_key(NODE_LABEL)
+                && (!has_machine || predecessors.contains(&node.name))
         };
-        let (running, lost): (Vec<&Node>, Vec<&Node>) = nodes.values().filter(is_lost).partition(|node| node.ready);
+        let (running, lost): (Vec<&Node>, Vec<&Node>) =
+            nodes.values().filter(is_lost).partition(|node| node.ready);
         for node in lost {
-            tracing::info!(node = node.name, "deleting the Kubernetes node of a machine that no longer exists");
-            operation.delete_kubernetes_node(&node.name, &node.uid).await.map_err(lifecycle_error)?;
+            tracing::info!(
+                node = node.name,
+                "deleting the Kubernetes node of a machine that no longer exists"
+            );
+            operation
+                .delete_kubernetes_node(&node.name, &node.uid)
+                .await
+                .map_err(lifecycle_error)?;
         }
         // Nodes that stay ready are copies of machines.
         if running.is_empty() || Instant::now() >= give_up_at {
@@ -75,8 +104,8 @@ async fn delete_kubernetes_nodes(cx: &Context<'_>) -> Result<(), Diagnostics> {
     }
 }
 
-/// Returns the Kubernetes nodes that have the address of a machine, but another name. A new machine can get the address of a lost
-/// one.
+/// Returns the Kubernetes nodes that have the address of a machine, but another name. A new machine
+/// can get the address of a lost one.
 async fn predecessors(
     operation: &Operation<'_>,
     machines: &[Machine],
@@ -84,35 +113,67 @@ async fn predecessors(
 ) -> Result<BTreeSet<String>, Diagnostics> {
     let mut candidates = BTreeMap::new();
     for machine in machines {
-        let (Some(ip), Some(address)) = (machine.private_ip, talos_address(machine)) else { continue };
+        let (Some(ip), Some(address)) = (machine.private_ip, talos_address(machine)) else {
+            continue;
+        };
         let ip = ip.to_string();
-        let with_ip: Vec<&Node> = nodes.values().filter(|node| node.internal_ips.contains(&ip)).collect();
+        let with_ip: Vec<&Node> = nodes
+            .values()
+            .filter(|node| node.internal_ips.contains(&ip))
+            .collect();
         if with_ip.len() > 1 {
             candidates.insert(address, with_ip);
         }
     }
     let addresses: Vec<String> = candidates.keys().cloned().collect();
     let mut predecessors = BTreeSet::new();
-    for (address, name) in operation.node_names(&addresses).await.map_err(lifecycle_error)? {
-        let others = candidates.get(&address).into_iter().flatten().filter(|node| node.name != name);
+    for (address, name) in operation
+        .node_names(&addresses)
+        .await
+        .map_err(lifecycle_error)?
+    {
+        let others = candidates
+            .get(&address)
+            .into_iter()
+            .flatten()
+            .filter(|node| node.name != name);
         predecessors.extend(others.map(|node| node.name.clone()));
     }
     Ok(predecessors)
 }
 
-/// Deletes the Kubernetes nodes of instances that no longer exist, in case no cloud controller does it.
+/// Deletes the Kubernetes nodes of instances that no longer exist, in case no cloud controller does
+/// it.
 async fn delete_launched_nodes(cx: &Context<'_>) -> Result<(), Diagnostics> {
     // List the nodes before the instances. Otherwise, a node that has just joined would look lost.
-    let nodes = cx.operation.list_kubernetes_nodes().await.map_err(lifecycle_error)?;
-    let addresses: BTreeSet<String> = cx.run.groups().await?.addresses.iter().map(ToString::to_string).collect();
+    let nodes = cx
+        .operation
+        .list_kubernetes_nodes()
+        .await
+        .map_err(lifecycle_error)?;
+    let addresses: BTreeSet<String> = cx
+        .run
+        .groups()
+        .await?
+        .addresses
+        .iter()
+        .map(ToString::to_string)
+        .collect();
     let is_lost = |node: &&Node| {
         // Until the cloud controller has initialized a node, it can lack its address.
-        let has_other_address = !node.internal_ips.is_empty() && !node.internal_ips.iter().any(|it| addresses.contains(it));
+        let has_other_address = !node.internal_ips.is_empty()
+            && !node.internal_ips.iter().any(|it| addresses.contains(it));
         node.labels.contains_key(GROUP_LABEL) && has_other_address
     };
     for node in nodes.values().filter(is_lost) {
-        tracing::info!(node = node.name, "deleting the Kubernetes node of an instance that no longer exists");
-        cx.operation.delete_kubernetes_node(&node.name, &node.uid).await.map_err(lifecycle_error)?;
+        tracing::info!(
+            node = node.name,
+            "deleting the Kubernetes node of an instance that no longer exists"
+        );
+        cx.operation
+            .delete_kubernetes_node(&node.name, &node.uid)
+            .await
+            .map_err(lifecycle_error)?;
     }
     Ok(())
 }

@@ -15,7 +15,8 @@ use crate::cluster::observe::configs::at_running_versions;
 use crate::cluster::snapshots::store::store_secrets;
 use crate::diagnostics;
 
-/// Applies the specified config. The first worker of a step shows whether the kubelet starts with it.
+/// Applies the specified config. The first worker of a step shows whether the kubelet starts with
+/// it.
 pub(crate) async fn configure_node(
     cx: &Context<'_>,
     node: ObservedNode<'_>,
@@ -27,18 +28,27 @@ pub(crate) async fn configure_node(
     let address = &node.address()?;
     let specified = cx.specified(node)?;
     let running = node.facts.config().filter(|_| !cx.run.is_creating());
-    let config =
-        running.as_ref().map_or_else(|| specified.clone(), |running| at_running_versions(cx.run.spec, running, &specified));
+    let config = running.as_ref().map_or_else(
+        || specified.clone(),
+        |running| at_running_versions(cx.run.spec, running, &specified),
+    );
     let is_final = config.to_yaml() == specified.to_yaml();
     let config = &cx.keyring.with_trust(config, trust);
     let is_booting = cx.run.journal().unverified.contains(&node.machine.id);
     let apply = async {
-        // These come first, because an interrupted apply is resumed only while a machine config is outdated.
+        // These come first, because an interrupted apply is resumed only while a machine config is
+        // outdated.
         if let Some(running) = &running {
-            let has_old_controller = cx.configs().controller().is_some_and(|controller| !controller.is_in(running));
+            let has_old_controller = cx
+                .configs()
+                .controller()
+                .is_some_and(|controller| !controller.is_in(running));
             if !node.is_control_plane() {
                 replace_taints(cx, node, running, config).await?;
-            } else if has_old_controller && is_final && (node.state.is_verified || cx.observed.facts.api_responds) {
+            } else if has_old_controller
+                && is_final
+                && (node.state.is_verified || cx.observed.facts.api_responds)
+            {
                 apply_controller(cx).await?;
             }
         }
@@ -46,29 +56,51 @@ pub(crate) async fn configure_node(
             while_drained(cx, node, Box::pin(apply_with_reboot(cx, node, config))).await?;
             cx.run.recorder.count_reboot(node.machine);
         } else {
-            cx.within(RESPONSE_TIMEOUT).replace_config(address, config.to_yaml()).await.map_err(|error| cx.wait_error(error))?;
+            cx.within(RESPONSE_TIMEOUT)
+                .replace_config(address, config.to_yaml())
+                .await
+                .map_err(|error| cx.wait_error(error))?;
         }
         // The planner verifies the others later.
         let can_be_healthy = node.state.is_healthy_voter() || node.state.is_verified;
-        let is_checked = if node.is_control_plane() { can_be_healthy } else { is_first && !change.may_reboot() };
-        if is_checked && !is_booting { check_health(cx, node).await } else { Ok(()) }
+        let is_checked = if node.is_control_plane() {
+            can_be_healthy
+        } else {
+            is_first && !change.may_reboot()
+        };
+        if is_checked && !is_booting {
+            check_health(cx, node).await
+        } else {
+            Ok(())
+        }
     };
     cx.change_config(node, config, Box::pin(apply)).await
 }
 
 /// Waits until the kubelet and the static pods run with the node's config.
-pub(crate) async fn check_health(cx: &Context<'_>, node: ObservedNode<'_>) -> Result<(), Diagnostics> {
+pub(crate) async fn check_health(
+    cx: &Context<'_>,
+    node: ObservedNode<'_>,
+) -> Result<(), Diagnostics> {
     let address = &node.address()?;
     let failed = |error| unhealthy_with_config(&node.name(), &error);
-    Box::pin(cx.operation.wait_for_kubelet(address)).await.map_err(failed)?;
+    Box::pin(cx.operation.wait_for_kubelet(address))
+        .await
+        .map_err(failed)?;
     if node.is_control_plane() {
-        Box::pin(cx.operation.wait_for_static_pods(address)).await.map_err(failed)?;
+        Box::pin(cx.operation.wait_for_static_pods(address))
+            .await
+            .map_err(failed)?;
     }
     Ok(())
 }
 
 /// Applies a config without a reboot, and checks the node.
-pub(crate) async fn apply_in_place(cx: &Context<'_>, node: ObservedNode<'_>, config: &MachineConfig) -> Result<(), Diagnostics> {
+pub(crate) async fn apply_in_place(
+    cx: &Context<'_>,
+    node: ObservedNode<'_>,
+    config: &MachineConfig,
+) -> Result<(), Diagnostics> {
     let apply = async {
         cx.within(RESPONSE_TIMEOUT)
             .replace_config(&node.address()?, config.to_yaml())
@@ -92,25 +124,44 @@ async fn replace_taints(
         return Ok(());
     }
     let name = cx.kubernetes_name(node).await?;
-    cx.within(RESPONSE_TIMEOUT).replace_taints(&name, &before, &after).await.map_err(|error| cx.wait_error(error))
+    cx.within(RESPONSE_TIMEOUT)
+        .replace_taints(&name, &before, &after)
+        .await
+        .map_err(|error| cx.wait_error(error))
 }
 
-async fn apply_with_reboot(cx: &Context<'_>, node: ObservedNode<'_>, config: &MachineConfig) -> Result<(), Diagnostics> {
+async fn apply_with_reboot(
+    cx: &Context<'_>,
+    node: ObservedNode<'_>,
+    config: &MachineConfig,
+) -> Result<(), Diagnostics> {
     let operation = cx.within(BOOT_TIMEOUT);
     let address = &node.address()?;
     let config = config.to_yaml();
     let failed = |error| cx.wait_error(error);
-    operation.stage_config(address, config).await.map_err(failed)?;
+    operation
+        .stage_config(address, config)
+        .await
+        .map_err(failed)?;
     if cx.run.spec.rebuilds_machines() {
         let restarted = cx.run.cloud().restart_machine(&node.machine.id).await;
-        restarted.map_err(|error| diagnostics::apply_error(&format!("Cannot restart node `{}`", node.name()), &error))?;
+        restarted.map_err(|error| {
+            diagnostics::apply_error(&format!("Cannot restart node `{}`", node.name()), &error)
+        })?;
     } else {
         operation.reboot_node(address).await.map_err(failed)?;
     }
-    operation.wait_for_config(address, config).await.map_err(failed)
+    operation
+        .wait_for_config(address, config)
+        .await
+        .map_err(failed)
 }
 
-pub(crate) async fn set_trust(cx: &Context<'_>, node: ObservedNode<'_>, trust: Trust) -> Result<(), Diagnostics> {
+pub(crate) async fn set_trust(
+    cx: &Context<'_>,
+    node: ObservedNode<'_>,
+    trust: Trust,
+) -> Result<(), Diagnostics> {
     cx.report("Changing the CAs");
     apply_in_place(cx, node, &cx.keyring.with_trust(node.config()?, trust)).await
 }
@@ -119,16 +170,27 @@ pub(crate) async fn restart_pods(cx: &Context<'_>) -> Result<(), Diagnostics> {
     cx.report("Restarting the pods that know only the old CA");
     // The folder of the snapshots depends on the CAs, and other programs can take one at any time.
     store_secrets(cx.run.provider, cx.run.spec, &cx.keyring.bundle).await?;
-    let restarted = cx.within(BOOT_TIMEOUT).restart_pods_with_previous_ca(cx.keyring.bundle.kubernetes_ca()).await;
-    restarted.map_err(|error| short_wait_error(error, "Check these pods and their PodDisruptionBudgets."))
+    let restarted = cx
+        .within(BOOT_TIMEOUT)
+        .restart_pods_with_previous_ca(cx.keyring.bundle.kubernetes_ca())
+        .await;
+    restarted.map_err(|error| {
+        short_wait_error(error, "Check these pods and their PodDisruptionBudgets.")
+    })
 }
 
-pub(crate) async fn label_node(cx: &Context<'_>, node: ObservedNode<'_>) -> Result<(), Diagnostics> {
-    let Some(object) = &node.facts.kubernetes else { return Ok(()) };
+pub(crate) async fn label_node(
+    cx: &Context<'_>,
+    node: ObservedNode<'_>,
+) -> Result<(), Diagnostics> {
+    let Some(object) = &node.facts.kubernetes else {
+        return Ok(());
+    };
     set_labels(cx, node, &object.name, &object.labels).await
 }
 
-/// Sets the labels that Kubernetes reserves, such as `node-role.kubernetes.io/worker`. Kubelets may not set them.
+/// Sets the labels that Kubernetes reserves, such as `node-role.kubernetes.io/worker`. Kubelets may
+/// not set them.
 pub(crate) async fn set_labels(
     cx: &Context<'_>,
     node: ObservedNode<'_>,
@@ -139,5 +201,8 @@ pub(crate) async fn set_labels(
     if labels.is_empty() {
         return Ok(());
     }
-    cx.within(RESPONSE_TIMEOUT).set_labels(name, &labels).await.map_err(|error| cx.wait_error(error))
+    cx.within(RESPONSE_TIMEOUT)
+        .set_labels(name, &labels)
+        .await
+        .map_err(|error| cx.wait_error(error))
 }

@@ -9,7 +9,9 @@ use tf_provider::{Diagnostic, Diagnostics};
 use tokio::time::Instant;
 use zeroize::Zeroizing;
 
-use crate::cluster::access::machines::{CAS_TAG, CONTRACT_TAG, CREATED_WITH_TAG, DISK_TAG, DiskTag, GENERATION_TAG};
+use crate::cluster::access::machines::{
+    CAS_TAG, CONTRACT_TAG, CREATED_WITH_TAG, DISK_TAG, DiskTag, GENERATION_TAG,
+};
 use crate::cluster::execute::run::{Context, ObservedNode};
 use crate::cluster::spec::machine_config::{ConfigGenerator, boot_config};
 use crate::cluster::spec::nodes::DesiredNode;
@@ -30,23 +32,56 @@ impl Boot<'_> {
         cx: &Context<'_>,
         configs: &ConfigGenerator<'_>,
     ) -> Result<(MachineSpec, MachineConfig), Diagnostics> {
-        let Self { node, zone, image_id, trust } = self;
+        let Self {
+            node,
+            zone,
+            image_id,
+            trust,
+        } = self;
         let spec = cx.run.spec;
         let region = &cx.run.region_context.region;
-        let subnet = region.subnets.iter().find(|subnet| subnet.zone == zone).ok_or_else(|| {
-            Diagnostic::error(format!("The region has no subnet in `{zone}`")).detail("Apply its `inferadb_region` first.")
-        })?;
+        let subnet = region
+            .subnets
+            .iter()
+            .find(|subnet| subnet.zone == zone)
+            .ok_or_else(|| {
+                Diagnostic::error(format!("The region has no subnet in `{zone}`"))
+                    .detail("Apply its `inferadb_region` first.")
+            })?;
         let machine_type = spec.machine_type(node);
-        let config = cx.keyring.with_trust(configs.node_config(node, zone, machine_type)?, trust);
+        let config = cx
+            .keyring
+            .with_trust(configs.node_config(node, zone, machine_type)?, trust);
         let config = boot_config(cx.run.cloud(), node, config)?;
         let mut tags = spec.tags.clone();
         tags.insert(CONTRACT_TAG.to_owned(), configs.contract().to_string());
         if !node.in_group {
-            tags.insert(DISK_TAG.to_owned(), DiskTag { size: node.disk_size, disk_type: &node.disk_type, grew_in: "" }.value());
-            tags.extend(cx.keyring.tag(trust).map(|value| (CAS_TAG.to_owned(), value)));
-            tags.extend(cx.run.is_creating().then(|| (CREATED_WITH_TAG.to_owned(), spec.creation_settings(node))));
-            let generation = spec.node_generations.get(&node.name()).filter(|generation| **generation > 0);
-            tags.extend(generation.map(|generation| (GENERATION_TAG.to_owned(), generation.to_string())));
+            tags.insert(
+                DISK_TAG.to_owned(),
+                DiskTag {
+                    size: node.disk_size,
+                    disk_type: &node.disk_type,
+                    grew_in: "",
+                }
+                .value(),
+            );
+            tags.extend(
+                cx.keyring
+                    .tag(trust)
+                    .map(|value| (CAS_TAG.to_owned(), value)),
+            );
+            tags.extend(
+                cx.run
+                    .is_creating()
+                    .then(|| (CREATED_WITH_TAG.to_owned(), spec.creation_settings(node))),
+            );
+            let generation = spec
+                .node_generations
+                .get(&node.name())
+                .filter(|generation| **generation > 0);
+            tags.extend(
+                generation.map(|generation| (GENERATION_TAG.to_owned(), generation.to_string())),
+            );
         }
         let machine = MachineSpec {
             role: node.role,
@@ -65,7 +100,12 @@ impl Boot<'_> {
             },
             user_data: Zeroizing::new(config.to_yaml().as_bytes().to_vec()),
             bundle_fingerprint: configs.bundle_fingerprint(),
-            identity: cx.run.cluster.integration.as_ref().map(|integration| integration.identity(node.role).name.clone()),
+            identity: cx
+                .run
+                .cluster
+                .integration
+                .as_ref()
+                .map(|integration| integration.identity(node.role).name.clone()),
             tags,
         };
         Ok((machine, config))
@@ -80,43 +120,91 @@ pub(crate) async fn create_machines(
 ) -> Result<(), Diagnostics> {
     let spec = cx.run.spec;
     cx.report("Creating");
-    let kubernetes =
-        KubernetesVersion::parse(&kubernetes.to_string()).map_err(|error| Diagnostic::error(error.to_string()).bug())?;
-    let configs = spec.input.clone().with_kubernetes(kubernetes).with_secrets(&cx.keyring.bundle);
-    let desired: Vec<DesiredNode> = nodes.iter().map(|new| cx.desired(&new.node)).collect::<Result<_, _>>()?;
+    let kubernetes = KubernetesVersion::parse(&kubernetes.to_string())
+        .map_err(|error| Diagnostic::error(error.to_string()).bug())?;
+    let configs = spec
+        .input
+        .clone()
+        .with_kubernetes(kubernetes)
+        .with_secrets(&cx.keyring.bundle);
+    let desired: Vec<DesiredNode> = nodes
+        .iter()
+        .map(|new| cx.desired(&new.node))
+        .collect::<Result<_, _>>()?;
     // A new cluster needs all images, and pays for no node before it has them.
     let all = spec.nodes.values().filter(|_| cx.run.is_creating());
-    let types = desired.iter().chain(all).map(|node| spec.machine_type(node).to_owned()).collect();
+    let types = desired
+        .iter()
+        .chain(all)
+        .map(|node| spec.machine_type(node).to_owned())
+        .collect();
     let images = cx.run.images(types).await?;
     let mut creations = Vec::new();
     for (new, node) in nodes.iter().zip(&desired) {
-        let image_id = images.get(spec.machine_type(node)).cloned().unwrap_or_default();
-        let (machine, config) = Boot { node, zone: &new.zone, image_id, trust: new.trust }.spec(cx, &configs)?;
-        creations.push(create_machine(cx, MachineSpec { replaces: new.replaces.clone().map(|id| id.0), ..machine }, config));
+        let image_id = images
+            .get(spec.machine_type(node))
+            .cloned()
+            .unwrap_or_default();
+        let (machine, config) = Boot {
+            node,
+            zone: &new.zone,
+            image_id,
+            trust: new.trust,
+        }
+        .spec(cx, &configs)?;
+        creations.push(create_machine(
+            cx,
+            MachineSpec {
+                replaces: new.replaces.clone().map(|id| id.0),
+                ..machine
+            },
+            config,
+        ));
     }
-    let errors: Diagnostics = join_all(creations).await.into_iter().filter_map(Result::err).collect();
+    let errors: Diagnostics = join_all(creations)
+        .await
+        .into_iter()
+        .filter_map(Result::err)
+        .collect();
     summarize_errors(errors, cx.run.recorder.records().len(), spec.nodes.len()).into_result()
 }
 
-async fn create_machine(cx: &Context<'_>, spec: MachineSpec, config: MachineConfig) -> Result<(), Diagnostic> {
+async fn create_machine(
+    cx: &Context<'_>,
+    spec: MachineSpec,
+    config: MachineConfig,
+) -> Result<(), Diagnostic> {
     let run = cx.run;
     let name = spec.name();
     let created = run.cloud().create_machine(&run.cluster_ref(), &spec).await;
-    let machine = created.map_err(|error| diagnostics::apply_error(&format!("Cannot create node `{name}`"), &error))?;
+    let machine = created.map_err(|error| {
+        diagnostics::apply_error(&format!("Cannot create node `{name}`"), &error)
+    })?;
     tracing::info!(node = name, instance = machine.id, "created the node");
     // A replacement becomes the node when it is healthy.
     if spec.replaces.is_none() {
-        run.recorder.set_machine(run.spec, &machine, run.spec.talos_version(), run.spec.schematic.custom());
+        run.recorder.set_machine(
+            run.spec,
+            &machine,
+            run.spec.talos_version(),
+            run.spec.schematic.custom(),
+        );
     }
     let mut journal = run.journal();
     journal.set_booting(&machine);
     journal.configs.insert(machine.id.clone(), config);
-    journal.created.insert(machine.id.clone(), (machine, Instant::now()));
+    journal
+        .created
+        .insert(machine.id.clone(), (machine, Instant::now()));
     Ok(())
 }
 
 /// Starts a stopped machine, or waits for one that an interrupted apply has just created.
-pub(crate) async fn start_machine(cx: &Context<'_>, node: ObservedNode<'_>, trust: Trust) -> Result<(), Diagnostics> {
+pub(crate) async fn start_machine(
+    cx: &Context<'_>,
+    node: ObservedNode<'_>,
+    trust: Trust,
+) -> Result<(), Diagnostics> {
     let run = cx.run;
     let name = node.name();
     cx.report("Starting");
@@ -125,22 +213,40 @@ pub(crate) async fn start_machine(cx: &Context<'_>, node: ObservedNode<'_>, trus
         Some(_) => node.machine.image_id.clone(),
         None => run.image(&node.machine.machine_type, None).await?,
     };
-    let boot = Boot { node: &cx.desired(&node.state.node)?, zone: &node.machine.zone, image_id, trust };
+    let boot = Boot {
+        node: &cx.desired(&node.state.node)?,
+        zone: &node.machine.zone,
+        image_id,
+        trust,
+    };
     // The cloud starts the existing machine of this name, other than the one in `replaces`.
-    let other = cx.observed.machines.iter().find(|other| other.name() == name && other.id != node.machine.id);
-    let spec = MachineSpec { replaces: other.map(|other| other.id.clone()), ..boot.spec(cx, &cx.configs())?.0 };
+    let other = cx
+        .observed
+        .machines
+        .iter()
+        .find(|other| other.name() == name && other.id != node.machine.id);
+    let spec = MachineSpec {
+        replaces: other.map(|other| other.id.clone()),
+        ..boot.spec(cx, &cx.configs())?.0
+    };
     let started = run.cloud().create_machine(&run.cluster_ref(), &spec).await;
-    let machine = started.map_err(|error| diagnostics::apply_error(&format!("Cannot start node `{name}`"), &error))?;
+    let machine = started.map_err(|error| {
+        diagnostics::apply_error(&format!("Cannot start node `{name}`"), &error)
+    })?;
     run.recorder.set_restarted(node.machine, &machine);
     run.journal().set_booting(&machine);
     Ok(())
 }
 
-/// Returns one error for each cause, at most three. Otherwise, a low quota would cause an error for each node.
+/// Returns one error for each cause, at most three. Otherwise, a low quota would cause an error for
+/// each node.
 fn summarize_errors(errors: Diagnostics, existing: usize, planned: usize) -> Diagnostics {
     let mut causes: Vec<Diagnostic> = Vec::new();
     for error in errors {
-        let detail = format!("{}\n\n{existing} of {planned} nodes exist.", error.detail_text());
+        let detail = format!(
+            "{}\n\n{existing} of {planned} nodes exist.",
+            error.detail_text()
+        );
         // The summary has the name of the node. The detail has the cause.
         if causes.len() < 3 && !causes.iter().any(|cause| cause.detail_text() == detail) {
             causes.push(error.detail(detail));

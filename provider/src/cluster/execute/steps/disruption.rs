@@ -11,7 +11,8 @@ use crate::cluster::execute::run::{BOOT_TIMEOUT, Context, ObservedNode, RESPONSE
 /// How long to wait for a node after a failure, to uncordon it.
 const RECOVERY_TIMEOUT: Duration = Duration::from_mins(3);
 
-/// Runs `change`, which stops a node: drains the node, and uncordons it when it is ready again, also after a failure.
+/// Runs `change`, which stops a node: drains the node, and uncordons it when it is ready again,
+/// also after a failure.
 pub(crate) async fn while_drained(
     cx: &Context<'_>,
     node: ObservedNode<'_>,
@@ -26,15 +27,20 @@ pub(crate) async fn while_drained(
     let observation = &cx.observed.observation;
     let is_only_member = node.is_control_plane() && observation.voters() == 1;
     let changed = async {
-        // The pods of a single control-plane node have no other place. A broken one may be why the API is down.
-        let may_repair_api = node.is_control_plane() && !observation.api_responds && !node.state.is_verified;
+        // The pods of a single control-plane node have no other place. A broken one may be why the
+        // API is down.
+        let may_repair_api =
+            node.is_control_plane() && !observation.api_responds && !node.state.is_verified;
         if !is_only_member && !may_repair_api {
             cx.operation.drain(name).await.map_err(lifecycle_error)?;
         }
         if node.state.is_healthy_voter() && !is_only_member {
             // Again, because a drain can take long.
             let voters = cx.observed.addresses(planner::Machine::is_voter);
-            cx.within(RESPONSE_TIMEOUT).wait_for_quorum_without(&voters, address).await.map_err(|error| cx.wait_error(error))?;
+            cx.within(RESPONSE_TIMEOUT)
+                .wait_for_quorum_without(&voters, address)
+                .await
+                .map_err(|error| cx.wait_error(error))?;
             cx.operation.move_etcd_leadership(&voters, address).await;
         }
         change.await
@@ -53,7 +59,11 @@ pub(crate) async fn while_drained(
 }
 
 /// Waits until a node is ready, and uncordons it if a drain has cordoned it.
-async fn return_to_service(cx: &Context<'_>, node: ObservedNode<'_>, time: Duration) -> Result<(), Diagnostics> {
+async fn return_to_service(
+    cx: &Context<'_>,
+    node: ObservedNode<'_>,
+    time: Duration,
+) -> Result<(), Diagnostics> {
     let operation = cx.within(time);
     let nodes = [node.address()?];
     let readiness = cx.readiness()?;

@@ -10,38 +10,85 @@ use crate::cluster::execute::errors::lifecycle_error;
 use crate::cluster::execute::run::{Context, Mode, ObservedNode};
 use crate::diagnostics;
 
-pub(crate) async fn set_issuer(cx: &Context<'_>, node: ObservedNode<'_>, stage: Issuer) -> Result<(), Diagnostics> {
-    let Some((issuer, previous)) = cx.run.spec.issuers() else { return Ok(()) };
+pub(crate) async fn set_issuer(
+    cx: &Context<'_>,
+    node: ObservedNode<'_>,
+    stage: Issuer,
+) -> Result<(), Diagnostics> {
+    let Some((issuer, previous)) = cx.run.spec.issuers() else {
+        return Ok(());
+    };
     cx.report("Changing the issuers of service-account tokens");
     if stage != Issuer::Current {
-        return apply_in_place(cx, node, &node.config()?.with_service_account_issuers(previous, issuer)).await;
+        return apply_in_place(
+            cx,
+            node,
+            &node
+                .config()?
+                .with_service_account_issuers(previous, issuer),
+        )
+        .await;
     }
     // From here on, pods have tokens of the new issuer, so the change cannot be reverted.
-    let recorded = cx.run.cloud().record_previous_issuer(&cx.run.cluster_ref(), previous).await;
-    recorded.map_err(|error| diagnostics::apply_error("Cannot record the previous issuer of service-account tokens", &error))?;
-    if let Mode::Update { record_integration, .. } = cx.run.mode {
+    let recorded = cx
+        .run
+        .cloud()
+        .record_previous_issuer(&cx.run.cluster_ref(), previous)
+        .await;
+    recorded.map_err(|error| {
+        diagnostics::apply_error(
+            "Cannot record the previous issuer of service-account tokens",
+            &error,
+        )
+    })?;
+    if let Mode::Update {
+        record_integration, ..
+    } = cx.run.mode
+    {
         record_integration();
     }
-    apply_in_place(cx, node, &node.config()?.with_service_account_issuers(issuer, previous)).await
+    apply_in_place(
+        cx,
+        node,
+        &node
+            .config()?
+            .with_service_account_issuers(issuer, previous),
+    )
+    .await
 }
 
-/// Nodes get their provider IDs before the controller starts. It deletes nodes that are not ready if it cannot find them.
+/// Nodes get their provider IDs before the controller starts. It deletes nodes that are not ready
+/// if it cannot find them.
 pub(crate) async fn initialize_nodes(cx: &Context<'_>) -> Result<(), Diagnostics> {
     let configs = cx.configs();
-    let Some(controller) = configs.controller() else { return Ok(()) };
+    let Some(controller) = configs.controller() else {
+        return Ok(());
+    };
     let objects = cx.kubernetes_nodes().await?;
-    let pending = cx.observed.nodes().into_iter().filter(|node| node.state.needs_initialization);
-    let pending: Vec<_> = pending.filter_map(|node| Some((node.machine, kubernetes_node(node.machine, &objects)?))).collect();
+    let pending = cx
+        .observed
+        .nodes()
+        .into_iter()
+        .filter(|node| node.state.needs_initialization);
+    let pending: Vec<_> = pending
+        .filter_map(|node| Some((node.machine, kubernetes_node(node.machine, &objects)?)))
+        .collect();
     for (machine, object) in &pending {
         if object.provider_id.is_none()
             && let Some(provider_id) = cx.run.cloud().provider_id(machine)
         {
-            cx.operation.set_provider_id(&object.name, &provider_id).await.map_err(lifecycle_error)?;
+            cx.operation
+                .set_provider_id(&object.name, &provider_id)
+                .await
+                .map_err(lifecycle_error)?;
         }
     }
     apply_controller(cx).await?;
     for (_, object) in pending {
-        cx.operation.initialize_node(&object.name).await.map_err(|error| not_initialized(controller, error))?;
+        cx.operation
+            .initialize_node(&object.name)
+            .await
+            .map_err(|error| not_initialized(controller, error))?;
     }
     Ok(())
 }

@@ -1,5 +1,5 @@
-//! One module for each kind of step. A step does one thing, and the planner decides when. `controller`, `disruption` and
-//! `reachability` have what several steps share.
+//! One module for each kind of step. A step does one thing, and the planner decides when.
+//! `controller`, `disruption` and `reachability` have what several steps share.
 
 pub(crate) mod bootstrap;
 pub(crate) mod change_disk;

@@ -18,10 +18,16 @@ const CALL_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a node may be healthy at the load balancer without responding to Terraform.
 const PATIENCE: Duration = Duration::from_secs(15);
 
-/// Returns the error once the load balancer reaches a control-plane node that does not respond to Terraform. Otherwise, it never
-/// returns.
-pub(crate) async fn watch(run: &Run<'_>, operation: &Operation<'_>, machines: &[&Machine]) -> Diagnostics {
-    let Some(talos_api) = run.cluster.api_target_group_ids.last() else { return std::future::pending().await };
+/// Returns the error once the load balancer reaches a control-plane node that does not respond to
+/// Terraform. Otherwise, it never returns.
+pub(crate) async fn watch(
+    run: &Run<'_>,
+    operation: &Operation<'_>,
+    machines: &[&Machine],
+) -> Diagnostics {
+    let Some(talos_api) = run.cluster.api_target_group_ids.last() else {
+        return std::future::pending().await;
+    };
     if run.region_context.region.topology == Topology::Public {
         return std::future::pending().await;
     }
@@ -36,17 +42,32 @@ pub(crate) async fn watch(run: &Run<'_>, operation: &Operation<'_>, machines: &[
             }
         };
         let is_healthy = |machine: &&Machine| {
-            machine.role == MachineRole::ControlPlane && targets.get(&machine.id) == Some(&TargetHealth::Healthy)
+            machine.role == MachineRole::ControlPlane
+                && targets.get(&machine.id) == Some(&TargetHealth::Healthy)
         };
-        let Some((machine, address)) =
-            machines.iter().copied().find(is_healthy).and_then(|machine| Some((machine, talos_address(machine)?)))
+        let Some((machine, address)) = machines
+            .iter()
+            .copied()
+            .find(is_healthy)
+            .and_then(|machine| Some((machine, talos_address(machine)?)))
         else {
             healthy_since = None;
             continue;
         };
         let since = *healthy_since.get_or_insert_with(Instant::now);
-        match operation.talos.node(&address).with_timeout(CALL_TIMEOUT).version().await {
-            Err(error) if matches!(error.kind, ErrorKind::Unreachable(_) | ErrorKind::DeadlineExceeded(_)) => {
+        match operation
+            .talos
+            .node(&address)
+            .with_timeout(CALL_TIMEOUT)
+            .version()
+            .await
+        {
+            Err(error)
+                if matches!(
+                    error.kind,
+                    ErrorKind::Unreachable(_) | ErrorKind::DeadlineExceeded(_)
+                ) =>
+            {
                 if since.elapsed() >= PATIENCE {
                     return unreachable(run, machine, &address).into();
                 }
@@ -62,16 +83,20 @@ fn unreachable(run: &Run<'_>, machine: &Machine, address: &str) -> Diagnostic {
     let host = address.split('/').next().unwrap_or_default();
     let network = region.cidr.map(|cidr| cidr.to_string()).unwrap_or_default();
     let next_step = if run.cluster.public_api == Some(true) {
-        "Add the address that Terraform connects from to `talos_api_allowed_cidrs` and `kubernetes_api_allowed_cidrs`.".to_owned()
+        "Add the address that Terraform connects from to `talos_api_allowed_cidrs` and \
+         `kubernetes_api_allowed_cidrs`."
+            .to_owned()
     } else {
         format!(
-            "The region is private, so Terraform needs a route to `{network}`. Run it in that network, or connect it with a VPN, a Tailscale subnet router \
-             or VPC peering. If Terraform must run outside, set `public_endpoint = true`, which replaces this unfinished cluster."
+            "The region is private, so Terraform needs a route to `{network}`. Run it in that \
+             network, or connect it with a VPN, a Tailscale subnet router or VPC peering. If \
+             Terraform must run outside, set `public_endpoint = true`, which replaces this \
+             unfinished cluster."
         )
     };
     Diagnostic::error("Terraform cannot reach the nodes").detail(format!(
-        "Node `{}` is healthy, but port 50000 of `{host}` does not respond to Terraform. {next_step}\n\nThe next apply \
-         resumes where this one stopped.",
+        "Node `{}` is healthy, but port 50000 of `{host}` does not respond to Terraform. \
+         {next_step}\n\nThe next apply resumes where this one stopped.",
         machine.name()
     ))
 }

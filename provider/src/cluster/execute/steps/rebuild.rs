@@ -10,25 +10,48 @@ use super::upgrade_talos::check_running_configs;
 use crate::cluster::execute::run::{BOOT_TIMEOUT, Context, ObservedNode};
 use crate::diagnostics;
 
-pub(crate) async fn rebuild_machine(cx: &Context<'_>, node: ObservedNode<'_>, trust: Trust) -> Result<(), Diagnostics> {
+pub(crate) async fn rebuild_machine(
+    cx: &Context<'_>,
+    node: ObservedNode<'_>,
+    trust: Trust,
+) -> Result<(), Diagnostics> {
     let run = cx.run;
     let name = node.name();
     let version = cx.run.spec.talos_version();
     check_running_configs(cx)?;
-    let failed = |error: clouds::Error| diagnostics::apply_error(&format!("Cannot replace node `{name}`"), &error);
+    let failed = |error: clouds::Error| {
+        diagnostics::apply_error(&format!("Cannot replace node `{name}`"), &error)
+    };
     let image_id = run.image(&node.machine.machine_type, None).await?;
     // Before the node is drained.
     run.cloud().fetch_image(&image_id).await.map_err(failed)?;
-    let (spec, _) =
-        Boot { node: &cx.desired(&node.state.node)?, zone: &node.machine.zone, image_id, trust }.spec(cx, &cx.configs())?;
+    let (spec, _) = Boot {
+        node: &cx.desired(&node.state.node)?,
+        zone: &node.machine.zone,
+        image_id,
+        trust,
+    }
+    .spec(cx, &cx.configs())?;
     let rebuild = async {
         cx.report("Replacing the machine");
-        let machine = run.cloud().rebuild_machine(&run.cluster_ref(), &node.machine.id, &spec).await.map_err(failed)?;
+        let machine = run
+            .cloud()
+            .rebuild_machine(&run.cluster_ref(), &node.machine.id, &spec)
+            .await
+            .map_err(failed)?;
         run.journal().created.remove(&node.machine.id);
         run.recorder.set_restarted(node.machine, &machine);
-        let wait =
-            async { cx.within(BOOT_TIMEOUT).wait_for_talos_api(&[node.address()?]).await.map_err(|error| cx.wait_error(error)) };
-        let running: String = run.unless_crashed(std::slice::from_ref(&machine.id), wait).await?.into_values().collect();
+        let wait = async {
+            cx.within(BOOT_TIMEOUT)
+                .wait_for_talos_api(&[node.address()?])
+                .await
+                .map_err(|error| cx.wait_error(error))
+        };
+        let running: String = run
+            .unless_crashed(std::slice::from_ref(&machine.id), wait)
+            .await?
+            .into_values()
+            .collect();
         if TalosVersion::parse(&running).as_ref() != Ok(version) {
             return Err(wrong_version(&name, &spec.image_id, &running, version));
         }
@@ -39,11 +62,14 @@ pub(crate) async fn rebuild_machine(cx: &Context<'_>, node: ObservedNode<'_>, tr
 }
 
 fn wrong_version(node: &str, image: &str, existing: &str, planned: &TalosVersion) -> Diagnostics {
-    Diagnostic::error(format!("Node `{node}` runs Talos {existing} instead of {planned}"))
-        .detail(format!(
-            "The image `{image}` contains Talos {existing}. The remaining nodes were not changed. Set `image` to an image of \
-             {planned}, or remove it to use the official one, and apply again."
-        ))
-        .at(path!("image"))
-        .into()
+    Diagnostic::error(format!(
+        "Node `{node}` runs Talos {existing} instead of {planned}"
+    ))
+    .detail(format!(
+        "The image `{image}` contains Talos {existing}. The remaining nodes were not \
+         changed. Set `image` to an image of {planned}, or remove it to use the official one, \
+         and apply again."
+    ))
+    .at(path!("image"))
+    .into()
 }

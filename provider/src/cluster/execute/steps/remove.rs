@@ -11,47 +11,92 @@ use crate::cluster::execute::errors::lifecycle_error;
 use crate::cluster::execute::run::{Context, ObservedNode, RESPONSE_TIMEOUT};
 use crate::diagnostics;
 
-/// Drains a node, takes it out of its load balancer and of etcd, terminates its machine, and deletes its Node object.
-pub(crate) async fn remove_node(cx: &Context<'_>, node: ObservedNode<'_>) -> Result<(), Diagnostics> {
+/// Drains a node, takes it out of its load balancer and of etcd, terminates its machine, and
+/// deletes its Node object.
+pub(crate) async fn remove_node(
+    cx: &Context<'_>,
+    node: ObservedNode<'_>,
+) -> Result<(), Diagnostics> {
     cx.report("Removing");
     let member = Box::pin(etcd_member(cx, node)).await;
     // A broken control-plane node may be why the API is down.
-    let skips_drain = node.is_control_plane() && !node.state.is_healthy_voter() && !cx.observed.facts.api_responds;
-    let objects = if skips_drain { BTreeMap::new() } else { cx.kubernetes_nodes().await? };
+    let skips_drain = node.is_control_plane()
+        && !node.state.is_healthy_voter()
+        && !cx.observed.facts.api_responds;
+    let objects = if skips_drain {
+        BTreeMap::new()
+    } else {
+        cx.kubernetes_nodes().await?
+    };
     let object = kubernetes_node(node.machine, &objects);
     if let Some(object) = object {
-        cx.operation.drain(&object.name).await.map_err(lifecycle_error)?;
+        cx.operation
+            .drain(&object.name)
+            .await
+            .map_err(lifecycle_error)?;
     }
     deregister(cx, node).await?;
     if let Some(id) = member {
-        let remaining = cx.observed.addresses(|machine| machine.is_healthy_voter() && machine.id != node.state.id);
+        let remaining = cx
+            .observed
+            .addresses(|machine| machine.is_healthy_voter() && machine.id != node.state.id);
         let address = talos_address(node.machine).filter(|_| node.state.power == Power::Responding);
-        Box::pin(cx.within(RESPONSE_TIMEOUT).leave_etcd(address.as_deref(), id, &remaining))
-            .await
-            .map_err(|error| cx.wait_error(error))?;
+        Box::pin(
+            cx.within(RESPONSE_TIMEOUT)
+                .leave_etcd(address.as_deref(), id, &remaining),
+        )
+        .await
+        .map_err(|error| cx.wait_error(error))?;
     }
-    terminate(cx, &[node], &format!("Cannot delete node `{}`", node.name())).await?;
+    terminate(
+        cx,
+        &[node],
+        &format!("Cannot delete node `{}`", node.name()),
+    )
+    .await?;
     match object {
-        Some(object) => cx.operation.delete_kubernetes_node(&object.name, &object.uid).await.map_err(lifecycle_error),
+        Some(object) => cx
+            .operation
+            .delete_kubernetes_node(&object.name, &object.uid)
+            .await
+            .map_err(lifecycle_error),
         None => Ok(()),
     }
 }
 
-/// Returns the ID of a node's member. A node that joins can begin to vote at any moment. If its termination would then cost the
-/// quorum, it gets the time to join, so that it can leave.
+/// Returns the ID of a node's member. A node that joins can begin to vote at any moment. If its
+/// termination would then cost the quorum, it gets the time to join, so that it can leave.
 async fn etcd_member(cx: &Context<'_>, node: ObservedNode<'_>) -> Option<u64> {
     let observation = &cx.observed.observation;
-    let is_joining = node.state.etcd == Some(Etcd::Joining) && node.state.power != Power::Stopped && !node.state.is_unhealthy;
+    let is_joining = node.state.etcd == Some(Etcd::Joining)
+        && node.state.power != Power::Stopped
+        && !node.state.is_unhealthy;
     let is_needed = observation.healthy_voters() <= observation.voters().div_ceil(2);
-    let Some(address) = talos_address(node.machine).filter(|_| is_joining && is_needed) else { return node.facts.member };
-    if let Err(error) = cx.within(RESPONSE_TIMEOUT).wait_for_voters(std::slice::from_ref(&address), &[]).await {
+    let Some(address) = talos_address(node.machine).filter(|_| is_joining && is_needed) else {
+        return node.facts.member;
+    };
+    if let Err(error) = cx
+        .within(RESPONSE_TIMEOUT)
+        .wait_for_voters(std::slice::from_ref(&address), &[])
+        .await
+    {
         tracing::info!(node = node.name(), %error, "the node does not join etcd");
         return node.facts.member;
     }
-    cx.operation.talos.node(&address).etcd_status().await.ok().map(|status| status.member).or(node.facts.member)
+    cx.operation
+        .talos
+        .node(&address)
+        .etcd_status()
+        .await
+        .ok()
+        .map(|status| status.member)
+        .or(node.facts.member)
 }
 
-pub(crate) async fn discard_machines(cx: &Context<'_>, nodes: Vec<ObservedNode<'_>>) -> Result<(), Diagnostics> {
+pub(crate) async fn discard_machines(
+    cx: &Context<'_>,
+    nodes: Vec<ObservedNode<'_>>,
+) -> Result<(), Diagnostics> {
     // The next control-plane nodes need a bootstrap of their own.
     if nodes.iter().any(ObservedNode::is_control_plane) {
         cx.run.journal().completed.clear();
@@ -59,10 +104,18 @@ pub(crate) async fn discard_machines(cx: &Context<'_>, nodes: Vec<ObservedNode<'
     terminate(cx, &nodes, "Cannot delete nodes that do not match the plan").await
 }
 
-async fn terminate(cx: &Context<'_>, nodes: &[ObservedNode<'_>], summary: &str) -> Result<(), Diagnostics> {
+async fn terminate(
+    cx: &Context<'_>,
+    nodes: &[ObservedNode<'_>],
+    summary: &str,
+) -> Result<(), Diagnostics> {
     cx.report("Terminating");
     let ids: Vec<String> = nodes.iter().map(|node| node.machine.id.clone()).collect();
-    cx.run.cloud().terminate_machines(&ids).await.map_err(|error| diagnostics::apply_error(summary, &error))?;
+    cx.run
+        .cloud()
+        .terminate_machines(&ids)
+        .await
+        .map_err(|error| diagnostics::apply_error(summary, &error))?;
     cx.run.journal().deleted.extend(ids);
     for node in nodes {
         cx.run.recorder.remove_machine(node.machine);
@@ -72,8 +125,17 @@ async fn terminate(cx: &Context<'_>, nodes: &[ObservedNode<'_>], summary: &str) 
 
 pub(crate) async fn remove_lost_members(cx: &Context<'_>) -> Result<(), Diagnostics> {
     let voters = cx.observed.addresses(planner::Machine::is_healthy_voter);
-    for member in cx.observed.facts.lost_members.as_deref().unwrap_or_default() {
-        cx.within(RESPONSE_TIMEOUT).remove_etcd_member(&voters, member.id).await.map_err(|error| cx.wait_error(error))?;
+    for member in cx
+        .observed
+        .facts
+        .lost_members
+        .as_deref()
+        .unwrap_or_default()
+    {
+        cx.within(RESPONSE_TIMEOUT)
+            .remove_etcd_member(&voters, member.id)
+            .await
+            .map_err(|error| cx.wait_error(error))?;
     }
     Ok(())
 }

@@ -11,19 +11,42 @@ use crate::cluster::snapshots::store::take_snapshot;
 pub(crate) async fn snapshot_etcd(cx: &Context<'_>, plan: &Plan) -> Result<(), Diagnostics> {
     cx.report("Taking a snapshot of etcd");
     // The oldest member decides the format of the data.
-    let voters: Vec<_> = cx.observed.nodes().into_iter().filter(|node| node.state.is_healthy_voter()).collect();
+    let voters: Vec<_> = cx
+        .observed
+        .nodes()
+        .into_iter()
+        .filter(|node| node.state.is_healthy_voter())
+        .collect();
     let versions = SnapshotVersions {
-        talos: voters.iter().filter_map(|node| Some(node.facts.talos.as_ref()?.version.clone())).min(),
-        kubernetes: voters.iter().filter_map(|node| node.facts.config()?.component_version(Component::ApiServer)).min(),
+        talos: voters
+            .iter()
+            .filter_map(|node| Some(node.facts.talos.as_ref()?.version.clone()))
+            .min(),
+        kubernetes: voters
+            .iter()
+            .filter_map(|node| node.facts.config()?.component_version(Component::ApiServer))
+            .min(),
     };
     let addresses = cx.observed.addresses(planner::Machine::is_healthy_voter);
     let snapshot = Box::pin(cx.operation.etcd_snapshot(&addresses));
-    take_snapshot(cx.run.provider, cx.run.spec, cx.keyring.stored(), &versions, snapshot).await.map_err(|error| {
-        let change = plan.steps.iter().find_map(PlannedStep::risk_to_etcd).unwrap_or("change");
+    take_snapshot(
+        cx.run.provider,
+        cx.run.spec,
+        cx.keyring.stored(),
+        &versions,
+        snapshot,
+    )
+    .await
+    .map_err(|error| {
+        let change = plan
+            .steps
+            .iter()
+            .find_map(PlannedStep::risk_to_etcd)
+            .unwrap_or("change");
         Diagnostic::error(format!("Cannot take an etcd snapshot before the {change}"))
             .detail(format!(
-                "{}. {}\n\nNo node was changed. Correct the cause and apply again. To continue without a snapshot, remove the \
-                 `etcd_snapshots` block.",
+                "{}. {}\n\nNo node was changed. Correct the cause and apply again. To continue \
+                 without a snapshot, remove the `etcd_snapshots` block.",
                 error.summary(),
                 error.detail_text().trim_end()
             ))

@@ -17,25 +17,53 @@ use crate::cluster::spec::extensions::Schematic;
 /// How long to wait for a node that completes an upgrade or a reboot.
 const SETTLE_TIMEOUT: Duration = Duration::from_mins(15);
 
-/// Returns the installer image for a schematic, or for that of the official images, and what it installs.
-fn installer(cx: &Context<'_>, schematic: Option<&str>, version: &TalosVersion) -> Result<(String, Installation), Diagnostic> {
+/// Returns the installer image for a schematic, or for that of the official images, and what it
+/// installs.
+fn installer(
+    cx: &Context<'_>,
+    schematic: Option<&str>,
+    version: &TalosVersion,
+) -> Result<(String, Installation), Diagnostic> {
     let installer = cx.run.spec.cloud().descriptor().talos_installer.as_ref();
-    let installer = installer.ok_or_else(|| Diagnostic::error("The cloud has no installer of Talos").bug())?;
+    let installer =
+        installer.ok_or_else(|| Diagnostic::error("The cloud has no installer of Talos").bug())?;
     let schematic = schematic.unwrap_or(installer.official_schematic);
-    let image = format!("{}/{}-installer/{schematic}:{version}", cx.run.region_context.image_factory, installer.platform);
-    Ok((image, Installation { version: version.clone(), schematic: Some(schematic.to_owned()) }))
+    let image = format!(
+        "{}/{}-installer/{schematic}:{version}",
+        cx.run.region_context.image_factory, installer.platform
+    );
+    Ok((
+        image,
+        Installation {
+            version: version.clone(),
+            schematic: Some(schematic.to_owned()),
+        },
+    ))
 }
 
-pub(crate) async fn upgrade_talos(cx: &Context<'_>, node: ObservedNode<'_>, is_first: bool) -> Result<(), Diagnostics> {
+pub(crate) async fn upgrade_talos(
+    cx: &Context<'_>,
+    node: ObservedNode<'_>,
+    is_first: bool,
+) -> Result<(), Diagnostics> {
     let spec = cx.run.spec;
     let address = &node.address()?;
     if is_first {
         check_running_configs(cx)?;
         cx.run.region_context.create_schematic(spec).await?;
     }
-    let running = cx.within(SETTLE_TIMEOUT).installation(address).await.map_err(|error| explain(cx, node, None, &error))?;
-    let failed = |error: lifecycle::Error| Diagnostics::from(explain(cx, node, Some(&running), &error));
-    let schematic = if spec.schematic == Schematic::Any { running.schematic.as_deref() } else { spec.schematic.custom() };
+    let running = cx
+        .within(SETTLE_TIMEOUT)
+        .installation(address)
+        .await
+        .map_err(|error| explain(cx, node, None, &error))?;
+    let failed =
+        |error: lifecycle::Error| Diagnostics::from(explain(cx, node, Some(&running), &error));
+    let schematic = if spec.schematic == Schematic::Any {
+        running.schematic.as_deref()
+    } else {
+        spec.schematic.custom()
+    };
     // Nothing is downgraded.
     let (image, wanted) = installer(cx, schematic, spec.talos_version().max(&running.version))?;
     // The reboot of an interrupted apply has just completed it.
@@ -45,78 +73,146 @@ pub(crate) async fn upgrade_talos(cx: &Context<'_>, node: ObservedNode<'_>, is_f
     }
     // If the installer refuses, no pod was evicted for it.
     if running.version.installs_for_next_boot() {
-        let boot_id = cx.within(RESPONSE_TIMEOUT).boot_id(address).await.map_err(failed)?;
+        let boot_id = cx
+            .within(RESPONSE_TIMEOUT)
+            .boot_id(address)
+            .await
+            .map_err(failed)?;
         cx.run.tag(node.machine, INSTALLS_TAG, &boot_id).await?;
-        Box::pin(cx.operation.install_talos(address, &image)).await.map_err(failed)?;
+        Box::pin(cx.operation.install_talos(address, &image))
+            .await
+            .map_err(failed)?;
     }
     while_drained(
         cx,
         node,
-        Box::pin(async { Box::pin(cx.operation.boot_talos(address, &wanted, &image)).await.map_err(failed) }),
+        Box::pin(async {
+            Box::pin(cx.operation.boot_talos(address, &wanted, &image))
+                .await
+                .map_err(failed)
+        }),
     )
     .await?;
-    cx.run.recorder.set_machine(spec, node.machine, &wanted.version, wanted.schematic.as_deref());
+    cx.run.recorder.set_machine(
+        spec,
+        node.machine,
+        &wanted.version,
+        wanted.schematic.as_deref(),
+    );
     cx.run.recorder.count_reboot(node.machine);
     Ok(())
 }
 
 /// Makes sure that the next boot of a node starts what it runs.
-pub(crate) async fn keep_installation(cx: &Context<'_>, node: ObservedNode<'_>) -> Result<(), Diagnostics> {
+pub(crate) async fn keep_installation(
+    cx: &Context<'_>,
+    node: ObservedNode<'_>,
+) -> Result<(), Diagnostics> {
     let address = &node.address()?;
     let failed = |error: lifecycle::Error| {
-        Diagnostic::error(format!("Cannot undo the interrupted installation of Talos on node `{}`", node.name())).detail(format!(
-            "{error}\n\nThe next boot of the node may start another version of Talos or other extensions. Correct the cause and \
-             apply again."
+        Diagnostic::error(format!(
+            "Cannot undo the interrupted installation of Talos on node `{}`",
+            node.name()
+        ))
+        .detail(format!(
+            "{error}\n\nThe next boot of the node may start another version of Talos or other \
+             extensions. Correct the cause and apply again."
         ))
     };
-    let running = cx.within(SETTLE_TIMEOUT).installation(address).await.map_err(failed)?;
+    let running = cx
+        .within(SETTLE_TIMEOUT)
+        .installation(address)
+        .await
+        .map_err(failed)?;
     let (image, _) = installer(cx, running.schematic.as_deref(), &running.version)?;
-    Box::pin(cx.operation.install_talos(address, &image)).await.map_err(failed)?;
+    Box::pin(cx.operation.install_talos(address, &image))
+        .await
+        .map_err(failed)?;
     cx.run.tag(node.machine, INSTALLS_TAG, "").await
 }
 
-/// Checks that the planned version accepts what the nodes run. They boot with that, and get the planned config afterwards.
+/// Checks that the planned version accepts what the nodes run. They boot with that, and get the
+/// planned config afterwards.
 pub(crate) fn check_running_configs(cx: &Context<'_>) -> Result<(), Diagnostics> {
     let version = cx.run.spec.talos_version();
-    for node in cx.observed.nodes().iter().filter(|node| node.state.config != ConfigChange::None) {
-        let config = node.facts.talos.as_ref().filter(|talos| talos.version < *version).and_then(|_| node.facts.config());
-        let refused = config.map(|config| reserved_arguments(&config, version)).unwrap_or_default();
+    for node in cx
+        .observed
+        .nodes()
+        .iter()
+        .filter(|node| node.state.config != ConfigChange::None)
+    {
+        let config = node
+            .facts
+            .talos
+            .as_ref()
+            .filter(|talos| talos.version < *version)
+            .and_then(|_| node.facts.config());
+        let refused = config
+            .map(|config| reserved_arguments(&config, version))
+            .unwrap_or_default();
         if let Some(refused) = refused.first() {
             let summary = format!(
-                "The machine config of node `{}` has a command-line argument that Talos {version} does not accept",
+                "The machine config of node `{}` has a command-line argument that Talos \
+                 {version} does not accept",
                 node.name()
             );
             let detail = format!(
-                "{refused}.\n\nNo node was upgraded. `config_patches` does not set this argument, but the node still has it. Apply once \
-                 with the previous `talos_version`, which removes the argument from the node. Then upgrade."
+                "{refused}.\n\nNo node was upgraded. `config_patches` does not set this \
+                 argument, but the node still has it. Apply once with the previous \
+                 `talos_version`, which removes the argument from the node. Then upgrade."
             );
-            return Err(Diagnostic::error(summary).detail(detail).at(path!("talos_version")).into());
+            return Err(Diagnostic::error(summary)
+                .detail(detail)
+                .at(path!("talos_version"))
+                .into());
         }
     }
     Ok(())
 }
 
-fn explain(cx: &Context<'_>, node: ObservedNode<'_>, running: Option<&Installation>, error: &lifecycle::Error) -> Diagnostic {
+fn explain(
+    cx: &Context<'_>,
+    node: ObservedNode<'_>,
+    running: Option<&Installation>,
+    error: &lifecycle::Error,
+) -> Diagnostic {
     let name = node.name();
     let id = &node.machine.id;
-    let is_upgrade = node.facts.talos.as_ref().is_some_and(|talos| talos.version < *cx.run.spec.talos_version());
+    let is_upgrade = node
+        .facts
+        .talos
+        .as_ref()
+        .is_some_and(|talos| talos.version < *cx.run.spec.talos_version());
     let next_step = match (error, running) {
         (lifecycle::Error::Installer { .. }, _) if !is_upgrade => {
-            format!("`{name}` still has its previous extensions. Correct the cause and apply again.")
+            format!(
+                "`{name}` still has its previous extensions. Correct the cause and apply again."
+            )
         }
         (lifecycle::Error::Installer { .. }, Some(running)) => {
-            format!("`{name}` still runs {}. Correct the cause and apply again.", running.version)
+            format!(
+                "`{name}` still runs {}. Correct the cause and apply again.",
+                running.version
+            )
         }
         (lifecycle::Error::NotUpgraded { .. }, _) => format!(
-            "`{name}` could not install or boot the new image. The reason is in the system log of instance {id}. Correct it and \
-             apply again."
+            "`{name}` could not install or boot the new image. The reason is in the system log \
+             of instance {id}. Correct it and apply again."
         ),
-        _ => format!("Check instance {id} and its system log. When the node responds again, apply again to continue."),
+        _ => format!(
+            "Check instance {id} and its system log. When the node responds again, apply again \
+             to continue."
+        ),
     };
     let summary = if is_upgrade {
-        format!("Cannot upgrade node `{name}` to Talos {}", cx.run.spec.talos_version())
+        format!(
+            "Cannot upgrade node `{name}` to Talos {}",
+            cx.run.spec.talos_version()
+        )
     } else {
         format!("Cannot change the extensions of node `{name}`")
     };
-    Diagnostic::error(summary).detail(format!("{error}\n\nThe remaining nodes were not changed. {next_step}"))
+    Diagnostic::error(summary).detail(format!(
+        "{error}\n\nThe remaining nodes were not changed. {next_step}"
+    ))
 }

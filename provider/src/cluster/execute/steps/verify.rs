@@ -16,15 +16,23 @@ use crate::cluster::execute::errors::lifecycle_error;
 use crate::cluster::execute::run::{BOOT_TIMEOUT, Context, ObservedNode, RESPONSE_TIMEOUT};
 use crate::diagnostics;
 
-/// How long a node that has been running may take to become healthy. After that, the next apply replaces it.
+/// How long a node that has been running may take to become healthy. After that, the next apply
+/// replaces it.
 const RECOVERY_TIMEOUT: Duration = Duration::from_mins(10);
 
 fn ids(nodes: &[ObservedNode<'_>]) -> Vec<String> {
     nodes.iter().map(|node| node.machine.id.clone()).collect()
 }
 
-fn addresses(nodes: &[ObservedNode<'_>], condition: impl Fn(&ObservedNode<'_>) -> bool) -> Result<Vec<String>, Diagnostics> {
-    nodes.iter().filter(|node| condition(node)).map(ObservedNode::address).collect()
+fn addresses(
+    nodes: &[ObservedNode<'_>],
+    condition: impl Fn(&ObservedNode<'_>) -> bool,
+) -> Result<Vec<String>, Diagnostics> {
+    nodes
+        .iter()
+        .filter(|node| condition(node))
+        .map(ObservedNode::address)
+        .collect()
 }
 
 /// Returns whether this apply has booted a machine.
@@ -33,8 +41,15 @@ fn has_booted(cx: &Context<'_>, node: &ObservedNode<'_>) -> bool {
 }
 
 /// Waits for the Talos API.
-pub(crate) async fn contact_nodes(cx: &Context<'_>, nodes: Vec<ObservedNode<'_>>) -> Result<(), Diagnostics> {
-    let operation = cx.within(if nodes.iter().any(|node| has_booted(cx, node)) { BOOT_TIMEOUT } else { RESPONSE_TIMEOUT });
+pub(crate) async fn contact_nodes(
+    cx: &Context<'_>,
+    nodes: Vec<ObservedNode<'_>>,
+) -> Result<(), Diagnostics> {
+    let operation = cx.within(if nodes.iter().any(|node| has_booted(cx, node)) {
+        BOOT_TIMEOUT
+    } else {
+        RESPONSE_TIMEOUT
+    });
     let ids = ids(&nodes);
     let addresses = addresses(&nodes, |_| true)?;
     let machines: Vec<&Machine> = nodes.iter().map(|node| node.machine).collect();
@@ -50,73 +65,140 @@ pub(crate) async fn contact_nodes(cx: &Context<'_>, nodes: Vec<ObservedNode<'_>>
 }
 
 /// Waits until nodes are healthy, labels and uncordons them, and records them.
-pub(crate) async fn verify_nodes(cx: &Context<'_>, nodes: Vec<ObservedNode<'_>>) -> Result<(), Diagnostics> {
+pub(crate) async fn verify_nodes(
+    cx: &Context<'_>,
+    nodes: Vec<ObservedNode<'_>>,
+) -> Result<(), Diagnostics> {
     if Box::pin(finds_stranded_learners(cx, &nodes)).await? {
         return Ok(());
     }
-    let names = cx.run.unless_crashed(&ids(&nodes), Box::pin(wait_until_healthy(cx, &nodes))).await?;
-    let hidden: Vec<_> = nodes.iter().map(|node| cx.run.cloud().hide_user_data(&node.machine.id)).collect();
-    try_join_all(hidden).await.map_err(|error| diagnostics::apply_error("Cannot remove the user data from a node", &error))?;
+    let names = cx
+        .run
+        .unless_crashed(&ids(&nodes), Box::pin(wait_until_healthy(cx, &nodes)))
+        .await?;
+    let hidden: Vec<_> = nodes
+        .iter()
+        .map(|node| cx.run.cloud().hide_user_data(&node.machine.id))
+        .collect();
+    try_join_all(hidden).await.map_err(|error| {
+        diagnostics::apply_error("Cannot remove the user data from a node", &error)
+    })?;
     let objects = cx.kubernetes_nodes().await?;
     for node in nodes {
-        if let Some(object) = names.get(&node.address()?).and_then(|name| objects.get(name)) {
+        if let Some(object) = names
+            .get(&node.address()?)
+            .and_then(|name| objects.get(name))
+        {
             set_labels(cx, node, &object.name, &object.labels).await?;
-            // A new machine with the hostname of a lost one takes over its Node object, which may be cordoned.
-            let is_new = cx.run.is_creating() || cx.run.journal().created.contains_key(&node.machine.id);
+            // A new machine with the hostname of a lost one takes over its Node object, which may
+            // be cordoned.
+            let is_new =
+                cx.run.is_creating() || cx.run.journal().created.contains_key(&node.machine.id);
             if is_new && object.unschedulable {
-                cx.operation.uncordon_new_machine(&object.name).await.map_err(lifecycle_error)?;
+                cx.operation
+                    .uncordon_new_machine(&object.name)
+                    .await
+                    .map_err(lifecycle_error)?;
             } else if object.cordoned_by_drain {
-                cx.operation.uncordon(&object.name).await.map_err(lifecycle_error)?;
+                cx.operation
+                    .uncordon(&object.name)
+                    .await
+                    .map_err(lifecycle_error)?;
             }
         }
         if let Some(talos) = &node.facts.talos {
-            cx.run.recorder.set_machine(cx.run.spec, node.machine, &talos.version, talos.schematic.as_deref());
+            cx.run.recorder.set_machine(
+                cx.run.spec,
+                node.machine,
+                &talos.version,
+                talos.schematic.as_deref(),
+            );
         }
-        cx.run.recorder.set_config(node.machine, Some(&node.config().or_else(|_| cx.specified(node))?));
+        cx.run.recorder.set_config(
+            node.machine,
+            Some(&node.config().or_else(|_| cx.specified(node))?),
+        );
         cx.run.journal().unverified.remove(&node.machine.id);
     }
     cx.report("Healthy");
     Ok(())
 }
 
-/// A learner that an earlier apply has left may have rebooted, and then never votes. The planner decides what follows.
-async fn finds_stranded_learners(cx: &Context<'_>, nodes: &[ObservedNode<'_>]) -> Result<bool, Diagnostics> {
+/// A learner that an earlier apply has left may have rebooted, and then never votes. The planner
+/// decides what follows.
+async fn finds_stranded_learners(
+    cx: &Context<'_>,
+    nodes: &[ObservedNode<'_>],
+) -> Result<bool, Diagnostics> {
     let is_old = |node: &ObservedNode<'_>| {
-        node.state.etcd == Some(Etcd::Joining) && !cx.run.journal().created.contains_key(&node.machine.id)
+        node.state.etcd == Some(Etcd::Joining)
+            && !cx.run.journal().created.contains_key(&node.machine.id)
     };
-    let stranded = cx.operation.stranded_learners(&addresses(nodes, is_old)?).await.map_err(lifecycle_error)?;
-    let machines = nodes.iter().filter(|node| node.address().is_ok_and(|address| stranded.contains(&address)));
-    cx.run.journal().stranded.extend(machines.map(|node| node.machine.id.clone()));
+    let stranded = cx
+        .operation
+        .stranded_learners(&addresses(nodes, is_old)?)
+        .await
+        .map_err(lifecycle_error)?;
+    let machines = nodes.iter().filter(|node| {
+        node.address()
+            .is_ok_and(|address| stranded.contains(&address))
+    });
+    cx.run
+        .journal()
+        .stranded
+        .extend(machines.map(|node| node.machine.id.clone()));
     Ok(!stranded.is_empty())
 }
 
 /// Returns the names of the nodes in Kubernetes, by address.
-async fn wait_until_healthy(cx: &Context<'_>, nodes: &[ObservedNode<'_>]) -> Result<BTreeMap<String, String>, Diagnostics> {
+async fn wait_until_healthy(
+    cx: &Context<'_>,
+    nodes: &[ObservedNode<'_>],
+) -> Result<BTreeMap<String, String>, Diagnostics> {
     // An earlier apply may have changed their config without seeing the result.
     let changed: Vec<_> = nodes
         .iter()
         .filter(|node| !node.state.is_verified && !has_booted(cx, node))
         .map(|node| check_health(cx, *node))
         .collect();
-    let operation = &cx.within(if nodes.iter().any(|node| has_booted(cx, node)) { BOOT_TIMEOUT } else { RECOVERY_TIMEOUT });
+    let operation = &cx.within(if nodes.iter().any(|node| has_booted(cx, node)) {
+        BOOT_TIMEOUT
+    } else {
+        RECOVERY_TIMEOUT
+    });
     let all = addresses(nodes, |_| true)?;
     let control_plane = addresses(nodes, |node| node.state.etcd.is_some())?;
     let witnesses = cx.observed.addresses(planner::Machine::is_healthy_voter);
     let readiness = cx.readiness()?;
     let etcd = || async { operation.wait_for_voters(&control_plane, &witnesses).await };
     if !changed.is_empty() {
-        Box::pin(etcd()).await.map_err(|error| cx.wait_error(error))?;
+        Box::pin(etcd())
+            .await
+            .map_err(|error| cx.wait_error(error))?;
         try_join_all(changed).await?;
     }
     let kubernetes = async {
-        let (_, names) = tokio::try_join!(operation.wait_for_kubernetes_api(), operation.node_names(&all))?;
-        operation.wait_for_kubernetes_nodes(&names.values().cloned().collect::<Vec<_>>(), readiness).await.map(|_| names)
+        let (_, names) = tokio::try_join!(
+            operation.wait_for_kubernetes_api(),
+            operation.node_names(&all)
+        )?;
+        operation
+            .wait_for_kubernetes_nodes(&names.values().cloned().collect::<Vec<_>>(), readiness)
+            .await
+            .map(|_| names)
     };
     let healthy = async {
         if cx.run.is_creating() {
-            let workers: Vec<String> = all.iter().filter(|address| !control_plane.contains(address)).cloned().collect();
-            let control_plane = cx.observed.addresses(|machine| machine.node.is_control_plane());
-            Box::pin(operation.wait_for_healthy_cluster(&control_plane, &workers, readiness)).await?;
+            let workers: Vec<String> = all
+                .iter()
+                .filter(|address| !control_plane.contains(address))
+                .cloned()
+                .collect();
+            let control_plane = cx
+                .observed
+                .addresses(|machine| machine.node.is_control_plane());
+            Box::pin(operation.wait_for_healthy_cluster(&control_plane, &workers, readiness))
+                .await?;
             return operation.node_names(&all).await;
         }
         Box::pin(etcd()).await?;
@@ -124,21 +206,32 @@ async fn wait_until_healthy(cx: &Context<'_>, nodes: &[ObservedNode<'_>]) -> Res
         Box::pin(operation.wait_for_machines(&all, readiness)).await?;
         Box::pin(kubernetes).await
     };
-    let names = Box::pin(healthy).await.map_err(|error| cx.wait_error(error))?;
+    let names = Box::pin(healthy)
+        .await
+        .map_err(|error| cx.wait_error(error))?;
     // The controller may not run yet if the cluster is just getting it.
-    if let Some(controller) =
-        cx.configs().controller().filter(|_| cx.run.is_creating() || !nodes.iter().any(|node| node.state.needs_initialization))
-    {
+    if let Some(controller) = cx.configs().controller().filter(|_| {
+        cx.run.is_creating() || !nodes.iter().any(|node| node.state.needs_initialization)
+    }) {
         Box::pin(apply_token(cx.run, &cx.operation)).await?;
         let names: Vec<String> = names.values().cloned().collect();
-        cx.operation.wait_for_initialization(&names).await.map_err(|error| not_initialized(controller, error))?;
+        cx.operation
+            .wait_for_initialization(&names)
+            .await
+            .map_err(|error| not_initialized(controller, error))?;
     }
     Ok(names)
 }
 
-pub(crate) async fn rejoin_etcd(cx: &Context<'_>, node: ObservedNode<'_>) -> Result<(), Diagnostics> {
+pub(crate) async fn rejoin_etcd(
+    cx: &Context<'_>,
+    node: ObservedNode<'_>,
+) -> Result<(), Diagnostics> {
     let operation = cx.within(cx.run.spec.drain_timeout + BOOT_TIMEOUT);
-    operation.rejoin_etcd(&node.address()?).await.map_err(|error| cx.wait_error(error))?;
+    operation
+        .rejoin_etcd(&node.address()?)
+        .await
+        .map_err(|error| cx.wait_error(error))?;
     cx.run.recorder.count_reboot(node.machine);
     // It is no member for a moment, but has not left.
     cx.run.recorder.set_config(node.machine, None);

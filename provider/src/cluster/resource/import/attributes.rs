@@ -33,27 +33,44 @@ pub(super) async fn read(
     bundle: &SecretsBundle,
     existing: &ExistingNodes,
 ) -> Result<ClusterModel, Diagnostics> {
-    let control_plane = existing.control_plane().ok_or_else(|| no_config(id, "control plane"))?;
-    let config = control_plane.config.as_ref().ok_or_else(|| no_config(id, "control plane"))?.detect_inputs();
+    let control_plane = existing
+        .control_plane()
+        .ok_or_else(|| no_config(id, "control plane"))?;
+    let config = control_plane
+        .config
+        .as_ref()
+        .ok_or_else(|| no_config(id, "control plane"))?
+        .detect_inputs();
     let kubernetes_version = config.kubernetes_version.as_ref().ok_or_else(|| {
-        Diagnostic::error(format!("Cannot read the Kubernetes version of cluster `{id}`")).detail(format!(
-            "No image in the machine config of node `{}` has a version tag. Add one with `talosctl edit machineconfig`, and \
-             import again.",
+        Diagnostic::error(format!(
+            "Cannot read the Kubernetes version of cluster `{id}`"
+        ))
+        .detail(format!(
+            "No image in the machine config of node `{}` has a version tag. Add one with \
+             `talosctl edit machineconfig`, and import again.",
             control_plane.name
         ))
     })?;
     if cluster.api_address.is_empty() {
-        return Err(Diagnostic::error(format!("Cluster `{id}` has no API load balancer"))
-            .detail(
-                "The import needs the load balancer. To create it again, run an apply with the state that manages the cluster. If that state \
-                 is lost, delete the cluster in the cloud, and create a new one.",
-            )
-            .into());
+        return Err(
+            Diagnostic::error(format!("Cluster `{id}` has no API load balancer"))
+                .detail(
+                    "The import needs the load balancer. To create it again, run an apply with \
+                     the state that manages the cluster. If that state is lost, delete the \
+                     cluster in the cloud, and create a new one.",
+                )
+                .into(),
+        );
     }
     let endpoint = endpoint(&cluster.api_address);
     let internal_address = cluster.internal_api_address.as_deref();
     let is_endpoint = |san: &str| san == host(&endpoint) || Some(san) == internal_address;
-    let cert_sans = config.cert_sans.iter().filter(|san| !is_endpoint(san)).map(|san| san.as_str().into()).collect();
+    let cert_sans = config
+        .cert_sans
+        .iter()
+        .filter(|san| !is_endpoint(san))
+        .map(|san| san.as_str().into())
+        .collect();
     let mut model = ClusterModel {
         id: id.to_string().into(),
         name: id.name.as_str().into(),
@@ -71,7 +88,8 @@ pub(super) async fn read(
         public_endpoint: cluster.public_api.into(),
         cert_sans: Value::Known(cert_sans),
         config_patches: none(),
-        // The cloud does not store this. An import adds no credentials to a state unless the configuration asks for them.
+        // The cloud does not store this. An import adds no credentials to a state unless the
+        // configuration asks for them.
         credentials_in_state: false.into(),
         cloud_integration: false.into(),
         oidc_issuer_url: Value::Null,
@@ -112,26 +130,44 @@ pub(super) async fn read(
         gcp: Value::Null,
         timeouts: Value::Null,
     };
-    let disk_key = details.root_disks.get(&control_plane.machine.id).and_then(|disk| disk.encryption_key.clone());
+    let disk_key = details
+        .root_disks
+        .get(&control_plane.machine.id)
+        .and_then(|disk| disk.encryption_key.clone());
     model.set_setting(Setting::DiskKey, disk_key.into());
     set_endpoints(&mut model, cluster);
     super::integration::set(&mut model, cluster, details, bundle, existing)?;
     set_cidrs(&mut model, control_plane, &config, bundle);
-    model.control_plane = read_control_plane(cx, region_context, details, existing, control_plane).await.into();
+    model.control_plane = read_control_plane(cx, region_context, details, existing, control_plane)
+        .await
+        .into();
     // The order of the blocks is unknown, so the pools are sorted by name.
     let mut pools = Vec::new();
-    for sample in existing.samples().filter(|node| node.machine.role == MachineRole::Worker) {
+    for sample in existing
+        .samples()
+        .filter(|node| node.machine.role == MachineRole::Worker)
+    {
         pools.push(read_worker_pool(cx, region_context, id, details, existing, sample).await?);
     }
     model.worker_pool = pools.into();
     Ok(model)
 }
 
-/// Sets `pod_cidr` and `service_cidr`. Patches can change them in the machine config, so the fingerprint in the machine's tags
-/// decides which ones the cluster was created with.
-fn set_cidrs(model: &mut ClusterModel, node: &ExistingNode, config: &DetectedInputs, bundle: &SecretsBundle) {
+/// Sets `pod_cidr` and `service_cidr`. Patches can change them in the machine config, so the
+/// fingerprint in the machine's tags decides which ones the cluster was created with.
+fn set_cidrs(
+    model: &mut ClusterModel,
+    node: &ExistingNode,
+    config: &DetectedInputs,
+    bundle: &SecretsBundle,
+) {
     let candidates = |cidrs: &[IpNet], default: &str| -> Vec<String> {
-        cidrs.first().map(ToString::to_string).into_iter().chain([default.to_owned()]).collect()
+        cidrs
+            .first()
+            .map(ToString::to_string)
+            .into_iter()
+            .chain([default.to_owned()])
+            .collect()
     };
     let pod_cidrs = candidates(&config.pod_cidrs, DEFAULT_POD_CIDR);
     let service_cidrs = candidates(&config.service_cidrs, DEFAULT_SERVICE_CIDR);
@@ -139,19 +175,37 @@ fn set_cidrs(model: &mut ClusterModel, node: &ExistingNode, config: &DetectedInp
     let mut try_cidrs = |pod_cidr: &str, service_cidr: &str| {
         model.pod_cidr = pod_cidr.into();
         model.service_cidr = service_cidr.into();
-        let fingerprint = ConfigInput::new(model).map(|input| input.with_secrets(bundle).bundle_fingerprint());
+        let fingerprint =
+            ConfigInput::new(model).map(|input| input.with_secrets(bundle).bundle_fingerprint());
         fingerprint.as_deref() == Some(&node.machine.bundle_fingerprint)
     };
-    if !pod_cidrs.iter().any(|pod_cidr| service_cidrs.iter().any(|service_cidr| try_cidrs(pod_cidr, service_cidr))) {
+    if !pod_cidrs.iter().any(|pod_cidr| {
+        service_cidrs
+            .iter()
+            .any(|service_cidr| try_cidrs(pod_cidr, service_cidr))
+    }) {
         try_cidrs(&pod_cidrs[0], &service_cidrs[0]);
     }
 }
 
-/// Returns `image`, or null if all nodes have booted an official image or one that the provider has uploaded. After an upgrade in
-/// place, it is that of an earlier version.
-async fn image(region_context: &RegionContext, id: &MemberId, cluster: &ClusterState, existing: &ExistingNodes) -> Value<String> {
-    let cluster = ClusterRef { scope: region_context.scope(), name: id.name.clone(), anchor_id: cluster.anchor_id.clone() };
-    let with_extensions = region_context.cloud.uploaded_images(&cluster).await.unwrap_or_default();
+/// Returns `image`, or null if all nodes have booted an official image or one that the provider has
+/// uploaded. After an upgrade in place, it is that of an earlier version.
+async fn image(
+    region_context: &RegionContext,
+    id: &MemberId,
+    cluster: &ClusterState,
+    existing: &ExistingNodes,
+) -> Value<String> {
+    let cluster = ClusterRef {
+        scope: region_context.scope(),
+        name: id.name.clone(),
+        anchor_id: cluster.anchor_id.clone(),
+    };
+    let with_extensions = region_context
+        .cloud
+        .uploaded_images(&cluster)
+        .await
+        .unwrap_or_default();
     let mut official: BTreeMap<(&str, &str), bool> = BTreeMap::new();
     for node in &existing.nodes {
         let image_id = node.machine.image_id.as_str();
@@ -161,7 +215,14 @@ async fn image(region_context: &RegionContext, id: &MemberId, cluster: &ClusterS
         }
         let is_official = match official.get(&(image_id, machine_type)) {
             Some(is_official) => *is_official,
-            None => is_official_image(region_context, machine_type, image_id, &existing.version_text).await.unwrap_or_default(),
+            None => is_official_image(
+                region_context,
+                machine_type,
+                image_id,
+                &existing.version_text,
+            )
+            .await
+            .unwrap_or_default(),
         };
         if !is_official {
             return image_id.into();
@@ -171,16 +232,34 @@ async fn image(region_context: &RegionContext, id: &MemberId, cluster: &ClusterS
     Value::Null
 }
 
-/// Returns whether this is the official image of the version or, on clouds that upgrade in place, of the version in its name.
-/// Returns `None` if the image is no longer available.
-async fn is_official_image(region_context: &RegionContext, machine_type: &str, image_id: &str, version: &str) -> Option<bool> {
+/// Returns whether this is the official image of the version or, on clouds that upgrade in place,
+/// of the version in its name. Returns `None` if the image is no longer available.
+async fn is_official_image(
+    region_context: &RegionContext,
+    machine_type: &str,
+    image_id: &str,
+    version: &str,
+) -> Option<bool> {
     let cloud = &region_context.cloud;
     let architecture = cloud.machine_type(machine_type).await.ok()??.architecture;
-    if cloud.image(version, &architecture, None).await.is_ok_and(|image| image.id == image_id) {
+    if cloud
+        .image(version, &architecture, None)
+        .await
+        .is_ok_and(|image| image.id == image_id)
+    {
         return Some(true);
     }
-    region_context.region_id.cloud_region.descriptor().talos_installer.as_ref()?;
-    let name = cloud.image(version, &architecture, Some(image_id)).await.ok()?.name;
+    region_context
+        .region_id
+        .cloud_region
+        .descriptor()
+        .talos_installer
+        .as_ref()?;
+    let name = cloud
+        .image(version, &architecture, Some(image_id))
+        .await
+        .ok()?
+        .name;
     let version = name.strip_prefix("talos-")?.split('-').next()?;
     Some(cloud.image(version, &architecture, None).await.ok()?.id == image_id)
 }
@@ -212,17 +291,29 @@ async fn read_worker_pool(
     sample: &ExistingNode,
 ) -> Result<WorkerPool, Diagnostics> {
     let machine = &sample.machine;
-    let config = sample.config.as_ref().ok_or_else(|| no_config(id, &format!("pool `{}`", machine.pool)))?.detect_inputs();
+    let config = sample
+        .config
+        .as_ref()
+        .ok_or_else(|| no_config(id, &format!("pool `{}`", machine.pool)))?
+        .detect_inputs();
     let provider_region = id.region.cloud_region.provider_region.as_str();
-    let default_labels = default_labels(&sample.name, provider_region, &machine.zone, &machine.machine_type);
+    let default_labels = default_labels(
+        &sample.name,
+        provider_region,
+        &machine.zone,
+        &machine.machine_type,
+    );
     let labels: BTreeMap<String, Value<String>> = config
         .labels
         .iter()
         .filter(|(key, value)| !default_labels.contains(&(key.as_str(), value.as_str())))
         .map(|(key, value)| (key.clone(), value.as_str().into()))
         .collect();
-    let annotations: BTreeMap<String, Value<String>> =
-        config.annotations.iter().map(|(key, value)| (key.clone(), value.as_str().into())).collect();
+    let annotations: BTreeMap<String, Value<String>> = config
+        .annotations
+        .iter()
+        .map(|(key, value)| (key.clone(), value.as_str().into()))
+        .collect();
     let (disk_size, disk_type) = disk(cx, region_context, details, sample);
     Ok(WorkerPool {
         name: machine.pool.as_str().into(),
@@ -243,18 +334,33 @@ async fn read_worker_pool(
 }
 
 /// Returns the nodes of the sample's pool.
-fn pool<'e>(existing: &'e ExistingNodes, sample: &'e ExistingNode) -> impl Iterator<Item = &'e ExistingNode> {
+fn pool<'e>(
+    existing: &'e ExistingNodes,
+    sample: &'e ExistingNode,
+) -> impl Iterator<Item = &'e ExistingNode> {
     let key = |node: &ExistingNode| (node.machine.role, node.machine.pool.clone());
-    existing.nodes.iter().filter(move |node| key(node) == key(sample))
+    existing
+        .nodes
+        .iter()
+        .filter(move |node| key(node) == key(sample))
 }
 
-/// Returns the number of nodes up to the highest index. The next apply creates those that are missing.
+/// Returns the number of nodes up to the highest index. The next apply creates those that are
+/// missing.
 fn count(existing: &ExistingNodes, sample: &ExistingNode) -> i64 {
-    pool(existing, sample).map(|node| i64::from(node.machine.index) + 1).max().unwrap_or(0)
+    pool(existing, sample)
+        .map(|node| i64::from(node.machine.index) + 1)
+        .max()
+        .unwrap_or(0)
 }
 
 fn machine_type(region_context: &RegionContext, sample: &ExistingNode) -> Value<String> {
-    region_context.region_id.cloud_region.descriptor().machine_type_alias(&sample.machine.machine_type).into()
+    region_context
+        .region_id
+        .cloud_region
+        .descriptor()
+        .machine_type_alias(&sample.machine.machine_type)
+        .into()
 }
 
 fn disk(
@@ -267,41 +373,73 @@ fn disk(
         return (i64::from(disk.size_gib), Some(disk.volume_type.clone()));
     }
     let size = DEFAULT_DISK_SIZE;
-    let disk_type = region_context.region_id.cloud_region.descriptor().disk_types.first().copied();
+    let disk_type = region_context
+        .region_id
+        .cloud_region
+        .descriptor()
+        .disk_types
+        .first()
+        .copied();
     if let Some(disk_type) = disk_type {
-        cx.warn(Diagnostic::warning(format!("Cannot find the root disk of node `{}`", sample.name)).detail(format!(
-            "The disk is detached or has lost its tags, so the import assumes `disk_size = {size}` and `disk_type = \"{disk_type}\"`. If the disk \
-             has another size or type, attach it to the node with its original tags, and import again."
-        )));
+        cx.warn(
+            Diagnostic::warning(format!(
+                "Cannot find the root disk of node `{}`",
+                sample.name
+            ))
+            .detail(format!(
+                "The disk is detached or has lost its tags, so the import assumes `disk_size = \
+                 {size}` and `disk_type = \"{disk_type}\"`. If the disk has another size or type, \
+                 attach it to the node with its original tags, and import again."
+            )),
+        );
     }
     (size, disk_type.map(str::to_owned))
 }
 
-/// Returns `zones`, or an empty list if the nodes are spread over all zones of the region that offer their machine type.
-async fn zones(region_context: &RegionContext, existing: &ExistingNodes, sample: &ExistingNode) -> Value<Vec<Value<String>>> {
-    let machine_type = region_context.cloud.machine_type(&sample.machine.machine_type).await.ok().flatten();
+/// Returns `zones`, or an empty list if the nodes are spread over all zones of the region that
+/// offer their machine type.
+async fn zones(
+    region_context: &RegionContext,
+    existing: &ExistingNodes,
+    sample: &ExistingNode,
+) -> Value<Vec<Value<String>>> {
+    let machine_type = region_context
+        .cloud
+        .machine_type(&sample.machine.machine_type)
+        .await
+        .ok()
+        .flatten();
     let available: Vec<&str> = region_context
         .region
         .subnets
         .iter()
         .map(|subnet| subnet.zone.as_str())
-        .filter(|zone| machine_type.as_ref().is_none_or(|machine_type| machine_type.zones.iter().any(|offered| offered == zone)))
+        .filter(|zone| {
+            machine_type
+                .as_ref()
+                .is_none_or(|machine_type| machine_type.zones.iter().any(|offered| offered == zone))
+        })
         .collect();
     let is_spread = |node: &ExistingNode| {
-        available.get(node.machine.index as usize % available.len().max(1)) == Some(&node.machine.zone.as_str())
+        available.get(node.machine.index as usize % available.len().max(1))
+            == Some(&node.machine.zone.as_str())
     };
     if pool(existing, sample).all(is_spread) {
         return none();
     }
-    let zones: BTreeSet<&str> = pool(existing, sample).map(|node| node.machine.zone.as_str()).collect();
+    let zones: BTreeSet<&str> = pool(existing, sample)
+        .map(|node| node.machine.zone.as_str())
+        .collect();
     Value::Known(zones.into_iter().map(Into::into).collect())
 }
 
 fn no_config(id: &MemberId, group: &str) -> Diagnostics {
-    Diagnostic::error(format!("Cannot read the machine config of the {group} of cluster `{id}`"))
-        .detail(
-            "None of its nodes responds, and the cloud returns no user data for them. Make sure that Terraform can reach port 50000 of the \
-             nodes, and import again.",
-        )
-        .into()
+    Diagnostic::error(format!(
+        "Cannot read the machine config of the {group} of cluster `{id}`"
+    ))
+    .detail(
+        "None of its nodes responds, and the cloud returns no user data for them. Make sure \
+         that Terraform can reach port 50000 of the nodes, and import again.",
+    )
+    .into()
 }

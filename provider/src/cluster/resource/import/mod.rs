@@ -39,44 +39,88 @@ use crate::ids::MemberId;
 use crate::provider_data::ProviderData;
 use crate::{diagnostics, ownership};
 
-pub(super) async fn import(cx: &ReadContext<ProviderData>, id: &str) -> Result<(ClusterModel, ClusterPrivate), Diagnostics> {
-    let id = MemberId::parse(id).map_err(|error| Diagnostic::error("Invalid ID").detail(error.to_string()))?;
-    cx.provider_data.check_environment(&id.to_string(), &id.region.environment, "The import ID")?;
+pub(super) async fn import(
+    cx: &ReadContext<ProviderData>,
+    id: &str,
+) -> Result<(ClusterModel, ClusterPrivate), Diagnostics> {
+    let id = MemberId::parse(id)
+        .map_err(|error| Diagnostic::error("Invalid ID").detail(error.to_string()))?;
+    cx.provider_data
+        .check_environment(&id.to_string(), &id.region.environment, "The import ID")?;
     let region_context = RegionContext::open(&cx.provider_data, id.region.clone()).await?;
     let cloud = region_context.cloud.as_ref();
     let summary = format!("Cannot import cluster `{id}`");
-    let failed = |error: clouds::Error| Diagnostics::from(diagnostics::read_error(&summary, &error));
+    let failed =
+        |error: clouds::Error| Diagnostics::from(diagnostics::read_error(&summary, &error));
 
     let missing = || missing_cluster(&id, &region_context.account_id);
-    let (anchor, ownership_id) = ownership::import(cloud, ResourceKind::Cluster, &region_context.scope(), &id.name)
-        .await
-        .map_err(failed)?
-        .ok_or_else(missing)?;
+    let (anchor, ownership_id) = ownership::import(
+        cloud,
+        ResourceKind::Cluster,
+        &region_context.scope(),
+        &id.name,
+    )
+    .await
+    .map_err(failed)?
+    .ok_or_else(missing)?;
     if !anchor.finished {
         return Err(unfinished(&id, &anchor));
     }
-    let (cluster, machines) = tokio::try_join!(cloud.read_cluster(&anchor.id), cloud.machines(&anchor.id)).map_err(failed)?;
+    let (cluster, machines) =
+        tokio::try_join!(cloud.read_cluster(&anchor.id), cloud.machines(&anchor.id))
+            .map_err(failed)?;
     let cluster = cluster.ok_or_else(missing)?;
-    let details = cloud.import_details(&cluster, &region_context.region).await.map_err(failed)?;
+    let details = cloud
+        .import_details(&cluster, &region_context.region)
+        .await
+        .map_err(failed)?;
 
     let bundle = read_secrets(cloud, &id, &machines).await?;
-    let ca_generation = machines.iter().map(|machine| generation_in(&machine.tags, CAS_TAG)).max().unwrap_or(0);
-    let generations = machines.iter().map(|machine| (machine.name(), i64::from(generation_in(&machine.tags, GENERATION_TAG))));
-    let generations: BTreeMap<_, _> =
-        generations.filter(|(_, number)| *number > 0).map(|(name, number)| (name, number.into())).collect();
+    let ca_generation = machines
+        .iter()
+        .map(|machine| generation_in(&machine.tags, CAS_TAG))
+        .max()
+        .unwrap_or(0);
+    let generations = machines.iter().map(|machine| {
+        (
+            machine.name(),
+            i64::from(generation_in(&machine.tags, GENERATION_TAG)),
+        )
+    });
+    let generations: BTreeMap<_, _> = generations
+        .filter(|(_, number)| *number > 0)
+        .map(|(name, number)| (name, number.into()))
+        .collect();
     // It also has the old CAs of an unfinished rotation.
-    let keyring = if ca_generation > 0 { Keyring::read_back(cloud, &machines).await.ok().flatten() } else { None };
+    let keyring = if ca_generation > 0 {
+        Keyring::read_back(cloud, &machines).await.ok().flatten()
+    } else {
+        None
+    };
     let existing = nodes::read(cx, cloud, &bundle, &id, machines).await?;
-    let mut model = attributes::read(cx, &region_context, &id, &cluster, &details, &bundle, &existing).await?;
+    let mut model = attributes::read(
+        cx,
+        &region_context,
+        &id,
+        &cluster,
+        &details,
+        &bundle,
+        &existing,
+    )
+    .await?;
     extensions::set(cx, &region_context, &mut model, &existing).await;
     model.ca_generation = i64::from(ca_generation).into();
     model.node_generations = (!generations.is_empty()).then_some(generations).into();
     model.ownership_id = ownership_id.0.into();
     model.deletion_protection = anchor.is_protected().into();
-    let groups = groups::add_pools(&region_context, &anchor.id, &existing.version, &mut model).await?;
+    let groups =
+        groups::add_pools(&region_context, &anchor.id, &existing.version, &mut model).await?;
     set_patches(cx, &mut model, &bundle, &existing, &groups)?;
     set_nodes(&mut model, &bundle, &existing)?;
-    Ok((model, ClusterPrivate::new(keyring.unwrap_or_else(|| Keyring::new(bundle, ca_generation)))))
+    Ok((
+        model,
+        ClusterPrivate::new(keyring.unwrap_or_else(|| Keyring::new(bundle, ca_generation))),
+    ))
 }
 
 /// Sets `config_patches` of the cluster, the control plane and the pools.
@@ -90,16 +134,33 @@ fn set_patches(
     let (configs, planned) = planned_configs(model, bundle)?;
     let mut samples = Vec::new();
     for node in existing.samples() {
-        let (Some(desired), Some(config)) = (planned.get(&node.name), &node.config) else { continue };
+        let (Some(desired), Some(config)) = (planned.get(&node.name), &node.config) else {
+            continue;
+        };
         let machine = &node.machine;
         let generated = configs.node_config(desired, &machine.zone, &machine.machine_type)?;
-        samples.push(Sample { pool: &machine.pool, node: &node.name, generated, existing: config, is_live: node.is_live });
+        samples.push(Sample {
+            pool: &machine.pool,
+            node: &node.name,
+            generated,
+            existing: config,
+            is_live: node.is_live,
+        });
     }
     let desired_groups = desired_groups(model).unwrap_or_default();
     for groups::GroupSample { group, config } in groups {
-        let Some(desired) = desired_groups.get(&group.pool) else { continue };
-        let generated = configs.node_config(&desired.node, &group.zone, &desired.node.machine_type)?;
-        samples.push(Sample { pool: &group.pool, node: &group.id, generated, existing: config, is_live: false });
+        let Some(desired) = desired_groups.get(&group.pool) else {
+            continue;
+        };
+        let generated =
+            configs.node_config(&desired.node, &group.zone, &desired.node.machine_type)?;
+        samples.push(Sample {
+            pool: &group.pool,
+            node: &group.id,
+            generated,
+            existing: config,
+            is_live: false,
+        });
     }
     let patches = patches::find(cx, &samples, &existing.version, bundle)?;
     model.config_patches = patches.cluster;
@@ -107,23 +168,36 @@ fn set_patches(
         control_plane.config_patches = patches.pools.get("").cloned().unwrap_or_else(patches::none);
     }
     for pool in model.worker_pool.known_mut().into_iter().flatten() {
-        pool.config_patches = pool.name.as_str().and_then(|name| patches.pools.get(name).cloned()).unwrap_or_else(patches::none);
+        pool.config_patches = pool
+            .name
+            .as_str()
+            .and_then(|name| patches.pools.get(name).cloned())
+            .unwrap_or_else(patches::none);
     }
     Ok(())
 }
 
-/// Sets `nodes`. The config of a node is null if it cannot be read, so that the next apply updates it.
-fn set_nodes(model: &mut ClusterModel, bundle: &SecretsBundle, existing: &ExistingNodes) -> Result<(), Diagnostics> {
+/// Sets `nodes`. The config of a node is null if it cannot be read, so that the next apply updates
+/// it.
+fn set_nodes(
+    model: &mut ClusterModel,
+    bundle: &SecretsBundle,
+    existing: &ExistingNodes,
+) -> Result<(), Diagnostics> {
     let (configs, planned) = planned_configs(model, bundle)?;
     let mut nodes = BTreeMap::new();
     for node in &existing.nodes {
         let machine = &node.machine;
         let generated = match planned.get(&node.name) {
-            Some(desired) => Some(configs.node_config(desired, &machine.zone, &machine.machine_type)?),
+            Some(desired) => {
+                Some(configs.node_config(desired, &machine.zone, &machine.machine_type)?)
+            }
             None => None,
         };
         let config = match (&node.config, generated) {
-            (Some(config), Some(generated)) if is_same_config(config, &generated, node.is_live, &existing.version) => {
+            (Some(config), Some(generated))
+                if is_same_config(config, &generated, node.is_live, &existing.version) =>
+            {
                 generated.fingerprint().into()
             }
             (Some(config), _) if node.is_live => config.fingerprint().into(),
@@ -132,7 +206,9 @@ fn set_nodes(model: &mut ClusterModel, bundle: &SecretsBundle, existing: &Existi
         let version = node.version.as_deref().unwrap_or(&existing.version_text);
         let mut state = node_state(machine, version);
         state.config = config;
-        let cloud = parse_region_id(&model.region_id)?.cloud_region.provider_type;
+        let cloud = parse_region_id(&model.region_id)?
+            .cloud_region
+            .provider_type;
         state.schematic_id = schematic_value(cloud, node.schematic.as_deref());
         nodes.insert(node.name.clone(), state.into());
     }
@@ -142,15 +218,22 @@ fn set_nodes(model: &mut ClusterModel, bundle: &SecretsBundle, existing: &Existi
 
 type PlannedConfigs<'b> = (ConfigGenerator<'b>, BTreeMap<String, DesiredNode>);
 
-fn planned_configs<'b>(model: &ClusterModel, bundle: &'b SecretsBundle) -> Result<PlannedConfigs<'b>, Diagnostics> {
-    Ok((ConfigGenerator::new(model, bundle)?, desired_nodes(model).unwrap_or_default()))
+fn planned_configs<'b>(
+    model: &ClusterModel,
+    bundle: &'b SecretsBundle,
+) -> Result<PlannedConfigs<'b>, Diagnostics> {
+    Ok((
+        ConfigGenerator::new(model, bundle)?,
+        desired_nodes(model).unwrap_or_default(),
+    ))
 }
 
 fn unfinished(id: &MemberId, anchor: &AnchorResource) -> Diagnostics {
     Diagnostic::error(format!("Cluster `{id}` is unfinished"))
         .detail(format!(
-            "`{}` exists, but the creation of the cluster was interrupted. Do not import it. Apply its configuration, which resumes the \
-             creation. To delete the cluster, destroy it after that.",
+            "`{}` exists, but the creation of the cluster was interrupted. Do not import it. \
+             Apply its configuration, which resumes the creation. To delete the cluster, destroy \
+             it after that.",
             anchor.id
         ))
         .into()

@@ -26,7 +26,8 @@ pub(super) struct ExistingNode {
     pub(super) machine: Machine,
     /// The config from the node or, if it does not respond, from its user data.
     pub(super) config: Option<MachineConfig>,
-    /// Whether the config comes from the node. User data lacks later changes, and inline manifests that were too large.
+    /// Whether the config comes from the node. User data lacks later changes, and inline manifests
+    /// that were too large.
     pub(super) is_live: bool,
     /// The Talos version, if the node responds.
     pub(super) version: Option<String>,
@@ -45,12 +46,15 @@ pub(super) struct ExistingNodes {
 }
 
 impl ExistingNodes {
-    /// Returns one node of the control plane and of each pool: the one with the most complete config.
+    /// Returns one node of the control plane and of each pool: the one with the most complete
+    /// config.
     pub(super) fn samples(&self) -> impl Iterator<Item = &ExistingNode> {
         let mut samples: BTreeMap<(MachineRole, &str), &ExistingNode> = BTreeMap::new();
         for node in &self.nodes {
             let completeness = |node: &ExistingNode| (node.config.is_some(), node.is_live);
-            let best = samples.entry((node.machine.role, node.machine.pool.as_str())).or_insert(node);
+            let best = samples
+                .entry((node.machine.role, node.machine.pool.as_str()))
+                .or_insert(node);
             if completeness(node) > completeness(best) {
                 *best = node;
             }
@@ -60,7 +64,8 @@ impl ExistingNodes {
 
     /// Returns the sample of the control plane.
     pub(super) fn control_plane(&self) -> Option<&ExistingNode> {
-        self.samples().find(|node| node.machine.role == MachineRole::ControlPlane)
+        self.samples()
+            .find(|node| node.machine.role == MachineRole::ControlPlane)
     }
 }
 
@@ -75,26 +80,36 @@ pub(super) async fn read(
     id: &MemberId,
     machines: Vec<Machine>,
 ) -> Result<ExistingNodes, Diagnostics> {
-    let clients =
-        Clients::new(&credentials::talos_identity(bundle)?).map_err(|error| credentials::invalid(&error.to_string()))?;
-    let addresses = machines.iter().filter(|machine| machine.status == MachineStatus::Running).filter_map(talos_address);
+    let clients = Clients::new(&credentials::talos_identity(bundle)?)
+        .map_err(|error| credentials::invalid(&error.to_string()))?;
+    let addresses = machines
+        .iter()
+        .filter(|machine| machine.status == MachineStatus::Running)
+        .filter_map(talos_address);
     let mut responses = clients
         .each(addresses, NODE_TIMEOUT, |client| async move {
-            tokio::try_join!(client.version(), client.machine_config(), client.schematic())
+            tokio::try_join!(
+                client.version(),
+                client.machine_config(),
+                client.schematic()
+            )
         })
         .await;
     let mut errors = Vec::new();
     let mut results: Vec<(Machine, Option<Response>)> = Vec::new();
     for machine in machines {
         let name = machine.name();
-        let response = match talos_address(&machine).and_then(|address| responses.remove(&address)) {
+        let response = match talos_address(&machine).and_then(|address| responses.remove(&address))
+        {
             Some(Ok(response)) => Some(response),
             Some(Err(error)) => {
                 errors.push(format!("- `{name}`: {error}"));
                 None
             }
             None => {
-                errors.push(format!("- `{name}`: the instance is not running, or has no IP address"));
+                errors.push(format!(
+                    "- `{name}`: the instance is not running, or has no IP address"
+                ));
                 None
             }
         };
@@ -102,15 +117,24 @@ pub(super) async fn read(
     }
     if !errors.is_empty() {
         cx.warn(
-            Diagnostic::warning(format!("{} of {} nodes of cluster `{id}` do not respond", errors.len(), results.len()))
-                .detail(format!("The import uses the configs that they booted with.\n{}", errors.join("\n"))),
+            Diagnostic::warning(format!(
+                "{} of {} nodes of cluster `{id}` do not respond",
+                errors.len(),
+                results.len()
+            ))
+            .detail(format!(
+                "The import uses the configs that they booted with.\n{}",
+                errors.join("\n")
+            )),
         );
     }
-    let boot_configs = join_all(
-        results
-            .iter()
-            .map(|(machine, response)| async move { if response.is_some() { None } else { boot_config(cloud, machine).await } }),
-    )
+    let boot_configs = join_all(results.iter().map(|(machine, response)| async move {
+        if response.is_some() {
+            None
+        } else {
+            boot_config(cloud, machine).await
+        }
+    }))
     .await;
     let (version, version_text, config_contract) = versions(id, &results)?;
     let mut nodes = Vec::new();
@@ -126,15 +150,31 @@ pub(super) async fn read(
             Some(Err(error)) if is_live => return Err(invalid_config(&name, &error.to_string())),
             _ => None,
         };
-        nodes.push(ExistingNode { name, machine, config, is_live, version: node_version, schematic });
+        nodes.push(ExistingNode {
+            name,
+            machine,
+            config,
+            is_live,
+            version: node_version,
+            schematic,
+        });
     }
-    Ok(ExistingNodes { nodes, version, version_text, config_contract })
+    Ok(ExistingNodes {
+        nodes,
+        version,
+        version_text,
+        config_contract,
+    })
 }
 
 /// Returns the config in the user data of a machine, or `None` if it cannot be read.
 async fn boot_config(cloud: &dyn Cloud, machine: &Machine) -> Option<Zeroizing<String>> {
     match cloud.user_data(&machine.id).await {
-        Ok(data) => data.and_then(|data| std::str::from_utf8(&data).ok().map(|text| Zeroizing::new(text.to_owned()))),
+        Ok(data) => data.and_then(|data| {
+            std::str::from_utf8(&data)
+                .ok()
+                .map(|text| Zeroizing::new(text.to_owned()))
+        }),
         Err(error) => {
             tracing::warn!(instance = machine.id, %error, "cannot read the user data");
             None
@@ -143,26 +183,41 @@ async fn boot_config(cloud: &dyn Cloud, machine: &Machine) -> Option<Zeroizing<S
 }
 
 /// Returns the Talos version of the control plane, parsed and as text, and the config contract.
-fn versions(id: &MemberId, results: &[(Machine, Option<Response>)]) -> Result<(TalosVersion, String, String), Diagnostics> {
-    let control_plane = || results.iter().filter(|(machine, _)| machine.role == MachineRole::ControlPlane);
-    let current = control_plane().find_map(|(_, response)| response.as_ref().map(|(version, ..)| version.clone()));
-    let created_with = control_plane().find_map(|(machine, _)| machine.tags.get(CONTRACT_TAG).cloned());
-    let Some(text) = current.or_else(|| created_with.clone()) else {
-        return Err(Diagnostic::error(format!("Cannot read the Talos version of cluster `{id}`"))
-            .detail(format!(
-                "No control-plane node responds, and none has the tag `{CONTRACT_TAG}`. Make sure that Terraform can reach port 50000 of \
-                 the nodes, and import again."
-            ))
-            .into());
+fn versions(
+    id: &MemberId,
+    results: &[(Machine, Option<Response>)],
+) -> Result<(TalosVersion, String, String), Diagnostics> {
+    let control_plane = || {
+        results
+            .iter()
+            .filter(|(machine, _)| machine.role == MachineRole::ControlPlane)
     };
-    let version = TalosVersion::parse(&text)
-        .map_err(|error| Diagnostic::error(format!("Cannot import cluster `{id}`")).detail(error.to_string()))?;
+    let current = control_plane()
+        .find_map(|(_, response)| response.as_ref().map(|(version, ..)| version.clone()));
+    let created_with =
+        control_plane().find_map(|(machine, _)| machine.tags.get(CONTRACT_TAG).cloned());
+    let Some(text) = current.or_else(|| created_with.clone()) else {
+        return Err(
+            Diagnostic::error(format!("Cannot read the Talos version of cluster `{id}`"))
+                .detail(format!(
+                    "No control-plane node responds, and none has the tag `{CONTRACT_TAG}`. Make \
+                     sure that Terraform can reach port 50000 of the nodes, and import again."
+                ))
+                .into(),
+        );
+    };
+    let version = TalosVersion::parse(&text).map_err(|error| {
+        Diagnostic::error(format!("Cannot import cluster `{id}`")).detail(error.to_string())
+    })?;
     let config_contract = created_with.unwrap_or_else(|| text.clone());
     Ok((version, text, config_contract))
 }
 
 fn invalid_config(node: &str, problem: &str) -> Diagnostics {
     Diagnostic::error(format!("Cannot parse the machine config of node `{node}`"))
-        .detail(format!("{}. Correct it with `talosctl edit machineconfig`, and import again.", problem.trim_end_matches('.')))
+        .detail(format!(
+            "{}. Correct it with `talosctl edit machineconfig`, and import again.",
+            problem.trim_end_matches('.')
+        ))
         .into()
 }

@@ -1,4 +1,5 @@
-//! Finds `config_patches`: the difference between the existing machine configs and those that the attributes generate.
+//! Finds `config_patches`: the difference between the existing machine configs and those that the
+//! attributes generate.
 
 use std::collections::BTreeMap;
 
@@ -24,7 +25,8 @@ pub(super) struct Sample<'a> {
 
 type List = Value<Vec<Value<String>>>;
 
-/// The `config_patches` attributes. They are never null, so that plans can keep them if the configuration means the same.
+/// The `config_patches` attributes. They are never null, so that plans can keep them if the
+/// configuration means the same.
 pub(super) struct Patches {
     pub(super) cluster: List,
     /// Patches by pool. Those of the control plane have an empty name.
@@ -37,11 +39,18 @@ pub(super) fn none() -> List {
 }
 
 /// Returns whether a node has this config. User data can lack the inline manifests.
-pub(super) fn is_same_config(existing: &MachineConfig, config: &MachineConfig, is_live: bool, version: &TalosVersion) -> bool {
-    existing.is_equivalent(config, version) || !is_live && existing.is_equivalent(&config.without_inline_manifests(), version)
+pub(super) fn is_same_config(
+    existing: &MachineConfig,
+    config: &MachineConfig,
+    is_live: bool,
+    version: &TalosVersion,
+) -> bool {
+    existing.is_equivalent(config, version)
+        || !is_live && existing.is_equivalent(&config.without_inline_manifests(), version)
 }
 
-/// Returns patches for the whole cluster if the same ones fit all samples. Otherwise, each pool gets its own.
+/// Returns patches for the whole cluster if the same ones fit all samples. Otherwise, each pool
+/// gets its own.
 pub(super) fn find(
     cx: &ReadContext<ProviderData>,
     samples: &[Sample<'_>],
@@ -57,18 +66,32 @@ pub(super) fn find(
         if patches.iter().any(|text| bundle.appears_in(text)) {
             return Err(contains_secrets(sample));
         }
-        lists.push((sample, patches.iter().map(|text| text.to_string()).collect()));
+        lists.push((
+            sample,
+            patches.iter().map(|text| text.to_string()).collect(),
+        ));
     }
     // Try the longest patches first, because they can fit the other samples too.
     let mut candidates: Vec<&Vec<String>> = lists.iter().map(|(_, patches)| patches).collect();
-    candidates.sort_by_key(|patches| std::cmp::Reverse(patches.iter().map(String::len).sum::<usize>()));
-    let fits_all =
-        |patches: &&Vec<String>| lists.len() == samples.len() && samples.iter().all(|sample| fits(sample, patches, version));
+    candidates
+        .sort_by_key(|patches| std::cmp::Reverse(patches.iter().map(String::len).sum::<usize>()));
+    let fits_all = |patches: &&Vec<String>| {
+        lists.len() == samples.len() && samples.iter().all(|sample| fits(sample, patches, version))
+    };
     if let Some(patches) = candidates.into_iter().find(fits_all) {
-        return Ok(Patches { cluster: list(patches), pools: BTreeMap::new() });
+        return Ok(Patches {
+            cluster: list(patches),
+            pools: BTreeMap::new(),
+        });
     }
-    let pools = lists.iter().map(|(sample, patches)| (sample.pool.to_owned(), list(patches))).collect();
-    Ok(Patches { cluster: none(), pools })
+    let pools = lists
+        .iter()
+        .map(|(sample, patches)| (sample.pool.to_owned(), list(patches)))
+        .collect();
+    Ok(Patches {
+        cluster: none(),
+        pools,
+    })
 }
 
 /// Returns whether the patches turn the generated config into the existing one.
@@ -82,17 +105,26 @@ fn list(patches: &[String]) -> List {
 }
 
 fn no_patch(sample: &Sample<'_>) -> Diagnostic {
-    Diagnostic::warning(format!("Cannot import the patches of node `{}`", sample.node)).detail(
-        "Its machine config has settings that `config_patches` cannot express. The next apply replaces them with those of your \
-         Terraform configuration. Check `config_patches` before that.",
+    Diagnostic::warning(format!(
+        "Cannot import the patches of node `{}`",
+        sample.node
+    ))
+    .detail(
+        "Its machine config has settings that `config_patches` cannot express. The next apply \
+         replaces them with those of your Terraform configuration. Check `config_patches` before \
+         that.",
     )
 }
 
 fn contains_secrets(sample: &Sample<'_>) -> Diagnostics {
-    Diagnostic::error(format!("The machine config of node `{}` contains copies of the cluster's secrets", sample.node))
-        .detail(
-            "A CA key or a token also appears in a field that is not meant for it. The import would copy it into `config_patches`, which \
-             plans show. Remove it from that field with `talosctl edit machineconfig`, and import again.",
-        )
-        .into()
+    Diagnostic::error(format!(
+        "The machine config of node `{}` contains copies of the cluster's secrets",
+        sample.node
+    ))
+    .detail(
+        "A CA key or a token also appears in a field that is not meant for it. The import \
+         would copy it into `config_patches`, which plans show. Remove it from that field \
+         with `talosctl edit machineconfig`, and import again.",
+    )
+    .into()
 }

@@ -16,8 +16,8 @@ use crate::ids::{MemberId, RegionId};
 use crate::ownership::{self, AdoptionOutcome, Decision};
 use crate::provider_data::{Connection, ProviderData};
 
-/// Checks the Kubernetes version and the machine types of a new cluster, overlaps with the region's network, and whether a
-/// cluster of that name exists.
+/// Checks the Kubernetes version and the machine types of a new cluster, overlaps with the region's
+/// network, and whether a cluster of that name exists.
 pub(super) async fn check_new_cluster(
     cx: &PlanContext<ProviderData>,
     connection: &Connection,
@@ -27,33 +27,56 @@ pub(super) async fn check_new_cluster(
     errors: &mut Diagnostics,
 ) -> Result<(), Diagnostics> {
     let cloud = connection.cloud.as_ref();
-    let failed = |error: clouds::Error| diagnostics::read_error("Cannot list the existing regions and clusters", &error);
-    if let Some(version) = plan.kubernetes_version.as_str().and_then(|text| KubernetesVersion::parse(text).ok()) {
+    let failed = |error: clouds::Error| {
+        diagnostics::read_error("Cannot list the existing regions and clusters", &error)
+    };
+    if let Some(version) = plan
+        .kubernetes_version
+        .as_str()
+        .and_then(|text| KubernetesVersion::parse(text).ok())
+    {
         errors.extend(check_kubernetes(cloud, &version).await.err());
     }
     if let Some(planned) = planned {
         check_machine_types(cx, connection, region_id, None, plan, planned, errors).await?;
     }
-    let region = ownership::region(cloud, &region_id.scope()).await.map_err(failed)?;
+    let region = ownership::region(cloud, &region_id.scope())
+        .await
+        .map_err(failed)?;
     // If the same run creates or replaces the region, its planned network was checked before.
     if cx.provider_data.planned.network(region_id).is_none() {
-        let network = region.as_ref().and_then(|anchor| anchor.cidr).map(|cidr| cidr.to_string());
+        let network = region
+            .as_ref()
+            .and_then(|anchor| anchor.cidr)
+            .map(|cidr| cidr.to_string());
         if let Some(network) = &network {
             check_overlap(plan, Some(network), errors);
         }
     }
-    let (Some(name), Some(region)) = (plan.name.as_str(), region) else { return Ok(()) };
+    let (Some(name), Some(region)) = (plan.name.as_str(), region) else {
+        return Ok(());
+    };
     let anchors = ownership::clusters(cloud, &region).await.map_err(failed)?;
     let decision = ownership::decide(&anchors, &region_id.scope(), name);
     let outcome = match (&decision, planned) {
-        (Decision::Adopt { anchor, .. }, Some(planned)) => adoption_outcome(connection, anchor, planned).await.map_err(failed)?,
+        (Decision::Adopt { anchor, .. }, Some(planned)) => {
+            adoption_outcome(connection, anchor, planned)
+                .await
+                .map_err(failed)?
+        }
         _ => "This apply creates what is missing.".to_owned(),
     };
-    let id = MemberId { region: region_id.clone(), name: name.to_owned() };
+    let id = MemberId {
+        region: region_id.clone(),
+        name: name.to_owned(),
+    };
     let is_in_own_state = decision.is_in_own_state(&cx.provider_data);
-    if let Some(warning) =
-        ownership::existing_warning(&decision, &id.to_string(), &AdoptionOutcome::Resumes(outcome), is_in_own_state)
-    {
+    if let Some(warning) = ownership::existing_warning(
+        &decision,
+        &id.to_string(),
+        &AdoptionOutcome::Resumes(outcome),
+        is_in_own_state,
+    ) {
         cx.warn(warning);
     }
     Ok(())
@@ -66,14 +89,21 @@ async fn adoption_outcome(
     planned: &BTreeMap<String, DesiredNode>,
 ) -> Result<String, clouds::Error> {
     let machines = connection.cloud.machines(&anchor.id).await?;
-    let existing: BTreeSet<String> = machines.iter().map(Machine::name).filter(|name| planned.contains_key(name)).collect();
+    let existing: BTreeSet<String> = machines
+        .iter()
+        .map(Machine::name)
+        .filter(|name| planned.contains_key(name))
+        .collect();
     let count = planned.len();
     if existing.is_empty() {
-        return Ok(format!("None of its {count} nodes exists yet. This apply creates them."));
+        return Ok(format!(
+            "None of its {count} nodes exists yet. This apply creates them."
+        ));
     }
     let names: Vec<&str> = existing.iter().map(String::as_str).collect();
     Ok(format!(
-        "{} of {count} nodes exist ({}). This apply keeps those that fit the configuration, and creates the others.",
+        "{} of {count} nodes exist ({}). This apply keeps those that fit the configuration, and \
+         creates the others.",
         names.len(),
         names.join(", ")
     ))

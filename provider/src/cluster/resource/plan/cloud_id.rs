@@ -1,4 +1,5 @@
-//! Refuses two clusters with one `cloud_cluster_id`. Its parts can contain hyphens, so different names can give the same one.
+//! Refuses two clusters with one `cloud_cluster_id`. Its parts can contain hyphens, so different
+//! names can give the same one.
 
 use clouds::Cloud;
 use tf_provider::{Diagnostic, PlanContext, path};
@@ -8,21 +9,32 @@ use crate::diagnostics;
 use crate::ids::{MemberId, RegionId};
 use crate::provider_data::ProviderData;
 
-/// Compares the ID that a cluster gets with those of the existing clusters, and of the others in this run.
+/// Compares the ID that a cluster gets with those of the existing clusters, and of the others in
+/// this run.
 pub(super) async fn check_cloud_id(
     cx: &PlanContext<ProviderData>,
     cloud: &dyn Cloud,
     region_id: &RegionId,
     plan: &ClusterModel,
 ) -> Result<(), Diagnostic> {
-    let (Some(cloud_id), Some(name)) = (plan.cloud_cluster_id.as_str(), plan.name.as_str()) else { return Ok(()) };
-    let id = MemberId { region: region_id.clone(), name: name.to_owned() }.to_string();
+    let (Some(cloud_id), Some(name)) = (plan.cloud_cluster_id.as_str(), plan.name.as_str()) else {
+        return Ok(());
+    };
+    let id = MemberId {
+        region: region_id.clone(),
+        name: name.to_owned(),
+    }
+    .to_string();
     let summary = format!("Cluster `{name}` cannot have the `cloud_cluster_id` `{cloud_id}`");
-    if let Some(other) = cx.provider_data.planned.add_cloud_id(&region_id.cloud_region, cloud_id, &id) {
+    if let Some(other) =
+        cx.provider_data
+            .planned
+            .add_cloud_id(&region_id.cloud_region, cloud_id, &id)
+    {
         return Err(Diagnostic::error(summary)
             .detail(format!(
-                "`{id}` and `{other}` would both have it, so each would delete the other's load balancers and volumes. Change the \
-                 `name` of one of them."
+                "`{id}` and `{other}` would both have it, so each would delete the other's load \
+                 balancers and volumes. Change the `name` of one of them."
             ))
             .at(path!("name")));
     }

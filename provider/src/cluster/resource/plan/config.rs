@@ -22,8 +22,14 @@ pub(crate) fn validate(config: &ClusterModel, diagnostics: &mut Diagnostics) {
                 .at(path!("control_plane")),
         );
     }
-    let talos = config.talos_version.as_str().and_then(|version| TalosVersion::parse(version).ok());
-    let kubernetes = config.kubernetes_version.as_str().and_then(|version| KubernetesVersion::parse(version).ok());
+    let talos = config
+        .talos_version
+        .as_str()
+        .and_then(|version| TalosVersion::parse(version).ok());
+    let kubernetes = config
+        .kubernetes_version
+        .as_str()
+        .and_then(|version| KubernetesVersion::parse(version).ok());
     if let (Some(talos), Some(kubernetes)) = (&talos, &kubernetes)
         && let Err(error) = talos.check_kubernetes(kubernetes)
     {
@@ -33,7 +39,10 @@ pub(crate) fn validate(config: &ClusterModel, diagnostics: &mut Diagnostics) {
         check_patches(config, talos, diagnostics);
     }
     for (index, name, _) in config.pools() {
-        if config.pools().any(|(previous, other, _)| previous < index && other == name) {
+        if config
+            .pools()
+            .any(|(previous, other, _)| previous < index && other == name)
+        {
             diagnostics.push(
                 Diagnostic::error(format!("Two worker pools have the name `{name}`"))
                     .detail("Change the `name` of one of them.")
@@ -44,7 +53,11 @@ pub(crate) fn validate(config: &ClusterModel, diagnostics: &mut Diagnostics) {
     check_overlap(config, None, diagnostics);
     check_images(config, diagnostics);
     super::groups::validate_pools(config, diagnostics);
-    if let Some(region) = config.region_id.as_str().and_then(|id| id.parse::<RegionId>().ok()) {
+    if let Some(region) = config
+        .region_id
+        .as_str()
+        .and_then(|id| id.parse::<RegionId>().ok())
+    {
         check_capabilities(config, region.cloud_region.provider_type, diagnostics);
     }
 }
@@ -56,7 +69,11 @@ fn check_images(config: &ClusterModel, diagnostics: &mut Diagnostics) {
         ("extensions", config.extensions.is_known()),
         ("schematic_id", config.schematic_id.is_known()),
     ];
-    let set: Vec<&str> = attributes.into_iter().filter(|(_, is_set)| *is_set).map(|(name, _)| name).collect();
+    let set: Vec<&str> = attributes
+        .into_iter()
+        .filter(|(_, is_set)| *is_set)
+        .map(|(name, _)| name)
+        .collect();
     if let [first, second, ..] = set[..] {
         diagnostics.push(
             Diagnostic::error(format!("`{first}` and `{second}` cannot be combined"))
@@ -66,57 +83,127 @@ fn check_images(config: &ClusterModel, diagnostics: &mut Diagnostics) {
     }
 }
 
-/// Refuses attributes that the cloud does not support. Usually, `region_id` and thus the cloud is known only in the plan.
-pub(super) fn check_capabilities(config: &ClusterModel, cloud: ProviderType, diagnostics: &mut Diagnostics) {
+/// Refuses attributes that the cloud does not support. Usually, `region_id` and thus the cloud is
+/// known only in the plan.
+pub(super) fn check_capabilities(
+    config: &ClusterModel,
+    cloud: ProviderType,
+    diagnostics: &mut Diagnostics,
+) {
     let supported = &cloud.descriptor().capabilities;
     check_cloud_blocks(config, cloud, diagnostics);
     check_pools(config, cloud, diagnostics);
     let firewall = [
-        (!config.kubernetes_api_allowed_cidrs.is_null(), path!("kubernetes_api_allowed_cidrs")),
-        (!config.talos_api_allowed_cidrs.is_null(), path!("talos_api_allowed_cidrs")),
+        (
+            !config.kubernetes_api_allowed_cidrs.is_null(),
+            path!("kubernetes_api_allowed_cidrs"),
+        ),
+        (
+            !config.talos_api_allowed_cidrs.is_null(),
+            path!("talos_api_allowed_cidrs"),
+        ),
     ];
     capabilities::check(cloud, supported.firewall, firewall, diagnostics);
     let public_endpoint = [(!config.public_endpoint.is_null(), path!("public_endpoint"))];
-    capabilities::check(cloud, supported.private_topology, public_endpoint, diagnostics);
-    let extensions =
-        [(!config.extensions.is_null(), path!("extensions")), (!config.schematic_id.is_null(), path!("schematic_id"))];
+    capabilities::check(
+        cloud,
+        supported.private_topology,
+        public_endpoint,
+        diagnostics,
+    );
+    let extensions = [
+        (!config.extensions.is_null(), path!("extensions")),
+        (!config.schematic_id.is_null(), path!("schematic_id")),
+    ];
     capabilities::check(cloud, supported.extensions, extensions, diagnostics);
     super::groups::check_support(config, cloud, diagnostics);
-    let integration = [(config.has_integration(), path!("cloud_integration"))].into_iter().chain(dependent_attributes(config));
+    let integration = [(config.has_integration(), path!("cloud_integration"))]
+        .into_iter()
+        .chain(dependent_attributes(config));
     capabilities::check(cloud, supported.cloud_integration, integration, diagnostics);
-    let pulls = supported.cloud_integration.is_supported() && config.registry_credentials.known() == Some(&true);
-    capabilities::check(cloud, supported.registry_credentials, [(pulls, path!("registry_credentials"))], diagnostics);
+    let pulls = supported.cloud_integration.is_supported()
+        && config.registry_credentials.known() == Some(&true);
+    capabilities::check(
+        cloud,
+        supported.registry_credentials,
+        [(pulls, path!("registry_credentials"))],
+        diagnostics,
+    );
     super::etcd_snapshots::check_support(config, cloud, diagnostics);
 }
 
 /// Refuses the settings of other clouds.
 fn check_cloud_blocks(config: &ClusterModel, cloud: ProviderType, diagnostics: &mut Diagnostics) {
-    for (other, block) in config.cloud_blocks().into_iter().filter(|(other, _)| *other != cloud) {
-        let attributes =
-            block.configured().into_iter().map(|name| (true, Path::root().attribute(other.as_str()).attribute(name)));
-        capabilities::check(cloud, Support::Unsupported("Its block is for another cloud."), attributes, diagnostics);
+    for (other, block) in config
+        .cloud_blocks()
+        .into_iter()
+        .filter(|(other, _)| *other != cloud)
+    {
+        let attributes = block
+            .configured()
+            .into_iter()
+            .map(|name| (true, Path::root().attribute(other.as_str()).attribute(name)));
+        capabilities::check(
+            cloud,
+            Support::Unsupported("Its block is for another cloud."),
+            attributes,
+            diagnostics,
+        );
     }
 }
 
 /// Checks the disks and zones of the control plane and the pools.
 fn check_pools(config: &ClusterModel, cloud: ProviderType, diagnostics: &mut Diagnostics) {
-    let Descriptor { capabilities: supported, disk_types, .. } = cloud.descriptor();
-    let control_plane = config.control_plane.known().map(|it| (path!("control_plane"), &it.disk_size, &it.disk_type, &it.zones));
-    let pools =
-        config.pools().map(|(index, _, it)| (path!("worker_pool").element(index), &it.disk_size, &it.disk_type, &it.zones));
+    let Descriptor {
+        capabilities: supported,
+        disk_types,
+        ..
+    } = cloud.descriptor();
+    let control_plane = config.control_plane.known().map(|it| {
+        (
+            path!("control_plane"),
+            &it.disk_size,
+            &it.disk_type,
+            &it.zones,
+        )
+    });
+    let pools = config.pools().map(|(index, _, it)| {
+        (
+            path!("worker_pool").element(index),
+            &it.disk_size,
+            &it.disk_type,
+            &it.zones,
+        )
+    });
     for (block, size, disk_type, zones) in control_plane.into_iter().chain(pools) {
         let at = |name: &str| block.clone().attribute(name);
-        let disk = [(!size.is_null(), at("disk_size")), (!disk_type.is_null(), at("disk_type"))];
+        let disk = [
+            (!size.is_null(), at("disk_size")),
+            (!disk_type.is_null(), at("disk_type")),
+        ];
         capabilities::check(cloud, supported.root_disks, disk, diagnostics);
         capabilities::check(
             cloud,
             supported.zones,
-            [(zones.known().is_some_and(|zones| zones.len() > 1), at("zones"))],
+            [(
+                zones.known().is_some_and(|zones| zones.len() > 1),
+                at("zones"),
+            )],
             diagnostics,
         );
-        if let Some(name) = disk_type.as_str().filter(|name| !disk_types.is_empty() && !disk_types.contains(name)) {
-            let detail = format!("`{name}` is not a supported disk type on `{cloud}`. Use `{}`.", disk_types.join("` or `"));
-            diagnostics.push(Diagnostic::error("Invalid `disk_type`").detail(detail).at(at("disk_type")));
+        if let Some(name) = disk_type
+            .as_str()
+            .filter(|name| !disk_types.is_empty() && !disk_types.contains(name))
+        {
+            let detail = format!(
+                "`{name}` is not a supported disk type on `{cloud}`. Use `{}`.",
+                disk_types.join("` or `")
+            );
+            diagnostics.push(
+                Diagnostic::error("Invalid `disk_type`")
+                    .detail(detail)
+                    .at(at("disk_type")),
+            );
         }
     }
 }
@@ -125,10 +212,18 @@ fn check_pools(config: &ClusterModel, cloud: ProviderType, diagnostics: &mut Dia
 pub(super) fn patch_lists(config: &ClusterModel) -> Vec<(Path, &Value<Vec<Value<String>>>)> {
     let mut lists = vec![(path!("config_patches"), &config.config_patches)];
     if let Some(control_plane) = config.control_plane.known() {
-        lists.push((path!("control_plane", "config_patches"), &control_plane.config_patches));
+        lists.push((
+            path!("control_plane", "config_patches"),
+            &control_plane.config_patches,
+        ));
     }
     for (index, pool) in config.worker_pool.known().into_iter().flatten().enumerate() {
-        lists.push((path!("worker_pool").element(index).attribute("config_patches"), &pool.config_patches));
+        lists.push((
+            path!("worker_pool")
+                .element(index)
+                .attribute("config_patches"),
+            &pool.config_patches,
+        ));
     }
     lists
 }
@@ -139,27 +234,41 @@ fn check_patches(config: &ClusterModel, talos: &TalosVersion, diagnostics: &mut 
             let Some(text) = patch.as_str() else { continue };
             if let Err(error) = Patch::parse(text, talos) {
                 diagnostics.push(
-                    Diagnostic::error("Invalid machine config patch").detail(error.to_string()).at(path.clone().element(index)),
+                    Diagnostic::error("Invalid machine config patch")
+                        .detail(error.to_string())
+                        .at(path.clone().element(index)),
                 );
             }
         }
     }
 }
 
-/// Refuses CIDR blocks for pods and services that overlap each other or the region's network, if it is known.
-pub(super) fn check_overlap(config: &ClusterModel, network: Option<&str>, diagnostics: &mut Diagnostics) {
+/// Refuses CIDR blocks for pods and services that overlap each other or the region's network, if it
+/// is known.
+pub(super) fn check_overlap(
+    config: &ClusterModel,
+    network: Option<&str>,
+    diagnostics: &mut Diagnostics,
+) {
     let or_default = |value: &Value<String>, default: &str| match value {
         Value::Null => Some(default.to_owned()),
         value => value.as_str().map(str::to_owned),
     };
-    let (Some(pods), Some(services)) =
-        (or_default(&config.pod_cidr, cidr::DEFAULT_POD_CIDR), or_default(&config.service_cidr, cidr::DEFAULT_SERVICE_CIDR))
-    else {
+    let (Some(pods), Some(services)) = (
+        or_default(&config.pod_cidr, cidr::DEFAULT_POD_CIDR),
+        or_default(&config.service_cidr, cidr::DEFAULT_SERVICE_CIDR),
+    ) else {
         return;
     };
     let mut check = |attribute: &str, block: &str, other_name: &str, other: &str| {
-        if let Err(problem) = cidr::check_disjoint(&[(&format!("`{attribute}`"), block), (other_name, other)]) {
-            diagnostics.push(Diagnostic::error("CIDR blocks overlap").detail(problem).at(Path::root().attribute(attribute)));
+        if let Err(problem) =
+            cidr::check_disjoint(&[(&format!("`{attribute}`"), block), (other_name, other)])
+        {
+            diagnostics.push(
+                Diagnostic::error("CIDR blocks overlap")
+                    .detail(problem)
+                    .at(Path::root().attribute(attribute)),
+            );
         }
     };
     check("pod_cidr", &pods, "`service_cidr`", &services);
@@ -174,13 +283,18 @@ pub(super) fn check_tags(plan: &ClusterModel, diagnostics: &mut Diagnostics) {
     diagnostics.extend(crate::tags::check_all(&plan.tags_all, plan.cloud()).err());
 }
 
-/// Returns whether a value changes. An unknown value may turn out to be the prior one, so it does not count yet.
+/// Returns whether a value changes. An unknown value may turn out to be the prior one, so it does
+/// not count yet.
 fn is_changed<T: PartialEq>(prior: &Value<T>, plan: &Value<T>) -> bool {
     !plan.is_unknown() && plan != prior
 }
 
 /// Refuses changes that are not supported on existing clusters.
-pub(super) fn check_update(prior: &ClusterModel, plan: &ClusterModel, cloud: ProviderType) -> Result<(), Diagnostics> {
+pub(super) fn check_update(
+    prior: &ClusterModel,
+    plan: &ClusterModel,
+    cloud: ProviderType,
+) -> Result<(), Diagnostics> {
     let mut errors = Diagnostics::new();
     if is_changed(&prior.talos_version, &plan.talos_version) {
         errors.extend(check_talos_upgrade(prior, plan));
@@ -189,32 +303,71 @@ pub(super) fn check_update(prior: &ClusterModel, plan: &ClusterModel, cloud: Pro
     errors.extend(check_public_endpoint(prior, plan).err());
     if let (Some(before), Some(after)) = (prior.control_plane.known(), plan.control_plane.known()) {
         let machine_types = (&before.machine_type, &after.machine_type);
-        check_group(cloud, &path!("control_plane"), machine_types, (&before.disk_size, &after.disk_size), &mut errors);
-        errors.extend(check_disk_type(cloud, &path!("control_plane"), &before.disk_type, &after.disk_type));
+        check_group(
+            cloud,
+            &path!("control_plane"),
+            machine_types,
+            (&before.disk_size, &after.disk_size),
+            &mut errors,
+        );
+        errors.extend(check_disk_type(
+            cloud,
+            &path!("control_plane"),
+            &before.disk_type,
+            &after.disk_type,
+        ));
     }
     for (index, name, after) in plan.pools() {
         // Groups launch new nodes instead of changing disks, and so does a pool that had groups.
         let has_fixed_nodes = |pool: &WorkerPool| pool.has_groups() == Some(false);
-        let Some(before) = prior.pool(name).filter(|before| has_fixed_nodes(before) && has_fixed_nodes(after)) else { continue };
+        let Some(before) = prior
+            .pool(name)
+            .filter(|before| has_fixed_nodes(before) && has_fixed_nodes(after))
+        else {
+            continue;
+        };
         let machine_types = (&before.machine_type, &after.machine_type);
         let path = path!("worker_pool").element(index);
-        check_group(cloud, &path, machine_types, (&before.disk_size, &after.disk_size), &mut errors);
-        errors.extend(check_disk_type(cloud, &path, &before.disk_type, &after.disk_type));
+        check_group(
+            cloud,
+            &path,
+            machine_types,
+            (&before.disk_size, &after.disk_size),
+            &mut errors,
+        );
+        errors.extend(check_disk_type(
+            cloud,
+            &path,
+            &before.disk_type,
+            &after.disk_type,
+        ));
     }
     errors.into_result()
 }
 
-fn check_disk_type(cloud: ProviderType, block: &Path, before: &Value<String>, after: &Value<String>) -> Option<Diagnostic> {
-    let Support::Unsupported(reason) = cloud.descriptor().capabilities.disk_type_changes else { return None };
-    let before = before.as_str().filter(|before| after.as_str().is_some_and(|after| after != *before))?;
+fn check_disk_type(
+    cloud: ProviderType,
+    block: &Path,
+    before: &Value<String>,
+    after: &Value<String>,
+) -> Option<Diagnostic> {
+    let Support::Unsupported(reason) = cloud.descriptor().capabilities.disk_type_changes else {
+        return None;
+    };
+    let before = before
+        .as_str()
+        .filter(|before| after.as_str().is_some_and(|after| after != *before))?;
     Some(
-        Diagnostic::error(format!("`disk_type` of existing nodes cannot be changed on `{cloud}`"))
-            .detail(format!("{reason} Set `disk_type = \"{before}\"`."))
-            .at(block.clone().attribute("disk_type")),
+        Diagnostic::error(format!(
+            "`disk_type` of existing nodes cannot be changed on `{cloud}`"
+        ))
+        .detail(format!("{reason} Set `disk_type = \"{before}\"`."))
+        .at(block.clone().attribute("disk_type")),
     )
 }
 
-/// Refuses changes to the control plane or a pool that the cloud cannot make. Each pair has the prior and the planned value.
+/// Refuses changes to the control plane or a pool that the cloud cannot make. Each pair has the
+/// prior and the planned value.
 fn check_group(
     cloud: ProviderType,
     path: &Path,
@@ -223,13 +376,19 @@ fn check_group(
     errors: &mut Diagnostics,
 ) {
     let descriptor = cloud.descriptor();
-    let machine_type = |value: &Value<String>| value.as_str().map(|name| descriptor.machine_type(name).to_owned());
-    let changes_type = !type_after.is_unknown() && machine_type(type_before) != machine_type(type_after);
+    let machine_type = |value: &Value<String>| {
+        value
+            .as_str()
+            .map(|name| descriptor.machine_type(name).to_owned())
+    };
+    let changes_type =
+        !type_after.is_unknown() && machine_type(type_before) != machine_type(type_after);
     if descriptor.capabilities.rebuilds_machines && changes_type {
         errors.push(
             Diagnostic::error("`machine_type` of existing nodes cannot be changed on this cloud")
                 .detail(
-                    "Restore the previous value. For workers, add a pool with the new value and apply. Then remove this pool.",
+                    "Restore the previous value. For workers, add a pool with the new value and \
+                     apply. Then remove this pool.",
                 )
                 .at(path.clone().attribute("machine_type")),
         );
@@ -247,14 +406,25 @@ fn check_group(
 
 /// Returns the attributes that need `cloud_integration`, and whether they are set.
 pub(super) fn dependent_attributes(config: &ClusterModel) -> [(bool, Path); 7] {
-    let setting = |setting| (config.setting(setting).is_known(), config.setting_path(setting));
+    let setting = |setting| {
+        (
+            config.setting(setting).is_known(),
+            config.setting_path(setting),
+        )
+    };
     [
         (config.oidc_issuer_url.is_known(), path!("oidc_issuer_url")),
         setting(Setting::ControlPlaneIdentity),
         setting(Setting::WorkerIdentity),
         setting(Setting::PermissionsBoundary),
         setting(Setting::ControllerToken),
-        (config.registry_credentials.known() == Some(&true), path!("registry_credentials")),
-        (config.delete_volumes.known() == Some(&true), path!("delete_volumes")),
+        (
+            config.registry_credentials.known() == Some(&true),
+            path!("registry_credentials"),
+        ),
+        (
+            config.delete_volumes.known() == Some(&true),
+            path!("delete_volumes"),
+        ),
     ]
 }

@@ -13,12 +13,39 @@ use crate::cluster::spec::snapshots::SnapshotSettings;
 use crate::provider_data::ProviderData;
 
 /// Refuses owners and keys for buckets on clouds that have none.
-pub(super) fn check_support(config: &ClusterModel, cloud: ProviderType, diagnostics: &mut Diagnostics) {
-    let store = config.etcd_snapshots.known().map(|it| (path!("etcd_snapshots", "aws"), &it.cloud_region, it.aws.configured()));
-    let restore = config.restore_from.known().map(|it| (path!("restore_from", "aws"), &it.cloud_region, it.aws.configured()));
-    for (block, _, names) in store.into_iter().chain(restore).filter(|(_, cloud_region, _)| cloud_region.is_null()) {
-        let attributes = names.into_iter().map(|name| (true, block.clone().attribute(name)));
-        capabilities::check(cloud, cloud.descriptor().capabilities.bucket_security, attributes, diagnostics);
+pub(super) fn check_support(
+    config: &ClusterModel,
+    cloud: ProviderType,
+    diagnostics: &mut Diagnostics,
+) {
+    let store = config.etcd_snapshots.known().map(|it| {
+        (
+            path!("etcd_snapshots", "aws"),
+            &it.cloud_region,
+            it.aws.configured(),
+        )
+    });
+    let restore = config.restore_from.known().map(|it| {
+        (
+            path!("restore_from", "aws"),
+            &it.cloud_region,
+            it.aws.configured(),
+        )
+    });
+    for (block, _, names) in store
+        .into_iter()
+        .chain(restore)
+        .filter(|(_, cloud_region, _)| cloud_region.is_null())
+    {
+        let attributes = names
+            .into_iter()
+            .map(|name| (true, block.clone().attribute(name)));
+        capabilities::check(
+            cloud,
+            cloud.descriptor().capabilities.bucket_security,
+            attributes,
+            diagnostics,
+        );
     }
 }
 
@@ -38,8 +65,13 @@ pub(super) async fn check_store(
     Ok(())
 }
 
-/// Checks the snapshot, and plans the config contract of its cluster. The contract stays unknown while the snapshot is.
-pub(super) async fn plan_restore(cx: &PlanContext<ProviderData>, plan: &mut ClusterModel, errors: &mut Diagnostics) {
+/// Checks the snapshot, and plans the config contract of its cluster. The contract stays unknown
+/// while the snapshot is.
+pub(super) async fn plan_restore(
+    cx: &PlanContext<ProviderData>,
+    plan: &mut ClusterModel,
+    errors: &mut Diagnostics,
+) {
     match Restore::open(&cx.provider_data, plan).await {
         Ok(Some(restore)) => {
             errors.extend(restore::check_plan(&restore, plan));
@@ -53,8 +85,13 @@ pub(super) async fn plan_restore(cx: &PlanContext<ProviderData>, plan: &mut Clus
     }
 }
 
-/// Warns that an update restores nothing. Terraform also shows the warning if it replaces the cluster because of `-replace`.
-pub(super) fn warn_about_restore(cx: &PlanContext<ProviderData>, prior: &ClusterModel, plan: &ClusterModel) {
+/// Warns that an update restores nothing. Terraform also shows the warning if it replaces the
+/// cluster because of `-replace`.
+pub(super) fn warn_about_restore(
+    cx: &PlanContext<ProviderData>,
+    prior: &ClusterModel,
+    plan: &ClusterModel,
+) {
     if plan.restore_from == prior.restore_from {
         return;
     }
@@ -62,12 +99,15 @@ pub(super) fn warn_about_restore(cx: &PlanContext<ProviderData>, prior: &Cluster
     let detail = if plan.restore_from.is_null() {
         "Removing it does not change the existing cluster."
     } else {
-        "If this plan replaces the cluster, the new one is restored from the snapshot. If it updates the cluster, nothing is restored. To \
-         restore the snapshot in that case, run `terraform apply -replace=ADDRESS`, which deletes the existing nodes."
+        "If this plan replaces the cluster, the new one is restored from the snapshot. If it \
+         updates the cluster, nothing is restored. To restore the snapshot in that case, run \
+         `terraform apply -replace=ADDRESS`, which deletes the existing nodes."
     };
     cx.warn(
-        Diagnostic::warning(format!("`restore_from` only takes effect when cluster `{name}` is created or replaced"))
-            .detail(detail)
-            .at(path!("restore_from")),
+        Diagnostic::warning(format!(
+            "`restore_from` only takes effect when cluster `{name}` is created or replaced"
+        ))
+        .detail(detail)
+        .at(path!("restore_from")),
     );
 }

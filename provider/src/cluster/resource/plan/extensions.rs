@@ -9,7 +9,8 @@ use crate::cluster::model::ClusterModel;
 use crate::cluster::spec::extensions::{extension_names, with_official};
 use crate::provider_data::ProviderData;
 
-/// Sets both attributes in the plan. `cloud` is `None` while it is unknown, and `prior` is the state of an existing cluster.
+/// Sets both attributes in the plan. `cloud` is `None` while it is unknown, and `prior` is the
+/// state of an existing cluster.
 pub(super) async fn plan_extensions(
     cx: &PlanContext<ProviderData>,
     cloud: Option<ProviderType>,
@@ -24,19 +25,25 @@ pub(super) async fn plan_extensions(
         return Ok(());
     }
     // An import finds the extensions of a configured schematic, and the other way round.
-    let same_schematic = |plan: &ClusterModel| prior.filter(|prior| prior.schematic_id == plan.schematic_id);
+    let same_schematic =
+        |plan: &ClusterModel| prior.filter(|prior| prior.schematic_id == plan.schematic_id);
     if config.schematic_id.is_known() {
         if let Some(prior) = same_schematic(plan) {
             plan.extensions = prior.extensions.clone();
-        } else if let (Some(id), Some(host)) = (config.schematic_id.as_str(), cx.provider_data.image_factory_if_known())
-            && cloud.is_some_and(|cloud| cloud.descriptor().talos_installer.is_some())
+        } else if let (Some(id), Some(host)) = (
+            config.schematic_id.as_str(),
+            cx.provider_data.image_factory_if_known(),
+        ) && cloud.is_some_and(|cloud| cloud.descriptor().talos_installer.is_some())
         {
             check_schematic(host, id).await?;
         }
         return Ok(());
     }
     let names = extension_names(&config.extensions);
-    if names.as_ref().is_some_and(std::collections::BTreeSet::is_empty) {
+    if names
+        .as_ref()
+        .is_some_and(std::collections::BTreeSet::is_empty)
+    {
         return Ok(());
     }
     let installer = match cloud {
@@ -48,10 +55,18 @@ pub(super) async fn plan_extensions(
         None => None,
     };
     plan.schematic_id = Value::unknown();
-    let (Some(names), Some(installer), Some(host)) = (names, installer, cx.provider_data.image_factory_if_known()) else {
+    let (Some(names), Some(installer), Some(host)) =
+        (names, installer, cx.provider_data.image_factory_if_known())
+    else {
         return Ok(());
     };
-    let Some(version) = plan.talos_version.as_str().and_then(|text| TalosVersion::parse(text).ok()) else { return Ok(()) };
+    let Some(version) = plan
+        .talos_version
+        .as_str()
+        .and_then(|text| TalosVersion::parse(text).ok())
+    else {
+        return Ok(());
+    };
     let is_unchanged = |prior: &&ClusterModel| {
         prior.schematic_id.is_known()
             && prior.talos_version == plan.talos_version
@@ -61,24 +76,31 @@ pub(super) async fn plan_extensions(
         plan.schematic_id = prior.schematic_id.clone();
         return Ok(());
     }
-    plan.schematic_id = create_schematic(host, &version, installer, &names).await?.into();
+    plan.schematic_id = create_schematic(host, &version, installer, &names)
+        .await?
+        .into();
     if let Some(prior) = same_schematic(plan).filter(|prior| prior.extensions.is_known()) {
         plan.extensions = prior.extensions.clone();
     }
     Ok(())
 }
 
-/// Refuses a schematic that does not exist. Ignores other errors, because older Image Factories do not return schematics.
+/// Refuses a schematic that does not exist. Ignores other errors, because older Image Factories do
+/// not return schematics.
 async fn check_schematic(host: &str, id: &str) -> Result<(), Diagnostic> {
     match ImageFactory::new(host).schematic(id).await {
-        Err(talos::image_factory::Error::Refused { status: 404, message, .. }) if message.contains("schematic") => {
-            Err(Diagnostic::error(format!("The Image Factory `{host}` has no schematic `{id}`"))
-                .detail(
-                    "Correct the ID, or create the schematic. To use another Image Factory, set `image_factory` in the provider \
-                     configuration.",
-                )
-                .at(path!("schematic_id")))
-        }
+        Err(talos::image_factory::Error::Refused {
+            status: 404,
+            message,
+            ..
+        }) if message.contains("schematic") => Err(Diagnostic::error(format!(
+            "The Image Factory `{host}` has no schematic `{id}`"
+        ))
+        .detail(
+            "Correct the ID, or create the schematic. To use another Image Factory, set \
+             `image_factory` in the provider configuration.",
+        )
+        .at(path!("schematic_id"))),
         Err(error) => {
             tracing::info!(%error, "cannot check the schematic");
             Ok(())
@@ -98,21 +120,37 @@ async fn create_schematic(
     let failed = |error: talos::image_factory::Error| {
         Diagnostic::error(format!("Cannot look up the extensions of Talos {version}"))
             .detail(format!(
-                "{error}.\n\nCheck the connection to the Image Factory. To use another one, set `image_factory` in the provider \
-                 configuration."
+                "{error}.\n\nCheck the connection to the Image Factory. To use another one, set \
+                 `image_factory` in the provider configuration."
             ))
             .at(path!("extensions"))
     };
     let available = factory.extensions(version).await.map_err(failed)?;
-    let missing: Vec<String> = names.difference(&available).map(|name| format!("`{name}`")).collect();
+    let missing: Vec<String> = names
+        .difference(&available)
+        .map(|name| format!("`{name}`"))
+        .collect();
     if !missing.is_empty() {
-        let (extensions, are, them) = if missing.len() == 1 { ("Extension", "is", "it") } else { ("Extensions", "are", "them") };
+        let (extensions, are, them) = if missing.len() == 1 {
+            ("Extension", "is", "it")
+        } else {
+            ("Extensions", "are", "them")
+        };
         let available: Vec<&str> = available.iter().map(String::as_str).collect();
-        return Err(Diagnostic::error(format!("{extensions} {} {are} not available for Talos {version}", missing.join(", ")))
-            .detail(format!("Correct or remove {them}. The Image Factory `{host}` has: {}.", available.join(", ")))
-            .at(path!("extensions")));
+        return Err(Diagnostic::error(format!(
+            "{extensions} {} {are} not available for Talos {version}",
+            missing.join(", ")
+        ))
+        .detail(format!(
+            "Correct or remove {them}. The Image Factory `{host}` has: {}.",
+            available.join(", ")
+        ))
+        .at(path!("extensions")));
     }
-    factory.create_schematic(&with_official(installer, names)).await.map_err(failed)
+    factory
+        .create_schematic(&with_official(installer, names))
+        .await
+        .map_err(failed)
 }
 
 /// Says in a list of changes which extensions the nodes get.

@@ -22,7 +22,11 @@ pub(super) fn check_ingress_targets(
         return;
     }
     let existing: BTreeSet<&String> = prior.map(workers).unwrap_or_default();
-    let planned: BTreeSet<&String> = planned.iter().filter(|(_, node)| !node.is_control_plane()).map(|(name, _)| name).collect();
+    let planned: BTreeSet<&String> = planned
+        .iter()
+        .filter(|(_, node)| !node.is_control_plane())
+        .map(|(name, _)| name)
+        .collect();
     if prior.is_some_and(|prior| prior.ingress == plan.ingress) && planned.is_subset(&existing) {
         return;
     }
@@ -35,7 +39,13 @@ pub(super) fn check_ingress_targets(
 fn workers(state: &ClusterModel) -> BTreeSet<&String> {
     let nodes = state.nodes.known().into_iter().flatten();
     let is_worker = |role: Option<&str>| role == Some(MachineRole::Worker.as_str());
-    nodes.filter(|(_, node)| node.known().is_some_and(|node| is_worker(node.role.as_str()))).map(|(name, _)| name).collect()
+    nodes
+        .filter(|(_, node)| {
+            node.known()
+                .is_some_and(|node| is_worker(node.role.as_str()))
+        })
+        .map(|(name, _)| name)
+        .collect()
 }
 
 /// Returns a warning if this number of workers exceeds the default quota.
@@ -48,34 +58,45 @@ fn targets_warning(cloud: ProviderType, workers: usize) -> Option<Diagnostic> {
         return None;
     }
     Some(
-        Diagnostic::warning(format!("The ingress load balancer needs {targets} targets, but the default quota is {max}"))
-            .detail(format!(
-                "The cluster has up to {workers} workers during the apply. Each needs {} targets, one for each port. Unless your account has a \
-                 higher quota, the apply fails after it has created the workers. Use at most {} workers, or increase the quota \"{quota}\". \
-                 Despite its name, this quota counts the targets of all zones together.",
-                limits.targets_per_worker,
-                max / limits.targets_per_worker,
-            ))
-            .at(path!("ingress")),
+        Diagnostic::warning(format!(
+            "The ingress load balancer needs {targets} targets, but the default quota is {max}"
+        ))
+        .detail(format!(
+            "The cluster has up to {workers} workers during the apply. Each needs {} \
+             targets, one for each port. Unless your account has a higher quota, the apply \
+             fails after it has created the workers. Use at most {} workers, or increase the \
+             quota \"{quota}\". Despite its name, this quota counts the targets of all zones \
+             together.",
+            limits.targets_per_worker,
+            max / limits.targets_per_worker,
+        ))
+        .at(path!("ingress")),
     )
 }
 
-/// Tells the other clusters of this run that one has the ingress, or warns that it gives the ingress up.
+/// Tells the other clusters of this run that one has the ingress, or warns that it gives the
+/// ingress up.
 pub(super) fn note_ingress(
     cx: &PlanContext<ProviderData>,
     region_id: &RegionId,
     prior: Option<&ClusterModel>,
     plan: &ClusterModel,
 ) {
-    match (prior.and_then(|prior| prior.ingress.known()), plan.ingress.known(), plan.name.as_str()) {
+    match (
+        prior.and_then(|prior| prior.ingress.known()),
+        plan.ingress.known(),
+        plan.name.as_str(),
+    ) {
         (_, Some(true), _) => cx.provider_data.planned.add_ingress(region_id),
         (Some(true), Some(false), Some(name)) => cx.warn(
-            Diagnostic::warning(format!("Cluster `{name}` will stop receiving the ingress traffic"))
-                .detail(
-                    "If the region has another cluster, the apply first waits for its healthy targets. Otherwise, the \
-                     region serves no traffic afterwards.",
-                )
-                .at(path!("ingress")),
+            Diagnostic::warning(format!(
+                "Cluster `{name}` will stop receiving the ingress traffic"
+            ))
+            .detail(
+                "If the region has another cluster, the apply first waits for its healthy \
+                 targets. Otherwise, the region serves no traffic afterwards.",
+            )
+            .at(path!("ingress")),
         ),
         _ => {}
     }

@@ -11,8 +11,8 @@ use crate::cluster::spec::machine_config::ConfigGenerator;
 use crate::cluster::spec::nodes::DesiredNode;
 use crate::provider_data::ProviderData;
 
-/// Checks that Talos and Kubernetes accept the planned machine configs, and that the cloud accepts their size. The nodes of a
-/// pool differ only in their zone, so it checks the first of each.
+/// Checks that Talos and Kubernetes accept the planned machine configs, and that the cloud accepts
+/// their size. The nodes of a pool differ only in their zone, so it checks the first of each.
 pub(super) async fn check_configs(
     cx: &PlanContext<ProviderData>,
     prior: Option<&ClusterModel>,
@@ -22,11 +22,15 @@ pub(super) async fn check_configs(
     errors: &mut Diagnostics,
 ) -> Result<(), Diagnostics> {
     let connection = if plan.region_id.is_known() {
-        cx.provider_data.connection_if_known(&parse_region_id(&plan.region_id)?.cloud_region).await?
+        cx.provider_data
+            .connection_if_known(&parse_region_id(&plan.region_id)?.cloud_region)
+            .await?
     } else {
         None
     };
-    let cloud: Option<&dyn Cloud> = connection.as_ref().map(|connection| connection.cloud.as_ref());
+    let cloud: Option<&dyn Cloud> = connection
+        .as_ref()
+        .map(|connection| connection.cloud.as_ref());
     if let Some(cloud) = cloud {
         check_node_templates(cloud, plan, configs, errors);
     }
@@ -41,22 +45,36 @@ pub(super) async fn check_configs(
                 }
                 conflicts.extend(super::integration::check_config(configs, node, &config).err());
                 if let Some(hostname) = config.hostname() {
-                    groups_by_hostname.entry(hostname.to_lowercase()).or_default().push(node);
+                    groups_by_hostname
+                        .entry(hostname.to_lowercase())
+                        .or_default()
+                        .push(node);
                 }
             }
             Err(error) => errors.extend(error),
         }
     }
-    let shared: Vec<Diagnostic> =
-        groups_by_hostname.iter().filter_map(|(hostname, groups)| shared_hostname(hostname, groups, planned)).collect();
+    let shared: Vec<Diagnostic> = groups_by_hostname
+        .iter()
+        .filter_map(|(hostname, groups)| shared_hostname(hostname, groups, planned))
+        .collect();
     // A shared hostname is the greater problem, and has the same remedy.
     errors.extend(if shared.is_empty() { conflicts } else { shared });
     Ok(())
 }
 
-/// Returns the error for several nodes with the same hostname. In Kubernetes, they would be one node.
-fn shared_hostname(hostname: &str, groups: &[&DesiredNode], planned: &BTreeMap<String, DesiredNode>) -> Option<Diagnostic> {
-    let is_in_group = |node: &&DesiredNode| groups.iter().any(|group| group.role == node.role && group.pool == node.pool);
+/// Returns the error for several nodes with the same hostname. In Kubernetes, they would be one
+/// node.
+fn shared_hostname(
+    hostname: &str,
+    groups: &[&DesiredNode],
+    planned: &BTreeMap<String, DesiredNode>,
+) -> Option<Diagnostic> {
+    let is_in_group = |node: &&DesiredNode| {
+        groups
+            .iter()
+            .any(|group| group.role == node.role && group.pool == node.pool)
+    };
     let count = planned.values().filter(is_in_group).count();
     let attribute = match groups {
         [group] => group.config_path().attribute("config_patches"),
@@ -66,8 +84,8 @@ fn shared_hostname(hostname: &str, groups: &[&DesiredNode], planned: &BTreeMap<S
     (count > 1).then(|| {
         Diagnostic::error(format!("{count} nodes have the hostname `{hostname}`"))
             .detail(format!(
-                "A patch sets it for all nodes of {}, but Kubernetes distinguishes nodes by their hostnames. Remove it from the patch. \
-                 Then each node gets its own.",
+                "A patch sets it for all nodes of {}, but Kubernetes distinguishes nodes by \
+                 their hostnames. Remove it from the patch. Then each node gets its own.",
                 names.join(" and ")
             ))
             .at(attribute)

@@ -14,8 +14,8 @@ use crate::diagnostics;
 use crate::ids::RegionId;
 use crate::provider_data::{Connection, ProviderData};
 
-/// Checks that the machine types of new nodes exist in all zones that the nodes need, and that they can boot the image. `prior`
-/// is the state of an existing cluster.
+/// Checks that the machine types of new nodes exist in all zones that the nodes need, and that they
+/// can boot the image. `prior` is the state of an existing cluster.
 pub(super) async fn check_machine_types(
     cx: &PlanContext<ProviderData>,
     connection: &Connection,
@@ -27,9 +27,15 @@ pub(super) async fn check_machine_types(
 ) -> Result<(), Diagnostics> {
     let cloud = region_id.cloud_region.provider_type;
     let planned = &with_groups(prior, plan, planned);
-    let is_new = |node: &&DesiredNode| node.in_group || prior.is_none_or(|prior| kept_node(cloud, prior, node).is_none());
+    let is_new = |node: &&DesiredNode| {
+        node.in_group || prior.is_none_or(|prior| kept_node(cloud, prior, node).is_none())
+    };
     // One new node of each group.
-    let new: BTreeMap<_, _> = planned.values().filter(is_new).map(|node| ((node.role, &node.pool), node)).collect();
+    let new: BTreeMap<_, _> = planned
+        .values()
+        .filter(is_new)
+        .map(|node| ((node.role, &node.pool), node))
+        .collect();
     if new.is_empty() {
         return Ok(());
     }
@@ -37,12 +43,25 @@ pub(super) async fn check_machine_types(
     for node in planned.values() {
         let name = cloud.descriptor().machine_type(&node.machine_type);
         if !types.contains_key(name) {
-            let failed = |error| diagnostics::read_error(&format!("Cannot look up machine type `{name}`"), &error);
+            let failed = |error| {
+                diagnostics::read_error(&format!("Cannot look up machine type `{name}`"), &error)
+            };
             let attribute = node.config_path().attribute("machine_type");
-            types.insert(name, connection.cloud.machine_type(name).await.map_err(|error| failed(error).at(attribute))?);
+            types.insert(
+                name,
+                connection
+                    .cloud
+                    .machine_type(name)
+                    .await
+                    .map_err(|error| failed(error).at(attribute))?,
+            );
         }
     }
-    let type_of = |node: &DesiredNode| types.get(cloud.descriptor().machine_type(&node.machine_type)).and_then(Option::as_ref);
+    let type_of = |node: &DesiredNode| {
+        types
+            .get(cloud.descriptor().machine_type(&node.machine_type))
+            .and_then(Option::as_ref)
+    };
     let region_zones = region_zones(cx, connection, region_id).await?;
     let mut architectures = BTreeSet::new();
     let mut without_uefi = Vec::new();
@@ -50,83 +69,139 @@ pub(super) async fn check_machine_types(
         let attribute = node.config_path().attribute("machine_type");
         let Some(machine_type) = type_of(node) else {
             errors.push(
-                Diagnostic::error(format!("Machine type `{}` does not exist in `{}`", node.machine_type, region_id.cloud_region))
-                    .detail(format!("Use {}.", cloud.descriptor().machine_type_names()))
-                    .at(attribute),
+                Diagnostic::error(format!(
+                    "Machine type `{}` does not exist in `{}`",
+                    node.machine_type, region_id.cloud_region
+                ))
+                .detail(format!("Use {}.", cloud.descriptor().machine_type_names()))
+                .at(attribute),
             );
             continue;
         };
-        let count = planned.values().filter(|other| (other.role, &other.pool) == (node.role, &node.pool)).count();
-        errors.extend(missing_zones(node, count, region_zones.as_deref(), machine_type));
+        let count = planned
+            .values()
+            .filter(|other| (other.role, &other.pool) == (node.role, &node.pool))
+            .count();
+        errors.extend(missing_zones(
+            node,
+            count,
+            region_zones.as_deref(),
+            machine_type,
+        ));
         architectures.insert(machine_type.architecture.as_str());
         if !machine_type.boots_uefi {
             without_uefi.push((machine_type, attribute));
         }
     }
-    let required_memory = planned.values().filter_map(type_of).map(|machine_type| machine_type.memory_mib).sum();
+    let required_memory = planned
+        .values()
+        .filter_map(type_of)
+        .map(|machine_type| machine_type.memory_mib)
+        .sum();
     check_shared_memory(cx, connection, required_memory).await?;
-    let (Some(version), false) = (plan.canonical_talos_version(), plan.image.is_unknown()) else { return Ok(()) };
+    let (Some(version), false) = (plan.canonical_talos_version(), plan.image.is_unknown()) else {
+        return Ok(());
+    };
     // The apply imports the image.
     if plan.image.is_null() && cloud.descriptor().imported_schematic().is_some() {
         return Ok(());
     }
     for architecture in architectures {
-        match connection.cloud.image(&version, architecture, plan.image.as_str()).await {
+        match connection
+            .cloud
+            .image(&version, architecture, plan.image.as_str())
+            .await
+        {
             Ok(image) => errors.extend(unbootable(&image, architecture, &without_uefi)),
             Err(error) => {
-                let attribute = if plan.image.is_null() { "talos_version" } else { "image" };
+                let attribute = if plan.image.is_null() {
+                    "talos_version"
+                } else {
+                    "image"
+                };
                 let summary = format!("Cannot find a Talos image for `{architecture}`");
-                errors.push(diagnostics::lookup_error(attribute, &summary, &error).at(path!(attribute)));
+                errors.push(
+                    diagnostics::lookup_error(attribute, &summary, &error).at(path!(attribute)),
+                );
             }
         }
     }
     Ok(())
 }
 
-/// Returns the error for a machine type that is missing in so many zones that the nodes cannot be spread as configured.
+/// Returns the error for a machine type that is missing in so many zones that the nodes cannot be
+/// spread as configured.
 fn missing_zones(
     node: &DesiredNode,
     count: usize,
     region_zones: Option<&[String]>,
     machine_type: &MachineType,
 ) -> Option<Diagnostic> {
-    let zones = if node.zones.is_empty() { region_zones? } else { &node.zones };
-    let (available, missing): (Vec<&String>, Vec<&String>) = zones.iter().partition(|zone| machine_type.zones.contains(zone));
+    let zones = if node.zones.is_empty() {
+        region_zones?
+    } else {
+        &node.zones
+    };
+    let (available, missing): (Vec<&String>, Vec<&String>) = zones
+        .iter()
+        .partition(|zone| machine_type.zones.contains(zone));
     // A spot or autoscaling pool has a group in each of its `zones`, whatever its size.
-    let required = if node.in_group && !node.zones.is_empty() { zones.len() } else { count.min(zones.len()) };
+    let required = if node.in_group && !node.zones.is_empty() {
+        zones.len()
+    } else {
+        count.min(zones.len())
+    };
     if available.len() >= required {
         return None;
     }
-    let list = |zones: &[&String]| zones.iter().map(|zone| format!("`{zone}`")).collect::<Vec<_>>().join(", ");
+    let list = |zones: &[&String]| {
+        zones
+            .iter()
+            .map(|zone| format!("`{zone}`"))
+            .collect::<Vec<_>>()
+            .join(", ")
+    };
     let detail = if available.is_empty() {
         let elsewhere: Vec<&String> = machine_type.zones.iter().collect();
-        format!("It is available in {}. Change `zones` or `machine_type`.", list(&elsewhere))
+        format!(
+            "It is available in {}. Change `zones` or `machine_type`.",
+            list(&elsewhere)
+        )
     } else {
         format!(
-            "It is available in {}, so the nodes of {} would be in {} instead of {required} zones. Choose another `machine_type`, or set \
-             `zones` to the available ones.",
+            "It is available in {}, so the nodes of {} would be in {} instead of {required} \
+             zones. Choose another `machine_type`, or set `zones` to the available ones.",
             list(&available),
             node.group(),
             available.len()
         )
     };
     Some(
-        Diagnostic::error(format!("Machine type `{}` is not available in {}", machine_type.name, list(&missing)))
-            .detail(detail)
-            .at(node.config_path().attribute("zones")),
+        Diagnostic::error(format!(
+            "Machine type `{}` is not available in {}",
+            machine_type.name,
+            list(&missing)
+        ))
+        .detail(detail)
+        .at(node.config_path().attribute("zones")),
     )
 }
 
 /// Warns if all nodes together can use more memory than the host that they share has.
-async fn check_shared_memory(cx: &PlanContext<ProviderData>, connection: &Connection, required: u64) -> Result<(), Diagnostics> {
-    let failed = |error: clouds::Error| diagnostics::read_error("Cannot read the available memory", &error);
+async fn check_shared_memory(
+    cx: &PlanContext<ProviderData>,
+    connection: &Connection,
+    required: u64,
+) -> Result<(), Diagnostics> {
+    let failed =
+        |error: clouds::Error| diagnostics::read_error("Cannot read the available memory", &error);
     let available = connection.cloud.shared_memory_mib().await.map_err(failed)?;
     if let Some(available) = available.filter(|available| *available < required) {
         cx.warn(
             Diagnostic::warning("The nodes may run out of memory")
                 .detail(format!(
-                    "Together, they can use {required} MiB, but their host has {available} MiB. Use fewer nodes or smaller \
-                     machine types, or give the host more memory."
+                    "Together, they can use {required} MiB, but their host has {available} MiB. \
+                     Use fewer nodes or smaller machine types, or give the host more memory."
                 ))
                 .at(path!("control_plane")),
         );
@@ -135,14 +210,24 @@ async fn check_shared_memory(cx: &PlanContext<ProviderData>, connection: &Connec
 }
 
 /// Returns an error for each machine type without UEFI, if the image requires it.
-fn unbootable(image: &Image, architecture: &str, without_uefi: &[(&MachineType, Path)]) -> Diagnostics {
+fn unbootable(
+    image: &Image,
+    architecture: &str,
+    without_uefi: &[(&MachineType, Path)],
+) -> Diagnostics {
     without_uefi
         .iter()
         .filter(|(machine_type, _)| image.needs_uefi && machine_type.architecture == architecture)
         .map(|(machine_type, attribute)| {
-            Diagnostic::error(format!("Machine type `{}` cannot boot the image `{}`", machine_type.name, image.name))
-                .detail("The image requires UEFI, which this machine type does not support. Choose a newer machine type.")
-                .at(attribute.clone())
+            Diagnostic::error(format!(
+                "Machine type `{}` cannot boot the image `{}`",
+                machine_type.name, image.name
+            ))
+            .detail(
+                "The image requires UEFI, which this machine type does not support. Choose a \
+                 newer machine type.",
+            )
+            .at(attribute.clone())
         })
         .collect()
 }
@@ -158,7 +243,12 @@ mod tests {
     }
 
     fn check_node(zones: &[&str], count: usize, in_group: bool) -> String {
-        let owned = |zones: &[&str]| zones.iter().map(|zone| (*zone).to_owned()).collect::<Vec<_>>();
+        let owned = |zones: &[&str]| {
+            zones
+                .iter()
+                .map(|zone| (*zone).to_owned())
+                .collect::<Vec<_>>()
+        };
         let node = DesiredNode {
             role: MachineRole::ControlPlane,
             pool: String::new(),
@@ -192,7 +282,10 @@ mod tests {
         assert_eq!(check(&[], 1), "", "one node needs one zone");
         assert_eq!(check(&["a", "b"], 3), "");
         assert_eq!(check(&["a", "b", "c"], 2), "");
-        assert!(check_node(&["a", "b", "c"], 2, true).contains("`m9.large` is not available in `c`"), "each zone has a group");
+        assert!(
+            check_node(&["a", "b", "c"], 2, true).contains("`m9.large` is not available in `c`"),
+            "each zone has a group"
+        );
         insta::assert_snapshot!(check(&[], 3), @"control_plane.zones: Machine type `m9.large` is not available in `c`: It is available in `a`, `b`, so the nodes of the control plane would be in 2 instead of 3 zones. Choose another `machine_type`, or set `zones` to the available ones.");
         insta::assert_snapshot!(check(&["c"], 1), @"control_plane.zones: Machine type `m9.large` is not available in `c`: It is available in `a`, `b`. Change `zones` or `machine_type`.");
     }

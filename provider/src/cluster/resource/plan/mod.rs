@@ -1,11 +1,13 @@
 //! Plans of `inferadb_cluster`.
 //!
-//! `config`, `talos_upgrade`, `kubernetes_upgrade` and `ingress_targets` have the checks that need only the configuration and
-//! the state, `addresses`, `cloud`, `firewall`, `machine_types`, `quota` and `volumes` those that read the cloud or the cluster,
-//! and `machine_configs` those of the generated configs. `steps` asks the planner, `nodes` shows its result for each node,
-//! `extensions` the schematic, `public_endpoint` the kind of the API load balancer, `integration` the cloud integration, and
-//! `credentials` the changes to `kubeconfig` and `talosconfig`. `groups` has the checks and warnings for spot and autoscaling
-//! pools. Checks pass while a value that they need is unknown. Terraform repeats them when it is known.
+//! `config`, `talos_upgrade`, `kubernetes_upgrade` and `ingress_targets` have the checks that need
+//! only the configuration and the state, `addresses`, `cloud`, `firewall`, `machine_types`, `quota`
+//! and `volumes` those that read the cloud or the cluster, and `machine_configs` those of the
+//! generated configs. `steps` asks the planner, `nodes` shows its result for each node,
+//! `extensions` the schematic, `public_endpoint` the kind of the API load balancer, `integration`
+//! the cloud integration, and `credentials` the changes to `kubeconfig` and `talosconfig`. `groups`
+//! has the checks and warnings for spot and autoscaling pools. Checks pass while a value that they
+//! need is unknown. Terraform repeats them when it is known.
 
 mod addresses;
 mod cloud;
@@ -76,7 +78,9 @@ pub(super) async fn create(
 ) -> Result<ReplacementKey, Diagnostics> {
     plan.status = ownership::READY.into();
     // A restored cluster keeps the contract of the old one.
-    let contract = plan.canonical_talos_version().filter(|_| plan.restore_from.is_null());
+    let contract = plan
+        .canonical_talos_version()
+        .filter(|_| plan.restore_from.is_null());
     plan.config_contract = contract.map_or_else(Value::unknown, Value::from);
     plan.drift = Value::Known(Vec::new());
     plan.tags_all = cx.provider_data.tags_all(&plan.tags);
@@ -86,7 +90,9 @@ pub(super) async fn create(
     check_tags(plan, &mut errors);
     check_generations(plan, &mut errors);
     disk_key::check_region(plan, &mut errors);
-    let cloud = parse_region_id(&plan.region_id).ok().map(|region_id| region_id.cloud_region.provider_type);
+    let cloud = parse_region_id(&plan.region_id)
+        .ok()
+        .map(|region_id| region_id.cloud_region.provider_type);
     plan_extensions(cx, cloud, None, config, plan).await?;
     let planned = desired_nodes(plan);
     let mut machine_types = BTreeMap::new();
@@ -98,7 +104,13 @@ pub(super) async fn create(
         check_capabilities(config, cloud, &mut errors);
         integration::plan_new(&region_id, config, plan, &mut errors);
         for (name, node) in planned.iter().flatten() {
-            machine_types.insert(name.clone(), cloud.descriptor().machine_type(&node.machine_type).to_owned());
+            machine_types.insert(
+                name.clone(),
+                cloud
+                    .descriptor()
+                    .machine_type(&node.machine_type)
+                    .to_owned(),
+            );
         }
         let is_private = plan_public_endpoint(cx, &region_id, config, plan, &mut errors).await?;
         if let Some(planned) = &planned {
@@ -108,22 +120,52 @@ pub(super) async fn create(
         check_groups(cx, None, plan, is_private, &mut errors).await?;
         check_environment(&cx.provider_data, &region_id)?;
         if let Some(name) = plan.name.as_str() {
-            let id = MemberId { region: region_id.clone(), name: name.to_owned() };
-            cx.provider_data.planned.add_create(ResourceKind::Cluster, &id.to_string())?;
-            // `id` stays unknown, so that ephemeral resources and data sources that refer to it wait until the cluster exists.
+            let id = MemberId {
+                region: region_id.clone(),
+                name: name.to_owned(),
+            };
+            cx.provider_data
+                .planned
+                .add_create(ResourceKind::Cluster, &id.to_string())?;
+            // `id` stays unknown, so that ephemeral resources and data sources that refer to it
+            // wait until the cluster exists.
         }
         note_ingress(cx, &region_id, None, plan);
         if let Some(network) = cx.provider_data.planned.network(&region_id) {
             check_overlap(plan, Some(&network.to_string()), &mut errors);
         }
-        if let Some(connection) = cx.provider_data.connection_if_known(&region_id.cloud_region).await? {
+        if let Some(connection) = cx
+            .provider_data
+            .connection_if_known(&region_id.cloud_region)
+            .await?
+        {
             plan.account_id = connection.account_id.as_str().into();
-            check_new_cluster(cx, &connection, &region_id, plan, planned.as_ref(), &mut errors).await?;
+            check_new_cluster(
+                cx,
+                &connection,
+                &region_id,
+                plan,
+                planned.as_ref(),
+                &mut errors,
+            )
+            .await?;
             check_public_buckets(connection.cloud.as_ref(), config, plan, &mut errors).await;
-            errors.extend(cloud_id::check_cloud_id(cx, connection.cloud.as_ref(), &region_id, plan).await.err());
+            errors.extend(
+                cloud_id::check_cloud_id(cx, connection.cloud.as_ref(), &region_id, plan)
+                    .await
+                    .err(),
+            );
             if let Some(planned) = &planned {
                 warn_about_quota(cx, connection.cloud.as_ref(), None, plan, planned).await;
-                warn_about_addresses(cx, connection.cloud.as_ref(), &region_id, None, plan, planned).await;
+                warn_about_addresses(
+                    cx,
+                    connection.cloud.as_ref(),
+                    &region_id,
+                    None,
+                    plan,
+                    planned,
+                )
+                .await;
             }
             etcd_snapshots::check_store(&cx.provider_data, None, plan, &mut errors).await?;
             etcd_snapshots::plan_restore(cx, plan, &mut errors).await;
@@ -133,13 +175,26 @@ pub(super) async fn create(
         None => Value::unknown(),
         Some(planned) => planned
             .iter()
-            .map(|(name, node)| (name.clone(), new_node(plan, node, machine_types.get(name)).into()))
+            .map(|(name, node)| {
+                (
+                    name.clone(),
+                    new_node(plan, node, machine_types.get(name)).into(),
+                )
+            })
             .collect::<BTreeMap<_, _>>()
             .into(),
     };
     if let (Some(planned), Some(input)) = (&planned, ConfigInput::new(plan)) {
         let secrets = secrets::placeholder()?;
-        Box::pin(check_configs(cx, None, plan, &input.with_secrets(&secrets), planned, &mut errors)).await?;
+        Box::pin(check_configs(
+            cx,
+            None,
+            plan,
+            &input.with_secrets(&secrets),
+            planned,
+            &mut errors,
+        ))
+        .await?;
     }
     errors.into_result()?;
     Box::pin(check_new_steps(cx, plan)).await?;
@@ -162,7 +217,9 @@ pub(super) async fn update(
         || plan.service_cidr != prior.service_cidr;
     if is_replaced {
         // `read` does this too, but Terraform does not call it with `-refresh=false`.
-        cx.provider_data.planned.add_state(prior.ownership_id.as_str().unwrap_or_default());
+        cx.provider_data
+            .planned
+            .add_state(prior.ownership_id.as_str().unwrap_or_default());
         super::delete::check_protection(prior)?;
         super::volumes::warn_before_destroy(cx, prior).await;
         // Terraform then plans the create.
@@ -173,7 +230,9 @@ pub(super) async fn update(
     let planned = desired_nodes(plan);
     let region_id = parse_region_id(&plan.region_id)?;
     let cloud = region_id.cloud_region.provider_type;
-    let expiring = private.map(|private| private.expiring.clone()).unwrap_or_default();
+    let expiring = private
+        .map(|private| private.expiring.clone())
+        .unwrap_or_default();
     plan_credentials(cloud, prior, &expiring, plan, planned.as_ref());
     check_update(prior, plan, cloud)?;
     plan_extensions(cx, Some(cloud), Some(prior), config, plan).await?;
@@ -194,30 +253,87 @@ pub(super) async fn update(
         errors.into_result()?;
         return Box::pin(plan_steps(cx, private, prior, plan)).await;
     };
-    check_firewall(cx, &region_id, Some(prior), plan, &planned, has_private_nodes(prior), &mut errors).await;
-    check_ingress_targets(cx, cloud, Some(prior), plan, &with_groups(None, plan, &planned));
+    check_firewall(
+        cx,
+        &region_id,
+        Some(prior),
+        plan,
+        &planned,
+        has_private_nodes(prior),
+        &mut errors,
+    )
+    .await;
+    check_ingress_targets(
+        cx,
+        cloud,
+        Some(prior),
+        plan,
+        &with_groups(None, plan, &planned),
+    );
     check_groups(cx, Some(prior), plan, has_private_nodes(prior), &mut errors).await?;
-    if let Some(connection) = cx.provider_data.connection_if_known(&region_id.cloud_region).await? {
-        check_machine_types(cx, &connection, &region_id, Some(prior), plan, &planned, &mut errors).await?;
+    if let Some(connection) = cx
+        .provider_data
+        .connection_if_known(&region_id.cloud_region)
+        .await?
+    {
+        check_machine_types(
+            cx,
+            &connection,
+            &region_id,
+            Some(prior),
+            plan,
+            &planned,
+            &mut errors,
+        )
+        .await?;
         warn_about_quota(cx, connection.cloud.as_ref(), Some(prior), plan, &planned).await;
-        warn_about_addresses(cx, connection.cloud.as_ref(), &region_id, Some(prior), plan, &planned).await;
+        warn_about_addresses(
+            cx,
+            connection.cloud.as_ref(),
+            &region_id,
+            Some(prior),
+            plan,
+            &planned,
+        )
+        .await;
         if !prior.has_integration() {
             check_public_buckets(connection.cloud.as_ref(), config, plan, &mut errors).await;
-            errors.extend(cloud_id::check_cloud_id(cx, connection.cloud.as_ref(), &region_id, plan).await.err());
+            errors.extend(
+                cloud_id::check_cloud_id(cx, connection.cloud.as_ref(), &region_id, plan)
+                    .await
+                    .err(),
+            );
         }
         check_cloud(connection.cloud.as_ref(), prior, plan, &mut errors).await;
         etcd_snapshots::check_store(&cx.provider_data, Some(prior), plan, &mut errors).await?;
     }
-    Box::pin(check_volumes(cx, prior, plan, &planned, secrets, &mut errors)).await?;
+    Box::pin(check_volumes(
+        cx,
+        prior,
+        plan,
+        &planned,
+        secrets,
+        &mut errors,
+    ))
+    .await?;
     if let Some(secrets) = secrets {
-        check_configs(cx, Some(prior), plan, &input.with_secrets(secrets), &planned, &mut errors).await?;
+        check_configs(
+            cx,
+            Some(prior),
+            plan,
+            &input.with_secrets(secrets),
+            &planned,
+            &mut errors,
+        )
+        .await?;
     }
     errors.into_result()?;
     warn_about_groups(cx, prior, plan);
     Box::pin(plan_steps(cx, private, prior, plan)).await
 }
 
-/// Plans unknown endpoints if the API load balancer is missing, because a new one gets another address.
+/// Plans unknown endpoints if the API load balancer is missing, because a new one gets another
+/// address.
 fn plan_endpoints(prior: &ClusterModel, plan: &mut ClusterModel) {
     if prior.endpoint.is_null() {
         plan.endpoint = Value::unknown();

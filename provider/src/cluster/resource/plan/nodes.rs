@@ -11,7 +11,11 @@ use crate::cluster::spec::cluster::Spec;
 use crate::cluster::spec::nodes::DesiredNode;
 
 /// Returns a node that the apply creates.
-pub(super) fn new_node(plan: &ClusterModel, node: &DesiredNode, machine_type: Option<&String>) -> Node {
+pub(super) fn new_node(
+    plan: &ClusterModel,
+    node: &DesiredNode,
+    machine_type: Option<&String>,
+) -> Node {
     Node {
         role: node.role.as_str().into(),
         pool: pool_value(node.role, &node.pool),
@@ -20,7 +24,9 @@ pub(super) fn new_node(plan: &ClusterModel, node: &DesiredNode, machine_type: Op
         instance_id: Value::unknown(),
         private_ip: Value::unknown(),
         public_ip: Value::unknown(),
-        talos_version: plan.canonical_talos_version().map_or_else(Value::unknown, Value::from),
+        talos_version: plan
+            .canonical_talos_version()
+            .map_or_else(Value::unknown, Value::from),
         schematic_id: plan.new_node_schematic(),
         config: Value::unknown(),
         reboots: 0.into(),
@@ -42,7 +48,12 @@ impl PlannedNodes<'_> {
     pub(super) fn all(&self) -> Result<BTreeMap<String, Node>, Diagnostics> {
         let mut actions: BTreeMap<&MachineId, Vec<Action>> = BTreeMap::new();
         for planned in &self.steps.steps {
-            let Step::Nodes { action, targets, .. } = &planned.step else { continue };
+            let Step::Nodes {
+                action, targets, ..
+            } = &planned.step
+            else {
+                continue;
+            };
             for target in targets {
                 actions.entry(&target.id).or_default().push(*action);
             }
@@ -50,11 +61,20 @@ impl PlannedNodes<'_> {
         let mut nodes = BTreeMap::new();
         for machine in &self.steps.result.machines {
             let name = machine.node.to_string();
-            let Some(desired) = self.spec.nodes.get(&name) else { continue };
-            let node = match self.prior.node(&name).filter(|node| node.instance_id.as_str() == Some(&machine.id.0)) {
-                Some(existing) => {
-                    self.changed(existing, desired, machine, actions.get(&machine.id).map_or(&[], Vec::as_slice))?
-                }
+            let Some(desired) = self.spec.nodes.get(&name) else {
+                continue;
+            };
+            let node = match self
+                .prior
+                .node(&name)
+                .filter(|node| node.instance_id.as_str() == Some(&machine.id.0))
+            {
+                Some(existing) => self.changed(
+                    existing,
+                    desired,
+                    machine,
+                    actions.get(&machine.id).map_or(&[], Vec::as_slice),
+                )?,
                 None => self.replaced(desired, machine),
             };
             nodes.insert(name, node);
@@ -67,9 +87,16 @@ impl PlannedNodes<'_> {
         if self.knows_zones {
             node.zone = machine.zone.as_str().into();
         }
-        // An unhealthy machine may recover before the apply, and one of an interrupted apply has a history.
-        if self.observed.machines.iter().any(|old| old.id == machine.id || (old.node == machine.node && old.is_unhealthy)) {
-            (node.talos_version, node.schematic_id, node.reboots) = (Value::unknown(), Value::unknown(), Value::unknown());
+        // An unhealthy machine may recover before the apply, and one of an interrupted apply has a
+        // history.
+        if self
+            .observed
+            .machines
+            .iter()
+            .any(|old| old.id == machine.id || (old.node == machine.node && old.is_unhealthy))
+        {
+            (node.talos_version, node.schematic_id, node.reboots) =
+                (Value::unknown(), Value::unknown(), Value::unknown());
         }
         node
     }
@@ -85,13 +112,15 @@ impl PlannedNodes<'_> {
         for action in actions {
             match action {
                 Action::Start => {
-                    (node.instance_id, node.private_ip, node.public_ip) = (Value::unknown(), Value::unknown(), Value::unknown());
+                    (node.instance_id, node.private_ip, node.public_ip) =
+                        (Value::unknown(), Value::unknown(), Value::unknown());
                 }
                 Action::Contact if node.talos_version.is_null() => {
                     (node.talos_version, node.schematic_id) = (Value::unknown(), Value::unknown());
                 }
                 Action::Rebuild => {
-                    (node.instance_id, node.talos_version) = (Value::unknown(), format!("v{}", machine.talos).into());
+                    (node.instance_id, node.talos_version) =
+                        (Value::unknown(), format!("v{}", machine.talos).into());
                 }
                 Action::UpgradeTalos => {
                     node.talos_version = format!("v{}", machine.talos).into();
@@ -100,7 +129,11 @@ impl PlannedNodes<'_> {
                 Action::Configure(ConfigChange::Unknown) => node.reboots = Value::unknown(),
                 _ => {}
             }
-            if let Some(reboots) = node.reboots.known_mut().filter(|_| action.reboots() && *action != Action::Rebuild) {
+            if let Some(reboots) = node
+                .reboots
+                .known_mut()
+                .filter(|_| action.reboots() && *action != Action::Rebuild)
+            {
                 *reboots += 1;
             }
         }
@@ -109,7 +142,11 @@ impl PlannedNodes<'_> {
         if self.plan.endpoint.is_unknown() || has_new_issuer || self.keyring.is_rotating() {
             node.config = Value::unknown();
         } else if machine.config == ConfigChange::None && machine.is_verified {
-            let config = self.spec.configs(&self.keyring.bundle).node_config(desired, &machine.zone, &machine.machine_type)?;
+            let config = self.spec.configs(&self.keyring.bundle).node_config(
+                desired,
+                &machine.zone,
+                &machine.machine_type,
+            )?;
             node.config = config.fingerprint().into();
         }
         Ok(node)

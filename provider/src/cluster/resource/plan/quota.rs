@@ -32,21 +32,29 @@ pub(super) async fn warn_about_quota(
         Ok(Err(error)) => return tracing::info!(%error, "cannot check the quota of virtual CPUs"),
         Err(_) => return tracing::info!("cannot check the quota of virtual CPUs in time"),
     };
-    for ((pricing, VcpuQuota { name, limit, used }), needed) in
-        needed.into_iter().filter(|((_, quota), needed)| quota.used + needed > quota.limit)
+    for ((pricing, VcpuQuota { name, limit, used }), needed) in needed
+        .into_iter()
+        .filter(|((_, quota), needed)| quota.used + needed > quota.limit)
     {
         // Terraform shows only one of several warnings with the same summary.
-        let kind = if pricing == Pricing::Spot { "spot nodes" } else { "nodes" };
-        cx.warn(Diagnostic::warning(format!("The new {kind} exceed the vCPU quota")).detail(format!(
-            "They need {needed} vCPUs, and the account uses {used} of {limit} in `{}`. Request an increase of the quota \"{name}\", or plan fewer or \
-             smaller nodes. Otherwise, the apply stops at the first node that exceeds it.",
-            cloud.cloud_region()
-        )));
+        let kind = if pricing == Pricing::Spot {
+            "spot nodes"
+        } else {
+            "nodes"
+        };
+        cx.warn(
+            Diagnostic::warning(format!("The new {kind} exceed the vCPU quota")).detail(format!(
+                "They need {needed} vCPUs, and the account uses {used} of {limit} in `{}`. \
+                 Request an increase of the quota \"{name}\", or plan fewer or smaller nodes. \
+                 Otherwise, the apply stops at the first node that exceeds it.",
+                cloud.cloud_region()
+            )),
+        );
     }
 }
 
-/// Counts the nodes that the apply adds, plus one replacement if it replaces nodes. Assumes that groups launch their
-/// `machine_type`.
+/// Counts the nodes that the apply adds, plus one replacement if it replaces nodes. Assumes that
+/// groups launch their `machine_type`.
 fn new_nodes(
     cloud: ProviderType,
     prior: Option<&ClusterModel>,
@@ -55,11 +63,23 @@ fn new_nodes(
 ) -> NodeCounts {
     let mut counts = NodeCounts::new();
     let mut add = |node: &DesiredNode, pricing: Pricing, count: u32| {
-        *counts.entry((cloud.descriptor().machine_type(&node.machine_type).to_owned(), pricing)).or_default() += count;
+        *counts
+            .entry((
+                cloud
+                    .descriptor()
+                    .machine_type(&node.machine_type)
+                    .to_owned(),
+                pricing,
+            ))
+            .or_default() += count;
     };
-    let additional = planned.iter().filter(|(name, _)| prior.is_none_or(|prior| prior.node(name).is_none()));
+    let additional = planned
+        .iter()
+        .filter(|(name, _)| prior.is_none_or(|prior| prior.node(name).is_none()));
     let is_replaced = |(name, node): &(&String, &DesiredNode)| {
-        prior.is_some_and(|prior| prior.node(name).is_some() && kept_node(cloud, prior, node).is_none())
+        prior.is_some_and(|prior| {
+            prior.node(name).is_some() && kept_node(cloud, prior, node).is_none()
+        })
     };
     for (_, node) in additional.chain(planned.iter().find(is_replaced)) {
         add(node, Pricing::OnDemand, 1);
@@ -68,10 +88,17 @@ fn new_nodes(
     for (name, group) in desired_groups(plan).unwrap_or_default() {
         // The state does not know how far the autoscaler has grown a pool.
         let ((old_on_demand, old_spot), (on_demand, spot)) = match before.get(&name) {
-            Some(old) => (by_pricing(old, old.size.min), by_pricing(&group, group.size.min)),
+            Some(old) => (
+                by_pricing(old, old.size.min),
+                by_pricing(&group, group.size.min),
+            ),
             None => ((0, 0), by_pricing(&group, group.initial_size)),
         };
-        add(&group.node, Pricing::OnDemand, on_demand.saturating_sub(old_on_demand));
+        add(
+            &group.node,
+            Pricing::OnDemand,
+            on_demand.saturating_sub(old_on_demand),
+        );
         add(&group.node, Pricing::Spot, spot.saturating_sub(old_spot));
     }
     counts.retain(|_, count| *count > 0);
@@ -80,16 +107,27 @@ fn new_nodes(
 
 /// Returns the numbers of on-demand and spot nodes of a pool with this size.
 fn by_pricing(group: &DesiredGroup, size: u32) -> (u32, u32) {
-    let on_demand = group.spot.as_ref().map_or(size, |spot| spot.on_demand_base.min(size));
+    let on_demand = group
+        .spot
+        .as_ref()
+        .map_or(size, |spot| spot.on_demand_base.min(size));
     (on_demand, size - on_demand)
 }
 
 /// Returns how much of each quota the nodes need.
-async fn needed_vcpus(cloud: &dyn Cloud, nodes: NodeCounts) -> Result<BTreeMap<(Pricing, VcpuQuota), u32>, clouds::Error> {
+async fn needed_vcpus(
+    cloud: &dyn Cloud,
+    nodes: NodeCounts,
+) -> Result<BTreeMap<(Pricing, VcpuQuota), u32>, clouds::Error> {
     let mut needed = BTreeMap::new();
     for ((name, pricing), count) in nodes {
-        let Some(quota) = cloud.vcpu_quota(&name, pricing).await? else { continue };
-        let vcpus = cloud.machine_type(&name).await?.map_or(0, |machine_type| machine_type.vcpus);
+        let Some(quota) = cloud.vcpu_quota(&name, pricing).await? else {
+            continue;
+        };
+        let vcpus = cloud
+            .machine_type(&name)
+            .await?
+            .map_or(0, |machine_type| machine_type.vcpus);
         *needed.entry((pricing, quota)).or_default() += count * vcpus;
     }
     Ok(needed)

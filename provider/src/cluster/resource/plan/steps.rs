@@ -17,7 +17,8 @@ use crate::cluster::state::private::ClusterPrivate;
 use crate::cluster::state::recorder::records_of;
 use crate::provider_data::ProviderData;
 
-/// Plans the steps of an update and the attributes that they change. Returns what the apply may disrupt, if there are steps.
+/// Plans the steps of an update and the attributes that they change. Returns what the apply may
+/// disrupt, if there are steps.
 pub(super) async fn plan_steps(
     cx: &PlanContext<ProviderData>,
     private: Option<&ClusterPrivate>,
@@ -31,18 +32,24 @@ pub(super) async fn plan_steps(
     let Some(spec) = &Spec::parse(plan) else {
         cx.warn(without_steps(
             prior,
-            "They depend on values that are known only after the apply has begun, and can include reboots and replacements. \
-             To see them first, apply what the cluster depends on with `-target`.",
+            "They depend on values that are known only after the apply has begun, and can \
+             include reboots and replacements. To see them first, apply what the cluster depends \
+             on with `-target`.",
         ));
         set_unknown(private, plan);
         return Ok(None);
     };
-    let Some(ClusterPrivate { keyring: Some(keyring), facts: Some(facts), .. }) = private else {
+    let Some(ClusterPrivate {
+        keyring: Some(keyring),
+        facts: Some(facts),
+        ..
+    }) = private
+    else {
         if plan != prior {
             cx.warn(without_steps(
                 prior,
-                "No refresh has read its nodes, so the apply stops before it reboots or deletes one. Plan without \
-                 `-refresh=false`.",
+                "No refresh has read its nodes, so the apply stops before it reboots or deletes \
+                 one. Plan without `-refresh=false`.",
             ));
             set_unknown(private, plan);
         }
@@ -52,13 +59,26 @@ pub(super) async fn plan_steps(
     let prior_spec = Spec::parse(prior);
     let records = &records_of(prior);
     let journal = &Journal::default();
-    let observed = &Comparison { spec, prior: prior_spec.as_ref(), keyring, facts, records, journal, phase: Phase::Running }
-        .observation()?;
+    let observed = &Comparison {
+        spec,
+        prior: prior_spec.as_ref(),
+        keyring,
+        facts,
+        records,
+        journal,
+        phase: Phase::Running,
+    }
+    .observation()?;
 
     // Reading the zones costs calls, so an unchanged cluster does without.
     let mut target = spec.for_planner(&current_zones(spec, facts))?;
-    let is_unchanged = plan == prior && planner::plan(&target, observed).is_ok_and(|steps| steps.steps.is_empty());
-    let zones = if is_unchanged { None } else { read_zones(cx, spec).await? };
+    let is_unchanged =
+        plan == prior && planner::plan(&target, observed).is_ok_and(|steps| steps.steps.is_empty());
+    let zones = if is_unchanged {
+        None
+    } else {
+        read_zones(cx, spec).await?
+    };
     if let Some(zones) = &zones {
         target = spec.for_planner(zones)?;
     }
@@ -70,19 +90,40 @@ pub(super) async fn plan_steps(
     warn_about_generations(cx, spec, prior_spec.as_ref(), observed);
     if !steps.steps.is_empty() {
         let detail = steps.describe(&target, observed, &super::extensions::describe(plan));
-        cx.warn(Diagnostic::warning(format!("Nodes of cluster `{}` will change", spec.id.name)).detail(detail));
+        cx.warn(
+            Diagnostic::warning(format!("Nodes of cluster `{}` will change", spec.id.name))
+                .detail(detail),
+        );
     }
     warn_about_result(cx, spec, &steps.warnings, Some(facts));
     Box::pin(warn_about_volumes(cx, prior, keyring, &steps.warnings)).await;
 
-    let nodes = PlannedNodes { spec, keyring, prior, plan, observed, steps: &steps, knows_zones: zones.is_some() }.all()?;
+    let nodes = PlannedNodes {
+        spec,
+        keyring,
+        prior,
+        plan,
+        observed,
+        steps: &steps,
+        knows_zones: zones.is_some(),
+    }
+    .all()?;
     if keyring.is_rotating() {
         renew(&mut plan.kubeconfig);
     }
-    if keyring.is_rotating() || nodes.values().any(|node| node.pool.is_null() && node.private_ip.is_unknown()) {
+    if keyring.is_rotating()
+        || nodes
+            .values()
+            .any(|node| node.pool.is_null() && node.private_ip.is_unknown())
+    {
         renew(&mut plan.talosconfig);
     }
-    plan.nodes = Value::Known(nodes.into_iter().map(|(name, node)| (name, node.into())).collect());
+    plan.nodes = Value::Known(
+        nodes
+            .into_iter()
+            .map(|(name, node)| (name, node.into()))
+            .collect(),
+    );
     if steps.steps.is_empty() {
         return Ok(None);
     }
@@ -94,18 +135,31 @@ pub(super) async fn plan_steps(
 }
 
 /// Checks the zones of a new cluster.
-pub(super) async fn check_new_steps(cx: &PlanContext<ProviderData>, plan: &ClusterModel) -> Result<(), Diagnostics> {
-    let Some(spec) = &Spec::parse(plan) else { return Ok(()) };
-    let Some(zones) = read_zones(cx, spec).await? else { return Ok(()) };
-    let nothing = Observation { phase: Phase::Creating { restores: false, may_have_etcd: false }, ..Observation::default() };
+pub(super) async fn check_new_steps(
+    cx: &PlanContext<ProviderData>,
+    plan: &ClusterModel,
+) -> Result<(), Diagnostics> {
+    let Some(spec) = &Spec::parse(plan) else {
+        return Ok(());
+    };
+    let Some(zones) = read_zones(cx, spec).await? else {
+        return Ok(());
+    };
+    let nothing = Observation {
+        phase: Phase::Creating {
+            restores: false,
+            may_have_etcd: false,
+        },
+        ..Observation::default()
+    };
     let steps = planner::plan(&spec.for_planner(&zones)?, &nothing)
         .map_err(|refusal| explain_refusal(spec, &refusal, Diagnostic::error))?;
     warn_about_result(cx, spec, &steps.warnings, None);
     Ok(())
 }
 
-/// A wrong configuration is an error. A broken cluster is a warning and fails the apply, because Terraform also plans an update
-/// before the `-replace` that restores it.
+/// A wrong configuration is an error. A broken cluster is a warning and fails the apply, because
+/// Terraform also plans an update before the `-replace` that restores it.
 fn refuse(
     cx: &PlanContext<ProviderData>,
     spec: &Spec,
@@ -118,19 +172,40 @@ fn refuse(
         return Err(explain_refusal(spec, refusal, Diagnostic::error).into());
     }
     cx.warn(explain_refusal(spec, refusal, Diagnostic::warning));
-    // To replace the cluster, users must be able to disable its protection. The apply then does only that.
-    if prior.deletion_protection.known() == Some(&true) && plan.deletion_protection.known() == Some(&false) {
-        let ClusterModel { nodes, drift, kubeconfig, talosconfig, .. } = prior.clone();
-        (plan.nodes, plan.drift, plan.kubeconfig, plan.talosconfig) = (nodes, drift, kubeconfig, talosconfig);
+    // To replace the cluster, users must be able to disable its protection. The apply then does
+    // only that.
+    if prior.deletion_protection.known() == Some(&true)
+        && plan.deletion_protection.known() == Some(&false)
+    {
+        let ClusterModel {
+            nodes,
+            drift,
+            kubeconfig,
+            talosconfig,
+            ..
+        } = prior.clone();
+        (plan.nodes, plan.drift, plan.kubeconfig, plan.talosconfig) =
+            (nodes, drift, kubeconfig, talosconfig);
         return Ok(None);
     }
     set_unknown(private, plan);
-    let unhealthy = private.and_then(|private| private.facts.as_ref()).into_iter().flat_map(|facts| &facts.machines);
-    Ok(Some(Approval::of_refusal(unhealthy.filter(|it| it.is_unhealthy).map(|machine| MachineId(machine.id.clone())))))
+    let unhealthy = private
+        .and_then(|private| private.facts.as_ref())
+        .into_iter()
+        .flat_map(|facts| &facts.machines);
+    Ok(Some(Approval::of_refusal(
+        unhealthy
+            .filter(|it| it.is_unhealthy)
+            .map(|machine| MachineId(machine.id.clone())),
+    )))
 }
 
 fn without_steps(prior: &ClusterModel, detail: &str) -> Diagnostic {
-    Diagnostic::warning(format!("Cannot show the steps for cluster `{}`", prior.name.as_str().unwrap_or_default())).detail(detail)
+    Diagnostic::warning(format!(
+        "Cannot show the steps for cluster `{}`",
+        prior.name.as_str().unwrap_or_default()
+    ))
+    .detail(detail)
 }
 
 /// Plans new credentials, if the state has any.
@@ -144,15 +219,23 @@ fn renew(credentials: &mut Value<String>) {
 fn set_unknown(private: Option<&ClusterPrivate>, plan: &mut ClusterModel) {
     (plan.nodes, plan.drift) = (Value::unknown(), Value::unknown());
     renew(&mut plan.talosconfig);
-    if private.and_then(|private| private.keyring.as_ref()).is_some_and(Keyring::is_rotating) {
+    if private
+        .and_then(|private| private.keyring.as_ref())
+        .is_some_and(Keyring::is_rotating)
+    {
         renew(&mut plan.kubeconfig);
     }
 }
 
 fn check_hostnames(spec: &Spec, keyring: &Keyring, steps: &Plan) -> Result<(), Diagnostics> {
     for planned in &steps.steps {
-        let Step::Create { nodes, .. } = &planned.step else { continue };
-        for (new, node) in nodes.iter().filter(|new| new.replaces.is_some()).filter_map(|new| Some((new, spec.node(&new.node)?)))
+        let Step::Create { nodes, .. } = &planned.step else {
+            continue;
+        };
+        for (new, node) in nodes
+            .iter()
+            .filter(|new| new.replaces.is_some())
+            .filter_map(|new| Some((new, spec.node(&new.node)?)))
         {
             check_hostname(&spec.configs(&keyring.bundle), &new.zone, &node)?;
         }

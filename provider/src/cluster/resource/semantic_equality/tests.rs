@@ -13,7 +13,12 @@ fn list(texts: &[&str]) -> Value<Vec<Value<String>>> {
 }
 
 fn map(entries: &[(&str, &str)]) -> Value<BTreeMap<String, Value<String>>> {
-    Value::Known(entries.iter().map(|(key, value)| ((*key).to_owned(), (*value).into())).collect())
+    Value::Known(
+        entries
+            .iter()
+            .map(|(key, value)| ((*key).to_owned(), (*value).into()))
+            .collect(),
+    )
 }
 
 fn pool(name: &str, count: i64) -> WorkerPool {
@@ -110,7 +115,15 @@ fn configured() -> ClusterModel {
         internal_endpoint: Value::Null,
         node_cidr: Value::Null,
         talos_endpoint: Value::Null,
-        nodes: Value::Known([("control-plane-0", "a"), ("general-0", "a"), ("general-1", "b")].map(node).into()),
+        nodes: Value::Known(
+            [
+                ("control-plane-0", "a"),
+                ("general-0", "a"),
+                ("general-1", "b"),
+            ]
+            .map(node)
+            .into(),
+        ),
         kubeconfig: Value::Null,
         talosconfig: Value::Null,
         control_plane: control_plane().into(),
@@ -129,10 +142,17 @@ fn control_plane_mut(model: &mut ClusterModel) -> &mut ControlPlane {
 }
 
 fn general_pool(model: &mut ClusterModel) -> &mut WorkerPool {
-    model.worker_pool.known_mut().unwrap().iter_mut().find(|pool| pool.name.as_str() == Some("general")).unwrap()
+    model
+        .worker_pool
+        .known_mut()
+        .unwrap()
+        .iter_mut()
+        .find(|pool| pool.name.as_str() == Some("general"))
+        .unwrap()
 }
 
-/// The same cluster after an import: no attribute is null, and all patches are in the cluster's `config_patches`.
+/// The same cluster after an import: no attribute is null, and all patches are in the cluster's
+/// `config_patches`.
 fn imported(patches: &[&str]) -> ClusterModel {
     let none = list(&[]);
     let mut state = configured();
@@ -140,7 +160,11 @@ fn imported(patches: &[&str]) -> ClusterModel {
     state.talos_api_allowed_cidrs = list(&["10.0.0.0/8", "127.0.0.0/8"]);
     state.cert_sans = none.clone();
     state.config_patches = list(patches);
-    *control_plane_mut(&mut state) = ControlPlane { zones: none.clone(), config_patches: none.clone(), ..control_plane() };
+    *control_plane_mut(&mut state) = ControlPlane {
+        zones: none.clone(),
+        config_patches: none.clone(),
+        ..control_plane()
+    };
     *general_pool(&mut state) = WorkerPool {
         zones: none.clone(),
         labels: map(&[]),
@@ -154,7 +178,10 @@ fn imported(patches: &[&str]) -> ClusterModel {
 
 /// The shortest configuration for the imported cluster.
 fn config_for_import() -> ClusterModel {
-    ClusterModel { talos_api_allowed_cidrs: list(&["127.0.0.0/8", "10.0.0.0/8"]), ..configured() }
+    ClusterModel {
+        talos_api_allowed_cidrs: list(&["127.0.0.0/8", "10.0.0.0/8"]),
+        ..configured()
+    }
 }
 
 fn planned(prior: &ClusterModel, config: &ClusterModel) -> ClusterModel {
@@ -180,7 +207,10 @@ fn equal_values_are_no_change() {
     config.kubernetes_version = "v1.35.4".into();
     control_plane_mut(&mut config).machine_type = "t3.xlarge".into();
     control_plane_mut(&mut config).config_patches = list(&[SYSCTL]);
-    general_pool(&mut config).config_patches = list(&["# a comment", "machine: {sysctls: {vm.max_map_count: 262144}}"]);
+    general_pool(&mut config).config_patches = list(&[
+        "# a comment",
+        "machine: {sysctls: {vm.max_map_count: 262144}}",
+    ]);
     general_pool(&mut config).zones = list(&["b", "a"]);
     assert!(planned(&prior, &config) == prior);
 }
@@ -202,12 +232,18 @@ fn plans_the_configured_values_after_a_change() {
     let plan = planned(&prior, &config);
     assert!(plan.config_patches == config.config_patches);
     assert!(plan.talos_api_allowed_cidrs.is_null());
-    assert!(plan.kubernetes_api_allowed_cidrs == prior.kubernetes_api_allowed_cidrs, "null is the default");
+    assert!(
+        plan.kubernetes_api_allowed_cidrs == prior.kubernetes_api_allowed_cidrs,
+        "null is the default"
+    );
 }
 
 #[test]
 fn removed_patches_are_a_change() {
-    let prior = ClusterModel { config_patches: list(&[SYSCTL]), ..configured() };
+    let prior = ClusterModel {
+        config_patches: list(&[SYSCTL]),
+        ..configured()
+    };
     assert!(planned(&prior, &configured()).config_patches.is_null());
 }
 
@@ -218,7 +254,11 @@ fn a_new_pool_does_not_get_the_patches_of_the_others() {
     control_plane_mut(&mut config).config_patches = list(&[SYSCTL]);
     general_pool(&mut config).config_patches = list(&[SYSCTL]);
     assert!(planned(&prior, &config) == prior);
-    config.worker_pool.known_mut().unwrap().insert(0, pool("bare", 1));
+    config
+        .worker_pool
+        .known_mut()
+        .unwrap()
+        .insert(0, pool("bare", 1));
     let mut plan = planned(&prior, &config);
     assert!(plan.config_patches.is_null());
     assert!(general_pool(&mut plan).config_patches == list(&[SYSCTL]));
@@ -228,7 +268,10 @@ fn a_new_pool_does_not_get_the_patches_of_the_others() {
 fn the_order_of_pools_does_not_matter() {
     let ordered = |names: [&str; 2]| {
         let mut model = imported(&[]);
-        let all = names.map(|name| WorkerPool { name: name.into(), ..general_pool(&mut model).clone() });
+        let all = names.map(|name| WorkerPool {
+            name: name.into(),
+            ..general_pool(&mut model).clone()
+        });
         model.worker_pool = Value::Known(all.to_vec());
         model
     };

@@ -20,28 +20,56 @@ fn member() -> Element {
 }
 
 fn page_size(parameters: &Parameters, default: usize) -> Result<usize, AwsError> {
-    let Some(text) = parameters.get("MaxRecords") else { return Ok(default) };
-    text.parse().ok().filter(|size| (1..=100).contains(size)).ok_or_else(|| invalid("MaxRecords must be between 1 and 100"))
+    let Some(text) = parameters.get("MaxRecords") else {
+        return Ok(default);
+    };
+    text.parse()
+        .ok()
+        .filter(|size| (1..=100).contains(size))
+        .ok_or_else(|| invalid("MaxRecords must be between 1 and 100"))
 }
 
 /// `DescribeAutoScalingGroups`, by name or with the filter `tag-key`.
-pub(super) fn groups(state: &State, request: &Request, account: &str, result: &mut Element) -> Result<(), AwsError> {
+pub(super) fn groups(
+    state: &State,
+    request: &Request,
+    account: &str,
+    result: &mut Element,
+) -> Result<(), AwsError> {
     let parameters = &request.parameters;
     let names = parameters.list("AutoScalingGroupNames");
     let filters = parameters.structures("Filters");
-    if filters.iter().any(|filter| filter.get("Name") != Some("tag-key")) {
-        return Err(invalid("The sandbox only has the filter 'tag-key' for groups"));
+    if filters
+        .iter()
+        .any(|filter| filter.get("Name") != Some("tag-key"))
+    {
+        return Err(invalid(
+            "The sandbox only has the filter 'tag-key' for groups",
+        ));
     }
-    let matching = state.groups.iter().filter(|((owner, region, name), group)| {
-        (owner.as_str(), region) == (account, &request.region)
-            && group.visible_from <= Instant::now()
-            && (names.is_empty() || names.contains(&name.as_str()))
-            && filters.iter().all(|filter| filter.list("Values").iter().any(|key| group.tags.contains_key(*key)))
-    });
+    let matching = state
+        .groups
+        .iter()
+        .filter(|((owner, region, name), group)| {
+            (owner.as_str(), region) == (account, &request.region)
+                && group.visible_from <= Instant::now()
+                && (names.is_empty() || names.contains(&name.as_str()))
+                && filters.iter().all(|filter| {
+                    filter
+                        .list("Values")
+                        .iter()
+                        .any(|key| group.tags.contains_key(*key))
+                })
+        });
     let from = parameters.get("NextToken").unwrap_or_default();
-    let mut remaining = matching.map(|((_, _, name), group)| (name.as_str(), group)).skip_while(|(name, _)| *name < from);
+    let mut remaining = matching
+        .map(|((_, _, name), group)| (name.as_str(), group))
+        .skip_while(|(name, _)| *name < from);
     let page = remaining.by_ref().take(page_size(parameters, 50)?);
-    result.push(list("AutoScalingGroups", page.map(|(name, group)| item(name, group))));
+    result.push(list(
+        "AutoScalingGroups",
+        page.map(|(name, group)| item(name, group)),
+    ));
     if let Some((next, _)) = remaining.next() {
         result.set("NextToken", next);
     }
@@ -52,11 +80,26 @@ fn item(name: &str, group: &Group) -> Element {
     let template = Element::new("LaunchTemplateSpecification")
         .leaf("LaunchTemplateId", &group.template.0)
         .leaf("Version", &group.template.1);
-    let overrides = list("Overrides", group.instance_types.iter().map(|name| member().leaf("InstanceType", name)));
-    let distribution =
-        list("InstancesDistribution", group.distribution.iter().map(|(name, text)| Element::with_text(name, text)));
+    let overrides = list(
+        "Overrides",
+        group
+            .instance_types
+            .iter()
+            .map(|name| member().leaf("InstanceType", name)),
+    );
+    let distribution = list(
+        "InstancesDistribution",
+        group
+            .distribution
+            .iter()
+            .map(|(name, text)| Element::with_text(name, text)),
+    );
     let policy = Element::new("MixedInstancesPolicy")
-        .node(Element::new("LaunchTemplate").node(template).node(overrides))
+        .node(
+            Element::new("LaunchTemplate")
+                .node(template)
+                .node(overrides),
+        )
         .node(distribution);
     let instances = group.members.iter().map(|(id, instance)| {
         member()
@@ -66,7 +109,11 @@ fn item(name: &str, group: &Group) -> Element {
             .leaf("LifecycleState", instance.lifecycle.name())
     });
     let tags = group.tags.iter().map(|(key, (value, propagates))| {
-        member().leaf("ResourceId", name).leaf("Key", key).leaf("Value", value).leaf("PropagateAtLaunch", &propagates.to_string())
+        member()
+            .leaf("ResourceId", name)
+            .leaf("Key", key)
+            .leaf("Value", value)
+            .leaf("PropagateAtLaunch", &propagates.to_string())
     });
     let mut item = member()
         .leaf("AutoScalingGroupName", name)
@@ -78,9 +125,24 @@ fn item(name: &str, group: &Group) -> Element {
         .leaf("HealthCheckType", "EC2")
         .leaf("ServiceLinkedRoleARN", &group.role)
         .node(policy)
-        .node(list("AvailabilityZones", [Element::with_text("member", &group.zone)]))
-        .node(list("TargetGroupARNs", group.target_groups.iter().map(|arn| Element::with_text("member", arn))))
-        .node(list("SuspendedProcesses", group.suspended.iter().map(|name| member().leaf("ProcessName", name))))
+        .node(list(
+            "AvailabilityZones",
+            [Element::with_text("member", &group.zone)],
+        ))
+        .node(list(
+            "TargetGroupARNs",
+            group
+                .target_groups
+                .iter()
+                .map(|arn| Element::with_text("member", arn)),
+        ))
+        .node(list(
+            "SuspendedProcesses",
+            group
+                .suspended
+                .iter()
+                .map(|name| member().leaf("ProcessName", name)),
+        ))
         .node(list("Instances", instances))
         .node(list("Tags", tags));
     if group.is_deleted {
@@ -102,18 +164,31 @@ pub(super) fn hooks(group: &Group) -> Element {
 
 /// Returns the launches, the newest first.
 pub(super) fn activities(group: &Group, parameters: &Parameters) -> Result<Element, AwsError> {
-    let launches = group.launches.iter().enumerate().rev().take(page_size(parameters, 100)?).map(|(number, launch)| {
-        let time = launch.at.format(&Rfc3339).unwrap_or_default();
-        let activity = member().leaf("ActivityId", &number.to_string()).leaf("StartTime", &time).leaf("EndTime", &time);
-        match &launch.result {
-            Ok(id) => {
-                activity.leaf("StatusCode", "Successful").leaf("Description", &format!("Launching a new EC2 instance: {id}"))
+    let launches = group
+        .launches
+        .iter()
+        .enumerate()
+        .rev()
+        .take(page_size(parameters, 100)?)
+        .map(|(number, launch)| {
+            let time = launch.at.format(&Rfc3339).unwrap_or_default();
+            let activity = member()
+                .leaf("ActivityId", &number.to_string())
+                .leaf("StartTime", &time)
+                .leaf("EndTime", &time);
+            match &launch.result {
+                Ok(id) => activity.leaf("StatusCode", "Successful").leaf(
+                    "Description",
+                    &format!("Launching a new EC2 instance: {id}"),
+                ),
+                Err(reason) => activity
+                    .leaf("StatusCode", "Failed")
+                    .leaf("StatusMessage", reason)
+                    .leaf(
+                        "Description",
+                        &format!("Launching a new EC2 instance.  Status Reason: {reason}"),
+                    ),
             }
-            Err(reason) => activity
-                .leaf("StatusCode", "Failed")
-                .leaf("StatusMessage", reason)
-                .leaf("Description", &format!("Launching a new EC2 instance.  Status Reason: {reason}")),
-        }
-    });
+        });
     Ok(list("Activities", launches))
 }

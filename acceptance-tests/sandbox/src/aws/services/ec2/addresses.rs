@@ -8,12 +8,26 @@ use crate::aws::wire::response::AwsError;
 const QUOTA: usize = 5;
 
 /// `AllocateAddress`: rejects more addresses than the quota allows.
-pub(crate) async fn check_quota(cloud: &Cloud, request: &Request, account: &str) -> Result<(), AwsError> {
-    let addresses = cloud.moto.ec2(caller(request, account), "DescribeAddresses", &[]).await?;
-    if addresses.child("addressesSet").map_or(0, |set| set.elements().count()) < QUOTA {
+pub(crate) async fn check_quota(
+    cloud: &Cloud,
+    request: &Request,
+    account: &str,
+) -> Result<(), AwsError> {
+    let addresses = cloud
+        .moto
+        .ec2(caller(request, account), "DescribeAddresses", &[])
+        .await?;
+    if addresses
+        .child("addressesSet")
+        .map_or(0, |set| set.elements().count())
+        < QUOTA
+    {
         return Ok(());
     }
-    Err(AwsError::new("AddressLimitExceeded", "The maximum number of addresses has been reached."))
+    Err(AwsError::new(
+        "AddressLimitExceeded",
+        "The maximum number of addresses has been reached.",
+    ))
 }
 
 /// `ReleaseAddress`: fails while a NAT gateway has the address, and for a while after its deletion
@@ -23,11 +37,18 @@ pub(crate) fn check_release(cloud: &Cloud, request: &Request) -> Result<(), AwsE
     if !is_used(cloud, id) {
         return Ok(());
     }
-    Err(AwsError::new("AuthFailure", "You do not have permission to access the specified resource."))
+    Err(AwsError::new(
+        "AuthFailure",
+        "You do not have permission to access the specified resource.",
+    ))
 }
 
 /// Returns whether a NAT gateway has the address.
 pub(crate) fn is_used(cloud: &Cloud, allocation: &str) -> bool {
     let remains = cloud.config.timing.address_remains;
-    cloud.state().nat_gateways.values().any(|gateway| gateway.allocation == allocation && gateway.has_address(remains))
+    cloud
+        .state()
+        .nat_gateways
+        .values()
+        .any(|gateway| gateway.allocation == allocation && gateway.has_address(remains))
 }

@@ -12,13 +12,22 @@ const VOLUME_TYPES: [&str; 7] = ["gp2", "gp3", "io1", "io2", "sc1", "st1", "stan
 /// Validates the disks of new instances.
 pub(crate) fn check(request: &Request, image: &Image) -> Result<(), AwsError> {
     for mapping in request.parameters.structures("BlockDeviceMapping") {
-        if let Some(kind) = mapping.get("Ebs.VolumeType").filter(|kind| !VOLUME_TYPES.contains(kind)) {
-            return Err(AwsError::new("InvalidParameterValue", format!("Invalid value '{kind}' for VolumeType.")));
+        if let Some(kind) = mapping
+            .get("Ebs.VolumeType")
+            .filter(|kind| !VOLUME_TYPES.contains(kind))
+        {
+            return Err(AwsError::new(
+                "InvalidParameterValue",
+                format!("Invalid value '{kind}' for VolumeType."),
+            ));
         }
         let root = mapping.get("DeviceName") == Some(ROOT_DEVICE);
         let volume_type = mapping.get("Ebs.VolumeType").unwrap_or_default();
         if ["io1", "io2"].contains(&volume_type) && mapping.get("Ebs.Iops").is_none() {
-            return Err(AwsError::new("MissingParameter", "The request must contain the parameter iops"));
+            return Err(AwsError::new(
+                "MissingParameter",
+                "The request must contain the parameter iops",
+            ));
         }
         if root && ["sc1", "st1"].contains(&volume_type) {
             // The error code of EC2 is not documented.
@@ -29,12 +38,15 @@ pub(crate) fn check(request: &Request, image: &Image) -> Result<(), AwsError> {
             let message = "The parameter KmsKeyId requires the parameter Encrypted to be set.";
             return Err(AwsError::new("InvalidParameterDependency", message));
         }
-        let size = mapping.get("Ebs.VolumeSize").map(|size| size.parse::<u32>().unwrap_or(0));
+        let size = mapping
+            .get("Ebs.VolumeSize")
+            .map(|size| size.parse::<u32>().unwrap_or(0));
         if root && size.is_some_and(|size| size < image.root_disk_gib) {
             return Err(AwsError::new(
                 "InvalidBlockDeviceMapping",
                 format!(
-                    "Volume of size {}GB is smaller than snapshot 'snap-0sandbox', expect size>= {}GB",
+                    "Volume of size {}GB is smaller than snapshot 'snap-0sandbox', expect size>= \
+                     {}GB",
                     size.unwrap_or_default(),
                     image.root_disk_gib
                 ),
@@ -48,14 +60,33 @@ pub(crate) fn check(request: &Request, image: &Image) -> Result<(), AwsError> {
 const DAILY_MODIFICATIONS: usize = 4;
 
 /// Validates `ModifyVolume`: volumes cannot shrink, and change only a few times a day.
-pub(crate) async fn check_modification(cloud: &Cloud, request: &Request, account: &str) -> Result<(), AwsError> {
+pub(crate) async fn check_modification(
+    cloud: &Cloud,
+    request: &Request,
+    account: &str,
+) -> Result<(), AwsError> {
     let id = request.parameters.get("VolumeId").unwrap_or_default();
-    let volumes = cloud.moto.ec2(caller(request, account), "DescribeVolumes", &[("VolumeId.1", id)]).await;
+    let volumes = cloud
+        .moto
+        .ec2(
+            caller(request, account),
+            "DescribeVolumes",
+            &[("VolumeId.1", id)],
+        )
+        .await;
     let volumes = volumes.map_err(|_| visibility::not_found(id))?;
-    let current = volumes.at(&["volumeSet", "item"]).map(|volume| volume.text_of("size").parse::<u32>().unwrap_or(0));
-    let requested = request.parameters.get("Size").and_then(|size| size.parse::<u32>().ok());
+    let current = volumes
+        .at(&["volumeSet", "item"])
+        .map(|volume| volume.text_of("size").parse::<u32>().unwrap_or(0));
+    let requested = request
+        .parameters
+        .get("Size")
+        .and_then(|size| size.parse::<u32>().ok());
     if requested.is_some_and(|requested| Some(requested) < current) {
-        return Err(AwsError::new("InvalidParameterValue", "New size cannot be smaller than existing size"));
+        return Err(AwsError::new(
+            "InvalidParameterValue",
+            "New size cannot be smaller than existing size",
+        ));
     }
     let mut state = cloud.state();
     let modifications = state.volume_modifications.entry(id.to_owned()).or_default();

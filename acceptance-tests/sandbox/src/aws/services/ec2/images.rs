@@ -13,7 +13,10 @@ pub(crate) fn describe(cloud: &Cloud, request: &Request) -> Result<Response, Aws
     let ids = parameters.list("ImageId");
     for id in &ids {
         if find(&cloud.images, id, &request.region).is_none() {
-            return Err(AwsError::new("InvalidAMIID.NotFound", format!("The image id '[{id}]' does not exist")));
+            return Err(AwsError::new(
+                "InvalidAMIID.NotFound",
+                format!("The image id '[{id}]' does not exist"),
+            ));
         }
     }
     let owners = parameters.list("Owner");
@@ -21,13 +24,21 @@ pub(crate) fn describe(cloud: &Cloud, request: &Request) -> Result<Response, Aws
         .structures("Filter")
         .iter()
         .map(|filter| {
-            let values = filter.list("Value").into_iter().map(str::to_owned).collect();
+            let values = filter
+                .list("Value")
+                .into_iter()
+                .map(str::to_owned)
+                .collect();
             (filter.get("Name").unwrap_or_default().to_owned(), values)
         })
         .collect();
     let all = parameters.get("IncludeDeprecated") == Some("true");
     let mut set = Element::new("imagesSet");
-    for image in cloud.images.iter().filter(|image| image.region == request.region) {
+    for image in cloud
+        .images
+        .iter()
+        .filter(|image| image.region == request.region)
+    {
         let by_id = ids.is_empty() || ids.contains(&image.id.as_str());
         let by_owner = owners.is_empty() || owners.contains(&image.owner);
         let mut by_filters = true;
@@ -47,7 +58,10 @@ pub(crate) fn describe(cloud: &Cloud, request: &Request) -> Result<Response, Aws
                     continue;
                 }
                 other => {
-                    return Err(AwsError::new("InvalidParameterValue", format!("The filter '{other}' is invalid")));
+                    return Err(AwsError::new(
+                        "InvalidParameterValue",
+                        format!("The filter '{other}' is invalid"),
+                    ));
                 }
             };
             by_filters &= values.iter().any(|requested| glob(requested, value));
@@ -58,16 +72,29 @@ pub(crate) fn describe(cloud: &Cloud, request: &Request) -> Result<Response, Aws
             set.push(item(image));
         }
     }
-    Ok(Response::xml(&Element::new("DescribeImagesResponse").leaf("requestId", "sandbox").node(set)))
+    Ok(Response::xml(
+        &Element::new("DescribeImagesResponse")
+            .leaf("requestId", "sandbox")
+            .node(set),
+    ))
 }
 
 fn item(image: &Image) -> Element {
-    let disk = Element::new("ebs").leaf("volumeSize", &image.root_disk_gib.to_string()).leaf("encrypted", "false");
-    properties(&image.id, &image.name, image.owner, image.architecture, image.boot_mode, disk)
-        .leaf("imageState", "available")
-        .leaf("creationDate", image.created)
-        .leaf("isPublic", "true")
-        .leaf("deprecationTime", &image.deprecated_from)
+    let disk = Element::new("ebs")
+        .leaf("volumeSize", &image.root_disk_gib.to_string())
+        .leaf("encrypted", "false");
+    properties(
+        &image.id,
+        &image.name,
+        image.owner,
+        image.architecture,
+        image.boot_mode,
+        disk,
+    )
+    .leaf("imageState", "available")
+    .leaf("creationDate", image.created)
+    .leaf("isPublic", "true")
+    .leaf("deprecationTime", &image.deprecated_from)
 }
 
 /// Returns an item of `imagesSet` with the properties that official and registered images have.
@@ -79,7 +106,9 @@ pub(crate) fn properties(
     boot_mode: Option<&str>,
     disk: Element,
 ) -> Element {
-    let disk = disk.leaf("deleteOnTermination", "true").leaf("volumeType", "gp3");
+    let disk = disk
+        .leaf("deleteOnTermination", "true")
+        .leaf("volumeType", "gp3");
     let mut item = Element::new("item")
         .leaf("imageId", id)
         .leaf("imageLocation", &format!("{owner}/{name}"))
@@ -92,7 +121,13 @@ pub(crate) fn properties(
         .leaf("virtualizationType", "hvm")
         .leaf("enaSupport", "true")
         .leaf("hypervisor", "xen")
-        .node(Element::new("blockDeviceMapping").node(Element::new("item").leaf("deviceName", ROOT_DEVICE).node(disk)));
+        .node(
+            Element::new("blockDeviceMapping").node(
+                Element::new("item")
+                    .leaf("deviceName", ROOT_DEVICE)
+                    .node(disk),
+            ),
+        );
     if let Some(mode) = boot_mode {
         item.push(Element::with_text("bootMode", mode));
     }

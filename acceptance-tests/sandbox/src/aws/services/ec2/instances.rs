@@ -21,7 +21,9 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(30);
 pub(crate) fn schedule_start(cloud: &Arc<Cloud>, started: instance_host::Instance) {
     cloud.later(cloud.config.timing.instance_pending, |cloud| async move {
         let mut state = cloud.state();
-        let Some(instance) = state.instances.get_mut(&started.instance_id) else { return };
+        let Some(instance) = state.instances.get_mut(&started.instance_id) else {
+            return;
+        };
         if instance.phase != Phase::Pending {
             return;
         }
@@ -30,14 +32,19 @@ pub(crate) fn schedule_start(cloud: &Arc<Cloud>, started: instance_host::Instanc
         // Only Talos is simulated. Instances of other images run nothing.
         instance.on_host = started.talos_version.is_some();
         if instance.on_host {
-            // Called with the state locked, so that the instance cannot be terminated before it has started.
+            // Called with the state locked, so that the instance cannot be terminated before it has
+            // started.
             cloud.host.started(started);
         }
     });
 }
 
 /// `DescribeInstances`: moto's response, with the visible instances, states and addresses.
-pub(crate) async fn describe(cloud: &Cloud, request: &mut Request, account: &str) -> Result<Response, AwsError> {
+pub(crate) async fn describe(
+    cloud: &Cloud,
+    request: &mut Request,
+    account: &str,
+) -> Result<Response, AwsError> {
     let (states, tokens) = take_filters(request);
     let response = cloud.moto.forward(request, account).await?;
     if !response.is_ok() {
@@ -50,10 +57,17 @@ pub(crate) async fn describe(cloud: &Cloud, request: &mut Request, account: &str
                 let state = cloud.state();
                 set.retain(|item| {
                     let id = item.text_of("instanceId");
-                    let phase = state.instances.get(id).map_or(Phase::Running, |instance| instance.phase);
-                    let requested =
-                        states.iter().all(|filter| filter.iter().any(|value| value == phase.name() || value == phase.code()));
-                    let created_with = |text: &String| state.is_created_with(account, &request.region, text, id);
+                    let phase = state
+                        .instances
+                        .get(id)
+                        .map_or(Phase::Running, |instance| instance.phase);
+                    let requested = states.iter().all(|filter| {
+                        filter
+                            .iter()
+                            .any(|value| value == phase.name() || value == phase.code())
+                    });
+                    let created_with =
+                        |text: &String| state.is_created_with(account, &request.region, text, id);
                     let has_token = tokens.iter().all(|filter| filter.iter().any(created_with));
                     requested && has_token && !state.is_hidden(id)
                 });
@@ -64,12 +78,17 @@ pub(crate) async fn describe(cloud: &Cloud, request: &mut Request, account: &str
                 }
             }
         }
-        reservations.retain(|reservation| reservation.child("instancesSet").is_some_and(|set| set.elements().next().is_some()));
+        reservations.retain(|reservation| {
+            reservation
+                .child("instancesSet")
+                .is_some_and(|set| set.elements().next().is_some())
+        });
     }
     Ok(response.replaced(&tree))
 }
 
-/// Removes the filters for states and client tokens, which moto does not know, and returns their values.
+/// Removes the filters for states and client tokens, which moto does not know, and returns their
+/// values.
 fn take_filters(request: &mut Request) -> (Vec<Vec<String>>, Vec<Vec<String>>) {
     let filters = request.parameters.structures("Filter");
     request.parameters.remove_below("Filter");
@@ -88,9 +107,13 @@ fn take_filters(request: &mut Request) -> (Vec<Vec<String>>, Vec<Vec<String>>) {
             continue;
         }
         index += 1;
-        request.parameters.set(&format!("Filter.{index}.Name"), name);
+        request
+            .parameters
+            .set(&format!("Filter.{index}.Name"), name);
         for (value_index, value) in values.into_iter().enumerate() {
-            request.parameters.set(&format!("Filter.{index}.Value.{}", value_index + 1), value);
+            request
+                .parameters
+                .set(&format!("Filter.{index}.Value.{}", value_index + 1), value);
         }
     }
     (states, tokens)
@@ -103,20 +126,37 @@ pub(crate) fn update_item(item: &mut Element, instance: &Instance) {
     item.set("rootDeviceName", ROOT_DEVICE);
     item.set("virtualizationType", "hvm");
     item.remove("iamInstanceProfile");
-    if let Some(profile) = instance.profile.as_ref().filter(|profile| profile.is_visible() && instance.phase.has_network()) {
+    if let Some(profile) = instance
+        .profile
+        .as_ref()
+        .filter(|profile| profile.is_visible() && instance.phase.has_network())
+    {
         item.push(profile.element(&instance.account));
     }
     if instance.has_resource_name {
-        let domain = if instance.region == "us-east-1" { "ec2".to_owned() } else { format!("{}.compute", instance.region) };
-        item.set("privateDnsName", &format!("{}.{domain}.internal", item.text_of("instanceId")));
+        let domain = if instance.region == "us-east-1" {
+            "ec2".to_owned()
+        } else {
+            format!("{}.compute", instance.region)
+        };
+        item.set(
+            "privateDnsName",
+            &format!("{}.{domain}.internal", item.text_of("instanceId")),
+        );
     }
     item.remove("instanceState");
     item.push(instance.phase.state("instanceState"));
     if instance.phase == Phase::Terminated {
         // A terminated instance has no network.
-        for name in
-            ["vpcId", "subnetId", "privateIpAddress", "ipAddress", "groupSet", "networkInterfaceSet", "blockDeviceMapping"]
-        {
+        for name in [
+            "vpcId",
+            "subnetId",
+            "privateIpAddress",
+            "ipAddress",
+            "groupSet",
+            "networkInterfaceSet",
+            "blockDeviceMapping",
+        ] {
             item.remove(name);
         }
         item.set("privateDnsName", "");
@@ -126,9 +166,14 @@ pub(crate) fn update_item(item: &mut Element, instance: &Instance) {
         return;
     }
     // A stopped instance has no public address.
-    let shows = instance.phase != Phase::Stopped && instance.public_from.is_some_and(|from| from <= Instant::now());
+    let shows = instance.phase != Phase::Stopped
+        && instance
+            .public_from
+            .is_some_and(|from| from <= Instant::now());
     let public = instance.public_ip.filter(|_| shows);
-    let name = public.map(|ip| public_dns_name(ip, &instance.region)).unwrap_or_default();
+    let name = public
+        .map(|ip| public_dns_name(ip, &instance.region))
+        .unwrap_or_default();
     item.set("dnsName", &name);
     match public {
         Some(ip) => item.set("ipAddress", &ip.to_string()),
@@ -145,7 +190,10 @@ pub(crate) fn update_item(item: &mut Element, instance: &Instance) {
         }
     }
     // The security groups of an instance are those of its first interface.
-    if let Some(groups) = item.at(&["networkInterfaceSet", "item", "groupSet"]).cloned() {
+    if let Some(groups) = item
+        .at(&["networkInterfaceSet", "item", "groupSet"])
+        .cloned()
+    {
         item.remove("groupSet");
         item.push(groups);
     }
@@ -156,7 +204,10 @@ pub(crate) fn associate(element: &mut Element, public: Option<Ipv4Addr>, name: &
     element.remove("association");
     if let Some(ip) = public {
         element.push(
-            Element::new("association").leaf("publicIp", &ip.to_string()).leaf("publicDnsName", name).leaf("ipOwnerId", "amazon"),
+            Element::new("association")
+                .leaf("publicIp", &ip.to_string())
+                .leaf("publicDnsName", name)
+                .leaf("ipOwnerId", "amazon"),
         );
     }
 }
@@ -170,9 +221,19 @@ pub(crate) fn public_dns_name(ip: Ipv4Addr, region: &str) -> String {
     }
 }
 
-/// `TerminateInstances`: instances are `shutting-down` until the instance host has stopped the node.
-pub(crate) fn terminate(cloud: &Arc<Cloud>, request: &Request, account: &str) -> Result<Response, AwsError> {
-    let ids: Vec<String> = request.parameters.list("InstanceId").into_iter().map(str::to_owned).collect();
+/// `TerminateInstances`: instances are `shutting-down` until the instance host has stopped the
+/// node.
+pub(crate) fn terminate(
+    cloud: &Arc<Cloud>,
+    request: &Request,
+    account: &str,
+) -> Result<Response, AwsError> {
+    let ids: Vec<String> = request
+        .parameters
+        .list("InstanceId")
+        .into_iter()
+        .map(str::to_owned)
+        .collect();
     let mut set = Element::new("instancesSet");
     let mut ending = Vec::new();
     {
@@ -187,13 +248,16 @@ pub(crate) fn terminate(cloud: &Arc<Cloud>, request: &Request, account: &str) ->
                 return Err(AwsError::new(
                     "OperationNotPermitted",
                     format!(
-                        "The instance '{id}' may not be terminated. Modify its 'disableApiTermination' instance attribute and try again."
+                        "The instance '{id}' may not be terminated. Modify its \
+                         'disableApiTermination' instance attribute and try again."
                     ),
                 ));
             }
         }
         for id in &ids {
-            let Some(instance) = state.instances.get_mut(id) else { continue };
+            let Some(instance) = state.instances.get_mut(id) else {
+                continue;
+            };
             let before = instance.phase;
             if instance.is_active() {
                 instance.phase = Phase::ShuttingDown;
@@ -218,20 +282,44 @@ pub(crate) fn terminate(cloud: &Arc<Cloud>, request: &Request, account: &str) ->
             finish(&cloud, &id).await;
         });
     }
-    Ok(Response::xml(&Element::new("TerminateInstancesResponse").leaf("requestId", "sandbox").node(set)))
+    Ok(Response::xml(
+        &Element::new("TerminateInstancesResponse")
+            .leaf("requestId", "sandbox")
+            .node(set),
+    ))
 }
 
 /// Deletes a terminated instance in moto, with its interfaces and target registrations.
 async fn finish(cloud: &Cloud, id: &str) {
     let _writing = cloud.writing.lock().await;
-    let Some(instance) = cloud.state().instances.get(id).cloned() else { return };
-    let caller = Caller { account: &instance.account, region: &instance.region };
-    if let Err(error) = cloud.moto.ec2(caller, "TerminateInstances", &[("InstanceId.1", id)]).await {
-        tracing::error!("moto cannot terminate `{id}`: {}: {}", error.code, error.message);
+    let Some(instance) = cloud.state().instances.get(id).cloned() else {
+        return;
+    };
+    let caller = Caller {
+        account: &instance.account,
+        region: &instance.region,
+    };
+    if let Err(error) = cloud
+        .moto
+        .ec2(caller, "TerminateInstances", &[("InstanceId.1", id)])
+        .await
+    {
+        tracing::error!(
+            "moto cannot terminate `{id}`: {}: {}",
+            error.code,
+            error.message
+        );
     }
     for interface in &instance.interfaces {
         // moto keeps interfaces unless they were created with the right flag.
-        let _ = cloud.moto.ec2(caller, "DeleteNetworkInterface", &[("NetworkInterfaceId", interface)]).await;
+        let _ = cloud
+            .moto
+            .ec2(
+                caller,
+                "DeleteNetworkInterface",
+                &[("NetworkInterfaceId", interface)],
+            )
+            .await;
     }
     let mut state = cloud.state();
     if let Some(instance) = state.instances.get_mut(id) {
@@ -245,9 +333,16 @@ async fn finish(cloud: &Cloud, id: &str) {
 /// `ModifyInstanceAttribute`: termination protection and security groups.
 pub(crate) fn record_attributes(cloud: &Cloud, request: &Request) {
     let id = request.parameters.get("InstanceId").unwrap_or_default();
-    let groups: Vec<String> = request.parameters.list("GroupId").into_iter().map(str::to_owned).collect();
+    let groups: Vec<String> = request
+        .parameters
+        .list("GroupId")
+        .into_iter()
+        .map(str::to_owned)
+        .collect();
     let mut state = cloud.state();
-    let Some(instance) = state.instances.get_mut(id) else { return };
+    let Some(instance) = state.instances.get_mut(id) else {
+        return;
+    };
     if let Some(value) = request.parameters.get("DisableApiTermination.Value") {
         instance.protected = value.eq_ignore_ascii_case("true");
     }
@@ -257,12 +352,29 @@ pub(crate) fn record_attributes(cloud: &Cloud, request: &Request) {
 }
 
 /// Returns instances by ID, as `DescribeInstances` would.
-pub(crate) async fn describe_by_id(cloud: &Cloud, request: &Request, account: &str, ids: &[String]) -> Result<Element, AwsError> {
-    let keys: Vec<String> = (1..=ids.len()).map(|index| format!("InstanceId.{index}")).collect();
-    let pairs: Vec<(&str, &str)> = keys.iter().map(String::as_str).zip(ids.iter().map(String::as_str)).collect();
-    let mut tree = cloud.moto.ec2(caller(request, account), "DescribeInstances", &pairs).await?;
+pub(crate) async fn describe_by_id(
+    cloud: &Cloud,
+    request: &Request,
+    account: &str,
+    ids: &[String],
+) -> Result<Element, AwsError> {
+    let keys: Vec<String> = (1..=ids.len())
+        .map(|index| format!("InstanceId.{index}"))
+        .collect();
+    let pairs: Vec<(&str, &str)> = keys
+        .iter()
+        .map(String::as_str)
+        .zip(ids.iter().map(String::as_str))
+        .collect();
+    let mut tree = cloud
+        .moto
+        .ec2(caller(request, account), "DescribeInstances", &pairs)
+        .await?;
     let state = cloud.state();
-    let mut reservation = tree.at_mut(&["reservationSet", "item"]).map(std::mem::take).unwrap_or_default();
+    let mut reservation = tree
+        .at_mut(&["reservationSet", "item"])
+        .map(std::mem::take)
+        .unwrap_or_default();
     if let Some(set) = reservation.child_mut("instancesSet") {
         for item in set.elements_mut() {
             if let Some(instance) = state.instances.get(item.text_of("instanceId")) {

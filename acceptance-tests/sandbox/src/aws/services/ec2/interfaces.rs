@@ -10,7 +10,11 @@ use crate::aws::wire::wildcards::glob;
 use crate::xml::Element;
 
 /// `DescribeNetworkInterfaces`.
-pub(crate) async fn describe(cloud: &Cloud, request: &Request, account: &str) -> Result<Response, AwsError> {
+pub(crate) async fn describe(
+    cloud: &Cloud,
+    request: &Request,
+    account: &str,
+) -> Result<Response, AwsError> {
     let response = cloud.moto.forward(request, account).await?;
     if !response.is_ok() {
         return Ok(response);
@@ -20,9 +24,17 @@ pub(crate) async fn describe(cloud: &Cloud, request: &Request, account: &str) ->
         {
             let state = cloud.state();
             for item in set.elements_mut() {
-                let id = item.at(&["attachment", "instanceId"]).map(Element::text).unwrap_or_default();
-                let Some(instance) = state.instances.get(id) else { continue };
-                let name = instance.public_ip.map(|ip| public_dns_name(ip, &instance.region)).unwrap_or_default();
+                let id = item
+                    .at(&["attachment", "instanceId"])
+                    .map(Element::text)
+                    .unwrap_or_default();
+                let Some(instance) = state.instances.get(id) else {
+                    continue;
+                };
+                let name = instance
+                    .public_ip
+                    .map(|ip| public_dns_name(ip, &instance.region))
+                    .unwrap_or_default();
                 associate(item, instance.public_ip, &name);
             }
         }
@@ -33,7 +45,8 @@ pub(crate) async fn describe(cloud: &Cloud, request: &Request, account: &str) ->
     Ok(visibility::hide(cloud, request, response.replaced(&tree)))
 }
 
-/// Returns the interfaces of load balancers that match the filters: one per load balancer and subnet.
+/// Returns the interfaces of load balancers that match the filters: one per load balancer and
+/// subnet.
 fn of_load_balancers(cloud: &Cloud, request: &Request, account: &str) -> Vec<Element> {
     if !request.parameters.list("NetworkInterfaceId").is_empty() {
         return Vec::new();
@@ -94,7 +107,12 @@ pub(crate) async fn tag(cloud: &Cloud, request: &Request, account: &str, id: &st
         .filter(|specification| specification.get("ResourceType") == Some("network-interface"))
         .flat_map(|specification| specification.tags("Tag"))
         .collect();
-    let interfaces = cloud.state().instances.get(id).map(|instance| instance.interfaces.clone()).unwrap_or_default();
+    let interfaces = cloud
+        .state()
+        .instances
+        .get(id)
+        .map(|instance| instance.interfaces.clone())
+        .unwrap_or_default();
     if tags.is_empty() {
         return;
     }
@@ -104,8 +122,15 @@ pub(crate) async fn tag(cloud: &Cloud, request: &Request, account: &str, id: &st
             pairs.push((format!("Tag.{}.Key", index + 1), key.clone()));
             pairs.push((format!("Tag.{}.Value", index + 1), value.clone()));
         }
-        let pairs: Vec<(&str, &str)> = pairs.iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();
-        if let Err(error) = cloud.moto.ec2(caller(request, account), "CreateTags", &pairs).await {
+        let pairs: Vec<(&str, &str)> = pairs
+            .iter()
+            .map(|(key, value)| (key.as_str(), value.as_str()))
+            .collect();
+        if let Err(error) = cloud
+            .moto
+            .ec2(caller(request, account), "CreateTags", &pairs)
+            .await
+        {
             tracing::error!("moto cannot tag a network interface: {}", error.message);
         }
     }

@@ -111,12 +111,22 @@ pub(crate) async fn execute(
     account: &str,
     ticket: &Ticket,
 ) -> Result<Response, AwsError> {
-    cloud.state().regions.insert((account.to_owned(), request.region.clone()));
+    cloud
+        .state()
+        .regions
+        .insert((account.to_owned(), request.region.clone()));
     tags::check(request)?;
     visibility::check(cloud, request)?;
-    if request.parameters.get("DryRun").is_some_and(|dry| dry.eq_ignore_ascii_case("true")) {
-        return Err(AwsError::new("DryRunOperation", "Request would have succeeded, but DryRun flag is set.")
-            .with_status(StatusCode::PRECONDITION_FAILED));
+    if request
+        .parameters
+        .get("DryRun")
+        .is_some_and(|dry| dry.eq_ignore_ascii_case("true"))
+    {
+        return Err(AwsError::new(
+            "DryRunOperation",
+            "Request would have succeeded, but DryRun flag is set.",
+        )
+        .with_status(StatusCode::PRECONDITION_FAILED));
     }
     if client_tokens::ACTIONS.contains(&request.action.as_str())
         && let Some(response) = client_tokens::replay(cloud, request, account)?
@@ -125,17 +135,25 @@ pub(crate) async fn execute(
     }
     match request.action.as_str() {
         "RunInstances" => return run_instances::run(cloud, request, account, ticket).await,
-        action if launch_templates::ACTIONS.contains(&action) => return launch_templates::execute(cloud, request, account).await,
+        action if launch_templates::ACTIONS.contains(&action) => {
+            return launch_templates::execute(cloud, request, account).await;
+        }
         "StartInstances" => return power::start(cloud, request, account),
         "StopInstances" => return power::stop(cloud, request, account),
         "DescribeInstances" => return instances::describe(cloud, request, account).await,
         "DescribeInstanceStatus" => return status_checks::describe(cloud, request, account),
         "TerminateInstances" => return instances::terminate(cloud, request, account),
-        "DescribeInstanceTypeOfferings" => return zones::describe_offerings(cloud, request, account).await,
-        "AssociateIamInstanceProfile" | "ReplaceIamInstanceProfileAssociation" | "DisassociateIamInstanceProfile" => {
+        "DescribeInstanceTypeOfferings" => {
+            return zones::describe_offerings(cloud, request, account).await;
+        }
+        "AssociateIamInstanceProfile"
+        | "ReplaceIamInstanceProfileAssociation"
+        | "DisassociateIamInstanceProfile" => {
             return profiles::change(cloud, request, account).await;
         }
-        "DescribeIamInstanceProfileAssociations" => return Ok(profiles::describe(cloud, request, account)),
+        "DescribeIamInstanceProfileAssociations" => {
+            return Ok(profiles::describe(cloud, request, account));
+        }
         "DescribeImages" => return own_images::describe(cloud, request, account).await,
         "RegisterImage" => return own_images::register(cloud, request, account, ticket).await,
         "DeregisterImage" => return own_images::deregister(cloud, request, account),
@@ -153,14 +171,22 @@ pub(crate) async fn execute(
         "AllocateAddress" => addresses::check_quota(cloud, request, account).await?,
         "ReleaseAddress" => addresses::check_release(cloud, request)?,
         "CreateVpc" => networks::check(cloud, request)?,
-        "CreateSecurityGroup" | "AuthorizeSecurityGroupIngress" | "AuthorizeSecurityGroupEgress" => {
+        "CreateSecurityGroup"
+        | "AuthorizeSecurityGroupIngress"
+        | "AuthorizeSecurityGroupEgress" => {
             security_groups::check(cloud, request, account).await?;
         }
-        "RevokeSecurityGroupIngress" => security_groups::describe_revoked(cloud, request, account).await?,
-        "CreateRoute" | "ReplaceRoute" => dependencies::check_route(cloud, request, account).await?,
+        "RevokeSecurityGroupIngress" => {
+            security_groups::describe_revoked(cloud, request, account).await?
+        }
+        "CreateRoute" | "ReplaceRoute" => {
+            dependencies::check_route(cloud, request, account).await?
+        }
         "AssociateRouteTable" => dependencies::check_association(cloud, request, account).await?,
         "DeleteSubnet" => dependencies::check_subnet(cloud, request, account).await?,
-        "DeleteSecurityGroup" => dependencies::check_security_group(cloud, request, account).await?,
+        "DeleteSecurityGroup" => {
+            dependencies::check_security_group(cloud, request, account).await?
+        }
         "DeleteVpc" => dependencies::check_vpc(cloud, request, account).await?,
         "DetachInternetGateway" => dependencies::check_detach(cloud, request, account).await?,
         "ModifyVolume" => disks::check_modification(cloud, request, account).await?,
@@ -177,10 +203,16 @@ pub(crate) async fn execute(
     match request.action.as_str() {
         "AttachInternetGateway" => dependencies::record_attachment(cloud, request),
         "ModifyVpcEndpoint" => vpc_endpoints::add_routes(cloud, request, account).await?,
-        action if client_tokens::ACTIONS.contains(&action) => client_tokens::remember(cloud, request, account, &response),
+        action if client_tokens::ACTIONS.contains(&action) => {
+            client_tokens::remember(cloud, request, account, &response)
+        }
         _ => {}
     }
-    let response = if request.action == "DescribeRouteTables" { nat_gateways::mark_routes(cloud, response) } else { response };
+    let response = if request.action == "DescribeRouteTables" {
+        nat_gateways::mark_routes(cloud, response)
+    } else {
+        response
+    };
     if let Some(id) = visibility::note(cloud, request, &response.tree()) {
         ticket.note("ResourceId", id);
     }

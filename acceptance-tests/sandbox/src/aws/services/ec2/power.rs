@@ -12,12 +12,17 @@ use crate::aws::wire::response::{AwsError, Response};
 use crate::xml::Element;
 
 /// `StopInstances`: instances are `stopping`, and `stopped` after a delay.
-pub(crate) fn stop(cloud: &Arc<Cloud>, request: &Request, account: &str) -> Result<Response, AwsError> {
-    let (response, changed) = next_target(cloud, request, account, "stopped", |phase| match phase {
-        Phase::Running => Some(Phase::Stopping),
-        Phase::Stopping | Phase::Stopped => Some(phase),
-        _ => None,
-    })?;
+pub(crate) fn stop(
+    cloud: &Arc<Cloud>,
+    request: &Request,
+    account: &str,
+) -> Result<Response, AwsError> {
+    let (response, changed) =
+        next_target(cloud, request, account, "stopped", |phase| match phase {
+            Phase::Running => Some(Phase::Stopping),
+            Phase::Stopping | Phase::Stopped => Some(phase),
+            _ => None,
+        })?;
     for id in changed {
         cloud.host.stopped(&id);
         cloud.later(cloud.config.timing.instance_shutdown, |cloud| async move {
@@ -37,22 +42,30 @@ fn other_address(address: Ipv4Addr) -> Ipv4Addr {
     Ipv4Addr::from(u32::from(address) ^ 0x200)
 }
 
-/// `StartInstances`: instances are `pending`, and `running` after a delay. They keep their disks, but get another public address
-/// (EC2 user guide, "Public IPv4 addresses").
-pub(crate) fn start(cloud: &Arc<Cloud>, request: &Request, account: &str) -> Result<Response, AwsError> {
-    let (response, changed) = next_target(cloud, request, account, "started", |phase| match phase {
-        Phase::Stopped => Some(Phase::Pending),
-        Phase::Pending | Phase::Running => Some(phase),
-        _ => None,
-    })?;
+/// `StartInstances`: instances are `pending`, and `running` after a delay. They keep their disks,
+/// but get another public address (EC2 user guide, "Public IPv4 addresses").
+pub(crate) fn start(
+    cloud: &Arc<Cloud>,
+    request: &Request,
+    account: &str,
+) -> Result<Response, AwsError> {
+    let (response, changed) =
+        next_target(cloud, request, account, "started", |phase| match phase {
+            Phase::Stopped => Some(Phase::Pending),
+            Phase::Pending | Phase::Running => Some(phase),
+            _ => None,
+        })?;
     for id in changed {
         cloud.later(cloud.config.timing.instance_pending, |cloud| async move {
             let mut state = cloud.state();
-            let Some(instance) = state.instances.get_mut(&id) else { return };
+            let Some(instance) = state.instances.get_mut(&id) else {
+                return;
+            };
             if instance.phase == Phase::Pending {
                 instance.phase = Phase::Running;
                 instance.public_ip = instance.public_ip.map(other_address);
-                instance.public_from = Some(Instant::now() + cloud.config.timing.public_address_after);
+                instance.public_from =
+                    Some(Instant::now() + cloud.config.timing.public_address_after);
                 cloud.host.restarted(&id, instance.public_ip);
             }
         });
@@ -68,7 +81,12 @@ fn next_target(
     what: &str,
     next: impl Fn(Phase) -> Option<Phase>,
 ) -> Result<(Response, Vec<String>), AwsError> {
-    let ids: Vec<String> = request.parameters.list("InstanceId").into_iter().map(str::to_owned).collect();
+    let ids: Vec<String> = request
+        .parameters
+        .list("InstanceId")
+        .into_iter()
+        .map(str::to_owned)
+        .collect();
     let mut state = cloud.state();
     for id in &ids {
         let instance = state
@@ -86,7 +104,9 @@ fn next_target(
     let mut set = Element::new("instancesSet");
     let mut changed = Vec::new();
     for id in ids {
-        let Some(instance) = state.instances.get_mut(&id) else { continue };
+        let Some(instance) = state.instances.get_mut(&id) else {
+            continue;
+        };
         let before = instance.phase;
         instance.phase = next(before).unwrap_or(before);
         set.push(
@@ -99,5 +119,12 @@ fn next_target(
             changed.push(id);
         }
     }
-    Ok((Response::xml(&Element::new(&format!("{}Response", request.action)).leaf("requestId", "sandbox").node(set)), changed))
+    Ok((
+        Response::xml(
+            &Element::new(&format!("{}Response", request.action))
+                .leaf("requestId", "sandbox")
+                .node(set),
+        ),
+        changed,
+    ))
 }

@@ -8,8 +8,8 @@ use crate::aws::wire::response::{AwsError, Response};
 use crate::aws::wire::wildcards::glob;
 use crate::xml::Element;
 
-/// Whether an object with these tags matches the filters of a request. `value` returns other properties, or `None` if the sandbox
-/// does not know the filter.
+/// Whether an object with these tags matches the filters of a request. `value` returns other
+/// properties, or `None` if the sandbox does not know the filter.
 pub(crate) fn matches_filters<'v>(
     request: &Request,
     tags: &tags::Tags,
@@ -24,7 +24,12 @@ pub(crate) fn matches_filters<'v>(
         } else if let Some(key) = name.strip_prefix("tag:") {
             tags.get(key).is_some_and(|value| matches(value))
         } else {
-            let unknown = || AwsError::new("InvalidParameterValue", format!("The filter '{name}' is invalid"));
+            let unknown = || {
+                AwsError::new(
+                    "InvalidParameterValue",
+                    format!("The filter '{name}' is invalid"),
+                )
+            };
             matches(value(name).ok_or_else(unknown)?)
         };
         if !is_match {
@@ -41,23 +46,43 @@ pub(crate) fn includes_own(request: &Request, account: &str) -> bool {
 }
 
 fn status(snapshot: &Snapshot) -> &'static str {
-    if snapshot.is_completed() { "completed" } else { "pending" }
+    if snapshot.is_completed() {
+        "completed"
+    } else {
+        "pending"
+    }
 }
 
 /// `DescribeSnapshots`.
-pub(crate) async fn describe(cloud: &Cloud, request: &Request, account: &str) -> Result<Response, AwsError> {
+pub(crate) async fn describe(
+    cloud: &Cloud,
+    request: &Request,
+    account: &str,
+) -> Result<Response, AwsError> {
     let visible: Vec<(String, Snapshot)> = {
         let state = cloud.state();
-        let own = |snapshot: &Snapshot| snapshot.account == account && snapshot.region == request.region;
-        let visible = state.snapshots.iter().filter(|(id, snapshot)| own(snapshot) && !state.is_hidden(id));
-        visible.map(|(id, snapshot)| (id.clone(), snapshot.clone())).collect()
+        let own =
+            |snapshot: &Snapshot| snapshot.account == account && snapshot.region == request.region;
+        let visible = state
+            .snapshots
+            .iter()
+            .filter(|(id, snapshot)| own(snapshot) && !state.is_hidden(id));
+        visible
+            .map(|(id, snapshot)| (id.clone(), snapshot.clone()))
+            .collect()
     };
     let ids = request.parameters.list("SnapshotId");
-    if let Some(missing) = ids.iter().find(|id| !visible.iter().any(|(visible, _)| visible == *id)) {
+    if let Some(missing) = ids
+        .iter()
+        .find(|id| !visible.iter().any(|(visible, _)| visible == *id))
+    {
         return Err(visibility::not_found(missing));
     }
     let mut set = Element::new("snapshotSet");
-    for (id, snapshot) in visible.iter().filter(|(id, _)| ids.is_empty() || ids.contains(&id.as_str())) {
+    for (id, snapshot) in visible
+        .iter()
+        .filter(|(id, _)| ids.is_empty() || ids.contains(&id.as_str()))
+    {
         let tags = tags::of(cloud, caller(request, account), id).await?;
         let value = |name: &str| match name {
             "description" => Some(snapshot.description.as_str()),
@@ -74,28 +99,58 @@ pub(crate) async fn describe(cloud: &Cloud, request: &Request, account: &str) ->
                 .leaf("volumeId", "vol-ffffffff")
                 .leaf("status", status(snapshot))
                 .leaf("startTime", "2026-11-01T00:00:00.000Z")
-                .leaf("progress", if snapshot.is_completed() { "100%" } else { "0%" })
+                .leaf(
+                    "progress",
+                    if snapshot.is_completed() {
+                        "100%"
+                    } else {
+                        "0%"
+                    },
+                )
                 .leaf("ownerId", account)
                 .leaf("volumeSize", &snapshot.volume_size.to_string())
                 .leaf("description", &snapshot.description)
-                .leaf("encrypted", if snapshot.encrypted { "true" } else { "false" })
+                .leaf(
+                    "encrypted",
+                    if snapshot.encrypted { "true" } else { "false" },
+                )
                 .node(tags::tag_set(&tags)),
         );
     }
-    Ok(Response::xml(&Element::new("DescribeSnapshotsResponse").leaf("requestId", "sandbox").node(set)))
+    Ok(Response::xml(
+        &Element::new("DescribeSnapshotsResponse")
+            .leaf("requestId", "sandbox")
+            .node(set),
+    ))
 }
 
 /// `DeleteSnapshot`: no image may use the snapshot.
-pub(crate) fn delete(cloud: &Cloud, request: &Request, account: &str) -> Result<Response, AwsError> {
+pub(crate) fn delete(
+    cloud: &Cloud,
+    request: &Request,
+    account: &str,
+) -> Result<Response, AwsError> {
     let id = request.parameters.get("SnapshotId").unwrap_or_default();
     let mut state = cloud.state();
-    let own = |snapshot: &Snapshot| snapshot.account == account && snapshot.region == request.region;
+    let own =
+        |snapshot: &Snapshot| snapshot.account == account && snapshot.region == request.region;
     if !state.snapshots.get(id).is_some_and(own) {
         return Err(visibility::not_found(id));
     }
-    if let Some((image, _)) = state.own_images.iter().find(|(_, image)| image.snapshot == id) {
-        return Err(AwsError::new("InvalidSnapshot.InUse", format!("The snapshot {id} is currently in use by {image}")));
+    if let Some((image, _)) = state
+        .own_images
+        .iter()
+        .find(|(_, image)| image.snapshot == id)
+    {
+        return Err(AwsError::new(
+            "InvalidSnapshot.InUse",
+            format!("The snapshot {id} is currently in use by {image}"),
+        ));
     }
     state.snapshots.remove(id);
-    Ok(Response::xml(&Element::new("DeleteSnapshotResponse").leaf("requestId", "sandbox").leaf("return", "true")))
+    Ok(Response::xml(
+        &Element::new("DeleteSnapshotResponse")
+            .leaf("requestId", "sandbox")
+            .leaf("return", "true"),
+    ))
 }

@@ -27,14 +27,25 @@ const TAGGABLE: &[(&str, &[&str])] = &[
     ("AuthorizeSecurityGroupIngress", &["security-group-rule"]),
     ("AuthorizeSecurityGroupEgress", &["security-group-rule"]),
     ("RegisterImage", &["image", "snapshot"]),
-    ("RunInstances", &["instance", "volume", "network-interface", "spot-instances-request", "elastic-gpu"]),
+    (
+        "RunInstances",
+        &[
+            "instance",
+            "volume",
+            "network-interface",
+            "spot-instances-request",
+            "elastic-gpu",
+        ],
+    ),
 ];
 
 /// Validates the tags in a request.
 pub(crate) fn check(request: &Request) -> Result<(), AwsError> {
     for specification in request.parameters.structures("TagSpecification") {
         let kind = specification.get("ResourceType").unwrap_or_default();
-        if let Some((_, kinds)) = TAGGABLE.iter().find(|(action, _)| *action == request.action)
+        if let Some((_, kinds)) = TAGGABLE
+            .iter()
+            .find(|(action, _)| *action == request.action)
             && !kinds.contains(&kind)
         {
             return Err(AwsError::new(
@@ -51,26 +62,45 @@ pub(crate) fn check(request: &Request) -> Result<(), AwsError> {
 }
 
 /// Validates tags of EC2.
-pub(crate) fn check_tags<'a>(tags: impl ExactSizeIterator<Item = (&'a String, &'a String)>) -> Result<(), AwsError> {
+pub(crate) fn check_tags<'a>(
+    tags: impl ExactSizeIterator<Item = (&'a String, &'a String)>,
+) -> Result<(), AwsError> {
     if tags.len() > 50 {
-        return Err(AwsError::new("TagLimitExceeded", "More than 50 tags specified"));
+        return Err(AwsError::new(
+            "TagLimitExceeded",
+            "More than 50 tags specified",
+        ));
     }
     for (key, value) in tags {
         if key.is_empty() || key.chars().count() > 127 {
-            return Err(AwsError::new("InvalidParameterValue", "Tag key exceeds the maximum length of 127 characters"));
+            return Err(AwsError::new(
+                "InvalidParameterValue",
+                "Tag key exceeds the maximum length of 127 characters",
+            ));
         }
         if key.to_ascii_lowercase().starts_with("aws:") {
-            return Err(AwsError::new("InvalidParameterValue", "Tag keys starting with 'aws:' are reserved for internal use"));
+            return Err(AwsError::new(
+                "InvalidParameterValue",
+                "Tag keys starting with 'aws:' are reserved for internal use",
+            ));
         }
         if value.chars().count() > 256 {
-            return Err(AwsError::new("InvalidParameterValue", "Tag value exceeds the maximum length of 256 characters"));
+            return Err(AwsError::new(
+                "InvalidParameterValue",
+                "Tag value exceeds the maximum length of 256 characters",
+            ));
         }
     }
     Ok(())
 }
 
 /// Sets the tags of a new resource.
-pub(crate) async fn set(cloud: &Cloud, caller: Caller<'_>, id: &str, tags: &Tags) -> Result<(), AwsError> {
+pub(crate) async fn set(
+    cloud: &Cloud,
+    caller: Caller<'_>,
+    id: &str,
+    tags: &Tags,
+) -> Result<(), AwsError> {
     if tags.is_empty() {
         return Ok(());
     }
@@ -78,20 +108,37 @@ pub(crate) async fn set(cloud: &Cloud, caller: Caller<'_>, id: &str, tags: &Tags
         .iter()
         .enumerate()
         .flat_map(|(index, (key, value))| {
-            [(format!("Tag.{}.Key", index + 1), key.as_str()), (format!("Tag.{}.Value", index + 1), value)]
+            [
+                (format!("Tag.{}.Key", index + 1), key.as_str()),
+                (format!("Tag.{}.Value", index + 1), value),
+            ]
         })
         .collect();
-    let parameters: Vec<(&str, &str)> =
-        [("ResourceId.1", id)].into_iter().chain(pairs.iter().map(|(key, value)| (key.as_str(), *value))).collect();
-    cloud.moto.ec2(caller, "CreateTags", &parameters).await.map(|_| ())
+    let parameters: Vec<(&str, &str)> = [("ResourceId.1", id)]
+        .into_iter()
+        .chain(pairs.iter().map(|(key, value)| (key.as_str(), *value)))
+        .collect();
+    cloud
+        .moto
+        .ec2(caller, "CreateTags", &parameters)
+        .await
+        .map(|_| ())
 }
 
 /// Returns the tags of a resource.
 pub(crate) async fn of(cloud: &Cloud, caller: Caller<'_>, id: &str) -> Result<Tags, AwsError> {
     let filter = [("Filter.1.Name", "resource-id"), ("Filter.1.Value.1", id)];
     let tree = cloud.moto.ec2(caller, "DescribeTags", &filter).await?;
-    let pair = |item: &Element| (item.text_of("key").to_owned(), item.text_of("value").to_owned());
-    Ok(tree.child("tagSet").map(|set| set.elements().map(pair).collect()).unwrap_or_default())
+    let pair = |item: &Element| {
+        (
+            item.text_of("key").to_owned(),
+            item.text_of("value").to_owned(),
+        )
+    };
+    Ok(tree
+        .child("tagSet")
+        .map(|set| set.elements().map(pair).collect())
+        .unwrap_or_default())
 }
 
 /// Returns the `tagSet` of a resource.
@@ -104,11 +151,18 @@ pub(crate) fn tag_set(tags: &Tags) -> Element {
 }
 
 /// `CreateTags` and `DeleteTags`: accepts changes and applies them after a delay, in order.
-pub(crate) async fn change(cloud: &Arc<Cloud>, request: &Request, account: &str) -> Result<Response, AwsError> {
+pub(crate) async fn change(
+    cloud: &Arc<Cloud>,
+    request: &Request,
+    account: &str,
+) -> Result<Response, AwsError> {
     for id in request.parameters.list("ResourceId") {
         check_exists(cloud, request, account, id).await?;
     }
-    cloud.state().tag_changes.push_back((request.clone(), account.to_owned()));
+    cloud
+        .state()
+        .tag_changes
+        .push_back((request.clone(), account.to_owned()));
     let lag = cloud.config.timing.tags_after;
     if lag.is_zero() {
         apply_next(cloud).await;
@@ -119,19 +173,36 @@ pub(crate) async fn change(cloud: &Arc<Cloud>, request: &Request, account: &str)
         });
     }
     let name = format!("{}Response", request.action);
-    Ok(Response::xml(&Element::new(&name).leaf("requestId", "sandbox").leaf("return", "true")))
+    Ok(Response::xml(
+        &Element::new(&name)
+            .leaf("requestId", "sandbox")
+            .leaf("return", "true"),
+    ))
 }
 
-async fn check_exists(cloud: &Cloud, request: &Request, account: &str, id: &str) -> Result<(), AwsError> {
+async fn check_exists(
+    cloud: &Cloud,
+    request: &Request,
+    account: &str,
+    id: &str,
+) -> Result<(), AwsError> {
     let (action, parameter) = match id.split('-').next().unwrap_or_default() {
         "i" => {
             let known = cloud.state().instances.contains_key(id);
-            return if known { Ok(()) } else { Err(visibility::not_found(id)) };
+            return if known {
+                Ok(())
+            } else {
+                Err(visibility::not_found(id))
+            };
         }
         "ami" | "snap" => {
             let state = cloud.state();
             let known = state.own_images.contains_key(id) || state.snapshots.contains_key(id);
-            return if known { Ok(()) } else { Err(visibility::not_found(id)) };
+            return if known {
+                Ok(())
+            } else {
+                Err(visibility::not_found(id))
+            };
         }
         "vpc" => ("DescribeVpcs", "VpcId.1"),
         "subnet" => ("DescribeSubnets", "SubnetId.1"),
@@ -142,7 +213,10 @@ async fn check_exists(cloud: &Cloud, request: &Request, account: &str, id: &str)
         "eni" => ("DescribeNetworkInterfaces", "NetworkInterfaceId.1"),
         _ => return Ok(()),
     };
-    let response = cloud.moto.ec2(caller(request, account), action, &[(parameter, id)]).await;
+    let response = cloud
+        .moto
+        .ec2(caller(request, account), action, &[(parameter, id)])
+        .await;
     response.map(|_| ()).map_err(|_| visibility::not_found(id))
 }
 

@@ -6,7 +6,8 @@ use crate::aws::wire::request::Request;
 use crate::aws::wire::response::{AwsError, Response};
 use crate::xml::Element;
 
-/// Zones that do not support new load balancers, by their names in moto. AWS calls them constrained.
+/// Zones that do not support new load balancers, by their names in moto. AWS calls them
+/// constrained.
 const CONSTRAINED: [&str; 1] = ["us-east-1e"];
 
 /// Converts a zone name between the account's mapping and moto's, in both directions.
@@ -19,12 +20,19 @@ fn swap_zone<'a>(cloud: &'a Cloud, zone: &'a str) -> &'a str {
 }
 
 /// `DescribeInstanceTypeOfferings`, with the zone names of the account.
-pub(crate) async fn describe_offerings(cloud: &Cloud, request: &Request, account: &str) -> Result<Response, AwsError> {
+pub(crate) async fn describe_offerings(
+    cloud: &Cloud,
+    request: &Request,
+    account: &str,
+) -> Result<Response, AwsError> {
     let mut forwarded = request.clone();
     for (index, filter) in request.parameters.structures("Filter").iter().enumerate() {
         if filter.get("Name") == Some("location") {
             for (value_index, zone) in filter.list("Value").into_iter().enumerate() {
-                forwarded.parameters.set(&format!("Filter.{}.Value.{}", index + 1, value_index + 1), swap_zone(cloud, zone));
+                forwarded.parameters.set(
+                    &format!("Filter.{}.Value.{}", index + 1, value_index + 1),
+                    swap_zone(cloud, zone),
+                );
             }
         }
     }
@@ -43,18 +51,39 @@ pub(crate) async fn describe_offerings(cloud: &Cloud, request: &Request, account
 }
 
 /// Returns the zones that offer an instance type.
-async fn zones_with(cloud: &Cloud, caller: Caller<'_>, instance_type: &str) -> Result<Vec<String>, AwsError> {
-    let pairs = [("LocationType", "availability-zone"), ("Filter.1.Name", "instance-type"), ("Filter.1.Value.1", instance_type)];
-    let response = cloud.moto.ec2(caller, "DescribeInstanceTypeOfferings", &pairs).await?;
-    let set = response.child("instanceTypeOfferingSet").cloned().unwrap_or_default();
-    let mut zones: Vec<String> =
-        set.elements().map(|item: &Element| swap_zone(cloud, item.text_of("location")).to_owned()).collect();
+async fn zones_with(
+    cloud: &Cloud,
+    caller: Caller<'_>,
+    instance_type: &str,
+) -> Result<Vec<String>, AwsError> {
+    let pairs = [
+        ("LocationType", "availability-zone"),
+        ("Filter.1.Name", "instance-type"),
+        ("Filter.1.Value.1", instance_type),
+    ];
+    let response = cloud
+        .moto
+        .ec2(caller, "DescribeInstanceTypeOfferings", &pairs)
+        .await?;
+    let set = response
+        .child("instanceTypeOfferingSet")
+        .cloned()
+        .unwrap_or_default();
+    let mut zones: Vec<String> = set
+        .elements()
+        .map(|item: &Element| swap_zone(cloud, item.text_of("location")).to_owned())
+        .collect();
     zones.sort();
     Ok(zones)
 }
 
 /// `RunInstances`: the zone must offer the instance type.
-pub(crate) async fn check_offered(cloud: &Cloud, request: &Request, account: &str, zone: &str) -> Result<(), AwsError> {
+pub(crate) async fn check_offered(
+    cloud: &Cloud,
+    request: &Request,
+    account: &str,
+    zone: &str,
+) -> Result<(), AwsError> {
     let instance_type = request.parameters.get("InstanceType").unwrap_or_default();
     let zones = zones_with(cloud, caller(request, account), instance_type).await?;
     if zones.iter().any(|zones_with| zones_with == zone) {
@@ -63,8 +92,9 @@ pub(crate) async fn check_offered(cloud: &Cloud, request: &Request, account: &st
     Err(AwsError::new(
         "Unsupported",
         format!(
-            "Your requested instance type ({instance_type}) is not supported in your requested Availability Zone ({zone}). \
-             Please retry your request by not specifying an Availability Zone or choosing {}.",
+            "Your requested instance type ({instance_type}) is not supported in your requested \
+             Availability Zone ({zone}). Please retry your request by not specifying an \
+             Availability Zone or choosing {}.",
             zones.join(", ")
         ),
     ))

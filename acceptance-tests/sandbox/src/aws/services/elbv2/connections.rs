@@ -18,34 +18,63 @@ struct ListenerRoutes {
 
 impl Routes for ListenerRoutes {
     fn choose(&self, client: SocketAddr, port: u16) -> Route {
-        let Some(cloud) = self.cloud.upgrade() else { return Route::Refused };
-        let state = cloud.state();
-        let next_target = self.next_target.fetch_add(1, Ordering::Relaxed);
-        let Some(load_balancer) = state.load_balancers.get(&self.load_balancer) else { return Route::Refused };
-        let listener = load_balancer.listeners.get(&self.listener);
-        let Some(group) = listener.and_then(|listener| state.target_groups.get(&listener.target_group)) else {
+        let Some(cloud) = self.cloud.upgrade() else {
             return Route::Refused;
         };
-        let IpAddr::V4(client) = client.ip() else { return Route::Lost };
+        let state = cloud.state();
+        let next_target = self.next_target.fetch_add(1, Ordering::Relaxed);
+        let Some(load_balancer) = state.load_balancers.get(&self.load_balancer) else {
+            return Route::Refused;
+        };
+        let listener = load_balancer.listeners.get(&self.listener);
+        let Some(group) =
+            listener.and_then(|listener| state.target_groups.get(&listener.target_group))
+        else {
+            return Route::Refused;
+        };
+        let IpAddr::V4(client) = client.ip() else {
+            return Route::Lost;
+        };
         if !state.firewall.allows_client(load_balancer, client, port) {
             return Route::Lost;
         }
-        let serving: Vec<_> = group.targets.iter().filter(|(_, target)| !target.is_draining()).collect();
-        let healthy: Vec<_> = serving.iter().filter(|(_, target)| target.state == TargetState::Healthy).collect();
+        let serving: Vec<_> = group
+            .targets
+            .iter()
+            .filter(|(_, target)| !target.is_draining())
+            .collect();
+        let healthy: Vec<_> = serving
+            .iter()
+            .filter(|(_, target)| target.state == TargetState::Healthy)
+            .collect();
         // Like AWS, uses all targets if none is healthy.
         let chosen = if healthy.is_empty() {
             serving.get(next_target % serving.len().max(1)).copied()
         } else {
-            healthy.get(next_target % healthy.len()).map(|target| **target)
+            healthy
+                .get(next_target % healthy.len())
+                .map(|target| **target)
         };
-        let Some(((instance, _), target)) = chosen else { return Route::Refused };
+        let Some(((instance, _), target)) = chosen else {
+            return Route::Refused;
+        };
         let address = *target.address.ip();
         if group.preserves_client_address && client == address {
             return Route::Lost;
         }
         let sender = group.preserves_client_address.then_some(client);
-        let groups = state.instances.get(instance).map(|instance| instance.groups.as_slice()).unwrap_or_default();
-        if !state.firewall.allows_load_balancer(load_balancer, address, groups, target.address.port(), sender) {
+        let groups = state
+            .instances
+            .get(instance)
+            .map(|instance| instance.groups.as_slice())
+            .unwrap_or_default();
+        if !state.firewall.allows_load_balancer(
+            load_balancer,
+            address,
+            groups,
+            target.address.port(),
+            sender,
+        ) {
             return Route::Lost;
         }
         Route::To(target.address)
@@ -56,12 +85,21 @@ impl Routes for ListenerRoutes {
 pub(crate) async fn open(cloud: &Arc<Cloud>, balancer_arn: &str, listener_arn: &str) {
     let closed_port = {
         let state = cloud.state();
-        state.load_balancers.get(balancer_arn).filter(|load_balancer| load_balancer.is_active()).and_then(|load_balancer| {
-            let listener = load_balancer.listeners.get(listener_arn)?;
-            listener.open.is_none().then_some((load_balancer.address, listener.port))
-        })
+        state
+            .load_balancers
+            .get(balancer_arn)
+            .filter(|load_balancer| load_balancer.is_active())
+            .and_then(|load_balancer| {
+                let listener = load_balancer.listeners.get(listener_arn)?;
+                listener
+                    .open
+                    .is_none()
+                    .then_some((load_balancer.address, listener.port))
+            })
     };
-    let Some((address, port)) = closed_port else { return };
+    let Some((address, port)) = closed_port else {
+        return;
+    };
     let routes = Arc::new(ListenerRoutes {
         cloud: Arc::downgrade(cloud),
         load_balancer: balancer_arn.to_owned(),
@@ -71,8 +109,10 @@ pub(crate) async fn open(cloud: &Arc<Cloud>, balancer_arn: &str, listener_arn: &
     let opened = Listener::open(address, port, routes).await;
     let mut state = cloud.state();
     // If the listener was deleted in the meantime, dropping `opened` closes the port.
-    if let Some(listener) =
-        state.load_balancers.get_mut(balancer_arn).and_then(|load_balancer| load_balancer.listeners.get_mut(listener_arn))
+    if let Some(listener) = state
+        .load_balancers
+        .get_mut(balancer_arn)
+        .and_then(|load_balancer| load_balancer.listeners.get_mut(listener_arn))
     {
         listener.open = Some(opened);
     }

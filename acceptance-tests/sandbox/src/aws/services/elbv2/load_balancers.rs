@@ -42,15 +42,25 @@ pub(crate) fn canonical_zone(region: &str) -> &'static str {
     }
 }
 
-pub(crate) async fn create(cloud: &Arc<Cloud>, request: &Request, account: &str, ticket: &Ticket) -> Result<Response, AwsError> {
+pub(crate) async fn create(
+    cloud: &Arc<Cloud>,
+    request: &Request,
+    account: &str,
+    ticket: &Ticket,
+) -> Result<Response, AwsError> {
     let parameters = &request.parameters;
     let name = parameters.get("Name").unwrap_or_default().to_owned();
     check_name("Load balancer", &name)?;
     if name.starts_with("internal-") {
-        return Err(validation(format!("Load balancer name '{name}' cannot begin with 'internal-'")));
+        return Err(validation(format!(
+            "Load balancer name '{name}' cannot begin with 'internal-'"
+        )));
     }
     if parameters.get("Type") != Some("network") {
-        return Err(AwsError::new("UnsupportedInSandbox", "The sandbox has network load balancers only"));
+        return Err(AwsError::new(
+            "UnsupportedInSandbox",
+            "The sandbox has network load balancers only",
+        ));
     }
     let fingerprint = request.fingerprint(&[]);
     if let Some(response) = existing(cloud, request, account, &name, &fingerprint).await? {
@@ -66,8 +76,16 @@ pub(crate) async fn create(cloud: &Arc<Cloud>, request: &Request, account: &str,
         return Ok(response);
     }
     let mut tree = response.tree();
-    let arn = tree.all("LoadBalancerArn").first().map(|arn| arn.text().to_owned()).unwrap_or_default();
-    let groups: Vec<String> = parameters.list("SecurityGroups").into_iter().map(str::to_owned).collect();
+    let arn = tree
+        .all("LoadBalancerArn")
+        .first()
+        .map(|arn| arn.text().to_owned())
+        .unwrap_or_default();
+    let groups: Vec<String> = parameters
+        .list("SecurityGroups")
+        .into_iter()
+        .map(str::to_owned)
+        .collect();
     {
         let mut state = cloud.state();
         let address = state.next_load_balancer_address();
@@ -93,7 +111,11 @@ pub(crate) async fn create(cloud: &Arc<Cloud>, request: &Request, account: &str,
                 listeners: BTreeMap::new(),
             },
         );
-        state.record_created("CreateLoadBalancer", &arn, now + cloud.config.timing.visible_after);
+        state.record_created(
+            "CreateLoadBalancer",
+            &arn,
+            now + cloud.config.timing.visible_after,
+        );
     }
     ticket.note("ResourceId", to_aws_arn(&arn));
     update_item(cloud, &mut tree);
@@ -113,18 +135,31 @@ async fn existing(
         state
             .load_balancers
             .iter()
-            .find(|(_, other)| other.name == name && other.account == account && other.region == request.region)
+            .find(|(_, other)| {
+                other.name == name && other.account == account && other.region == request.region
+            })
             .map(|(arn, other)| (arn.clone(), other.fingerprint == fingerprint))
     };
-    let Some((arn, is_same)) = existing_arn else { return Ok(None) };
+    let Some((arn, is_same)) = existing_arn else {
+        return Ok(None);
+    };
     if !is_same {
         return Err(AwsError::new(
             "DuplicateLoadBalancerName",
-            format!("A load balancer with the same name '{name}' exists, but with different settings"),
+            format!(
+                "A load balancer with the same name '{name}' exists, but with different settings"
+            ),
         ));
     }
-    let query = Parameters::of("DescribeLoadBalancers", ELBV2_VERSION, &[("LoadBalancerArns.member.1", &arn)]);
-    let mut tree = cloud.moto.query("elasticloadbalancing", caller(request, account), &query).await?;
+    let query = Parameters::of(
+        "DescribeLoadBalancers",
+        ELBV2_VERSION,
+        &[("LoadBalancerArns.member.1", &arn)],
+    );
+    let mut tree = cloud
+        .moto
+        .query("elasticloadbalancing", caller(request, account), &query)
+        .await?;
     "CreateLoadBalancerResponse".clone_into(&mut tree.name);
     if let Some(result) = tree.child_mut("DescribeLoadBalancersResult") {
         "CreateLoadBalancerResult".clone_into(&mut result.name);
@@ -144,7 +179,12 @@ struct Placement {
 impl Placement {
     async fn check(cloud: &Cloud, request: &Request, account: &str) -> Result<Self, AwsError> {
         let caller = caller(request, account);
-        let mut subnets: Vec<String> = request.parameters.list("Subnets").into_iter().map(str::to_owned).collect();
+        let mut subnets: Vec<String> = request
+            .parameters
+            .list("Subnets")
+            .into_iter()
+            .map(str::to_owned)
+            .collect();
         for mapping in request.parameters.structures("SubnetMappings") {
             subnets.push(mapping.get("SubnetId").unwrap_or_default().to_owned());
         }
@@ -155,10 +195,20 @@ impl Placement {
         let mut vpcs = BTreeSet::new();
         let mut cidr_blocks = Vec::new();
         for subnet in &subnets {
-            let response = cloud.moto.ec2(caller, "DescribeSubnets", &[("SubnetId.1", subnet)]).await;
-            let response =
-                response.map_err(|_| AwsError::new("SubnetNotFound", format!("The subnet ID '{subnet}' does not exist")))?;
-            let item = response.at(&["subnetSet", "item"]).cloned().unwrap_or_default();
+            let response = cloud
+                .moto
+                .ec2(caller, "DescribeSubnets", &[("SubnetId.1", subnet)])
+                .await;
+            let response = response.map_err(|_| {
+                AwsError::new(
+                    "SubnetNotFound",
+                    format!("The subnet ID '{subnet}' does not exist"),
+                )
+            })?;
+            let item = response
+                .at(&["subnetSet", "item"])
+                .cloned()
+                .unwrap_or_default();
             vpcs.insert(item.text_of("vpcId").to_owned());
             cidr_blocks.extend(item.text_of("cidrBlock").parse::<Ipv4Net>());
             let zone = item.text_of("availabilityZone");
@@ -171,60 +221,116 @@ impl Placement {
             if !zones.insert(zone.to_owned()) {
                 return Err(AwsError::new(
                     "InvalidConfigurationRequest",
-                    "A load balancer cannot be attached to multiple subnets in the same Availability Zone",
+                    "A load balancer cannot be attached to multiple subnets in the same \
+                     Availability Zone",
                 ));
             }
         }
         let mut vpcs = vpcs.into_iter();
         let vpc = vpcs.next().unwrap_or_default();
         if vpcs.next().is_some() {
-            return Err(AwsError::new("InvalidConfigurationRequest", "All subnets must belong to the same VPC"));
+            return Err(AwsError::new(
+                "InvalidConfigurationRequest",
+                "All subnets must belong to the same VPC",
+            ));
         }
         check_group_count(request.parameters.list("SecurityGroups").len())?;
         for group in request.parameters.list("SecurityGroups") {
             check_group(cloud, request, account, group, &vpc).await?;
         }
         if request.parameters.get("Scheme") != Some("internal") {
-            let pairs = [("Filter.1.Name", "attachment.vpc-id"), ("Filter.1.Value.1", vpc.as_str())];
-            let gateways = cloud.moto.ec2(caller, "DescribeInternetGateways", &pairs).await?;
+            let pairs = [
+                ("Filter.1.Name", "attachment.vpc-id"),
+                ("Filter.1.Value.1", vpc.as_str()),
+            ];
+            let gateways = cloud
+                .moto
+                .ec2(caller, "DescribeInternetGateways", &pairs)
+                .await?;
             if gateways.at(&["internetGatewaySet", "item"]).is_none() {
-                return Err(AwsError::new("InvalidSubnet", format!("VPC {vpc} has no internet gateway")));
+                return Err(AwsError::new(
+                    "InvalidSubnet",
+                    format!("VPC {vpc} has no internet gateway"),
+                ));
             }
         }
-        Ok(Self { vpc, subnets, zones: zones.into_iter().collect(), cidr_blocks })
+        Ok(Self {
+            vpc,
+            subnets,
+            zones: zones.into_iter().collect(),
+            cidr_blocks,
+        })
     }
 }
 
-/// A network interface has at most five security groups (VPC user guide, "Amazon VPC quotas"). The error code is not documented.
+/// A network interface has at most five security groups (VPC user guide, "Amazon VPC quotas"). The
+/// error code is not documented.
 fn check_group_count(groups: usize) -> Result<(), AwsError> {
     if groups <= 5 {
         return Ok(());
     }
-    Err(AwsError::new("InvalidConfigurationRequest", "A load balancer can have at most 5 security groups"))
+    Err(AwsError::new(
+        "InvalidConfigurationRequest",
+        "A load balancer can have at most 5 security groups",
+    ))
 }
 
-async fn check_group(cloud: &Cloud, request: &Request, account: &str, group: &str, vpc: &str) -> Result<(), AwsError> {
-    let response = cloud.moto.ec2(caller(request, account), "DescribeSecurityGroups", &[("GroupId.1", group)]).await;
-    let own =
-        response.ok().and_then(|response| response.at(&["securityGroupInfo", "item", "vpcId"]).map(|own| own.text().to_owned()));
+async fn check_group(
+    cloud: &Cloud,
+    request: &Request,
+    account: &str,
+    group: &str,
+    vpc: &str,
+) -> Result<(), AwsError> {
+    let response = cloud
+        .moto
+        .ec2(
+            caller(request, account),
+            "DescribeSecurityGroups",
+            &[("GroupId.1", group)],
+        )
+        .await;
+    let own = response.ok().and_then(|response| {
+        response
+            .at(&["securityGroupInfo", "item", "vpcId"])
+            .map(|own| own.text().to_owned())
+    });
     if own.as_deref() == Some(vpc) {
         return Ok(());
     }
-    Err(AwsError::new("InvalidSecurityGroup", format!("One or more security groups are invalid: '{group}' is not in '{vpc}'")))
+    Err(AwsError::new(
+        "InvalidSecurityGroup",
+        format!("One or more security groups are invalid: '{group}' is not in '{vpc}'"),
+    ))
 }
 
 /// Updates the address, state and hosted zone of the load balancers in a response.
 fn update_item(cloud: &Cloud, tree: &mut Element) {
     let state = cloud.state();
-    let name = tree.elements().next().map(|result| result.name.clone()).unwrap_or_default();
-    let Some(list) = tree.at_mut(&[&name, "LoadBalancers"]) else { return };
+    let name = tree
+        .elements()
+        .next()
+        .map(|result| result.name.clone())
+        .unwrap_or_default();
+    let Some(list) = tree.at_mut(&[&name, "LoadBalancers"]) else {
+        return;
+    };
     for member in list.elements_mut() {
         let arn = member.text_of("LoadBalancerArn").to_owned();
-        let Some(load_balancer) = state.load_balancers.get(&arn) else { continue };
+        let Some(load_balancer) = state.load_balancers.get(&arn) else {
+            continue;
+        };
         member.set("DNSName", &load_balancer.address.to_string());
-        member.set("CanonicalHostedZoneId", canonical_zone(&load_balancer.region));
+        member.set(
+            "CanonicalHostedZoneId",
+            canonical_zone(&load_balancer.region),
+        );
         member.remove("State");
-        let code = if load_balancer.is_active() { "active" } else { "provisioning" };
+        let code = if load_balancer.is_active() {
+            "active"
+        } else {
+            "provisioning"
+        };
         member.push(Element::new("State").leaf("Code", code));
         member.remove("SecurityGroups");
         if load_balancer.created_with_groups {
@@ -237,7 +343,11 @@ fn update_item(cloud: &Cloud, tree: &mut Element) {
     }
 }
 
-pub(crate) async fn describe(cloud: &Cloud, request: &Request, account: &str) -> Result<Response, AwsError> {
+pub(crate) async fn describe(
+    cloud: &Cloud,
+    request: &Request,
+    account: &str,
+) -> Result<Response, AwsError> {
     let response = cloud.moto.forward(request, account).await?;
     if !response.is_ok() {
         return Ok(response);
@@ -248,7 +358,10 @@ pub(crate) async fn describe(cloud: &Cloud, request: &Request, account: &str) ->
         list.retain(|member| !state.is_hidden(member.text_of("LoadBalancerArn")));
         let names = request.parameters.list("Names");
         if !names.is_empty() && list.elements().count() < names.len() {
-            return Err(AwsError::new("LoadBalancerNotFound", "One or more load balancers not found"));
+            return Err(AwsError::new(
+                "LoadBalancerNotFound",
+                "One or more load balancers not found",
+            ));
         }
     }
     update_item(cloud, &mut tree);
@@ -256,10 +369,24 @@ pub(crate) async fn describe(cloud: &Cloud, request: &Request, account: &str) ->
 }
 
 /// Deletes a load balancer if it exists. Its network interfaces exist for a while longer.
-pub(crate) async fn delete(cloud: &Cloud, request: &Request, account: &str) -> Result<Response, AwsError> {
-    let arn = request.parameters.get("LoadBalancerArn").unwrap_or_default();
-    if cloud.state().load_balancers.get(arn).is_some_and(|load_balancer| load_balancer.deletion_protection) {
-        return Err(not_permitted(format!("Load balancer '{arn}' cannot be deleted because deletion protection is enabled")));
+pub(crate) async fn delete(
+    cloud: &Cloud,
+    request: &Request,
+    account: &str,
+) -> Result<Response, AwsError> {
+    let arn = request
+        .parameters
+        .get("LoadBalancerArn")
+        .unwrap_or_default();
+    if cloud
+        .state()
+        .load_balancers
+        .get(arn)
+        .is_some_and(|load_balancer| load_balancer.deletion_protection)
+    {
+        return Err(not_permitted(format!(
+            "Load balancer '{arn}' cannot be deleted because deletion protection is enabled"
+        )));
     }
     let response = cloud.moto.forward(request, account).await?;
     let mut state = cloud.state();
@@ -274,15 +401,27 @@ pub(crate) async fn delete(cloud: &Cloud, request: &Request, account: &str) -> R
     Ok(response)
 }
 
-pub(crate) async fn modify_attributes(cloud: &Cloud, request: &Request, account: &str) -> Result<Response, AwsError> {
+pub(crate) async fn modify_attributes(
+    cloud: &Cloud,
+    request: &Request,
+    account: &str,
+) -> Result<Response, AwsError> {
     let pairs = attributes(request, ATTRIBUTES, "Load balancer")?;
-    let arn = request.parameters.get("LoadBalancerArn").unwrap_or_default();
+    let arn = request
+        .parameters
+        .get("LoadBalancerArn")
+        .unwrap_or_default();
     {
         let mut state = cloud.state();
-        let load_balancer = state.load_balancers.get_mut(arn).ok_or_else(|| no_load_balancer(arn))?;
+        let load_balancer = state
+            .load_balancers
+            .get_mut(arn)
+            .ok_or_else(|| no_load_balancer(arn))?;
         for (key, value) in &pairs {
             match key.as_str() {
-                "deletion_protection.enabled" => load_balancer.deletion_protection = flag(key, value)?,
+                "deletion_protection.enabled" => {
+                    load_balancer.deletion_protection = flag(key, value)?
+                }
                 "load_balancing.cross_zone.enabled" => load_balancer.cross_zone = flag(key, value)?,
                 _ => {}
             }
@@ -292,18 +431,34 @@ pub(crate) async fn modify_attributes(cloud: &Cloud, request: &Request, account:
 }
 
 /// Replaces the security groups of a load balancer that was created with some.
-pub(crate) async fn set_security_groups(cloud: &Cloud, request: &Request, account: &str) -> Result<Response, AwsError> {
-    let arn = request.parameters.get("LoadBalancerArn").unwrap_or_default();
-    let groups: Vec<String> = request.parameters.list("SecurityGroups").into_iter().map(str::to_owned).collect();
+pub(crate) async fn set_security_groups(
+    cloud: &Cloud,
+    request: &Request,
+    account: &str,
+) -> Result<Response, AwsError> {
+    let arn = request
+        .parameters
+        .get("LoadBalancerArn")
+        .unwrap_or_default();
+    let groups: Vec<String> = request
+        .parameters
+        .list("SecurityGroups")
+        .into_iter()
+        .map(str::to_owned)
+        .collect();
     let (vpc, created_with_groups) = {
         let state = cloud.state();
-        let load_balancer = state.load_balancers.get(arn).ok_or_else(|| no_load_balancer(arn))?;
+        let load_balancer = state
+            .load_balancers
+            .get(arn)
+            .ok_or_else(|| no_load_balancer(arn))?;
         (load_balancer.vpc.clone(), load_balancer.created_with_groups)
     };
     if !created_with_groups {
         return Err(AwsError::new(
             "InvalidConfigurationRequest",
-            "You cannot set security groups on a Network Load Balancer which was created without any security groups.",
+            "You cannot set security groups on a Network Load Balancer which was created without \
+             any security groups.",
         ));
     }
     if groups.is_empty() {
@@ -325,8 +480,15 @@ pub(crate) async fn set_security_groups(cloud: &Cloud, request: &Request, accoun
     Ok(response)
 }
 
-pub(crate) async fn set_subnets(cloud: &Cloud, request: &Request, account: &str) -> Result<Response, AwsError> {
-    let arn = request.parameters.get("LoadBalancerArn").unwrap_or_default();
+pub(crate) async fn set_subnets(
+    cloud: &Cloud,
+    request: &Request,
+    account: &str,
+) -> Result<Response, AwsError> {
+    let arn = request
+        .parameters
+        .get("LoadBalancerArn")
+        .unwrap_or_default();
     if !cloud.state().load_balancers.contains_key(arn) {
         return Err(no_load_balancer(arn));
     }

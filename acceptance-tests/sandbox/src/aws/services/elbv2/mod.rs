@@ -51,7 +51,10 @@ pub(crate) async fn execute(
     account: &str,
     ticket: &Ticket,
 ) -> Result<Response, AwsError> {
-    cloud.state().regions.insert((account.to_owned(), request.region.clone()));
+    cloud
+        .state()
+        .regions
+        .insert((account.to_owned(), request.region.clone()));
     for (key, value) in request.parameters.clone().iter() {
         request.parameters.set(key, &to_moto_arn(value));
     }
@@ -62,20 +65,31 @@ pub(crate) async fn execute(
     Ok(response)
 }
 
-async fn dispatch(cloud: &Arc<Cloud>, request: &Request, account: &str, ticket: &Ticket) -> Result<Response, AwsError> {
+async fn dispatch(
+    cloud: &Arc<Cloud>,
+    request: &Request,
+    account: &str,
+    ticket: &Ticket,
+) -> Result<Response, AwsError> {
     match request.action.as_str() {
         "CreateLoadBalancer" => load_balancers::create(cloud, request, account, ticket).await,
         "DescribeLoadBalancers" => load_balancers::describe(cloud, request, account).await,
         "DeleteLoadBalancer" => load_balancers::delete(cloud, request, account).await,
-        "ModifyLoadBalancerAttributes" => load_balancers::modify_attributes(cloud, request, account).await,
+        "ModifyLoadBalancerAttributes" => {
+            load_balancers::modify_attributes(cloud, request, account).await
+        }
         "SetSecurityGroups" => load_balancers::set_security_groups(cloud, request, account).await,
         "SetSubnets" => load_balancers::set_subnets(cloud, request, account).await,
         "CreateTargetGroup" => target_groups::create(cloud, request, account, ticket).await,
         "DescribeTargetGroups" => target_groups::describe(cloud, request, account).await,
         "DeleteTargetGroup" => target_groups::delete(cloud, request, account).await,
         "ModifyTargetGroup" => target_groups::modify(cloud, request, account).await,
-        "ModifyTargetGroupAttributes" => target_groups::modify_attributes(cloud, request, account).await,
-        "DescribeTargetGroupAttributes" => target_groups::describe_attributes(cloud, request, account).await,
+        "ModifyTargetGroupAttributes" => {
+            target_groups::modify_attributes(cloud, request, account).await
+        }
+        "DescribeTargetGroupAttributes" => {
+            target_groups::describe_attributes(cloud, request, account).await
+        }
         "CreateListener" => listeners::create(cloud, request, account, ticket).await,
         "ModifyListener" => listeners::modify(cloud, request, account).await,
         "DeleteListener" => listeners::delete(cloud, request, account).await,
@@ -90,15 +104,24 @@ async fn dispatch(cloud: &Arc<Cloud>, request: &Request, account: &str, ticket: 
 }
 
 fn not_found(arn: &str) -> AwsError {
-    if arn.contains(":targetgroup/") { no_target_group(arn) } else { no_load_balancer(arn) }
+    if arn.contains(":targetgroup/") {
+        no_target_group(arn)
+    } else {
+        no_load_balancer(arn)
+    }
 }
 
-/// Rejects requests for resources that are not visible yet. Whether this includes writes is configurable.
+/// Rejects requests for resources that are not visible yet. Whether this includes writes is
+/// configurable.
 fn check_visible(cloud: &Cloud, request: &Request) -> Result<(), AwsError> {
     if !request.is_read() && !cloud.config.timing.delays_writes {
         return Ok(());
     }
     let state = cloud.state();
-    let hidden = request.parameters.iter().map(|(_, value)| value).find(|value| state.is_hidden(value));
+    let hidden = request
+        .parameters
+        .iter()
+        .map(|(_, value)| value)
+        .find(|value| state.is_hidden(value));
     hidden.map_or(Ok(()), |arn| Err(not_found(&to_aws_arn(arn))))
 }

@@ -1,4 +1,5 @@
-//! Evaluates an identity-based policy (IAM user guide, "Policy evaluation logic" and "Condition operators").
+//! Evaluates an identity-based policy (IAM user guide, "Policy evaluation logic" and "Condition
+//! operators").
 
 use std::collections::BTreeMap;
 
@@ -10,7 +11,8 @@ use crate::aws::wire::wildcards::glob;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Permission {
     pub(super) action: String,
-    /// ARN, or `*` if the action does not support resources or the sandbox does not distinguish them.
+    /// ARN, or `*` if the action does not support resources or the sandbox does not distinguish
+    /// them.
     pub(super) resource: String,
     /// The values of condition keys.
     pub(super) context: BTreeMap<String, Vec<String>>,
@@ -18,12 +20,19 @@ pub(super) struct Permission {
 
 impl Permission {
     pub(super) fn new(action: impl Into<String>) -> Self {
-        Self { action: action.into(), resource: "*".to_owned(), context: BTreeMap::new() }
+        Self {
+            action: action.into(),
+            resource: "*".to_owned(),
+            context: BTreeMap::new(),
+        }
     }
 
     pub(super) fn on_role(action: impl Into<String>, account: &str, role: &str) -> Self {
         let name = role.rsplit('/').next().unwrap_or_default();
-        Self { resource: format!("arn:aws:iam::{account}:role/{name}"), ..Self::new(action) }
+        Self {
+            resource: format!("arn:aws:iam::{account}:role/{name}"),
+            ..Self::new(action)
+        }
     }
 
     pub(super) fn linked_role(service: &str) -> Self {
@@ -32,19 +41,24 @@ impl Permission {
 
     /// Adds a value to a condition key.
     pub(super) fn with(mut self, key: impl Into<String>, value: &str) -> Self {
-        self.context.entry(key.into()).or_default().push(value.to_owned());
+        self.context
+            .entry(key.into())
+            .or_default()
+            .push(value.to_owned());
         self
     }
 }
 
-/// Returns the IDs of the statements that allow a permission. There are none if another denies it, or has an operator that the
-/// sandbox does not know.
+/// Returns the IDs of the statements that allow a permission. There are none if another denies it,
+/// or has an operator that the sandbox does not know.
 pub(super) fn allowing_statements<'p>(policy: &'p Json, permission: &Permission) -> Vec<&'p str> {
     let mut allowing = Vec::new();
     for statement in policy["Statement"].as_array().into_iter().flatten() {
         match applies(statement, permission) {
             Some(false) => {}
-            Some(true) if statement["Effect"] == "Allow" => allowing.push(statement["Sid"].as_str().unwrap_or_default()),
+            Some(true) if statement["Effect"] == "Allow" => {
+                allowing.push(statement["Sid"].as_str().unwrap_or_default())
+            }
             _ => return Vec::new(),
         }
     }
@@ -59,7 +73,11 @@ fn texts(value: &Json) -> Vec<&str> {
 }
 
 fn applies(statement: &Json, permission: &Permission) -> Option<bool> {
-    let names = |key: &str, text: &str| texts(&statement[key]).iter().any(|pattern| glob(pattern, text));
+    let names = |key: &str, text: &str| {
+        texts(&statement[key])
+            .iter()
+            .any(|pattern| glob(pattern, text))
+    };
     let has_resource = match statement.get("NotResource") {
         Some(_) => !names("NotResource", &permission.resource),
         None => names("Resource", &permission.resource),
@@ -67,8 +85,12 @@ fn applies(statement: &Json, permission: &Permission) -> Option<bool> {
     let mut applies = has_resource && names("Action", &permission.action);
     for (operator, keys) in statement["Condition"].as_object().into_iter().flatten() {
         for (key, expected) in keys.as_object()? {
-            // The names of condition keys ignore case, also the key of a tag in them. Values do not.
-            let matching = permission.context.iter().filter(|(name, _)| name.eq_ignore_ascii_case(key));
+            // The names of condition keys ignore case, also the key of a tag in them. Values do
+            // not.
+            let matching = permission
+                .context
+                .iter()
+                .filter(|(name, _)| name.eq_ignore_ascii_case(key));
             let actual: Vec<String> = matching.flat_map(|(_, values)| values.clone()).collect();
             applies &= holds(operator, &texts(expected), &actual)?;
         }
@@ -87,7 +109,15 @@ fn holds(operator: &str, expected: &[&str], actual: &[String]) -> Option<bool> {
         "StringNotLike" | "ArnNotLike" => (true, true),
         _ => return None,
     };
-    let matches = |value: &String| expected.iter().any(|text| if has_wildcards { glob(text, value) } else { text == value });
+    let matches = |value: &String| {
+        expected.iter().any(|text| {
+            if has_wildcards {
+                glob(text, value)
+            } else {
+                text == value
+            }
+        })
+    };
     match set {
         "" => Some(actual.iter().any(matches) != is_negated),
         "ForAnyValue" => Some(actual.iter().any(|value| matches(value) != is_negated)),
@@ -112,15 +142,23 @@ mod tests {
         let allows = |permission| !allowing_statements(&policy, &permission).is_empty();
         assert!(allows(Permission::new("ec2:DescribeVpcs")));
         assert!(!allows(Permission::new("ec2:CreateVpc")));
-        assert!(allows(Permission::on_role("iam:GetRole", "1", "inferadb-a")));
+        assert!(allows(Permission::on_role(
+            "iam:GetRole",
+            "1",
+            "inferadb-a"
+        )));
         assert!(!allows(Permission::on_role("iam:GetRole", "1", "other")));
-        assert!(!allows(Permission::on_role("iam:GetRole", "2", "inferadb-a")));
+        assert!(!allows(Permission::on_role(
+            "iam:GetRole",
+            "2",
+            "inferadb-a"
+        )));
     }
 
     #[test]
     fn operators_treat_missing_keys_like_iam() {
-        let [none, same, both] =
-            [&[][..], &["a"], &["a", "b"]].map(|values| values.iter().map(|&it| it.to_owned()).collect::<Vec<_>>());
+        let [none, same, both] = [&[][..], &["a"], &["a", "b"]]
+            .map(|values| values.iter().map(|&it| it.to_owned()).collect::<Vec<_>>());
         for (operator, expected, results) in [
             ("StringEquals", "a", [false, true]),
             ("StringNotEquals", "a", [true, false]),
@@ -129,10 +167,17 @@ mod tests {
             ("Null", "false", [false, true]),
             ("ForAllValues:StringEquals", "b", [true, false]),
         ] {
-            assert_eq!([&none, &same].map(|actual| holds(operator, &[expected], actual).unwrap()), results, "{operator}");
+            assert_eq!(
+                [&none, &same].map(|actual| holds(operator, &[expected], actual).unwrap()),
+                results,
+                "{operator}"
+            );
         }
         assert_eq!(holds("ForAnyValue:StringEquals", &["b"], &both), Some(true));
-        assert_eq!(holds("ForAllValues:StringEquals", &["b"], &both), Some(false));
+        assert_eq!(
+            holds("ForAllValues:StringEquals", &["b"], &both),
+            Some(false)
+        );
         assert_eq!(holds("NumericEquals", &["1"], &same), None);
     }
 }

@@ -1,8 +1,9 @@
-//! The resources that IAM checks a request for, and their condition keys (service authorization reference).
+//! The resources that IAM checks a request for, and their condition keys (service authorization
+//! reference).
 //!
-//! A resource that does not exist has no tags. Buckets have none for IAM, unless they opt in, and neither have Route 53's
-//! objects. `iam:PassRole` gets none, because AWS calls the result unreliable (IAM user guide, "Grant a user permissions to pass
-//! a role").
+//! A resource that does not exist has no tags. Buckets have none for IAM, unless they opt in, and
+//! neither have Route 53's objects. `iam:PassRole` gets none, because AWS calls the result
+//! unreliable (IAM user guide, "Grant a user permissions to pass a role").
 
 use super::super::ec2::tags::{self, Tags};
 use super::policy::Permission;
@@ -31,7 +32,12 @@ const EC2_TYPES: [(&str, &str); 13] = [
 ];
 
 /// Returns each permission once for each resource that it is checked for.
-pub(super) async fn resolve(cloud: &Cloud, request: &Request, account: &str, required: Vec<Permission>) -> Vec<Permission> {
+pub(super) async fn resolve(
+    cloud: &Cloud,
+    request: &Request,
+    account: &str,
+    required: Vec<Permission>,
+) -> Vec<Permission> {
     let caller = caller(request, account);
     let mut resolved = Vec::new();
     for (index, permission) in required.into_iter().enumerate() {
@@ -49,52 +55,105 @@ pub(super) async fn resolve(cloud: &Cloud, request: &Request, account: &str, req
             Service::Route53 => of_zones(request, &permission),
             _ => Vec::new(),
         };
-        if on_resources.is_empty() { resolved.push(permission) } else { resolved.extend(on_resources) }
+        if on_resources.is_empty() {
+            resolved.push(permission)
+        } else {
+            resolved.extend(on_resources)
+        }
     }
     resolved
 }
 
 fn on(permission: &Permission, resource: String, tags: &Tags) -> Permission {
-    let permission = Permission { resource, ..permission.clone() };
-    tags.iter().fold(permission, |permission, (key, value)| permission.with(format!("aws:ResourceTag/{key}"), value))
+    let permission = Permission {
+        resource,
+        ..permission.clone()
+    };
+    tags.iter().fold(permission, |permission, (key, value)| {
+        permission.with(format!("aws:ResourceTag/{key}"), value)
+    })
 }
 
 fn with_request_tags(permission: Permission, request: &Request) -> Permission {
     let parameters = &request.parameters;
     let mut tags = parameters.tags("Tag");
     tags.extend(parameters.tags("Tags"));
-    tags.extend(parameters.structures("TagSpecification").iter().flat_map(|specification| specification.tags("Tag")));
-    tags.iter().fold(permission, |it, (key, value)| it.with(format!("aws:RequestTag/{key}"), value).with("aws:TagKeys", key))
+    tags.extend(
+        parameters
+            .structures("TagSpecification")
+            .iter()
+            .flat_map(|specification| specification.tags("Tag")),
+    );
+    tags.iter().fold(permission, |it, (key, value)| {
+        it.with(format!("aws:RequestTag/{key}"), value)
+            .with("aws:TagKeys", key)
+    })
 }
 
 fn as_part_of_creation(request: &Request, permission: &Permission) -> Vec<Permission> {
     match (request.service, permission.action.as_str()) {
-        (Service::Ebs, _) => vec![on(permission, format!("arn:aws:ec2:{}::snapshot/*", request.region), &Tags::new())],
+        (Service::Ebs, _) => vec![on(
+            permission,
+            format!("arn:aws:ec2:{}::snapshot/*", request.region),
+            &Tags::new(),
+        )],
         (_, "ec2:CreateTags") => vec![permission.clone().with("ec2:CreateAction", &request.action)],
         (_, "elasticloadbalancing:AddTags") => {
-            vec![permission.clone().with("elasticloadbalancing:CreateAction", &request.action)]
+            vec![
+                permission
+                    .clone()
+                    .with("elasticloadbalancing:CreateAction", &request.action),
+            ]
         }
         _ => Vec::new(),
     }
 }
 
-async fn in_ec2(cloud: &Cloud, caller: Caller<'_>, request: &Request, permission: &Permission) -> Vec<Permission> {
+async fn in_ec2(
+    cloud: &Cloud,
+    caller: Caller<'_>,
+    request: &Request,
+    permission: &Permission,
+) -> Vec<Permission> {
     let action = request.action.as_str();
     if action.starts_with("Describe") && !action.ends_with("Attribute") {
         return Vec::new();
     }
     let mut all = Vec::new();
     // IDs in tags, rules and templates are not the resources of the request.
-    let is_content = |key: &str| ["Tag", "IpPermissions", "LaunchTemplateData"].iter().any(|start| key.starts_with(start));
-    let values = request.parameters.iter().filter(|(key, _)| !is_content(key)).map(|(_, value)| value);
-    let template = request.parameters.get("LaunchTemplateName").and_then(|name| template_id(cloud, caller, name));
+    let is_content = |key: &str| {
+        ["Tag", "IpPermissions", "LaunchTemplateData"]
+            .iter()
+            .any(|start| key.starts_with(start))
+    };
+    let values = request
+        .parameters
+        .iter()
+        .filter(|(key, _)| !is_content(key))
+        .map(|(_, value)| value);
+    let template = request
+        .parameters
+        .get("LaunchTemplateName")
+        .and_then(|name| template_id(cloud, caller, name));
     for id in values.chain(template.as_deref()) {
-        let Some((start, digits)) = id.split_once('-') else { continue };
-        let kind = EC2_TYPES.iter().find(|(known, _)| *known == start && digits.bytes().all(|digit| digit.is_ascii_hexdigit()));
+        let Some((start, digits)) = id.split_once('-') else {
+            continue;
+        };
+        let kind = EC2_TYPES.iter().find(|(known, _)| {
+            *known == start && digits.bytes().all(|digit| digit.is_ascii_hexdigit())
+        });
         if let Some((_, kind)) = kind {
-            let owner = if ["image", "snapshot"].contains(kind) { "" } else { caller.account };
+            let owner = if ["image", "snapshot"].contains(kind) {
+                ""
+            } else {
+                caller.account
+            };
             let tags = tags::of(cloud, caller, id).await.unwrap_or_default();
-            all.push(on(permission, format!("arn:aws:ec2:{}:{owner}:{kind}/{id}", caller.region), &tags));
+            all.push(on(
+                permission,
+                format!("arn:aws:ec2:{}:{owner}:{kind}/{id}", caller.region),
+                &tags,
+            ));
         }
     }
     if !request.parameters.structures("TagSpecification").is_empty() {
@@ -107,80 +166,171 @@ fn template_id(cloud: &Cloud, caller: Caller<'_>, name: &str) -> Option<String> 
     let state = cloud.state();
     let mut templates = state.launch_templates.iter();
     templates
-        .find(|(_, it)| it.account == caller.account && it.region == caller.region && it.name == name)
+        .find(|(_, it)| {
+            it.account == caller.account && it.region == caller.region && it.name == name
+        })
         .map(|(id, _)| id.clone())
 }
 
 fn tags_in(response: &Element) -> Tags {
     let tags = response.all("Tags").into_iter().flat_map(Element::elements);
-    tags.map(|tag| (tag.text_of("Key").to_owned(), tag.text_of("Value").to_owned())).collect()
+    tags.map(|tag| {
+        (
+            tag.text_of("Key").to_owned(),
+            tag.text_of("Value").to_owned(),
+        )
+    })
+    .collect()
 }
 
-async fn of_load_balancers(cloud: &Cloud, caller: Caller<'_>, request: &Request, permission: &Permission) -> Vec<Permission> {
+async fn of_load_balancers(
+    cloud: &Cloud,
+    caller: Caller<'_>,
+    request: &Request,
+    permission: &Permission,
+) -> Vec<Permission> {
     let mut all = Vec::new();
     if request.action.starts_with("Describe") {
         return all;
     }
-    for (_, arn) in request.parameters.iter().filter(|(key, _)| !key.contains('.') || key.starts_with("ResourceArns")) {
+    for (_, arn) in request
+        .parameters
+        .iter()
+        .filter(|(key, _)| !key.contains('.') || key.starts_with("ResourceArns"))
+    {
         if arn.starts_with("arn:aws:elasticloadbalancing:") {
-            let query = Parameters::of("DescribeTags", ELBV2_VERSION, &[("ResourceArns.member.1", &to_moto_arn(arn))]);
-            let response = cloud.moto.query("elasticloadbalancing", caller, &query).await;
-            all.push(on(permission, arn.to_owned(), &response.as_ref().map(tags_in).unwrap_or_default()));
+            let query = Parameters::of(
+                "DescribeTags",
+                ELBV2_VERSION,
+                &[("ResourceArns.member.1", &to_moto_arn(arn))],
+            );
+            let response = cloud
+                .moto
+                .query("elasticloadbalancing", caller, &query)
+                .await;
+            all.push(on(
+                permission,
+                arn.to_owned(),
+                &response.as_ref().map(tags_in).unwrap_or_default(),
+            ));
         }
     }
     all
 }
 
-fn of_groups(cloud: &Cloud, caller: Caller<'_>, request: &Request, permission: &Permission) -> Vec<Permission> {
-    let names = request.parameters.iter().filter(|(key, _)| *key == "AutoScalingGroupName" || key.ends_with(".ResourceId"));
+fn of_groups(
+    cloud: &Cloud,
+    caller: Caller<'_>,
+    request: &Request,
+    permission: &Permission,
+) -> Vec<Permission> {
+    let names = request
+        .parameters
+        .iter()
+        .filter(|(key, _)| *key == "AutoScalingGroupName" || key.ends_with(".ResourceId"));
     let names = names.filter(|_| !request.action.starts_with("Describe"));
     let state = cloud.state();
     let on_group = |(_, name): (&str, &str)| {
-        let group = state.groups.get(&(caller.account.to_owned(), caller.region.to_owned(), name.to_owned()));
-        let tags = group.iter().flat_map(|group| &group.tags).map(|(key, (value, _))| (key.clone(), value.clone())).collect();
+        let group = state.groups.get(&(
+            caller.account.to_owned(),
+            caller.region.to_owned(),
+            name.to_owned(),
+        ));
+        let tags = group
+            .iter()
+            .flat_map(|group| &group.tags)
+            .map(|(key, (value, _))| (key.clone(), value.clone()))
+            .collect();
         let region = caller.region;
         let account = caller.account;
-        on(permission, format!("arn:aws:autoscaling:{region}:{account}:autoScalingGroup:*:autoScalingGroupName/{name}"), &tags)
+        on(
+            permission,
+            format!(
+                "arn:aws:autoscaling:{region}:{account}:autoScalingGroup:*:autoScalingGroupName/{name}"
+            ),
+            &tags,
+        )
     };
     names.map(on_group).collect()
 }
 
 fn of_zones(request: &Request, permission: &Permission) -> Vec<Permission> {
-    let zone = request.target.strip_prefix("/2013-04-01/hostedzone/").and_then(|rest| rest.split(['/', '?']).next());
-    zone.map(|id| on(permission, format!("arn:aws:route53:::hostedzone/{id}"), &Tags::new())).into_iter().collect()
+    let zone = request
+        .target
+        .strip_prefix("/2013-04-01/hostedzone/")
+        .and_then(|rest| rest.split(['/', '?']).next());
+    zone.map(|id| {
+        on(
+            permission,
+            format!("arn:aws:route53:::hostedzone/{id}"),
+            &Tags::new(),
+        )
+    })
+    .into_iter()
+    .collect()
 }
 
 fn in_s3(request: &Request, permission: &Permission) -> Vec<Permission> {
     let action = permission.action.as_str();
     let bucket = format!("arn:aws:s3:::{}", request.bucket);
     if action.starts_with("kms:") {
-        vec![permission.clone().with("kms:ViaService", &format!("s3.{}.amazonaws.com", request.region))]
+        vec![permission.clone().with(
+            "kms:ViaService",
+            &format!("s3.{}.amazonaws.com", request.region),
+        )]
     } else if request.bucket.is_empty() || action.contains("Account") {
         Vec::new()
     } else if request.action == "DeleteObjects" {
-        request.tree().all("Key").iter().map(|key| on(permission, format!("{bucket}/{}", key.text()), &Tags::new())).collect()
+        request
+            .tree()
+            .all("Key")
+            .iter()
+            .map(|key| on(permission, format!("{bucket}/{}", key.text()), &Tags::new()))
+            .collect()
     } else if request.key.is_empty() {
         vec![on(permission, bucket, &Tags::new())]
     } else {
-        vec![on(permission, format!("{bucket}/{}", request.key), &Tags::new())]
+        vec![on(
+            permission,
+            format!("{bucket}/{}", request.key),
+            &Tags::new(),
+        )]
     }
 }
 
-async fn in_iam(cloud: &Cloud, caller: Caller<'_>, request: &Request, permission: Permission) -> Permission {
+async fn in_iam(
+    cloud: &Cloud,
+    caller: Caller<'_>,
+    request: &Request,
+    permission: Permission,
+) -> Permission {
     let parameters = &request.parameters;
     let getters = [
         ("InstanceProfileName", "GetInstanceProfile"),
         ("RoleName", "GetRole"),
         ("OpenIDConnectProviderArn", "ListOpenIDConnectProviderTags"),
     ];
-    let query =
-        getters.iter().find_map(|&(key, action)| Some(Parameters::of(action, IAM_VERSION, &[(key, parameters.get(key)?)])));
+    let query = getters.iter().find_map(|&(key, action)| {
+        Some(Parameters::of(
+            action,
+            IAM_VERSION,
+            &[(key, parameters.get(key)?)],
+        ))
+    });
     let existing = match query {
         Some(query) => cloud.moto.query("iam", caller, &query).await.ok(),
         None => None,
     };
-    let resolved = on(&permission, permission.resource.clone(), &existing.as_ref().map(tags_in).unwrap_or_default());
-    let attached = existing.as_ref().and_then(|role| role.all("PermissionsBoundaryArn").first().map(|arn| arn.text()));
+    let resolved = on(
+        &permission,
+        permission.resource.clone(),
+        &existing.as_ref().map(tags_in).unwrap_or_default(),
+    );
+    let attached = existing.as_ref().and_then(|role| {
+        role.all("PermissionsBoundaryArn")
+            .first()
+            .map(|arn| arn.text())
+    });
     match parameters.get("PermissionsBoundary").or(attached) {
         Some(arn) => resolved.with("iam:PermissionsBoundary", arn),
         None => resolved,

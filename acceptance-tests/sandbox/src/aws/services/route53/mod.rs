@@ -44,11 +44,26 @@ const NAMESPACE: &str = "https://route53.amazonaws.com/doc/2013-04-01/";
 
 /// Creates a public hosted zone in the sandbox's own account.
 pub(crate) async fn create_hosted_zone(cloud: &Cloud, name: &str) -> Result<(), Error> {
-    let Some(own) = cloud.config.credentials.first() else { return Ok(()) };
-    let body = Element::new("CreateHostedZoneRequest").leaf("Name", name).leaf("CallerReference", name);
-    let caller = Caller { account: &own.account, region: "us-east-1" };
-    let created =
-        cloud.moto.rest("route53", caller, Method::POST, "/2013-04-01/hostedzone", with_namespace(body).document()).await;
+    let Some(own) = cloud.config.credentials.first() else {
+        return Ok(());
+    };
+    let body = Element::new("CreateHostedZoneRequest")
+        .leaf("Name", name)
+        .leaf("CallerReference", name);
+    let caller = Caller {
+        account: &own.account,
+        region: "us-east-1",
+    };
+    let created = cloud
+        .moto
+        .rest(
+            "route53",
+            caller,
+            Method::POST,
+            "/2013-04-01/hostedzone",
+            with_namespace(body).document(),
+        )
+        .await;
     created.map(|_| ()).map_err(|error| Error::Rejected {
         call: "route53:CreateHostedZone".to_owned(),
         code: error.code,
@@ -57,11 +72,18 @@ pub(crate) async fn create_hosted_zone(cloud: &Cloud, name: &str) -> Result<(), 
 }
 
 fn with_namespace(mut element: Element) -> Element {
-    element.attributes.push(("xmlns".to_owned(), NAMESPACE.to_owned()));
+    element
+        .attributes
+        .push(("xmlns".to_owned(), NAMESPACE.to_owned()));
     element
 }
 
-pub(crate) async fn execute(cloud: &Arc<Cloud>, request: &Request, account: &str, ticket: &Ticket) -> Result<Response, AwsError> {
+pub(crate) async fn execute(
+    cloud: &Arc<Cloud>,
+    request: &Request,
+    account: &str,
+    ticket: &Ticket,
+) -> Result<Response, AwsError> {
     match request.action.as_str() {
         "CreateHealthCheck" => create_health_check(cloud, request, account, ticket).await,
         "ChangeTagsForResource" => {
@@ -77,8 +99,14 @@ pub(crate) async fn execute(cloud: &Arc<Cloud>, request: &Request, account: &str
     }
 }
 
-/// A caller reference returns the health check that it created, unless the settings differ or it was deleted.
-async fn create_health_check(cloud: &Cloud, request: &Request, account: &str, ticket: &Ticket) -> Result<Response, AwsError> {
+/// A caller reference returns the health check that it created, unless the settings differ or it
+/// was deleted.
+async fn create_health_check(
+    cloud: &Cloud,
+    request: &Request,
+    account: &str,
+    ticket: &Ticket,
+) -> Result<Response, AwsError> {
     let body = request.tree();
     let reference = body.text_of("CallerReference").to_owned();
     let config = body.child("HealthCheckConfig").cloned().unwrap_or_default();
@@ -88,7 +116,16 @@ async fn create_health_check(cloud: &Cloud, request: &Request, account: &str, ti
     let used = cloud.state().health_checks.get(&key).cloned();
     if let Some(used) = used {
         let target = format!("/2013-04-01/healthcheck/{}", used.id);
-        let existing = cloud.moto.rest("route53", caller(request, account), Method::GET, &target, String::new()).await;
+        let existing = cloud
+            .moto
+            .rest(
+                "route53",
+                caller(request, account),
+                Method::GET,
+                &target,
+                String::new(),
+            )
+            .await;
         return match existing {
             Ok(mut tree) if used.fingerprint == fingerprint => {
                 "CreateHealthCheckResponse".clone_into(&mut tree.name);
@@ -96,16 +133,29 @@ async fn create_health_check(cloud: &Cloud, request: &Request, account: &str, ti
             }
             _ => Err(AwsError::new(
                 "HealthCheckAlreadyExists",
-                format!("A health check with the caller reference {reference} has already been created."),
+                format!(
+                    "A health check with the caller reference {reference} has already been \
+                     created."
+                ),
             )
             .with_status(StatusCode::CONFLICT)),
         };
     }
     let response = cloud.moto.forward(request, account).await?;
     if response.is_ok() {
-        let id = response.tree().at(&["HealthCheck", "Id"]).map(|id| id.text().to_owned()).unwrap_or_default();
+        let id = response
+            .tree()
+            .at(&["HealthCheck", "Id"])
+            .map(|id| id.text().to_owned())
+            .unwrap_or_default();
         let mut state = cloud.state();
-        state.health_checks.insert(key, UsedReference { fingerprint, id: id.clone() });
+        state.health_checks.insert(
+            key,
+            UsedReference {
+                fingerprint,
+                id: id.clone(),
+            },
+        );
         state.record_created("CreateHealthCheck", &id, Instant::now());
         ticket.note("ResourceId", id);
     }
@@ -116,18 +166,44 @@ async fn create_health_check(cloud: &Cloud, request: &Request, account: &str, ti
 async fn check_tags(cloud: &Cloud, request: &Request, account: &str) -> Result<(), AwsError> {
     let body = request.tree();
     let texts = |element: &Element, name: &str| -> BTreeSet<String> {
-        element.all(name).iter().map(|response| response.text().to_owned()).collect()
+        element
+            .all(name)
+            .iter()
+            .map(|response| response.text().to_owned())
+            .collect()
     };
-    let added = body.child("AddTags").map(|added| texts(added, "Key")).unwrap_or_default();
-    let removed = body.child("RemoveTagKeys").map(|removed| texts(removed, "Key")).unwrap_or_default();
+    let added = body
+        .child("AddTags")
+        .map(|added| texts(added, "Key"))
+        .unwrap_or_default();
+    let removed = body
+        .child("RemoveTagKeys")
+        .map(|removed| texts(removed, "Key"))
+        .unwrap_or_default();
     if added.len() > MAX_TAGS || removed.len() > MAX_TAGS {
-        return Err(invalid_input(format!("Invalid parameter : at most {MAX_TAGS} tags may be given at once")));
+        return Err(invalid_input(format!(
+            "Invalid parameter : at most {MAX_TAGS} tags may be given at once"
+        )));
     }
     let target = request.target.split('?').next().unwrap_or_default();
-    let response = cloud.moto.rest("route53", caller(request, account), Method::GET, target, String::new()).await?;
-    let tags = texts(&response, "Key").into_iter().filter(|key| !removed.contains(key)).chain(added);
+    let response = cloud
+        .moto
+        .rest(
+            "route53",
+            caller(request, account),
+            Method::GET,
+            target,
+            String::new(),
+        )
+        .await?;
+    let tags = texts(&response, "Key")
+        .into_iter()
+        .filter(|key| !removed.contains(key))
+        .chain(added);
     if tags.collect::<BTreeSet<_>>().len() > MAX_TAGS {
-        return Err(invalid_input(format!("Invalid parameter : a resource has at most {MAX_TAGS} tags")));
+        return Err(invalid_input(format!(
+            "Invalid parameter : a resource has at most {MAX_TAGS} tags"
+        )));
     }
     Ok(())
 }
@@ -146,18 +222,32 @@ fn invalid_input(message: impl Into<String>) -> AwsError {
 
 fn check_config(reference: &str, config: &Element) -> Result<(), AwsError> {
     if reference.is_empty() || reference.chars().count() > 64 {
-        return Err(invalid_input("Invalid parameter : CallerReference must have 1 to 64 characters"));
+        return Err(invalid_input(
+            "Invalid parameter : CallerReference must have 1 to 64 characters",
+        ));
     }
     let interval = config.text_of("RequestInterval");
     if !["", "10", "30"].contains(&interval) {
-        return Err(invalid_input(format!("Invalid parameter : RequestInterval must be 10 or 30, not {interval}")));
+        return Err(invalid_input(format!(
+            "Invalid parameter : RequestInterval must be 10 or 30, not {interval}"
+        )));
     }
     let threshold = config.text_of("FailureThreshold");
-    if !threshold.is_empty() && !threshold.parse::<u8>().is_ok_and(|threshold| (1..=10).contains(&threshold)) {
-        return Err(invalid_input(format!("Invalid parameter : FailureThreshold must be between 1 and 10, not {threshold}")));
+    if !threshold.is_empty()
+        && !threshold
+            .parse::<u8>()
+            .is_ok_and(|threshold| (1..=10).contains(&threshold))
+    {
+        return Err(invalid_input(format!(
+            "Invalid parameter : FailureThreshold must be between 1 and 10, not {threshold}"
+        )));
     }
-    if config.text_of("IPAddress").is_empty() && config.text_of("FullyQualifiedDomainName").is_empty() {
-        return Err(invalid_input("Invalid parameter : one of IPAddress and FullyQualifiedDomainName must be given"));
+    if config.text_of("IPAddress").is_empty()
+        && config.text_of("FullyQualifiedDomainName").is_empty()
+    {
+        return Err(invalid_input(
+            "Invalid parameter : one of IPAddress and FullyQualifiedDomainName must be given",
+        ));
     }
     Ok(())
 }
@@ -166,7 +256,11 @@ fn check_config(reference: &str, config: &Element) -> Result<(), AwsError> {
 type Key = (String, String, String);
 
 fn key(record: &Element) -> Key {
-    (absolute(record.text_of("Name")), record.text_of("Type").to_owned(), record.text_of("SetIdentifier").to_owned())
+    (
+        absolute(record.text_of("Name")),
+        record.text_of("Type").to_owned(),
+        record.text_of("SetIdentifier").to_owned(),
+    )
 }
 
 fn absolute(name: &str) -> String {
@@ -185,7 +279,10 @@ fn content(record: &Element) -> BTreeSet<String> {
     if let Some(alias) = record.child("AliasTarget") {
         parts.insert(format!("zone={}", alias.text_of("HostedZoneId")));
         parts.insert(format!("alias={}", absolute(alias.text_of("DNSName"))));
-        parts.insert(format!("evaluate={}", alias.text_of("EvaluateTargetHealth")));
+        parts.insert(format!(
+            "evaluate={}",
+            alias.text_of("EvaluateTargetHealth")
+        ));
     }
     parts
 }
@@ -202,20 +299,48 @@ fn bad_batch(messages: &[String]) -> AwsError {
     AwsError::new("InvalidChangeBatch", format!("[{}]", messages.join(", ")))
 }
 
-async fn records(cloud: &Cloud, request: &Request, account: &str, target: &str) -> Result<Vec<Element>, AwsError> {
+async fn records(
+    cloud: &Cloud,
+    request: &Request,
+    account: &str,
+    target: &str,
+) -> Result<Vec<Element>, AwsError> {
     let target = format!("{target}?maxitems=300");
-    let tree = cloud.moto.rest("route53", caller(request, account), Method::GET, &target, String::new()).await?;
-    Ok(tree.child("ResourceRecordSets").map(|set| set.elements().cloned().collect()).unwrap_or_default())
+    let tree = cloud
+        .moto
+        .rest(
+            "route53",
+            caller(request, account),
+            Method::GET,
+            &target,
+            String::new(),
+        )
+        .await?;
+    Ok(tree
+        .child("ResourceRecordSets")
+        .map(|set| set.elements().cloned().collect())
+        .unwrap_or_default())
 }
 
 async fn change(cloud: &Cloud, request: &Request, account: &str) -> Result<Response, AwsError> {
-    let target = request.target.split('?').next().unwrap_or_default().trim_end_matches('/').to_owned();
+    let target = request
+        .target
+        .split('?')
+        .next()
+        .unwrap_or_default()
+        .trim_end_matches('/')
+        .to_owned();
     let before = records(cloud, request, account, &target).await?;
     let body = request.tree();
     let changes: Vec<(String, Element)> = body
         .all("Change")
         .iter()
-        .filter_map(|change| Some((change.text_of("Action").to_owned(), change.child("ResourceRecordSet")?.clone())))
+        .filter_map(|change| {
+            Some((
+                change.text_of("Action").to_owned(),
+                change.child("ResourceRecordSet")?.clone(),
+            ))
+        })
         .collect();
     let mut expected = before;
     let mut errors = Vec::new();
@@ -231,8 +356,15 @@ async fn change(cloud: &Cloud, request: &Request, account: &str) -> Result<Respo
         return Ok(response);
     }
     restore(cloud, request, account, &target, &expected).await?;
-    let id = response.tree().at(&["ChangeInfo", "Id"]).map(|id| id.text().to_owned()).unwrap_or_default();
-    cloud.state().changes_in_sync_from.insert(id_of(&id), Instant::now() + cloud.config.timing.dns_change);
+    let id = response
+        .tree()
+        .at(&["ChangeInfo", "Id"])
+        .map(|id| id.text().to_owned())
+        .unwrap_or_default();
+    cloud
+        .state()
+        .changes_in_sync_from
+        .insert(id_of(&id), Instant::now() + cloud.config.timing.dns_change);
     Ok(with_status(cloud, response))
 }
 
@@ -242,13 +374,22 @@ fn apply(records: &mut Vec<Element>, action: &str, record: &Element, errors: &mu
     let existing = records.iter().position(|other| key(other) == own);
     match (action, existing) {
         ("CREATE", Some(_)) => {
-            errors.push(format!("Tried to create resource record set {} but it already exists", display(&own)));
+            errors.push(format!(
+                "Tried to create resource record set {} but it already exists",
+                display(&own)
+            ));
         }
-        ("DELETE", None) => errors.push(format!("Tried to delete resource record set {} but it was not found", display(&own))),
-        ("DELETE", Some(index)) if content(&records[index]) != content(record) => errors.push(format!(
-            "Tried to delete resource record set {} but the values provided do not match the current values",
+        ("DELETE", None) => errors.push(format!(
+            "Tried to delete resource record set {} but it was not found",
             display(&own)
         )),
+        ("DELETE", Some(index)) if content(&records[index]) != content(record) => {
+            errors.push(format!(
+                "Tried to delete resource record set {} but the values provided do not match the \
+                 current values",
+                display(&own)
+            ))
+        }
         ("DELETE", Some(index)) => {
             records.remove(index);
         }
@@ -261,12 +402,16 @@ fn apply(records: &mut Vec<Element>, action: &str, record: &Element, errors: &mu
             for other in same_name {
                 if key(other).2.is_empty() != own.2.is_empty() {
                     errors.push(format!(
-                        "RRSet with DNS name {}, type {} cannot be created as a non-simple record set exists with the same name and type, or a simple one does",
+                        "RRSet with DNS name {}, type {} cannot be created as a non-simple \
+                         record set exists with the same name and type, or a simple one does",
                         own.0, own.1
                     ));
-                } else if !record.text_of("Failover").is_empty() && other.text_of("Failover") == record.text_of("Failover") {
+                } else if !record.text_of("Failover").is_empty()
+                    && other.text_of("Failover") == record.text_of("Failover")
+                {
                     errors.push(format!(
-                        "Failover record set {} cannot be created: a {} record set of that name and type exists",
+                        "Failover record set {} cannot be created: a {} record set of that name \
+                         and type exists",
                         display(&own),
                         record.text_of("Failover")
                     ));
@@ -278,15 +423,34 @@ fn apply(records: &mut Vec<Element>, action: &str, record: &Element, errors: &mu
 }
 
 /// Validates a record set on its own.
-async fn check_record(cloud: &Cloud, request: &Request, account: &str, action: &str, record: &Element) -> Result<(), AwsError> {
+async fn check_record(
+    cloud: &Cloud,
+    request: &Request,
+    account: &str,
+    action: &str,
+    record: &Element,
+) -> Result<(), AwsError> {
     if !record.text_of("Failover").is_empty() && record.text_of("SetIdentifier").is_empty() {
-        return Err(invalid_input("Invalid request: Missing field 'SetIdentifier' in Change"));
+        return Err(invalid_input(
+            "Invalid request: Missing field 'SetIdentifier' in Change",
+        ));
     }
     let check = record.text_of("HealthCheckId");
     if !check.is_empty() {
         let target = format!("/2013-04-01/healthcheck/{check}");
-        let response = cloud.moto.rest("route53", caller(request, account), Method::GET, &target, String::new()).await;
-        response.map_err(|_| bad_batch(&[format!("The specified health check {check} does not exist")]))?;
+        let response = cloud
+            .moto
+            .rest(
+                "route53",
+                caller(request, account),
+                Method::GET,
+                &target,
+                String::new(),
+            )
+            .await;
+        response.map_err(|_| {
+            bad_batch(&[format!("The specified health check {check} does not exist")])
+        })?;
     }
     // Records can outlive their load balancer, so they can be deleted.
     if let Some(alias) = record.child("AliasTarget").filter(|_| action != "DELETE") {
@@ -295,33 +459,67 @@ async fn check_record(cloud: &Cloud, request: &Request, account: &str, action: &
     Ok(())
 }
 
-/// Validates an alias of a load balancer. Its DNS name is an address here. Route 53 does not know the name until the load
-/// balancer is active, and some time longer (boto/boto#2519).
+/// Validates an alias of a load balancer. Its DNS name is an address here. Route 53 does not know
+/// the name until the load balancer is active, and some time longer (boto/boto#2519).
 fn check_alias(cloud: &Cloud, alias: &Element, kind: &str) -> Result<(), AwsError> {
     let name = absolute(alias.text_of("DNSName"));
     let zone = alias.text_of("HostedZoneId");
-    let Ok(address) = name.trim_end_matches('.').parse::<Ipv4Addr>() else { return Ok(()) };
+    let Ok(address) = name.trim_end_matches('.').parse::<Ipv4Addr>() else {
+        return Ok(());
+    };
     let refused = |problem: &str| {
-        Err(bad_batch(&[format!("Tried to create an alias that targets {name}, type {kind} in zone {zone}, but {problem}")]))
+        Err(bad_batch(&[format!(
+            "Tried to create an alias that targets {name}, type {kind} in zone {zone}, but \
+             {problem}"
+        )]))
     };
     let state = cloud.state();
-    match state.load_balancers.values().find(|load_balancer| load_balancer.address == address) {
+    match state
+        .load_balancers
+        .values()
+        .find(|load_balancer| load_balancer.address == address)
+    {
         Some(load_balancer) if zone != canonical_zone(&load_balancer.region) => {
             refused("the alias target name does not lie within the target zone")
         }
-        Some(load_balancer) if load_balancer.active_from + cloud.config.timing.visible_after <= Instant::now() => Ok(()),
+        Some(load_balancer)
+            if load_balancer.active_from + cloud.config.timing.visible_after <= Instant::now() =>
+        {
+            Ok(())
+        }
         _ => refused("that target was not found"),
     }
 }
 
 /// Restores record sets that must remain: moto deletes all with the same set identifier.
-async fn restore(cloud: &Cloud, request: &Request, account: &str, target: &str, expected: &[Element]) -> Result<(), AwsError> {
-    let now: BTreeSet<Key> = records(cloud, request, account, target).await?.iter().map(key).collect();
+async fn restore(
+    cloud: &Cloud,
+    request: &Request,
+    account: &str,
+    target: &str,
+    expected: &[Element],
+) -> Result<(), AwsError> {
+    let now: BTreeSet<Key> = records(cloud, request, account, target)
+        .await?
+        .iter()
+        .map(key)
+        .collect();
     for record in expected.iter().filter(|record| !now.contains(&key(record))) {
-        let change = Element::new("Change").leaf("Action", "UPSERT").node(record.clone());
+        let change = Element::new("Change")
+            .leaf("Action", "UPSERT")
+            .node(record.clone());
         let batch = Element::new("ChangeBatch").node(Element::new("Changes").node(change));
         let body = with_namespace(Element::new("ChangeResourceRecordSetsRequest").node(batch));
-        cloud.moto.rest("route53", caller(request, account), Method::POST, target, body.document()).await?;
+        cloud
+            .moto
+            .rest(
+                "route53",
+                caller(request, account),
+                Method::POST,
+                target,
+                body.document(),
+            )
+            .await?;
     }
     Ok(())
 }
@@ -335,7 +533,11 @@ fn with_status(cloud: &Cloud, response: Response) -> Response {
     let mut tree = response.tree();
     if let Some(info) = tree.child_mut("ChangeInfo") {
         let id = id_of(info.text_of("Id"));
-        let pending = cloud.state().changes_in_sync_from.get(&id).is_some_and(|from| *from > Instant::now());
+        let pending = cloud
+            .state()
+            .changes_in_sync_from
+            .get(&id)
+            .is_some_and(|from| *from > Instant::now());
         info.set("Status", if pending { "PENDING" } else { "INSYNC" });
     }
     response.replaced(&tree)

@@ -53,34 +53,72 @@ async fn records(cloud: &Cloud, name: &str) -> Result<Vec<Element>, Error> {
     let zones = get(cloud, "/2013-04-01/hostedzone", "ListHostedZones").await?;
     let mut result = Vec::new();
     for zone in zones.all("HostedZone") {
-        let id = zone.text_of("Id").rsplit('/').next().unwrap_or_default().to_owned();
+        let id = zone
+            .text_of("Id")
+            .rsplit('/')
+            .next()
+            .unwrap_or_default()
+            .to_owned();
         let path = format!("/2013-04-01/hostedzone/{id}/rrset?maxitems=300");
         let sets = get(cloud, &path, "ListResourceRecordSets").await?;
-        let matches = |set: &&Element| set.text_of("Name").eq_ignore_ascii_case(name) && set.text_of("Type") == "A";
-        result.extend(sets.all("ResourceRecordSet").into_iter().filter(matches).cloned());
+        let matches = |set: &&Element| {
+            set.text_of("Name").eq_ignore_ascii_case(name) && set.text_of("Type") == "A"
+        };
+        result.extend(
+            sets.all("ResourceRecordSet")
+                .into_iter()
+                .filter(matches)
+                .cloned(),
+        );
     }
     Ok(result)
 }
 
 async fn get(cloud: &Cloud, target: &str, call: &str) -> Result<Element, Error> {
-    let account = cloud.config.credentials.first().map(|own| own.account.clone()).unwrap_or_default();
-    let caller = Caller { account: &account, region: "us-east-1" };
-    let response = cloud.moto.rest("route53", caller, Method::GET, target, String::new()).await;
-    response.map_err(|error| Error::Rejected { call: format!("route53:{call}"), code: error.code, message: error.message })
+    let account = cloud
+        .config
+        .credentials
+        .first()
+        .map(|own| own.account.clone())
+        .unwrap_or_default();
+    let caller = Caller {
+        account: &account,
+        region: "us-east-1",
+    };
+    let response = cloud
+        .moto
+        .rest("route53", caller, Method::GET, target, String::new())
+        .await;
+    response.map_err(|error| Error::Rejected {
+        call: format!("route53:{call}"),
+        code: error.code,
+        message: error.message,
+    })
 }
 
-/// Returns the values of a record, or the load balancer that it is an alias of. Its DNS name is its address.
+/// Returns the values of a record, or the load balancer that it is an alias of. Its DNS name is its
+/// address.
 fn addresses(record: &Element) -> Vec<Ipv4Addr> {
-    let values = record.all("Value").into_iter().map(|value| value.text().to_owned());
-    let alias = record.child("AliasTarget").map(|alias| alias.text_of("DNSName").trim_end_matches('.').to_owned());
-    values.chain(alias).filter_map(|address| address.parse().ok()).collect()
+    let values = record
+        .all("Value")
+        .into_iter()
+        .map(|value| value.text().to_owned());
+    let alias = record
+        .child("AliasTarget")
+        .map(|alias| alias.text_of("DNSName").trim_end_matches('.').to_owned());
+    values
+        .chain(alias)
+        .filter_map(|address| address.parse().ok())
+        .collect()
 }
 
 /// Whether a record is healthy, according to its health check and to the targets of its alias.
 async fn is_healthy(cloud: &Arc<Cloud>, record: &Element) -> Result<bool, Error> {
     let alias = record.child("AliasTarget");
     if alias.is_some_and(|alias| alias.text_of("EvaluateTargetHealth") == "true")
-        && !addresses(record).iter().all(|address| has_healthy_targets(cloud, *address))
+        && !addresses(record)
+            .iter()
+            .all(|address| has_healthy_targets(cloud, *address))
     {
         return Ok(false);
     }
@@ -88,8 +126,16 @@ async fn is_healthy(cloud: &Arc<Cloud>, record: &Element) -> Result<bool, Error>
     if check.is_empty() {
         return Ok(true);
     }
-    let result = get(cloud, &format!("/2013-04-01/healthcheck/{check}"), "GetHealthCheck").await?;
-    let config = result.at(&["HealthCheck", "HealthCheckConfig"]).cloned().unwrap_or_default();
+    let result = get(
+        cloud,
+        &format!("/2013-04-01/healthcheck/{check}"),
+        "GetHealthCheck",
+    )
+    .await?;
+    let config = result
+        .at(&["HealthCheck", "HealthCheckConfig"])
+        .cloned()
+        .unwrap_or_default();
     let attempts: u32 = config.text_of("FailureThreshold").parse().unwrap_or(3);
     for _ in 0..attempts {
         if passes(&config).await {
@@ -102,23 +148,45 @@ async fn is_healthy(cloud: &Arc<Cloud>, record: &Element) -> Result<bool, Error>
 /// A load balancer is healthy if each of its target groups has a healthy target or no targets.
 fn has_healthy_targets(cloud: &Cloud, address: Ipv4Addr) -> bool {
     let state = cloud.state();
-    let Some(load_balancer) = state.load_balancers.values().find(|load_balancer| load_balancer.address == address) else {
+    let Some(load_balancer) = state
+        .load_balancers
+        .values()
+        .find(|load_balancer| load_balancer.address == address)
+    else {
         return false;
     };
-    let groups = load_balancer.listeners.values().filter_map(|listener| state.target_groups.get(&listener.target_group));
+    let groups = load_balancer
+        .listeners
+        .values()
+        .filter_map(|listener| state.target_groups.get(&listener.target_group));
     groups
         .filter(|group| !group.targets.is_empty())
-        .all(|group| group.targets.values().any(|target| target.state == TargetState::Healthy && !target.is_draining()))
+        .all(|group| {
+            group
+                .targets
+                .values()
+                .any(|target| target.state == TargetState::Healthy && !target.is_draining())
+        })
 }
 
 /// Runs an HTTPS health check. Accepts any certificate, and status codes from 200 to 399.
 async fn passes(config: &Element) -> bool {
-    let field = if config.text_of("IPAddress").is_empty() { "FullyQualifiedDomainName" } else { "IPAddress" };
+    let field = if config.text_of("IPAddress").is_empty() {
+        "FullyQualifiedDomainName"
+    } else {
+        "IPAddress"
+    };
     let host = config.text_of(field).trim_end_matches('.').to_owned();
     let port: u16 = config.text_of("Port").parse().unwrap_or(443);
     let path = config.text_of("ResourcePath").to_owned();
-    let record_check = tokio::time::timeout(LIMIT, async { status(&host, port, &path).await.ok().flatten() }).await;
-    record_check.ok().flatten().is_some_and(|status| (200..400).contains(&status))
+    let record_check = tokio::time::timeout(LIMIT, async {
+        status(&host, port, &path).await.ok().flatten()
+    })
+    .await;
+    record_check
+        .ok()
+        .flatten()
+        .is_some_and(|status| (200..400).contains(&status))
 }
 
 async fn status(host: &str, port: u16, path: &str) -> std::io::Result<Option<u16>> {
@@ -131,12 +199,21 @@ async fn status(host: &str, port: u16, path: &str) -> std::io::Result<Option<u16
         .with_no_client_auth();
     let name = ServerName::try_from(host.to_owned()).map_err(std::io::Error::other)?;
     let stream = TcpStream::connect((host, port)).await?;
-    let mut stream = TlsConnector::from(Arc::new(config)).connect(name, stream).await?;
-    stream.write_all(format!("GET {path} HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n").as_bytes()).await?;
+    let mut stream = TlsConnector::from(Arc::new(config))
+        .connect(name, stream)
+        .await?;
+    stream
+        .write_all(
+            format!("GET {path} HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n").as_bytes(),
+        )
+        .await?;
     // `HTTP/1.1 200`
     let mut line = [0; 12];
     stream.read_exact(&mut line).await?;
-    Ok(std::str::from_utf8(&line).ok().and_then(|line| line.split(' ').nth(1)).and_then(|status| status.parse().ok()))
+    Ok(std::str::from_utf8(&line)
+        .ok()
+        .and_then(|line| line.split(' ').nth(1))
+        .and_then(|status| status.parse().ok()))
 }
 
 /// Accepts any certificate, like Route 53.
@@ -161,7 +238,12 @@ impl ServerCertVerifier for AnyCertificate {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        verify_tls12_signature(message, certificate, signature, &self.0.signature_verification_algorithms)
+        verify_tls12_signature(
+            message,
+            certificate,
+            signature,
+            &self.0.signature_verification_algorithms,
+        )
     }
 
     fn verify_tls13_signature(
@@ -170,7 +252,12 @@ impl ServerCertVerifier for AnyCertificate {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        verify_tls13_signature(message, certificate, signature, &self.0.signature_verification_algorithms)
+        verify_tls13_signature(
+            message,
+            certificate,
+            signature,
+            &self.0.signature_verification_algorithms,
+        )
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {

@@ -64,7 +64,11 @@ pub(crate) const REVIEWED: &[&str] = &[
     "UploadPart",
 ];
 
-pub(crate) async fn execute(cloud: &Cloud, request: &Request, account: &str) -> Result<Response, AwsError> {
+pub(crate) async fn execute(
+    cloud: &Cloud,
+    request: &Request,
+    account: &str,
+) -> Result<Response, AwsError> {
     if request.action == s3_actions::ACCOUNT_BLOCK {
         return public::of_account(cloud, &request.headers);
     }
@@ -87,7 +91,11 @@ pub(crate) async fn execute(cloud: &Cloud, request: &Request, account: &str) -> 
             let response = cloud.moto.forward(request, account).await?;
             if response.is_ok() {
                 let from = Instant::now() + cloud.config.timing.replicable_after;
-                cloud.state().replicable_from.entry(request.bucket.clone()).or_insert(from);
+                cloud
+                    .state()
+                    .replicable_from
+                    .entry(request.bucket.clone())
+                    .or_insert(from);
             }
             Ok(response)
         }
@@ -101,47 +109,81 @@ pub(crate) async fn execute(cloud: &Cloud, request: &Request, account: &str) -> 
         "GetBucketPolicy" => policy::get(cloud, request, account).await,
         "PutBucketPolicy" => policy::put(cloud, request, account).await,
         "DeleteBucketPolicy" => policy::delete(cloud, request, account).await,
-        "Unknown" => Err(AwsError::new("MethodNotAllowed", "The specified method is not allowed against this resource.")
-            .with_status(StatusCode::METHOD_NOT_ALLOWED)),
+        "Unknown" => Err(AwsError::new(
+            "MethodNotAllowed",
+            "The specified method is not allowed against this resource.",
+        )
+        .with_status(StatusCode::METHOD_NOT_ALLOWED)),
         _ => {
             let response = cloud.moto.forward(request, account).await?;
             // For some errors, moto only returns the status.
-            if response.status == StatusCode::FORBIDDEN && request.method != Method::HEAD && response.code().starts_with("HTTP ")
+            if response.status == StatusCode::FORBIDDEN
+                && request.method != Method::HEAD
+                && response.code().starts_with("HTTP ")
             {
-                return Err(AwsError::new("AccessDenied", "Access Denied").with_status(StatusCode::FORBIDDEN));
+                return Err(AwsError::new("AccessDenied", "Access Denied")
+                    .with_status(StatusCode::FORBIDDEN));
             }
             let response = with_root_name(&request.action, response);
-            Ok(if request.action == "GetBucketEncryption" && response.is_ok() { with_blocked_types(response) } else { response })
+            Ok(
+                if request.action == "GetBucketEncryption" && response.is_ok() {
+                    with_blocked_types(response)
+                } else {
+                    response
+                },
+            )
         }
     }
 }
 
-/// Rejects calls that the bucket's policy denies to everybody. Ignores statements with conditions, such as the one that
-/// requires TLS.
+/// Rejects calls that the bucket's policy denies to everybody. Ignores statements with conditions,
+/// such as the one that requires TLS.
 async fn check_policy(cloud: &Cloud, request: &Request, account: &str) -> Result<(), AwsError> {
-    if request.bucket.is_empty() || request.action.ends_with("BucketPolicy") || request.action == "CreateBucket" {
+    if request.bucket.is_empty()
+        || request.action.ends_with("BucketPolicy")
+        || request.action == "CreateBucket"
+    {
         return Ok(());
     }
     let target = format!("/{}?policy", request.bucket);
     // The bucket does not exist or has no policy.
-    let Ok(text) = cloud.moto.rest_text("s3", caller(request, account), &target).await else { return Ok(()) };
+    let Ok(text) = cloud
+        .moto
+        .rest_text("s3", caller(request, account), &target)
+        .await
+    else {
+        return Ok(());
+    };
     let policy: serde_json::Value = serde_json::from_str(&text).unwrap_or_default();
     let action = format!("s3:{}", request.action);
     let names = |value: &serde_json::Value| match value {
         serde_json::Value::String(name) => vec![name.clone()],
-        serde_json::Value::Array(names) => names.iter().filter_map(|name| name.as_str().map(str::to_owned)).collect(),
+        serde_json::Value::Array(names) => names
+            .iter()
+            .filter_map(|name| name.as_str().map(str::to_owned))
+            .collect(),
         _ => Vec::new(),
     };
     let forbids = |statement: &serde_json::Value| {
         statement["Effect"] == "Deny"
             && statement["Principal"] == "*"
             && statement["Condition"].is_null()
-            && names(&statement["Action"]).iter().any(|name| glob(name, &action))
+            && names(&statement["Action"])
+                .iter()
+                .any(|name| glob(name, &action))
     };
-    if policy["Statement"].as_array().is_some_and(|statements| statements.iter().any(forbids)) {
+    if policy["Statement"]
+        .as_array()
+        .is_some_and(|statements| statements.iter().any(forbids))
+    {
         return Err(AwsError::new(
             "AccessDenied",
-            format!("User: arn:aws:iam::{account}:user/sandbox is not authorized to perform: {action} on resource: \"arn:aws:s3:::{}\" with an explicit deny in a resource-based policy", request.bucket),
+            format!(
+                "User: arn:aws:iam::{account}:user/sandbox is not authorized to perform: \
+                 {action} on resource: \"arn:aws:s3:::{}\" with an explicit deny in a \
+                 resource-based policy",
+                request.bucket
+            ),
         )
         .with_status(StatusCode::FORBIDDEN));
     }
@@ -164,7 +206,13 @@ const ROOTS: [(&str, &str); 11] = [
 ];
 
 fn with_root_name(action: &str, response: Response) -> Response {
-    let Some((_, name)) = ROOTS.iter().find(|(known, _)| *known == action).filter(|_| response.is_ok()) else { return response };
+    let Some((_, name)) = ROOTS
+        .iter()
+        .find(|(known, _)| *known == action)
+        .filter(|_| response.is_ok())
+    else {
+        return response;
+    };
     let mut tree = response.tree();
     if tree.name == *name || tree.name.is_empty() {
         return response;
@@ -176,7 +224,10 @@ fn with_root_name(action: &str, response: Response) -> Response {
 /// S3 blocks SSE-C unless a rule says otherwise (hashicorp/terraform-provider-aws#47320).
 fn with_blocked_types(response: Response) -> Response {
     let mut tree = response.tree();
-    for rule in tree.elements_mut().filter(|rule| rule.child("BlockedEncryptionTypes").is_none()) {
+    for rule in tree
+        .elements_mut()
+        .filter(|rule| rule.child("BlockedEncryptionTypes").is_none())
+    {
         rule.push(Element::new("BlockedEncryptionTypes").leaf("EncryptionType", "SSE-C"));
     }
     response.replaced(&tree)
@@ -190,21 +241,32 @@ fn redirect(cloud: &Cloud, request: &Request) -> Option<Response> {
     }
     let error = AwsError::new(
         "PermanentRedirect",
-        "The bucket you are attempting to access must be addressed using the specified endpoint. Please send all future requests to this endpoint.",
+        "The bucket you are attempting to access must be addressed using the specified endpoint. \
+         Please send all future requests to this endpoint.",
     )
     .with_status(StatusCode::MOVED_PERMANENTLY);
     let mut response = error.response(Service::S3);
     // Other responses do not always have the region (`S3RegionRedirector` in botocore).
     if request.method == Method::HEAD {
-        response.headers.insert("x-amz-bucket-region", HeaderValue::from_str(&region).ok()?);
+        response
+            .headers
+            .insert("x-amz-bucket-region", HeaderValue::from_str(&region).ok()?);
         response.body = bytes::Bytes::new();
     }
     Some(response)
 }
 
-/// Prefixes and suffixes of bucket names that S3 reserves (S3 user guide, "General purpose bucket naming rules").
+/// Prefixes and suffixes of bucket names that S3 reserves (S3 user guide, "General purpose bucket
+/// naming rules").
 const RESERVED_PREFIXES: [&str; 3] = ["xn--", "sthree-", "amzn-s3-demo-"];
-const RESERVED_SUFFIXES: [&str; 6] = ["-s3alias", "--ol-s3", ".mrap", "--x-s3", "--table-s3", "-an"];
+const RESERVED_SUFFIXES: [&str; 6] = [
+    "-s3alias",
+    "--ol-s3",
+    ".mrap",
+    "--x-s3",
+    "--table-s3",
+    "-an",
+];
 
 fn check_name(name: &str) -> Result<(), AwsError> {
     let letters = |letter: char| letter.is_ascii_lowercase() || letter.is_ascii_digit();
@@ -214,39 +276,76 @@ fn check_name(name: &str) -> Result<(), AwsError> {
         && name.starts_with(letters)
         && name.ends_with(letters)
         && !name.contains("..")
-        && !RESERVED_PREFIXES.iter().any(|prefix| name.starts_with(prefix))
-        && !RESERVED_SUFFIXES.iter().any(|suffix| name.ends_with(suffix))
+        && !RESERVED_PREFIXES
+            .iter()
+            .any(|prefix| name.starts_with(prefix))
+        && !RESERVED_SUFFIXES
+            .iter()
+            .any(|suffix| name.ends_with(suffix))
         && name.parse::<std::net::Ipv4Addr>().is_err();
-    if good { Ok(()) } else { Err(AwsError::new("InvalidBucketName", "The specified bucket is not valid.")) }
+    if good {
+        Ok(())
+    } else {
+        Err(AwsError::new(
+            "InvalidBucketName",
+            "The specified bucket is not valid.",
+        ))
+    }
 }
 
 async fn create(cloud: &Cloud, request: &Request, account: &str) -> Result<Response, AwsError> {
     check_name(&request.bucket)?;
     let constraint = request.tree().text_of("LocationConstraint").to_owned();
-    let region = if constraint.is_empty() { "us-east-1" } else { constraint.as_str() };
+    let region = if constraint.is_empty() {
+        "us-east-1"
+    } else {
+        constraint.as_str()
+    };
     if constraint == "us-east-1" {
-        return Err(AwsError::new("InvalidLocationConstraint", "The specified location-constraint is not valid"));
-    }
-    if request.region != "us-east-1" && region != request.region {
-        let what = if constraint.is_empty() { "unspecified" } else { &constraint };
         return Err(AwsError::new(
-            "IllegalLocationConstraintException",
-            format!("The {what} location constraint is incompatible for the region specific endpoint this request was sent to."),
+            "InvalidLocationConstraint",
+            "The specified location-constraint is not valid",
         ));
     }
-    if cloud.state().buckets.get(&request.bucket).is_some_and(|bucket| bucket.account != account) {
+    if request.region != "us-east-1" && region != request.region {
+        let what = if constraint.is_empty() {
+            "unspecified"
+        } else {
+            &constraint
+        };
+        return Err(AwsError::new(
+            "IllegalLocationConstraintException",
+            format!(
+                "The {what} location constraint is incompatible for the region specific endpoint \
+                 this request was sent to."
+            ),
+        ));
+    }
+    if cloud
+        .state()
+        .buckets
+        .get(&request.bucket)
+        .is_some_and(|bucket| bucket.account != account)
+    {
         return Err(AwsError::new(
             "BucketAlreadyExists",
-            "The requested bucket name is not available. The bucket namespace is shared by all users of the system. Please select a different name and try again.",
+            "The requested bucket name is not available. The bucket namespace is shared by all \
+             users of the system. Please select a different name and try again.",
         )
         .with_status(StatusCode::CONFLICT));
     }
     let response = cloud.moto.forward(request, account).await?;
     if response.is_ok() {
-        let bucket = Bucket { account: account.to_owned(), region: region.to_owned() };
+        let bucket = Bucket {
+            account: account.to_owned(),
+            region: region.to_owned(),
+        };
         let is_new = {
             let mut state = cloud.state();
-            let is_new = state.buckets.insert(request.bucket.clone(), bucket).is_none();
+            let is_new = state
+                .buckets
+                .insert(request.bucket.clone(), bucket)
+                .is_none();
             if is_new {
                 state.record_created("CreateBucket", &request.bucket, Instant::now());
             }
@@ -255,7 +354,13 @@ async fn create(cloud: &Cloud, request: &Request, account: &str) -> Result<Respo
         if is_new {
             set_defaults(cloud, caller(request, account), &request.bucket).await?;
             // moto ignores the tags in the request.
-            tags::set(cloud, caller(request, account), &request.bucket, &tags::read(&request.tree())).await?;
+            tags::set(
+                cloud,
+                caller(request, account),
+                &request.bucket,
+                &tags::read(&request.tree()),
+            )
+            .await?;
         }
     }
     Ok(response)
@@ -268,10 +373,21 @@ async fn set_defaults(cloud: &Cloud, caller: Caller<'_>, bucket: &str) -> Result
             .node(Element::new("ApplyServerSideEncryptionByDefault").leaf("SSEAlgorithm", "AES256"))
             .leaf("BucketKeyEnabled", "false"),
     );
-    let block =
-        public::SETTINGS.into_iter().fold(Element::new("PublicAccessBlockConfiguration"), |block, name| block.leaf(name, "true"));
+    let block = public::SETTINGS.into_iter().fold(
+        Element::new("PublicAccessBlockConfiguration"),
+        |block, name| block.leaf(name, "true"),
+    );
     for (key, body) in [("encryption", encryption), ("publicAccessBlock", block)] {
-        cloud.moto.rest("s3", caller, Method::PUT, &format!("/{bucket}?{key}"), body.document()).await?;
+        cloud
+            .moto
+            .rest(
+                "s3",
+                caller,
+                Method::PUT,
+                &format!("/{bucket}?{key}"),
+                body.document(),
+            )
+            .await?;
     }
     Ok(())
 }
@@ -280,22 +396,35 @@ async fn set_defaults(cloud: &Cloud, caller: Caller<'_>, bucket: &str) -> Result
 fn check_lifecycle(config: &Element) -> Result<(), AwsError> {
     let invalid = |message: String| AwsError::new("InvalidArgument", message);
     for rule in config.all("Rule") {
-        let days = |action: &str| rule.at(&[action, "Days"]).and_then(|days| days.text().parse::<u32>().ok());
+        let days = |action: &str| {
+            rule.at(&[action, "Days"])
+                .and_then(|days| days.text().parse::<u32>().ok())
+        };
         for name in ["Days", "NoncurrentDays", "DaysAfterInitiation"] {
             for element in rule.all(name) {
-                if !element.text().parse::<u32>().is_ok_and(|days| days > 0 || name == "Days") {
-                    return Err(invalid(format!("'{name}' for lifecycle actions must be a positive integer")));
+                if !element
+                    .text()
+                    .parse::<u32>()
+                    .is_ok_and(|days| days > 0 || name == "Days")
+                {
+                    return Err(invalid(format!(
+                        "'{name}' for lifecycle actions must be a positive integer"
+                    )));
                 }
             }
         }
         if days("Expiration") == Some(0) {
-            return Err(invalid("'Days' for Expiration action must be a positive integer".to_owned()));
+            return Err(invalid(
+                "'Days' for Expiration action must be a positive integer".to_owned(),
+            ));
         }
         if let (Some(expiry), Some(transition)) = (days("Expiration"), days("Transition"))
             && expiry <= transition
         {
             return Err(invalid(
-                "'Days' in the Expiration action must be greater than 'Days' in the Transition action".to_owned(),
+                "'Days' in the Expiration action must be greater than 'Days' in the Transition \
+                 action"
+                    .to_owned(),
             ));
         }
     }
@@ -303,16 +432,32 @@ fn check_lifecycle(config: &Element) -> Result<(), AwsError> {
 }
 
 /// Whether a bucket contains objects, versions or delete markers.
-async fn holds_something(cloud: &Cloud, caller: Caller<'_>, bucket: &str) -> Result<bool, AwsError> {
-    let tree = cloud.moto.rest("s3", caller, Method::GET, &format!("/{bucket}?versions"), String::new()).await?;
-    Ok(tree.elements().any(|element| ["Version", "DeleteMarker"].contains(&element.name.as_str())))
+async fn holds_something(
+    cloud: &Cloud,
+    caller: Caller<'_>,
+    bucket: &str,
+) -> Result<bool, AwsError> {
+    let tree = cloud
+        .moto
+        .rest(
+            "s3",
+            caller,
+            Method::GET,
+            &format!("/{bucket}?versions"),
+            String::new(),
+        )
+        .await?;
+    Ok(tree
+        .elements()
+        .any(|element| ["Version", "DeleteMarker"].contains(&element.name.as_str())))
 }
 
 async fn delete(cloud: &Cloud, request: &Request, account: &str) -> Result<Response, AwsError> {
     if holds_something(cloud, caller(request, account), &request.bucket).await? {
         return Err(AwsError::new(
             "BucketNotEmpty",
-            "The bucket you tried to delete is not empty. You must delete all versions in the bucket.",
+            "The bucket you tried to delete is not empty. You must delete all versions in the \
+             bucket.",
         )
         .with_status(StatusCode::CONFLICT));
     }
@@ -327,23 +472,51 @@ async fn delete(cloud: &Cloud, request: &Request, account: &str) -> Result<Respo
 }
 
 async fn is_versioned(cloud: &Cloud, caller: Caller<'_>, bucket: &str) -> Result<bool, AwsError> {
-    let tree = cloud.moto.rest("s3", caller, Method::GET, &format!("/{bucket}?versioning"), String::new()).await?;
-    let known = cloud.state().replicable_from.get(bucket).is_some_and(|from| *from <= Instant::now());
+    let tree = cloud
+        .moto
+        .rest(
+            "s3",
+            caller,
+            Method::GET,
+            &format!("/{bucket}?versioning"),
+            String::new(),
+        )
+        .await?;
+    let known = cloud
+        .state()
+        .replicable_from
+        .get(bucket)
+        .is_some_and(|from| *from <= Instant::now());
     Ok(known && tree.text_of("Status") == "Enabled")
 }
 
 /// Replication requires versioning on both buckets and a usable role.
-async fn put_replication(cloud: &Cloud, request: &Request, account: &str) -> Result<Response, AwsError> {
+async fn put_replication(
+    cloud: &Cloud,
+    request: &Request,
+    account: &str,
+) -> Result<Response, AwsError> {
     let caller = caller(request, account);
     let config = request.tree();
     if !is_versioned(cloud, caller, &request.bucket).await? {
-        return Err(invalid_request("Versioning must be 'Enabled' on the bucket to apply a replication configuration"));
+        return Err(invalid_request(
+            "Versioning must be 'Enabled' on the bucket to apply a replication configuration",
+        ));
     }
     for destination in config.all("Destination") {
-        let bucket = destination.text_of("Bucket").rsplit(':').next().unwrap_or_default().to_owned();
+        let bucket = destination
+            .text_of("Bucket")
+            .rsplit(':')
+            .next()
+            .unwrap_or_default()
+            .to_owned();
         match is_versioned(cloud, caller, &bucket).await {
             Ok(true) => {}
-            Ok(false) => return Err(invalid_request("Destination bucket must have versioning enabled.")),
+            Ok(false) => {
+                return Err(invalid_request(
+                    "Destination bucket must have versioning enabled.",
+                ));
+            }
             Err(_) => return Err(invalid_request("Destination bucket must exist.")),
         }
     }
@@ -351,21 +524,30 @@ async fn put_replication(cloud: &Cloud, request: &Request, account: &str) -> Res
         let filtered = rule.child("Filter").is_some();
         if filtered && rule.child("DeleteMarkerReplication").is_none() {
             return Err(invalid_request(
-                "DeleteMarkerReplication must be specified for this version of Cross Region Replication configuration schema.",
+                "DeleteMarkerReplication must be specified for this version of Cross Region \
+                 Replication configuration schema.",
             ));
         }
         if filtered && rule.child("Priority").is_none() {
             return Err(invalid_request(
-                "Priority must be specified for this version of Cross Region Replication configuration schema.",
+                "Priority must be specified for this version of Cross Region Replication \
+                 configuration schema.",
             ));
         }
     }
     let role = config.text_of("Role").to_owned();
     let name = role.rsplit('/').next().unwrap_or_default().to_owned();
-    let usable_from = cloud.state().roles_usable_from.get(&(account.to_owned(), name)).copied();
+    let usable_from = cloud
+        .state()
+        .roles_usable_from
+        .get(&(account.to_owned(), name))
+        .copied();
     if usable_from.is_none_or(|from| from > Instant::now()) {
         // The error code of S3 is not documented.
-        return Err(AwsError::new("InvalidArgument", format!("Invalid role: `{role}` does not exist or cannot be used yet")));
+        return Err(AwsError::new(
+            "InvalidArgument",
+            format!("Invalid role: `{role}` does not exist or cannot be used yet"),
+        ));
     }
     cloud.moto.forward(request, account).await
 }

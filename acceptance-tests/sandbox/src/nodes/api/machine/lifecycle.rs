@@ -10,36 +10,55 @@ use crate::nodes::state::{Stage, uuid};
 
 pub(super) fn reboot(call: &Call) -> Result<Reply, Status> {
     shut_down(call, true)?;
-    let message = wire::Reboot { metadata: None, actor_id: uuid() };
-    Ok(Reply::message(&wire::RebootResponse { messages: vec![message] }))
+    let message = wire::Reboot {
+        metadata: None,
+        actor_id: uuid(),
+    };
+    Ok(Reply::message(&wire::RebootResponse {
+        messages: vec![message],
+    }))
 }
 
 pub(super) fn shutdown(call: &Call) -> Result<Reply, Status> {
     shut_down(call, false)?;
-    let message = wire::Shutdown { metadata: None, actor_id: uuid() };
-    Ok(Reply::message(&wire::ShutdownResponse { messages: vec![message] }))
+    let message = wire::Shutdown {
+        metadata: None,
+        actor_id: uuid(),
+    };
+    Ok(Reply::message(&wire::ShutdownResponse {
+        messages: vec![message],
+    }))
 }
 
 fn shut_down(call: &Call, reboot: bool) -> Result<(), Status> {
     let stage = call.read(|node| node.stage)?;
-    if matches!(stage, Stage::Rebooting | Stage::ShuttingDown | Stage::Resetting) {
-        return Err(Status::failed_precondition("the node is already shutting down"));
+    if matches!(
+        stage,
+        Stage::Rebooting | Stage::ShuttingDown | Stage::Resetting
+    ) {
+        return Err(Status::failed_precondition(
+            "the node is already shutting down",
+        ));
     }
     call.shut_down(reboot);
     Ok(())
 }
 
-/// Wipes the disk, or some of its partitions, and shuts the node down. A graceful reset removes the node from etcd first.
+/// Wipes the disk, or some of its partitions, and shuts the node down. A graceful reset removes the
+/// node from etcd first.
 pub(super) fn reset(call: &Call) -> Result<Reply, Status> {
     let request: wire::ResetRequest = call.decode()?;
     if request.mode() == WipeMode::SystemDisk && !request.user_disks_to_wipe.is_empty() {
         return Err(Status::unknown(
-            "reset failed: invalid input, wipe mode SYSTEM_DISK doesn't support UserDisksToWipe parameter",
+            "reset failed: invalid input, wipe mode SYSTEM_DISK doesn't support UserDisksToWipe \
+             parameter",
         ));
     }
     let is_wiped = |label: &str| {
         let partitions = &request.system_partitions_to_wipe;
-        let is_selected = partitions.iter().any(|partition| partition.wipe && partition.label == label);
+        let is_selected = partitions
+            .iter()
+            .any(|partition| partition.wipe && partition.label == label);
         request.mode() != WipeMode::UserDisks && (partitions.is_empty() || is_selected)
     };
     call.runtime.state.update(|state| {
@@ -62,6 +81,11 @@ pub(super) fn reset(call: &Call) -> Result<Reply, Status> {
         }
     });
     call.shut_down(request.reboot);
-    let message = wire::Reset { metadata: None, actor_id: uuid() };
-    Ok(Reply::message(&wire::ResetResponse { messages: vec![message] }))
+    let message = wire::Reset {
+        metadata: None,
+        actor_id: uuid(),
+    };
+    Ok(Reply::message(&wire::ResetResponse {
+        messages: vec![message],
+    }))
 }

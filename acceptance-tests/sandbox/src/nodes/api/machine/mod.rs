@@ -77,17 +77,26 @@ pub(super) async fn answer(call: &Call, method: &str) -> Result<Reply, Status> {
     if !call.read(Node::is_control_plane)?
         && let Some(feature) = control_plane_feature(method)
     {
-        return Err(Status::unimplemented(format!("{feature} is only available on control plane nodes")));
+        return Err(Status::unimplemented(format!(
+            "{feature} is only available on control plane nodes"
+        )));
     }
     match method {
         "ApplyConfiguration" => apply_config::answer(call).await,
-        _ if method.starts_with("Etcd") || method == "Bootstrap" => etcd::answer(call, method).await,
+        _ if method.starts_with("Etcd") || method == "Bootstrap" => {
+            etcd::answer(call, method).await
+        }
         "Events" => events::stream(call),
         "GenerateClientConfiguration" => credentials::talosconfig(call),
         "GenerateConfiguration" => Err(Status::unknown("invalid generate request")),
         "Hostname" => {
             let hostname = call.read(Node::hostname)?;
-            Ok(Reply::message(&wire::HostnameResponse { messages: vec![wire::Hostname { metadata: None, hostname }] }))
+            Ok(Reply::message(&wire::HostnameResponse {
+                messages: vec![wire::Hostname {
+                    metadata: None,
+                    hostname,
+                }],
+            }))
         }
         "Kubeconfig" => credentials::kubeconfig(call),
         "Read" => read(call),
@@ -107,18 +116,31 @@ pub(super) async fn answer(call: &Call, method: &str) -> Result<Reply, Status> {
         "PacketCapture" => {
             // The interface is field 1, like the service in this message.
             let request: wire::ServiceRestartRequest = call.decode()?;
-            Err(Status::not_found(format!("interface {:?} not found", request.id)))
+            Err(Status::not_found(format!(
+                "interface {:?} not found",
+                request.id
+            )))
         }
-        "Netstat" => Err(Status::internal("runtime error: invalid memory address or nil pointer dereference")),
-        "MetaWrite" => Ok(Reply::message(&wire::MetaWriteResponse { messages: vec![wire::MetaWrite::default()] })),
-        "MetaDelete" => Ok(Reply::message(&wire::MetaDeleteResponse { messages: vec![wire::MetaDelete::default()] })),
+        "Netstat" => Err(Status::internal(
+            "runtime error: invalid memory address or nil pointer dereference",
+        )),
+        "MetaWrite" => Ok(Reply::message(&wire::MetaWriteResponse {
+            messages: vec![wire::MetaWrite::default()],
+        })),
+        "MetaDelete" => Ok(Reply::message(&wire::MetaDeleteResponse {
+            messages: vec![wire::MetaDelete::default()],
+        })),
         "Copy" | "DiskUsage" | "Dmesg" | "List" => Ok(Reply::all::<Data>(&[], None)),
-        "CPUInfo" | "DiskStats" | "LoadAvg" | "LogsContainers" | "Memory" | "Mounts" | "NetworkDeviceStats" | "Processes"
-        | "Stats" | "SystemStat" => {
+        "CPUInfo" | "DiskStats" | "LoadAvg" | "LogsContainers" | "Memory" | "Mounts"
+        | "NetworkDeviceStats" | "Processes" | "Stats" | "SystemStat" => {
             // Clients get one empty message, which is encoded the same for all of these.
-            Ok(Reply::message(&wire::MountsResponse { messages: vec![wire::Mounts::default()] }))
+            Ok(Reply::message(&wire::MountsResponse {
+                messages: vec![wire::Mounts::default()],
+            }))
         }
-        other => Err(Status::unimplemented(format!("the sandbox does not simulate {other}"))),
+        other => Err(Status::unimplemented(format!(
+            "the sandbox does not simulate {other}"
+        ))),
     }
 }
 
@@ -150,15 +172,30 @@ pub(super) fn answer_other(call: &Call, service: &str, method: &str) -> Reply {
                 system_disk: true,
                 ..Disk::default()
             };
-            Reply::message(&DisksResponse { messages: vec![Disks { metadata: None, disks: vec![disk] }] })
+            Reply::message(&DisksResponse {
+                messages: vec![Disks {
+                    metadata: None,
+                    disks: vec![disk],
+                }],
+            })
         }
         "time.TimeService" => {
             let request = TimeRequest::decode(call.message.clone()).unwrap_or_default();
-            let server =
-                if method == "Time" || request.server.is_empty() { "169.254.169.123".to_owned() } else { request.server };
+            let server = if method == "Time" || request.server.is_empty() {
+                "169.254.169.123".to_owned()
+            } else {
+                request.server
+            };
             let now: prost_types::Timestamp = std::time::SystemTime::now().into();
-            let time = Time { metadata: None, server, localtime: Some(now), remotetime: Some(now) };
-            Reply::message(&TimeResponse { messages: vec![time] })
+            let time = Time {
+                metadata: None,
+                server,
+                localtime: Some(now),
+                remotetime: Some(now),
+            };
+            Reply::message(&TimeResponse {
+                messages: vec![time],
+            })
         }
         _ => {
             let messages = vec![ControllerRuntimeDependency::default()];
@@ -185,7 +222,9 @@ fn version(call: &Call) -> Result<Reply, Status> {
         }),
         features: Some(wire::FeaturesInfo { rbac: true }),
     };
-    Ok(Reply::message(&wire::VersionResponse { messages: vec![message] }))
+    Ok(Reply::message(&wire::VersionResponse {
+        messages: vec![message],
+    }))
 }
 
 /// Returns the content of the files that clients read.
@@ -203,20 +242,29 @@ fn read(call: &Call) -> Result<Reply, Status> {
             format!("apiVersion: v1\nkind: Config\nclusters:\n- name: {name}\n  cluster:\n    server: {server}\n")
         }),
         "/etc/os-release" => Some(format!(
-            "NAME=\"Talos\"\nID=talos\nVERSION_ID={0}\nPRETTY_NAME=\"Talos ({0})\"\nHOME_URL=\"https://www.talos.dev/\"\n\
-             BUG_REPORT_URL=\"https://github.com/siderolabs/talos/issues\"\nVENDOR_NAME=\"Sidero Labs\"\n\
-             VENDOR_URL=\"https://www.siderolabs.com/\"\n",
+            "NAME=\"Talos\"\nID=talos\nVERSION_ID={0}\nPRETTY_NAME=\"Talos ({0})\"\n\
+             HOME_URL=\"https://www.talos.dev/\"\n\
+             BUG_REPORT_URL=\"https://github.com/siderolabs/talos/issues\"\n\
+             VENDOR_NAME=\"Sidero Labs\"\nVENDOR_URL=\"https://www.siderolabs.com/\"\n",
             node.system.talos
         )),
         _ => None,
     })?;
     let error = |status: Status| Ok(Reply::all::<Data>(&[], Some(status)));
     match content {
-        Some(content) => Ok(Reply::all(&[Data { metadata: None, bytes: content.into_bytes() }], None)),
+        Some(content) => Ok(Reply::all(
+            &[Data {
+                metadata: None,
+                bytes: content.into_bytes(),
+            }],
+            None,
+        )),
         None if ["/", "/etc", "/proc", "/sys", "/var"].contains(&path.as_str()) => {
             error(Status::unknown("path must be a regular file"))
         }
-        None => error(Status::not_found(format!("stat {path}: no such file or directory"))),
+        None => error(Status::not_found(format!(
+            "stat {path}: no such file or directory"
+        ))),
     }
 }
 
@@ -224,35 +272,62 @@ fn read(call: &Call) -> Result<Reply, Status> {
 fn sockets(node: &Node) -> String {
     let any = "0".repeat(32);
     let ports = [Some(50_000), node.api_server.then_some(6443)];
-    let sockets = ports.into_iter().flatten().enumerate().map(|(number, port)| {
-        format!("{number:4}: {any}:{port:04X} {any}:0000 0A 00000000:00000000 00:00000000 00000000     0        0 {port} 1\n")
-    });
-    std::iter::once("  sl  local_address remote_address st tx_queue rx_queue tr tm->when retrnsmt uid timeout inode\n".to_owned())
-        .chain(sockets)
-        .collect()
+    let sockets = ports
+        .into_iter()
+        .flatten()
+        .enumerate()
+        .map(|(number, port)| {
+            format!(
+                "{number:4}: {any}:{port:04X} {any}:0000 0A 00000000:00000000 00:00000000 \
+                 00000000     0        0 {port} 1\n"
+            )
+        });
+    std::iter::once(
+        "  sl  local_address remote_address st tx_queue rx_queue tr tm->when retrnsmt uid \
+         timeout inode\n"
+            .to_owned(),
+    )
+    .chain(sockets)
+    .collect()
 }
 
-/// Returns the containers of static pods. Talos lists them and then asks for each, which fails if the kubelet has deleted one in
-/// between (`Pods` in `internal/pkg/containers/cri/cri.go`). Here, the first call after a pod was replaced always fails.
+/// Returns the containers of static pods. Talos lists them and then asks for each, which fails if
+/// the kubelet has deleted one in between (`Pods` in `internal/pkg/containers/cri/cri.go`). Here,
+/// the first call after a pod was replaced always fails.
 fn containers(call: &Call) -> Result<Reply, Status> {
     let request: wire::ContainersRequest = call.decode()?;
     if let Some(id) = call.read(|node| node.deleted_container.clone())? {
         call.update(|node| node.deleted_container = None);
-        return Err(Status::not_found(format!("ContainerStatus {id:?} from runtime service failed: rpc error: code = NotFound")));
+        return Err(Status::not_found(format!(
+            "ContainerStatus {id:?} from runtime service failed: rpc error: code = NotFound"
+        )));
     }
     let containers = call.read(|node| {
         let name = node.node_name();
         let container = |(component, pod): (&&'static str, &StaticPod)| wire::ContainerInfo {
             namespace: request.namespace.clone(),
             id: pod.container_id(component, &name),
-            status: if pod.exited { "CONTAINER_EXITED" } else { "CONTAINER_RUNNING" }.to_owned(),
+            status: if pod.exited {
+                "CONTAINER_EXITED"
+            } else {
+                "CONTAINER_RUNNING"
+            }
+            .to_owned(),
             pod_id: format!("kube-system/{component}-{name}"),
             name: (*component).to_owned(),
         };
-        let pods = node.static_pods.iter().filter(|(_, pod)| request.namespace == "k8s.io" && pod.missing_image.is_none());
+        let pods = node
+            .static_pods
+            .iter()
+            .filter(|(_, pod)| request.namespace == "k8s.io" && pod.missing_image.is_none());
         pods.map(container).collect::<Vec<_>>()
     })?;
-    Ok(Reply::message(&wire::ContainersResponse { messages: vec![wire::Container { metadata: None, containers }] }))
+    Ok(Reply::message(&wire::ContainersResponse {
+        messages: vec![wire::Container {
+            metadata: None,
+            containers,
+        }],
+    }))
 }
 
 /// Returns the log of a container or, for a service that has not crashed, its events.
@@ -262,13 +337,28 @@ fn logs(call: &Call) -> Result<Reply, Status> {
     if request.namespace == "k8s.io" {
         let log = call.read(|node| {
             let mut pods = node.static_pods.iter();
-            let (_, pod) = pods.find(|(component, pod)| pod.container_id(component, &node.node_name()) == request.id)?;
+            let (_, pod) = pods.find(|(component, pod)| {
+                pod.container_id(component, &node.node_name()) == request.id
+            })?;
             let lines = pod.crash.iter().flat_map(|log| log.lines());
-            Some(lines.map(|line| format!("2026-01-01T00:00:00.000000000Z stderr F {line}\n")).collect::<String>())
+            Some(
+                lines
+                    .map(|line| format!("2026-01-01T00:00:00.000000000Z stderr F {line}\n"))
+                    .collect::<String>(),
+            )
         })?;
         return match log {
-            Some(log) => Ok(Reply::all(&[Data { metadata: None, bytes: log.into_bytes() }], None)),
-            None => error(Status::unknown(format!("container {:?} not found", request.id))),
+            Some(log) => Ok(Reply::all(
+                &[Data {
+                    metadata: None,
+                    bytes: log.into_bytes(),
+                }],
+                None,
+            )),
+            None => error(Status::unknown(format!(
+                "container {:?} not found",
+                request.id
+            ))),
         };
     }
     let lines = call.read(|node| {
@@ -276,11 +366,26 @@ fn logs(call: &Call) -> Result<Reply, Status> {
         if !service.log.is_empty() {
             return Some(service.log.clone());
         }
-        Some(service.events.iter().map(|(_, message, _)| format!("{message}\n")).collect::<String>())
+        Some(
+            service
+                .events
+                .iter()
+                .map(|(_, message, _)| format!("{message}\n"))
+                .collect::<String>(),
+        )
     })?;
     match lines {
-        Some(lines) => Ok(Reply::all(&[Data { metadata: None, bytes: lines.into_bytes() }], None)),
-        None => error(Status::unknown(format!("log {:?} was not registered", request.id))),
+        Some(lines) => Ok(Reply::all(
+            &[Data {
+                metadata: None,
+                bytes: lines.into_bytes(),
+            }],
+            None,
+        )),
+        None => error(Status::unknown(format!(
+            "log {:?} was not registered",
+            request.id
+        ))),
     }
 }
 
@@ -288,18 +393,23 @@ async fn image_pull(call: &Call) -> Result<Reply, Status> {
     let request: wire::ImagePullRequest = call.decode()?;
     let name = &request.reference;
     if name.contains(' ') {
-        return Err(Status::unknown(format!("failed to parse image reference {name:?}: invalid reference format")));
+        return Err(Status::unknown(format!(
+            "failed to parse image reference {name:?}: invalid reference format"
+        )));
     }
     if !registry::pull(&call.runtime, &call.id, name).await {
         return Err(Status::not_found(format!(
-            "error pulling image: 1 error(s) occurred:\n\tfailed to pull image {name:?}: failed to resolve reference {name:?}: {name}: \
-             not found"
+            "error pulling image: 1 error(s) occurred:\n\tfailed to pull image {name:?}: failed \
+             to resolve reference {name:?}: {name}: not found"
         )));
     }
-    Ok(Reply::message(&wire::ImagePullResponse { messages: vec![wire::ImagePull::default()] }))
+    Ok(Reply::message(&wire::ImagePullResponse {
+        messages: vec![wire::ImagePull::default()],
+    }))
 }
 
 fn image_list(request: wire::ImageListRequest) -> Reply {
-    let error = (request.namespace == 0).then(|| Status::new(Code::InvalidArgument, "invalid namespace NS_UNKNOWN"));
+    let error = (request.namespace == 0)
+        .then(|| Status::new(Code::InvalidArgument, "invalid namespace NS_UNKNOWN"));
     Reply::all::<wire::ImageListResponse>(&[], error)
 }

@@ -15,19 +15,29 @@ const RESTARTABLE: [&str; 3] = ["kubelet", "cri", "udevd"];
 
 pub(super) fn list(call: &Call) -> Result<Reply, Status> {
     let services = call.read(|node| node.services.iter().map(info).collect())?;
-    Ok(Reply::message(&wire::ServiceListResponse { messages: vec![wire::ServiceList { metadata: None, services }] }))
+    Ok(Reply::message(&wire::ServiceListResponse {
+        messages: vec![wire::ServiceList {
+            metadata: None,
+            services,
+        }],
+    }))
 }
 
 fn info(service: &Service) -> wire::ServiceInfo {
-    let events = service.events.iter().map(|(state, message, at)| wire::ServiceEvent {
-        msg: message.clone(),
-        state: (*state).to_owned(),
-        ts: Some((*at).into()),
-    });
+    let events = service
+        .events
+        .iter()
+        .map(|(state, message, at)| wire::ServiceEvent {
+            msg: message.clone(),
+            state: (*state).to_owned(),
+            ts: Some((*at).into()),
+        });
     wire::ServiceInfo {
         id: service.id.to_owned(),
         state: service.state.to_owned(),
-        events: Some(wire::ServiceEvents { events: events.collect() }),
+        events: Some(wire::ServiceEvents {
+            events: events.collect(),
+        }),
         health: Some(service_health(service)),
     }
 }
@@ -47,31 +57,45 @@ pub(super) fn start(call: &Call) -> Result<Reply, Status> {
     if !is_up {
         start_stopped(call, &id)?;
     }
-    let message = wire::ServiceStart { metadata: None, resp: format!("Service {id:?} started") };
-    Ok(Reply::message(&wire::ServiceStartResponse { messages: vec![message] }))
+    let message = wire::ServiceStart {
+        metadata: None,
+        resp: format!("Service {id:?} started"),
+    };
+    Ok(Reply::message(&wire::ServiceStartResponse {
+        messages: vec![message],
+    }))
 }
 
 pub(super) fn stop(call: &Call) -> Result<Reply, Status> {
     let (id, _) = requested(call)?;
-    Err(Status::unknown(format!("service {id:?} doesn't support stop operation via API")))
+    Err(Status::unknown(format!(
+        "service {id:?} doesn't support stop operation via API"
+    )))
 }
 
 pub(super) fn restart(call: &Call) -> Result<Reply, Status> {
     let (id, is_up) = requested(call)?;
     let Some(service) = RESTARTABLE.into_iter().find(|service| *service == id) else {
-        return Err(Status::unknown(format!("service {id:?} doesn't support restart operation via API")));
+        return Err(Status::unknown(format!(
+            "service {id:?} doesn't support restart operation via API"
+        )));
     };
     if is_up {
         restart_in_background(call, service);
     } else {
         start_stopped(call, service)?;
     }
-    let message = wire::ServiceRestart { metadata: None, resp: format!("Service {id:?} restarted") };
-    Ok(Reply::message(&wire::ServiceRestartResponse { messages: vec![message] }))
+    let message = wire::ServiceRestart {
+        metadata: None,
+        resp: format!("Service {id:?} restarted"),
+    };
+    Ok(Reply::message(&wire::ServiceRestartResponse {
+        messages: vec![message],
+    }))
 }
 
-/// Starts a service that does not run. Talos allows this for the kubelet and for extension services (`APIStart` in
-/// `internal/app/machined/pkg/system`).
+/// Starts a service that does not run. Talos allows this for the kubelet and for extension services
+/// (`APIStart` in `internal/app/machined/pkg/system`).
 fn start_stopped(call: &Call, id: &str) -> Result<(), Status> {
     let state = call.read(|node| node.service(id).map(|service| service.state))?;
     match (id, state) {
@@ -82,16 +106,20 @@ fn start_stopped(call: &Call, id: &str) -> Result<(), Status> {
             });
             Ok(())
         }
-        (_, Some("Failed" | "Finished")) => {
-            Err(Status::unknown(format!("service {id:?} doesn't support start operation via API")))
-        }
+        (_, Some("Failed" | "Finished")) => Err(Status::unknown(format!(
+            "service {id:?} doesn't support start operation via API"
+        ))),
         _ => Ok(()),
     }
 }
 
 fn restart_in_background(call: &Call, service: &'static str) {
     call.update(|node| {
-        node.set_service(service, "Stopping", format!("Sending SIGTERM to task {service} (container {service})"));
+        node.set_service(
+            service,
+            "Stopping",
+            format!("Sending SIGTERM to task {service} (container {service})"),
+        );
         node.set_service(service, "Finished", "Service finished successfully");
         node.set_service(service, "Preparing", "Running pre state");
         node.set_health(service, Health::Unknown);
@@ -103,7 +131,11 @@ fn restart_in_background(call: &Call, service: &'static str) {
         sleep(runtime.timing.health).await;
         runtime.state.update(|state| {
             if let Some(node) = state.in_boot(&id, boot) {
-                node.set_service(service, "Running", format!("Started task {service} for container {service}"));
+                node.set_service(
+                    service,
+                    "Running",
+                    format!("Started task {service} for container {service}"),
+                );
                 node.set_health(service, Health::Healthy);
             }
         });

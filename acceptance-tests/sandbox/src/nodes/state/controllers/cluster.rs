@@ -12,8 +12,8 @@ impl Outputs {
     pub(super) fn cluster(&mut self, state: &State, node: &Node) {
         let Some(config) = &node.config else { return };
         let key = config.cluster_key();
-        // Without the discovery service, nodes know each other once they are registered in Kubernetes.
-        // Stopped nodes stay members for 30 minutes.
+        // Without the discovery service, nodes know each other once they are registered in
+        // Kubernetes. Stopped nodes stay members for 30 minutes.
         let known = |peer: &&Node| {
             let config = peer.config.as_ref();
             config.is_some_and(|config| config.cluster_key() == key)
@@ -26,7 +26,11 @@ impl Outputs {
         for peer in members {
             let control_plane = peer.is_control_plane();
             let hostname = peer.hostname();
-            let kind = if control_plane { "controlplane" } else { "worker" };
+            let kind = if control_plane {
+                "controlplane"
+            } else {
+                "worker"
+            };
             let system = format!("Talos ({})", peer.system.talos);
             let mut yaml = format!(
                 "nodeId: {}\naddresses:\n    - {}\nhostname: {hostname}\nmachineType: {kind}\noperatingSystem: {system}\n",
@@ -42,16 +46,29 @@ impl Outputs {
                 yaml.push_str("controlPlane:\n    port: 6443\n");
                 proto = proto.nested(6, &Spec::default().number(1, 6443));
             }
-            self.add(("cluster", "Members.cluster.talos.dev", "cluster.MemberController"), hostname, yaml, proto);
+            self.add(
+                (
+                    "cluster",
+                    "Members.cluster.talos.dev",
+                    "cluster.MemberController",
+                ),
+                hostname,
+                yaml,
+                proto,
+            );
         }
-        // Only while etcd is healthy (`internal/app/machined/pkg/controllers/etcd/member.go`): not during a boot, and not as a
-        // learner.
+        // Only while etcd is healthy (`internal/app/machined/pkg/controllers/etcd/member.go`): not
+        // during a boot, and not as a learner.
         if let Some(data) = node.disk.etcd
             && node.service("etcd").is_some_and(Service::is_up)
         {
             let id = format!("{:016x}", data.member);
             self.add(
-                ("etcd", "EtcdMembers.etcd.talos.dev", "etcd.MemberController"),
+                (
+                    "etcd",
+                    "EtcdMembers.etcd.talos.dev",
+                    "etcd.MemberController",
+                ),
                 "local",
                 format!("memberID: {id}\n"),
                 Spec::default().text(1, &id),
@@ -59,7 +76,9 @@ impl Outputs {
         }
         if let Some(ready) = node.ready {
             let name = node.node_name();
-            let kubernetes = state.reachable_kubernetes(key).map(|cluster| &state.kubernetes[cluster]);
+            let kubernetes = state
+                .reachable_kubernetes(key)
+                .map(|cluster| &state.kubernetes[cluster]);
             let published = kubernetes.map(|cluster| cluster.published_fields(&name));
             let published = published.unwrap_or_else(|| json!({ "labels": {}, "annotations": {} }));
             let unschedulable = published["unschedulable"] == true;
@@ -67,20 +86,34 @@ impl Outputs {
             let labels = &published["labels"];
             let annotations = &published["annotations"];
             self.add(
-                ("k8s", "NodeStatuses.kubernetes.talos.dev", "k8s.NodeStatusController"),
+                (
+                    "k8s",
+                    "NodeStatuses.kubernetes.talos.dev",
+                    "k8s.NodeStatusController",
+                ),
                 name.clone(),
                 format!(
-                    "nodename: {name}\nnodeReady: {ready}\nunschedulable: {unschedulable}\nlabels: {labels}\nannotations: \
-                     {annotations}\n"
+                    "nodename: {name}\nnodeReady: {ready}\nunschedulable: {unschedulable}\n\
+                     labels: {labels}\nannotations: {annotations}\n"
                 ),
-                Spec::default().text(1, &name).flag(2, ready).flag(3, unschedulable),
+                Spec::default()
+                    .text(1, &name)
+                    .flag(2, ready)
+                    .flag(3, unschedulable),
             );
         }
         // Talos asks the node's own kubelet, also if the Kubernetes API is down.
-        if node.service("kubelet").is_some_and(|kubelet| kubelet.state == "Running") {
+        if node
+            .service("kubelet")
+            .is_some_and(|kubelet| kubelet.state == "Running")
+        {
             for (component, pod) in &node.static_pods {
                 self.add(
-                    ("k8s", "StaticPodStatuses.kubernetes.talos.dev", "k8s.KubeletStaticPodController"),
+                    (
+                        "k8s",
+                        "StaticPodStatuses.kubernetes.talos.dev",
+                        "k8s.KubeletStaticPodController",
+                    ),
                     format!("kube-system/{component}-{}", node.node_name()),
                     // JSON is valid YAML.
                     format!("{}\n", pod.status(component, node.instance.private_ip)),

@@ -14,7 +14,10 @@ use crate::nodes::versions;
 impl Outputs {
     pub(super) fn config(&mut self, node: &Node, config: &MachineConfig) {
         let text = String::from_utf8_lossy(config.bytes()).into_owned();
-        let proto = MachineConfigSpec { yaml_marshalled: config.bytes().to_vec() }.encode_to_vec();
+        let proto = MachineConfigSpec {
+            yaml_marshalled: config.bytes().to_vec(),
+        }
+        .encode_to_vec();
         self.0.push(Output {
             namespace: "config",
             kind: "MachineConfigs.config.talos.dev",
@@ -25,49 +28,95 @@ impl Outputs {
             version: Some(node.config_version),
         });
         // Before v1.10, nodes do not tell which config is staged.
-        let written = node.disk.config.as_ref().filter(|_| node.has_written_config && versions::minor(&node.system.talos) >= 10);
+        let written = node
+            .disk
+            .config
+            .as_ref()
+            .filter(|_| node.has_written_config && versions::minor(&node.system.talos) >= 10);
         if let Some(next) = written {
             let yaml = String::from_utf8_lossy(next.bytes()).into_owned();
-            let proto = MachineConfigSpec { yaml_marshalled: next.bytes().to_vec() }.encode_to_vec();
+            let proto = MachineConfigSpec {
+                yaml_marshalled: next.bytes().to_vec(),
+            }
+            .encode_to_vec();
             let namespace = "config";
             let kind = "MachineConfigs.config.talos.dev";
             let id = "persistent".to_owned();
-            self.0.push(Output { namespace, kind, id, owner: "", yaml, proto, version: None });
+            self.0.push(Output {
+                namespace,
+                kind,
+                id,
+                owner: "",
+                yaml,
+                proto,
+                version: None,
+            });
         }
-        let hostname_version = node.resources.version("network", "HostnameStatuses.net.talos.dev", "hostname").unwrap_or(1);
+        let hostname_version = node
+            .resources
+            .version("network", "HostnameStatuses.net.talos.dev", "hostname")
+            .unwrap_or(1);
         let nodename = node.node_name();
         self.add(
-            ("k8s", "Nodenames.kubernetes.talos.dev", "k8s.NodenameController"),
+            (
+                "k8s",
+                "Nodenames.kubernetes.talos.dev",
+                "k8s.NodenameController",
+            ),
             "nodename",
-            format!("nodename: {nodename}\nhostnameVersion: \"{hostname_version}\"\nskipNodeRegistration: false\n"),
-            Spec::default().text(1, &nodename).text(2, &hostname_version.to_string()),
+            format!(
+                "nodename: {nodename}\nhostnameVersion: \"{hostname_version}\"\n\
+                 skipNodeRegistration: false\n"
+            ),
+            Spec::default()
+                .text(1, &nodename)
+                .text(2, &hostname_version.to_string()),
         );
         self.add(
-            ("k8s", "NodeIPs.kubernetes.talos.dev", "k8s.NodeIPController"),
+            (
+                "k8s",
+                "NodeIPs.kubernetes.talos.dev",
+                "k8s.NodeIPController",
+            ),
             "kubelet",
             format!("addresses:\n    - {}\n", node.instance.private_ip),
             Spec::default().address(1, node.instance.private_ip),
         );
         let mut labels = config.node_labels();
         if config.is_control_plane() {
-            labels.insert("node-role.kubernetes.io/control-plane".to_owned(), String::new());
+            labels.insert(
+                "node-role.kubernetes.io/control-plane".to_owned(),
+                String::new(),
+            );
         }
         for (key, value) in labels {
             self.add(
-                ("k8s", "NodeLabelSpecs.k8s.talos.dev", "k8s.NodeLabelSpecController"),
+                (
+                    "k8s",
+                    "NodeLabelSpecs.k8s.talos.dev",
+                    "k8s.NodeLabelSpecController",
+                ),
                 key.clone(),
                 format!("key: {key}\nvalue: {value:?}\n"),
                 Spec::default().text(1, &key).text(2, &value),
             );
         }
         self.add(
-            ("runtime", "TimeStatuses.v1alpha1.talos.dev", "time.SyncController"),
+            (
+                "runtime",
+                "TimeStatuses.v1alpha1.talos.dev",
+                "time.SyncController",
+            ),
             "node",
             "synced: true\nepoch: 1\nsyncDisabled: false\n",
             Spec::default().flag(1, true).number(2, 1),
         );
         self.add(
-            ("cluster", "Identities.cluster.talos.dev", "cluster.NodeIdentityController"),
+            (
+                "cluster",
+                "Identities.cluster.talos.dev",
+                "cluster.NodeIdentityController",
+            ),
             "local",
             format!("nodeId: {}\n", node.node_id),
             Spec::default().text(1, &node.node_id),
@@ -82,9 +131,22 @@ impl Outputs {
             let _ = writeln!(yaml, "    - {name}");
         }
         let _ = writeln!(yaml, "fqdn: {}", node.hostname());
-        self.add(("secrets", "CertSANs.secrets.talos.dev", "secrets.APICertSANsController"), "api", yaml, Spec::default());
         self.add(
-            ("secrets", "ApiCertificates.secrets.talos.dev", "secrets.APIController"),
+            (
+                "secrets",
+                "CertSANs.secrets.talos.dev",
+                "secrets.APICertSANsController",
+            ),
+            "api",
+            yaml,
+            Spec::default(),
+        );
+        self.add(
+            (
+                "secrets",
+                "ApiCertificates.secrets.talos.dev",
+                "secrets.APIController",
+            ),
             "api",
             "acceptedCAs: []\n",
             Spec::default(),

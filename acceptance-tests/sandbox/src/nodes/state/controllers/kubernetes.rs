@@ -12,29 +12,54 @@ impl Outputs {
         let kubelet = config.kubelet_version();
         let name = node.node_name();
         self.add(
-            ("k8s", "KubeletConfigs.kubernetes.talos.dev", "k8s.KubeletConfigController"),
+            (
+                "k8s",
+                "KubeletConfigs.kubernetes.talos.dev",
+                "k8s.KubeletConfigController",
+            ),
             "kubelet",
             format!("image: ghcr.io/siderolabs/kubelet:{kubelet}\nclusterDomain: cluster.local\n"),
             Spec::default(),
         );
         self.add(
-            ("k8s", "KubeletSpecs.kubernetes.talos.dev", "k8s.KubeletSpecController"),
+            (
+                "k8s",
+                "KubeletSpecs.kubernetes.talos.dev",
+                "k8s.KubeletSpecController",
+            ),
             "kubelet",
             format!(
-                "image: ghcr.io/siderolabs/kubelet:{kubelet}\nexpectedNodename: {name}\nconfig: {}\n",
+                "image: ghcr.io/siderolabs/kubelet:{kubelet}\nexpectedNodename: {name}\n\
+                 config: {}\n",
                 config.kubelet_settings()
             ),
             Spec::default(),
         );
         self.add(
-            ("k8s", "KubePrismEndpoints.kubernetes.talos.dev", "k8s.KubePrismEndpointsController"),
+            (
+                "k8s",
+                "KubePrismEndpoints.kubernetes.talos.dev",
+                "k8s.KubePrismEndpointsController",
+            ),
             "k8s-cluster",
-            format!("endpoints:\n    - host: {}\n      port: 6443\n", config.endpoint_host()),
+            format!(
+                "endpoints:\n    - host: {}\n      port: 6443\n",
+                config.endpoint_host()
+            ),
             Spec::default(),
         );
-        for (id, kind) in [("EPHEMERAL", "partition"), ("ETCD", "directory"), ("META", "partition"), ("STATE", "partition")] {
+        for (id, kind) in [
+            ("EPHEMERAL", "partition"),
+            ("ETCD", "directory"),
+            ("META", "partition"),
+            ("STATE", "partition"),
+        ] {
             self.add(
-                ("runtime", "VolumeStatuses.block.talos.dev", "block.VolumeManagerController"),
+                (
+                    "runtime",
+                    "VolumeStatuses.block.talos.dev",
+                    "block.VolumeManagerController",
+                ),
                 id,
                 format!("phase: ready\ntype: {kind}\n"),
                 Spec::default(),
@@ -44,29 +69,51 @@ impl Outputs {
             return;
         }
         self.add(
-            ("etcd", "EtcdConfigs.etcd.talos.dev", "etcd.ConfigController"),
+            (
+                "etcd",
+                "EtcdConfigs.etcd.talos.dev",
+                "etcd.ConfigController",
+            ),
             "etcd",
             "advertiseExcludeSubnets: []\nlistenExcludeSubnets: []\nextraArgs: {}\n",
             Spec::default(),
         );
         self.static_pod_configs(node, node.static_pod_config.as_ref().unwrap_or(config));
         self.manifests(node.static_pod_config.as_ref().unwrap_or(config));
-        let encoded = |text: &str| base64::Engine::encode(&base64::engine::general_purpose::STANDARD, text);
+        let encoded =
+            |text: &str| base64::Engine::encode(&base64::engine::general_purpose::STANDARD, text);
         let pair = |authority: Option<Authority>| {
-            let authority = authority.map(|authority| (authority.certificate, authority.key.unwrap_or_default()));
+            let authority = authority
+                .map(|authority| (authority.certificate, authority.key.unwrap_or_default()));
             let (crt, key) = authority.unwrap_or_default();
             format!("    crt: {}\n    key: {}\n", encoded(&crt), encoded(&key))
         };
         self.add(
-            ("secrets", "KubernetesRootSecrets.secrets.talos.dev", "secrets.RootKubernetesController"),
+            (
+                "secrets",
+                "KubernetesRootSecrets.secrets.talos.dev",
+                "secrets.RootKubernetesController",
+            ),
             "k8s",
-            format!("name: {}\nissuingCA:\n{}", config.cluster_name(), pair(config.kubernetes_authority())),
+            format!(
+                "name: {}\nissuingCA:\n{}",
+                config.cluster_name(),
+                pair(config.kubernetes_authority())
+            ),
             Spec::default(),
         );
         self.add(
-            ("secrets", "OSRootSecrets.secrets.talos.dev", "secrets.RootOSController"),
+            (
+                "secrets",
+                "OSRootSecrets.secrets.talos.dev",
+                "secrets.RootOSController",
+            ),
             "os",
-            format!("issuingCA:\n{}token: {}\n", pair(config.talos_authority()), config.token()),
+            format!(
+                "issuingCA:\n{}token: {}\n",
+                pair(config.talos_authority()),
+                config.token()
+            ),
             Spec::default(),
         );
         if node.api_server {
@@ -89,48 +136,90 @@ impl Outputs {
 
     /// The Kubernetes objects that the node creates if they do not exist.
     fn manifests(&mut self, config: &MachineConfig) {
-        for Manifest { id, controller, yaml, .. } in config.manifests() {
-            self.add(("controlplane", "Manifests.kubernetes.talos.dev", controller), id.clone(), yaml.clone(), Spec::default());
+        for Manifest {
+            id,
+            controller,
+            yaml,
+            ..
+        } in config.manifests()
+        {
+            self.add(
+                ("controlplane", "Manifests.kubernetes.talos.dev", controller),
+                id.clone(),
+                yaml.clone(),
+                Spec::default(),
+            );
         }
     }
 
-    /// Describes the static pods. A change gives the resource another version, which the pod has as an annotation.
+    /// Describes the static pods. A change gives the resource another version, which the pod has as
+    /// an annotation.
     fn static_pod_configs(&mut self, node: &Node, config: &MachineConfig) {
         for (kind, owner, version) in [
-            ("ConfigStatuses.kubernetes.talos.dev", "k8s.RenderConfigsStaticPodController", config.config_files_version()),
-            ("SecretStatuses.kubernetes.talos.dev", "k8s.RenderSecretsStaticPodController", config.kubernetes_cas().version()),
+            (
+                "ConfigStatuses.kubernetes.talos.dev",
+                "k8s.RenderConfigsStaticPodController",
+                config.config_files_version(),
+            ),
+            (
+                "SecretStatuses.kubernetes.talos.dev",
+                "k8s.RenderSecretsStaticPodController",
+                config.kubernetes_cas().version(),
+            ),
         ] {
             let spec = Spec::default().flag(1, true).text(2, &version.to_string());
-            self.add(("controlplane", kind, owner), "static-pods", format!("ready: true\nversion: \"{version}\"\n"), spec);
+            self.add(
+                ("controlplane", kind, owner),
+                "static-pods",
+                format!("ready: true\nversion: \"{version}\"\n"),
+                spec,
+            );
         }
         let endpoint = config.endpoint().unwrap_or_default();
         for (component, kind) in COMPONENTS {
             let (owner, rest) = match component {
                 "kube-apiserver" => {
                     let services = config.service_subnet();
-                    let rest = format!("controlPlaneEndpoint: {endpoint}\nlocalPort: 6443\nserviceCIDRs:\n    - {services}\n");
+                    let rest = format!(
+                        "controlPlaneEndpoint: {endpoint}\nlocalPort: 6443\nserviceCIDRs:\n    - {services}\n"
+                    );
                     ("k8s.ControlPlaneAPIServerController", rest)
                 }
-                "kube-controller-manager" => ("k8s.ControlPlaneControllerManagerController", "enabled: true\n".to_owned()),
-                _ => ("k8s.ControlPlaneSchedulerController", "enabled: true\n".to_owned()),
+                "kube-controller-manager" => (
+                    "k8s.ControlPlaneControllerManagerController",
+                    "enabled: true\n".to_owned(),
+                ),
+                _ => (
+                    "k8s.ControlPlaneSchedulerController",
+                    "enabled: true\n".to_owned(),
+                ),
             };
             let settings = config.component_settings(component);
             let image = config.component_image(component);
-            let field = |name: &str| settings.get(name).map_or_else(|| "{}".to_owned(), ToString::to_string);
+            let field = |name: &str| {
+                settings
+                    .get(name)
+                    .map_or_else(|| "{}".to_owned(), ToString::to_string)
+            };
             let yaml = format!(
                 "image: {image}\n{rest}extraArgs: {}\nenvironmentVariables: {}\nresources: {}\n",
                 field("extraArgs"),
                 field("env"),
                 field("resources"),
             );
-            self.add(("controlplane", kind, owner), component, yaml, Spec::default());
+            self.add(
+                ("controlplane", kind, owner),
+                component,
+                yaml,
+                Spec::default(),
+            );
             if versions::merges_component_settings(&node.system.talos) {
                 self.merged_static_pod_config(node, config, (component, kind), &rest);
             }
         }
     }
-    /// Describes a static pod with the arguments that result from Talos' defaults and the settings. If Talos rejects an argument,
-    /// its controller fails, and the previous description stays
+    /// Describes a static pod with the arguments that result from Talos' defaults and the settings.
+    /// If Talos rejects an argument, its controller fails, and the previous description stays
     /// (`internal/app/machined/pkg/controllers/k8s/control_plane_final.go` of Talos v1.14).
     fn merged_static_pod_config(
         &mut self,
@@ -141,19 +230,34 @@ impl Outputs {
     ) {
         let id = format!("final-{component}");
         let settings = config.component_settings(component);
-        let field = |name: &str| settings.get(name).map_or_else(|| "{}".to_owned(), ToString::to_string);
-        let previous = || node.resources.get("controlplane", kind, &id)?.spec.map(|spec| spec.yaml_spec);
+        let field = |name: &str| {
+            settings
+                .get(name)
+                .map_or_else(|| "{}".to_owned(), ToString::to_string)
+        };
+        let previous = || {
+            node.resources
+                .get("controlplane", kind, &id)?
+                .spec
+                .map(|spec| spec.yaml_spec)
+        };
         let merged = config.merged_arguments(component).map(|arguments| {
             let image = config.component_image(component);
             let arguments = serde_json::Value::from_iter(arguments);
             format!(
-                "image: {image}\n{rest}args: {arguments}\nenvironmentVariables: {}\nresources: {}\n",
+                "image: {image}\n{rest}args: {arguments}\nenvironmentVariables: {}\n\
+                 resources: {}\n",
                 field("env"),
                 field("resources")
             )
         });
         if let Some(yaml) = merged.or_else(previous) {
-            self.add(("controlplane", kind, "k8s.ControlPlaneFinalController"), id, yaml, Spec::default());
+            self.add(
+                ("controlplane", kind, "k8s.ControlPlaneFinalController"),
+                id,
+                yaml,
+                Spec::default(),
+            );
         }
     }
 }

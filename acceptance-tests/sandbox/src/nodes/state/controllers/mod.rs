@@ -31,8 +31,22 @@ struct Outputs(Vec<Output>);
 type Kind = (&'static str, &'static str, &'static str);
 
 impl Outputs {
-    fn add(&mut self, (namespace, kind, owner): Kind, id: impl Into<String>, yaml: impl Into<String>, spec: Spec) {
-        self.0.push(Output { namespace, kind, id: id.into(), owner, yaml: yaml.into(), proto: spec.into_bytes(), version: None });
+    fn add(
+        &mut self,
+        (namespace, kind, owner): Kind,
+        id: impl Into<String>,
+        yaml: impl Into<String>,
+        spec: Spec,
+    ) {
+        self.0.push(Output {
+            namespace,
+            kind,
+            id: id.into(),
+            owner,
+            yaml: yaml.into(),
+            proto: spec.into_bytes(),
+            version: None,
+        });
     }
 
     /// Resources that exist without a machine config.
@@ -45,13 +59,21 @@ impl Outputs {
             Some(_) => (3, "worker"),
         };
         self.add(
-            ("config", "MachineTypes.config.talos.dev", "config.MachineTypeController"),
+            (
+                "config",
+                "MachineTypes.config.talos.dev",
+                "config.MachineTypeController",
+            ),
             "machine-type",
             format!("{kind}\n"),
             Spec::default().number(1, number),
         );
         self.add(
-            ("network", "HostnameStatuses.net.talos.dev", "network.HostnameSpecController"),
+            (
+                "network",
+                "HostnameStatuses.net.talos.dev",
+                "network.HostnameSpecController",
+            ),
             "hostname",
             format!("hostname: {hostname}\ndomainname: {:?}\n", node.domain()),
             Spec::default().text(1, &hostname).text(2, &node.domain()),
@@ -59,7 +81,11 @@ impl Outputs {
         let address = node.instance.private_ip;
         for id in ["accumulative", "current", "default"] {
             self.add(
-                ("network", "NodeAddresses.net.talos.dev", "network.NodeAddressController"),
+                (
+                    "network",
+                    "NodeAddresses.net.talos.dev",
+                    "network.NodeAddressController",
+                ),
                 id,
                 format!("addresses:\n    - {address}/24\n"),
                 Spec::default(),
@@ -67,10 +93,15 @@ impl Outputs {
         }
         let instance = &node.instance;
         self.add(
-            ("runtime", "PlatformMetadatas.talos.dev", "network.PlatformConfigController"),
+            (
+                "runtime",
+                "PlatformMetadatas.talos.dev",
+                "network.PlatformConfigController",
+            ),
             "platformmetadata",
             format!(
-                "platform: {}\nhostname: {}\nregion: {}\nzone: {}\ninstanceType: {}\ninstanceId: {}\nproviderId: {}\nspot: {}\n",
+                "platform: {}\nhostname: {}\nregion: {}\nzone: {}\ninstanceType: {}\n\
+                 instanceId: {}\nproviderId: {}\nspot: {}\n",
                 instance.platform.name(),
                 instance.private_dns_name,
                 instance.region,
@@ -91,13 +122,21 @@ impl Outputs {
                 .flag(8, instance.spot),
         );
         self.add(
-            ("runtime", "SecurityStates.talos.dev", "runtime.SecurityStateController"),
+            (
+                "runtime",
+                "SecurityStates.talos.dev",
+                "runtime.SecurityStateController",
+            ),
             "securitystate",
             "secureBoot: false\n",
             Spec::default(),
         );
         self.add(
-            ("runtime", "BootIDs.runtime.talos.dev", "runtime.BootIDController"),
+            (
+                "runtime",
+                "BootIDs.runtime.talos.dev",
+                "runtime.BootIDController",
+            ),
             "boot-id",
             format!("bootID: {}\n", node.boot_id),
             Spec::default().text(1, &node.boot_id),
@@ -108,21 +147,35 @@ impl Outputs {
             let healthy = service.health == Health::Healthy;
             let unknown = service.health == Health::Unknown;
             self.add(
-                ("runtime", "Services.v1alpha1.talos.dev", "v1alpha1.ServiceController"),
+                (
+                    "runtime",
+                    "Services.v1alpha1.talos.dev",
+                    "v1alpha1.ServiceController",
+                ),
                 service.id,
                 format!("running: {running}\nhealthy: {healthy}\nunknown: {unknown}\n"),
-                Spec::default().flag(1, running).flag(2, healthy).flag(3, unknown),
+                Spec::default()
+                    .flag(1, running)
+                    .flag(2, healthy)
+                    .flag(3, unknown),
             );
         }
     }
 
     /// The extensions in the image, with one that names the schematic
-    /// (`internal/app/machined/pkg/controllers/runtime/extension_status.go` of Talos, `EnhanceFromSchematic` in
-    /// `internal/profile/profile.go` of the Image Factory).
+    /// (`internal/app/machined/pkg/controllers/runtime/extension_status.go` of Talos,
+    /// `EnhanceFromSchematic` in `internal/profile/profile.go` of the Image Factory).
     fn extensions(&mut self, node: &Node) {
-        let Some(schematic) = &node.system.schematic else { return };
-        let names = node.system.extensions.iter().map(|name| (name.as_str(), "v1.0.0"));
-        for (index, (name, version)) in names.chain([("schematic", schematic.as_str())]).enumerate() {
+        let Some(schematic) = &node.system.schematic else {
+            return;
+        };
+        let names = node
+            .system
+            .extensions
+            .iter()
+            .map(|name| (name.as_str(), "v1.0.0"));
+        for (index, (name, version)) in names.chain([("schematic", schematic.as_str())]).enumerate()
+        {
             self.add(
                 ("runtime", "ExtensionStatuses.runtime.talos.dev", "runtime.ExtensionStatusController"),
                 index.to_string(),
@@ -135,7 +188,10 @@ impl Outputs {
     fn machine_status(&mut self, node: &Node) {
         let unmet = node.unmet_conditions();
         let ready = unmet.is_empty();
-        let mut yaml = format!("stage: {}\nstatus:\n    ready: {ready}\n", node.stage.name());
+        let mut yaml = format!(
+            "stage: {}\nstatus:\n    ready: {ready}\n",
+            node.stage.name()
+        );
         let mut status = Spec::default().flag(1, ready);
         if unmet.is_empty() {
             yaml.push_str("    unmetConditions: []\n");
@@ -147,10 +203,16 @@ impl Outputs {
             status = status.nested(2, &Spec::default().text(1, name).text(2, reason));
         }
         self.add(
-            ("runtime", "MachineStatuses.runtime.talos.dev", "runtime.MachineStatusController"),
+            (
+                "runtime",
+                "MachineStatuses.runtime.talos.dev",
+                "runtime.MachineStatusController",
+            ),
             "machine",
             yaml,
-            Spec::default().number(1, i64::from(node.stage.number())).nested(2, &status),
+            Spec::default()
+                .number(1, i64::from(node.stage.number()))
+                .nested(2, &status),
         );
     }
 }
@@ -158,11 +220,22 @@ impl Outputs {
 /// Returns the ID that cloud controller managers give the node.
 pub(crate) fn provider_id(node: &Node) -> String {
     match node.instance.platform {
-        Platform::Aws => format!("aws:///{}/{}", node.instance.zone, node.instance.instance_id),
+        Platform::Aws => format!(
+            "aws:///{}/{}",
+            node.instance.zone, node.instance.instance_id
+        ),
         Platform::Gcp => {
             // `NAME.ZONE.c.PROJECT.internal`
-            let project = node.instance.private_dns_name.rsplit('.').nth(1).unwrap_or_default();
-            format!("gce://{project}/{}/{}", node.instance.zone, node.instance.instance_id)
+            let project = node
+                .instance
+                .private_dns_name
+                .rsplit('.')
+                .nth(1)
+                .unwrap_or_default();
+            format!(
+                "gce://{project}/{}/{}",
+                node.instance.zone, node.instance.instance_id
+            )
         }
         Platform::DigitalOcean => format!("digitalocean://{}", node.instance.instance_id),
     }

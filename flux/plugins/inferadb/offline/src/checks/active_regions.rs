@@ -1,4 +1,5 @@
-//! Rule `active-region`. Two active databases in one environment both accept writes, and nothing merges them.
+//! Rule `active-region`. Two active databases in one environment both accept writes, and nothing
+//! merges them.
 
 use std::collections::BTreeMap;
 
@@ -10,22 +11,33 @@ pub(super) fn find_conflicts<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
     for subject in checker.subjects() {
         let object = subject.object;
         let data = &subject.object.0["data"];
-        let is_settings =
-            object.is("", "ConfigMap") && (object.namespace(), object.name()) == ("flux-system", "cluster-settings");
-        if let Some(environment) = data["ENVIRONMENT"].as_str().filter(|_| is_settings && data["DATABASE_ROLE"] == "active") {
+        let is_settings = object.is("", "ConfigMap")
+            && (object.namespace(), object.name()) == ("flux-system", "cluster-settings");
+        if let Some(environment) = data["ENVIRONMENT"]
+            .as_str()
+            .filter(|_| is_settings && data["DATABASE_ROLE"] == "active")
+        {
             active.entry(environment).or_default().push(subject);
         }
     }
     let mut violations = Vec::new();
     for (environment, mut settings) in active {
         settings.dedup_by_key(|subject| &subject.cluster.name);
-        let names: Vec<&str> = settings.iter().map(|subject| subject.cluster.name.as_str()).collect();
+        let names: Vec<&str> = settings
+            .iter()
+            .map(|subject| subject.cluster.name.as_str())
+            .collect();
         for subject in settings.iter().filter(|_| names.len() > 1) {
             let message = format!(
-                "environment `{environment}` has more than one active region: {}. Their databases would diverge. Set `DATABASE_ROLE` to `standby` in all but one.",
+                "environment `{environment}` has more than one active region: {}. Their \
+                 databases would diverge. Set `DATABASE_ROLE` to `standby` in all but one.",
                 names.join(", ")
             );
-            violations.push(checker.violation(*subject, &parse_path("data.DATABASE_ROLE"), message));
+            violations.push(checker.violation(
+                *subject,
+                &parse_path("data.DATABASE_ROLE"),
+                message,
+            ));
         }
     }
     violations

@@ -1,4 +1,5 @@
-//! Rule `deprecated-api`. Whether a version is removed depends on the Kubernetes and the Flux of the cluster.
+//! Rule `deprecated-api`. Whether a version is removed depends on the Kubernetes and the Flux of
+//! the cluster.
 
 use super::{Checker, Subject, Violation, subjects};
 use crate::field_path::parse_path;
@@ -19,7 +20,8 @@ enum Removal {
     Planned,
 }
 
-/// An API version, its kinds (none for all), its removal and its replacement. The first match counts.
+/// An API version, its kinds (none for all), its removal and its replacement. The first match
+/// counts.
 const OLD_VERSIONS: &[(&str, &[&str], Removal, &str)] = &[
     (
         "admissionregistration.k8s.io/v1alpha1",
@@ -27,16 +29,27 @@ const OLD_VERSIONS: &[(&str, &[&str], Removal, &str)] = &[
         Kubernetes(38),
         "v1",
     ),
-    ("admissionregistration.k8s.io/v1alpha1", &[], Kubernetes(32), "v1"),
+    (
+        "admissionregistration.k8s.io/v1alpha1",
+        &[],
+        Kubernetes(32),
+        "v1",
+    ),
     (
         "admissionregistration.k8s.io/v1beta1",
-        &["MutatingWebhookConfiguration", "ValidatingWebhookConfiguration"],
+        &[
+            "MutatingWebhookConfiguration",
+            "ValidatingWebhookConfiguration",
+        ],
         Kubernetes(22),
         "v1",
     ),
     (
         "admissionregistration.k8s.io/v1beta1",
-        &["ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding"],
+        &[
+            "ValidatingAdmissionPolicy",
+            "ValidatingAdmissionPolicyBinding",
+        ],
         Kubernetes(34),
         "v1",
     ),
@@ -51,18 +64,58 @@ const OLD_VERSIONS: &[(&str, &[&str], Removal, &str)] = &[
     ("cert-manager.io/v1alpha2", &[], Past, "v1"),
     ("cert-manager.io/v1alpha3", &[], Past, "v1"),
     ("cert-manager.io/v1beta1", &[], Past, "v1"),
-    ("certificates.k8s.io/v1beta1", &["CertificateSigningRequest"], Kubernetes(22), "v1"),
-    ("coordination.k8s.io/v1beta1", &["Lease"], Kubernetes(22), "v1"),
+    (
+        "certificates.k8s.io/v1beta1",
+        &["CertificateSigningRequest"],
+        Kubernetes(22),
+        "v1",
+    ),
+    (
+        "coordination.k8s.io/v1beta1",
+        &["Lease"],
+        Kubernetes(22),
+        "v1",
+    ),
     ("discovery.k8s.io/v1beta1", &[], Kubernetes(25), "v1"),
     ("events.k8s.io/v1beta1", &[], Kubernetes(25), "v1"),
-    ("extensions/v1beta1", &["Ingress"], Kubernetes(22), "networking.k8s.io/v1"),
-    ("extensions/v1beta1", &["NetworkPolicy"], Kubernetes(16), "networking.k8s.io/v1"),
-    ("extensions/v1beta1", &["PodSecurityPolicy"], Kubernetes(16), POD_SECURITY),
+    (
+        "extensions/v1beta1",
+        &["Ingress"],
+        Kubernetes(22),
+        "networking.k8s.io/v1",
+    ),
+    (
+        "extensions/v1beta1",
+        &["NetworkPolicy"],
+        Kubernetes(16),
+        "networking.k8s.io/v1",
+    ),
+    (
+        "extensions/v1beta1",
+        &["PodSecurityPolicy"],
+        Kubernetes(16),
+        POD_SECURITY,
+    ),
     ("extensions/v1beta1", &[], Kubernetes(16), "apps/v1"),
     ("external-secrets.io/v1beta1", &[], Planned, "v1"),
-    ("flowcontrol.apiserver.k8s.io/v1beta1", &[], Kubernetes(26), "v1"),
-    ("flowcontrol.apiserver.k8s.io/v1beta2", &[], Kubernetes(29), "v1"),
-    ("flowcontrol.apiserver.k8s.io/v1beta3", &[], Kubernetes(32), "v1"),
+    (
+        "flowcontrol.apiserver.k8s.io/v1beta1",
+        &[],
+        Kubernetes(26),
+        "v1",
+    ),
+    (
+        "flowcontrol.apiserver.k8s.io/v1beta2",
+        &[],
+        Kubernetes(29),
+        "v1",
+    ),
+    (
+        "flowcontrol.apiserver.k8s.io/v1beta3",
+        &[],
+        Kubernetes(32),
+        "v1",
+    ),
     ("helm.fluxcd.io/v1", &[], Past, "helm.toolkit.fluxcd.io/v2"),
     ("helm.toolkit.fluxcd.io/v2beta1", &[], Flux(7), "v2"),
     ("helm.toolkit.fluxcd.io/v2beta2", &[], Flux(8), "v2"),
@@ -72,26 +125,81 @@ const OLD_VERSIONS: &[(&str, &[&str], Removal, &str)] = &[
     ("image.toolkit.fluxcd.io/v1beta2", &[], Flux(9), "v1"),
     ("kustomize.toolkit.fluxcd.io/v1beta1", &[], Flux(7), "v1"),
     ("kustomize.toolkit.fluxcd.io/v1beta2", &[], Flux(8), "v1"),
-    ("networking.k8s.io/v1beta1", &["IPAddress", "ServiceCIDR"], Kubernetes(37), "v1"),
+    (
+        "networking.k8s.io/v1beta1",
+        &["IPAddress", "ServiceCIDR"],
+        Kubernetes(37),
+        "v1",
+    ),
     ("networking.k8s.io/v1beta1", &[], Kubernetes(22), "v1"),
     ("node.k8s.io/v1beta1", &[], Kubernetes(25), "v1"),
-    ("notification.toolkit.fluxcd.io/v1beta1", &["Receiver"], Flux(7), "v1"),
-    ("notification.toolkit.fluxcd.io/v1beta1", &[], Flux(7), "v1beta3"),
-    ("notification.toolkit.fluxcd.io/v1beta2", &["Receiver"], Flux(9), "v1"),
-    ("notification.toolkit.fluxcd.io/v1beta2", &[], Flux(9), "v1beta3"),
-    ("policy/v1beta1", &["PodSecurityPolicy"], Kubernetes(25), POD_SECURITY),
+    (
+        "notification.toolkit.fluxcd.io/v1beta1",
+        &["Receiver"],
+        Flux(7),
+        "v1",
+    ),
+    (
+        "notification.toolkit.fluxcd.io/v1beta1",
+        &[],
+        Flux(7),
+        "v1beta3",
+    ),
+    (
+        "notification.toolkit.fluxcd.io/v1beta2",
+        &["Receiver"],
+        Flux(9),
+        "v1",
+    ),
+    (
+        "notification.toolkit.fluxcd.io/v1beta2",
+        &[],
+        Flux(9),
+        "v1beta3",
+    ),
+    (
+        "policy/v1beta1",
+        &["PodSecurityPolicy"],
+        Kubernetes(25),
+        POD_SECURITY,
+    ),
     ("policy/v1beta1", &[], Kubernetes(25), "v1"),
     ("rbac.authorization.k8s.io/v1alpha1", &[], Past, "v1"),
-    ("rbac.authorization.k8s.io/v1beta1", &[], Kubernetes(22), "v1"),
+    (
+        "rbac.authorization.k8s.io/v1beta1",
+        &[],
+        Kubernetes(22),
+        "v1",
+    ),
     ("resource.k8s.io/v1beta1", &[], Kubernetes(38), "v1"),
     ("scheduling.k8s.io/v1alpha1", &["PriorityClass"], Past, "v1"),
-    ("scheduling.k8s.io/v1beta1", &["PriorityClass"], Kubernetes(22), "v1"),
+    (
+        "scheduling.k8s.io/v1beta1",
+        &["PriorityClass"],
+        Kubernetes(22),
+        "v1",
+    ),
     ("source.toolkit.fluxcd.io/v1beta1", &[], Flux(7), "v1"),
     ("source.toolkit.fluxcd.io/v1beta2", &[], Flux(8), "v1"),
-    ("storage.k8s.io/v1alpha1", &["VolumeAttributesClass"], Kubernetes(35), "v1"),
+    (
+        "storage.k8s.io/v1alpha1",
+        &["VolumeAttributesClass"],
+        Kubernetes(35),
+        "v1",
+    ),
     ("storage.k8s.io/v1alpha1", &[], Kubernetes(24), "v1"),
-    ("storage.k8s.io/v1beta1", &["CSIStorageCapacity"], Kubernetes(27), "v1"),
-    ("storage.k8s.io/v1beta1", &["VolumeAttributesClass"], Kubernetes(37), "v1"),
+    (
+        "storage.k8s.io/v1beta1",
+        &["CSIStorageCapacity"],
+        Kubernetes(27),
+        "v1",
+    ),
+    (
+        "storage.k8s.io/v1beta1",
+        &["VolumeAttributesClass"],
+        Kubernetes(37),
+        "v1",
+    ),
     ("storage.k8s.io/v1beta1", &[], Kubernetes(22), "v1"),
 ];
 
@@ -117,13 +225,21 @@ pub(super) fn find_old<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
         };
         let assumption = match removal {
             Flux(_) if is_removed && !cluster.flux.is_known() => {
-                " If the cluster has an older Flux, commit its FluxInstance or `gotk-components.yaml`."
+                " If the cluster has an older Flux, commit its FluxInstance or \
+                 `gotk-components.yaml`."
             }
             _ => "",
         };
-        let message = format!("`{}` {state}. Use {replacement}.{assumption}", object.api_version());
+        let message = format!(
+            "`{}` {state}. Use {replacement}.{assumption}",
+            object.api_version()
+        );
         let violation = checker.violation(subject, &parse_path("apiVersion"), message);
-        Some(if is_removed { violation } else { violation.strict() })
+        Some(if is_removed {
+            violation
+        } else {
+            violation.strict()
+        })
     };
     checker.subjects().filter_map(report).collect()
 }
@@ -151,12 +267,18 @@ fn serves(definition: &Object, object: &Object) -> bool {
     definition.kind() == "CustomResourceDefinition"
         && spec["group"] == object.group()
         && spec["names"]["kind"] == object.kind()
-        && spec["versions"].as_array().into_iter().flatten().any(|one| one["name"] == version && one["served"] != false)
+        && spec["versions"]
+            .as_array()
+            .into_iter()
+            .flatten()
+            .any(|one| one["name"] == version && one["served"] != false)
 }
 
 fn old_version(object: &Object) -> Option<(Removal, &'static str)> {
     let api_version = object.api_version();
-    let mut rows = OLD_VERSIONS.iter().filter(|(version, ..)| *version == api_version);
+    let mut rows = OLD_VERSIONS
+        .iter()
+        .filter(|(version, ..)| *version == api_version);
     let row = rows.find(|(_, kinds, ..)| kinds.is_empty() || kinds.contains(&object.kind()));
     row.map(|(_, _, removal, replacement)| (*removal, *replacement))
 }

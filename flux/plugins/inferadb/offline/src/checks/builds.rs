@@ -9,35 +9,72 @@ use crate::object::{FLUX_OPERATOR_GROUP, Object, ObjectId};
 use crate::tree::{is_within, join_secure};
 
 pub(super) fn find_failures<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
-    checker.context.clusters.iter().for_each(|cluster| record_unbuilt(checker, cluster));
+    checker
+        .context
+        .clusters
+        .iter()
+        .for_each(|cluster| record_unbuilt(checker, cluster));
     let failure = |_: &'c Cluster, applier: &'c Applier| -> Vec<&'c Error> {
-        applier.outcome.as_ref().err().filter(|_| !applier.is_skipped()).into_iter().collect()
+        applier
+            .outcome
+            .as_ref()
+            .err()
+            .filter(|_| !applier.is_skipped())
+            .into_iter()
+            .collect()
     };
     find(checker, failure)
 }
 
 /// Records the Kustomizations, ResourceSets and releases whose objects no rule sees.
 fn record_unbuilt(checker: &Checker<'_>, cluster: &Cluster) {
-    let record = |object: &Object, reason: String| checker.not_checked("build", cluster, object, reason);
+    let record =
+        |object: &Object, reason: String| checker.not_checked("build", cluster, object, reason);
     for applier in cluster.appliers() {
         match &applier.outcome {
-            Err(error) if applier.is_skipped() => record(&applier.object, format!("it is not rendered: {error}")),
-            Err(_) => record(&applier.object, "it fails to build, so its objects are unknown".to_owned()),
-            Ok(built) => built.gaps.iter().for_each(|gap| record(&applier.object, format!("it is not fully rendered: {gap}"))),
+            Err(error) if applier.is_skipped() => {
+                record(&applier.object, format!("it is not rendered: {error}"))
+            }
+            Err(_) => record(
+                &applier.object,
+                "it fails to build, so its objects are unknown".to_owned(),
+            ),
+            Ok(built) => built.gaps.iter().for_each(|gap| {
+                record(&applier.object, format!("it is not fully rendered: {gap}"))
+            }),
         }
     }
     record_submodules(checker, cluster);
-    let is_applied = |file: &String| cluster.kustomizations.iter().any(|applier| applier.files.contains(file));
-    for root in cluster.kustomizations.iter().filter(|applier| applier.parent.is_none() && !applier.files.is_empty()) {
+    let is_applied = |file: &String| {
+        cluster
+            .kustomizations
+            .iter()
+            .any(|applier| applier.files.contains(file))
+    };
+    for root in cluster
+        .kustomizations
+        .iter()
+        .filter(|applier| applier.parent.is_none() && !applier.files.is_empty())
+    {
         if !is_applied(&cluster.location.file) {
-            let reason = format!("Flux does not apply `{}`, so the fields in it are not checked", cluster.location.file);
+            let reason = format!(
+                "Flux does not apply `{}`, so the fields in it are not checked",
+                cluster.location.file
+            );
             checker.not_checked("schema", cluster, &root.object, reason);
         }
     }
-    let built: BTreeSet<ObjectId> = cluster.appliers().map(|applier| applier.object.id()).collect();
-    for Subject { applier, object, .. } in subjects(cluster) {
-        let is_applier =
-            object.is_helm_release() || object.is_flux_kustomization() || object.is(FLUX_OPERATOR_GROUP, "ResourceSet");
+    let built: BTreeSet<ObjectId> = cluster
+        .appliers()
+        .map(|applier| applier.object.id())
+        .collect();
+    for Subject {
+        applier, object, ..
+    } in subjects(cluster)
+    {
+        let is_applier = object.is_helm_release()
+            || object.is_flux_kustomization()
+            || object.is(FLUX_OPERATOR_GROUP, "ResourceSet");
         if !is_applier || built.contains(&object.id()) {
             continue;
         }
@@ -54,34 +91,66 @@ fn record_unbuilt(checker: &Checker<'_>, cluster: &Cluster) {
 
 /// Records the Kustomizations whose folder has a submodule that Flux checks out.
 fn record_submodules(checker: &Checker<'_>, cluster: &Cluster) {
-    let Ok(modules) = checker.context.tree.text(".gitmodules") else { return };
+    let Ok(modules) = checker.context.tree.text(".gitmodules") else {
+        return;
+    };
     let settings = modules.lines().filter_map(|line| line.split_once('='));
-    let paths: Vec<&str> = settings.filter(|(key, _)| key.trim() == "path").map(|(_, path)| path.trim()).collect();
+    let paths: Vec<&str> = settings
+        .filter(|(key, _)| key.trim() == "path")
+        .map(|(_, path)| path.trim())
+        .collect();
     for applier in &cluster.kustomizations {
         let source = source_of(&applier.object);
-        let recurses = cluster.sources.spec(&source).is_some_and(|spec| spec["recurseSubmodules"] == true);
+        let recurses = cluster
+            .sources
+            .spec(&source)
+            .is_some_and(|spec| spec["recurseSubmodules"] == true);
         let folder = join_secure(applier.spec()["path"].as_str().unwrap_or_default());
-        for path in paths.iter().filter(|path| recurses && cluster.sources.has_own_url(&source) && is_within(path, &folder)) {
-            checker.not_checked("build", cluster, &applier.object, format!("the files of the submodule `{path}` are not read"));
+        for path in paths.iter().filter(|path| {
+            recurses && cluster.sources.has_own_url(&source) && is_within(path, &folder)
+        }) {
+            checker.not_checked(
+                "build",
+                cluster,
+                &applier.object,
+                format!("the files of the submodule `{path}` are not read"),
+            );
         }
     }
 }
 
 pub(super) fn find_skipped<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
     let unknown = |cluster: &'c Cluster, applier: &'c Applier| -> Vec<&'c Error> {
-        let skipped = applier.outcome.as_ref().err().filter(|_| applier.is_skipped() && !applier.is_release());
-        skipped.into_iter().chain(applier.gaps().iter().filter(|gap| !is_missing_secret(cluster, gap))).collect()
+        let skipped = applier
+            .outcome
+            .as_ref()
+            .err()
+            .filter(|_| applier.is_skipped() && !applier.is_release());
+        skipped
+            .into_iter()
+            .chain(
+                applier
+                    .gaps()
+                    .iter()
+                    .filter(|gap| !is_missing_secret(cluster, gap)),
+            )
+            .collect()
     };
     find(checker, unknown)
 }
 
 /// Whether nothing creates a Secret in `substituteFrom`, which the rule `secret` reports.
 fn is_missing_secret(cluster: &Cluster, gap: &Error) -> bool {
-    let Error::UnknownSecret { namespace, name } = gap else { return false };
+    let Error::UnknownSecret { namespace, name } = gap else {
+        return false;
+    };
     cluster.is_complete() && !cluster.config.is_created(namespace, name)
 }
 
-fn find<'c>(checker: &Checker<'c>, errors: impl Fn(&'c Cluster, &'c Applier) -> Vec<&'c Error>) -> Vec<Violation<'c>> {
+fn find<'c>(
+    checker: &Checker<'c>,
+    errors: impl Fn(&'c Cluster, &'c Applier) -> Vec<&'c Error>,
+) -> Vec<Violation<'c>> {
     let mut violations = Vec::new();
     for cluster in checker.context.clusters {
         for applier in cluster.appliers() {

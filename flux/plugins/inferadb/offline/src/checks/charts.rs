@@ -1,4 +1,5 @@
-//! Rules `chart-value` and `chart-schema`, which compare the values of Helm releases with their chart.
+//! Rules `chart-value` and `chart-schema`, which compare the values of Helm releases with their
+//! chart.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::PathBuf;
@@ -9,7 +10,9 @@ use serde_json::Value;
 use super::{Checker, Subject, Violation, schemas};
 use crate::error::{Error, Result};
 use crate::field_path::{PathSegment, format_path, parse_path};
-use crate::helm::{ChartReference, Charts, SecretValues, chart_reference, compose_values, has_default_values};
+use crate::helm::{
+    ChartReference, Charts, SecretValues, chart_reference, compose_values, has_default_values,
+};
 use crate::tree::Tree;
 use crate::yaml;
 
@@ -41,8 +44,14 @@ pub(super) fn find_invalid_values<'c>(checker: &Checker<'c>) -> Vec<Violation<'c
 fn check<'c>(checker: &Checker<'c>) -> Results<'c> {
     let mut results = Results::default();
     let looks_for_charts = !checker.context.charts.is_empty() || checker.context.rules.is_strict;
-    let mut charts = ChartCache { charts: checker.context.charts, parsed: HashMap::new() };
-    for subject in checker.subjects().filter(|subject| subject.object.is_helm_release()) {
+    let mut charts = ChartCache {
+        charts: checker.context.charts,
+        parsed: HashMap::new(),
+    };
+    for subject in checker
+        .subjects()
+        .filter(|subject| subject.object.is_helm_release())
+    {
         let not_checked = |reason: &str| {
             for rule in ["chart-value", "chart-schema"] {
                 checker.not_checked(rule, subject.cluster, subject.object, reason);
@@ -60,12 +69,21 @@ fn check<'c>(checker: &Checker<'c>) -> Results<'c> {
             }
         };
         let title = format!("{name} {version}");
-        match if looks_for_charts { charts.get(subject, &name, &version) } else { Ok(None) } {
+        match if looks_for_charts {
+            charts.get(subject, &name, &version)
+        } else {
+            Ok(None)
+        } {
             Ok(Some(chart)) => {
                 results.compared.insert(subject.object.id().to_string());
                 for path in chart.unknown_values(&subject.object.0["spec"]["values"]) {
-                    let message = format!("`{}` is not a value of chart {title}. Correct the name.", format_path(&path[2..]));
-                    results.unknown_values.push(checker.violation(subject, &path, message));
+                    let message = format!(
+                        "`{}` is not a value of chart {title}. Correct the name.",
+                        format_path(&path[2..])
+                    );
+                    results
+                        .unknown_values
+                        .push(checker.violation(subject, &path, message));
                 }
                 let errors = chart.schema_errors(subject);
                 if errors.is_none() {
@@ -77,21 +95,35 @@ fn check<'c>(checker: &Checker<'c>) -> Results<'c> {
                     );
                 }
                 for (path, message) in errors.into_iter().flatten() {
-                    let field = if path.is_empty() { String::new() } else { format!("`{}`: ", format_path(&path)) };
-                    let message = format!("the release's values do not match the schema of chart {title}: {field}{message}");
+                    let field = if path.is_empty() {
+                        String::new()
+                    } else {
+                        format!("`{}`: ", format_path(&path))
+                    };
+                    let message = format!(
+                        "the release's values do not match the schema of chart {title}: \
+                         {field}{message}"
+                    );
                     let path = [parse_path("spec.values"), path].concat();
-                    results.invalid_values.push(checker.violation(subject, &path, message));
+                    results
+                        .invalid_values
+                        .push(checker.violation(subject, &path, message));
                 }
             }
             Ok(None) => {
                 not_checked(&format!(
-                    "its chart {title} is not available. Run `flux inferadb schemas`, or use `--chart-location`."
+                    "its chart {title} is not available. Run `flux inferadb schemas`, or use \
+                     `--chart-location`."
                 ));
                 if looks_for_charts {
                     *results.unavailable.entry(title).or_default() += 1;
                 }
             }
-            Err(error) => results.invalid_values.push(checker.violation(subject, &[], error.to_string())),
+            Err(error) => {
+                results
+                    .invalid_values
+                    .push(checker.violation(subject, &[], error.to_string()))
+            }
         }
     }
     results
@@ -103,8 +135,15 @@ struct ChartCache<'c> {
 }
 
 impl ChartCache<'_> {
-    fn get(&mut self, subject: Subject<'_>, name: &str, version: &str) -> Result<Option<Rc<Chart>>> {
-        let key = self.charts.candidates(subject.cluster, subject.object, name, version)?;
+    fn get(
+        &mut self,
+        subject: Subject<'_>,
+        name: &str,
+        version: &str,
+    ) -> Result<Option<Rc<Chart>>> {
+        let key = self
+            .charts
+            .candidates(subject.cluster, subject.object, name, version)?;
         if let Some(chart) = self.parsed.get(&key) {
             return Ok(chart.clone());
         }
@@ -130,16 +169,23 @@ impl Chart {
     fn parse(files: &Tree, title: &str) -> Result<Self> {
         let parse = |name: &str, text: &str| {
             let path = format!("{name} of {title}");
-            yaml::parse_one(text).map(|node| node.to_json()).map_err(|source| Error::Yaml { path, source })
+            yaml::parse_one(text)
+                .map(|node| node.to_json())
+                .map_err(|source| Error::Yaml { path, source })
         };
         let values_text = files.text("values.yaml")?;
         let metadata = parse("Chart.yaml", &files.text("Chart.yaml")?)?;
         let mut dependencies = HashMap::new();
         for dependency in metadata["dependencies"].as_array().into_iter().flatten() {
-            let Some(name) = dependency["name"].as_str() else { continue };
+            let Some(name) = dependency["name"].as_str() else {
+                continue;
+            };
             // Helm reports a broken dependency when it renders the chart.
             let chart = Self::parse(&files.subtree(&format!("charts/{name}")), name).ok();
-            dependencies.insert(dependency["alias"].as_str().unwrap_or(name).to_owned(), chart);
+            dependencies.insert(
+                dependency["alias"].as_str().unwrap_or(name).to_owned(),
+                chart,
+            );
         }
         let schema = "values.schema.json";
         Ok(Chart {
@@ -147,7 +193,10 @@ impl Chart {
             values_text,
             dependencies,
             schema: if files.has_file(schema) {
-                Some(schemas::parse_schema(&files.text(schema)?, &format!("{schema} of {title}"))?)
+                Some(schemas::parse_schema(
+                    &files.text(schema)?,
+                    &format!("{schema} of {title}"),
+                )?)
             } else {
                 None
             },
@@ -159,7 +208,12 @@ impl Chart {
         let root = parse_path("spec.values");
         self.unknown_keys(values)
             .into_iter()
-            .map(|keys| root.iter().cloned().chain(keys.into_iter().map(PathSegment::Key)).collect())
+            .map(|keys| {
+                root.iter()
+                    .cloned()
+                    .chain(keys.into_iter().map(PathSegment::Key))
+                    .collect()
+            })
             .collect()
     }
 
@@ -167,20 +221,37 @@ impl Chart {
         let mut unknown = Vec::new();
         self.collect_unknown(values, &self.default_values, &mut Vec::new(), &mut unknown);
         for (key, values) in values.as_object().into_iter().flatten() {
-            let Some(Some(dependency)) = self.dependencies.get(key) else { continue };
+            let Some(Some(dependency)) = self.dependencies.get(key) else {
+                continue;
+            };
             // This chart can add values, and conditions read `enabled` without a default.
             let is_added = |keys: &[String]| {
-                keys == ["enabled"] || keys.iter().try_fold(&self.default_values[key], |value, key| value.get(key)).is_some()
+                keys == ["enabled"]
+                    || keys
+                        .iter()
+                        .try_fold(&self.default_values[key], |value, key| value.get(key))
+                        .is_some()
             };
-            let below = dependency.unknown_keys(values).into_iter().filter(|keys| !is_added(keys));
+            let below = dependency
+                .unknown_keys(values)
+                .into_iter()
+                .filter(|keys| !is_added(keys));
             unknown.extend(below.map(|keys| [vec![key.clone()], keys].concat()));
         }
         unknown
     }
 
     /// Accepts any value where the default is empty or not a mapping.
-    fn collect_unknown(&self, values: &Value, defaults: &Value, path: &mut Vec<String>, unknown: &mut Vec<Vec<String>>) {
-        let (Value::Object(values), Value::Object(defaults)) = (values, defaults) else { return };
+    fn collect_unknown(
+        &self,
+        values: &Value,
+        defaults: &Value,
+        path: &mut Vec<String>,
+        unknown: &mut Vec<Vec<String>>,
+    ) {
+        let (Value::Object(values), Value::Object(defaults)) = (values, defaults) else {
+            return;
+        };
         if defaults.is_empty() {
             return;
         }
@@ -200,27 +271,52 @@ impl Chart {
     }
 
     fn is_in_comment(&self, key: &str) -> bool {
-        self.values_text.lines().filter_map(|line| line.trim_start().strip_prefix('#')).any(|comment| {
-            comment.trim_start_matches(['#', ' ', '-']).strip_prefix(key).is_some_and(|rest| rest.starts_with(':'))
-        })
+        self.values_text
+            .lines()
+            .filter_map(|line| line.trim_start().strip_prefix('#'))
+            .any(|comment| {
+                comment
+                    .trim_start_matches(['#', ' ', '-'])
+                    .strip_prefix(key)
+                    .is_some_and(|rest| rest.starts_with(':'))
+            })
     }
 
-    /// Returns the values of a release that do not match the schema, with messages. Returns `None` if they are unknown.
+    /// Returns the values of a release that do not match the schema, with messages. Returns `None`
+    /// if they are unknown.
     fn schema_errors(&self, release: Subject<'_>) -> Option<Vec<(Vec<PathSegment>, String)>> {
-        let Some(schema) = &self.schema else { return Some(Vec::new()) };
+        let Some(schema) = &self.schema else {
+            return Some(Vec::new());
+        };
         let values = self.merged_values(release)?;
-        let error = |error: jsonschema::ValidationError<'_>| (error.instance_path().to_string(), error.masked().to_string());
+        let error = |error: jsonschema::ValidationError<'_>| {
+            (
+                error.instance_path().to_string(),
+                error.masked().to_string(),
+            )
+        };
         let mut errors: Vec<(String, String)> = schema.iter_errors(&values).map(error).collect();
         errors.sort();
-        Some(errors.into_iter().map(|(pointer, message)| (schemas::parse_pointer(&pointer), message)).collect())
+        Some(
+            errors
+                .into_iter()
+                .map(|(pointer, message)| (schemas::parse_pointer(&pointer), message))
+                .collect(),
+        )
     }
 
-    /// Returns the default values with the values of a release, or nothing if some of them are encrypted or exist only in the
-    /// cluster.
+    /// Returns the default values with the values of a release, or nothing if some of them are
+    /// encrypted or exist only in the cluster.
     fn merged_values(&self, release: Subject<'_>) -> Option<Value> {
         let object = release.object;
         let config = &release.cluster.config;
-        let composed = compose_values(&object.0["spec"], object.namespace(), config, SecretValues::Real).ok()?;
+        let composed = compose_values(
+            &object.0["spec"],
+            object.namespace(),
+            config,
+            SecretValues::Real,
+        )
+        .ok()?;
         if composed.has_placeholders {
             return None;
         }
@@ -256,7 +352,10 @@ mod tests {
     #[test]
     fn merges_values_as_helm_does() {
         let mut values = json!({"a": {"b": 1, "c": [1]}, "d": 2});
-        merge(&mut values, &json!({"a": {"c": [2], "b": null}, "e": {"f": 3}}));
+        merge(
+            &mut values,
+            &json!({"a": {"c": [2], "b": null}, "e": {"f": 3}}),
+        );
         assert_eq!(values, json!({"a": {"c": [2]}, "d": 2, "e": {"f": 3}}));
     }
 
@@ -264,10 +363,16 @@ mod tests {
     fn accepts_values_that_have_no_default() {
         let files = [
             ("Chart.yaml", "dependencies: [{name: redis}]"),
-            ("values.yaml", "a: {b: 1}\nopen: {}\nredis: {x: 1}\n# later: 5\n"),
+            (
+                "values.yaml",
+                "a: {b: 1}\nopen: {}\nredis: {x: 1}\n# later: 5\n",
+            ),
         ];
         let values = json!({"a": {"b": 2, "x": 1}, "open": {"any": 1}, "later": 1, "global": {}, "redis": {"y": 1}, "z": 1});
-        assert_eq!(unknown(&files, &values), ["spec.values.a.x", "spec.values.z"]);
+        assert_eq!(
+            unknown(&files, &values),
+            ["spec.values.a.x", "spec.values.z"]
+        );
     }
 
     #[test]
@@ -283,7 +388,16 @@ mod tests {
     }
 
     fn unknown(files: &[(&str, &str)], values: &Value) -> Vec<String> {
-        let files = Tree::from_memory(files.iter().map(|(path, text)| ((*path).to_owned(), text.as_bytes().to_vec())));
-        Chart::parse(&files, "test").unwrap().unknown_values(values).iter().map(|path| format_path(path)).collect()
+        let files = Tree::from_memory(
+            files
+                .iter()
+                .map(|(path, text)| ((*path).to_owned(), text.as_bytes().to_vec())),
+        );
+        Chart::parse(&files, "test")
+            .unwrap()
+            .unknown_values(values)
+            .iter()
+            .map(|path| format_path(path))
+            .collect()
     }
 }

@@ -50,26 +50,57 @@ pub(super) struct Findings(Vec<Finding>);
 impl Findings {
     /// Adds a violation. If another cluster has the same one, adds the cluster to that finding.
     pub(super) fn add(&mut self, rule: &Rule, violation: Violation<'_>, waiver: Option<String>) {
-        let Violation { cluster, object, location, message, is_warning, .. } = violation;
+        let Violation {
+            cluster,
+            object,
+            location,
+            message,
+            is_warning,
+            ..
+        } = violation;
         let cluster = cluster.map(|cluster| cluster.name.clone());
         let object = object.id().to_string();
         let is_same = |finding: &&mut Finding| {
-            (finding.rule, &finding.location, &finding.object, &finding.message) == (rule.id, &location, &object, &message)
+            (
+                finding.rule,
+                &finding.location,
+                &finding.object,
+                &finding.message,
+            ) == (rule.id, &location, &object, &message)
         };
         match self.0.iter_mut().find(is_same) {
-            Some(finding) if cluster.as_ref().is_some_and(|cluster| finding.clusters.contains(cluster)) => {}
+            Some(finding)
+                if cluster
+                    .as_ref()
+                    .is_some_and(|cluster| finding.clusters.contains(cluster)) => {}
             Some(finding) => finding.clusters.extend(cluster),
             None => {
                 let clusters = Vec::from_iter(cluster);
-                self.0.push(Finding { rule: rule.id, location, object, message, clusters, waiver, is_warning });
+                self.0.push(Finding {
+                    rule: rule.id,
+                    location,
+                    object,
+                    message,
+                    clusters,
+                    waiver,
+                    is_warning,
+                });
             }
         }
     }
 
     pub(super) fn into_report(self, checker: &Checker<'_>) -> Report {
         let mut all = self.0;
-        all.sort_by(|one, other| (&one.location, one.rule, &one.message).cmp(&(&other.location, other.rule, &other.message)));
-        let (waived, others): (_, Vec<_>) = all.into_iter().partition(|finding| finding.waiver.is_some());
+        all.sort_by(|one, other| {
+            (&one.location, one.rule, &one.message).cmp(&(
+                &other.location,
+                other.rule,
+                &other.message,
+            ))
+        });
+        let (waived, others): (_, Vec<_>) = all
+            .into_iter()
+            .partition(|finding| finding.waiver.is_some());
         let (warnings, findings) = others.into_iter().partition(|finding| finding.is_warning);
         let clusters = checker.context.clusters;
         let schemas = checker.schema_results();
@@ -80,7 +111,11 @@ impl Findings {
             kinds_without_schema: schemas.kinds_without_schema.clone(),
             unsupported_crd_rules: schemas.unsupported_crd_rules.clone(),
             unavailable_charts: checker.chart_results().unavailable.clone(),
-            objects: clusters.iter().flat_map(Cluster::appliers).map(|applier| applier.objects().len()).sum(),
+            objects: clusters
+                .iter()
+                .flat_map(Cluster::appliers)
+                .map(|applier| applier.objects().len())
+                .sum(),
             has_all_clusters: checker.context.has_all_clusters,
             not_checked: checker.take_not_checked(),
         }

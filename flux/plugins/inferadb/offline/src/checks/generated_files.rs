@@ -1,4 +1,5 @@
-//! Rule `generated`: what `flux inferadb init` generates from the file of an environment is up to date.
+//! Rule `generated`: what `flux inferadb init` generates from the file of an environment is up to
+//! date.
 
 use super::{Checker, Violation};
 use crate::environment::{Environment, EnvironmentError};
@@ -15,14 +16,17 @@ pub(super) fn find_stale<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
             Err(error) if tree.has_file(&file) => Err(error.into()),
             Err(_) => continue,
         };
-        let problems = problems.unwrap_or_else(|error| vec![(Location { file, line: 1 }, error.to_string())]);
+        let problems =
+            problems.unwrap_or_else(|error| vec![(Location { file, line: 1 }, error.to_string())]);
         for cluster in checker.context.clusters {
-            let is_member = cluster
-                .appliers()
-                .flat_map(Applier::objects)
-                .any(|object| object.name() == "cluster-settings" && object.0["data"]["ENVIRONMENT"] == name);
-            let Some(root) = cluster.appliers().next().filter(|_| is_member) else { continue };
-            let violation = |(location, message)| Violation::of_applier(cluster, root, location, message);
+            let is_member = cluster.appliers().flat_map(Applier::objects).any(|object| {
+                object.name() == "cluster-settings" && object.0["data"]["ENVIRONMENT"] == name
+            });
+            let Some(root) = cluster.appliers().next().filter(|_| is_member) else {
+                continue;
+            };
+            let violation =
+                |(location, message)| Violation::of_applier(cluster, root, location, message);
             violations.extend(problems.iter().cloned().map(violation));
         }
     }
@@ -33,10 +37,32 @@ fn problems(environment: &Environment) -> Result<Vec<(Location, String)>, Enviro
     let name = environment.name();
     let source = environment.file();
     if environment.partial_values()?.is_none() {
-        let message = format!("this file was generated from `{source}`, which does not exist. Restore it, or delete this file.");
-        return Ok(environment.generated_variables().map(|file| (Location { file, line: 1 }, message)).into_iter().collect());
+        let message = format!(
+            "this file was generated from `{source}`, which does not exist. Restore it, or \
+             delete this file."
+        );
+        return Ok(environment
+            .generated_variables()
+            .map(|file| (Location { file, line: 1 }, message))
+            .into_iter()
+            .collect());
     }
-    let message = format!("this file does not match `{source}`. Make your change there, and run `flux inferadb init {name}`.");
-    let files = environment.generated_files(&environment.values()?)?.into_iter();
-    Ok(files.filter_map(|file| Some((Location { line: file.stale_line?, file: file.path }, message.clone()))).collect())
+    let message = format!(
+        "this file does not match `{source}`. Make your change there, and run `flux inferadb \
+         init {name}`."
+    );
+    let files = environment
+        .generated_files(&environment.values()?)?
+        .into_iter();
+    Ok(files
+        .filter_map(|file| {
+            Some((
+                Location {
+                    line: file.stale_line?,
+                    file: file.path,
+                },
+                message.clone(),
+            ))
+        })
+        .collect())
 }

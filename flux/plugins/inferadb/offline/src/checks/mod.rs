@@ -1,8 +1,9 @@
-//! The rules of `flux inferadb validate`. Start with `rules.rs`, which lists them: each rule has a function that returns its
-//! violations. `run` calls these functions and turns the violations into findings.
+//! The rules of `flux inferadb validate`. Start with `rules.rs`, which lists them: each rule has a
+//! function that returns its violations. `run` calls these functions and turns the violations into
+//! findings.
 //!
-//! A rule never passes silently over what it cannot see. A violation that unknown objects may resolve is a warning, and an object
-//! that a rule cannot check is recorded in `not_checked`.
+//! A rule never passes silently over what it cannot see. A violation that unknown objects may
+//! resolve is a warning, and an object that a rule cannot check is recorded in `not_checked`.
 
 mod active_regions;
 mod api_versions;
@@ -104,7 +105,12 @@ struct Violation<'c> {
 
 impl<'c> Violation<'c> {
     /// Reports a Kustomization, ResourceSet or Helm release.
-    fn of_applier(cluster: &'c Cluster, applier: &'c Applier, location: Location, message: String) -> Self {
+    fn of_applier(
+        cluster: &'c Cluster,
+        applier: &'c Applier,
+        location: Location,
+        message: String,
+    ) -> Self {
         Violation {
             cluster: Some(cluster),
             object: &applier.object,
@@ -118,13 +124,20 @@ impl<'c> Violation<'c> {
 
     /// Reports the violation only with `--strict`.
     fn strict(self) -> Self {
-        Violation { is_strict: true, ..self }
+        Violation {
+            is_strict: true,
+            ..self
+        }
     }
 
     /// Makes it a warning if there is a doubt, which is a sentence.
     fn unless(self, doubt: Option<&str>) -> Self {
         match doubt {
-            Some(doubt) => Violation { is_warning: true, message: format!("{} {doubt}", self.message), ..self },
+            Some(doubt) => Violation {
+                is_warning: true,
+                message: format!("{} {doubt}", self.message),
+                ..self
+            },
             None => self,
         }
     }
@@ -137,28 +150,62 @@ impl<'c> Checker<'c> {
     }
 
     /// Reports a field of an object.
-    fn violation(&self, subject: Subject<'c>, path: &[PathSegment], message: String) -> Violation<'c> {
-        let Subject { cluster, applier, object } = subject;
+    fn violation(
+        &self,
+        subject: Subject<'c>,
+        path: &[PathSegment],
+        message: String,
+    ) -> Violation<'c> {
+        let Subject {
+            cluster,
+            applier,
+            object,
+        } = subject;
         let location = self.locator.locate_object(cluster, applier, object, path);
         let release = applier.is_release().then_some(&applier.object);
-        Violation { cluster: Some(cluster), object, release, location, message, is_strict: false, is_warning: false }
+        Violation {
+            cluster: Some(cluster),
+            object,
+            release,
+            location,
+            message,
+            is_strict: false,
+            is_warning: false,
+        }
     }
 }
 
-/// Returns all objects that Flux applies to a cluster. The root Kustomization may not be among them.
+/// Returns all objects that Flux applies to a cluster. The root Kustomization may not be among
+/// them.
 fn subjects(cluster: &Cluster) -> impl Iterator<Item = Subject<'_>> {
-    cluster.appliers().flat_map(move |applier| applier.objects().iter().map(move |object| Subject { cluster, applier, object }))
+    cluster.appliers().flat_map(move |applier| {
+        applier.objects().iter().map(move |object| Subject {
+            cluster,
+            applier,
+            object,
+        })
+    })
 }
 
-/// Says where an object may come from that a cluster seems to lack. `needed_by` cannot be built without the object, so it is no
-/// candidate.
+/// Says where an object may come from that a cluster seems to lack. `needed_by` cannot be built
+/// without the object, so it is no candidate.
 fn unknown_origin(cluster: &Cluster, needed_by: Option<&Object>) -> Option<String> {
-    let mut candidates =
-        cluster.incomplete_appliers().filter(|applier| needed_by.is_none_or(|one| one.id() != applier.object.id()));
-    match candidates.next().map(|first| (first.title(), candidates.count())) {
-        Some((first, 0)) => Some(format!("It may come from {first}, which is not fully rendered.")),
-        Some((first, more)) => Some(format!("It may come from {first} or {more} more that are not fully rendered.")),
-        None => cluster.has_other_roots().then(|| "It may come from a Kustomization that was applied by hand.".to_owned()),
+    let mut candidates = cluster
+        .incomplete_appliers()
+        .filter(|applier| needed_by.is_none_or(|one| one.id() != applier.object.id()));
+    match candidates
+        .next()
+        .map(|first| (first.title(), candidates.count()))
+    {
+        Some((first, 0)) => Some(format!(
+            "It may come from {first}, which is not fully rendered."
+        )),
+        Some((first, more)) => Some(format!(
+            "It may come from {first} or {more} more that are not fully rendered."
+        )),
+        None => cluster
+            .has_other_roots()
+            .then(|| "It may come from a Kustomization that was applied by hand.".to_owned()),
     }
 }
 

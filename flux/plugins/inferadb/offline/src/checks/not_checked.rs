@@ -20,10 +20,23 @@ pub(super) type Records = BTreeMap<(String, &'static str, String), BTreeSet<Stri
 
 impl Checker<'_> {
     /// Records that a rule could not check an object, unless the rule is off.
-    pub(super) fn not_checked(&self, rule: &'static str, cluster: &Cluster, object: &Object, reason: impl Into<String>) {
-        if RULES.iter().any(|known| known.id == rule && self.context.rules.includes(known)) {
+    pub(super) fn not_checked(
+        &self,
+        rule: &'static str,
+        cluster: &Cluster,
+        object: &Object,
+        reason: impl Into<String>,
+    ) {
+        if RULES
+            .iter()
+            .any(|known| known.id == rule && self.context.rules.includes(known))
+        {
             let key = (object.id().to_string(), rule, reason.into());
-            self.not_checked.borrow_mut().entry(key).or_default().insert(cluster.name.clone());
+            self.not_checked
+                .borrow_mut()
+                .entry(key)
+                .or_default()
+                .insert(cluster.name.clone());
         }
     }
 
@@ -31,7 +44,12 @@ impl Checker<'_> {
     pub(super) fn take_not_checked(&self) -> Vec<NotChecked> {
         let records = self.not_checked.take().into_iter();
         records
-            .map(|((object, rule, reason), clusters)| NotChecked { object, rule, reason, clusters: Vec::from_iter(clusters) })
+            .map(|((object, rule, reason), clusters)| NotChecked {
+                object,
+                rule,
+                reason,
+                clusters: Vec::from_iter(clusters),
+            })
             .collect()
     }
 }

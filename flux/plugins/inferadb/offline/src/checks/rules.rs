@@ -1,11 +1,13 @@
-//! The registry of rules. `flux inferadb validate --rules` and the table in `docs/flux-plugin.md` are generated from it.
+//! The registry of rules. `flux inferadb validate --rules` and the table in `docs/flux-plugin.md`
+//! are generated from it.
 //!
 //! CONTRIBUTING.md describes how to add a rule.
 
 use super::references::ReferenceType;
 use super::{
-    Checker, Violation, active_regions, api_versions, builds, chart_paths, charts, dependencies, generated_files, inclusion,
-    kustomization_files, network_policies, ownership, references, schemas, variables, versions, waivers,
+    Checker, Violation, active_regions, api_versions, builds, chart_paths, charts, dependencies,
+    generated_files, inclusion, kustomization_files, network_policies, ownership, references,
+    schemas, variables, versions, waivers,
 };
 
 /// A rule that objects must follow.
@@ -13,8 +15,8 @@ pub(crate) struct Rule {
     /// The name of the rule in findings and waivers.
     pub(crate) id: &'static str,
     pub(crate) requirement: &'static str,
-    /// Whether clusters that work may break the rule: it is a matter of opinion, or the cluster may have what the repository
-    /// lacks.
+    /// Whether clusters that work may break the rule: it is a matter of opinion, or the cluster may
+    /// have what the repository lacks.
     pub(crate) is_strict: bool,
     check: for<'c> fn(&Checker<'c>) -> Vec<Violation<'c>>,
 }
@@ -40,19 +42,22 @@ pub(crate) static RULES: &[Rule] = &[
     },
     Rule {
         id: "included",
-        requirement: "A cluster includes each Flux Kustomization of the repository. Without `--strict`, this is a warning",
+        requirement: "A cluster includes each Flux Kustomization of the repository. Without `--strict`, \
+             this is a warning",
         is_strict: false,
         check: inclusion::find_unreached,
     },
     Rule {
         id: "kustomization",
-        requirement: "`kustomization.yaml` files contain only known fields, and no cluster's build is empty. With `--strict`, no Kustomization's build is empty",
+        requirement: "`kustomization.yaml` files contain only known fields, and no cluster's build is \
+             empty. With `--strict`, no Kustomization's build is empty",
         is_strict: false,
         check: kustomization_files::find_mistakes,
     },
     Rule {
         id: "duplicate-object",
-        requirement: "Kustomizations do not apply conflicting versions of an object. With `--strict`, only one Kustomization applies each object",
+        requirement: "Kustomizations do not apply conflicting versions of an object. With `--strict`, \
+             only one Kustomization applies each object",
         is_strict: false,
         check: ownership::find_conflicts,
     },
@@ -68,10 +73,16 @@ pub(crate) static RULES: &[Rule] = &[
         is_strict: false,
         check: dependencies::find_missing,
     },
-    Rule { id: "cycle", requirement: "`dependsOn` has no cycles", is_strict: false, check: dependencies::find_cycles },
+    Rule {
+        id: "cycle",
+        requirement: "`dependsOn` has no cycles",
+        is_strict: false,
+        check: dependencies::find_cycles,
+    },
     Rule {
         id: "source",
-        requirement: "Sources in `sourceRef`, `chartRef` and `include` exist. In multi-tenant clusters, Flux objects refer to their own namespace only",
+        requirement: "Sources in `sourceRef`, `chartRef` and `include` exist. In multi-tenant clusters, \
+             Flux objects refer to their own namespace only",
         is_strict: false,
         check: |checker| references::find_missing(checker, ReferenceType::Source),
     },
@@ -149,7 +160,8 @@ pub(crate) static RULES: &[Rule] = &[
     },
     Rule {
         id: "chart-path",
-        requirement: "Charts from Git or a bucket, and their files of values, are in the artifact of the source",
+        requirement: "Charts from Git or a bucket, and their files of values, are in the artifact of the \
+             source",
         is_strict: false,
         check: chart_paths::find_missing,
     },
@@ -167,7 +179,8 @@ pub(crate) static RULES: &[Rule] = &[
     },
     Rule {
         id: "deprecated-api",
-        requirement: "Objects use no API version that the cluster's Kubernetes or Flux has removed. With `--strict`, they use no deprecated one either",
+        requirement: "Objects use no API version that the cluster's Kubernetes or Flux has removed. With \
+             `--strict`, they use no deprecated one either",
         is_strict: false,
         check: api_versions::find_old,
     },
@@ -179,13 +192,15 @@ pub(crate) static RULES: &[Rule] = &[
     },
     Rule {
         id: "active-region",
-        requirement: "At most one cluster of an environment has `DATABASE_ROLE: active` in its `cluster-settings`",
+        requirement: "At most one cluster of an environment has `DATABASE_ROLE: active` in its \
+             `cluster-settings`",
         is_strict: false,
         check: active_regions::find_conflicts,
     },
     Rule {
         id: "schema",
-        requirement: "Objects match the schema of their kind. The fields of Flux's kinds are checked without schemas too",
+        requirement: "Objects match the schema of their kind. The fields of Flux's kinds are checked \
+             without schemas too",
         is_strict: false,
         check: schemas::find_invalid_objects,
     },
@@ -197,7 +212,8 @@ pub(crate) static RULES: &[Rule] = &[
     },
     Rule {
         id: "schema-missing",
-        requirement: "Schemas are valid. With `--strict`, every kind has one. With `--require-schemas`, every CEL rule can be evaluated too",
+        requirement: "Schemas are valid. With `--strict`, every kind has one. With `--require-schemas`, \
+             every CEL rule can be evaluated too",
         is_strict: false,
         check: schemas::find_missing_schemas,
     },

@@ -1,4 +1,5 @@
-//! Which rules are checked: those on the command line and in the repository's `.flux-inferadb.yaml`.
+//! Which rules are checked: those on the command line and in the repository's
+//! `.flux-inferadb.yaml`.
 
 use std::collections::BTreeSet;
 
@@ -19,9 +20,14 @@ pub(crate) struct RuleSelection {
 impl RuleSelection {
     /// Combines the options of the command line with the settings of the repository.
     pub(crate) fn new(is_strict: bool, skipped: &[String], repository: &Tree) -> Result<Self> {
-        let mut selection = RuleSelection { is_strict, skipped: BTreeSet::new() };
+        let mut selection = RuleSelection {
+            is_strict,
+            skipped: BTreeSet::new(),
+        };
         for rule in skipped {
-            selection.skip(rule).map_err(|why| Error::Usage(format!("invalid `--skip-rule {rule}`: {why}")))?;
+            selection
+                .skip(rule)
+                .map_err(|why| Error::Usage(format!("invalid `--skip-rule {rule}`: {why}")))?;
         }
         selection.add_settings(&settings_file::read(repository)?)?;
         Ok(selection)
@@ -34,8 +40,12 @@ impl RuleSelection {
 
     /// Returns the rules that are checked by default, but that the repository turns off.
     pub(crate) fn turned_off(&self, by_options: &[String]) -> Vec<&'static str> {
-        let ids = RULES.iter().filter(|rule| !rule.is_strict && !self.includes(rule)).map(|rule| rule.id);
-        ids.filter(|id| !by_options.iter().any(|option| option == id)).collect()
+        let ids = RULES
+            .iter()
+            .filter(|rule| !rule.is_strict && !self.includes(rule))
+            .map(|rule| rule.id);
+        ids.filter(|id| !by_options.iter().any(|option| option == id))
+            .collect()
     }
 
     pub(super) fn includes(&self, rule: &Rule) -> bool {
@@ -44,7 +54,9 @@ impl RuleSelection {
 
     fn skip(&mut self, rule: &str) -> std::result::Result<(), String> {
         if !RULES.iter().any(|known| known.id == rule) {
-            return Err(format!("there is no rule `{rule}`. Run `flux inferadb validate --rules` for a list."));
+            return Err(format!(
+                "there is no rule `{rule}`. Run `flux inferadb validate --rules` for a list."
+            ));
         }
         self.skipped.insert(rule.to_owned());
         Ok(())
@@ -62,7 +74,8 @@ impl RuleSelection {
                 return Err(invalid(entry.line, "`skip-rules` must be a list of rules"));
             };
             for rule in rules {
-                self.skip(rule.text().unwrap_or_default()).map_err(|why| invalid(rule.line, &why))?;
+                self.skip(rule.text().unwrap_or_default())
+                    .map_err(|why| invalid(rule.line, &why))?;
             }
         }
         Ok(())

@@ -16,16 +16,22 @@ pub(super) struct UsedWaivers(BTreeSet<(String, &'static str)>);
 impl UsedWaivers {
     /// Returns the reason why a violation is waived, and marks the waiver as used.
     pub(super) fn find(&mut self, rule: &Rule, violation: &Violation<'_>) -> Option<String> {
-        [Some(violation.object), violation.release].into_iter().flatten().find_map(|object| {
-            let reason = reason(object, rule.id)?;
-            self.0.insert((object.id().to_string(), rule.id));
-            Some(reason.to_owned())
-        })
+        [Some(violation.object), violation.release]
+            .into_iter()
+            .flatten()
+            .find_map(|object| {
+                let reason = reason(object, rule.id)?;
+                self.0.insert((object.id().to_string(), rule.id));
+                Some(reason.to_owned())
+            })
     }
 }
 
 fn reason<'o>(object: &'o Object, rule: &str) -> Option<&'o str> {
-    object.annotation(&format!("{PREFIX}{rule}")).map(str::trim).filter(|reason| !reason.is_empty())
+    object
+        .annotation(&format!("{PREFIX}{rule}"))
+        .map(str::trim)
+        .filter(|reason| !reason.is_empty())
 }
 
 pub(super) fn find_invalid<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
@@ -35,19 +41,42 @@ pub(super) fn find_invalid<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
     let mut violations = Vec::new();
     for subject in checker.subjects() {
         let object = subject.object;
-        let has_no_chart = || object.is_helm_release() && !checker.chart_results().compared.contains(&object.id().to_string());
-        for key in object.0["metadata"]["annotations"].as_object().into_iter().flatten().map(|(key, _)| key) {
-            let Some(id) = key.strip_prefix(PREFIX) else { continue };
+        let has_no_chart = || {
+            object.is_helm_release()
+                && !checker
+                    .chart_results()
+                    .compared
+                    .contains(&object.id().to_string())
+        };
+        for key in object.0["metadata"]["annotations"]
+            .as_object()
+            .into_iter()
+            .flatten()
+            .map(|(key, _)| key)
+        {
+            let Some(id) = key.strip_prefix(PREFIX) else {
+                continue;
+            };
             let mut doubt = None;
             let message = match RULES.iter().find(|rule| rule.id == id) {
-                None => format!("there is no rule `{id}`. Run `flux inferadb validate --rules` for a list."),
+                None => format!(
+                    "there is no rule `{id}`. Run `flux inferadb validate --rules` for a list."
+                ),
                 Some(_) if reason(object, id).is_none() => {
                     format!("the waiver of `{id}` has no reason. Write it into the annotation.")
                 }
                 Some(rule) if !checker.context.rules.includes(rule) => continue,
-                Some(rule) if matches!(rule.id, "chart-value" | "chart-schema") && has_no_chart() => continue,
-                Some(rule) if checker.context.has_all_clusters && !used.0.contains(&(object.id().to_string(), rule.id)) => {
-                    doubt = (!is_complete).then_some("Objects that are not rendered may still need it.");
+                Some(rule)
+                    if matches!(rule.id, "chart-value" | "chart-schema") && has_no_chart() =>
+                {
+                    continue;
+                }
+                Some(rule)
+                    if checker.context.has_all_clusters
+                        && !used.0.contains(&(object.id().to_string(), rule.id)) =>
+                {
+                    doubt = (!is_complete)
+                        .then_some("Objects that are not rendered may still need it.");
                     format!("the waiver of `{id}` is no longer needed. Remove it.")
                 }
                 Some(_) => continue,

@@ -1,4 +1,5 @@
-//! The command line: arguments and help of all commands. This module only parses; `commands` does the work.
+//! The command line: arguments and help of all commands. This module only parses; `commands` does
+//! the work.
 
 mod new_region;
 mod schemas;
@@ -10,7 +11,9 @@ use clap::{Args, Subcommand, ValueEnum};
 
 pub(crate) use new_region::{NewRegionArgs, Provider};
 pub(crate) use schemas::SchemasArgs;
-pub(crate) use shared::{KUBERNETES_VERSION, ReleaseArgs, RenderArgs, RenderReleases, RepositoryArgs};
+pub(crate) use shared::{
+    KUBERNETES_VERSION, ReleaseArgs, RenderArgs, RenderReleases, RepositoryArgs,
+};
 
 /// The offline commands.
 #[expect(missing_docs, reason = "the help of each command is on its arguments")]
@@ -27,9 +30,10 @@ pub enum Command {
 
 /// Print the objects that Flux would apply to each cluster.
 ///
-/// Objects are grouped by Kustomization, in the order in which Flux applies them. The objects of a Helm release are printed
-/// after its HelmRelease, if helm and the chart are available on this machine. If a Kustomization fails to build, the others are
-/// still printed, and the exit code is 1.
+/// Objects are grouped by Kustomization, in the order in which Flux applies them. The objects of a
+/// Helm release are printed after its HelmRelease, if helm and the chart are available on this
+/// machine. If a Kustomization fails to build, the others are still printed, and the exit code
+/// is 1.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Print the objects of one cluster
@@ -58,9 +62,9 @@ pub(crate) enum BuildOutput {
 
 /// Print the dependency graph of each cluster.
 ///
-/// The graph shows Kustomizations and Helm releases. It links each one to the Kustomization that creates it, and to its
-/// dependencies (`dependsOn`). The exit code is 1 if a Kustomization fails to build, or if dependencies are missing or form a
-/// cycle.
+/// The graph shows Kustomizations and Helm releases. It links each one to the Kustomization that
+/// creates it, and to its dependencies (`dependsOn`). The exit code is 1 if a Kustomization fails
+/// to build, or if dependencies are missing or form a cycle.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Print the graphs of all clusters as trees
@@ -89,12 +93,13 @@ pub(crate) enum GraphOutput {
 
 /// Show what a change does to each cluster.
 ///
-/// Compares the objects that Flux applies before and after the change. Deleted objects come first, starting with those that hold
-/// data. Values of Secrets are masked. Changed files whose effect is unknown are listed as not compared. Network access that the
-/// change opens or closes is listed after the objects.
+/// Compares the objects that Flux applies before and after the change. Deleted objects come first,
+/// starting with those that hold data. Values of Secrets are masked. Changed files whose effect is
+/// unknown are listed as not compared. Network access that the change opens or closes is listed
+/// after the objects.
 ///
-/// Exit codes: 0 if everything was compared, 1 if there are changes and `--exit-code` is set, 2 if something was not compared or
-/// the command fails.
+/// Exit codes: 0 if everything was compared, 1 if there are changes and `--exit-code` is set, 2 if
+/// something was not compared or the command fails.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Compare the working tree with the main branch
@@ -121,7 +126,8 @@ pub struct DiffArgs {
     /// List each network connection that opens or closes, instead of a summary
     #[arg(long)]
     pub(crate) connections: bool,
-    /// Labels and annotations to ignore, or `''` for none [default: those that change with every version of a chart]
+    /// Labels and annotations to ignore, or `''` for none [default: those that change with every
+    /// version of a chart]
     #[arg(long, value_name = "KEY", value_delimiter = ',')]
     pub(crate) strip: Vec<String>,
     #[command(flatten)]
@@ -139,10 +145,10 @@ pub(crate) enum DiffOutput {
 
 /// Check the objects of each cluster against a set of rules.
 ///
-/// The rules cover builds, references, variables, versions, network policies and schemas. Each finding names the file, the line
-/// and the next step. To waive a rule for an object, annotate the object with `waive.inferadb.com/RULE: REASON`. The exit code is
-/// 1 if there are findings that are not waived. With `--strict`, it is 2 if `flux inferadb schemas` has not downloaded the
-/// schemas.
+/// The rules cover builds, references, variables, versions, network policies and schemas. Each
+/// finding names the file, the line and the next step. To waive a rule for an object, annotate the
+/// object with `waive.inferadb.com/RULE: REASON`. The exit code is 1 if there are findings that are
+/// not waived. With `--strict`, it is 2 if `flux inferadb schemas` has not downloaded the schemas.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Check all clusters, and list what could not be checked
@@ -157,22 +163,24 @@ pub struct ValidateArgs {
     /// Output format. `github` prints annotations for GitHub Actions
     #[arg(long, short, value_enum, default_value_t = ValidateOutput::Text)]
     pub(crate) output: ValidateOutput,
-    /// Path template for JSON schemas, in kubeconform's format. Takes precedence over the JSON schemas of
-    /// `flux inferadb schemas`
+    /// Path template for JSON schemas, in kubeconform's format. Takes precedence over the JSON
+    /// schemas of `flux inferadb schemas`
     #[arg(long, value_name = "TEMPLATE")]
     pub(crate) schema_location: Vec<String>,
-    /// File or folder with additional CustomResourceDefinitions. If Flux applies a CRD for the same kind, that CRD is used
-    /// instead. Takes precedence over the CRDs of `flux inferadb schemas`
+    /// File or folder with additional CustomResourceDefinitions. If Flux applies a CRD for the same
+    /// kind, that CRD is used instead. Takes precedence over the CRDs of `flux inferadb schemas`
     #[arg(long, value_name = "PATH")]
     pub(crate) crd_location: Vec<PathBuf>,
-    /// Report a finding if an object has no schema, or if this plugin cannot evaluate a CEL rule of its CRD
+    /// Report a finding if an object has no schema, or if this plugin cannot evaluate a CEL rule of
+    /// its CRD
     #[arg(long)]
     pub(crate) require_schemas: bool,
-    /// Also check the strict rules. They are off by default because healthy clusters often violate them. To always check them,
-    /// set `strict: true` in `.flux-inferadb.yaml`
+    /// Also check the strict rules. They are off by default because healthy clusters often violate
+    /// them. To always check them, set `strict: true` in `.flux-inferadb.yaml`
     #[arg(long)]
     pub(crate) strict: bool,
-    /// Rule to skip; can be repeated. To always skip a rule, add it to `skip-rules` in `.flux-inferadb.yaml`
+    /// Rule to skip; can be repeated. To always skip a rule, add it to `skip-rules` in
+    /// `.flux-inferadb.yaml`
     #[arg(long, value_name = "RULE", value_delimiter = ',')]
     pub(crate) skip_rule: Vec<String>,
     /// List waived findings too, with their reasons
@@ -200,7 +208,8 @@ pub(crate) enum ValidateOutput {
 
 /// Check that this machine and the repository are ready for the other commands.
 ///
-/// Prints a fix for each problem. The exit code is 1 if something is missing that the other commands need.
+/// Prints a fix for each problem. The exit code is 1 if something is missing that the other
+/// commands need.
 #[derive(Args, Debug)]
 pub struct DoctorArgs {
     #[command(flatten)]

@@ -6,8 +6,9 @@ use super::RepositoryArgs;
 
 /// Add a region to an environment.
 ///
-/// Writes the region's Terraform module, its values for the environment, and the folder of its cluster. Then prints the steps
-/// that remain. Nothing is written if the region already exists or a check fails.
+/// Writes the region's Terraform module, its values for the environment, and the folder of its
+/// cluster. Then prints the steps that remain. Nothing is written if the region already exists or a
+/// check fails.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Add London to staging
@@ -30,7 +31,8 @@ pub struct NewRegionArgs {
     /// Three availability zones [default: a, b and c of the region]
     #[arg(long, value_name = "ZONE,ZONE,ZONE", value_delimiter = ',')]
     pub(crate) zones: Vec<String>,
-    /// AWS region for the secrets and buckets of a region on another cloud [default: derived from NAME]
+    /// AWS region for the secrets and buckets of a region on another cloud [default: derived from
+    /// NAME]
     #[arg(long, value_name = "REGION")]
     pub(crate) aws_region: Option<String>,
     /// AWS region to copy backups to [default: a nearby region]

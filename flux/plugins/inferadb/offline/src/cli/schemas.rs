@@ -8,9 +8,10 @@ use super::RenderArgs;
 
 /// Download the schemas and charts of the versions that the clusters pin.
 ///
-/// The other commands then find them offline. Downloads the schemas of Kubernetes and Flux, the charts of Helm releases with
-/// their CustomResourceDefinitions, and the files in `schemas.crds` of `.flux-inferadb.yaml`. Run it again after you change a
-/// version: it only downloads what is missing. It uses HTTPS_PROXY, NO_PROXY, SSL_CERT_FILE and SSL_CERT_DIR.
+/// The other commands then find them offline. Downloads the schemas of Kubernetes and Flux, the
+/// charts of Helm releases with their CustomResourceDefinitions, and the files in `schemas.crds` of
+/// `.flux-inferadb.yaml`. Run it again after you change a version: it only downloads what is
+/// missing. It uses HTTPS_PROXY, NO_PROXY, SSL_CERT_FILE and SSL_CERT_DIR.
 ///
 /// Exit codes: 0 for success, 2 if the command fails, 3 if a server cannot be reached.
 #[derive(Args, Debug)]
@@ -28,13 +29,16 @@ pub struct SchemasArgs {
     /// [default: $INFERADB_SCHEMA_DIR, or `schemas` in the cache]
     #[arg(long, value_name = "DIR")]
     pub(crate) dir: Option<PathBuf>,
-    /// Replace the start of URLs; can be repeated. $FLUX_INFERADB_MIRRORS adds more, separated by commas
+    /// Replace the start of URLs; can be repeated. $FLUX_INFERADB_MIRRORS adds more, separated by
+    /// commas
     #[arg(long, value_name = "PREFIX=URL")]
     pub(crate) mirror: Vec<String>,
-    /// Kubernetes version of all clusters [default: `schemas.kubernetes` in `.flux-inferadb.yaml`, or 1.36]
+    /// Kubernetes version of all clusters [default: `schemas.kubernetes` in `.flux-inferadb.yaml`,
+    /// or 1.36]
     #[arg(long, value_name = "VERSION")]
     pub(crate) kube_version: Option<String>,
-    /// helm executable, for charts with CustomResourceDefinitions in templates [default: $HELM, or helm on PATH]
+    /// helm executable, for charts with CustomResourceDefinitions in templates [default: $HELM, or
+    /// helm on PATH]
     #[arg(long, value_name = "FILE")]
     pub(crate) helm: Option<PathBuf>,
     #[command(flatten)]

@@ -4,7 +4,8 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
 
-/// The newest Kubernetes version that Flux 2.9 supports. A fixed default gives the same output on every machine.
+/// The newest Kubernetes version that Flux 2.9 supports. A fixed default gives the same output on
+/// every machine.
 pub(crate) const KUBERNETES_VERSION: &str = "1.36.0";
 
 /// Options that find the clusters.
@@ -14,7 +15,8 @@ pub(crate) struct RepositoryArgs {
     /// Repository to read [default: the one that contains the current folder]
     #[arg(long, value_name = "DIR")]
     pub(crate) repo: Option<PathBuf>,
-    /// Folder of a cluster, or folder that contains clusters; can be repeated [default: all folders that Flux syncs]
+    /// Folder of a cluster, or folder that contains clusters; can be repeated [default: all folders
+    /// that Flux syncs]
     #[arg(long = "clusters", value_name = "DIR")]
     pub(crate) cluster_folders: Vec<String>,
 }
@@ -24,15 +26,20 @@ pub(crate) struct RepositoryArgs {
 pub(crate) struct RenderArgs {
     #[command(flatten)]
     pub(crate) repository: RepositoryArgs,
-    /// YAML file with Secrets and other objects that are not in Git. The file can also set post-build variables, as
-    /// `NAME: VALUE`. To always read a file of the repository, add it to `vars` in `.flux-inferadb.yaml`
+    /// YAML file with Secrets and other objects that are not in Git. The file can also set
+    /// post-build variables, as `NAME: VALUE`. To always read a file of the repository, add it to
+    /// `vars` in `.flux-inferadb.yaml`
     #[arg(long, value_name = "FILE", help_heading = "Build options")]
     pub(crate) vars: Vec<PathBuf>,
     /// Value of a post-build variable whose ConfigMap or Secret (`substituteFrom`) is not in Git
     #[arg(long, value_name = "NAME=VALUE", help_heading = "Build options")]
     pub(crate) set: Vec<String>,
     /// Local folder to use for a Flux source that is not this repository
-    #[arg(long, value_name = "KIND/NAMESPACE/NAME=DIR", help_heading = "Build options")]
+    #[arg(
+        long,
+        value_name = "KIND/NAMESPACE/NAME=DIR",
+        help_heading = "Build options"
+    )]
     pub(crate) source: Vec<String>,
     /// kustomize executable [default: $KUSTOMIZE, or kustomize on PATH]
     #[arg(long, value_name = "FILE", help_heading = "Build options")]
@@ -49,19 +56,19 @@ pub(crate) struct ReleaseArgs {
     /// Whether to render Helm releases [default: auto for `build`, never for other commands]
     #[arg(long, value_name = "WHEN", value_enum)]
     pub(crate) releases: Option<RenderReleases>,
-    /// Path template for local charts, such as `DIR/{{.Chart}}-{{.Version}}.tgz`. Takes precedence over the charts of
-    /// `flux inferadb schemas`
+    /// Path template for local charts, such as `DIR/{{.Chart}}-{{.Version}}.tgz`. Takes precedence
+    /// over the charts of `flux inferadb schemas`
     #[arg(long, value_name = "TEMPLATE")]
     pub(crate) chart_location: Vec<String>,
     /// helm executable [default: $HELM, or helm on PATH]
     #[arg(long, value_name = "FILE")]
     pub(crate) helm: Option<PathBuf>,
-    /// Kubernetes version that charts see [default: 1.36.0]. For schemas, it overrides `schemas.kubernetes` in
-    /// `.flux-inferadb.yaml`
+    /// Kubernetes version that charts see [default: 1.36.0]. For schemas, it overrides
+    /// `schemas.kubernetes` in `.flux-inferadb.yaml`
     #[arg(long, value_name = "VERSION")]
     pub(crate) kube_version: Option<String>,
-    /// Additional API versions that charts see, as GROUP/VERSION or GROUP/VERSION/KIND. Built-in ones and those of the
-    /// repository's CustomResourceDefinitions are included
+    /// Additional API versions that charts see, as GROUP/VERSION or GROUP/VERSION/KIND. Built-in
+    /// ones and those of the repository's CustomResourceDefinitions are included
     #[arg(long, value_name = "VERSION", value_delimiter = ',')]
     pub(crate) api_versions: Vec<String>,
 }

@@ -16,7 +16,8 @@ impl FluxInstance {
     /// Reads a FluxInstance that syncs something.
     pub(crate) fn from_object(object: &Object) -> Option<Self> {
         let spec = &object.0["spec"];
-        (object.is(FLUX_OPERATOR_GROUP, "FluxInstance") && spec["sync"].is_object()).then(|| FluxInstance::new(object, spec))
+        (object.is(FLUX_OPERATOR_GROUP, "FluxInstance") && spec["sync"].is_object())
+            .then(|| FluxInstance::new(object, spec))
     }
 
     /// Reads a FluxInstance, or a release of its chart, whether or not it syncs something.
@@ -25,36 +26,55 @@ impl FluxInstance {
         if object.is(FLUX_OPERATOR_GROUP, "FluxInstance") {
             return Some(FluxInstance::new(object, spec));
         }
-        let is_chart =
-            [&spec["chart"]["spec"]["chart"], &spec["chartRef"]["name"]].into_iter().any(|name| name == "flux-instance");
-        (object.is_helm_release() && is_chart).then(|| FluxInstance::new(object, &spec["values"]["instance"]))
+        let is_chart = [&spec["chart"]["spec"]["chart"], &spec["chartRef"]["name"]]
+            .into_iter()
+            .any(|name| name == "flux-instance");
+        (object.is_helm_release() && is_chart)
+            .then(|| FluxInstance::new(object, &spec["values"]["instance"]))
     }
 
-    /// Reads the values of the chart `flux-instance`, in a HelmRelease or in a file or ConfigMap that one refers to. Also returns
-    /// the path of `instance`.
+    /// Reads the values of the chart `flux-instance`, in a HelmRelease or in a file or ConfigMap
+    /// that one refers to. Also returns the path of `instance`.
     pub(super) fn from_chart(document: &Object) -> Option<(Self, &'static [&'static str])> {
         let (instance, path): (&Value, &[&str]) = match document.kind() {
-            "HelmRelease" => (&document.0["spec"]["values"]["instance"], &["spec", "values", "instance"]),
+            "HelmRelease" => (
+                &document.0["spec"]["values"]["instance"],
+                &["spec", "values", "instance"],
+            ),
             "" => (&document.0["instance"], &["instance"]),
             "ConfigMap" => {
-                let values = yaml::parse_one(document.0["data"]["values.yaml"].as_str()?).ok()?.to_json();
-                let values = json!({"metadata": document.0["metadata"], "instance": values["instance"]});
+                let values = yaml::parse_one(document.0["data"]["values.yaml"].as_str()?)
+                    .ok()?
+                    .to_json();
+                let values =
+                    json!({"metadata": document.0["metadata"], "instance": values["instance"]});
                 return Some((FluxInstance::from_chart(&Object(values))?.0, &["data"]));
             }
             _ => return None,
         };
         // The chart creates no sync without a URL.
-        let has_url = instance["sync"]["url"].as_str().is_some_and(|url| !url.is_empty());
+        let has_url = instance["sync"]["url"]
+            .as_str()
+            .is_some_and(|url| !url.is_empty());
         has_url.then(|| (FluxInstance::new(document, instance), path))
     }
 
     fn new(object: &Object, spec: &Value) -> Self {
-        let namespace = if object.namespace().is_empty() { "flux-system" } else { object.namespace() };
-        FluxInstance { namespace: namespace.to_owned(), spec: spec.clone() }
+        let namespace = if object.namespace().is_empty() {
+            "flux-system"
+        } else {
+            object.namespace()
+        };
+        FluxInstance {
+            namespace: namespace.to_owned(),
+            spec: spec.clone(),
+        }
     }
 
     pub(super) fn source_kind(&self) -> &str {
-        self.spec["sync"]["kind"].as_str().unwrap_or("GitRepository")
+        self.spec["sync"]["kind"]
+            .as_str()
+            .unwrap_or("GitRepository")
     }
 
     pub(super) fn path(&self) -> &str {
@@ -77,13 +97,20 @@ impl FluxInstance {
 
     /// Returns the patches that Flux Operator applies to everything that it creates.
     pub(crate) fn patches(&self) -> impl DoubleEndedIterator<Item = &Value> {
-        self.spec["kustomize"]["patches"].as_array().into_iter().flatten()
+        self.spec["kustomize"]["patches"]
+            .as_array()
+            .into_iter()
+            .flatten()
     }
 
-    /// Returns the source and the Kustomization that Flux Operator creates (`syncTmpl` in its `internal/builder`).
+    /// Returns the source and the Kustomization that Flux Operator creates (`syncTmpl` in its
+    /// `internal/builder`).
     pub(crate) fn sync_objects(&self) -> (Object, Object) {
         let sync = &self.spec["sync"];
-        let name = sync["name"].as_str().filter(|name| !name.is_empty()).unwrap_or(&self.namespace);
+        let name = sync["name"]
+            .as_str()
+            .filter(|name| !name.is_empty())
+            .unwrap_or(&self.namespace);
         let metadata = json!({"name": name, "namespace": self.namespace});
         let kind = self.source_kind();
         let source = match kind {

@@ -1,7 +1,8 @@
 //! Finds the clusters of a repository, and what Flux syncs first in each.
 //!
-//! A cluster is where Flux is told to sync a folder: by a FluxInstance (`instance`), or by a Kustomization such as the one of
-//! `flux bootstrap` (`bootstrap`). `sync` finds the folder. Other clusters are recognized by their folders (`layout`).
+//! A cluster is where Flux is told to sync a folder: by a FluxInstance (`instance`), or by a
+//! Kustomization such as the one of `flux bootstrap` (`bootstrap`). `sync` finds the folder. Other
+//! clusters are recognized by their folders (`layout`).
 
 mod bootstrap;
 mod instance;
@@ -26,7 +27,8 @@ pub(crate) struct UnbuiltCluster {
     pub(crate) folder: String,
     /// Where the sync is defined.
     pub(crate) location: Location,
-    /// The folder of the repository that the synced artifact contains. Empty for the whole repository.
+    /// The folder of the repository that the synced artifact contains. Empty for the whole
+    /// repository.
     pub(crate) artifact_folder: String,
     pub(crate) definition: Definition,
 }
@@ -51,7 +53,10 @@ pub(crate) enum SyncManifest {
     /// Flux Operator creates the root Kustomization for a FluxInstance.
     Instance(FluxInstance),
     /// The root Kustomization, and its source if it is in the same file.
-    Kustomization { kustomization: Object, source: Option<Object> },
+    Kustomization {
+        kustomization: Object,
+        source: Option<Object>,
+    },
 }
 
 impl SyncManifest {
@@ -59,7 +64,9 @@ impl SyncManifest {
     fn path(&self) -> &str {
         match self {
             SyncManifest::Instance(instance) => instance.path(),
-            SyncManifest::Kustomization { kustomization, .. } => kustomization.0["spec"]["path"].as_str().unwrap_or_default(),
+            SyncManifest::Kustomization { kustomization, .. } => {
+                kustomization.0["spec"]["path"].as_str().unwrap_or_default()
+            }
         }
     }
 
@@ -67,7 +74,9 @@ impl SyncManifest {
         match self {
             SyncManifest::Instance(instance) => instance.source_kind(),
             SyncManifest::Kustomization { kustomization, .. } => {
-                kustomization.0["spec"]["sourceRef"]["kind"].as_str().unwrap_or("GitRepository")
+                kustomization.0["spec"]["sourceRef"]["kind"]
+                    .as_str()
+                    .unwrap_or("GitRepository")
             }
         }
     }
@@ -76,64 +85,104 @@ impl SyncManifest {
 impl UnbuiltCluster {
     /// Returns a cluster that nothing syncs yet.
     fn assumed(tree: &Tree, folder: String) -> Self {
-        let own = if folder.is_empty() { "kustomization.yaml".to_owned() } else { format!("{folder}/kustomization.yaml") };
-        let file =
-            if tree.has_file(&own) { own } else { tree.files_below(&folder).first().map_or("", |first| *first).to_owned() };
+        let own = if folder.is_empty() {
+            "kustomization.yaml".to_owned()
+        } else {
+            format!("{folder}/kustomization.yaml")
+        };
+        let file = if tree.has_file(&own) {
+            own
+        } else {
+            tree.files_below(&folder)
+                .first()
+                .map_or("", |first| *first)
+                .to_owned()
+        };
         UnbuiltCluster {
             name: String::new(),
             folder,
             location: Location { file, line: 1 },
             artifact_folder: String::new(),
-            definition: Definition::Assumed { source_kind: "GitRepository" },
+            definition: Definition::Assumed {
+                source_kind: "GitRepository",
+            },
         }
     }
 
     /// Returns the error if the cluster syncs a wrong path.
     pub(crate) fn error(&self) -> Option<Error> {
-        let Definition::WrongPath { path: synced } = &self.definition else { return None };
+        let Definition::WrongPath { path: synced } = &self.definition else {
+            return None;
+        };
         let Location { file: path, line } = self.location.clone();
         let synced = synced.clone();
         let folder = self.folder.clone();
         Some(if join_secure(&synced) == folder {
             Error::NoSyncedFolder { path, line, synced }
         } else {
-            Error::OtherFolder { path, line, synced, folder }
+            Error::OtherFolder {
+                path,
+                line,
+                synced,
+                folder,
+            }
         })
     }
 
-    /// Returns the Kustomization that Flux applies first, and its source if it is known. Patches of a FluxInstance are missing.
+    /// Returns the Kustomization that Flux applies first, and its source if it is known. Patches of
+    /// a FluxInstance are missing.
     pub(crate) fn sync_objects(&self) -> (Object, Option<Object>) {
         match &self.definition {
             Definition::Manifest(SyncManifest::Instance(instance)) => {
                 let (source, kustomization) = instance.sync_objects();
                 (kustomization, Some(source))
             }
-            Definition::Manifest(SyncManifest::Kustomization { kustomization, source }) => {
-                (kustomization.clone(), source.clone())
-            }
+            Definition::Manifest(SyncManifest::Kustomization {
+                kustomization,
+                source,
+            }) => (kustomization.clone(), source.clone()),
             Definition::Assumed { source_kind } => {
-                let path = self.folder.strip_prefix(&self.artifact_folder).unwrap_or(&self.folder);
-                (bootstrap::kustomization(path.trim_start_matches('/'), source_kind), None)
+                let path = self
+                    .folder
+                    .strip_prefix(&self.artifact_folder)
+                    .unwrap_or(&self.folder);
+                (
+                    bootstrap::kustomization(path.trim_start_matches('/'), source_kind),
+                    None,
+                )
             }
-            Definition::WrongPath { .. } => (bootstrap::kustomization(&self.folder, "GitRepository"), None),
+            Definition::WrongPath { .. } => (
+                bootstrap::kustomization(&self.folder, "GitRepository"),
+                None,
+            ),
         }
     }
 
-    /// Whether an argument selects this cluster: by its name, by its folder, or by a folder that contains it.
+    /// Whether an argument selects this cluster: by its name, by its folder, or by a folder that
+    /// contains it.
     pub(crate) fn is_selected_by(&self, selector: &str) -> bool {
-        selector.trim_end_matches('/') == self.name || is_within(&self.folder, &join_secure(selector))
+        selector.trim_end_matches('/') == self.name
+            || is_within(&self.folder, &join_secure(selector))
     }
 }
 
-/// Finds the clusters of a repository, or those in the `chosen` folders. A chosen folder can also be that of one cluster.
+/// Finds the clusters of a repository, or those in the `chosen` folders. A chosen folder can also
+/// be that of one cluster.
 pub(crate) fn find(tree: &Tree, chosen: &[String]) -> Vec<UnbuiltCluster> {
     let mut clusters = sync::find(tree);
     let recognized = layout::find(tree, &clusters);
     clusters.extend(recognized);
     if !chosen.is_empty() {
         let chosen: Vec<String> = chosen.iter().map(|folder| join_secure(folder)).collect();
-        let others: Vec<UnbuiltCluster> = chosen.iter().flat_map(|folder| layout::find_in(tree, folder, &clusters)).collect();
-        clusters.retain(|cluster| chosen.iter().any(|folder| is_within(&cluster.folder, folder)));
+        let others: Vec<UnbuiltCluster> = chosen
+            .iter()
+            .flat_map(|folder| layout::find_in(tree, folder, &clusters))
+            .collect();
+        clusters.retain(|cluster| {
+            chosen
+                .iter()
+                .any(|folder| is_within(&cluster.folder, folder))
+        });
         clusters.extend(others);
     }
     clusters.sort_by(|one, other| one.folder.split('/').cmp(other.folder.split('/')));
@@ -144,9 +193,13 @@ pub(crate) fn find(tree: &Tree, chosen: &[String]) -> Vec<UnbuiltCluster> {
 
 /// Describes why there are no clusters, and what to do.
 pub(crate) fn none_found(tree: &Tree, chosen: &[String]) -> Error {
-    if let Some(folder) = chosen.iter().find(|folder| !tree.has_folder(&join_secure(folder))) {
+    if let Some(folder) = chosen
+        .iter()
+        .find(|folder| !tree.has_folder(&join_secure(folder)))
+    {
         return Error::Usage(format!(
-            "no clusters found: folder `{folder}` does not exist in the repository. Correct `--clusters`."
+            "no clusters found: folder `{folder}` does not exist in the repository. Correct \
+             `--clusters`."
         ));
     }
     if !chosen.is_empty() {
@@ -158,10 +211,14 @@ pub(crate) fn none_found(tree: &Tree, chosen: &[String]) -> Error {
     let folders = layout::hints(tree);
     let advice = "Set `--clusters` to a cluster's folder, or to the parent folder of all clusters.";
     Error::Usage(if folders.is_empty() {
-        format!("no clusters found: the repository contains no FluxInstance and no Flux Kustomization. {advice}")
+        format!(
+            "no clusters found: the repository contains no FluxInstance and no Flux \
+             Kustomization. {advice}"
+        )
     } else {
         format!(
-            "no clusters found: the repository has no FluxInstance with `spec.sync` and no root Kustomization from `flux bootstrap`. Flux Kustomizations are in `{}`. {advice}",
+            "no clusters found: the repository has no FluxInstance with `spec.sync` and no root \
+             Kustomization from `flux bootstrap`. Flux Kustomizations are in `{}`. {advice}",
             folders.join("`, `")
         )
     })

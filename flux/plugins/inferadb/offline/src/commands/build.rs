@@ -18,63 +18,108 @@ use crate::yaml;
 
 pub(super) fn run(args: &BuildArgs) -> Result<Status> {
     let builder = FleetBuilder::new(&args.render)?;
-    let releases =
-        releases::renderer(&args.releases, SchemaFolder::of_user(&builder.repository), &builder, RenderReleases::Auto, false)?;
+    let releases = releases::renderer(
+        &args.releases,
+        SchemaFolder::of_user(&builder.repository),
+        &builder,
+        RenderReleases::Auto,
+        false,
+    )?;
     // Formatted while other clusters are still being built.
     let format = |cluster: &Cluster| match args.output {
         BuildOutput::Yaml => format_documents(cluster),
         BuildOutput::Json => Vec::new(),
     };
-    let build =
-        |tree: &Tree| builder.build_with(tree, &builder.select_clusters(tree, &args.clusters)?, releases.as_ref(), format);
+    let build = |tree: &Tree| {
+        builder.build_with(
+            tree,
+            &builder.select_clusters(tree, &args.clusters)?,
+            releases.as_ref(),
+            format,
+        )
+    };
     // Not dropped: freeing so many objects takes time, and the process ends anyway.
     let fleet = ManuallyDrop::new(with_tree(&builder.repository, &builder.cache, build)??);
-    fleet.unused_options.values().for_each(|warning| print_warning(warning));
+    fleet
+        .unused_options
+        .values()
+        .for_each(|warning| print_warning(warning));
     let mut status = Status::Success;
     for cluster in &fleet.clusters {
         if cluster.is_empty() {
             status = Status::Findings;
-            print_error(&format!("{}: Flux would apply nothing, as `{}` contains no objects", cluster.name, cluster.folder));
+            print_error(&format!(
+                "{}: Flux would apply nothing, as `{}` contains no objects",
+                cluster.name, cluster.folder
+            ));
         }
         for applier in cluster.appliers().filter(|applier| !applier.is_skipped()) {
             if let Some(failure) = applier.failure() {
                 status = Status::Findings;
                 print_error(&format!("{}: {failure}", cluster.name));
             } else if applier.is_suspended() {
-                print_note(&format!("{}: {} is suspended, so its objects are not applied", cluster.name, applier.title()));
+                print_note(&format!(
+                    "{}: {} is suspended, so its objects are not applied",
+                    cluster.name,
+                    applier.title()
+                ));
             }
         }
     }
     print_skipped(&fleet.clusters);
     print(&match args.output {
-        BuildOutput::Yaml => {
-            fleet.clusters.iter().zip(&fleet.results).map(|(cluster, documents)| cluster_yaml(cluster, documents)).collect()
-        }
-        BuildOutput::Json => format!("{:#}\n", json!({"clusters": fleet.clusters.iter().map(cluster_json).collect::<Vec<_>>()})),
+        BuildOutput::Yaml => fleet
+            .clusters
+            .iter()
+            .zip(&fleet.results)
+            .map(|(cluster, documents)| cluster_yaml(cluster, documents))
+            .collect(),
+        BuildOutput::Json => format!(
+            "{:#}\n",
+            json!({"clusters": fleet.clusters.iter().map(cluster_json).collect::<Vec<_>>()})
+        ),
     });
     Ok(status)
 }
 
 fn active_kustomizations(cluster: &Cluster) -> impl Iterator<Item = &Applier> {
-    cluster.kustomizations.iter().filter(|kustomization| !kustomization.is_suspended())
+    cluster
+        .kustomizations
+        .iter()
+        .filter(|kustomization| !kustomization.is_suspended())
 }
 
 /// Returns the active releases that a Kustomization or ResourceSet creates.
-fn active_releases<'c>(cluster: &'c Cluster, kustomization: &Applier) -> impl Iterator<Item = &'c Applier> {
+fn active_releases<'c>(
+    cluster: &'c Cluster,
+    kustomization: &Applier,
+) -> impl Iterator<Item = &'c Applier> {
     let id = kustomization.id();
-    cluster.releases.iter().filter(move |release| release.parent.as_ref() == Some(&id) && !release.is_suspended())
+    cluster
+        .releases
+        .iter()
+        .filter(move |release| release.parent.as_ref() == Some(&id) && !release.is_suspended())
 }
 
 /// Formats the objects of each active Kustomization.
 fn format_documents(cluster: &Cluster) -> Vec<Vec<String>> {
     let format = |kustomization: &Applier| {
-        kustomization.objects().iter().map(|object| format_document(cluster, kustomization, object)).collect()
+        kustomization
+            .objects()
+            .iter()
+            .map(|object| format_document(cluster, kustomization, object))
+            .collect()
     };
     active_kustomizations(cluster).map(format).collect()
 }
 
 fn format_document(cluster: &Cluster, applier: &Applier, object: &Object) -> String {
-    format!("---\n# {}: {}\n{}", cluster.name, applier.title(), yaml::emit(&object.0))
+    format!(
+        "---\n# {}: {}\n{}",
+        cluster.name,
+        applier.title(),
+        yaml::emit(&object.0)
+    )
 }
 
 /// Joins the documents of a cluster, and adds the objects of each release after the release.
@@ -84,9 +129,16 @@ fn cluster_yaml(cluster: &Cluster, documents: &[Vec<String>]) -> String {
         let releases: Vec<&Applier> = active_releases(cluster, kustomization).collect();
         for (object, document) in kustomization.objects().iter().zip(documents) {
             out.push_str(document);
-            let is_same = |release: &&&Applier| object.kind() == "HelmRelease" && release.object.id() == object.id();
+            let is_same = |release: &&&Applier| {
+                object.kind() == "HelmRelease" && release.object.id() == object.id()
+            };
             if let Some(release) = releases.iter().find(is_same) {
-                out.extend(release.objects().iter().map(|object| format_document(cluster, release, object)));
+                out.extend(
+                    release
+                        .objects()
+                        .iter()
+                        .map(|object| format_document(cluster, release, object)),
+                );
             }
         }
     }
@@ -98,11 +150,18 @@ fn cluster_json(cluster: &Cluster) -> Value {
     let mut resource_sets = Vec::new();
     for kustomization in active_kustomizations(cluster) {
         let mut value = applier_json(kustomization);
-        let releases: Vec<Value> = active_releases(cluster, kustomization).map(applier_json).collect();
+        let releases: Vec<Value> = active_releases(cluster, kustomization)
+            .map(applier_json)
+            .collect();
         if !releases.is_empty() {
             value["releases"] = Value::Array(releases);
         }
-        if kustomization.is_resource_set() { &mut resource_sets } else { &mut kustomizations }.push(value);
+        if kustomization.is_resource_set() {
+            &mut resource_sets
+        } else {
+            &mut kustomizations
+        }
+        .push(value);
     }
     let mut value = json!({"name": cluster.name, "kustomizations": kustomizations});
     if !resource_sets.is_empty() {
@@ -117,7 +176,13 @@ fn applier_json(applier: &Applier) -> Value {
         "name": applier.object.name(),
     });
     match &applier.outcome {
-        Ok(built) => value["objects"] = built.objects.iter().map(|object| object.0.clone()).collect(),
+        Ok(built) => {
+            value["objects"] = built
+                .objects
+                .iter()
+                .map(|object| object.0.clone())
+                .collect()
+        }
         Err(error) if applier.is_skipped() => value["notRendered"] = json!(error.to_string()),
         Err(error) => value["error"] = json!(error.to_string()),
     }

@@ -1,5 +1,6 @@
-//! Shell completion in Cobra's protocol, which the Flux CLI uses for its plugins. For `__complete WORD... LAST`, prints one
-//! candidate per line, with an optional description after a tab, and a directive for the shell in the last line.
+//! Shell completion in Cobra's protocol, which the Flux CLI uses for its plugins. For
+//! `__complete WORD... LAST`, prints one candidate per line, with an optional description after a
+//! tab, and a directive for the shell in the last line.
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
@@ -28,7 +29,9 @@ pub fn complete(program: &Command, words: &[String], with_descriptions: bool) ->
     let mut out = String::new();
     for (candidate, description) in candidates {
         let _ = match description.lines().next() {
-            Some(description) if with_descriptions && !description.is_empty() => writeln!(out, "{candidate}\t{description}"),
+            Some(description) if with_descriptions && !description.is_empty() => {
+                writeln!(out, "{candidate}\t{description}")
+            }
             _ => writeln!(out, "{candidate}"),
         };
     }
@@ -37,14 +40,21 @@ pub fn complete(program: &Command, words: &[String], with_descriptions: bool) ->
 }
 
 fn complete_word(program: &Command, words: &[String]) -> (Candidates, u8) {
-    let Some((last, before)) = words.split_last() else { return (Vec::new(), NO_FILES) };
+    let Some((last, before)) = words.split_last() else {
+        return (Vec::new(), NO_FILES);
+    };
     let Some((name, before)) = before.split_first() else {
-        let commands = program.get_subcommands().filter(|command| !command.is_hide_set());
-        let commands = commands.map(|command| (command.get_name().to_owned(), describe(command.get_about())));
+        let commands = program
+            .get_subcommands()
+            .filter(|command| !command.is_hide_set());
+        let commands =
+            commands.map(|command| (command.get_name().to_owned(), describe(command.get_about())));
         let help = ("help".to_owned(), "Print the help of a command".to_owned());
         return (with_prefix(commands.chain([help]), last), NO_FILES);
     };
-    let Some(command) = program.find_subcommand(name) else { return (Vec::new(), NO_FILES) };
+    let Some(command) = program.find_subcommand(name) else {
+        return (Vec::new(), NO_FILES);
+    };
     if command.has_subcommands() {
         return complete_word(command, &words[1..]);
     }
@@ -57,7 +67,9 @@ fn complete_word(program: &Command, words: &[String]) -> (Candidates, u8) {
     {
         let (values, directive) = complete_value(option, value, before);
         let name = option.get_long().unwrap_or_default();
-        let values = values.into_iter().map(|(value, description)| (format!("--{name}={value}"), description));
+        let values = values
+            .into_iter()
+            .map(|(value, description)| (format!("--{name}={value}"), description));
         return (values.collect(), directive);
     }
     // `--option VALUE`
@@ -67,11 +79,19 @@ fn complete_word(program: &Command, words: &[String]) -> (Candidates, u8) {
     }
     if last.starts_with('-') {
         let options = command.get_arguments();
-        let options = options.filter_map(|option| Some((format!("--{}", option.get_long()?), describe(option.get_help()))));
+        let options = options.filter_map(|option| {
+            Some((
+                format!("--{}", option.get_long()?),
+                describe(option.get_help()),
+            ))
+        });
         return (with_prefix(options, last), NO_FILES);
     }
     let takes = |value: &str| {
-        let names = command.get_positionals().next().and_then(Arg::get_value_names);
+        let names = command
+            .get_positionals()
+            .next()
+            .and_then(Arg::get_value_names);
         names.is_some_and(|names| names.iter().any(|name| name == value))
     };
     match name.as_str() {
@@ -80,7 +100,9 @@ fn complete_word(program: &Command, words: &[String]) -> (Candidates, u8) {
         "new-region" => (Vec::new(), NO_FILES),
         _ if takes("ENV") => (with_prefix(environments(before), last), NO_FILES),
         _ if takes("CLUSTER") => {
-            let clusters = clusters(before).into_iter().filter(|(name, _)| !before.contains(name));
+            let clusters = clusters(before)
+                .into_iter()
+                .filter(|(name, _)| !before.contains(name));
             (with_prefix(clusters, last), NO_FILES)
         }
         _ => (Vec::new(), NO_FILES),
@@ -92,14 +114,22 @@ fn describe(text: Option<&clap::builder::StyledStr>) -> String {
 }
 
 fn with_prefix(candidates: impl IntoIterator<Item = (String, String)>, prefix: &str) -> Candidates {
-    candidates.into_iter().filter(|(candidate, _)| candidate.starts_with(prefix)).collect()
+    candidates
+        .into_iter()
+        .filter(|(candidate, _)| candidate.starts_with(prefix))
+        .collect()
 }
 
 /// Returns the option that a word names, if it takes a value.
 fn option_with_value<'c>(command: &'c Command, word: &str) -> Option<&'c Arg> {
     let option = command.get_arguments().find(|option| {
-        let is_long = option.get_long().is_some_and(|long| word.strip_prefix("--") == Some(long));
-        is_long || option.get_short().is_some_and(|short| word == format!("-{short}"))
+        let is_long = option
+            .get_long()
+            .is_some_and(|long| word.strip_prefix("--") == Some(long));
+        is_long
+            || option
+                .get_short()
+                .is_some_and(|short| word == format!("-{short}"))
     })?;
     option.get_action().takes_values().then_some(option)
 }
@@ -107,7 +137,9 @@ fn option_with_value<'c>(command: &'c Command, word: &str) -> Option<&'c Arg> {
 fn complete_value(option: &Arg, prefix: &str, before: &[String]) -> (Candidates, u8) {
     let possible_values = option.get_possible_values();
     if !possible_values.is_empty() {
-        let values = possible_values.iter().map(|value| (value.get_name().to_owned(), describe(value.get_help())));
+        let values = possible_values
+            .iter()
+            .map(|value| (value.get_name().to_owned(), describe(value.get_help())));
         return (with_prefix(values, prefix), NO_FILES);
     }
     match option.get_long().unwrap_or_default() {
@@ -132,7 +164,12 @@ fn complete_value(option: &Arg, prefix: &str, before: &[String]) -> (Candidates,
 fn option_value<'w>(words: &'w [String], option: &str) -> Option<&'w str> {
     let prefix = format!("{option}=");
     words.iter().enumerate().find_map(|(index, word)| {
-        word.strip_prefix(&prefix).or_else(|| (word == option).then(|| words.get(index + 1)).flatten().map(String::as_str))
+        word.strip_prefix(&prefix).or_else(|| {
+            (word == option)
+                .then(|| words.get(index + 1))
+                .flatten()
+                .map(String::as_str)
+        })
     })
 }
 
@@ -141,25 +178,47 @@ fn repository(words: &[String]) -> PathBuf {
         return PathBuf::from(repository);
     }
     let folder = Path::new(".").canonicalize().unwrap_or_default();
-    enclosing_repository(&folder).unwrap_or(Path::new(".")).to_owned()
+    enclosing_repository(&folder)
+        .unwrap_or(Path::new("."))
+        .to_owned()
 }
 
 /// Returns no candidates if the clusters cannot be read.
 fn clusters(words: &[String]) -> Candidates {
-    let Ok(tree) = Tree::from_folder(&repository(words)) else { return Vec::new() };
-    let chosen: Vec<String> = option_value(words, "--clusters").map(str::to_owned).into_iter().collect();
-    clusters::find(&tree, &chosen).into_iter().map(|cluster| (cluster.name, cluster.folder)).collect()
+    let Ok(tree) = Tree::from_folder(&repository(words)) else {
+        return Vec::new();
+    };
+    let chosen: Vec<String> = option_value(words, "--clusters")
+        .map(str::to_owned)
+        .into_iter()
+        .collect();
+    clusters::find(&tree, &chosen)
+        .into_iter()
+        .map(|cluster| (cluster.name, cluster.folder))
+        .collect()
 }
 
 fn environments(words: &[String]) -> Candidates {
     let names = new_region::environment_names(&repository(words));
-    names.into_iter().map(|name| (name.clone(), format!("{}/{name}", new_region::ENVIRONMENTS))).collect()
+    names
+        .into_iter()
+        .map(|name| (name.clone(), format!("{}/{name}", new_region::ENVIRONMENTS)))
+        .collect()
 }
 
 fn revisions(words: &[String]) -> Candidates {
-    let arguments = ["for-each-ref", "--format=%(refname:short)%09%(subject)", "refs/heads", "refs/tags", "refs/remotes"];
+    let arguments = [
+        "for-each-ref",
+        "--format=%(refname:short)%09%(subject)",
+        "refs/heads",
+        "refs/tags",
+        "refs/remotes",
+    ];
     let output = git(&repository(words), &arguments, Stdio::null()).unwrap_or_default();
     let revisions = String::from_utf8_lossy(&output).into_owned();
-    let revision = |line: &str| line.split_once('\t').map(|(name, subject)| (name.to_owned(), subject.to_owned()));
+    let revision = |line: &str| {
+        line.split_once('\t')
+            .map(|(name, subject)| (name.to_owned(), subject.to_owned()))
+    };
     revisions.lines().filter_map(revision).collect()
 }

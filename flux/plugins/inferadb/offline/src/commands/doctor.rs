@@ -37,21 +37,39 @@ struct Check {
 }
 
 fn ok(description: impl Into<String>) -> Check {
-    Check { state: State::Ok, description: description.into(), fix: String::new() }
+    Check {
+        state: State::Ok,
+        description: description.into(),
+        fix: String::new(),
+    }
 }
 
 fn warn(description: impl Into<String>, fix: impl Into<String>) -> Check {
-    Check { state: State::Warning, description: description.into(), fix: fix.into() }
+    Check {
+        state: State::Warning,
+        description: description.into(),
+        fix: fix.into(),
+    }
 }
 
 fn missing(description: impl Into<String>, fix: impl Into<String>) -> Check {
-    Check { state: State::Missing, description: description.into(), fix: fix.into() }
+    Check {
+        state: State::Missing,
+        description: description.into(),
+        fix: fix.into(),
+    }
 }
 
 pub(super) fn run(args: &DoctorArgs) -> Result<Status> {
     let args = &args.render;
     let repository = find_repository(&args.repository)?;
-    let mut checks = vec![check_git(), check_kustomize(args), check_helm(), check_flux(), check_plugin()];
+    let mut checks = vec![
+        check_git(),
+        check_kustomize(args),
+        check_helm(),
+        check_flux(),
+        check_plugin(),
+    ];
     checks.extend(check_clusters(args, &repository));
     let fleet = build(args, &repository);
     if let Ok((tree, clusters)) = &fleet {
@@ -71,13 +89,22 @@ pub(super) fn run(args: &DoctorArgs) -> Result<Status> {
         }
     }
     print(&out);
-    Ok(if checks.iter().any(|check| check.state == State::Missing) { Status::Findings } else { Status::Success })
+    Ok(
+        if checks.iter().any(|check| check.state == State::Missing) {
+            Status::Findings
+        } else {
+            Status::Success
+        },
+    )
 }
 
 fn check_git() -> Check {
     match find_on_path("git") {
         Some(path) => ok(format!("git ({})", path.display())),
-        None => missing("git is not installed", "apt-get install git, or brew install git"),
+        None => missing(
+            "git is not installed",
+            "apt-get install git, or brew install git",
+        ),
     }
 }
 
@@ -89,9 +116,10 @@ fn check_kustomize(args: &RenderArgs) -> Check {
             Some(warning) => warn(warning, fix),
         },
         // `KUSTOMIZE` takes precedence, so another kustomize would not help.
-        Err(error) if args.kustomize.is_none() && path_from_env("KUSTOMIZE").is_some() => {
-            missing(format!("$KUSTOMIZE does not work: {error}"), "unset KUSTOMIZE, or set it to a working kustomize")
-        }
+        Err(error) if args.kustomize.is_none() && path_from_env("KUSTOMIZE").is_some() => missing(
+            format!("$KUSTOMIZE does not work: {error}"),
+            "unset KUSTOMIZE, or set it to a working kustomize",
+        ),
         Err(error) => missing(error.to_string(), fix),
     }
 }
@@ -100,7 +128,9 @@ fn check_confinement(name: &str, tool: &Tool) -> Check {
     let path = tool.path.display();
     match tool.confinement {
         Confinement::Landlock => ok(format!("{name} ({path}), confined by Landlock")),
-        Confinement::None => ok(format!("{name} ({path}), not confined: it only gets references that the plugin can resolve")),
+        Confinement::None => ok(format!(
+            "{name} ({path}), not confined: it only gets references that the plugin can resolve"
+        )),
     }
 }
 
@@ -111,7 +141,10 @@ fn check_helm() -> Check {
             None => check_confinement(&format!("helm {}", helm.version), &helm.tool),
             Some(warning) => warn(warning, fix),
         },
-        _ => warn("helm is not installed, so Helm releases are not rendered", fix),
+        _ => warn(
+            "helm is not installed, so Helm releases are not rendered",
+            fix,
+        ),
     }
 }
 
@@ -127,29 +160,51 @@ fn check_flux() -> Check {
 
 fn check_plugin() -> Check {
     let folder = std::env::var_os("FLUXCD_PLUGINS").map(PathBuf::from);
-    let Some(folder) = folder.or_else(|| Some(PathBuf::from(std::env::var_os("HOME")?).join(".fluxcd/plugins"))) else {
-        return warn("the Flux CLI has no plugin folder", "set FLUXCD_PLUGINS to a folder");
+    let Some(folder) =
+        folder.or_else(|| Some(PathBuf::from(std::env::var_os("HOME")?).join(".fluxcd/plugins")))
+    else {
+        return warn(
+            "the Flux CLI has no plugin folder",
+            "set FLUXCD_PLUGINS to a folder",
+        );
     };
     if folder.join("flux-inferadb").is_file() {
         return ok(format!("plugin of the Flux CLI ({})", folder.display()));
     }
-    let program = std::env::current_exe().map_or_else(|_| "flux-inferadb".to_owned(), |program| program.display().to_string());
+    let program = std::env::current_exe().map_or_else(
+        |_| "flux-inferadb".to_owned(),
+        |program| program.display().to_string(),
+    );
     let folder = folder.display();
-    warn("the plugin is not installed in the Flux CLI", format!("mkdir -p {folder} && cp {program} {folder}/flux-inferadb"))
+    warn(
+        "the plugin is not installed in the Flux CLI",
+        format!("mkdir -p {folder} && cp {program} {folder}/flux-inferadb"),
+    )
 }
 
 fn check_clusters(args: &RenderArgs, repository: &Path) -> Vec<Check> {
     let tree = match Tree::from_folder(repository) {
         Ok(tree) => tree,
-        Err(error) => return vec![missing(error.to_string(), "set another repository with `--repo`")],
+        Err(error) => {
+            return vec![missing(
+                error.to_string(),
+                "set another repository with `--repo`",
+            )];
+        }
     };
     let chosen = &args.repository.cluster_folders;
     let clusters = clusters::find(&tree, chosen);
     if clusters.is_empty() {
-        return vec![missing("there are no clusters", clusters::none_found(&tree, chosen).to_string())];
+        return vec![missing(
+            "there are no clusters",
+            clusters::none_found(&tree, chosen).to_string(),
+        )];
     }
     let check = |cluster: &UnbuiltCluster| match (cluster.error(), &cluster.definition) {
-        (Some(error), _) => missing(format!("cluster {} cannot be built", cluster.name), error.to_string()),
+        (Some(error), _) => missing(
+            format!("cluster {} cannot be built", cluster.name),
+            error.to_string(),
+        ),
         (None, Definition::Assumed { .. }) => warn(
             format!(
                 "cluster {} has no sync configuration, so the plugin assumes that Flux syncs `{}`",
@@ -157,7 +212,10 @@ fn check_clusters(args: &RenderArgs, repository: &Path) -> Vec<Check> {
             ),
             "add a FluxInstance with `spec.sync`, or the Kustomization that syncs the folder",
         ),
-        (None, _) => ok(format!("cluster {} ({}:{})", cluster.name, cluster.location.file, cluster.location.line)),
+        (None, _) => ok(format!(
+            "cluster {} ({}:{})",
+            cluster.name, cluster.location.file, cluster.location.line
+        )),
     };
     clusters.iter().map(check).collect()
 }
@@ -171,7 +229,11 @@ fn build(args: &RenderArgs, repository: &Path) -> Result<(Tree, Vec<Cluster>)> {
 /// Names the Kustomizations that the other commands do not see.
 fn check_coverage(args: &RenderArgs, tree: &Tree, clusters: &[Cluster]) -> Vec<Check> {
     let chosen = &args.repository.cluster_folders;
-    let who = if chosen.is_empty() { "no cluster" } else { "no cluster in `--clusters`" };
+    let who = if chosen.is_empty() {
+        "no cluster"
+    } else {
+        "no cluster in `--clusters`"
+    };
     let check = |one: &Unreached| {
         let name = namespaced_name(&one.object);
         let location = &one.location;
@@ -187,23 +249,47 @@ fn check_coverage(args: &RenderArgs, tree: &Tree, clusters: &[Cluster]) -> Vec<C
 
 fn check_schemas(repository: &Path, fleet: Result<(Tree, Vec<Cluster>)>) -> Check {
     let fix = "flux inferadb schemas";
-    let has_schemas =
-        |folder: &SchemaFolder| folder.is_downloaded() || folder.locations(&BTreeSet::new()) != Locations::default();
+    let has_schemas = |folder: &SchemaFolder| {
+        folder.is_downloaded() || folder.locations(&BTreeSet::new()) != Locations::default()
+    };
     let Some(folder) = SchemaFolder::of_user(repository).filter(has_schemas) else {
-        return warn("there are no schemas, so `validate` does not check fields of objects, and fails with `--strict`", fix);
+        return warn(
+            "there are no schemas, so `validate` does not check fields of objects, and fails \
+             with `--strict`",
+            fix,
+        );
     };
     if !folder.is_downloaded() {
-        return ok(format!("schemas of unknown versions ({})", folder.path.display()));
+        return ok(format!(
+            "schemas of unknown versions ({})",
+            folder.path.display()
+        ));
     }
     let missing = || -> Result<BTreeSet<String>> {
         let (tree, clusters) = fleet?;
         let settings = Settings::read(&tree, None)?;
-        let pins: Vec<Pin> = clusters.iter().flat_map(|cluster| pins_of(cluster, &settings)).collect();
-        Ok(pins.iter().filter(|pin| !folder.has(pin)).map(Pin::title).collect())
+        let pins: Vec<Pin> = clusters
+            .iter()
+            .flat_map(|cluster| pins_of(cluster, &settings))
+            .collect();
+        Ok(pins
+            .iter()
+            .filter(|pin| !folder.has(pin))
+            .map(Pin::title)
+            .collect())
     };
     match missing() {
         Ok(missing) if missing.is_empty() => ok(format!("schemas ({})", folder.path.display())),
-        Ok(missing) => warn(format!("the schemas of {} are not downloaded", Vec::from_iter(missing).join(", ")), fix),
-        Err(error) => warn("the versions of the schemas cannot be checked", error.to_string()),
+        Ok(missing) => warn(
+            format!(
+                "the schemas of {} are not downloaded",
+                Vec::from_iter(missing).join(", ")
+            ),
+            fix,
+        ),
+        Err(error) => warn(
+            "the versions of the schemas cannot be checked",
+            error.to_string(),
+        ),
     }
 }

@@ -39,15 +39,27 @@ pub(super) struct BuiltFleet<R> {
 impl<'a> FleetBuilder<'a> {
     pub(super) fn new(args: &'a RenderArgs) -> Result<Self> {
         let repository = find_repository(&args.repository)?;
-        let cache = if args.no_cache { Cache::disabled() } else { Cache::of_user() };
+        let cache = if args.no_cache {
+            Cache::disabled()
+        } else {
+            Cache::of_user()
+        };
         let kustomize = Kustomize::find(args.kustomize.as_deref(), &cache)?;
         if let Some(warning) = kustomize.warning() {
             print_warning(&warning);
         }
         let renderer = Renderer::new(kustomize, cache.clone());
         let mut external_values = ExternalValues::read(&args.vars, &args.set)?;
-        external_values.secret_files.retain(|(file, _)| !is_committed(&repository, file));
-        Ok(FleetBuilder { args, repository, cache, renderer, external_values })
+        external_values
+            .secret_files
+            .retain(|(file, _)| !is_committed(&repository, file));
+        Ok(FleetBuilder {
+            args,
+            repository,
+            cache,
+            renderer,
+            external_values,
+        })
     }
 
     /// Finds all clusters. There may be none.
@@ -61,28 +73,60 @@ impl<'a> FleetBuilder<'a> {
     }
 
     /// Finds the clusters that are selected by name or folder, or all if `selectors` is empty.
-    pub(super) fn select_clusters(&self, tree: &Tree, selectors: &[String]) -> Result<Vec<UnbuiltCluster>> {
+    pub(super) fn select_clusters(
+        &self,
+        tree: &Tree,
+        selectors: &[String],
+    ) -> Result<Vec<UnbuiltCluster>> {
         let mut clusters = self.find_clusters(tree);
         if clusters.is_empty() {
             return Err(self.no_clusters(tree));
         }
-        if let Some(unknown) = selectors.iter().find(|selector| !clusters.iter().any(|cluster| cluster.is_selected_by(selector)))
-        {
-            let known: Vec<&str> = clusters.iter().map(|cluster| cluster.name.as_str()).collect();
-            return Err(Error::UnknownCluster { name: unknown.clone(), known: known.join(", ") });
+        if let Some(unknown) = selectors.iter().find(|selector| {
+            !clusters
+                .iter()
+                .any(|cluster| cluster.is_selected_by(selector))
+        }) {
+            let known: Vec<&str> = clusters
+                .iter()
+                .map(|cluster| cluster.name.as_str())
+                .collect();
+            return Err(Error::UnknownCluster {
+                name: unknown.clone(),
+                known: known.join(", "),
+            });
         }
-        clusters.retain(|cluster| selectors.is_empty() || selectors.iter().any(|selector| cluster.is_selected_by(selector)));
+        clusters.retain(|cluster| {
+            selectors.is_empty()
+                || selectors
+                    .iter()
+                    .any(|selector| cluster.is_selected_by(selector))
+        });
         Ok(clusters)
     }
 
     /// Builds the selected clusters. Prints warnings about options without effect.
-    pub(super) fn build(&self, tree: &Tree, selectors: &[String], releases: Option<&ReleaseRenderer>) -> Result<Vec<Cluster>> {
-        let fleet = self.build_with(tree, &self.select_clusters(tree, selectors)?, releases, |_| ())?;
-        fleet.unused_options.values().for_each(|warning| print_warning(warning));
+    pub(super) fn build(
+        &self,
+        tree: &Tree,
+        selectors: &[String],
+        releases: Option<&ReleaseRenderer>,
+    ) -> Result<Vec<Cluster>> {
+        let fleet = self.build_with(
+            tree,
+            &self.select_clusters(tree, selectors)?,
+            releases,
+            |_| (),
+        )?;
+        fleet
+            .unused_options
+            .values()
+            .for_each(|warning| print_warning(warning));
         Ok(fleet.clusters)
     }
 
-    /// Builds clusters and calls `process` with each as soon as its Kustomizations are built. Helm releases are rendered later.
+    /// Builds clusters and calls `process` with each as soon as its Kustomizations are built. Helm
+    /// releases are rendered later.
     pub(super) fn build_with<R: Send>(
         &self,
         tree: &Tree,
@@ -93,14 +137,24 @@ impl<'a> FleetBuilder<'a> {
         let tree = &tree.with_contents(&self.external_values.secret_files);
         let external_values = &self.external_values.with_settings(tree)?;
         let source_overrides = &self.source_overrides()?;
-        let input = Input { tree, external: external_values, source_overrides, renderer: &self.renderer };
-        let (mut clusters, results): (Vec<_>, Vec<_>) = fleet::build(unbuilt, &input, process).into_iter().unzip();
+        let input = Input {
+            tree,
+            external: external_values,
+            source_overrides,
+            renderer: &self.renderer,
+        };
+        let (mut clusters, results): (Vec<_>, Vec<_>) =
+            fleet::build(unbuilt, &input, process).into_iter().unzip();
         if let Some(releases) = releases {
             releases.render(&mut clusters, &input);
         }
         locate_failures(tree, &mut clusters);
         let unused_options = self.unused_options(&clusters, &input);
-        Ok(BuiltFleet { clusters, results, unused_options })
+        Ok(BuiltFleet {
+            clusters,
+            results,
+            unused_options,
+        })
     }
 
     pub(super) fn source_overrides(&self) -> Result<SourceOverrides> {
@@ -115,10 +169,20 @@ impl<'a> FleetBuilder<'a> {
             }
             let path = PathBuf::from(path);
             if !path.is_dir() {
-                return Err(invalid(&format!("folder `{}` does not exist", path.display())));
+                return Err(invalid(&format!(
+                    "folder `{}` does not exist",
+                    path.display()
+                )));
             }
             let secret_files = self.external_values.secret_files.clone();
-            overrides.insert(key.to_owned(), SourceOverride { path, secret_files, is_used: AtomicBool::new(false) });
+            overrides.insert(
+                key.to_owned(),
+                SourceOverride {
+                    path,
+                    secret_files,
+                    is_used: AtomicBool::new(false),
+                },
+            );
         }
         Ok(overrides)
     }
@@ -130,21 +194,31 @@ impl<'a> FleetBuilder<'a> {
             return BTreeMap::new();
         }
         let is_read = |name: &str| {
-            let mut built = clusters.iter().flat_map(Cluster::appliers).filter_map(|applier| applier.outcome.as_ref().ok());
+            let mut built = clusters
+                .iter()
+                .flat_map(Cluster::appliers)
+                .filter_map(|applier| applier.outcome.as_ref().ok());
             built.any(|built| built.used_variables.contains(name))
         };
         let is_used = input.external.is_used.load(Ordering::Relaxed);
         let variables = self.args.set.iter().filter_map(|set| set.split_once('=')).filter_map(|(name, _)| {
             let why = match is_used {
-                false => "all ConfigMaps and Secrets in `substituteFrom` were found, and `--set` does not override their values",
+                false => "all ConfigMaps and Secrets in `substituteFrom` were found, and `--set` does \
+                     not override their values",
                 true if !is_read(name) => "no object uses this variable",
                 true => return None,
             };
             Some((format!("--set {name}"), why))
         });
-        let sources = input.source_overrides.iter().filter(|(_, source)| !source.is_used.load(Ordering::Relaxed));
-        let sources = sources.map(|(key, _)| (format!("--source {key}"), "nothing uses this source"));
-        let warning = |(option, why): (String, &str)| (option.clone(), format!("`{option}` has no effect: {why}"));
+        let sources = input
+            .source_overrides
+            .iter()
+            .filter(|(_, source)| !source.is_used.load(Ordering::Relaxed));
+        let sources =
+            sources.map(|(key, _)| (format!("--source {key}"), "nothing uses this source"));
+        let warning = |(option, why): (String, &str)| {
+            (option.clone(), format!("`{option}` has no effect: {why}"))
+        };
         variables.chain(sources).map(warning).collect()
     }
 }
@@ -152,41 +226,75 @@ impl<'a> FleetBuilder<'a> {
 /// Returns the root of the repository.
 pub(super) fn find_repository(args: &RepositoryArgs) -> Result<PathBuf> {
     let folder = args.repo.as_deref().unwrap_or(Path::new("."));
-    let folder = folder.canonicalize().map_err(|source| Error::Read { path: folder.to_owned(), source })?;
-    let repository = enclosing_repository(&folder).filter(|root| args.repo.is_none() || *root == folder);
+    let folder = folder.canonicalize().map_err(|source| Error::Read {
+        path: folder.to_owned(),
+        source,
+    })?;
+    let repository =
+        enclosing_repository(&folder).filter(|root| args.repo.is_none() || *root == folder);
     if let Some(repository) = repository {
         return Ok(repository.to_owned());
     }
-    // Outside of a repository, the folder may be a whole disk, which must not be read unless the user asks for it.
-    let expected = ["flux/clusters", "clusters"].into_iter().chain(args.cluster_folders.iter().map(String::as_str));
-    if args.repo.is_none() && !expected.into_iter().any(|clusters| folder.join(clusters).is_dir()) {
+    // Outside of a repository, the folder may be a whole disk, which must not be read unless the
+    // user asks for it.
+    let expected = ["flux/clusters", "clusters"]
+        .into_iter()
+        .chain(args.cluster_folders.iter().map(String::as_str));
+    if args.repo.is_none()
+        && !expected
+            .into_iter()
+            .any(|clusters| folder.join(clusters).is_dir())
+    {
         return Err(Error::Usage(format!(
-            "`{}` is not a repository, and has no folder of clusters. Run the command in a repository, or use `--repo`.",
+            "`{}` is not a repository, and has no folder of clusters. Run the command in a \
+             repository, or use `--repo`.",
             folder.display()
         )));
     }
     Ok(folder)
 }
 
-/// Prints a note about everything that is not rendered or is incomplete. What has the same cause shares a note.
+/// Prints a note about everything that is not rendered or is incomplete. What has the same cause
+/// shares a note.
 pub(super) fn print_skipped(clusters: &[Cluster]) {
     let mut notes: Vec<Note<'_>> = Vec::new();
     for cluster in clusters {
         for applier in cluster.appliers() {
-            let skipped = applier.outcome.as_ref().err().filter(|_| applier.is_skipped());
+            let skipped = applier
+                .outcome
+                .as_ref()
+                .err()
+                .filter(|_| applier.is_skipped());
             let skipped = skipped.map(|why| ("not rendered", why));
-            for (state, why) in skipped.into_iter().chain(applier.gaps().iter().map(|gap| ("not fully rendered", gap))) {
+            for (state, why) in skipped
+                .into_iter()
+                .chain(applier.gaps().iter().map(|gap| ("not fully rendered", gap)))
+            {
                 let why = why.to_string();
-                let note = match notes.iter_mut().find(|note| (note.state, &note.why) == (state, &why)) {
+                let note = match notes
+                    .iter_mut()
+                    .find(|note| (note.state, &note.why) == (state, &why))
+                {
                     Some(note) => note,
-                    None => notes.push_mut(Note { state, why, clusters: BTreeSet::new(), appliers: BTreeSet::new() }),
+                    None => notes.push_mut(Note {
+                        state,
+                        why,
+                        clusters: BTreeSet::new(),
+                        appliers: BTreeSet::new(),
+                    }),
                 };
                 note.clusters.insert(&cluster.name);
                 note.appliers.insert(applier.title());
             }
         }
     }
-    for Note { state, why, clusters, appliers } in notes {
+    for Note {
+        state,
+        why,
+        clusters,
+        appliers,
+    } in notes
+    {
         let clusters: Vec<&str> = clusters.into_iter().collect();
         let first = appliers.first().map_or("", String::as_str);
         let who = match appliers.len() {

@@ -14,18 +14,24 @@ pub(super) fn local_charts(args: &ReleaseArgs, folder: Option<SchemaFolder>) -> 
     match folder {
         Some(folder) if folder.is_downloaded() => Charts::new(
             locations,
-            Some(Box::new(move |cluster, release| Some(folder.archive_of(&chart_pin(cluster, release).ok()?)))),
+            Some(Box::new(move |cluster, release| {
+                Some(folder.archive_of(&chart_pin(cluster, release).ok()?))
+            })),
         ),
         folder => {
-            let charts = folder.map(|folder| folder.charts()).filter(|charts| charts.is_dir());
-            locations.extend(charts.map(|charts| charts.join("{{.Chart}}-{{.Version}}").display().to_string()));
+            let charts = folder
+                .map(|folder| folder.charts())
+                .filter(|charts| charts.is_dir());
+            locations.extend(
+                charts.map(|charts| charts.join("{{.Chart}}-{{.Version}}").display().to_string()),
+            );
             Charts::new(locations, None)
         }
     }
 }
 
-/// Returns a renderer, or nothing if releases are not to be rendered. `decoys` renders each release a second time, with other
-/// secrets, to find out where secrets end up.
+/// Returns a renderer, or nothing if releases are not to be rendered. `decoys` renders each release
+/// a second time, with other secrets, to find out where secrets end up.
 pub(super) fn renderer(
     args: &ReleaseArgs,
     folder: Option<SchemaFolder>,
@@ -39,20 +45,33 @@ pub(super) fn renderer(
     }
     let kube_version = args.kube_version.as_deref().unwrap_or(KUBERNETES_VERSION);
     if !is_version(kube_version) {
-        let message = format!("invalid `--kube-version {kube_version}`: use the format MAJOR.MINOR or MAJOR.MINOR.PATCH");
+        let message = format!(
+            "invalid `--kube-version {kube_version}`: use the format MAJOR.MINOR or \
+             MAJOR.MINOR.PATCH"
+        );
         return Err(Error::Usage(message));
     }
-    if let Some(version) = args.api_versions.iter().find(|version| !is_api_version(version)) {
-        let message = format!("invalid `--api-versions {version}`: use the format GROUP/VERSION or GROUP/VERSION/KIND");
+    if let Some(version) = args
+        .api_versions
+        .iter()
+        .find(|version| !is_api_version(version))
+    {
+        let message = format!(
+            "invalid `--api-versions {version}`: use the format GROUP/VERSION or \
+             GROUP/VERSION/KIND"
+        );
         return Err(Error::Usage(message));
     }
     let helm = match Helm::find(args.helm.as_deref(), &builder.cache) {
         Ok(Some(helm)) => Ok(helm),
         Ok(None) => Err(format!(
-            "helm is not installed. Run `go install helm.sh/helm/v4/cmd/helm@{VERSION}`, or set its path with `--helm` or $HELM."
+            "helm is not installed. Run `go install helm.sh/helm/v4/cmd/helm@{VERSION}`, or set \
+             its path with `--helm` or $HELM."
         )),
         // The user has not asked for this one, so only releases fail.
-        Err(error) if args.helm.is_none() && path_from_env("HELM").is_none() => Err(format!("helm does not work: {error}")),
+        Err(error) if args.helm.is_none() && path_from_env("HELM").is_none() => {
+            Err(format!("helm does not work: {error}"))
+        }
         Err(error) => return Err(error),
     };
     if let Some(warning) = helm.as_ref().ok().and_then(Helm::warning) {

@@ -1,4 +1,5 @@
-//! Converts values to CEL like an API server: only fields in the schema are accessible, and the schema decides on their types.
+//! Converts values to CEL like an API server: only fields in the schema are accessible, and the
+//! schema decides on their types.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -15,10 +16,15 @@ pub(super) struct Unsupported;
 
 type Converted = Result<Value, Unsupported>;
 
-/// Converts a value. At the root of an object, `apiVersion`, `kind` and `metadata` are always accessible.
+/// Converts a value. At the root of an object, `apiVersion`, `kind` and `metadata` are always
+/// accessible.
 pub(super) fn to_cel(engine: &Engine, schema: &Schema, value: &Json, is_root: bool) -> Converted {
     if value.is_null() {
-        return if schema.nullable { Ok(Value::Null) } else { Err(Unsupported) };
+        return if schema.nullable {
+            Ok(Value::Null)
+        } else {
+            Err(Unsupported)
+        };
     }
     match (schema.kind, value) {
         (Kind::Any, value) => Ok(untyped(value)),
@@ -30,11 +36,16 @@ pub(super) fn to_cel(engine: &Engine, schema: &Schema, value: &Json, is_root: bo
                     fields.insert(Key::from(key), value);
                 }
             }
-            Ok(Value::Map(Map { map: Arc::new(fields) }))
+            Ok(Value::Map(Map {
+                map: Arc::new(fields),
+            }))
         }
         (Kind::Array, Json::Array(items)) => {
             let schema = schema.items.as_ref().ok_or(Unsupported)?;
-            let items: Result<Vec<Value>, Unsupported> = items.iter().map(|item| to_cel(engine, schema, item, false)).collect();
+            let items: Result<Vec<Value>, Unsupported> = items
+                .iter()
+                .map(|item| to_cel(engine, schema, item, false))
+                .collect();
             Ok(Value::List(Arc::new(items?)))
         }
         (Kind::Text, Json::String(value)) => text(engine, &schema.format, value),
@@ -54,9 +65,17 @@ fn field(
     is_root: bool,
 ) -> Result<Option<(String, Value)>, Unsupported> {
     if is_root && name == "metadata" {
-        let names = ["name", "generateName"].into_iter().filter_map(|name| Some((name, value.get(name)?.as_str()?)));
-        let names = names.map(|(name, value)| (Key::from(name.to_owned()), Value::from(value.to_owned())));
-        return Ok(Some((name.to_owned(), Value::Map(Map { map: Arc::new(names.collect()) }))));
+        let names = ["name", "generateName"]
+            .into_iter()
+            .filter_map(|name| Some((name, value.get(name)?.as_str()?)));
+        let names =
+            names.map(|(name, value)| (Key::from(name.to_owned()), Value::from(value.to_owned())));
+        return Ok(Some((
+            name.to_owned(),
+            Value::Map(Map {
+                map: Arc::new(names.collect()),
+            }),
+        )));
     }
     if is_root && (name == "apiVersion" || name == "kind") {
         return Ok(Some((name.to_owned(), untyped(value))));
@@ -66,7 +85,10 @@ fn field(
         return Ok(Some((name, to_cel(engine, property, value, false)?)));
     }
     match &schema.additional_properties {
-        Some(values) if schema.properties.is_empty() => Ok(Some((name.to_owned(), to_cel(engine, values, value, false)?))),
+        Some(values) if schema.properties.is_empty() => Ok(Some((
+            name.to_owned(),
+            to_cel(engine, values, value, false)?,
+        ))),
         _ => Ok(None),
     }
 }
@@ -74,11 +96,15 @@ fn field(
 fn text(engine: &Engine, format: &str, value: &str) -> Converted {
     match format {
         "duration" => engine.duration(value).ok_or(Unsupported),
-        "date" => engine.timestamp(&format!("{value}T00:00:00Z")).ok_or(Unsupported),
+        "date" => engine
+            .timestamp(&format!("{value}T00:00:00Z"))
+            .ok_or(Unsupported),
         "date-time" => engine.timestamp(value).ok_or(Unsupported),
         "byte" => {
             use base64::Engine as _;
-            let bytes = base64::engine::general_purpose::STANDARD.decode(value).map_err(|_| Unsupported)?;
+            let bytes = base64::engine::general_purpose::STANDARD
+                .decode(value)
+                .map_err(|_| Unsupported)?;
             Ok(Value::Bytes(Arc::new(bytes)))
         }
         _ => Ok(Value::from(value.to_owned())),
@@ -87,9 +113,12 @@ fn text(engine: &Engine, format: &str, value: &str) -> Converted {
 
 /// Converts a number without a fraction, such as `1` or `1.0`.
 fn integer(value: &serde_json::Number) -> Result<i64, Unsupported> {
-    let integer = value
-        .as_i64()
-        .or_else(|| value.as_f64().filter(|value| value.fract() == 0.0).and_then(|value| format!("{value}").parse().ok()));
+    let integer = value.as_i64().or_else(|| {
+        value
+            .as_f64()
+            .filter(|value| value.fract() == 0.0)
+            .and_then(|value| format!("{value}").parse().ok())
+    });
     integer.ok_or(Unsupported)
 }
 
@@ -98,12 +127,19 @@ fn untyped(value: &Json) -> Value {
     match value {
         Json::Null => Value::Null,
         Json::Bool(value) => Value::Bool(*value),
-        Json::Number(value) => value.as_i64().map_or_else(|| Value::Float(value.as_f64().unwrap_or_default()), Value::Int),
+        Json::Number(value) => value.as_i64().map_or_else(
+            || Value::Float(value.as_f64().unwrap_or_default()),
+            Value::Int,
+        ),
         Json::String(value) => Value::from(value.clone()),
         Json::Array(items) => Value::List(Arc::new(items.iter().map(untyped).collect())),
         Json::Object(map) => {
-            let map = map.iter().map(|(key, value)| (Key::from(key.clone()), untyped(value)));
-            Value::Map(Map { map: Arc::new(map.collect()) })
+            let map = map
+                .iter()
+                .map(|(key, value)| (Key::from(key.clone()), untyped(value)));
+            Value::Map(Map {
+                map: Arc::new(map.collect()),
+            })
         }
     }
 }

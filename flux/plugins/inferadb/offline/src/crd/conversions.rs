@@ -1,10 +1,11 @@
-//! Checks the arguments of conversions such as `string()` and `duration()`. For some values, the `cel` crate returns something
-//! else than an API server. Rules that convert these fail here, and count as not evaluated.
+//! Checks the arguments of conversions such as `string()` and `duration()`. For some values, the
+//! `cel` crate returns something else than an API server. Rules that convert these fail here, and
+//! count as not evaluated.
 
 use cel::common::ast::{CallExpr, Expr};
 use cel::common::types::{
-    BOOL_TYPE, BYTES_TYPE, CelDouble, CelString, CelTimestamp, DOUBLE_TYPE, DURATION_TYPE, INT_TYPE, STRING_TYPE, TIMESTAMP_TYPE,
-    Type, UINT_TYPE,
+    BOOL_TYPE, BYTES_TYPE, CelDouble, CelString, CelTimestamp, DOUBLE_TYPE, DURATION_TYPE,
+    INT_TYPE, STRING_TYPE, TIMESTAMP_TYPE, Type, UINT_TYPE,
 };
 use cel::common::value::CowVal;
 use cel::parser::Macro;
@@ -13,13 +14,28 @@ use cel::{DeclarationError, Env, ExecutionError};
 use crate::re2;
 
 /// Functions that check the argument of a conversion. Their names are not valid in a rule.
-pub(super) const CHECKS: [&str; 5] = ["@of_string", "@of_timestamp", "@of_uint", "@of_duration", "@of_double"];
+pub(super) const CHECKS: [&str; 5] = [
+    "@of_string",
+    "@of_timestamp",
+    "@of_uint",
+    "@of_duration",
+    "@of_double",
+];
 
 /// Adds a check to `string`, `timestamp`, `uint`, `duration` and `double`.
 pub(super) fn add_checks(env: &mut Env) -> Result<(), DeclarationError> {
-    for (function, check) in ["string", "timestamp", "uint", "duration", "double"].into_iter().zip(CHECKS) {
+    for (function, check) in ["string", "timestamp", "uint", "duration", "double"]
+        .into_iter()
+        .zip(CHECKS)
+    {
         env.add_macro(Macro::global(function, 1, move |helper, _, arguments| {
-            let call = |name: &str, args| Expr::Call(CallExpr { func_name: name.to_owned(), target: None, args });
+            let call = |name: &str, args| {
+                Expr::Call(CallExpr {
+                    func_name: name.to_owned(),
+                    target: None,
+                    args,
+                })
+            };
             let checked = helper.next_expr(call(check, std::mem::take(arguments)));
             Ok(Some(helper.next_expr(call(function, vec![checked]))))
         }))?;
@@ -27,7 +43,17 @@ pub(super) fn add_checks(env: &mut Env) -> Result<(), DeclarationError> {
     let [string, timestamp, uint, duration, double] = CHECKS;
     // These types need no check.
     let unchecked: [(&str, Vec<Type>); 5] = [
-        (string, vec![BOOL_TYPE, BYTES_TYPE, DURATION_TYPE, INT_TYPE, STRING_TYPE, UINT_TYPE]),
+        (
+            string,
+            vec![
+                BOOL_TYPE,
+                BYTES_TYPE,
+                DURATION_TYPE,
+                INT_TYPE,
+                STRING_TYPE,
+                UINT_TYPE,
+            ],
+        ),
         (timestamp, vec![INT_TYPE, TIMESTAMP_TYPE]),
         (uint, vec![DOUBLE_TYPE, INT_TYPE, UINT_TYPE]),
         (duration, vec![DURATION_TYPE]),
@@ -58,11 +84,18 @@ fn unsupported(what: &str) -> ExecutionError {
 /// Accepts times in UTC. An API server formats others differently.
 fn check_timestamp(time: &CelTimestamp) -> Result<CelTimestamp, ExecutionError> {
     let is_utc = time.inner().offset().to_string() == "+00:00";
-    if is_utc { Ok(time.clone()) } else { Err(unsupported("time")) }
+    if is_utc {
+        Ok(time.clone())
+    } else {
+        Err(unsupported("time"))
+    }
 }
 
 fn check_duration(text: &CelString<'_>) -> Result<CelString<'static>, ExecutionError> {
-    check_pattern(text, r"^[-+]?(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|\x{B5}s|ms|s|m|h))+)$")
+    check_pattern(
+        text,
+        r"^[-+]?(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|\x{B5}s|ms|s|m|h))+)$",
+    )
 }
 
 fn check_decimal(text: &CelString<'_>) -> Result<CelString<'static>, ExecutionError> {
@@ -70,14 +103,24 @@ fn check_decimal(text: &CelString<'_>) -> Result<CelString<'static>, ExecutionEr
 }
 
 /// Accepts numbers that are formatted without an exponent.
-#[allow(clippy::trivially_copy_pass_by_ref, reason = "the macro passes references")]
+#[allow(
+    clippy::trivially_copy_pass_by_ref,
+    reason = "the macro passes references"
+)]
 fn check_double(number: &CelDouble) -> Result<CelDouble, ExecutionError> {
     let value = *number.inner();
     let is_plain = (value == 0.0 && value.is_sign_positive()) || (1e-4..1e6).contains(&value.abs());
-    if is_plain { Ok(CelDouble::from(value)) } else { Err(unsupported("number")) }
+    if is_plain {
+        Ok(CelDouble::from(value))
+    } else {
+        Err(unsupported("number"))
+    }
 }
 
-fn check_pattern(text: &CelString<'_>, pattern: &str) -> Result<CelString<'static>, ExecutionError> {
+fn check_pattern(
+    text: &CelString<'_>,
+    pattern: &str,
+) -> Result<CelString<'static>, ExecutionError> {
     if re2::matches(pattern, text.inner()) == Some(true) {
         Ok(CelString::from(text.inner().to_owned()))
     } else {
@@ -87,7 +130,12 @@ fn check_pattern(text: &CelString<'_>, pattern: &str) -> Result<CelString<'stati
 
 fn check_time(text: &CelString<'_>) -> Result<CelString<'static>, ExecutionError> {
     let clock = "([01][0-9]|2[0-3]):[0-5][0-9]";
-    check_pattern(text, &format!(r"^[0-9]{{4}}-[0-9]{{2}}-[0-9]{{2}}T{clock}:[0-5][0-9](\.[0-9]{{1,9}})?(Z|[+-]{clock})$"))
+    check_pattern(
+        text,
+        &format!(
+            r"^[0-9]{{4}}-[0-9]{{2}}-[0-9]{{2}}T{clock}:[0-5][0-9](\.[0-9]{{1,9}})?(Z|[+-]{clock})$"
+        ),
+    )
 }
 
 fn check_digits(text: &CelString<'_>) -> Result<CelString<'static>, ExecutionError> {

@@ -1,11 +1,13 @@
-//! Estimates the cost of a rule before it is evaluated. The `cel` crate has no limit, so an expensive rule could run for hours.
+//! Estimates the cost of a rule before it is evaluated. The `cel` crate has no limit, so an
+//! expensive rule could run for hours.
 
 use std::collections::HashMap;
 
 use cel::common::ast::{EntryExpr, Expr, IdedExpr, LiteralValue};
 use serde_json::Value as Json;
 
-/// The maximum number of steps for one rule and one value. The limit of an API server is much lower.
+/// The maximum number of steps for one rule and one value. The limit of an API server is much
+/// lower.
 pub(super) const RULE_LIMIT: u64 = 10_000_000;
 /// The maximum number of steps for all rules of a run.
 pub(super) const TOTAL_LIMIT: u64 = 1_000_000_000;
@@ -23,24 +25,48 @@ const SCALAR: Size = Size { items: 0, text: 40 };
 impl Size {
     pub(super) fn of(value: &Json) -> Self {
         match value {
-            Json::String(text) => Size { items: 0, text: length(text.len()) },
-            Json::Array(items) => items.iter().map(Size::of).fold(Size { items: length(items.len()), ..SCALAR }, Size::max),
+            Json::String(text) => Size {
+                items: 0,
+                text: length(text.len()),
+            },
+            Json::Array(items) => items.iter().map(Size::of).fold(
+                Size {
+                    items: length(items.len()),
+                    ..SCALAR
+                },
+                Size::max,
+            ),
             Json::Object(map) => {
-                let keys = map.keys().map(|key| Size { items: 0, text: length(key.len()) });
+                let keys = map.keys().map(|key| Size {
+                    items: 0,
+                    text: length(key.len()),
+                });
                 let parts = map.values().map(Size::of).chain(keys);
                 // `apiVersion`, `kind` and `metadata` are always accessible.
-                parts.fold(Size { items: length(map.len()).saturating_add(3), ..SCALAR }, Size::max)
+                parts.fold(
+                    Size {
+                        items: length(map.len()).saturating_add(3),
+                        ..SCALAR
+                    },
+                    Size::max,
+                )
             }
             _ => SCALAR,
         }
     }
 
     fn max(self, other: Self) -> Self {
-        Size { items: self.items.max(other.items), text: self.text.max(other.text) }
+        Size {
+            items: self.items.max(other.items),
+            text: self.text.max(other.text),
+        }
     }
 
     fn sum(self, other: Self) -> Self {
-        Size { items: self.items.saturating_add(other.items), text: self.text.saturating_add(other.text) }
+        Size {
+            items: self.items.saturating_add(other.items),
+            text: self.text.saturating_add(other.text),
+        }
     }
 
     fn steps(self) -> u64 {
@@ -70,18 +96,31 @@ fn estimate_part<'e>(expression: &'e IdedExpr, names: &mut Names<'e>) -> (u64, S
     };
     let size = match &expression.expr {
         Expr::Ident(name) => names.get(name.as_str()).copied().unwrap_or(SCALAR),
-        Expr::Literal(LiteralValue::String(text)) => Size { items: 0, text: length(text.inner().len()) },
+        Expr::Literal(LiteralValue::String(text)) => Size {
+            items: 0,
+            text: length(text.inner().len()),
+        },
         Expr::Literal(_) | Expr::Unspecified | Expr::Struct(_) => SCALAR,
         Expr::Select(select) => part(&select.operand, names),
         Expr::List(list) => {
-            let items = Size { items: length(list.elements.len()), ..SCALAR };
-            list.elements.iter().fold(items, |size, item| size.max(part(item, names)))
+            let items = Size {
+                items: length(list.elements.len()),
+                ..SCALAR
+            };
+            list.elements
+                .iter()
+                .fold(items, |size, item| size.max(part(item, names)))
         }
         Expr::Map(map) => {
-            let mut size = Size { items: length(map.entries.len()), ..SCALAR };
+            let mut size = Size {
+                items: length(map.entries.len()),
+                ..SCALAR
+            };
             for entry in &map.entries {
                 if let EntryExpr::MapEntry(entry) = &entry.expr {
-                    size = size.max(part(&entry.key, names)).max(part(&entry.value, names));
+                    size = size
+                        .max(part(&entry.key, names))
+                        .max(part(&entry.value, names));
                 }
             }
             size
@@ -96,7 +135,8 @@ fn estimate_part<'e>(expression: &'e IdedExpr, names: &mut Names<'e>) -> (u64, S
         Expr::Comprehension(one) => {
             let range = part(&one.iter_range, names);
             let start = part(&one.accu_init, names);
-            let before = [&one.iter_var, &one.accu_var].map(|name| (name.as_str(), names.get(name.as_str()).copied()));
+            let before = [&one.iter_var, &one.accu_var]
+                .map(|name| (name.as_str(), names.get(name.as_str()).copied()));
             names.insert(&one.iter_var, range);
             // With an empty accumulator, this is the size that each iteration adds.
             names.insert(&one.accu_var, Size::default());
@@ -104,8 +144,12 @@ fn estimate_part<'e>(expression: &'e IdedExpr, names: &mut Names<'e>) -> (u64, S
             let (step, added) = estimate_part(&one.loop_step, names);
             let iterations = range.items;
             steps = steps.saturating_add(iterations.saturating_mul(condition.saturating_add(step)));
-            let accumulated =
-                Size { items: start.items.saturating_add(iterations.saturating_mul(added.items.max(1))), ..start.max(added) };
+            let accumulated = Size {
+                items: start
+                    .items
+                    .saturating_add(iterations.saturating_mul(added.items.max(1))),
+                ..start.max(added)
+            };
             names.insert(&one.accu_var, accumulated);
             let (result, size) = estimate_part(&one.result, names);
             steps = steps.saturating_add(result);
@@ -125,18 +169,34 @@ fn estimate_part<'e>(expression: &'e IdedExpr, names: &mut Names<'e>) -> (u64, S
 fn estimate_call(name: &str, sizes: &[Size]) -> (u64, Size) {
     let at = |position: usize| sizes.get(position).copied().unwrap_or_default();
     let all = sizes.iter().copied().fold(Size::default(), Size::sum);
-    let times = |one: u64, other: u64| one.saturating_add(1).saturating_mul(other.saturating_add(1));
+    let times = |one: u64, other: u64| {
+        one.saturating_add(1)
+            .saturating_mul(other.saturating_add(1))
+    };
     let size = match name {
-        "replace" => Size { items: 0, text: times(at(0).text, at(2).text) },
-        "join" => Size { items: 0, text: times(at(0).items, at(0).text.saturating_add(at(1).text)) },
-        "split" => Size { items: at(0).text.saturating_add(1), text: at(0).text },
+        "replace" => Size {
+            items: 0,
+            text: times(at(0).text, at(2).text),
+        },
+        "join" => Size {
+            items: 0,
+            text: times(at(0).items, at(0).text.saturating_add(at(1).text)),
+        },
+        "split" => Size {
+            items: at(0).text.saturating_add(1),
+            text: at(0).text,
+        },
         "_?_:_" => at(1).max(at(2)),
         "_[_]" | "_?._" | "_[?_]" => at(0),
-        "_+_" | "substring" | "trim" | "lowerAscii" | "upperAscii" | "charAt" | "optional.of" => all,
+        "_+_" | "substring" | "trim" | "lowerAscii" | "upperAscii" | "charAt" | "optional.of" => {
+            all
+        }
         _ => all.max(SCALAR),
     };
     let steps = match name {
-        "contains" | "indexOf" | "lastIndexOf" | "split" | "replace" => times(at(0).text, at(1).text) / 64,
+        "contains" | "indexOf" | "lastIndexOf" | "split" | "replace" => {
+            times(at(0).text, at(1).text) / 64
+        }
         // Includes compiling the pattern.
         "matches" => times(at(0).text, at(1).text) / 16,
         "_&&_" | "_||_" | "!_" | "_?_:_" | "_[_]" => 0,

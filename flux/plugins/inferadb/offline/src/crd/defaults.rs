@@ -16,7 +16,10 @@ fn remove_nulls(value: &mut Value, schema: Option<&Schema>) {
     match value {
         Value::Object(map) => {
             let field = |key: &str| schema.and_then(|schema| schema.field(key));
-            map.retain(|key, value| !value.is_null() || field(key).is_none_or(|one| one.nullable || one.default.is_some()));
+            map.retain(|key, value| {
+                !value.is_null()
+                    || field(key).is_none_or(|one| one.nullable || one.default.is_some())
+            });
             for (key, value) in map {
                 remove_nulls(value, field(key));
             }
@@ -35,7 +38,9 @@ fn add_defaults(value: &mut Value, schema: &Schema) {
         Value::Object(map) => {
             for (name, property) in &schema.properties {
                 if let Some(default) = &property.default
-                    && map.get(name).is_none_or(|value| value.is_null() && !property.nullable)
+                    && map
+                        .get(name)
+                        .is_none_or(|value| value.is_null() && !property.nullable)
                 {
                     map.insert(name.clone(), default.clone());
                 }

@@ -1,4 +1,5 @@
-//! Compiles and evaluates CEL expressions. Only functions that behave like those of an API server are supported.
+//! Compiles and evaluates CEL expressions. Only functions that behave like those of an API server
+//! are supported.
 
 use std::sync::Arc;
 
@@ -107,11 +108,17 @@ impl Engine {
         extensions::strings(&mut env).ok()?;
         cel::add_overload!(env, fn is_ip: (CelString) -> CelBool, name = "isIP").ok()?;
         cel::add_overload!(env, fn matches: (CelString, CelString) -> Result<CelBool>).ok()?;
-        cel::add_member_overload!(env, fn matches: (CelString, CelString) -> Result<CelBool>).ok()?;
+        cel::add_member_overload!(env, fn matches: (CelString, CelString) -> Result<CelBool>)
+            .ok()?;
         conversions::add_checks(&mut env).ok()?;
-        let [duration, timestamp, none] =
-            ["duration(self)", "timestamp(self)", "optional.none()"].map(|text| env.compile(text).ok());
-        Some(Engine { env: Arc::new(env), duration, timestamp, none })
+        let [duration, timestamp, none] = ["duration(self)", "timestamp(self)", "optional.none()"]
+            .map(|text| env.compile(text).ok());
+        Some(Engine {
+            env: Arc::new(env),
+            duration,
+            timestamp,
+            none,
+        })
     }
 
     /// Compiles an expression. Returns `None` if it is invalid or unsupported.
@@ -131,8 +138,14 @@ impl Engine {
             return None;
         }
         let program = self.env.compile(text).ok()?;
-        let is_supported = |name: &&str| SUPPORTED.contains(name) || conversions::CHECKS.contains(name);
-        program.references().functions().iter().all(is_supported).then_some(program)
+        let is_supported =
+            |name: &&str| SUPPORTED.contains(name) || conversions::CHECKS.contains(name);
+        program
+            .references()
+            .functions()
+            .iter()
+            .all(is_supported)
+            .then_some(program)
     }
 
     pub(super) fn context(&self) -> Context<'static, 'static> {
@@ -156,7 +169,11 @@ impl Engine {
     pub(super) fn some(&self, value: Value) -> Option<Value> {
         let mut context = self.context();
         context.add_variable_from_value("self", value);
-        self.env.compile("optional.of(self)").ok()?.execute(&context).ok()
+        self.env
+            .compile("optional.of(self)")
+            .ok()?
+            .execute(&context)
+            .ok()
     }
 
     fn convert(&self, program: &Program, text: &str) -> Option<Value> {
@@ -172,11 +189,15 @@ pub(super) fn evaluate(program: &Program, context: &Context<'_, '_>) -> Outcome 
         Ok(Value::Bool(true)) => Outcome::Valid,
         Ok(Value::Bool(false)) => Outcome::Invalid,
         Err(ExecutionError::NoSuchKey(key)) => Outcome::Error(format!("no such key: {key}")),
-        Err(ExecutionError::IndexOutOfBounds(_)) => Outcome::Error("index out of bounds".to_owned()),
+        Err(ExecutionError::IndexOutOfBounds(_)) => {
+            Outcome::Error("index out of bounds".to_owned())
+        }
         Err(ExecutionError::DivisionByZero(_)) => Outcome::Error("division by zero".to_owned()),
         Err(ExecutionError::RemainderByZero(_)) => Outcome::Error("modulus by zero".to_owned()),
         Err(ExecutionError::Overflow(..)) => Outcome::Error("integer overflow".to_owned()),
-        Err(ExecutionError::FunctionError { function, .. }) if function == "substring" || function == "charAt" => {
+        Err(ExecutionError::FunctionError { function, .. })
+            if function == "substring" || function == "charAt" =>
+        {
             Outcome::Error(format!("`{function}` beyond the end"))
         }
         Ok(_) | Err(_) => Outcome::Unsupported,
@@ -191,7 +212,9 @@ fn is_ip(text: &CelString<'_>) -> CelBool {
 
 fn matches(text: &CelString<'_>, pattern: &CelString<'_>) -> Result<CelBool, ExecutionError> {
     let matches = re2::matches(pattern.inner(), text.inner());
-    matches.map(CelBool::from).ok_or_else(|| ExecutionError::function_error("matches", "unsupported pattern"))
+    matches
+        .map(CelBool::from)
+        .ok_or_else(|| ExecutionError::function_error("matches", "unsupported pattern"))
 }
 
 /// Calls `callback` for each part of an expression.
@@ -205,7 +228,13 @@ pub(super) fn visit<'e>(expression: &'e IdedExpr, callback: &mut impl FnMut(&'e 
             }
         }
         Expr::Comprehension(one) => {
-            for part in [&one.iter_range, &one.accu_init, &one.loop_cond, &one.loop_step, &one.result] {
+            for part in [
+                &one.iter_range,
+                &one.accu_init,
+                &one.loop_cond,
+                &one.loop_step,
+                &one.result,
+            ] {
                 visit(part, callback);
             }
         }
@@ -234,37 +263,85 @@ mod tests {
     /// Runs a job with the stack that rules have.
     fn with_stack<T: Send>(job: impl FnOnce() -> T + Send) -> T {
         std::thread::scope(|scope| {
-            std::thread::Builder::new().stack_size(STACK_SIZE).spawn_scoped(scope, job).unwrap().join().unwrap()
+            std::thread::Builder::new()
+                .stack_size(STACK_SIZE)
+                .spawn_scoped(scope, job)
+                .unwrap()
+                .join()
+                .unwrap()
         })
     }
 
     fn outcome(engine: &Engine, text: &str) -> Outcome {
-        let Some(program) = engine.compile(text) else { return Outcome::Unsupported };
+        let Some(program) = engine.compile(text) else {
+            return Outcome::Unsupported;
+        };
         let mut context = engine.context();
-        let values = [("text", Value::from("a.b".to_owned())), ("number", Value::Int(3)), ("none", Value::Null)];
-        context.add_variable_from_value("self", HashMap::from(values.map(|(name, value)| (name.to_owned(), value))));
+        let values = [
+            ("text", Value::from("a.b".to_owned())),
+            ("number", Value::Int(3)),
+            ("none", Value::Null),
+        ];
+        context.add_variable_from_value(
+            "self",
+            HashMap::from(values.map(|(name, value)| (name.to_owned(), value))),
+        );
         evaluate(&program, &context)
     }
 
     #[test]
     fn evaluates_rules_like_kubernetes() {
         let cases = [
-            ("self.number == 3.0 && self.number < 3.5 && 3u == self.number", Outcome::Valid),
+            (
+                "self.number == 3.0 && self.number < 3.5 && 3u == self.number",
+                Outcome::Valid,
+            ),
             ("self.nothing == 1 || true", Outcome::Valid),
             ("false && self.nothing == 1", Outcome::Invalid),
-            ("self.nothing == 1 || false", Outcome::Error("no such key: nothing".to_owned())),
-            ("has(self.none) && self.none == null && !has(self.nothing)", Outcome::Valid),
-            ("self.?nothing.orValue(7) == 7 && self.?number.orValue(7) == 3", Outcome::Valid),
-            ("[0, 1].exists(x, 1 / x == 1)", Outcome::Valid),
-            ("[0, 1].all(x, 1 / x == 1)", Outcome::Error("division by zero".to_owned())),
-            ("9223372036854775807 + self.number > 0", Outcome::Error("integer overflow".to_owned())),
-            ("[1][self.number] == 1", Outcome::Error("index out of bounds".to_owned())),
-            ("'aé€'.size() == 3 && 'aé€'.substring(1) == 'é€'", Outcome::Valid),
-            (r"!'a\u00e9'.matches(r'^a\w$') && 'ab'.matches(r'^a\w$') && matches('a', '[[:alpha:]]')", Outcome::Valid),
-            (r"!'\u0663'.matches(r'\d') && !'\u00a0'.matches(r'\s') && !'\u00e9'.matches(r'\b')", Outcome::Valid),
-            ("duration('1h30m') > duration('90s') && duration('1.5h') == duration('90m')", Outcome::Valid),
             (
-                "isIP('1.2.3.4') && isIP('::1') && !isIP('::ffff:1.2.3.4') && !isIP('1.2.3') && !isIP('fe80::1%eth0')",
+                "self.nothing == 1 || false",
+                Outcome::Error("no such key: nothing".to_owned()),
+            ),
+            (
+                "has(self.none) && self.none == null && !has(self.nothing)",
+                Outcome::Valid,
+            ),
+            (
+                "self.?nothing.orValue(7) == 7 && self.?number.orValue(7) == 3",
+                Outcome::Valid,
+            ),
+            ("[0, 1].exists(x, 1 / x == 1)", Outcome::Valid),
+            (
+                "[0, 1].all(x, 1 / x == 1)",
+                Outcome::Error("division by zero".to_owned()),
+            ),
+            (
+                "9223372036854775807 + self.number > 0",
+                Outcome::Error("integer overflow".to_owned()),
+            ),
+            (
+                "[1][self.number] == 1",
+                Outcome::Error("index out of bounds".to_owned()),
+            ),
+            (
+                "'aé€'.size() == 3 && 'aé€'.substring(1) == 'é€'",
+                Outcome::Valid,
+            ),
+            (
+                r"!'a\u00e9'.matches(r'^a\w$') && 'ab'.matches(r'^a\w$') && matches('a', '[[:alpha:]]')",
+                Outcome::Valid,
+            ),
+            (
+                r"!'\u0663'.matches(r'\d') && !'\u00a0'.matches(r'\s') && !'\u00e9'.matches(r'\b')",
+                Outcome::Valid,
+            ),
+            (
+                "duration('1h30m') > duration('90s') && duration('1.5h') == duration('90m')",
+                Outcome::Valid,
+            ),
+            (
+                "isIP('1.2.3.4') && isIP('::1') && !isIP('::ffff:1.2.3.4') && !isIP('1.2.3') && \
+                 !isIP('fe80::1%eth0')",
                 Outcome::Valid,
             ),
             ("self.number", Outcome::Unsupported),
@@ -273,13 +350,23 @@ mod tests {
             ("[1].all(i, v, v == 1)", Outcome::Unsupported),
             ("'a'.matches('(')", Outcome::Unsupported),
             (
-                "string(1.5) == '1.5' && string(self.number) == '3' && string(timestamp(0)) == '1970-01-01T00:00:00Z'",
+                "string(1.5) == '1.5' && string(self.number) == '3' && string(timestamp(0)) == \
+                 '1970-01-01T00:00:00Z'",
                 Outcome::Valid,
             ),
-            ("uint('01') == 1u && uint(self.number) == 3u", Outcome::Valid),
+            (
+                "uint('01') == 1u && uint(self.number) == 3u",
+                Outcome::Valid,
+            ),
             ("string(1e21) == '1e+21'", Outcome::Unsupported),
-            ("timestamp('2024-01-01 00:00:00Z') == timestamp(0)", Outcome::Unsupported),
-            ("timestamp('2024-01-01T00:00:60Z') == timestamp(0)", Outcome::Unsupported),
+            (
+                "timestamp('2024-01-01 00:00:00Z') == timestamp(0)",
+                Outcome::Unsupported,
+            ),
+            (
+                "timestamp('2024-01-01T00:00:60Z') == timestamp(0)",
+                Outcome::Unsupported,
+            ),
             ("uint('+1') == 1u", Outcome::Unsupported),
         ];
         let engine = Engine::new().unwrap();
@@ -290,13 +377,31 @@ mod tests {
 
     #[test]
     fn the_most_nested_rules_fit_on_the_stack() {
-        let nested = |open: &str, close: &str| format!("{}1{}", open.repeat(MAX_NESTING), close.repeat(MAX_NESTING));
-        let mut rules = vec![nested("(", ")"), nested("[", "]"), nested("{1:", "}"), nested("size(", ")"), nested("[0][", "]")];
-        for link in [" + 1", ".a", " || x", " && x", "?1:1", "[0]", ".a()", " == 1", " in x", ".?a", "-1", "*1"] {
+        let nested = |open: &str, close: &str| {
+            format!("{}1{}", open.repeat(MAX_NESTING), close.repeat(MAX_NESTING))
+        };
+        let mut rules = vec![
+            nested("(", ")"),
+            nested("[", "]"),
+            nested("{1:", "}"),
+            nested("size(", ")"),
+            nested("[0][", "]"),
+        ];
+        for link in [
+            " + 1", ".a", " || x", " && x", "?1:1", "[0]", ".a()", " == 1", " in x", ".?a", "-1",
+            "*1",
+        ] {
             let chain = format!("x{}", link.repeat((MAX_LENGTH - 200) / link.len()));
-            rules.push(format!("{}{chain}{}", "(".repeat(MAX_NESTING), ")".repeat(MAX_NESTING)));
+            rules.push(format!(
+                "{}{chain}{}",
+                "(".repeat(MAX_NESTING),
+                ")".repeat(MAX_NESTING)
+            ));
         }
-        rules.extend(["!", "-", "1?", "!-"].map(|sign| format!("{}x", sign.repeat((MAX_LENGTH - 10) / sign.len()))));
+        rules.extend(
+            ["!", "-", "1?", "!-"]
+                .map(|sign| format!("{}x", sign.repeat((MAX_LENGTH - 10) / sign.len()))),
+        );
         with_stack(|| {
             let engine = Engine::new().unwrap();
             for rule in &rules {

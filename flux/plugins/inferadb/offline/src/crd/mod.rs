@@ -1,8 +1,8 @@
-//! Validates custom resources like an API server: against the schema of their CustomResourceDefinition, and against the CEL rules
-//! in it (`x-kubernetes-validations`).
+//! Validates custom resources like an API server: against the schema of their
+//! CustomResourceDefinition, and against the CEL rules in it (`x-kubernetes-validations`).
 //!
-//! `definitions` finds the definition of an object. `validator` checks the schema, `list_types` the keys of lists, and `rules`
-//! the CEL rules.
+//! `definitions` finds the definition of an object. `validator` checks the schema, `list_types` the
+//! keys of lists, and `rules` the CEL rules.
 
 mod cel_value;
 mod conversions;

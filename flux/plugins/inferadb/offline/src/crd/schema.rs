@@ -83,7 +83,9 @@ impl Schema {
             format: raw["format"].as_str().unwrap_or_default().to_owned(),
             nullable: is("nullable"),
             default: raw.get("default").filter(|value| !value.is_null()).cloned(),
-            properties: properties.map(|(name, property)| (name.clone(), Schema::parse(property))).collect(),
+            properties: properties
+                .map(|(name, property)| (name.clone(), Schema::parse(property)))
+                .collect(),
             items: nested(&raw["items"]),
             additional_properties: nested(&raw["additionalProperties"]),
             embedded: is("x-kubernetes-embedded-resource"),
@@ -97,7 +99,10 @@ impl Schema {
 
     /// Adds the rules of a node, including those in `allOf`, which may be for nodes below it.
     fn add_rules(&mut self, raw: &Value) {
-        let rules = raw["x-kubernetes-validations"].as_array().into_iter().flatten();
+        let rules = raw["x-kubernetes-validations"]
+            .as_array()
+            .into_iter()
+            .flatten();
         self.rules.extend(rules.map(Rule::parse));
         for part in raw["allOf"].as_array().into_iter().flatten() {
             self.add_rules(part);
@@ -106,7 +111,10 @@ impl Schema {
                     property.add_rules(raw);
                 }
             }
-            for (child, key) in [(&mut self.items, "items"), (&mut self.additional_properties, "additionalProperties")] {
+            for (child, key) in [
+                (&mut self.items, "items"),
+                (&mut self.additional_properties, "additionalProperties"),
+            ] {
                 if let Some(child) = child {
                     child.add_rules(&part[key]);
                 }
@@ -116,7 +124,10 @@ impl Schema {
     }
 
     fn children(&self) -> impl Iterator<Item = &Schema> {
-        self.properties.values().chain(self.items.as_deref()).chain(self.additional_properties.as_deref())
+        self.properties
+            .values()
+            .chain(self.items.as_deref())
+            .chain(self.additional_properties.as_deref())
     }
 
     /// Calls `visit` for each rule of this node and those below it.
@@ -131,15 +142,23 @@ impl Schema {
 
     /// Returns the schema of a field.
     pub(super) fn field(&self, name: &str) -> Option<&Schema> {
-        self.properties.get(name).or(self.additional_properties.as_deref())
+        self.properties
+            .get(name)
+            .or(self.additional_properties.as_deref())
     }
 
     /// Returns whether rules can access the value. They cannot access data without a schema.
     pub(super) fn is_accessible(&self) -> bool {
         match self.kind {
             Kind::Any => false,
-            Kind::Array => self.items.as_ref().is_some_and(|items| items.is_accessible()),
-            Kind::Object => self.additional_properties.as_ref().is_none_or(|values| values.is_accessible()),
+            Kind::Array => self
+                .items
+                .as_ref()
+                .is_some_and(|items| items.is_accessible()),
+            Kind::Object => self
+                .additional_properties
+                .as_ref()
+                .is_none_or(|values| values.is_accessible()),
             _ => true,
         }
     }
@@ -153,17 +172,30 @@ impl Rule {
             expression: text("rule"),
             message: text("message"),
             message_expression: raw["messageExpression"].as_str().map(str::to_owned),
-            field: field.split(['.', '[', ']', '\'']).filter(|part| !part.is_empty()).map(str::to_owned).collect(),
+            field: field
+                .split(['.', '[', ']', '\''])
+                .filter(|part| !part.is_empty())
+                .map(str::to_owned)
+                .collect(),
             optional_old_self: raw["optionalOldSelf"].as_bool() == Some(true),
         }
     }
 
     /// Returns the message for a violation.
     pub(super) fn message(&self) -> String {
-        if self.message.is_empty() { format!("failed rule: {}", self.expression.trim()) } else { self.message.trim().to_owned() }
+        if self.message.is_empty() {
+            format!("failed rule: {}", self.expression.trim())
+        } else {
+            self.message.trim().to_owned()
+        }
     }
 }
 
 fn strings(list: &Value) -> Vec<String> {
-    list.as_array().into_iter().flatten().filter_map(Value::as_str).map(str::to_owned).collect()
+    list.as_array()
+        .into_iter()
+        .flatten()
+        .filter_map(Value::as_str)
+        .map(str::to_owned)
+        .collect()
 }

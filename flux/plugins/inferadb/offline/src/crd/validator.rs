@@ -1,4 +1,5 @@
-//! Converts a structural schema to a JSON schema. Unknown fields are errors, as with strict field validation.
+//! Converts a structural schema to a JSON schema. Unknown fields are errors, as with strict field
+//! validation.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -38,7 +39,8 @@ pub(crate) struct SchemaValidator {
 type Unsupported = Arc<Mutex<BTreeSet<String>>>;
 
 impl SchemaValidator {
-    /// Creates a validator for an `openAPIV3Schema`. Returns an error message if the schema is invalid.
+    /// Creates a validator for an `openAPIV3Schema`. Returns an error message if the schema is
+    /// invalid.
     pub(super) fn new(raw: &Value, has_status: bool) -> Result<Self, String> {
         let schema = root(raw, has_status);
         let unsupported = Unsupported::default();
@@ -47,16 +49,28 @@ impl SchemaValidator {
             let unsupported = Arc::clone(&unsupported);
             options = options.with_keyword(keyword, move |_, value, _| {
                 let value = value.as_str().unwrap_or_default().to_owned();
-                Ok(Box::new(TextKeyword { keyword, value, unsupported: Arc::clone(&unsupported) }))
+                Ok(Box::new(TextKeyword {
+                    keyword,
+                    value,
+                    unsupported: Arc::clone(&unsupported),
+                }))
             });
         }
         let validator = options.build(&schema).map_err(|error| error.to_string())?;
-        Ok(SchemaValidator { validator, unsupported })
+        Ok(SchemaValidator {
+            validator,
+            unsupported,
+        })
     }
 
     /// Returns the patterns and formats that could not be checked since the last call.
     pub(crate) fn take_unsupported(&self) -> BTreeSet<String> {
-        std::mem::take(&mut *self.unsupported.lock().unwrap_or_else(PoisonError::into_inner))
+        std::mem::take(
+            &mut *self
+                .unsupported
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner),
+        )
     }
 }
 
@@ -69,11 +83,24 @@ struct TextKeyword {
 
 impl TextKeyword {
     fn matches(&self, value: &Value) -> bool {
-        let Some(text) = value.as_str() else { return true };
-        let matches = if self.keyword == PATTERN { re2::matches(&self.value, text) } else { formats::matches(&self.value, text) };
+        let Some(text) = value.as_str() else {
+            return true;
+        };
+        let matches = if self.keyword == PATTERN {
+            re2::matches(&self.value, text)
+        } else {
+            formats::matches(&self.value, text)
+        };
         matches.unwrap_or_else(|| {
-            let keyword = if self.keyword == PATTERN { "pattern" } else { "format" };
-            self.unsupported.lock().unwrap_or_else(PoisonError::into_inner).insert(format!("{keyword}: {}", self.value));
+            let keyword = if self.keyword == PATTERN {
+                "pattern"
+            } else {
+                "format"
+            };
+            self.unsupported
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner)
+                .insert(format!("{keyword}: {}", self.value));
             true
         })
     }
@@ -97,7 +124,8 @@ impl<'i> Keyword<'i> for TextKeyword {
     }
 }
 
-/// Converts the schema of a whole object. An API server ignores a `status` that is not in the schema.
+/// Converts the schema of a whole object. An API server ignores a `status` that is not in the
+/// schema.
 fn root(raw: &Value, has_status: bool) -> Value {
     let mut schema = node(raw, true);
     let metadata = match &raw["properties"]["metadata"] {
@@ -106,7 +134,11 @@ fn root(raw: &Value, has_status: bool) -> Value {
     };
     let properties = schema["properties"].take();
     let mut properties = properties.as_object().cloned().unwrap_or_default();
-    let own = [("apiVersion", json!({"type": "string"})), ("kind", json!({"type": "string"})), ("metadata", metadata)];
+    let own = [
+        ("apiVersion", json!({"type": "string"})),
+        ("kind", json!({"type": "string"})),
+        ("metadata", metadata),
+    ];
     properties.extend(own.map(|(name, schema)| (name.to_owned(), schema)));
     if has_status {
         properties.entry("status").or_insert(Value::Bool(true));
@@ -118,7 +150,8 @@ fn root(raw: &Value, has_status: bool) -> Value {
 fn metadata() -> Value {
     let text = json!({"type": "string"});
     let time = json!({"type": ["string", "null"]});
-    let texts = json!({"type": ["object", "null"], "additionalProperties": {"type": ["string", "null"]}});
+    let texts =
+        json!({"type": ["object", "null"], "additionalProperties": {"type": ["string", "null"]}});
     let objects = json!({"type": ["array", "null"], "items": {"type": "object"}});
     json!({
         "type": "object",
@@ -132,7 +165,8 @@ fn metadata() -> Value {
     })
 }
 
-/// Converts a node. With `strict`, it rejects unknown fields. Parts of `allOf`, `anyOf`, `oneOf` and `not` do not.
+/// Converts a node. With `strict`, it rejects unknown fields. Parts of `allOf`, `anyOf`, `oneOf`
+/// and `not` do not.
 fn node(raw: &Value, strict: bool) -> Value {
     let is = |key: &str| raw[key].as_bool() == Some(true);
     let mut out = Map::new();
@@ -141,7 +175,10 @@ fn node(raw: &Value, strict: bool) -> Value {
             out.insert(key.to_owned(), value.clone());
         }
     }
-    for (bound, exclusive) in [("minimum", "exclusiveMinimum"), ("maximum", "exclusiveMaximum")] {
+    for (bound, exclusive) in [
+        ("minimum", "exclusiveMinimum"),
+        ("maximum", "exclusiveMaximum"),
+    ] {
         if is(exclusive)
             && let Some(value) = out.remove(bound)
         {
@@ -150,7 +187,9 @@ fn node(raw: &Value, strict: bool) -> Value {
     }
     add_type(raw, &mut out);
     if let Some(properties) = raw["properties"].as_object() {
-        let converted = properties.iter().map(|(name, property)| (name.clone(), node(property, strict)));
+        let converted = properties
+            .iter()
+            .map(|(name, property)| (name.clone(), node(property, strict)));
         out.insert("properties".to_owned(), Value::Object(converted.collect()));
     }
     for key in ["items", "not"] {
@@ -160,7 +199,10 @@ fn node(raw: &Value, strict: bool) -> Value {
     }
     for key in ["allOf", "anyOf", "oneOf"] {
         if let Some(parts) = raw[key].as_array() {
-            out.insert(key.to_owned(), parts.iter().map(|part| node(part, false)).collect());
+            out.insert(
+                key.to_owned(),
+                parts.iter().map(|part| node(part, false)).collect(),
+            );
         }
     }
     match &raw["additionalProperties"] {
@@ -212,20 +254,33 @@ fn add_type(raw: &Value, out: &mut Map<String, Value>) {
         }
         _ => {}
     }
-    if let Some(pattern) = raw["pattern"].as_str().filter(|pattern| !pattern.is_empty()) {
+    if let Some(pattern) = raw["pattern"]
+        .as_str()
+        .filter(|pattern| !pattern.is_empty())
+    {
         out.insert(PATTERN.to_owned(), json!(pattern));
     }
 }
 
 /// Adds the fields that every Kubernetes object has.
 fn add_embedded_resource(out: &mut Map<String, Value>) {
-    let mut properties = out.get("properties").and_then(Value::as_object).cloned().unwrap_or_default();
+    let mut properties = out
+        .get("properties")
+        .and_then(Value::as_object)
+        .cloned()
+        .unwrap_or_default();
     for name in ["apiVersion", "kind"] {
-        properties.entry(name).or_insert_with(|| json!({"type": "string"}));
+        properties
+            .entry(name)
+            .or_insert_with(|| json!({"type": "string"}));
     }
     properties.insert("metadata".to_owned(), metadata());
     out.insert("properties".to_owned(), Value::Object(properties));
-    let mut required = out.get("required").and_then(Value::as_array).cloned().unwrap_or_default();
+    let mut required = out
+        .get("required")
+        .and_then(Value::as_array)
+        .cloned()
+        .unwrap_or_default();
     required.extend(["apiVersion", "kind"].map(Value::from));
     required.dedup();
     out.insert("required".to_owned(), Value::Array(required));

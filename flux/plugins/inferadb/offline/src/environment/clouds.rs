@@ -1,4 +1,5 @@
-//! The settings of a cluster that follow from its region's cloud, as `clouds.tf` and the module `regional-stack` derive them.
+//! The settings of a cluster that follow from its region's cloud, as `clouds.tf` and the module
+//! `regional-stack` derive them.
 
 use serde_json::{Value as Json, json};
 
@@ -17,8 +18,14 @@ impl Environment {
 
     /// Returns whether a region is on a cloud. That of a drill counts.
     pub fn uses_cloud(&self, cloud: &str) -> bool {
-        let mut regions = self.regions().into_iter().chain(self.drill_regions().unwrap_or_default());
-        regions.any(|(region, _)| self.placement(&region).is_ok_and(|placement| placement.provider_type == cloud))
+        let mut regions = self
+            .regions()
+            .into_iter()
+            .chain(self.drill_regions().unwrap_or_default());
+        regions.any(|(region, _)| {
+            self.placement(&region)
+                .is_ok_and(|placement| placement.provider_type == cloud)
+        })
     }
 
     pub(crate) fn cloud_settings(
@@ -29,8 +36,11 @@ impl Environment {
         placement: &Placement,
     ) -> Result<Vec<(&'static str, String)>> {
         let cloud = placement.provider_type.as_str();
-        let groups =
-            if cloud == "gcp" { self.autoscaling_groups(&format!("{}-{region}-{cluster}", self.name))? } else { json!([]) };
+        let groups = if cloud == "gcp" {
+            self.autoscaling_groups(&format!("{}-{region}-{cluster}", self.name))?
+        } else {
+            json!([])
+        };
         let mut settings = vec![
             ("PROVIDER_TYPE", cloud.to_owned()),
             ("PROVIDER_REGION", placement.provider_region.clone()),
@@ -50,16 +60,27 @@ impl Environment {
     fn autoscaling_groups(&self, cluster_id: &str) -> Result<Json> {
         if cluster_id.len() > MAX_CLUSTER_ID_ON_GCP {
             return Err(Error::Usage(format!(
-                "`{cluster_id}` exceeds the limit of {MAX_CLUSTER_ID_ON_GCP} characters on Google Cloud. Choose a shorter region name."
+                "`{cluster_id}` exceeds the limit of {MAX_CLUSTER_ID_ON_GCP} characters on \
+                 Google Cloud. Choose a shorter region name."
             )));
         }
-        let mut pools = self.variable("worker_pools").as_object().cloned().unwrap_or_default();
+        let mut pools = self
+            .variable("worker_pools")
+            .as_object()
+            .cloned()
+            .unwrap_or_default();
         pools.sort_keys();
         let group = |(name, pool): (&String, &Json)| {
-            let zones = u64::try_from(pool["zones"].as_array().map_or(ZONES_ON_GCP, Vec::len)).ok()?.max(1);
+            let zones = u64::try_from(pool["zones"].as_array().map_or(ZONES_ON_GCP, Vec::len))
+                .ok()?
+                .max(1);
             let min = pool["autoscaling"]["min"].as_u64()?.div_ceil(zones);
-            let max = (pool["autoscaling"]["max"].as_u64()? / zones).max(min).max(1);
-            Some(json!({ "maxSize": max, "minSize": min, "name": format!("{cluster_id}-{name}--") }))
+            let max = (pool["autoscaling"]["max"].as_u64()? / zones)
+                .max(min)
+                .max(1);
+            Some(
+                json!({ "maxSize": max, "minSize": min, "name": format!("{cluster_id}-{name}--") }),
+            )
         };
         Ok(pools.iter().filter_map(group).collect())
     }

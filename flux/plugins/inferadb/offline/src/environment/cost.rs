@@ -1,4 +1,5 @@
-//! What an environment costs, from its sizes, the volumes in `flux/` and the list prices in `terraform/prices.yaml`.
+//! What an environment costs, from its sizes, the volumes in `flux/` and the list prices in
+//! `terraform/prices.yaml`.
 
 use serde_json::{Value as Json, json};
 
@@ -47,19 +48,38 @@ impl Estimate {
         match self.items.iter_mut().find(|item| item.name == name) {
             Some(item) => item.quantity += quantity,
             // The sum of no numbers is -0.
-            None => self.items.push(CostItem { name, price, is_hourly, quantity: quantity.abs() }),
+            None => self.items.push(CostItem {
+                name,
+                price,
+                is_hourly,
+                quantity: quantity.abs(),
+            }),
         }
     }
 
     fn add_pools(&mut self, prices: &Prices, pools: &[Pool]) {
         for (name, facts) in prices.0["instance_types"].as_object().into_iter().flatten() {
-            let has_type = |pool: &&Pool| prices.instance_type(&pool.machine_type).is_some_and(|(actual, _)| actual == name);
+            let has_type = |pool: &&Pool| {
+                prices
+                    .instance_type(&pool.machine_type)
+                    .is_some_and(|(actual, _)| actual == name)
+            };
             let is_hourly = facts["month"].is_null();
             let price = number(&facts[if is_hourly { "hour" } else { "month" }]);
             let pools = || pools.iter().filter(has_type);
-            self.add(format!("`{name}`"), price, is_hourly, pools().map(|pool| pool.on_demand[0]).sum());
+            self.add(
+                format!("`{name}`"),
+                price,
+                is_hourly,
+                pools().map(|pool| pool.on_demand[0]).sum(),
+            );
             let spot_price = price * number(&prices.0["spot_share"]);
-            self.add(format!("`{name}`, Spot"), spot_price, is_hourly, pools().map(|pool| pool.spot[0]).sum());
+            self.add(
+                format!("`{name}`, Spot"),
+                spot_price,
+                is_hourly,
+                pools().map(|pool| pool.spot[0]).sum(),
+            );
         }
         for name in pools.iter().map(|pool| &pool.machine_type) {
             if prices.instance_type(name).is_none() && !self.unpriced.contains(name) {
@@ -98,15 +118,27 @@ pub struct Pool {
 impl Pool {
     /// Adapts the pool to a cloud as `clouds.tf` of the environment does.
     fn new(pool: &Json, cloud: &str, machine_type: &Json) -> Self {
-        let limits = if cloud == "digitalocean" { ["min", "min"] } else { ["min", "max"] };
-        let sizes = limits.map(|limit| pool["autoscaling"][limit].as_f64().unwrap_or_else(|| number(&pool["count"])));
+        let limits = if cloud == "digitalocean" {
+            ["min", "min"]
+        } else {
+            ["min", "max"]
+        };
+        let sizes = limits.map(|limit| {
+            pool["autoscaling"][limit]
+                .as_f64()
+                .unwrap_or_else(|| number(&pool["count"]))
+        });
         let base = match (cloud, pool["spot"].is_object()) {
             ("aws", true) => number(&pool["spot"]["on_demand_base"]),
             ("gcp", true) => 0.0,
             _ => f64::INFINITY,
         };
         Self {
-            machine_type: machine_type.as_str().or(pool["machine_type"].as_str()).unwrap_or_default().to_owned(),
+            machine_type: machine_type
+                .as_str()
+                .or(pool["machine_type"].as_str())
+                .unwrap_or_default()
+                .to_owned(),
             on_demand: sizes.map(|size| size.min(base)),
             spot: sizes.map(|size| (size - base).max(0.0)),
             disk_size: pool["disk_size"].as_f64().unwrap_or(DISK_SIZE),
@@ -129,23 +161,38 @@ impl Prices {
     /// Returns the prices of a cloud. Those of AWS are at the top of the file.
     #[must_use]
     pub fn of(&self, cloud: &str) -> Self {
-        Self(if cloud == "aws" { &self.0 } else { &self.0[cloud] }.clone())
+        Self(
+            if cloud == "aws" {
+                &self.0
+            } else {
+                &self.0[cloud]
+            }
+            .clone(),
+        )
     }
 
     /// Returns a price in US dollars, such as that of a `hosted_zone` for a `month`.
     pub fn get(&self, unit: &str, name: &str) -> Result<f64, EnvironmentError> {
-        Ok(self.0[unit][name].as_f64().ok_or_else(|| Error::Usage(format!("{PRICES}: `{unit}.{name}` is missing. Add it.")))?)
+        Ok(self.0[unit][name].as_f64().ok_or_else(|| {
+            Error::Usage(format!("{PRICES}: `{unit}.{name}` is missing. Add it."))
+        })?)
     }
 
     /// Returns the name and the facts of an instance type, which can be given by its alias.
     pub fn instance_type(&self, machine_type: &str) -> Option<(&String, &Json)> {
-        self.0["instance_types"].as_object()?.iter().find(|(name, facts)| *name == machine_type || facts["alias"] == machine_type)
+        self.0["instance_types"]
+            .as_object()?
+            .iter()
+            .find(|(name, facts)| *name == machine_type || facts["alias"] == machine_type)
     }
 }
 
 /// Variables that are not set count as 0.
 fn number(value: &Json) -> f64 {
-    value.as_f64().or_else(|| value.as_str()?.trim_end_matches("Gi").parse().ok()).unwrap_or_default()
+    value
+        .as_f64()
+        .or_else(|| value.as_str()?.trim_end_matches("Gi").parse().ok())
+        .unwrap_or_default()
 }
 
 impl Environment {
@@ -156,41 +203,74 @@ impl Environment {
 
     /// Returns the nodes and subnet routers of a region on a cloud.
     pub fn pools(&self, values: &Values, cloud: &str) -> Vec<Pool> {
-        let routers =
-            json!({ "machine_type": if cloud == "gcp" { "e2-micro" } else { "t4g.micro" }, "count": 2, "disk_size": 10 });
+        let routers = json!({ "machine_type": if cloud == "gcp" { "e2-micro" } else { "t4g.micro" }, "count": 2, "disk_size": 10 });
         let mut workers = self.variable("worker_pools").clone();
         if let Some(count) = workers.pointer_mut("/database/count") {
             *count = json!(self.size(values).database_nodes);
         }
-        let workers = workers.as_object().into_iter().flatten().map(|(name, pool)| (name.as_str(), pool));
-        let nodes = [("control_plane", self.variable("control_plane"))].into_iter().chain(workers);
-        let routers = (values.has_tailscale(self) && cloud != "digitalocean").then(|| Pool::new(&routers, cloud, &Json::Null));
-        nodes.map(|(name, pool)| Pool::new(pool, cloud, &self.variable("machine_types")[cloud][name])).chain(routers).collect()
+        let workers = workers
+            .as_object()
+            .into_iter()
+            .flatten()
+            .map(|(name, pool)| (name.as_str(), pool));
+        let nodes = [("control_plane", self.variable("control_plane"))]
+            .into_iter()
+            .chain(workers);
+        let routers = (values.has_tailscale(self) && cloud != "digitalocean")
+            .then(|| Pool::new(&routers, cloud, &Json::Null));
+        nodes
+            .map(|(name, pool)| {
+                Pool::new(pool, cloud, &self.variable("machine_types")[cloud][name])
+            })
+            .chain(routers)
+            .collect()
     }
 
     /// Returns the GiB of the volumes that Flux creates in a region.
     fn volumes(&self, values: &Values) -> Result<f64> {
-        let settings = self.clusters()?.into_iter().next().map(|(_, settings)| settings).unwrap_or_default();
+        let settings = self
+            .clusters()?
+            .into_iter()
+            .next()
+            .map(|(_, settings)| settings)
+            .unwrap_or_default();
         // Each node has a storage process and a log process.
-        let database = 2.0 * self.size(values).database_nodes.unwrap_or(1.0) * number(&settings["FDB_VOLUME_SIZE"]);
-        let path = format!("flux/infrastructure/{}/controllers/prometheus.yaml", self.name);
-        let release = if self.tree.has_file(&path) { self.yaml(&path)?.to_json() } else { Json::Null };
+        let database = 2.0
+            * self.size(values).database_nodes.unwrap_or(1.0)
+            * number(&settings["FDB_VOLUME_SIZE"]);
+        let path = format!(
+            "flux/infrastructure/{}/controllers/prometheus.yaml",
+            self.name
+        );
+        let release = if self.tree.has_file(&path) {
+            self.yaml(&path)?.to_json()
+        } else {
+            Json::Null
+        };
         let prometheus = &release["spec"]["values"]["prometheus"]["prometheusSpec"];
-        let size = number(&prometheus["storageSpec"]["volumeClaimTemplate"]["spec"]["resources"]["requests"]["storage"]);
+        let size = number(
+            &prometheus["storageSpec"]["volumeClaimTemplate"]["spec"]["resources"]["requests"]["storage"],
+        );
         let mut total = database + size * prometheus["replicas"].as_f64().unwrap_or(1.0);
         if self.declares("observability_retention_days") {
             for (file, pointer) in [
-                ("loki/helmrelease.yaml", "/spec/values/singleBinary/persistence/size"),
+                (
+                    "loki/helmrelease.yaml",
+                    "/spec/values/singleBinary/persistence/size",
+                ),
                 ("thanos/volume.yaml", "/spec/resources/requests/storage"),
             ] {
-                let object = self.yaml(&format!("flux/infrastructure/base/observability/{file}"))?.to_json();
+                let object = self
+                    .yaml(&format!("flux/infrastructure/base/observability/{file}"))?
+                    .to_json();
                 total += object.pointer(pointer).map_or(0.0, number);
             }
         }
         Ok(total)
     }
 
-    /// Returns what the backup of `data` GB uses once the first snapshots expire. Each snapshot is a full copy.
+    /// Returns what the backup of `data` GB uses once the first snapshots expire. Each snapshot is
+    /// a full copy.
     pub fn backups(&self, prices: &Prices, data: f64) -> Backups {
         let backup = self.variable("backup");
         let settings = self.variable("settings");
@@ -200,8 +280,13 @@ impl Environment {
         }
         let daily = data * (SECONDS_PER_DAY / period + number(&prices.0["daily_writes_share"]));
         // The buckets keep expired objects as noncurrent versions.
-        let days = number(&settings["FDB_BACKUP_RETENTION_DAYS"]) + number(&backup["noncurrent_days"]);
-        let replicas = if backup["replicate"] == false { 0.0 } else { 1.0 };
+        let days =
+            number(&settings["FDB_BACKUP_RETENTION_DAYS"]) + number(&backup["noncurrent_days"]);
+        let replicas = if backup["replicate"] == false {
+            0.0
+        } else {
+            1.0
+        };
         Backups {
             stored: (daily * days * (1.0 + replicas)).round(),
             transferred: (daily * replicas * HOURS_PER_MONTH / 24.0).round(),
@@ -210,20 +295,42 @@ impl Environment {
 
     /// Estimates the monthly costs.
     pub fn estimate(&self, values: &Values) -> Result<Estimate, EnvironmentError> {
-        let placements = self.regions().keys().map(|region| self.placement(region)).collect::<Result<Vec<_>, _>>()?;
-        self.estimate_on(values, &placements.iter().map(|placement| placement.provider_type.as_str()).collect::<Vec<_>>())
+        let placements = self
+            .regions()
+            .keys()
+            .map(|region| self.placement(region))
+            .collect::<Result<Vec<_>, _>>()?;
+        self.estimate_on(
+            values,
+            &placements
+                .iter()
+                .map(|placement| placement.provider_type.as_str())
+                .collect::<Vec<_>>(),
+        )
     }
 
     /// Estimates the monthly costs with a region on each of `clouds`.
-    pub fn estimate_on(&self, values: &Values, clouds: &[&str]) -> Result<Estimate, EnvironmentError> {
+    pub fn estimate_on(
+        &self,
+        values: &Values,
+        clouds: &[&str],
+    ) -> Result<Estimate, EnvironmentError> {
         let prices = self.prices()?;
-        let mut estimate = Estimate { items: Vec::new(), unpriced: Vec::new(), nat_gateways: self.nat_gateways() };
+        let mut estimate = Estimate {
+            items: Vec::new(),
+            unpriced: Vec::new(),
+            nat_gateways: self.nat_gateways(),
+        };
         let usage = |name: &str| number(&prices.0["usage"][&self.name][name]);
         for cloud in clouds {
             let prices = prices.of(cloud);
             estimate.add_pools(&prices, &self.pools(values, cloud));
             for (name, unit, price, quantity) in self.rows_of_region(values, cloud, &usage)? {
-                let name = if *cloud == "aws" { name.to_owned() } else { format!("{name}, `{cloud}`") };
+                let name = if *cloud == "aws" {
+                    name.to_owned()
+                } else {
+                    format!("{name}, `{cloud}`")
+                };
                 estimate.add(name, prices.get(unit, price)?, unit == "hour", quantity);
             }
         }
@@ -231,9 +338,24 @@ impl Environment {
         let backups = self.backups(&prices, usage("data"));
         let zones = f64::from(u8::from(self.declares("dns_zone")));
         for (name, unit, price, quantity) in [
-            ("GB of backups, all copies", "month", "bucket_gb", backups.stored),
-            ("GB of logs, traces and metrics", "month", "bucket_gb", usage("observability") * regions),
-            ("GB between regions", "gb", "between_regions", backups.transferred),
+            (
+                "GB of backups, all copies",
+                "month",
+                "bucket_gb",
+                backups.stored,
+            ),
+            (
+                "GB of logs, traces and metrics",
+                "month",
+                "bucket_gb",
+                usage("observability") * regions,
+            ),
+            (
+                "GB between regions",
+                "gb",
+                "between_regions",
+                backups.transferred,
+            ),
             ("health check", "month", "health_check", zones * regions),
             ("hosted zone", "month", "hosted_zone", zones),
             ("KMS key", "month", "kms_key", 1.0),
@@ -242,13 +364,21 @@ impl Environment {
             estimate.add(name.to_owned(), prices.get(unit, price)?, false, quantity);
         }
         for _ in clouds.iter().filter(|cloud| **cloud != "aws") {
-            estimate.add("GB from S3 to other clouds".to_owned(), prices.get("gb", "internet")?, false, usage("from_s3"));
+            estimate.add(
+                "GB from S3 to other clouds".to_owned(),
+                prices.get("gb", "internet")?,
+                false,
+                usage("from_s3"),
+            );
         }
         Ok(estimate)
     }
 
     fn nat_gateways(&self) -> f64 {
-        match (self.declares("single_nat_gateway"), self.variable("single_nat_gateway") == true) {
+        match (
+            self.declares("single_nat_gateway"),
+            self.variable("single_nat_gateway") == true,
+        ) {
             (false, _) => 0.0,
             (true, true) => 1.0,
             (true, false) => 3.0,
@@ -256,25 +386,66 @@ impl Environment {
     }
 
     /// Returns what the cloud of a region bills besides its instances.
-    fn rows_of_region(&self, values: &Values, cloud: &str, usage: &dyn Fn(&str) -> f64) -> Result<Vec<Row>> {
+    fn rows_of_region(
+        &self,
+        values: &Values,
+        cloud: &str,
+        usage: &dyn Fn(&str) -> f64,
+    ) -> Result<Vec<Row>> {
         let pools = self.pools(values, cloud);
         let volumes = self.volumes(values)?;
         let gateways = self.nat_gateways();
         let instances: f64 = pools.iter().map(Pool::size).sum();
         let disks: f64 = pools.iter().map(|pool| pool.size() * pool.disk_size).sum();
-        let has_public_endpoint = values.has_public_endpoint() || self.variable("public_endpoint") == true;
+        let has_public_endpoint =
+            values.has_public_endpoint() || self.variable("public_endpoint") == true;
         let public_balancers = if has_public_endpoint { 2.0 } else { 1.0 };
         Ok(match cloud {
             "gcp" => vec![
-                ("GiB of disk and volumes", "month", "disk_gib", disks + volumes),
-                ("public load balancer", "hour", "load_balancer", public_balancers),
+                (
+                    "GiB of disk and volumes",
+                    "month",
+                    "disk_gib",
+                    disks + volumes,
+                ),
+                (
+                    "public load balancer",
+                    "hour",
+                    "load_balancer",
+                    public_balancers,
+                ),
                 // At least three for each of the two forwarding rules.
-                ("proxy of the internal load balancer", "hour", "internal_proxy", if has_public_endpoint { 0.0 } else { 6.0 }),
-                ("instance behind Cloud NAT", "hour", "nat_instance", instances),
+                (
+                    "proxy of the internal load balancer",
+                    "hour",
+                    "internal_proxy",
+                    if has_public_endpoint { 0.0 } else { 6.0 },
+                ),
+                (
+                    "instance behind Cloud NAT",
+                    "hour",
+                    "nat_instance",
+                    instances,
+                ),
                 ("public IPv4 address", "hour", "public_address", 1.0),
-                ("GB through Cloud NAT", "gb", "nat_gateway", usage("nat_gateway") + usage("to_s3") + usage("from_s3")),
-                ("GB between zones", "gb", "between_zones", usage("between_zones")),
-                ("GB to the internet and S3", "gb", "internet", usage("internet") + usage("to_s3")),
+                (
+                    "GB through Cloud NAT",
+                    "gb",
+                    "nat_gateway",
+                    usage("nat_gateway") + usage("to_s3") + usage("from_s3"),
+                ),
+                (
+                    "GB between zones",
+                    "gb",
+                    "between_zones",
+                    usage("between_zones"),
+                ),
+                (
+                    "GB to the internet and S3",
+                    "gb",
+                    "internet",
+                    usage("internet") + usage("to_s3"),
+                ),
             ],
             // The price of a Droplet includes its disk, its address and its traffic.
             "digitalocean" => vec![
@@ -283,16 +454,31 @@ impl Environment {
                 ("Spaces", "month", "spaces", 1.0),
             ],
             _ => {
-                // A private region has three zones. A public one has one zone, and an address for each node.
-                let addresses = if gateways > 0.0 { gateways + 3.0 * public_balancers } else { 2.0 + instances };
+                // A private region has three zones. A public one has one zone, and an address for
+                // each node.
+                let addresses = if gateways > 0.0 {
+                    gateways + 3.0 * public_balancers
+                } else {
+                    2.0 + instances
+                };
                 vec![
                     ("GiB of disk, `gp3`", "month", "disk_gib", disks),
                     ("GiB of volumes, `gp3`", "month", "disk_gib", volumes),
                     ("load balancer", "hour", "load_balancer", 2.0),
                     ("NAT gateway", "hour", "nat_gateway", gateways),
                     ("public IPv4 address", "hour", "public_address", addresses),
-                    ("GB through NAT gateways", "gb", "nat_gateway", usage("nat_gateway")),
-                    ("GB between zones", "gb", "between_zones", usage("between_zones")),
+                    (
+                        "GB through NAT gateways",
+                        "gb",
+                        "nat_gateway",
+                        usage("nat_gateway"),
+                    ),
+                    (
+                        "GB between zones",
+                        "gb",
+                        "between_zones",
+                        usage("between_zones"),
+                    ),
                     ("GB to the internet", "gb", "internet", usage("internet")),
                 ]
             }

@@ -1,4 +1,5 @@
-//! The images of InferaDB's services. Their tags change with each release, so they are in the environment's overlay.
+//! The images of InferaDB's services. Their tags change with each release, so they are in the
+//! environment's overlay.
 
 use serde_json::Value as Json;
 
@@ -28,12 +29,28 @@ impl Environment {
     fn new_tag(&self, service: &str) -> Result<(String, String)> {
         let path = self.overlay();
         let overlay = self.yaml(&path)?.to_json();
-        let is_service = |image: &Json| image["name"].as_str().is_some_and(|name| name.rsplit('/').next() == Some(service));
-        let mut images = overlay["images"].as_array().into_iter().flatten().enumerate();
+        let is_service = |image: &Json| {
+            image["name"]
+                .as_str()
+                .is_some_and(|name| name.rsplit('/').next() == Some(service))
+        };
+        let mut images = overlay["images"]
+            .as_array()
+            .into_iter()
+            .flatten()
+            .enumerate();
         let entry = images.find(|(_, image)| is_service(image));
-        let tag =
-            entry.and_then(|(index, image)| Some((format!("/images/{index}/newTag"), image["newTag"].as_str()?.to_owned())));
-        tag.ok_or_else(|| Error::Usage(format!("{path}: the image `{service}` has no tag. Add it to `images`, with `newTag`.")))
+        let tag = entry.and_then(|(index, image)| {
+            Some((
+                format!("/images/{index}/newTag"),
+                image["newTag"].as_str()?.to_owned(),
+            ))
+        });
+        tag.ok_or_else(|| {
+            Error::Usage(format!(
+                "{path}: the image `{service}` has no tag. Add it to `images`, with `newTag`."
+            ))
+        })
     }
 
     /// Returns the images that a new cluster starts with.
@@ -41,13 +58,20 @@ impl Environment {
         let repository = values.text("image_repository").unwrap_or_default();
         let image = |service| {
             let tag = split_default(&self.new_tag(service)?.1).1.to_owned();
-            Ok(Image { service, name: format!("{repository}/{service}"), tag })
+            Ok(Image {
+                service,
+                name: format!("{repository}/{service}"),
+                tag,
+            })
         };
         SERVICES.into_iter().map(image).collect()
     }
 
     /// Returns the overlay with other tags, by service.
-    pub fn with_image_tags(&self, tags: &[(&str, String)]) -> Result<GeneratedFile, EnvironmentError> {
+    pub fn with_image_tags(
+        &self,
+        tags: &[(&str, String)],
+    ) -> Result<GeneratedFile, EnvironmentError> {
         let path = self.overlay();
         let mut content = self.tree.text(&path)?;
         for (service, tag) in tags {
@@ -61,7 +85,10 @@ impl Environment {
 
 /// Splits `${VARIABLE:=DEFAULT}` around the default. Other text is all default.
 fn split_default(tag: &str) -> (&str, &str, &str) {
-    match tag.strip_suffix('}').and_then(|inner| Some((inner, inner.find(":=")? + 2))) {
+    match tag
+        .strip_suffix('}')
+        .and_then(|inner| Some((inner, inner.find(":=")? + 2)))
+    {
         Some((inner, start)) => (&inner[..start], &inner[start..], "}"),
         None => ("", tag, ""),
     }

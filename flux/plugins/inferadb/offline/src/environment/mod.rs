@@ -1,7 +1,8 @@
-//! An environment of this repository: its size in `terraform/environments/NAME`, and the user's own values in
-//! `environments/NAME.yaml`.
+//! An environment of this repository: its size in `terraform/environments/NAME`, and the user's own
+//! values in `environments/NAME.yaml`.
 //!
-//! `values` lists what the file can contain. `generated` derives all other files from it, and `cost` the monthly bill.
+//! `values` lists what the file can contain. `generated` derives all other files from it, and
+//! `cost` the monthly bill.
 
 mod clouds;
 mod cost;
@@ -59,21 +60,34 @@ impl Environment {
         if !names.contains(&name) {
             return Err(Error::Usage(if names.is_empty() {
                 format!(
-                    "this repository has no environments in `{ROOTS}`. Run the command in your fork of InferaDB's deployment."
+                    "this repository has no environments in `{ROOTS}`. Run the command in your \
+                     fork of InferaDB's deployment."
                 )
             } else {
-                format!("unknown environment `{name}`. Use one of: {}.", names.join(", "))
+                format!(
+                    "unknown environment `{name}`. Use one of: {}.",
+                    names.join(", ")
+                )
             }));
         }
         let folder = format!("{ROOTS}/{name}");
         let declared = variables::declared(tree, &folder)?;
         let tfvars = variables::read(tree, &format!("{folder}/terraform.tfvars"))?;
-        Ok(Self { name: name.to_owned(), tree: tree.clone(), declared, tfvars })
+        Ok(Self {
+            name: name.to_owned(),
+            tree: tree.clone(),
+            declared,
+            tfvars,
+        })
     }
 
     pub(crate) fn names(tree: &Tree) -> Vec<&str> {
         let files = tree.files_below(ROOTS).into_iter();
-        let names = files.filter_map(|path| path.strip_prefix(ROOTS)?.strip_prefix('/')?.strip_suffix("/regions.tf"));
+        let names = files.filter_map(|path| {
+            path.strip_prefix(ROOTS)?
+                .strip_prefix('/')?
+                .strip_suffix("/regions.tf")
+        });
         names.filter(|name| !name.contains('/')).collect()
     }
 
@@ -92,9 +106,11 @@ impl Environment {
         format!("{ROOTS}/{}", self.name)
     }
 
-    /// Returns the Terraform configuration with the state bucket and the DNS zone. An environment on Docker has none.
+    /// Returns the Terraform configuration with the state bucket and the DNS zone. An environment
+    /// on Docker has none.
     pub fn account_folder(&self) -> Option<String> {
-        Some(format!("terraform/accounts/{}", self.name)).filter(|folder| self.tree.has_folder(folder))
+        Some(format!("terraform/accounts/{}", self.name))
+            .filter(|folder| self.tree.has_folder(folder))
     }
 
     /// Returns whether the Terraform configuration has a variable.
@@ -111,15 +127,22 @@ impl Environment {
     pub fn values(&self) -> Result<Values, EnvironmentError> {
         let name = &self.name;
         let file = self.file();
-        let values = Values::read(self)?
-            .ok_or_else(|| Error::Usage(format!("`{file}` does not exist. Run `flux inferadb init {name}` to create it.")))?;
+        let values = Values::read(self)?.ok_or_else(|| {
+            Error::Usage(format!(
+                "`{file}` does not exist. Run `flux inferadb init {name}` to create it."
+            ))
+        })?;
         values.check_complete(self)?;
         Ok(values)
     }
 
     /// Returns the variable `regions`.
     pub fn regions(&self) -> Map<String, Json> {
-        self.tfvars.get("regions").and_then(Json::as_object).cloned().unwrap_or_default()
+        self.tfvars
+            .get("regions")
+            .and_then(Json::as_object)
+            .cloned()
+            .unwrap_or_default()
     }
 
     /// Returns the value of a variable in `terraform.tfvars`, or null.
@@ -127,12 +150,18 @@ impl Environment {
         self.tfvars.get(name).unwrap_or(&Json::Null)
     }
 
-    /// Returns the folder and the settings of each of its clusters, also of those that exist only during a drill.
+    /// Returns the folder and the settings of each of its clusters, also of those that exist only
+    /// during a drill.
     pub(crate) fn clusters(&self) -> Result<Vec<(&str, Json)>> {
         let mut clusters = Vec::new();
         for path in self.tree.files_below(CLUSTERS) {
-            let Some(folder) = path.strip_suffix("/cluster-settings.yaml") else { continue };
-            let settings = self.yaml(path)?.at(&["data"]).map_or(Json::Null, Node::to_json);
+            let Some(folder) = path.strip_suffix("/cluster-settings.yaml") else {
+                continue;
+            };
+            let settings = self
+                .yaml(path)?
+                .at(&["data"])
+                .map_or(Json::Null, Node::to_json);
             if settings["ENVIRONMENT"] == self.name {
                 clusters.push((folder, settings));
             }
@@ -141,6 +170,9 @@ impl Environment {
     }
 
     fn yaml(&self, path: &str) -> Result<Node> {
-        yaml::parse_one(&self.tree.text(path)?).map_err(|source| Error::Yaml { path: path.to_owned(), source })
+        yaml::parse_one(&self.tree.text(path)?).map_err(|source| Error::Yaml {
+            path: path.to_owned(),
+            source,
+        })
     }
 }

@@ -1,4 +1,5 @@
-//! Where the regions of an environment run, as its `regions.tf` and the modules in `terraform/regions` say.
+//! Where the regions of an environment run, as its `regions.tf` and the modules in
+//! `terraform/regions` say.
 
 use hcl_edit::structure::Body;
 
@@ -18,7 +19,12 @@ pub struct Placement {
 
 /// Returns an attribute of the block `KIND "LABEL"`, if it is a literal string.
 fn string<'b>(body: &'b Body, kind: &'b str, label: &str, attribute: &str) -> Option<&'b str> {
-    let block = body.get_blocks(kind).find(|block| block.labels.first().is_some_and(|first| first.as_str() == label))?;
+    let block = body.get_blocks(kind).find(|block| {
+        block
+            .labels
+            .first()
+            .is_some_and(|first| first.as_str() == label)
+    })?;
     block.body.get_attribute(attribute)?.value.as_str()
 }
 
@@ -28,24 +34,38 @@ impl Environment {
         let path = format!("{}/regions.tf", self.terraform_folder());
         let calls = variables::parse(&self.tree, &path)?;
         let source = string(&calls, "module", region, "source");
-        let (name, cloud) =
-            source.and_then(|source| source.strip_prefix("../../regions/")?.split_once('/')).ok_or_else(|| {
-                Error::Usage(format!("{path}: add a module `{region}` with the source `../../regions/{region}/CLOUD`."))
+        let (name, cloud) = source
+            .and_then(|source| source.strip_prefix("../../regions/")?.split_once('/'))
+            .ok_or_else(|| {
+                Error::Usage(format!(
+                    "{path}: add a module `{region}` with the source \
+                     `../../regions/{region}/CLOUD`."
+                ))
             })?;
         let file = format!("terraform/regions/{name}/{cloud}/variables.tf");
         if !self.tree.has_file(&file) {
-            let message = format!("{path}: `{file}` does not exist. Create the module as docs/choosing-clouds.md describes.");
+            let message = format!(
+                "{path}: `{file}` does not exist. Create the module as docs/choosing-clouds.md \
+                 describes."
+            );
             return Err(Error::Usage(message).into());
         }
         let module = variables::parse(&self.tree, &file)?;
         let value = |name: &str| {
-            let value = string(&calls, "module", region, name).or_else(|| string(&module, "variable", name, "default"));
-            value.map(str::to_owned).ok_or_else(|| Error::Usage(format!("{file}: set the default of `{name}` to a string.")))
+            let value = string(&calls, "module", region, name)
+                .or_else(|| string(&module, "variable", name, "default"));
+            value.map(str::to_owned).ok_or_else(|| {
+                Error::Usage(format!("{file}: set the default of `{name}` to a string."))
+            })
         };
         Ok(Placement {
             provider_type: cloud.to_owned(),
             provider_region: value("provider_region")?,
-            aws_region: value(if cloud == "aws" { "provider_region" } else { "aws_region" })?,
+            aws_region: value(if cloud == "aws" {
+                "provider_region"
+            } else {
+                "aws_region"
+            })?,
         })
     }
 }

@@ -53,7 +53,15 @@ const fn required(
     example: &'static str,
     description: &'static str,
 ) -> Setting {
-    Setting { key, description, format, example, is_required: true, variable, required_on: None }
+    Setting {
+        key,
+        description,
+        format,
+        example,
+        is_required: true,
+        variable,
+        required_on: None,
+    }
 }
 
 const fn optional(
@@ -63,12 +71,26 @@ const fn optional(
     example: &'static str,
     description: &'static str,
 ) -> Setting {
-    Setting { key, description, format, example, is_required: false, variable, required_on: None }
+    Setting {
+        key,
+        description,
+        format,
+        example,
+        is_required: false,
+        variable,
+        required_on: None,
+    }
 }
 
 /// All keys, in the order of the file.
 pub static SETTINGS: &[Setting] = &[
-    required("account", ON_AWS, Format::Text("[0-9]{12}"), "\"123456789012\"", "ID of the AWS account"),
+    required(
+        "account",
+        ON_AWS,
+        Format::Text("[0-9]{12}"),
+        "\"123456789012\"",
+        "ID of the AWS account",
+    ),
     required(
         "git_url",
         ON_AWS,
@@ -80,11 +102,19 @@ pub static SETTINGS: &[Setting] = &[
     required(
         "image_repository",
         "regions",
-        Format::Text(r"[a-z0-9-]+((\.[a-z0-9-]+)+(:[0-9]+)?|:[0-9]+)(/[a-z0-9]+([._-]+[a-z0-9]+)*)+"),
+        Format::Text(
+            r"[a-z0-9-]+((\.[a-z0-9-]+)+(:[0-9]+)?|:[0-9]+)(/[a-z0-9]+([._-]+[a-z0-9]+)*)+",
+        ),
         "ghcr.io/example",
         "Registry and path that contain the images engine, control and dashboard",
     ),
-    required("allowed_client_cidrs", ON_AWS, Format::Cidrs, "[203.0.113.7/32]", "CIDR blocks allowed to reach InferaDB"),
+    required(
+        "allowed_client_cidrs",
+        ON_AWS,
+        Format::Cidrs,
+        "[203.0.113.7/32]",
+        "CIDR blocks allowed to reach InferaDB",
+    ),
     required(
         "email",
         "costs",
@@ -92,7 +122,13 @@ pub static SETTINGS: &[Setting] = &[
         "ops@example.com",
         "Email address for budget alerts",
     ),
-    required("domain", "dns_zone", Format::Text(DOMAIN), "staging.example.com", "Domain that you delegate to this environment"),
+    required(
+        "domain",
+        "dns_zone",
+        Format::Text(DOMAIN),
+        "staging.example.com",
+        "Domain that you delegate to this environment",
+    ),
     optional(
         "gcp_project",
         "gcp_project",
@@ -121,7 +157,8 @@ pub static SETTINGS: &[Setting] = &[
         "size",
         Format::Text("[a-z][a-z0-9_-]*"),
         "standard",
-        "Size of the database: `standard`, or one of `sizes` in terraform.tfvars. Choose it before `bootstrap`",
+        "Size of the database: `standard`, or one of `sizes` in terraform.tfvars. Choose it \
+         before `bootstrap`",
     ),
     optional(
         "admin_cidrs",
@@ -136,9 +173,16 @@ pub static SETTINGS: &[Setting] = &[
         "public_endpoint",
         Format::Flag,
         "false",
-        "Whether `admin_cidrs` also gives the APIs of private regions public addresses. Defaults to `true`",
+        "Whether `admin_cidrs` also gives the APIs of private regions public addresses. Defaults \
+         to `true`",
     ),
-    optional("tailscale", "tailscale", Format::Flag, "false", "Whether each region has subnet routers. Defaults to `true`"),
+    optional(
+        "tailscale",
+        "tailscale",
+        Format::Flag,
+        "false",
+        "Whether each region has subnet routers. Defaults to `true`",
+    ),
     optional(
         "bucket_prefix",
         "bucket_prefix",
@@ -185,7 +229,10 @@ pub static SETTINGS: &[Setting] = &[
 
 impl Setting {
     const fn required_on(self, cloud: &'static str) -> Self {
-        Self { required_on: Some(cloud), ..self }
+        Self {
+            required_on: Some(cloud),
+            ..self
+        }
     }
 
     /// Returns whether the setting has an effect in an environment.
@@ -196,22 +243,38 @@ impl Setting {
     /// Returns the problem of an invalid value, and the next step.
     fn check(&self, value: &Json) -> Result<(), String> {
         let is_list_of = |value: &Json, is_valid: &dyn Fn(&str) -> bool| {
-            value
-                .as_array()
-                .is_some_and(|items| !items.is_empty() && items.iter().all(|item| item.as_str().is_some_and(is_valid)))
+            value.as_array().is_some_and(|items| {
+                !items.is_empty() && items.iter().all(|item| item.as_str().is_some_and(is_valid))
+            })
         };
         let is_valid = match self.format {
             Format::Text(pattern) => value.as_str().is_some_and(|text| matches(pattern, text)),
-            Format::Cidrs => is_list_of(value, &|text| text.parse::<Ipv4Net>().is_ok_and(|block| block == block.trunc())),
+            Format::Cidrs => is_list_of(value, &|text| {
+                text.parse::<Ipv4Net>()
+                    .is_ok_and(|block| block == block.trunc())
+            }),
             Format::Flag => value.is_boolean(),
             Format::Delegations => value.as_object().is_some_and(|zones| {
                 let is_host = |host: &str| matches(DOMAIN, host.trim_end_matches('.'));
-                zones.iter().all(|(zone, servers)| matches(DOMAIN, zone) && is_list_of(servers, &is_host))
+                zones
+                    .iter()
+                    .all(|(zone, servers)| matches(DOMAIN, zone) && is_list_of(servers, &is_host))
             }),
         };
         // Without the value: a URL can contain a token.
-        let Setting { key, description, example, .. } = self;
-        if is_valid { Ok(()) } else { Err(format!("`{key}` is invalid. {description}. Use a value such as `{example}`.")) }
+        let Setting {
+            key,
+            description,
+            example,
+            ..
+        } = self;
+        if is_valid {
+            Ok(())
+        } else {
+            Err(format!(
+                "`{key}` is invalid. {description}. Use a value such as `{example}`."
+            ))
+        }
     }
 }
 
@@ -233,28 +296,50 @@ impl Values {
         let entries = match environment.yaml(&file)?.kind {
             Kind::Map(entries) => entries,
             Kind::Null => Vec::new(),
-            _ => return Err(invalid(1, "expected a mapping. Write one `KEY: VALUE` on each line.".to_owned())),
+            _ => {
+                return Err(invalid(
+                    1,
+                    "expected a mapping. Write one `KEY: VALUE` on each line.".to_owned(),
+                ));
+            }
         };
         let mut values = Self::default();
         for entry in entries {
             if values.0.contains_key(&entry.key) {
-                return Err(invalid(entry.line, format!("`{}` is set twice. Remove one.", entry.key)));
+                return Err(invalid(
+                    entry.line,
+                    format!("`{}` is set twice. Remove one.", entry.key),
+                ));
             }
-            values.set(environment, &entry.key, entry.value.to_json()).map_err(|why| invalid(entry.line, why))?;
+            values
+                .set(environment, &entry.key, entry.value.to_json())
+                .map_err(|why| invalid(entry.line, why))?;
         }
         Ok(Some(values))
     }
 
     /// Sets a value, or returns why that is not possible.
     pub fn set(&mut self, environment: &Environment, key: &str, value: Json) -> Result<(), String> {
-        let used = || SETTINGS.iter().filter(|setting| setting.applies_to(environment));
+        let used = || {
+            SETTINGS
+                .iter()
+                .filter(|setting| setting.applies_to(environment))
+        };
         let setting = used().find(|setting| setting.key == key).ok_or_else(|| {
             let keys: Vec<&str> = used().map(|setting| setting.key).collect();
-            format!("{} has no setting `{key}`. Use one of: {}.", environment.name, keys.join(", "))
+            format!(
+                "{} has no setting `{key}`. Use one of: {}.",
+                environment.name,
+                keys.join(", ")
+            )
         })?;
         setting.check(&value)?;
         if key == "size" && !environment.sizes().iter().any(|name| value == *name) {
-            return Err(format!("{} has no size {value}. Use one of: {}.", environment.name, environment.sizes().join(", ")));
+            return Err(format!(
+                "{} has no size {value}. Use one of: {}.",
+                environment.name,
+                environment.sizes().join(", ")
+            ));
         }
         self.0.insert(key.to_owned(), value);
         Ok(())
@@ -274,9 +359,16 @@ impl Values {
     pub fn missing(&self, environment: &Environment) -> Vec<&'static Setting> {
         let is_missing = |setting: &&Setting| {
             !self.0.contains_key(setting.key)
-                && (setting.is_required || setting.required_on.is_some_and(|cloud| environment.uses_cloud(cloud)))
+                && (setting.is_required
+                    || setting
+                        .required_on
+                        .is_some_and(|cloud| environment.uses_cloud(cloud)))
         };
-        SETTINGS.iter().filter(|setting| setting.applies_to(environment)).filter(is_missing).collect()
+        SETTINGS
+            .iter()
+            .filter(|setting| setting.applies_to(environment))
+            .filter(is_missing)
+            .collect()
     }
 
     /// Fails if the values are not enough to create the environment.
@@ -284,11 +376,18 @@ impl Values {
         let name = environment.name();
         let file = environment.file();
         let problem = if let Some(setting) = self.missing(environment).first() {
-            format!("`{}` is missing. Run `flux inferadb init {name}` to set it.", setting.key)
+            format!(
+                "`{}` is missing. Run `flux inferadb init {name}` to set it.",
+                setting.key
+            )
         } else if self.get("tailscale") == false && self.get("admin_cidrs").is_null() {
-            "without Tailscale, nobody can reach the clusters. Set `admin_cidrs` to your own addresses.".to_owned()
+            "without Tailscale, nobody can reach the clusters. Set `admin_cidrs` to your own \
+             addresses."
+                .to_owned()
         } else if self.get("tailscale") == false && !self.has_public_endpoint() {
-            "without Tailscale, nobody can reach private APIs. Keep Tailscale, or set `public_endpoint` to `true`.".to_owned()
+            "without Tailscale, nobody can reach private APIs. Keep Tailscale, or set \
+             `public_endpoint` to `true`."
+                .to_owned()
         } else {
             return Ok(());
         };
@@ -309,11 +408,19 @@ impl Values {
     pub(super) fn to_yaml(&self, environment: &Environment) -> String {
         let name = environment.name();
         let mut text = format!(
-            "# Your own values for {name}. After a change, run `flux inferadb init {name}` and commit the result.\n\
-             # Sizes and versions are in {}/terraform.tfvars.\n",
+            "# Your own values for {name}. After a change, run `flux inferadb init {name}` and \
+             commit the result.\n# Sizes and versions are in {}/terraform.tfvars.\n",
             environment.terraform_folder()
         );
-        for Setting { key, description, example, .. } in SETTINGS.iter().filter(|setting| setting.applies_to(environment)) {
+        for Setting {
+            key,
+            description,
+            example,
+            ..
+        } in SETTINGS
+            .iter()
+            .filter(|setting| setting.applies_to(environment))
+        {
             let _ = match self.0.get(*key) {
                 Some(value) => writeln!(text, "\n# {description}.\n{key}: {value}"),
                 None => writeln!(text, "\n# {description}.\n# {key}: {example}"),
@@ -331,13 +438,20 @@ mod tests {
     use crate::yaml;
 
     fn check(key: &str, value: &Json) -> Result<(), String> {
-        SETTINGS.iter().find(|setting| setting.key == key).unwrap().check(value)
+        SETTINGS
+            .iter()
+            .find(|setting| setting.key == key)
+            .unwrap()
+            .check(value)
     }
 
     #[test]
     fn every_example_is_valid() {
         for setting in SETTINGS {
-            assert_eq!(setting.check(&yaml::parse_one(setting.example).unwrap().to_json()), Ok(()));
+            assert_eq!(
+                setting.check(&yaml::parse_one(setting.example).unwrap().to_json()),
+                Ok(())
+            );
         }
     }
 
@@ -345,7 +459,10 @@ mod tests {
     fn refuses_values_that_would_mean_something_else() {
         for (key, value) in [
             ("account", json!(123_456_789_012_u64)),
-            ("git_url", json!("https://me:hunter2@github.com/example/deploy.git")),
+            (
+                "git_url",
+                json!("https://me:hunter2@github.com/example/deploy.git"),
+            ),
             ("git_url", json!("http://github.com/example/deploy.git")),
             ("git_url", json!("http://127.0.0.1.example.com/deploy.git")),
             ("image_repository", json!("ghcr.io")),

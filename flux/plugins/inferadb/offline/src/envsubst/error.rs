@@ -3,11 +3,18 @@
 pub(crate) enum EnvsubstError {
     /// `${` does not start a valid substitution. The text is often a shell script.
     #[error(
-        "line {line}: invalid substitution `{near}` ({reason}). To keep the text as it is, write `$${{` instead of `${{`, or add the annotation `kustomize.toolkit.fluxcd.io/substitute: disabled` to the object."
+        "line {line}: invalid substitution `{near}` ({reason}). To keep the text as it is, write \
+         `$${{` instead of `${{`, or add the annotation `kustomize.toolkit.fluxcd.io/substitute: \
+         disabled` to the object."
     )]
-    Syntax { line: usize, near: String, reason: &'static str },
+    Syntax {
+        line: usize,
+        near: String,
+        reason: &'static str,
+    },
     #[error(
-        "variable `{0}` is not set. Set it in `postBuild.substitute` or in an object of `postBuild.substituteFrom`, or add a default value: `${{{0}:=value}}`."
+        "variable `{0}` is not set. Set it in `postBuild.substitute` or in an object of \
+         `postBuild.substituteFrom`, or add a default value: `${{{0}:=value}}`."
     )]
     Missing(String),
     /// A substring or trim splits a UTF-8 character.

@@ -4,8 +4,8 @@ use super::error::EnvsubstError;
 use super::glob::Glob;
 use super::syntax::{Part, Substitution, parse};
 
-/// Substitutes the variables in a text. `value` returns the value of a variable. Unset variables become their default, or else
-/// `unset`. It is an error if there is neither.
+/// Substitutes the variables in a text. `value` returns the value of a variable. Unset variables
+/// become their default, or else `unset`. It is an error if there is neither.
 pub(crate) fn expand<'v>(
     text: &str,
     value: &impl Fn(&str) -> Option<&'v str>,
@@ -18,11 +18,18 @@ pub(crate) fn expand<'v>(
     Ok(out)
 }
 
-fn evaluate<'v>(part: &Part, value: &impl Fn(&str) -> Option<&'v str>, unset: Option<&str>) -> Result<String, EnvsubstError> {
+fn evaluate<'v>(
+    part: &Part,
+    value: &impl Fn(&str) -> Option<&'v str>,
+    unset: Option<&str>,
+) -> Result<String, EnvsubstError> {
     match part {
         Part::Text(text) => Ok(text.clone()),
         Part::Substitution(substitution) => {
-            let arguments = substitution.arguments.iter().map(|part| evaluate(part, value, unset));
+            let arguments = substitution
+                .arguments
+                .iter()
+                .map(|part| evaluate(part, value, unset));
             let arguments = arguments.collect::<Result<Vec<_>, _>>()?;
             let value = match (value(&substitution.name), unset) {
                 (Some(value), _) => value,
@@ -35,7 +42,11 @@ fn evaluate<'v>(part: &Part, value: &impl Fn(&str) -> Option<&'v str>, unset: Op
     }
 }
 
-fn apply(substitution: &Substitution, value: &str, arguments: &[String]) -> Result<String, EnvsubstError> {
+fn apply(
+    substitution: &Substitution,
+    value: &str,
+    arguments: &[String],
+) -> Result<String, EnvsubstError> {
     let first = arguments.first().map_or("", String::as_str);
     let second = arguments.get(1).map(String::as_str);
     let cut = || EnvsubstError::Cut(substitution.name.clone());
@@ -45,10 +56,16 @@ fn apply(substitution: &Substitution, value: &str, arguments: &[String]) -> Resu
         "^" => map_first(value, upper),
         "^^" => value.chars().map(upper).collect(),
         "#" if arguments.is_empty() => value.len().to_string(),
-        "#" => Glob::new(first).trim(value.as_bytes(), false).ok_or_else(cut)?,
-        "##" => Glob::new(first).trim(value.as_bytes(), true).ok_or_else(cut)?,
+        "#" => Glob::new(first)
+            .trim(value.as_bytes(), false)
+            .ok_or_else(cut)?,
+        "##" => Glob::new(first)
+            .trim(value.as_bytes(), true)
+            .ok_or_else(cut)?,
         operator @ ("%" | "%%") => {
-            let backwards = Glob::new(&reverse(first)).trim(reverse(value).as_bytes(), operator == "%%").ok_or_else(cut)?;
+            let backwards = Glob::new(&reverse(first))
+                .trim(reverse(value).as_bytes(), operator == "%%")
+                .ok_or_else(cut)?;
             reverse(&backwards)
         }
         ":" => substring(&substitution.name, value, first, second)?,
@@ -63,29 +80,46 @@ fn apply(substitution: &Substitution, value: &str, arguments: &[String]) -> Resu
             (Some(second), Some(start)) => format!("{start}{second}"),
             _ => value.to_owned(),
         },
-        // All of `=`, `:=`, `:-`, `:+` and `:?` set the default. Without an operator, there are no arguments.
+        // All of `=`, `:=`, `:-`, `:+` and `:?` set the default. Without an operator, there are no
+        // arguments.
         _ if value.is_empty() => arguments.concat(),
         _ => value.to_owned(),
     })
 }
 
-fn substring(name: &str, value: &str, start: &str, length: Option<&str>) -> Result<String, EnvsubstError> {
+fn substring(
+    name: &str,
+    value: &str,
+    start: &str,
+    length: Option<&str>,
+) -> Result<String, EnvsubstError> {
     // Offsets count bytes, and negative ones from the end. Invalid numbers are ignored.
     let size = i64::try_from(value.len()).unwrap_or(i64::MAX);
-    let Ok(mut start) = start.parse::<i64>() else { return Ok(value.to_owned()) };
+    let Ok(mut start) = start.parse::<i64>() else {
+        return Ok(value.to_owned());
+    };
     if start < 0 {
         start = (size + start).max(0);
     }
     let mut end = size;
     if let Some(length) = length {
-        let Ok(length) = length.parse::<i64>() else { return Ok(value.to_owned()) };
-        end = if length < 0 { size + length } else { start.saturating_add(length).min(size) };
+        let Ok(length) = length.parse::<i64>() else {
+            return Ok(value.to_owned());
+        };
+        end = if length < 0 {
+            size + length
+        } else {
+            start.saturating_add(length).min(size)
+        };
     }
     if end < start {
         return Ok(String::new());
     }
     let range = usize::try_from(start).ok().zip(usize::try_from(end).ok());
-    range.and_then(|(start, end)| value.get(start..end)).map(str::to_owned).ok_or_else(|| EnvsubstError::Cut(name.to_owned()))
+    range
+        .and_then(|(start, end)| value.get(start..end))
+        .map(str::to_owned)
+        .ok_or_else(|| EnvsubstError::Cut(name.to_owned()))
 }
 
 fn map_first(value: &str, change: fn(char) -> char) -> String {
@@ -130,11 +164,20 @@ mod tests {
 
     use super::*;
 
-    const VARIABLES: [(&str, &str); 6] =
-        [("a", "abcABC123ABCabc"), ("path", "/home/me/notes.tar.gz"), ("empty", ""), ("é", "élan"), ("n", "42"), ("B_1", "x y")];
+    const VARIABLES: [(&str, &str); 6] = [
+        ("a", "abcABC123ABCabc"),
+        ("path", "/home/me/notes.tar.gz"),
+        ("empty", ""),
+        ("é", "élan"),
+        ("n", "42"),
+        ("B_1", "x y"),
+    ];
 
     fn value(name: &str) -> Option<&'static str> {
-        VARIABLES.iter().find(|(known, _)| *known == name).map(|(_, value)| *value)
+        VARIABLES
+            .iter()
+            .find(|(known, _)| *known == name)
+            .map(|(_, value)| *value)
     }
 
     fn read(text: &str) -> String {
@@ -159,22 +202,49 @@ mod tests {
             ("${no:=pre-${n}-post}", "pre-42-post"),
             ("${no:=${nope}}", "(missing nope)"),
             ("${#a} ${#é}", "15 5"),
-            ("${a^} ${a^^} ${B_1^^}", "AbcABC123ABCabc ABCABC123ABCABC X Y"),
+            (
+                "${a^} ${a^^} ${B_1^^}",
+                "AbcABC123ABCabc ABCABC123ABCABC X Y",
+            ),
             ("${a,} ${a,,}", "abcABC123ABCabc abcabc123abcabc"),
             ("${a,^}", "abcABC123ABCabc"),
-            ("${a:3} ${a:3:3} ${a:-3}", "ABC123ABCabc ABC abcABC123ABCabc"),
+            (
+                "${a:3} ${a:3:3} ${a:-3}",
+                "ABC123ABCabc ABC abcABC123ABCabc",
+            ),
             ("${a:0-3}", "abcABC123ABCabc"),
-            ("${a:20}|${a:2:100}|${a:x}", "|cABC123ABCabc|abcABC123ABCabc"),
-            ("${a:0:-1}|${a:1:-12}|${a:8:-8}|${a:20:-1}", "abcABC123ABCab|bc||"),
+            (
+                "${a:20}|${a:2:100}|${a:x}",
+                "|cABC123ABCabc|abcABC123ABCabc",
+            ),
+            (
+                "${a:0:-1}|${a:1:-12}|${a:8:-8}|${a:20:-1}",
+                "abcABC123ABCab|bc||",
+            ),
             ("${é:1}", "(cut)"),
             ("${é:2}", "lan"),
             ("${a:${n}}", ""),
-            ("${a/abc/x} ${a//abc/x} ${a//abc/}", "xABC123ABCabc xABC123ABCx ABC123ABC"),
-            ("${a/#abc/x} ${a/%abc/x} ${a/#abc/}", "xABC123ABCabc abcABC123ABCx abcABC123ABCabc"),
+            (
+                "${a/abc/x} ${a//abc/x} ${a//abc/}",
+                "xABC123ABCabc xABC123ABCx ABC123ABC",
+            ),
+            (
+                "${a/#abc/x} ${a/%abc/x} ${a/#abc/}",
+                "xABC123ABCabc abcABC123ABCx abcABC123ABCabc",
+            ),
             ("${path//\\//-}", "-home-me-notes.tar.gz"),
-            ("${path#*/} ${path##*/}", "home/me/notes.tar.gz notes.tar.gz"),
-            ("${path%.*} ${path%%.*}", "/home/me/notes.tar /home/me/notes"),
-            ("${path#[!x]} ${path#[a-z/]}", "/home/me/notes.tar.gz home/me/notes.tar.gz"),
+            (
+                "${path#*/} ${path##*/}",
+                "home/me/notes.tar.gz notes.tar.gz",
+            ),
+            (
+                "${path%.*} ${path%%.*}",
+                "/home/me/notes.tar /home/me/notes",
+            ),
+            (
+                "${path#[!x]} ${path#[a-z/]}",
+                "/home/me/notes.tar.gz home/me/notes.tar.gz",
+            ),
             ("${path#[}", "/home/me/notes.tar.gz"),
             ("${é#?}", "(cut)"),
             ("${é##?}", "lan"),
@@ -197,7 +267,9 @@ mod tests {
 
     #[test]
     fn syntax_errors_have_a_line() {
-        let Err(error) = expand("a\nb\n  c: ${x-y} z\n", &value, None) else { panic!("accepted") };
+        let Err(error) = expand("a\nb\n  c: ${x-y} z\n", &value, None) else {
+            panic!("accepted")
+        };
         assert_eq!(error.to_string().split(':').next(), Some("line 3"));
         assert!(error.to_string().contains("`${x-y} z`"), "{error}");
     }

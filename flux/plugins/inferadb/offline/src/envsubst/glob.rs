@@ -1,10 +1,14 @@
-//! The patterns of `${name#pattern}` and similar. `*` and `?` also match `/`. Invalid patterns match nothing.
+//! The patterns of `${name#pattern}` and similar. `*` and `?` also match `/`. Invalid patterns
+//! match nothing.
 
 enum Token {
     Star,
     Any,
     Byte(u8),
-    Class { negated: bool, ranges: Vec<(char, char)> },
+    Class {
+        negated: bool,
+        ranges: Vec<(char, char)>,
+    },
 }
 
 /// A pattern, or `None` if it is invalid.
@@ -15,10 +19,14 @@ impl Glob {
         Glob(tokens(pattern))
     }
 
-    /// Removes the shortest or longest non-empty prefix that matches. Returns `None` if that splits a character.
+    /// Removes the shortest or longest non-empty prefix that matches. Returns `None` if that splits
+    /// a character.
     pub(super) fn trim(&self, value: &[u8], longest: bool) -> Option<String> {
-        let mut ends: Box<dyn Iterator<Item = usize>> =
-            if longest { Box::new((1..=value.len()).rev()) } else { Box::new(1..=value.len()) };
+        let mut ends: Box<dyn Iterator<Item = usize>> = if longest {
+            Box::new((1..=value.len()).rev())
+        } else {
+            Box::new(1..=value.len())
+        };
         let end = ends.find(|end| self.matches(&value[..*end])).unwrap_or(0);
         String::from_utf8(value[end..].to_vec()).ok()
     }
@@ -63,7 +71,8 @@ fn match_length(token: &Token, text: &[u8]) -> Option<usize> {
         Token::Any => Some(first_char(text).1),
         Token::Class { negated, ranges } => {
             let (c, size) = first_char(text);
-            (ranges.iter().any(|(low, high)| (*low..=*high).contains(&c)) != *negated).then_some(size)
+            (ranges.iter().any(|(low, high)| (*low..=*high).contains(&c)) != *negated)
+                .then_some(size)
         }
     }
 }
@@ -80,7 +89,9 @@ fn first_char(text: &[u8]) -> (char, usize) {
 fn tokens(pattern: &str) -> Option<Vec<Token>> {
     let mut tokens = Vec::new();
     let mut rest = pattern.chars().peekable();
-    let push = |tokens: &mut Vec<Token>, c: char| tokens.extend(c.encode_utf8(&mut [0; 4]).bytes().map(Token::Byte));
+    let push = |tokens: &mut Vec<Token>, c: char| {
+        tokens.extend(c.encode_utf8(&mut [0; 4]).bytes().map(Token::Byte))
+    };
     while let Some(c) = rest.next() {
         match c {
             '*' => tokens.push(Token::Star),
@@ -91,7 +102,11 @@ fn tokens(pattern: &str) -> Option<Vec<Token>> {
                 let mut ranges = Vec::new();
                 while ranges.is_empty() || rest.next_if_eq(&']').is_none() {
                     let low = member(&mut rest)?;
-                    let high = if rest.next_if_eq(&'-').is_some() { member(&mut rest)? } else { low };
+                    let high = if rest.next_if_eq(&'-').is_some() {
+                        member(&mut rest)?
+                    } else {
+                        low
+                    };
                     ranges.push((low, high));
                 }
                 tokens.push(Token::Class { negated, ranges });

@@ -1,5 +1,5 @@
-//! Substitutes variables such as `${NAME:=default}`, exactly like `fluxcd/pkg/envsubst` in the controller. That includes its
-//! deviations from Bash, and the texts that it rejects.
+//! Substitutes variables such as `${NAME:=default}`, exactly like `fluxcd/pkg/envsubst` in the
+//! controller. That includes its deviations from Bash, and the texts that it rejects.
 
 mod error;
 mod eval;

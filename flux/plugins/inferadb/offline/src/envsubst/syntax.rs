@@ -1,5 +1,5 @@
-//! The syntax of substitutions. It follows the scanner of `envsubst`, which decides character by character: a pattern ends at the
-//! next `/`, whatever surrounds that.
+//! The syntax of substitutions. It follows the scanner of `envsubst`, which decides character by
+//! character: a pattern ends at the next `/`, whatever surrounds that.
 
 use super::error::EnvsubstError;
 
@@ -21,7 +21,8 @@ pub(crate) struct Substitution {
 }
 
 impl Substitution {
-    /// Returns whether the substitution has a default value. (`-`, `+` and `?` are only valid after a `:`.)
+    /// Returns whether the substitution has a default value. (`-`, `+` and `?` are only valid after
+    /// a `:`.)
     pub(crate) fn has_default(&self) -> bool {
         matches!(self.operator.as_str(), "=" | ":=" | ":-" | ":+" | ":?")
     }
@@ -29,7 +30,11 @@ impl Substitution {
 
 /// Splits a text into substitutions and the text between them.
 pub(crate) fn parse(text: &str) -> Result<Vec<Part>, EnvsubstError> {
-    let mut scanner = Scanner { text, at: 0, depth: 0 };
+    let mut scanner = Scanner {
+        text,
+        at: 0,
+        depth: 0,
+    };
     let mut parts = Vec::new();
     while !scanner.is_done() {
         if scanner.is_at_start() {
@@ -77,12 +82,24 @@ impl Scanner<'_> {
 
     fn error(&self, start: usize, reason: &'static str) -> EnvsubstError {
         let line = 1 + self.text[..start].matches('\n').count();
-        let near = self.text[start..].lines().next().unwrap_or_default().chars().take(24).collect();
+        let near = self.text[start..]
+            .lines()
+            .next()
+            .unwrap_or_default()
+            .chars()
+            .take(24)
+            .collect();
         EnvsubstError::Syntax { line, near, reason }
     }
 
-    /// Reads characters while they are accepted. With `stop_at_start`, stops where a substitution starts.
-    fn read(&mut self, accepts: impl Fn(char) -> bool, escapes: Escapes, stop_at_start: bool) -> String {
+    /// Reads characters while they are accepted. With `stop_at_start`, stops where a substitution
+    /// starts.
+    fn read(
+        &mut self,
+        accepts: impl Fn(char) -> bool,
+        escapes: Escapes,
+        stop_at_start: bool,
+    ) -> String {
         let mut out = String::new();
         while let Some(c) = self.peek() {
             if stop_at_start && self.is_at_start() {
@@ -110,8 +127,10 @@ impl Scanner<'_> {
 
     /// Reads the longest of these operators.
     fn operator(&mut self, operators: &[&str]) -> String {
-        let longest =
-            operators.iter().filter(|operator| self.rest().starts_with(**operator)).max_by_key(|operator| operator.len());
+        let longest = operators
+            .iter()
+            .filter(|operator| self.rest().starts_with(**operator))
+            .max_by_key(|operator| operator.len());
         let longest = longest.copied().unwrap_or_default();
         self.at += longest.len();
         longest.to_owned()
@@ -141,7 +160,11 @@ impl Scanner<'_> {
             }
             self.close(start)?;
             self.depth -= 1;
-            return Ok(Substitution { name, operator: "#".to_owned(), arguments: Vec::new() });
+            return Ok(Substitution {
+                name,
+                operator: "#".to_owned(),
+                arguments: Vec::new(),
+            });
         }
         let name = self.read(ident, Escapes::None, false);
         if name.is_empty() {
@@ -150,7 +173,11 @@ impl Scanner<'_> {
         let (operator, arguments) = self.operation(start)?;
         self.close(start)?;
         self.depth -= 1;
-        Ok(Substitution { name, operator, arguments })
+        Ok(Substitution {
+            name,
+            operator,
+            arguments,
+        })
     }
 
     /// Reads an operator with its arguments.
@@ -161,7 +188,8 @@ impl Scanner<'_> {
                 Some('=' | '-' | '?' | '+') => self.default(start, &[":=", ":-", ":?", ":+"]),
                 Some(c) if c.is_ascii() => {
                     self.at += 1;
-                    let mut arguments = vec![self.argument(start, |c| c != ':' && c != '}', Escapes::None)?];
+                    let mut arguments =
+                        vec![self.argument(start, |c| c != ':' && c != '}', Escapes::None)?];
                     if self.peek() == Some(':') {
                         self.read(|c| c == ':', Escapes::None, false);
                         arguments.push(self.argument(start, not_closing, Escapes::None)?);
@@ -171,14 +199,23 @@ impl Scanner<'_> {
                 _ => Err(self.error(start, "missing offset")),
             },
             Some('=') => self.default(start, &["="]),
-            Some(',' | '^') => Ok((self.operator(&[",", ",,", "^", "^^", ",^", "^,"]), Vec::new())),
+            Some(',' | '^') => Ok((
+                self.operator(&[",", ",,", "^", "^^", ",^", "^,"]),
+                Vec::new(),
+            )),
             Some('#') => {
                 let operator = self.operator(&["#", "##"]);
-                Ok((operator, vec![self.argument(start, not_closing, Escapes::None)?]))
+                Ok((
+                    operator,
+                    vec![self.argument(start, not_closing, Escapes::None)?],
+                ))
             }
             Some('%') => {
                 let operator = self.operator(&["%", "%%"]);
-                Ok((operator, vec![self.argument(start, not_closing, Escapes::None)?]))
+                Ok((
+                    operator,
+                    vec![self.argument(start, not_closing, Escapes::None)?],
+                ))
             }
             Some('/') => {
                 let operator = self.operator(&["/", "//", "/#", "/%"]);
@@ -195,7 +232,11 @@ impl Scanner<'_> {
         }
     }
 
-    fn default(&mut self, start: usize, operators: &[&str]) -> Result<(String, Vec<Part>), EnvsubstError> {
+    fn default(
+        &mut self,
+        start: usize,
+        operators: &[&str],
+    ) -> Result<(String, Vec<Part>), EnvsubstError> {
         let operator = self.operator(operators);
         let mut arguments = Vec::new();
         while self.peek() != Some('}') {
@@ -205,7 +246,12 @@ impl Scanner<'_> {
     }
 
     /// Reads an argument: a substitution, or text, which cannot be empty.
-    fn argument(&mut self, start: usize, accepts: impl Fn(char) -> bool, escapes: Escapes) -> Result<Part, EnvsubstError> {
+    fn argument(
+        &mut self,
+        start: usize,
+        accepts: impl Fn(char) -> bool,
+        escapes: Escapes,
+    ) -> Result<Part, EnvsubstError> {
         if self.is_at_start() {
             return Ok(Part::Substitution(self.substitution()?));
         }

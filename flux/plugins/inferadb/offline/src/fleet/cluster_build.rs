@@ -1,5 +1,6 @@
-//! Builds one cluster. Kustomizations are rendered in rounds: each round renders all whose source is known, substitutes their
-//! variables, and finds new Kustomizations and ResourceSets among their objects.
+//! Builds one cluster. Kustomizations are rendered in rounds: each round renders all whose source
+//! is known, substitutes their variables, and finds new Kustomizations and ResourceSets among their
+//! objects.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -42,7 +43,8 @@ enum Stage {
     Done(Result<Built>),
 }
 
-/// What a part waits for. If no other part can add it, the part with the smallest value is built without it.
+/// What a part waits for. If no other part can add it, the part with the smallest value is built
+/// without it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum WaitsFor {
     Nothing,
@@ -76,21 +78,39 @@ impl Part {
 }
 
 impl ClusterBuild {
-    /// Finds the root Kustomization and prepares it for rendering. `installed` adds to what the root says about Flux.
-    pub(super) fn start(cluster: &UnbuiltCluster, installed: FluxVersion, input: &Input<'_>, artifacts: &Artifacts) -> Self {
+    /// Finds the root Kustomization and prepares it for rendering. `installed` adds to what the
+    /// root says about Flux.
+    pub(super) fn start(
+        cluster: &UnbuiltCluster,
+        installed: FluxVersion,
+        input: &Input<'_>,
+        artifacts: &Artifacts,
+    ) -> Self {
         let (settled, stage) = match SettledRoot::find(cluster, input, artifacts) {
             Ok(settled) => (settled, Stage::New),
             // An error in one cluster does not stop the others.
             Err(error) => (SettledRoot::initial(cluster), Stage::Done(Err(error))),
         };
-        let SettledRoot { kustomization: object, source, config: own_config, flux } = settled;
+        let SettledRoot {
+            kustomization: object,
+            source,
+            config: own_config,
+            flux,
+        } = settled;
         let flux = flux.or(installed);
         let mut build = ClusterBuild {
             cluster: cluster.clone(),
             flux,
             installed: flux,
             sources: Sources::new(source_of(&object), cluster.artifact_folder.clone()),
-            parts: vec![Part { object, decoy: None, parent: None, stage, files: Vec::new(), gaps: Vec::new() }],
+            parts: vec![Part {
+                object,
+                decoy: None,
+                parent: None,
+                stage,
+                files: Vec::new(),
+                gaps: Vec::new(),
+            }],
             pending: Vec::new(),
             config: ConfigStore::default(),
             providers: Providers::new(),
@@ -111,7 +131,9 @@ impl ClusterBuild {
 
     /// Whether the next round must run kustomize.
     pub(super) fn needs_kustomize(&self) -> bool {
-        self.pending.iter().any(|(_, render)| render.as_ref().is_ok_and(PendingRender::needs_kustomize))
+        self.pending
+            .iter()
+            .any(|(_, render)| render.as_ref().is_ok_and(PendingRender::needs_kustomize))
     }
 
     /// Runs rounds until there are no new Kustomizations.
@@ -119,7 +141,10 @@ impl ClusterBuild {
         while !self.pending.is_empty() {
             let mut pending = std::mem::take(&mut self.pending);
             for (index, render) in &mut pending {
-                self.parts[*index].gaps = render.as_mut().map(|render| std::mem::take(&mut render.gaps)).unwrap_or_default();
+                self.parts[*index].gaps = render
+                    .as_mut()
+                    .map(|render| std::mem::take(&mut render.gaps))
+                    .unwrap_or_default();
             }
             progress.add_total(pending.len());
             let render = |(index, pending): (usize, Result<PendingRender>)| {
@@ -128,47 +153,69 @@ impl ClusterBuild {
                 (index, rendered)
             };
             // Cached results need no threads.
-            let needs_kustomize =
-                |(_, pending): &(usize, Result<PendingRender>)| pending.as_ref().is_ok_and(PendingRender::needs_kustomize);
-            let (waiting, cached): (Vec<_>, Vec<_>) = pending.into_iter().partition(needs_kustomize);
-            let rendered = parallel_map_waiting(waiting, 1, render).into_iter().chain(cached.into_iter().map(render));
+            let needs_kustomize = |(_, pending): &(usize, Result<PendingRender>)| {
+                pending.as_ref().is_ok_and(PendingRender::needs_kustomize)
+            };
+            let (waiting, cached): (Vec<_>, Vec<_>) =
+                pending.into_iter().partition(needs_kustomize);
+            let rendered = parallel_map_waiting(waiting, 1, render)
+                .into_iter()
+                .chain(cached.into_iter().map(render));
             for (index, rendered) in rendered {
                 if let Ok(rendered) = &rendered
                     && !self.installed.is_known()
                     && !self.parts[index].object.0["spec"]["kubeConfig"].is_object()
                 {
-                    self.installed = self.installed.or(FluxVersion::of_documents(&rendered.documents));
+                    self.installed = self
+                        .installed
+                        .or(FluxVersion::of_documents(&rendered.documents));
                 }
                 self.parts[index].stage = Stage::Rendered(rendered);
             }
             if !self.installed.behaves_like(self.flux) {
-                // Earlier rounds assumed another Flux. What they rendered is cached. Knowledge only grows, so this ends.
+                // Earlier rounds assumed another Flux. What they rendered is cached. Knowledge only
+                // grows, so this ends.
                 *self = ClusterBuild::start(&self.cluster, self.installed, input, artifacts);
                 continue;
             }
-            input.renderer.run_on_free_core(|| self.prepare_round(input, artifacts));
+            input
+                .renderer
+                .run_on_free_core(|| self.prepare_round(input, artifacts));
         }
     }
 
-    /// Finishes everything that needs no kustomize, and prepares the Kustomizations of the next round.
+    /// Finishes everything that needs no kustomize, and prepares the Kustomizations of the next
+    /// round.
     fn prepare_round(&mut self, input: &Input<'_>, artifacts: &Artifacts) {
         loop {
-            let waiting: Vec<(WaitsFor, usize)> =
-                self.parts.iter().enumerate().filter_map(|(index, part)| Some((self.waits_for(part, input)?, index))).collect();
-            let mut ready: Vec<usize> =
-                waiting.iter().filter(|(waiting, _)| *waiting == WaitsFor::Nothing).map(|(_, index)| *index).collect();
+            let waiting: Vec<(WaitsFor, usize)> = self
+                .parts
+                .iter()
+                .enumerate()
+                .filter_map(|(index, part)| Some((self.waits_for(part, input)?, index)))
+                .collect();
+            let mut ready: Vec<usize> = waiting
+                .iter()
+                .filter(|(waiting, _)| *waiting == WaitsFor::Nothing)
+                .map(|(_, index)| *index)
+                .collect();
             if ready.is_empty() {
                 // Nothing can add what the others wait for.
-                let next = waiting.iter().min_by_key(|(waiting, index)| (*waiting, self.has_missing_config(*index), *index));
+                let next = waiting.iter().min_by_key(|(waiting, index)| {
+                    (*waiting, self.has_missing_config(*index), *index)
+                });
                 ready.extend(next.map(|(_, index)| *index));
             }
-            let (new, finished): (Vec<usize>, Vec<usize>) =
-                ready.into_iter().partition(|index| self.parts[*index].needs_rendering());
+            let (new, finished): (Vec<usize>, Vec<usize>) = ready
+                .into_iter()
+                .partition(|index| self.parts[*index].needs_rendering());
             for index in &finished {
                 self.finish(*index, input.external);
             }
             if finished.is_empty() {
-                self.pending = parallel_map_short(&new, 8, |index| (*index, self.prepare(*index, input, artifacts)));
+                self.pending = parallel_map_short(&new, 8, |index| {
+                    (*index, self.prepare(*index, input, artifacts))
+                });
                 return;
             }
         }
@@ -180,8 +227,14 @@ impl ClusterBuild {
         Some(match stage {
             Stage::Done(_) => return None,
             Stage::New if part.needs_rendering() => {
-                let is_known = self.sources.contains(&source_of(object), input.source_overrides);
-                if is_known { WaitsFor::Nothing } else { WaitsFor::Required }
+                let is_known = self
+                    .sources
+                    .contains(&source_of(object), input.source_overrides);
+                if is_known {
+                    WaitsFor::Nothing
+                } else {
+                    WaitsFor::Required
+                }
             }
             Stage::New => match missing_providers(object, &self.providers) {
                 MissingProviders::None if self.misses_copied_data(object) => WaitsFor::Optional,
@@ -189,7 +242,11 @@ impl ClusterBuild {
                 MissingProviders::Selected => WaitsFor::Selected,
                 MissingProviders::Named => WaitsFor::Required,
             },
-            Stage::Rendered(_) => match variables::missing_references(&object.0["spec"], object.namespace(), &self.config) {
+            Stage::Rendered(_) => match variables::missing_references(
+                &object.0["spec"],
+                object.namespace(),
+                &self.config,
+            ) {
                 MissingReferences::None => WaitsFor::Nothing,
                 MissingReferences::Optional => WaitsFor::Optional,
                 MissingReferences::Required => WaitsFor::Required,
@@ -201,13 +258,29 @@ impl ClusterBuild {
     fn has_missing_config(&self, index: usize) -> bool {
         let Part { object, .. } = &self.parts[index];
         let namespace = object.namespace();
-        let is_missing =
-            |reference: &variables::Reference<'_>| self.config.data(reference.kind, namespace, reference.name).is_none();
-        let missing: Vec<_> = variables::references(&object.0["spec"]).filter(is_missing).collect();
-        let is_one = |other: &Object| missing.iter().any(|one| one.kind == other.kind() && one.name == other.name());
-        let mut others = self.parts.iter().enumerate().filter(|(other, _)| *other != index);
+        let is_missing = |reference: &variables::Reference<'_>| {
+            self.config
+                .data(reference.kind, namespace, reference.name)
+                .is_none()
+        };
+        let missing: Vec<_> = variables::references(&object.0["spec"])
+            .filter(is_missing)
+            .collect();
+        let is_one = |other: &Object| {
+            missing
+                .iter()
+                .any(|one| one.kind == other.kind() && one.name == other.name())
+        };
+        let mut others = self
+            .parts
+            .iter()
+            .enumerate()
+            .filter(|(other, _)| *other != index);
         others.any(|(_, part)| match &part.stage {
-            Stage::Rendered(Ok(rendered)) => rendered.documents.iter().any(|document| is_one(&document.object)),
+            Stage::Rendered(Ok(rendered)) => rendered
+                .documents
+                .iter()
+                .any(|document| is_one(&document.object)),
             _ => false,
         })
     }
@@ -215,30 +288,54 @@ impl ClusterBuild {
     /// Whether a ResourceSet copies the data of an object that is not known yet.
     fn misses_copied_data(&self, set: &Object) -> bool {
         let resources = set.0["spec"]["resources"].as_array().into_iter().flatten();
-        resources.map(|resource| Object(resource.clone())).any(|resource| self.is_copy_of_unknown(&resource))
+        resources
+            .map(|resource| Object(resource.clone()))
+            .any(|resource| self.is_copy_of_unknown(&resource))
     }
 
     fn is_copy_of_unknown(&self, object: &Object) -> bool {
-        copy_source(object).is_some_and(|(namespace, name)| self.config.data(object.kind(), namespace, name).is_none())
+        copy_source(object).is_some_and(|(namespace, name)| {
+            self.config.data(object.kind(), namespace, name).is_none()
+        })
     }
 
-    fn prepare(&self, index: usize, input: &Input<'_>, artifacts: &Artifacts) -> Result<PendingRender> {
+    fn prepare(
+        &self,
+        index: usize,
+        input: &Input<'_>,
+        artifacts: &Artifacts,
+    ) -> Result<PendingRender> {
         let object = &self.parts[index].object;
         let source = source_of(object);
         let namespace = object.0["spec"]["sourceRef"]["namespace"].as_str();
-        if self.flux.forbids_other_namespaces && namespace.is_some_and(|namespace| namespace != object.namespace()) {
-            return Err(Error::OtherNamespace { source_name: source, namespace: object.namespace().to_owned() });
+        if self.flux.forbids_other_namespaces
+            && namespace.is_some_and(|namespace| namespace != object.namespace())
+        {
+            return Err(Error::OtherNamespace {
+                source_name: source,
+                namespace: object.namespace().to_owned(),
+            });
         }
-        let artifact = self.sources.artifact(&source, input.tree, input.source_overrides, artifacts)?;
+        let artifact =
+            self.sources
+                .artifact(&source, input.tree, input.source_overrides, artifacts)?;
         let spec = &object.0["spec"];
         let key = spec.to_string();
         let build = match artifact.rendered(&key) {
             // Another cluster has rendered the same.
             Some(rendered) => PreparedBuild::Cached(rendered),
-            None => input.renderer.prepare(&artifact.tree, &source, spec).map_err(|error| artifact.locate(error))?,
+            None => input
+                .renderer
+                .prepare(&artifact.tree, &source, spec)
+                .map_err(|error| artifact.locate(error))?,
         };
         let gaps = artifact.gaps_at(spec["path"].as_str().unwrap_or_default());
-        Ok(PendingRender { artifact, key, build, gaps })
+        Ok(PendingRender {
+            artifact,
+            key,
+            build,
+            gaps,
+        })
     }
 
     /// Finishes a ResourceSet or a rendered Kustomization, and adds what its objects define.
@@ -251,28 +348,67 @@ impl ClusterBuild {
         };
         let built = match std::mem::replace(&mut part.stage, Stage::New) {
             Stage::Done(built) => built,
-            Stage::New => resource_set::build(&part.object, part.decoy.as_ref(), &self.providers, &self.config).map(|built| {
+            Stage::New => resource_set::build(
+                &part.object,
+                part.decoy.as_ref(),
+                &self.providers,
+                &self.config,
+            )
+            .map(|built| {
                 let (objects, decoys) = built.into_iter().unzip();
-                Built { objects, decoys, used_variables: BTreeSet::new(), kept: BTreeSet::new(), gaps: Vec::new() }
+                Built {
+                    objects,
+                    decoys,
+                    used_variables: BTreeSet::new(),
+                    kept: BTreeSet::new(),
+                    gaps: Vec::new(),
+                }
             }),
             Stage::Rendered(rendered) => rendered.and_then(|mut rendered| {
                 part.files = std::mem::take(&mut rendered.files);
                 let unset = self.flux.unset_variables();
-                let own_config = own_config::add(&part.object, &rendered, &self.config, unset, external_values);
+                let own_config = own_config::add(
+                    &part.object,
+                    &rendered,
+                    &self.config,
+                    unset,
+                    external_values,
+                );
                 let config = own_config.as_ref().unwrap_or(&self.config);
-                let variables = || variables::collect(spec, part.object.namespace(), config, external_values);
-                let post_build::Output { objects, decoys, used_variables, unknown_secrets } =
-                    post_build::process(&rendered, spec, unset, variables)?;
+                let variables =
+                    || variables::collect(spec, part.object.namespace(), config, external_values);
+                let post_build::Output {
+                    objects,
+                    decoys,
+                    used_variables,
+                    unknown_secrets,
+                } = post_build::process(&rendered, spec, unset, variables)?;
                 let remote = rendered.remote.iter().map(RemoteReference::to_error);
-                let gaps = remote.chain(unknown_secrets).chain(std::mem::take(&mut part.gaps)).collect();
-                Ok(Built { objects, decoys, used_variables, kept: BTreeSet::new(), gaps })
+                let gaps = remote
+                    .chain(unknown_secrets)
+                    .chain(std::mem::take(&mut part.gaps))
+                    .collect();
+                Ok(Built {
+                    objects,
+                    decoys,
+                    used_variables,
+                    kept: BTreeSet::new(),
+                    gaps,
+                })
             }),
         };
         let parent = applier_id(&part.object);
         if built.is_err() {
-            let sources = documents.iter().map(|document| &document.object).filter(|object| object.group() == FLUX_SOURCE_GROUP);
-            self.failed_sources
-                .extend(sources.map(|source| (format!("{}/{}", source.kind(), namespaced_name(source)), parent.clone())));
+            let sources = documents
+                .iter()
+                .map(|document| &document.object)
+                .filter(|object| object.group() == FLUX_SOURCE_GROUP);
+            self.failed_sources.extend(sources.map(|source| {
+                (
+                    format!("{}/{}", source.kind(), namespaced_name(source)),
+                    parent.clone(),
+                )
+            }));
         }
         let is_for_other_cluster = spec["kubeConfig"].is_object();
         let mut children = Vec::new();
@@ -300,7 +436,8 @@ impl ClusterBuild {
             let key = (object.namespace().to_owned(), object.name().to_owned());
             self.providers.entry(key).or_insert_with(|| object.clone());
         }
-        // Without the data, a message about the missing object is more helpful than one about each variable.
+        // Without the data, a message about the missing object is more helpful than one about each
+        // variable.
         if !self.is_copy_of_unknown(object) {
             self.config.add(object, decoy);
         }
@@ -308,19 +445,36 @@ impl ClusterBuild {
 
     fn add_child(&mut self, object: Object, decoy: Option<Value>, parent: &str) {
         let id = applier_id(&object);
-        match self.parts.iter_mut().find(|existing| applier_id(&existing.object) == id) {
+        match self
+            .parts
+            .iter_mut()
+            .find(|existing| applier_id(&existing.object) == id)
+        {
             None => {
                 let parent = Some(parent.to_owned());
-                self.parts.push(Part { object, decoy, parent, stage: Stage::New, files: Vec::new(), gaps: Vec::new() });
+                self.parts.push(Part {
+                    object,
+                    decoy,
+                    parent,
+                    stage: Stage::New,
+                    files: Vec::new(),
+                    gaps: Vec::new(),
+                });
             }
             // The root Kustomization usually applies itself.
-            Some(existing) if existing.parent.is_none() || existing.object.0["spec"] == object.0["spec"] => {}
+            Some(existing)
+                if existing.parent.is_none() || existing.object.0["spec"] == object.0["spec"] => {}
             Some(existing) => {
                 let first = existing.parent.clone().unwrap_or_default();
                 if first != parent {
                     let kind = object.kind().to_owned();
                     let name = namespaced_name(&object);
-                    existing.stage = Stage::Done(Err(Error::TwoParents { kind, name, first, second: parent.to_owned() }));
+                    existing.stage = Stage::Done(Err(Error::TwoParents {
+                        kind,
+                        name,
+                        first,
+                        second: parent.to_owned(),
+                    }));
                 }
             }
         }
@@ -333,12 +487,18 @@ impl ClusterBuild {
             files: part.files,
             location: None,
             outcome: match part.stage {
-                Stage::Done(Err(Error::NoSource(source))) => Err(match self.failed_sources.get(&source) {
-                    Some(owner) => Error::NotRendered(format!("its source {source} is in Kustomization {owner}, which fails.")),
-                    None => Error::NoSource(source),
-                }),
+                Stage::Done(Err(Error::NoSource(source))) => {
+                    Err(match self.failed_sources.get(&source) {
+                        Some(owner) => Error::NotRendered(format!(
+                            "its source {source} is in Kustomization {owner}, which fails."
+                        )),
+                        None => Error::NoSource(source),
+                    })
+                }
                 Stage::Done(outcome) => outcome,
-                Stage::New | Stage::Rendered(_) => Err(Error::Usage("the build did not finish".to_owned())),
+                Stage::New | Stage::Rendered(_) => {
+                    Err(Error::Usage("the build did not finish".to_owned()))
+                }
             },
         });
         Cluster {
@@ -354,7 +514,8 @@ impl ClusterBuild {
     }
 }
 
-/// Sorts by name, but parents before children and dependencies before dependents. Those in a dependency cycle come last.
+/// Sorts by name, but parents before children and dependencies before dependents. Those in a
+/// dependency cycle come last.
 fn sort_by_dependencies(mut unsorted: Vec<Applier>) -> Vec<Applier> {
     unsorted.sort_by_key(Applier::id);
     let all: BTreeSet<String> = unsorted.iter().map(Applier::id).collect();

@@ -1,7 +1,8 @@
 //! Builds clusters: all objects that Flux would apply to them.
 //!
-//! A build starts at the root Kustomization of each cluster. Further Kustomizations are found in what others render, so a parent
-//! can patch its children, substitute variables in them, or generate them. `cluster_build` contains the algorithm.
+//! A build starts at the root Kustomization of each cluster. Further Kustomizations are found in
+//! what others render, so a parent can patch its children, substitute variables in them, or
+//! generate them. `cluster_build` contains the algorithm.
 
 mod cluster_build;
 mod own_config;
@@ -42,7 +43,8 @@ pub(crate) struct Cluster {
     pub(crate) folder: String,
     /// Where the sync is defined.
     pub(crate) location: Location,
-    /// Includes ResourceSets. Parents come before their children, and dependencies before what depends on them.
+    /// Includes ResourceSets. Parents come before their children, and dependencies before what
+    /// depends on them.
     pub(crate) kustomizations: Vec<Applier>,
     /// Helm releases, if they are rendered.
     pub(crate) releases: Vec<Applier>,
@@ -56,30 +58,46 @@ impl Cluster {
         self.kustomizations.iter().chain(&self.releases)
     }
 
-    /// Whether the cluster applies an object, and the repository has all that builds need of it. Secrets may be encrypted, and
-    /// most providers fetch their inputs.
+    /// Whether the cluster applies an object, and the repository has all that builds need of it.
+    /// Secrets may be encrypted, and most providers fetch their inputs.
     fn defines(&self, object: &Object) -> bool {
         let is_partial = |other: &Object| {
             other.is("", "Secret")
-                || (other.is(FLUX_OPERATOR_GROUP, "ResourceSetInputProvider") && other.0["spec"]["type"] != "Static")
+                || (other.is(FLUX_OPERATOR_GROUP, "ResourceSetInputProvider")
+                    && other.0["spec"]["type"] != "Static")
         };
-        let is_same = |other: &Object| other.name() == object.name() && other.id() == object.id() && !is_partial(other);
-        let mut local = self.kustomizations.iter().filter(|kustomization| !kustomization.spec()["kubeConfig"].is_object());
+        let is_same = |other: &Object| {
+            other.name() == object.name() && other.id() == object.id() && !is_partial(other)
+        };
+        let mut local = self
+            .kustomizations
+            .iter()
+            .filter(|kustomization| !kustomization.spec()["kubeConfig"].is_object());
         local.any(|kustomization| kustomization.objects().iter().any(is_same))
     }
 
-    /// Returns objects that several Kustomizations apply. Even with `ssa: Merge` they overwrite each other, as all Kustomizations
-    /// use the same field manager.
+    /// Returns objects that several Kustomizations apply. Even with `ssa: Merge` they overwrite
+    /// each other, as all Kustomizations use the same field manager.
     pub(crate) fn conflicting_objects(&self) -> BTreeMap<ObjectId, Vec<&Applier>> {
         let mut appliers: BTreeMap<ObjectId, Vec<&Applier>> = BTreeMap::new();
         // These are build errors.
-        let is_rejected = |applier: &&Applier| matches!(applier.outcome, Err(Error::TwoParents { .. }));
-        let rejected: BTreeSet<ObjectId> =
-            self.kustomizations.iter().filter(is_rejected).map(|applier| applier.object.id()).collect();
-        let local = self.kustomizations.iter().filter(|kustomization| !kustomization.spec()["kubeConfig"].is_object());
+        let is_rejected =
+            |applier: &&Applier| matches!(applier.outcome, Err(Error::TwoParents { .. }));
+        let rejected: BTreeSet<ObjectId> = self
+            .kustomizations
+            .iter()
+            .filter(is_rejected)
+            .map(|applier| applier.object.id())
+            .collect();
+        let local = self
+            .kustomizations
+            .iter()
+            .filter(|kustomization| !kustomization.spec()["kubeConfig"].is_object());
         for kustomization in local {
-            for object in
-                kustomization.objects().iter().filter(|object| is_reconciled(object) && !rejected.contains(&object.id()))
+            for object in kustomization
+                .objects()
+                .iter()
+                .filter(|object| is_reconciled(object) && !rejected.contains(&object.id()))
             {
                 appliers.entry(object.id()).or_default().push(kustomization);
             }
@@ -88,15 +106,26 @@ impl Cluster {
         appliers
     }
 
-    /// Removes the namespaces of cluster-scoped objects, which kustomize adds to custom kinds and the API server ignores.
+    /// Removes the namespaces of cluster-scoped objects, which kustomize adds to custom kinds and
+    /// the API server ignores.
     pub(crate) fn remove_meaningless_namespaces(&mut self) {
         let scopes = Scopes::from_definitions(self.appliers().flat_map(Applier::objects));
-        let built = self.kustomizations.iter_mut().chain(&mut self.releases).filter_map(|applier| applier.outcome.as_mut().ok());
-        for Built { objects, decoys, .. } in built {
+        let built = self
+            .kustomizations
+            .iter_mut()
+            .chain(&mut self.releases)
+            .filter_map(|applier| applier.outcome.as_mut().ok());
+        for Built {
+            objects, decoys, ..
+        } in built
+        {
             for (object, decoy) in objects.iter_mut().zip(decoys) {
                 if !object.namespace().is_empty() && scopes.of(object) == Scope::Cluster {
                     for value in [Some(&mut object.0), decoy.as_mut()].into_iter().flatten() {
-                        value.get_mut("metadata").and_then(Value::as_object_mut).map(|metadata| metadata.remove("namespace"));
+                        value
+                            .get_mut("metadata")
+                            .and_then(Value::as_object_mut)
+                            .map(|metadata| metadata.remove("namespace"));
                     }
                 }
             }
@@ -108,19 +137,27 @@ impl Cluster {
         self.is_complete() && self.appliers().all(|applier| applier.objects().is_empty())
     }
 
-    /// Whether everything was built, except for Helm releases that are skipped. If not, objects may be missing.
+    /// Whether everything was built, except for Helm releases that are skipped. If not, objects may
+    /// be missing.
     pub(crate) fn is_complete(&self) -> bool {
         self.incomplete_appliers().next().is_none() && !self.has_other_roots()
     }
 
-    /// Returns the appliers whose objects are not all known, except for Helm releases that are skipped.
+    /// Returns the appliers whose objects are not all known, except for Helm releases that are
+    /// skipped.
     pub(crate) fn incomplete_appliers(&self) -> impl Iterator<Item = &Applier> {
-        self.appliers().filter(|applier| !(applier.is_complete() || (applier.is_release() && applier.is_skipped())))
+        self.appliers().filter(|applier| {
+            !(applier.is_complete() || (applier.is_release() && applier.is_skipped()))
+        })
     }
 
-    /// Whether the root depends on Kustomizations that it does not create, so they were applied by hand.
+    /// Whether the root depends on Kustomizations that it does not create, so they were applied by
+    /// hand.
     pub(crate) fn has_other_roots(&self) -> bool {
-        let roots = self.kustomizations.iter().filter(|applier| applier.parent.is_none());
+        let roots = self
+            .kustomizations
+            .iter()
+            .filter(|applier| applier.parent.is_none());
         let mut dependencies = roots.flat_map(Applier::depends_on);
         dependencies.any(|id| !self.kustomizations.iter().any(|applier| applier.id() == id))
     }
@@ -168,21 +205,27 @@ impl Applier {
         self.object.kind() == "ResourceSet"
     }
 
-    /// Whether it cannot be rendered on this machine, which does not count as a failure. Without its root, a cluster is empty, so
-    /// that is one.
+    /// Whether it cannot be rendered on this machine, which does not count as a failure. Without
+    /// its root, a cluster is empty, so that is one.
     pub(crate) fn is_skipped(&self) -> bool {
         self.parent.is_some() && self.outcome.as_ref().is_err_and(Error::needs_network)
     }
 
     /// Why its objects are incomplete, or differ from those in the cluster.
     pub(crate) fn gaps(&self) -> &[Error] {
-        self.outcome.as_ref().map_or(&[], |built| built.gaps.as_slice())
+        self.outcome
+            .as_ref()
+            .map_or(&[], |built| built.gaps.as_slice())
     }
 
     /// Returns the remote files that it was built without.
     pub(crate) fn remote_files(&self) -> BTreeSet<&str> {
         let remote_files = self.gaps().iter().filter_map(|gap| match gap {
-            Error::Remote { reference, .. } | Error::Included { source_name: reference, .. } => Some(reference.as_str()),
+            Error::Remote { reference, .. }
+            | Error::Included {
+                source_name: reference,
+                ..
+            } => Some(reference.as_str()),
             _ => None,
         });
         remote_files.collect()
@@ -200,28 +243,49 @@ impl Applier {
     /// Describes why the build failed, with the location.
     pub(crate) fn failure(&self) -> Option<String> {
         let error = self.outcome.as_ref().err()?;
-        let location = self.location.as_ref().filter(|_| error.location().is_none());
-        let location = location.map(|location| format!(" ({}:{})", location.file, location.line)).unwrap_or_default();
+        let location = self
+            .location
+            .as_ref()
+            .filter(|_| error.location().is_none());
+        let location = location
+            .map(|location| format!(" ({}:{})", location.file, location.line))
+            .unwrap_or_default();
         Some(format!("{}{location}: {error}", self.title()))
     }
 
     pub(crate) fn is_suspended(&self) -> bool {
-        let reconcile = self.object.annotation("fluxcd.controlplane.io/reconcile").filter(|_| self.is_resource_set());
-        self.spec()["suspend"] == true || reconcile.is_some_and(|value| value.eq_ignore_ascii_case("disabled"))
+        let reconcile = self
+            .object
+            .annotation("fluxcd.controlplane.io/reconcile")
+            .filter(|_| self.is_resource_set());
+        self.spec()["suspend"] == true
+            || reconcile.is_some_and(|value| value.eq_ignore_ascii_case("disabled"))
     }
 
     pub(crate) fn objects(&self) -> &[Object] {
-        self.outcome.as_ref().map_or(&[], |built| built.objects.as_slice())
+        self.outcome
+            .as_ref()
+            .map_or(&[], |built| built.objects.as_slice())
     }
 
-    /// Returns the ID of each dependency. ResourceSets can also depend on objects that are not appliers, which are left out.
+    /// Returns the ID of each dependency. ResourceSets can also depend on objects that are not
+    /// appliers, which are left out.
     pub(crate) fn depends_on(&self) -> Vec<String> {
         let dependencies = self.spec()["dependsOn"].as_array().into_iter().flatten();
         dependencies
             .filter_map(|dependency| {
-                let namespace = dependency["namespace"].as_str().unwrap_or(self.object.namespace());
-                let name = format!("{namespace}/{}", dependency["name"].as_str().unwrap_or_default());
-                match dependency["kind"].as_str().filter(|_| self.is_resource_set()).unwrap_or(self.object.kind()) {
+                let namespace = dependency["namespace"]
+                    .as_str()
+                    .unwrap_or(self.object.namespace());
+                let name = format!(
+                    "{namespace}/{}",
+                    dependency["name"].as_str().unwrap_or_default()
+                );
+                match dependency["kind"]
+                    .as_str()
+                    .filter(|_| self.is_resource_set())
+                    .unwrap_or(self.object.kind())
+                {
                     "Kustomization" => Some(name),
                     kind @ ("ResourceSet" | "HelmRelease") => Some(format!("{kind} {name}")),
                     _ => None,
@@ -233,19 +297,33 @@ impl Applier {
 
 /// Whether Flux keeps an object up to date, which labels and annotations can disable.
 fn is_reconciled(object: &Object) -> bool {
-    let settings = [("ssa", "ignore"), ("ssa", "ifnotpresent"), ("reconcile", "disabled")];
-    !settings.into_iter().any(|(key, value)| object.has_flux_setting(key, value))
+    let settings = [
+        ("ssa", "ignore"),
+        ("ssa", "ifnotpresent"),
+        ("reconcile", "disabled"),
+    ];
+    !settings
+        .into_iter()
+        .any(|(key, value)| object.has_flux_setting(key, value))
 }
 
 /// Returns `NAMESPACE/NAME` for a Kustomization, and `KIND NAMESPACE/NAME` for others.
 fn applier_id(object: &Object) -> String {
     let name = namespaced_name(object);
-    if object.is_flux_kustomization() { name } else { format!("{} {name}", object.kind()) }
+    if object.is_flux_kustomization() {
+        name
+    } else {
+        format!("{} {name}", object.kind())
+    }
 }
 
 /// Returns `KIND NAMESPACE/NAME` of an applier with this ID.
 pub(crate) fn title_of(id: &str) -> String {
-    if id.contains(' ') { id.to_owned() } else { format!("Kustomization {id}") }
+    if id.contains(' ') {
+        id.to_owned()
+    } else {
+        format!("Kustomization {id}")
+    }
 }
 
 /// Returns `NAMESPACE/NAME`.
@@ -267,7 +345,10 @@ pub(crate) fn source_id(kustomization: &Object) -> ObjectId {
 
 /// Returns `KIND/NAMESPACE/NAME` of the source of a Kustomization.
 pub(crate) fn source_of(kustomization: &Object) -> String {
-    source_name(&kustomization.0["spec"]["sourceRef"], kustomization.namespace())
+    source_name(
+        &kustomization.0["spec"]["sourceRef"],
+        kustomization.namespace(),
+    )
 }
 
 /// Builds clusters in parallel, and calls `process` with each as soon as it is built.
@@ -279,16 +360,25 @@ pub(crate) fn build<R: Send>(
     // Not dropped: freeing it takes time, and it is used until the process ends.
     let artifacts = ManuallyDrop::new(Artifacts::default());
     let progress = Progress::new("Kustomizations");
-    let builds = parallel_map(clusters, |cluster| ClusterBuild::start(cluster, FluxVersion::default(), input, &artifacts));
+    let builds = parallel_map(clusters, |cluster| {
+        ClusterBuild::start(cluster, FluxVersion::default(), input, &artifacts)
+    });
     // Starts with clusters that wait for kustomize, as that takes the longest.
     let mut builds: Vec<(usize, ClusterBuild)> = builds.into_iter().enumerate().collect();
     builds.sort_by_key(|(_, build)| !build.needs_kustomize());
     let mut built = parallel_map_waiting(builds, 4, |(index, mut build)| {
         build.run(input, &artifacts, &progress);
         let mut cluster = build.into_cluster();
-        if let Some(external) = input.external.without_defined(|object| cluster.defines(object)) {
-            let input = Input { external: &external, ..*input };
-            let mut build = ClusterBuild::start(&clusters[index], FluxVersion::default(), &input, &artifacts);
+        if let Some(external) = input
+            .external
+            .without_defined(|object| cluster.defines(object))
+        {
+            let input = Input {
+                external: &external,
+                ..*input
+            };
+            let mut build =
+                ClusterBuild::start(&clusters[index], FluxVersion::default(), &input, &artifacts);
             build.run(&input, &artifacts, &progress);
             cluster = build.into_cluster();
         }
@@ -296,7 +386,10 @@ pub(crate) fn build<R: Send>(
         (index, cluster, result)
     });
     built.sort_by_key(|(index, ..)| *index);
-    built.into_iter().map(|(_, cluster, result)| (cluster, result)).collect()
+    built
+        .into_iter()
+        .map(|(_, cluster, result)| (cluster, result))
+        .collect()
 }
 
 #[cfg(test)]
@@ -307,11 +400,21 @@ mod tests {
 
     #[test]
     fn kustomizations_and_releases_depend_on_their_own_kind() {
-        for (kind, id) in [("Kustomization", "team/db"), ("HelmRelease", "HelmRelease team/db")] {
-            let object =
-                Object(json!({"kind": kind, "metadata": {"namespace": "team"}, "spec": {"dependsOn": [{"name": "db"}]}}));
+        for (kind, id) in [
+            ("Kustomization", "team/db"),
+            ("HelmRelease", "HelmRelease team/db"),
+        ] {
+            let object = Object(
+                json!({"kind": kind, "metadata": {"namespace": "team"}, "spec": {"dependsOn": [{"name": "db"}]}}),
+            );
             let outcome = Err(Error::NotRendered(String::new()));
-            let applier = Applier { object, parent: None, outcome, files: Vec::new(), location: None };
+            let applier = Applier {
+                object,
+                parent: None,
+                outcome,
+                files: Vec::new(),
+                location: None,
+            };
             assert_eq!(applier.depends_on(), [id]);
         }
     }

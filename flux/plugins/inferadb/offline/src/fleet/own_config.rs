@@ -1,5 +1,5 @@
-//! ConfigMaps and Secrets in `substituteFrom` that a Kustomization applies itself. They were created by hand when the cluster
-//! was.
+//! ConfigMaps and Secrets in `substituteFrom` that a Kustomization applies itself. They were
+//! created by hand when the cluster was.
 
 use std::sync::Arc;
 
@@ -26,19 +26,35 @@ pub(super) fn add(
     let namespace = kustomization.namespace();
     let is_own = |object: &Object| {
         object.api_version() == "v1" && object.namespace() == namespace && {
-            let mut missing = variables::references(spec).filter(|one| config.data(one.kind, namespace, one.name).is_none());
-            missing.any(|reference| reference.kind == object.kind() && reference.name == object.name())
+            let mut missing = variables::references(spec)
+                .filter(|one| config.data(one.kind, namespace, one.name).is_none());
+            missing
+                .any(|reference| reference.kind == object.kind() && reference.name == object.name())
         }
     };
-    let copy = |document: &Document| Document { text: document.text.clone(), object: document.object.clone() };
-    let documents: Vec<Document> = rendered.documents.iter().filter(|document| is_own(&document.object)).map(copy).collect();
+    let copy = |document: &Document| Document {
+        text: document.text.clone(),
+        object: document.object.clone(),
+    };
+    let documents: Vec<Document> = rendered
+        .documents
+        .iter()
+        .filter(|document| is_own(&document.object))
+        .map(copy)
+        .collect();
     // At first, variables in them are not substituted.
-    let mut own: Vec<(Object, Option<Value>)> =
-        documents.iter().map(|document| (post_build::decrypted(document, spec), None)).collect();
+    let mut own: Vec<(Object, Option<Value>)> = documents
+        .iter()
+        .map(|document| (post_build::decrypted(document, spec), None))
+        .collect();
     if own.is_empty() {
         return None;
     }
-    let documents = Rendered { documents: Arc::new(documents), files: Vec::new(), remote: Vec::new() };
+    let documents = Rendered {
+        documents: Arc::new(documents),
+        files: Vec::new(),
+        remote: Vec::new(),
+    };
     let with = |own: &[(Object, Option<Value>)]| {
         let mut config = config.clone();
         for (object, decoy) in own {
@@ -50,8 +66,11 @@ pub(super) fn add(
         let config = with(&own);
         let variables = || variables::collect(spec, namespace, &config, external);
         // The build of the Kustomization fails in the same way, and reports it.
-        let Ok(applied) = post_build::process(&documents, spec, unset, variables) else { break };
-        let applied: Vec<(Object, Option<Value>)> = applied.objects.into_iter().zip(applied.decoys).collect();
+        let Ok(applied) = post_build::process(&documents, spec, unset, variables) else {
+            break;
+        };
+        let applied: Vec<(Object, Option<Value>)> =
+            applied.objects.into_iter().zip(applied.decoys).collect();
         if applied == own {
             break;
         }

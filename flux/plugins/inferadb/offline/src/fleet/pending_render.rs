@@ -23,7 +23,9 @@ impl PendingRender {
 
     /// Returns the result, with the paths of files in this repository.
     pub(super) fn finish(self, renderer: &Renderer) -> Result<Rendered> {
-        let rendered = renderer.finish(&self.artifact.tree, self.build).map_err(|error| self.artifact.locate(error))?;
+        let rendered = renderer
+            .finish(&self.artifact.tree, self.build)
+            .map_err(|error| self.artifact.locate(error))?;
         self.artifact.add_rendered(self.key, &rendered);
         Ok(self.artifact.with_repository_paths(rendered))
     }

@@ -9,10 +9,17 @@ const MAX_STEPS: usize = 2_000_000;
 
 pub(super) fn execute(nodes: &[Node], inputs: &Value) -> Result<String> {
     let variables = vec![("$".to_owned(), Value::Nil)];
-    let mut evaluator = Evaluator { inputs, variables, output: String::new(), steps: 0 };
+    let mut evaluator = Evaluator {
+        inputs,
+        variables,
+        output: String::new(),
+        steps: 0,
+    };
     match evaluator.nodes(nodes, &Value::Nil)? {
         Flow::Next => Ok(evaluator.output),
-        Flow::Break | Flow::Continue => invalid("`break` and `continue` are only allowed in `range`"),
+        Flow::Break | Flow::Continue => {
+            invalid("`break` and `continue` are only allowed in `range`")
+        }
     }
 }
 
@@ -36,7 +43,11 @@ impl Evaluator<'_> {
     /// Counts work, so that a template cannot run forever.
     fn spend(&mut self, steps: usize) -> Result<()> {
         self.steps = self.steps.saturating_add(steps);
-        if self.steps > MAX_STEPS { unsupported("it takes too many steps") } else { Ok(()) }
+        if self.steps > MAX_STEPS {
+            unsupported("it takes too many steps")
+        } else {
+            Ok(())
+        }
     }
 
     fn nodes(&mut self, nodes: &[Node], dot: &Value) -> Result<Flow> {
@@ -51,20 +62,40 @@ impl Evaluator<'_> {
                 Node::Action(pipeline) => {
                     let value = self.pipeline(pipeline, dot)?;
                     if pipeline.variables.is_empty() {
-                        self.write(&if value == Value::Nil { "<no value>".to_owned() } else { value.print()? })?;
+                        self.write(&if value == Value::Nil {
+                            "<no value>".to_owned()
+                        } else {
+                            value.print()?
+                        })?;
                     }
                     // The variables stay until the block ends.
                     continue;
                 }
-                Node::If { condition, then, otherwise } => {
+                Node::If {
+                    condition,
+                    then,
+                    otherwise,
+                } => {
                     let holds = self.pipeline(condition, dot)?.is_true()?;
                     self.nodes(if holds { then } else { otherwise }, dot)?
                 }
-                Node::With { value, then, otherwise } => {
+                Node::With {
+                    value,
+                    then,
+                    otherwise,
+                } => {
                     let value = self.pipeline(value, dot)?;
-                    if value.is_true()? { self.nodes(then, &value)? } else { self.nodes(otherwise, dot)? }
+                    if value.is_true()? {
+                        self.nodes(then, &value)?
+                    } else {
+                        self.nodes(otherwise, dot)?
+                    }
                 }
-                Node::Range { items, body, otherwise } => self.range(items, body, otherwise, dot)?,
+                Node::Range {
+                    items,
+                    body,
+                    otherwise,
+                } => self.range(items, body, otherwise, dot)?,
                 Node::Break => Flow::Break,
                 Node::Continue => Flow::Continue,
             };
@@ -78,19 +109,39 @@ impl Evaluator<'_> {
 
     fn write(&mut self, text: &str) -> Result<()> {
         self.output.push_str(text);
-        if self.output.len() > MAX_TEXT { too_large() } else { Ok(()) }
+        if self.output.len() > MAX_TEXT {
+            too_large()
+        } else {
+            Ok(())
+        }
     }
 
-    fn range(&mut self, pipeline: &Pipeline, body: &[Node], otherwise: &[Node], dot: &Value) -> Result<Flow> {
+    fn range(
+        &mut self,
+        pipeline: &Pipeline,
+        body: &[Node],
+        otherwise: &[Node],
+        dot: &Value,
+    ) -> Result<Flow> {
         let items: Vec<(Value, Value)> = match self.pipeline(pipeline, dot)? {
             Value::Nil => Vec::new(),
             Value::List(items) => {
                 let positions = (0..).map(Value::Int);
                 positions.zip(items.iter().cloned()).collect()
             }
-            Value::Map(map) => map.iter().map(|(key, item)| (Value::text(key), item.clone())).collect(),
-            Value::Int(_) | Value::Int64(_) => return unsupported("`range` over a number is not supported"),
-            other => return invalid(format!("`range` cannot iterate over a {}", other.type_name())),
+            Value::Map(map) => map
+                .iter()
+                .map(|(key, item)| (Value::text(key), item.clone()))
+                .collect(),
+            Value::Int(_) | Value::Int64(_) => {
+                return unsupported("`range` over a number is not supported");
+            }
+            other => {
+                return invalid(format!(
+                    "`range` cannot iterate over a {}",
+                    other.type_name()
+                ));
+            }
         };
         if items.is_empty() {
             return self.nodes(otherwise, dot);
@@ -115,7 +166,12 @@ impl Evaluator<'_> {
     }
 
     fn set(&mut self, name: &str, value: Value) -> Result<()> {
-        match self.variables.iter_mut().rev().find(|(known, _)| known == name) {
+        match self
+            .variables
+            .iter_mut()
+            .rev()
+            .find(|(known, _)| known == name)
+        {
             Some((_, variable)) => {
                 *variable = value;
                 Ok(())
@@ -142,10 +198,16 @@ impl Evaluator<'_> {
 
     /// Evaluates a command. `last` is the result of the previous one.
     fn command(&mut self, operands: &[Operand], dot: &Value, last: Option<Value>) -> Result<Value> {
-        let Some((first, arguments)) = operands.split_first() else { return invalid("a command is missing") };
+        let Some((first, arguments)) = operands.split_first() else {
+            return invalid("a command is missing");
+        };
         match &first.term {
-            Term::Function(name) if first.fields.is_empty() => self.call(name, arguments, dot, last),
-            _ if !arguments.is_empty() || last.is_some() => invalid("only functions have arguments"),
+            Term::Function(name) if first.fields.is_empty() => {
+                self.call(name, arguments, dot, last)
+            }
+            _ if !arguments.is_empty() || last.is_some() => {
+                invalid("only functions have arguments")
+            }
             Term::Constant(Value::Nil) => invalid("`nil` is not a command"),
             _ => self.operand(first, dot),
         }
@@ -156,17 +218,28 @@ impl Evaluator<'_> {
         let value = match &operand.term {
             Term::Constant(value) => value.clone(),
             Term::Dot => dot.clone(),
-            Term::Variable(name) => match self.variables.iter().rev().find(|(known, _)| known == name) {
-                Some((_, value)) => value.clone(),
-                None => return invalid(format!("the variable `{name}` does not exist")),
-            },
+            Term::Variable(name) => {
+                match self.variables.iter().rev().find(|(known, _)| known == name) {
+                    Some((_, value)) => value.clone(),
+                    None => return invalid(format!("the variable `{name}` does not exist")),
+                }
+            }
             Term::Function(name) => self.call(name, &[], dot, None)?,
             Term::Pipeline(pipeline) => self.pipeline(pipeline, dot)?,
         };
-        operand.fields.iter().try_fold(value, |value, name| field(&value, name))
+        operand
+            .fields
+            .iter()
+            .try_fold(value, |value, name| field(&value, name))
     }
 
-    fn call(&mut self, name: &str, operands: &[Operand], dot: &Value, last: Option<Value>) -> Result<Value> {
+    fn call(
+        &mut self,
+        name: &str,
+        operands: &[Operand],
+        dot: &Value,
+        last: Option<Value>,
+    ) -> Result<Value> {
         if name == "inputs" {
             return if operands.is_empty() && last.is_none() {
                 Ok(self.inputs.clone())

@@ -40,29 +40,52 @@ pub(super) enum Kind {
     Close,
 }
 
-/// Splits a template. Trim markers (`<<-` and `->>`) remove white space from the texts next to them.
+/// Splits a template. Trim markers (`<<-` and `->>`) remove white space from the texts next to
+/// them.
 pub(super) fn split(template: &str) -> Result<Vec<Segment>> {
     let mut segments = Vec::new();
     let mut rest = template;
     let mut trims_next = false;
     loop {
-        let (text, action) = rest.split_once(LEFT).map_or((rest, None), |(text, action)| (text, Some(action)));
-        let text = if trims_next { text.trim_start_matches(SPACE) } else { text };
+        let (text, action) = rest
+            .split_once(LEFT)
+            .map_or((rest, None), |(text, action)| (text, Some(action)));
+        let text = if trims_next {
+            text.trim_start_matches(SPACE)
+        } else {
+            text
+        };
         let Some(action) = action else {
             segments.push(Segment::Text(text.to_owned()));
             return Ok(segments);
         };
-        let trimmed = action.strip_prefix('-').filter(|action| action.starts_with(SPACE));
-        segments.push(Segment::Text(if trimmed.is_some() { text.trim_end_matches(SPACE) } else { text }.to_owned()));
+        let trimmed = action
+            .strip_prefix('-')
+            .filter(|action| action.starts_with(SPACE));
+        segments.push(Segment::Text(
+            if trimmed.is_some() {
+                text.trim_end_matches(SPACE)
+            } else {
+                text
+            }
+            .to_owned(),
+        ));
         let action = trimmed.unwrap_or(action);
         let comment = trimmed.map_or(action, |action| action.trim_start_matches(SPACE));
         if let Some(comment) = comment.strip_prefix("/*") {
-            let Some((_, after)) = comment.split_once("*/") else { return invalid("a comment is not closed") };
-            let Some((after, trims)) = strip_right(after) else { return invalid("a comment must fill its `<< >>`") };
+            let Some((_, after)) = comment.split_once("*/") else {
+                return invalid("a comment is not closed");
+            };
+            let Some((after, trims)) = strip_right(after) else {
+                return invalid("a comment must fill its `<< >>`");
+            };
             (rest, trims_next) = (after, trims);
             continue;
         }
-        let mut lexer = Lexer { rest: action, tokens: Vec::new() };
+        let mut lexer = Lexer {
+            rest: action,
+            tokens: Vec::new(),
+        };
         trims_next = lexer.run()?;
         rest = lexer.rest;
         segments.push(Segment::Action(lexer.tokens));
@@ -71,8 +94,13 @@ pub(super) fn split(template: &str) -> Result<Vec<Segment>> {
 
 /// Removes the right delimiter, and returns whether it trims the next text.
 fn strip_right(text: &str) -> Option<(&str, bool)> {
-    let trimming = text.strip_prefix(SPACE).and_then(|text| text.strip_prefix('-')).and_then(|text| text.strip_prefix(RIGHT));
-    trimming.map(|rest| (rest, true)).or_else(|| text.strip_prefix(RIGHT).map(|rest| (rest, false)))
+    let trimming = text
+        .strip_prefix(SPACE)
+        .and_then(|text| text.strip_prefix('-'))
+        .and_then(|text| text.strip_prefix(RIGHT));
+    trimming
+        .map(|rest| (rest, true))
+        .or_else(|| text.strip_prefix(RIGHT).map(|rest| (rest, false)))
 }
 
 struct Lexer<'t> {
@@ -89,7 +117,9 @@ impl Lexer<'_> {
                 self.rest = rest;
                 return Ok(trims);
             }
-            let Some(first) = self.rest.chars().next() else { return invalid("`<<` is not closed") };
+            let Some(first) = self.rest.chars().next() else {
+                return invalid("`<<` is not closed");
+            };
             if SPACE.contains(&first) {
                 self.advance(1);
                 spaced = true;
@@ -124,7 +154,9 @@ impl Lexer<'_> {
         match first {
             '"' => self.quoted(),
             '`' => {
-                let Some((text, _)) = self.rest[1..].split_once('`') else { return invalid("a raw string is not closed") };
+                let Some((text, _)) = self.rest[1..].split_once('`') else {
+                    return invalid("a raw string is not closed");
+                };
                 let constant = Kind::Constant(Value::text(text));
                 self.advance(text.len() + 2);
                 Ok(constant)
@@ -145,23 +177,37 @@ impl Lexer<'_> {
     }
 
     fn word(&mut self) -> String {
-        let length = self.rest.find(|letter| !is_word(letter)).unwrap_or(self.rest.len());
+        let length = self
+            .rest
+            .find(|letter| !is_word(letter))
+            .unwrap_or(self.rest.len());
         let word = self.rest[..length].to_owned();
         self.advance(length);
         word
     }
 
     fn number(&mut self) -> Result<Kind> {
-        let is_part = |letter: char| letter.is_ascii_alphanumeric() || matches!(letter, '.' | '_' | '+' | '-');
-        let length = self.rest.find(|letter| !is_part(letter)).unwrap_or(self.rest.len());
+        let is_part = |letter: char| {
+            letter.is_ascii_alphanumeric() || matches!(letter, '.' | '_' | '+' | '-')
+        };
+        let length = self
+            .rest
+            .find(|letter| !is_part(letter))
+            .unwrap_or(self.rest.len());
         let text = self.rest[..length].to_owned();
         self.advance(length);
-        let is_decimal = text.trim_start_matches(['+', '-']).bytes().all(|byte| byte.is_ascii_digit());
-        let has_base = text.trim_start_matches(['+', '-']).len() > 1 && text.trim_start_matches(['+', '-']).starts_with('0');
+        let is_decimal = text
+            .trim_start_matches(['+', '-'])
+            .bytes()
+            .all(|byte| byte.is_ascii_digit());
+        let has_base = text.trim_start_matches(['+', '-']).len() > 1
+            && text.trim_start_matches(['+', '-']).starts_with('0');
         let constant = match (text.parse::<i64>(), text.parse::<f64>()) {
             (Ok(integer), _) if !has_base => Value::Int(integer),
             // Go takes a float without a fraction for an integer.
-            (_, Ok(float)) if !is_decimal && float.is_finite() && float.fract() != 0.0 => Value::Float(float),
+            (_, Ok(float)) if !is_decimal && float.is_finite() && float.fract() != 0.0 => {
+                Value::Float(float)
+            }
             (_, Ok(_)) => return unsupported(format!("the number `{text}` is not supported")),
             _ => return invalid(format!("invalid number `{text}`")),
         };

@@ -1,7 +1,9 @@
-//! A subset of Go's `text/template` with the functions of slim-sprig, for the templates in ResourceSets.
+//! A subset of Go's `text/template` with the functions of slim-sprig, for the templates in
+//! ResourceSets.
 //!
-//! `parse` turns a text into nodes, and `evaluate` executes them with `functions`. What Go evaluates but this module does not is
-//! an error of its own, so that a result is never a guess. A test compares results with Go's own library.
+//! `parse` turns a text into nodes, and `evaluate` executes them with `functions`. What Go
+//! evaluates but this module does not is an error of its own, so that a result is never a guess. A
+//! test compares results with Go's own library.
 
 mod evaluate;
 mod functions;
@@ -20,7 +22,8 @@ pub(crate) enum TemplateError {
     /// Go rejects the template too.
     #[error("{0}")]
     Invalid(String),
-    /// Go may evaluate the template, but this module does not, or it needs a value that only the cluster has.
+    /// Go may evaluate the template, but this module does not, or it needs a value that only the
+    /// cluster has.
     #[error("{0}")]
     Unsupported(String),
 }

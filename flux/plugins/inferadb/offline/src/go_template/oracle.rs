@@ -1,6 +1,11 @@
-//! Compares templates with Go's own library, which `flux-oracle` runs. What this module supports must give the same text, or fail
-//! in both.
-#![allow(clippy::unwrap_used, clippy::panic, clippy::print_stdout, reason = "tests")]
+//! Compares templates with Go's own library, which `flux-oracle` runs. What this module supports
+//! must give the same text, or fail in both.
+#![allow(
+    clippy::unwrap_used,
+    clippy::panic,
+    clippy::print_stdout,
+    reason = "tests"
+)]
 
 use serde_json::{Value as Json, json};
 
@@ -15,11 +20,13 @@ const TEMPLATES: &[&str] = &[
     "a <<- /* a comment */ ->> b<</* another */>>c",
     "<< if inputs.yes >>yes<< else >>no<< end >>",
     "<< if inputs.no >>1<< else if eq inputs.text \"Some-Text\" >>2<< else >>3<< end >>",
-    "<<- range $app := inputs.apps >>\n- << $app.name >>: << get $app \"port\" | default 80 >>\n<<- end >>",
+    "<<- range $app := inputs.apps >>\n- << $app.name >>: << get $app \"port\" | default 80 >>\n\
+     <<- end >>",
     "<< range $index, $app := inputs.apps >><< $index >>=<< $app.name >>,<< end >>",
     "<< range $key, $value := inputs.map >><< $key >>=<< $value >>,<< else >>none<< end >>",
     "<< range inputs.empty >>x<< else >>none<< end >>",
-    "<< range inputs.list >><< if eq . \"b\" >><< continue >><< end >><< if eq . \"d\" >><< break >><< end >><< . >><< end >>",
+    "<< range inputs.list >><< if eq . \"b\" >><< continue >><< end >><< if eq . \"d\" >><< \
+     break >><< end >><< . >><< end >>",
     "<< with inputs.map >><< .a >><< .missing >><< end >>",
     "<< with $x := inputs.map.a >><< $x >><< else >>none<< end >>",
     "<< with inputs.empty >>x<< else with inputs.text >><< . >><< end >>",
@@ -62,13 +69,17 @@ const TEMPLATES: &[&str] = &[
     "<< dict \"a\" 1 \"b\" (list 1 2) | toJson >>",
     "<< ternary \"a\" \"b\" inputs.yes >><< ternary \"a\" \"b\" false >>",
     "<< \"Some Name & Co. (UK)\" | slugify >><< \"--a__b--\" | slugify >>",
-    "<< slugify \"a very long name that has many words and must therefore be cut somewhere in the middle\" >>",
-    "<< regexReplaceAll \"[^a-z]+\" \"ab12cd\" \"-\" >><< regexMatch \"^a\" \"abc\" >><< regexFind \"[0-9]+\" \"a12b\" >>",
-    "<< regexReplaceAll \"a(b)\" \"abab\" \"${1}x\" >><< regexReplaceAll \"a(b)\" \"abab\" \"$1x\" >>",
+    "<< slugify \"a very long name that has many words and must therefore be cut somewhere in \
+     the middle\" >>",
+    "<< regexReplaceAll \"[^a-z]+\" \"ab12cd\" \"-\" >><< regexMatch \"^a\" \"abc\" >><< \
+     regexFind \"[0-9]+\" \"a12b\" >>",
+    "<< regexReplaceAll \"a(b)\" \"abab\" \"${1}x\" >><< regexReplaceAll \"a(b)\" \"abab\" \
+     \"$1x\" >>",
     "<< sha256sum \"a\" >><< adler32sum \"a\" >><< b64enc \"a\" >><< b64dec \"YQ==\" >>",
     "<< fromJson \"{\\\"a\\\": [1, 2.5, null]}\" >>",
     "<< inputs\n.text >>",
-    "<< inputs.list | join \",\" >><< splitList \"-\" \"a-b\" | first >><< (split \"-\" \"a-b\")._1 >>",
+    "<< inputs.list | join \",\" >><< splitList \"-\" \"a-b\" | first >><< (split \"-\" \
+     \"a-b\")._1 >>",
 ];
 
 /// Arguments of generated calls.
@@ -204,9 +215,16 @@ fn generated() -> Vec<String> {
         let function = choose(FUNCTIONS);
         let count = choose(&["", ".", "..", "...", ".", ".."]).len();
         let mut arguments: Vec<&str> = (0..count).map(|_| choose(ARGUMENTS)).collect();
-        let piped = if choose(&["", "piped"]).is_empty() { None } else { arguments.pop() };
+        let piped = if choose(&["", "piped"]).is_empty() {
+            None
+        } else {
+            arguments.pop()
+        };
         let call = format!("{function} {}", arguments.join(" "));
-        piped.map_or_else(|| format!("<< {call} >>"), |piped| format!("<< {piped} | {call} >>"))
+        piped.map_or_else(
+            || format!("<< {call} >>"),
+            |piped| format!("<< {piped} | {call} >>"),
+        )
     };
     (0..GENERATED).map(call).collect()
 }
@@ -214,15 +232,25 @@ fn generated() -> Vec<String> {
 #[test]
 #[ignore = "needs flux-oracle"]
 fn renders_templates_like_go() {
-    let templates: Vec<String> = TEMPLATES.iter().map(|template| (*template).to_owned()).chain(generated()).collect();
-    let requests: Vec<Json> = templates.iter().map(|template| json!({"template": template, "inputs": inputs()})).collect();
+    let templates: Vec<String> = TEMPLATES
+        .iter()
+        .map(|template| (*template).to_owned())
+        .chain(generated())
+        .collect();
+    let requests: Vec<Json> = templates
+        .iter()
+        .map(|template| json!({"template": template, "inputs": inputs()}))
+        .collect();
     let answers = test_support::oracle::ask("flux-oracle", &requests);
     let inputs = Value::from_json(&inputs());
     let mut equal = 0;
     let mut unsupported = 0;
     let mut different = Vec::new();
     for (index, (template, theirs)) in templates.iter().zip(&answers).enumerate() {
-        match (Template::parse(template).and_then(|parsed| parsed.render(&inputs)), &theirs["text"]) {
+        match (
+            Template::parse(template).and_then(|parsed| parsed.render(&inputs)),
+            &theirs["text"],
+        ) {
             (Ok(ours), Json::String(theirs)) if ours == *theirs => equal += 1,
             (Err(TemplateError::Invalid(_)), Json::Null) => equal += 1,
             (Err(TemplateError::Unsupported(_)), _) if index >= TEMPLATES.len() => unsupported += 1,
@@ -230,6 +258,14 @@ fn renders_templates_like_go() {
         }
     }
     println!("{equal} equal, {unsupported} not supported");
-    assert!(different.is_empty(), "{} differ:\n{}", different.len(), different.join("\n"));
-    assert!(equal > GENERATED * 9 / 10, "only {equal} templates are supported");
+    assert!(
+        different.is_empty(),
+        "{} differ:\n{}",
+        different.len(),
+        different.join("\n")
+    );
+    assert!(
+        equal > GENERATED * 9 / 10,
+        "only {equal} templates are supported"
+    );
 }

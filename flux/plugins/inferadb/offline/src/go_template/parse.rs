@@ -11,9 +11,21 @@ const MAX_DEPTH: usize = 100;
 pub(super) enum Node {
     Text(String),
     Action(Pipeline),
-    If { condition: Pipeline, then: Vec<Node>, otherwise: Vec<Node> },
-    With { value: Pipeline, then: Vec<Node>, otherwise: Vec<Node> },
-    Range { items: Pipeline, body: Vec<Node>, otherwise: Vec<Node> },
+    If {
+        condition: Pipeline,
+        then: Vec<Node>,
+        otherwise: Vec<Node>,
+    },
+    With {
+        value: Pipeline,
+        then: Vec<Node>,
+        otherwise: Vec<Node>,
+    },
+    Range {
+        items: Pipeline,
+        body: Vec<Node>,
+        otherwise: Vec<Node>,
+    },
     Break,
     Continue,
 }
@@ -45,7 +57,10 @@ pub(super) enum Term {
 }
 
 pub(super) fn parse(template: &str) -> Result<Vec<Node>> {
-    let mut parser = Parser { segments: split(template)?.into_iter(), depth: 0 };
+    let mut parser = Parser {
+        segments: split(template)?.into_iter(),
+        depth: 0,
+    };
     match parser.block()? {
         (nodes, Ending::Template) => Ok(nodes),
         (_, Ending::End) => invalid("unexpected `end`"),
@@ -75,7 +90,10 @@ impl Parser {
                     nodes.push(Node::Text(text));
                     continue;
                 }
-                Segment::Action(tokens) => Tokens { tokens: tokens.into_iter().peekable(), depth: 0 },
+                Segment::Action(tokens) => Tokens {
+                    tokens: tokens.into_iter().peekable(),
+                    depth: 0,
+                },
             };
             let keyword = tokens.keyword();
             nodes.push(match keyword.as_deref() {
@@ -90,7 +108,11 @@ impl Parser {
                 Some("range") => {
                     let items = tokens.only_pipeline(2)?;
                     let (body, otherwise) = self.branches("range")?;
-                    Node::Range { items, body, otherwise }
+                    Node::Range {
+                        items,
+                        body,
+                        otherwise,
+                    }
                 }
                 Some(keyword @ ("if" | "with")) => self.condition(keyword, &mut tokens)?,
                 Some(keyword) => return unsupported(format!("`{keyword}` is not supported")),
@@ -103,8 +125,16 @@ impl Parser {
         let value = tokens.only_pipeline(1)?;
         let (then, otherwise) = self.branches(keyword)?;
         Ok(match keyword {
-            "if" => Node::If { condition: value, then, otherwise },
-            _ => Node::With { value, then, otherwise },
+            "if" => Node::If {
+                condition: value,
+                then,
+                otherwise,
+            },
+            _ => Node::With {
+                value,
+                then,
+                otherwise,
+            },
         })
     }
 
@@ -120,11 +150,15 @@ impl Parser {
             Ending::End => Vec::new(),
             Ending::Else(mut tokens) => match tokens.keyword() {
                 // This shares the `end`.
-                Some(next) if next == keyword && keyword != "range" => vec![self.condition(keyword, &mut tokens)?],
+                Some(next) if next == keyword && keyword != "range" => {
+                    vec![self.condition(keyword, &mut tokens)?]
+                }
                 Some(next) => return invalid(format!("unexpected `else {next}`")),
                 None => {
                     tokens.finish()?;
-                    let (nodes, Ending::End) = self.block()? else { return invalid("`else` has no `end`") };
+                    let (nodes, Ending::End) = self.block()? else {
+                        return invalid("`else` has no `end`");
+                    };
                     nodes
                 }
             },
@@ -143,7 +177,10 @@ struct Tokens {
 impl Tokens {
     /// Removes and returns the keyword that the action starts with.
     fn keyword(&mut self) -> Option<String> {
-        const KEYWORDS: [&str; 10] = ["if", "else", "end", "range", "with", "break", "continue", "define", "template", "block"];
+        const KEYWORDS: [&str; 10] = [
+            "if", "else", "end", "range", "with", "break", "continue", "define", "template",
+            "block",
+        ];
         let is_keyword = |token: &Token| matches!(&token.kind, Kind::Word(word) if KEYWORDS.contains(&word.as_str()));
         match self.tokens.next_if(is_keyword)?.kind {
             Kind::Word(word) => Some(word),
@@ -156,10 +193,15 @@ impl Tokens {
     }
 
     fn finish(&mut self) -> Result<()> {
-        if self.tokens.peek().is_some() { invalid("unexpected text before `>>`") } else { Ok(()) }
+        if self.tokens.peek().is_some() {
+            invalid("unexpected text before `>>`")
+        } else {
+            Ok(())
+        }
     }
 
-    /// Parses a pipeline that fills the rest of the action, and that sets at most `max_variables` variables.
+    /// Parses a pipeline that fills the rest of the action, and that sets at most `max_variables`
+    /// variables.
     fn only_pipeline(&mut self, max_variables: usize) -> Result<Pipeline> {
         let mut variables = Vec::new();
         let mut after = self.tokens.clone();
@@ -169,7 +211,11 @@ impl Tokens {
                 Some(Kind::Comma) if variables.len() < max_variables => {}
                 Some(kind @ (Kind::Declare | Kind::Assign)) => {
                     self.tokens = after;
-                    let pipeline = Pipeline { variables, assigns: kind == Kind::Assign, ..self.pipeline()? };
+                    let pipeline = Pipeline {
+                        variables,
+                        assigns: kind == Kind::Assign,
+                        ..self.pipeline()?
+                    };
                     return self.finish().map(|()| pipeline);
                 }
                 _ => break,
@@ -188,20 +234,29 @@ impl Tokens {
             }
             match operands.first() {
                 None => return invalid("a command is missing"),
-                Some(Operand { term: Term::Constant(_) | Term::Dot, fields }) if !commands.is_empty() && fields.is_empty() => {
+                Some(Operand {
+                    term: Term::Constant(_) | Term::Dot,
+                    fields,
+                }) if !commands.is_empty() && fields.is_empty() => {
                     return invalid("only a function can follow `|`");
                 }
                 Some(_) => commands.push(operands),
             }
             if !self.next_if(&Kind::Pipe) {
-                return Ok(Pipeline { variables: Vec::new(), assigns: false, commands });
+                return Ok(Pipeline {
+                    variables: Vec::new(),
+                    assigns: false,
+                    commands,
+                });
             }
         }
     }
 
     fn operand(&mut self) -> Result<Option<Operand>> {
         let is_end = |token: &Token| matches!(token.kind, Kind::Pipe | Kind::Close);
-        let Some(token) = self.tokens.next_if(|token| !is_end(token)) else { return Ok(None) };
+        let Some(token) = self.tokens.next_if(|token| !is_end(token)) else {
+            return Ok(None);
+        };
         let mut fields = Vec::new();
         let term = match token.kind {
             Kind::Constant(value) => Term::Constant(value),
@@ -231,7 +286,10 @@ impl Tokens {
             }
             _ => return invalid("unexpected `=`, `:=` or `,`"),
         };
-        while let Some(token) = self.tokens.next_if(|token| !token.spaced && matches!(token.kind, Kind::Field(_))) {
+        while let Some(token) = self
+            .tokens
+            .next_if(|token| !token.spaced && matches!(token.kind, Kind::Field(_)))
+        {
             if let Kind::Field(name) = token.kind {
                 fields.push(name);
             }
@@ -240,7 +298,11 @@ impl Tokens {
             return invalid("a constant has no keys");
         }
         // Go requires white space between operands.
-        if self.tokens.peek().is_some_and(|next| !next.spaced && !is_end(next)) {
+        if self
+            .tokens
+            .peek()
+            .is_some_and(|next| !next.spaced && !is_end(next))
+        {
             return invalid("white space is missing between two arguments");
         }
         Ok(Some(Operand { term, fields }))

@@ -19,7 +19,8 @@ pub(crate) enum Value {
     Bool(bool),
     /// The type `int`, which constants have.
     Int(i64),
-    /// The type `int64`, which integers in inputs have. Go does not accept one in place of the other.
+    /// The type `int64`, which integers in inputs have. Go does not accept one in place of the
+    /// other.
     Int64(i64),
     Float(f64),
     Text(String),
@@ -42,17 +43,22 @@ impl Value {
         Value::Map(Rc::new(entries.into_iter().collect()))
     }
 
-    /// Converts a value like the JSON decoder of Kubernetes, which distinguishes integers from floats.
+    /// Converts a value like the JSON decoder of Kubernetes, which distinguishes integers from
+    /// floats.
     pub(crate) fn from_json(value: &serde_json::Value) -> Self {
         match value {
             serde_json::Value::Null => Value::Nil,
             serde_json::Value::Bool(value) => Value::Bool(*value),
-            serde_json::Value::Number(number) => {
-                number.as_i64().map_or_else(|| Value::Float(number.as_f64().unwrap_or_default()), Value::Int64)
-            }
+            serde_json::Value::Number(number) => number.as_i64().map_or_else(
+                || Value::Float(number.as_f64().unwrap_or_default()),
+                Value::Int64,
+            ),
             serde_json::Value::String(text) => Value::Text(text.clone()),
             serde_json::Value::Array(items) => Value::list(items.iter().map(Value::from_json)),
-            serde_json::Value::Object(map) => Value::map(map.iter().map(|(key, item)| (key.clone(), Value::from_json(item)))),
+            serde_json::Value::Object(map) => Value::map(
+                map.iter()
+                    .map(|(key, item)| (key.clone(), Value::from_json(item))),
+            ),
         }
     }
 
@@ -61,13 +67,16 @@ impl Value {
             Value::Nil => serde_json::Value::Null,
             Value::Bool(value) => (*value).into(),
             Value::Int(value) | Value::Int64(value) => (*value).into(),
-            Value::Float(value) => {
-                yaml::number_from_float(*value).map_or(serde_json::Value::Null, |number: Number| number.into())
-            }
+            Value::Float(value) => yaml::number_from_float(*value)
+                .map_or(serde_json::Value::Null, |number: Number| number.into()),
             Value::Text(text) => text.clone().into(),
-            Value::List(items) => serde_json::Value::Array(items.iter().map(Value::to_json).collect::<Result<_>>()?),
+            Value::List(items) => {
+                serde_json::Value::Array(items.iter().map(Value::to_json).collect::<Result<_>>()?)
+            }
             Value::Map(map) => {
-                let entries = map.iter().map(|(key, item)| Ok((key.clone(), item.to_json()?)));
+                let entries = map
+                    .iter()
+                    .map(|(key, item)| Ok((key.clone(), item.to_json()?)));
                 serde_json::Value::Object(entries.collect::<Result<_>>()?)
             }
             Value::Unknown(description) => return unknown(description),
@@ -142,7 +151,9 @@ impl Value {
 }
 
 pub(super) fn unknown<T>(description: &str) -> Result<T> {
-    unsupported(format!("it needs {description}, which only the cluster knows"))
+    unsupported(format!(
+        "it needs {description}, which only the cluster knows"
+    ))
 }
 
 pub(super) fn too_large<T>() -> Result<T> {
@@ -165,7 +176,11 @@ pub(super) fn field(value: &Value, name: &str) -> Result<Value> {
 /// Formats a float like `strconv.FormatFloat(value, 'g', -1, 64)`.
 fn print_float(value: f64) -> String {
     if !value.is_finite() {
-        return if value.is_nan() { "NaN".to_owned() } else { format!("{}Inf", if value > 0.0 { "+" } else { "-" }) };
+        return if value.is_nan() {
+            "NaN".to_owned()
+        } else {
+            format!("{}Inf", if value > 0.0 { "+" } else { "-" })
+        };
     }
     let scientific = format!("{value:e}");
     let (mantissa, exponent) = scientific.split_once('e').unwrap_or((&scientific, "0"));
@@ -173,7 +188,11 @@ fn print_float(value: f64) -> String {
     if (-4..6).contains(&exponent) {
         return value.to_string();
     }
-    format!("{mantissa}e{}{:02}", if exponent < 0 { '-' } else { '+' }, exponent.abs())
+    format!(
+        "{mantissa}e{}{:02}",
+        if exponent < 0 { '-' } else { '+' },
+        exponent.abs()
+    )
 }
 
 /// Quotes a text like Go's verb `%q`.

@@ -20,7 +20,10 @@ pub(crate) enum ChartReference {
 }
 
 /// Returns the chart that a release uses, or why it is unknown.
-pub(crate) fn chart_reference(cluster: &Cluster, release: &Object) -> std::result::Result<ChartReference, String> {
+pub(crate) fn chart_reference(
+    cluster: &Cluster,
+    release: &Object,
+) -> std::result::Result<ChartReference, String> {
     match definition(cluster, release)? {
         Definition::HelmChart { spec, namespace } => {
             let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
@@ -29,38 +32,65 @@ pub(crate) fn chart_reference(cluster: &Cluster, release: &Object) -> std::resul
             if reference["kind"] == "HelmRepository" || !reference["kind"].is_string() {
                 let version = text(&spec["version"]);
                 if version.is_empty() {
-                    return Err(format!("its chart `{name}` has no version. Set one to render it."));
+                    return Err(format!(
+                        "its chart `{name}` has no version. Set one to render it."
+                    ));
                 }
                 return Ok(ChartReference::Repository { name, version });
             }
-            Ok(ChartReference::Path { source: source_name(reference, namespace), path: name })
+            Ok(ChartReference::Path {
+                source: source_name(reference, namespace),
+                path: name,
+            })
         }
         Definition::OciRepository(source) => {
             let spec = &source.0["spec"];
-            let name = spec["url"].as_str().unwrap_or_default().trim_end_matches('/').rsplit('/').next().unwrap_or_default();
-            let reference = |field: &str| spec["ref"][field].as_str().filter(|text| !text.is_empty());
+            let name = spec["url"]
+                .as_str()
+                .unwrap_or_default()
+                .trim_end_matches('/')
+                .rsplit('/')
+                .next()
+                .unwrap_or_default();
+            let reference =
+                |field: &str| spec["ref"][field].as_str().filter(|text| !text.is_empty());
             if name.is_empty() {
                 return Err(format!("OCIRepository {} has no `url`", source.name()));
             }
-            // `digest` takes precedence over `semver`, and `semver` over `tag`. A tag next to a digest says which version it is.
+            // `digest` takes precedence over `semver`, and `semver` over `tag`. A tag next to a
+            // digest says which version it is.
             match (reference("digest"), reference("semver"), reference("tag")) {
                 (None, Some(range), _) => Err(format!(
-                    "OCIRepository {} uses the latest version in `{range}`. Remove `ref.semver` and set `ref.tag` to render the chart.",
+                    "OCIRepository {} uses the latest version in `{range}`. Remove `ref.semver` \
+                     and set `ref.tag` to render the chart.",
                     source.name()
                 )),
-                (_, _, Some(tag)) => Ok(ChartReference::Repository { name: name.to_owned(), version: tag.to_owned() }),
-                (_, _, None) => Err(format!("OCIRepository {} has no `ref.tag`. Set it to render the chart.", source.name())),
+                (_, _, Some(tag)) => Ok(ChartReference::Repository {
+                    name: name.to_owned(),
+                    version: tag.to_owned(),
+                }),
+                (_, _, None) => Err(format!(
+                    "OCIRepository {} has no `ref.tag`. Set it to render the chart.",
+                    source.name()
+                )),
             }
         }
     }
 }
 
-/// Returns the kind and the `spec` of the HelmRepository or OCIRepository that a [`ChartReference::Repository`] comes from.
-pub(crate) fn chart_repository<'c>(cluster: &'c Cluster, release: &'c Object) -> Option<(&'static str, &'c Value)> {
+/// Returns the kind and the `spec` of the HelmRepository or OCIRepository that a
+/// [`ChartReference::Repository`] comes from.
+pub(crate) fn chart_repository<'c>(
+    cluster: &'c Cluster,
+    release: &'c Object,
+) -> Option<(&'static str, &'c Value)> {
     match definition(cluster, release).ok()? {
-        Definition::HelmChart { spec, namespace } => {
-            Some(("HelmRepository", cluster.sources.spec(&source_name(&spec["sourceRef"], namespace))?))
-        }
+        Definition::HelmChart { spec, namespace } => Some((
+            "HelmRepository",
+            cluster
+                .sources
+                .spec(&source_name(&spec["sourceRef"], namespace))?,
+        )),
         Definition::OciRepository(source) => Some(("OCIRepository", &source.0["spec"])),
     }
 }
@@ -70,19 +100,41 @@ pub(crate) enum ChartOrigin {
     /// A Helm repository or OCI registry, with the name of the chart.
     Repository(String),
     /// A folder or archive in a source, with the `valuesFiles` in that source.
-    Path { source: String, path: String, values_files: Vec<String> },
+    Path {
+        source: String,
+        path: String,
+        values_files: Vec<String>,
+    },
 }
 
 /// Returns where the chart of a release comes from, unless its `chartRef` does not exist.
 pub(crate) fn chart_origin(cluster: &Cluster, release: &Object) -> Option<ChartOrigin> {
-    let name = |path: &Value| Some(path.as_str()?.trim_end_matches('/').rsplit('/').next()?.to_owned());
+    let name = |path: &Value| {
+        Some(
+            path.as_str()?
+                .trim_end_matches('/')
+                .rsplit('/')
+                .next()?
+                .to_owned(),
+        )
+    };
     Some(match definition(cluster, release).ok()? {
-        Definition::OciRepository(source) => ChartOrigin::Repository(name(&source.0["spec"]["url"])?),
-        Definition::HelmChart { spec, .. } if spec["sourceRef"]["kind"].as_str().is_none_or(|kind| kind == "HelmRepository") => {
+        Definition::OciRepository(source) => {
+            ChartOrigin::Repository(name(&source.0["spec"]["url"])?)
+        }
+        Definition::HelmChart { spec, .. }
+            if spec["sourceRef"]["kind"]
+                .as_str()
+                .is_none_or(|kind| kind == "HelmRepository") =>
+        {
             ChartOrigin::Repository(name(&spec["chart"])?)
         }
         Definition::HelmChart { spec, namespace } => {
-            let files = spec["valuesFiles"].as_array().into_iter().flatten().chain([&spec["valuesFile"]]);
+            let files = spec["valuesFiles"]
+                .as_array()
+                .into_iter()
+                .flatten()
+                .chain([&spec["valuesFile"]]);
             ChartOrigin::Path {
                 source: source_name(&spec["sourceRef"], namespace),
                 path: spec["chart"].as_str()?.to_owned(),
@@ -102,24 +154,42 @@ enum Definition<'c> {
     OciRepository(&'c Object),
 }
 
-fn definition<'c>(cluster: &'c Cluster, release: &'c Object) -> std::result::Result<Definition<'c>, String> {
+fn definition<'c>(
+    cluster: &'c Cluster,
+    release: &'c Object,
+) -> std::result::Result<Definition<'c>, String> {
     let spec = &release.0["spec"];
     if spec["chart"]["spec"].is_object() {
-        return Ok(Definition::HelmChart { spec: &spec["chart"]["spec"], namespace: release.namespace() });
+        return Ok(Definition::HelmChart {
+            spec: &spec["chart"]["spec"],
+            namespace: release.namespace(),
+        });
     }
     let reference = &spec["chartRef"];
-    let namespace = reference["namespace"].as_str().unwrap_or(release.namespace());
+    let namespace = reference["namespace"]
+        .as_str()
+        .unwrap_or(release.namespace());
     let kind = reference["kind"].as_str().unwrap_or_default();
     let name = reference["name"].as_str().unwrap_or_default();
     let object = cluster
         .kustomizations
         .iter()
         .flat_map(Applier::objects)
-        .find(|object| object.is(FLUX_SOURCE_GROUP, kind) && object.namespace() == namespace && object.name() == name);
+        .find(|object| {
+            object.is(FLUX_SOURCE_GROUP, kind)
+                && object.namespace() == namespace
+                && object.name() == name
+        });
     match (kind, object) {
         ("OCIRepository", Some(source)) => Ok(Definition::OciRepository(source)),
-        ("HelmChart", Some(chart)) => Ok(Definition::HelmChart { spec: &chart.0["spec"], namespace: chart.namespace() }),
-        _ => Err(format!("its chart comes from the {kind} `{namespace}/{name}`, which does not exist in this cluster")),
+        ("HelmChart", Some(chart)) => Ok(Definition::HelmChart {
+            spec: &chart.0["spec"],
+            namespace: chart.namespace(),
+        }),
+        _ => Err(format!(
+            "its chart comes from the {kind} `{namespace}/{name}`, which does not exist in this \
+             cluster"
+        )),
     }
 }
 
@@ -133,7 +203,11 @@ pub(super) fn find_chart(
 ) -> Result<Arc<Tree>> {
     let options = match definition(cluster, release).map_err(Error::NotRendered)? {
         Definition::HelmChart { spec, .. } => {
-            let files = spec["valuesFiles"].as_array().into_iter().flatten().filter_map(Value::as_str);
+            let files = spec["valuesFiles"]
+                .as_array()
+                .into_iter()
+                .flatten()
+                .filter_map(Value::as_str);
             ChartOptions {
                 values_files: files.map(str::to_owned).collect(),
                 ignore_missing_values_files: spec["ignoreMissingValuesFiles"] == true,
@@ -143,8 +217,17 @@ pub(super) fn find_chart(
             // The folder that replaces an OCIRepository is the chart itself.
             let key = format!("OCIRepository/{}/{}", source.namespace(), source.name());
             if input.source_overrides.contains_key(&key) {
-                let source = cluster.sources.artifact(&key, input.tree, input.source_overrides, artifacts)?;
-                return Ok(Arc::new(charts::from_source(&source.tree, "", &ChartOptions::default())?));
+                let source = cluster.sources.artifact(
+                    &key,
+                    input.tree,
+                    input.source_overrides,
+                    artifacts,
+                )?;
+                return Ok(Arc::new(charts::from_source(
+                    &source.tree,
+                    "",
+                    &ChartOptions::default(),
+                )?));
             }
             ChartOptions::default()
         }
@@ -156,23 +239,39 @@ pub(super) fn find_chart(
                 Some(chart) if options.values_files.is_empty() => Ok(chart),
                 Some(chart) => Ok(Arc::new(charts::with_values_files(&chart, &options)?)),
                 None => {
-                    let paths: Vec<String> = candidates.iter().map(|path| format!("`{}`", path.display())).collect();
-                    let tried = if paths.is_empty() { String::new() } else { format!(" at {}", paths.join(", ")) };
+                    let paths: Vec<String> = candidates
+                        .iter()
+                        .map(|path| format!("`{}`", path.display()))
+                        .collect();
+                    let tried = if paths.is_empty() {
+                        String::new()
+                    } else {
+                        format!(" at {}", paths.join(", "))
+                    };
                     Err(Error::NotRendered(format!(
-                        "its chart {name} {version} was not found{tried}. Run `flux inferadb schemas`, or set the location of its folder or archive with `--chart-location`."
+                        "its chart {name} {version} was not found{tried}. Run `flux inferadb \
+                         schemas`, or set the location of its folder or archive with \
+                         `--chart-location`."
                     )))
                 }
             }
         }
         ChartReference::Path { source, path } => {
-            let artifact =
-                cluster.sources.artifact(&source, input.tree, input.source_overrides, artifacts).map_err(|error| match error {
+            let artifact = cluster
+                .sources
+                .artifact(&source, input.tree, input.source_overrides, artifacts)
+                .map_err(|error| match error {
                     Error::NoSource(source) => Error::NotRendered(format!(
-                        "its chart comes from {source}, which does not exist in this repository. Set a local folder for it with `--source {source}=DIR`."
+                        "its chart comes from {source}, which does not exist in this repository. \
+                         Set a local folder for it with `--source {source}=DIR`."
                     )),
                     other => other,
                 })?;
-            Ok(Arc::new(charts::from_source(&artifact.tree, &path, &options)?))
+            Ok(Arc::new(charts::from_source(
+                &artifact.tree,
+                &path,
+                &options,
+            )?))
         }
     }
 }

@@ -33,7 +33,11 @@ pub(crate) struct Charts {
 impl Charts {
     /// Uses the given locations, and then the downloads.
     pub(crate) fn new(locations: Vec<String>, downloads: Option<Downloads>) -> Self {
-        Charts { locations, downloads, read: Mutex::default() }
+        Charts {
+            locations,
+            downloads,
+            read: Mutex::default(),
+        }
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -41,16 +45,32 @@ impl Charts {
     }
 
     /// Returns the paths where the chart of a release may be.
-    pub(crate) fn candidates(&self, cluster: &Cluster, release: &Object, name: &str, version: &str) -> Result<Vec<PathBuf>> {
+    pub(crate) fn candidates(
+        &self,
+        cluster: &Cluster,
+        release: &Object,
+        name: &str,
+        version: &str,
+    ) -> Result<Vec<PathBuf>> {
         check_chart(name, version)?;
         // Archives are named after the chart, without the folder in the registry.
         let name = name.rsplit('/').next().unwrap_or(name);
         let paths = |location: &String| {
-            let path = location.replace("{{.Chart}}", name).replace("{{.Version}}", version);
+            let path = location
+                .replace("{{.Chart}}", name)
+                .replace("{{.Version}}", version);
             [PathBuf::from(&path), PathBuf::from(format!("{path}.tgz"))]
         };
-        let downloaded = self.downloads.as_ref().and_then(|downloads| downloads(cluster, release));
-        Ok(self.locations.iter().flat_map(paths).chain(downloaded).collect())
+        let downloaded = self
+            .downloads
+            .as_ref()
+            .and_then(|downloads| downloads(cluster, release));
+        Ok(self
+            .locations
+            .iter()
+            .flat_map(paths)
+            .chain(downloaded)
+            .collect())
     }
 
     /// Returns the files of the first of the `candidates` that `is_usable` accepts.
@@ -61,7 +81,10 @@ impl Charts {
         is_usable: fn(&Tree, &str) -> bool,
     ) -> Result<Option<Arc<Tree>>> {
         for path in candidates {
-            if let Some(chart) = self.read(path.clone())?.filter(|chart| is_usable(chart, version)) {
+            if let Some(chart) = self
+                .read(path.clone())?
+                .filter(|chart| is_usable(chart, version))
+            {
                 return Ok(Some(chart));
             }
         }
@@ -76,7 +99,10 @@ impl Charts {
         let chart = if path.is_dir() {
             Some(Arc::new(Tree::from_all_files(&path)?))
         } else if path.is_file() {
-            let bytes = std::fs::read(&path).map_err(|source| Error::Read { path: path.clone(), source })?;
+            let bytes = std::fs::read(&path).map_err(|source| Error::Read {
+                path: path.clone(),
+                source,
+            })?;
             Some(Arc::new(unpack(&bytes, &path.display().to_string())?))
         } else {
             None
@@ -86,18 +112,35 @@ impl Charts {
     }
 }
 
-/// Returns whether a chart has this version and can be rendered. Some folders contain only values and schemas.
+/// Returns whether a chart has this version and can be rendered. Some folders contain only values
+/// and schemas.
 pub(super) fn can_render(chart: &Tree, version: &str) -> bool {
     // Tags in registries contain `_` instead of `+`.
     let normalized = |version: &str| version.trim_start_matches('v').replace('_', "+");
-    let metadata = chart.text("Chart.yaml").ok().and_then(|text| yaml::parse_one(&text).ok()).map(|node| node.to_json());
+    let metadata = chart
+        .text("Chart.yaml")
+        .ok()
+        .and_then(|text| yaml::parse_one(&text).ok())
+        .map(|node| node.to_json());
     let metadata = metadata.unwrap_or_default();
-    let is_version = metadata["version"].as_str().is_some_and(|own| normalized(own) == normalized(version));
+    let is_version = metadata["version"]
+        .as_str()
+        .is_some_and(|own| normalized(own) == normalized(version));
     let is_included = |dependency: &Value| {
         let prefix = format!("charts/{}", dependency["name"].as_str().unwrap_or_default());
-        chart.files_below("charts").iter().any(|file| file.starts_with(&prefix))
+        chart
+            .files_below("charts")
+            .iter()
+            .any(|file| file.starts_with(&prefix))
     };
-    let is_umbrella = || chart.has_folder("charts") && metadata["dependencies"].as_array().into_iter().flatten().all(is_included);
+    let is_umbrella = || {
+        chart.has_folder("charts")
+            && metadata["dependencies"]
+                .as_array()
+                .into_iter()
+                .flatten()
+                .all(is_included)
+    };
     is_version && (chart.has_folder("templates") || chart.has_folder("crds") || is_umbrella())
 }
 
@@ -108,7 +151,9 @@ pub(crate) fn has_default_values(chart: &Tree, _: &str) -> bool {
 
 /// Unpacks an archive, in which all files are in one folder.
 pub(crate) fn unpack(bytes: &[u8], path: &str) -> Result<Tree> {
-    let invalid = |reason: &dyn std::fmt::Display| Error::Chart(format!("`{path}` is not a chart archive: {reason}"));
+    let invalid = |reason: &dyn std::fmt::Display| {
+        Error::Chart(format!("`{path}` is not a chart archive: {reason}"))
+    };
     let mut archive = tar::Archive::new(GzDecoder::new(bytes).take(MAX_BYTES));
     let mut files = BTreeMap::new();
     for entry in archive.entries().map_err(|error| invalid(&error))? {
@@ -116,11 +161,21 @@ pub(crate) fn unpack(bytes: &[u8], path: &str) -> Result<Tree> {
         if !entry.header().entry_type().is_file() {
             continue;
         }
-        let name = entry.path().map_err(|error| invalid(&error))?.to_string_lossy().replace('\\', "/");
-        let Some((_, name)) = name.trim_start_matches("./").split_once('/') else { continue };
-        let Some(name) = join("", name) else { return Err(invalid(&"it contains a path outside of the chart")) };
+        let name = entry
+            .path()
+            .map_err(|error| invalid(&error))?
+            .to_string_lossy()
+            .replace('\\', "/");
+        let Some((_, name)) = name.trim_start_matches("./").split_once('/') else {
+            continue;
+        };
+        let Some(name) = join("", name) else {
+            return Err(invalid(&"it contains a path outside of the chart"));
+        };
         let mut content = Vec::new();
-        entry.read_to_end(&mut content).map_err(|error| invalid(&error))?;
+        entry
+            .read_to_end(&mut content)
+            .map_err(|error| invalid(&error))?;
         files.insert(name, content);
     }
     Ok(Tree::from_memory(files))
@@ -139,11 +194,16 @@ pub(super) fn from_source(source: &Tree, path: &str, options: &ChartOptions) -> 
     let folder = join_secure(path);
     if source.has_file(&folder) {
         let chart = unpack(&source.bytes(&folder)?, &folder)?;
-        return replace_values(chart, &merge_values_files(source, options, join_secure)?, options);
+        return replace_values(
+            chart,
+            &merge_values_files(source, options, join_secure)?,
+            options,
+        );
     }
     if !source.has_file(&join(&folder, "Chart.yaml").unwrap_or_default()) {
         return Err(Error::Chart(format!(
-            "its source has no chart at `{path}`. Set `spec.chart.spec.chart` to a path from the root of the source."
+            "its source has no chart at `{path}`. Set `spec.chart.spec.chart` to a path from the \
+             root of the source."
         )));
     }
     let mut chart = source.subtree(&folder);
@@ -153,13 +213,28 @@ pub(super) fn from_source(source: &Tree, path: &str, options: &ChartOptions) -> 
     // Includes dependencies from the same source. Helm reports others as missing.
     for dependency in metadata["dependencies"].as_array().into_iter().flatten() {
         let name = dependency["name"].as_str().unwrap_or_default();
-        let Some(local) = dependency["repository"].as_str().and_then(|url| url.strip_prefix("file://")) else { continue };
+        let Some(local) = dependency["repository"]
+            .as_str()
+            .and_then(|url| url.strip_prefix("file://"))
+        else {
+            continue;
+        };
         let prefixes = [format!("charts/{name}/"), format!("charts/{name}-")];
-        let exists = chart.files_below("charts").iter().any(|file| prefixes.iter().any(|prefix| file.starts_with(prefix)));
-        let Some(from) = join(&folder, local).filter(|from| !exists && source.has_folder(from)) else { continue };
+        let exists = chart
+            .files_below("charts")
+            .iter()
+            .any(|file| prefixes.iter().any(|prefix| file.starts_with(prefix)));
+        let Some(from) = join(&folder, local).filter(|from| !exists && source.has_folder(from))
+        else {
+            continue;
+        };
         chart.insert_tree(&format!("charts/{name}"), &source.subtree(&from));
     }
-    replace_values(chart, &merge_values_files(source, options, join_secure)?, options)
+    replace_values(
+        chart,
+        &merge_values_files(source, options, join_secure)?,
+        options,
+    )
 }
 
 /// Returns a chart from a repository, with its own values files in place of `values.yaml`.
@@ -168,7 +243,11 @@ pub(super) fn with_values_files(chart: &Tree, options: &ChartOptions) -> Result<
     replace_values(chart.clone(), &values, options)
 }
 
-fn merge_values_files(files: &Tree, options: &ChartOptions, normalize: impl Fn(&str) -> String) -> Result<Value> {
+fn merge_values_files(
+    files: &Tree,
+    options: &ChartOptions,
+    normalize: impl Fn(&str) -> String,
+) -> Result<Value> {
     let mut values = GoValue::map();
     for file in &options.values_files {
         let path = normalize(file);
@@ -177,15 +256,21 @@ fn merge_values_files(files: &Tree, options: &ChartOptions, normalize: impl Fn(&
                 continue;
             }
             return Err(Error::Chart(format!(
-                "values file `{file}` does not exist. Correct `valuesFiles`, or set `ignoreMissingValuesFiles: true`."
+                "values file `{file}` does not exist. Correct `valuesFiles`, or set \
+                 `ignoreMissingValuesFiles: true`."
             )));
         }
-        let parsed = yaml::parse_one(&files.text(&path)?)
-            .map_err(|error| Error::Chart(format!("invalid YAML in values file `{file}`: {error}")))?;
+        let parsed = yaml::parse_one(&files.text(&path)?).map_err(|error| {
+            Error::Chart(format!("invalid YAML in values file `{file}`: {error}"))
+        })?;
         match parsed.to_json() {
             Value::Null => {}
             Value::Object(map) => values = merge(&values, &map_from_json(&map)),
-            _ => return Err(Error::Chart(format!("values file `{file}` is not a mapping"))),
+            _ => {
+                return Err(Error::Chart(format!(
+                    "values file `{file}` is not a mapping"
+                )));
+            }
         }
     }
     Ok(GoValue::Map(values).to_json(&mut Vec::new(), &mut Vec::new()))
@@ -196,9 +281,14 @@ fn replace_values(mut chart: Tree, values: &Value, options: &ChartOptions) -> Re
         return Ok(chart);
     }
     if !chart.has_file("values.yaml") {
-        return Err(Error::Chart("`valuesFiles` requires a chart with a `values.yaml`".to_owned()));
+        return Err(Error::Chart(
+            "`valuesFiles` requires a chart with a `values.yaml`".to_owned(),
+        ));
     }
-    chart.insert_tree("", &Tree::from_memory([("values.yaml".to_owned(), yaml::emit(values).into_bytes())]));
+    chart.insert_tree(
+        "",
+        &Tree::from_memory([("values.yaml".to_owned(), yaml::emit(values).into_bytes())]),
+    );
     Ok(chart)
 }
 
@@ -210,10 +300,20 @@ mod tests {
     fn a_chart_without_templates_needs_all_its_dependencies() {
         let chart = |dependencies: &str| {
             let metadata = format!("version: 1.0.0\ndependencies: [{dependencies}]\n");
-            let files = [("Chart.yaml", metadata.as_str()), ("charts/crds/Chart.yaml", "")];
-            Tree::from_memory(files.into_iter().map(|(path, text)| (path.to_owned(), text.as_bytes().to_vec())))
+            let files = [
+                ("Chart.yaml", metadata.as_str()),
+                ("charts/crds/Chart.yaml", ""),
+            ];
+            Tree::from_memory(
+                files
+                    .into_iter()
+                    .map(|(path, text)| (path.to_owned(), text.as_bytes().to_vec())),
+            )
         };
         assert!(can_render(&chart("{name: crds}"), "1.0.0"));
-        assert!(!can_render(&chart("{name: crds}, {name: grafana}"), "1.0.0"));
+        assert!(!can_render(
+            &chart("{name: crds}, {name: grafana}"),
+            "1.0.0"
+        ));
     }
 }

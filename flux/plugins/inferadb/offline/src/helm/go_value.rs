@@ -1,5 +1,5 @@
-//! Values with the reference semantics of Go's maps and slices. Helm and Flux modify values that are shared, which affects the
-//! result.
+//! Values with the reference semantics of Go's maps and slices. Helm and Flux modify values that
+//! are shared, which affects the result.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -20,7 +20,8 @@ pub(super) type List = Rc<RefCell<Vec<GoValue>>>;
 pub(super) enum GoValue {
     Null,
     Bool(bool),
-    /// Only `targetPath` creates integers. Numbers in YAML are floats, which templates print differently.
+    /// Only `targetPath` creates integers. Numbers in YAML are floats, which templates print
+    /// differently.
     Int(i64),
     Float(f64),
     Text(String),
@@ -40,13 +41,19 @@ impl GoValue {
             Value::Bool(value) => GoValue::Bool(*value),
             Value::Number(number) => GoValue::Float(number.as_f64().unwrap_or_default()),
             Value::String(text) => GoValue::Text(text.clone()),
-            Value::Array(items) => GoValue::List(Rc::new(RefCell::new(items.iter().map(GoValue::from_json).collect()))),
+            Value::Array(items) => GoValue::List(Rc::new(RefCell::new(
+                items.iter().map(GoValue::from_json).collect(),
+            ))),
             Value::Object(map) => GoValue::Map(map_from_json(map)),
         }
     }
 
     /// Returns the value as JSON. Adds the path and value of each integer to `integers`.
-    pub(super) fn to_json(&self, path: &mut Vec<PathSegment>, integers: &mut Vec<(Vec<PathSegment>, i64)>) -> Value {
+    pub(super) fn to_json(
+        &self,
+        path: &mut Vec<PathSegment>,
+        integers: &mut Vec<(Vec<PathSegment>, i64)>,
+    ) -> Value {
         match self {
             GoValue::Null => Value::Null,
             GoValue::Bool(value) => Value::Bool(*value),
@@ -54,7 +61,9 @@ impl GoValue {
                 integers.push((path.clone(), *number));
                 Value::from(*number)
             }
-            GoValue::Float(number) => yaml::number_from_float(*number).map_or(Value::Null, Value::Number),
+            GoValue::Float(number) => {
+                yaml::number_from_float(*number).map_or(Value::Null, Value::Number)
+            }
             GoValue::Text(text) => Value::String(text.clone()),
             GoValue::List(items) => {
                 let mut list = Vec::new();
@@ -79,11 +88,15 @@ impl GoValue {
 }
 
 pub(super) fn map_from_json(map: &serde_json::Map<String, Value>) -> Map {
-    Rc::new(RefCell::new(map.iter().map(|(key, item)| (key.clone(), GoValue::from_json(item))).collect()))
+    Rc::new(RefCell::new(
+        map.iter()
+            .map(|(key, item)| (key.clone(), GoValue::from_json(item)))
+            .collect(),
+    ))
 }
 
-/// Merges maps like Flux: `over` takes precedence, and nested maps are merged too. Null is a value, which later removes a default
-/// of the chart. The result shares the maps that only one side has.
+/// Merges maps like Flux: `over` takes precedence, and nested maps are merged too. Null is a value,
+/// which later removes a default of the chart. The result shares the maps that only one side has.
 pub(super) fn merge(base: &Map, over: &Map) -> Map {
     let mut merged = base.borrow().clone();
     for (key, item) in over.borrow().iter() {

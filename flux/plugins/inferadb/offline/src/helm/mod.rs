@@ -1,7 +1,7 @@
 //! Renders Helm releases as helm-controller installs them.
 //!
-//! Start reading in `release_renderer`: it finds the chart (`chart_source`), composes the values (`values`), runs `helm template`
-//! (`template`), and processes its output (`objects`).
+//! Start reading in `release_renderer`: it finds the chart (`chart_source`), composes the values
+//! (`values`), runs `helm template` (`template`), and processes its output (`objects`).
 
 mod chart_source;
 mod charts;
@@ -17,7 +17,9 @@ mod values;
 #[cfg(test)]
 mod values_oracle;
 
-pub(crate) use chart_source::{ChartOrigin, ChartReference, chart_origin, chart_reference, chart_repository};
+pub(crate) use chart_source::{
+    ChartOrigin, ChartReference, chart_origin, chart_reference, chart_repository,
+};
 pub(crate) use charts::{Charts, has_default_values, unpack};
 pub(crate) use names::{check_chart, is_api_version, is_version};
 pub(crate) use release_renderer::{ReleaseRenderer, Settings, release_name, release_namespace};

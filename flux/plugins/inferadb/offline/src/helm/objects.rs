@@ -1,5 +1,5 @@
-//! Turns the output of `helm template` into the objects that helm-controller applies: it runs post-renderers, adds labels and
-//! common metadata, and sets namespaces.
+//! Turns the output of `helm template` into the objects that helm-controller applies: it runs
+//! post-renderers, adds labels and common metadata, and sets namespaces.
 
 use std::collections::BTreeSet;
 
@@ -31,7 +31,8 @@ struct Document {
     is_crd: bool,
 }
 
-/// Returns the objects in the order in which Helm installs them: CustomResourceDefinitions, manifests, hooks.
+/// Returns the objects in the order in which Helm installs them: CustomResourceDefinitions,
+/// manifests, hooks.
 pub(super) fn process(
     output: &str,
     release: &Object,
@@ -43,8 +44,13 @@ pub(super) fn process(
     let documents = parse(output)?;
     let mut objects: Vec<Object> = Vec::new();
     if spec["install"]["crds"] != "Skip" {
-        let crds = documents.iter().filter(|one| one.is_crd).map(|one| Object(one.value.clone()));
-        objects.extend(crds.filter(|object| object.is("apiextensions.k8s.io", "CustomResourceDefinition")));
+        let crds = documents
+            .iter()
+            .filter(|one| one.is_crd)
+            .map(|one| Object(one.value.clone()));
+        objects.extend(
+            crds.filter(|object| object.is("apiextensions.k8s.io", "CustomResourceDefinition")),
+        );
     }
     let kept = objects.iter().map(Object::id).collect();
     let origin = json!({
@@ -56,7 +62,8 @@ pub(super) fn process(
     }
     let manifests = documents.into_iter().filter(|one| !one.is_crd).collect();
     let mut manifests = post_render_all(manifests, spec, &origin, renderer)?;
-    manifests.retain(|object| hook_events(&object.0).is_none_or(|events| runs_on_install(events, spec)));
+    manifests
+        .retain(|object| hook_events(&object.0).is_none_or(|events| runs_on_install(events, spec)));
     objects.append(&mut manifests);
     let own_scopes = Scopes::from_definitions(&objects);
     for object in &mut objects {
@@ -73,16 +80,20 @@ fn hook_events(value: &Value) -> Option<&str> {
 
 /// Returns whether helm-controller runs a hook when it installs the release.
 fn runs_on_install(events: &str, spec: &Value) -> bool {
-    events.split(',').any(|event| match event.trim().to_lowercase().as_str() {
-        "pre-install" | "post-install" => spec["install"]["disableHooks"] != true,
-        "test" | "test-success" => spec["test"]["enable"] == true,
-        _ => false,
-    })
+    events
+        .split(',')
+        .any(|event| match event.trim().to_lowercase().as_str() {
+            "pre-install" | "post-install" => spec["install"]["disableHooks"] != true,
+            "test" | "test-success" => spec["test"]["enable"] == true,
+            _ => false,
+        })
 }
 
 /// Adds labels or annotations. They replace existing ones.
 fn set_metadata(object: &mut Object, field: &str, values: &Value) {
-    let Some(values) = values.as_object().filter(|values| !values.is_empty()) else { return };
+    let Some(values) = values.as_object().filter(|values| !values.is_empty()) else {
+        return;
+    };
     let metadata = &mut object.0["metadata"];
     if !metadata[field].is_object() {
         metadata[field] = Value::Object(Map::new());
@@ -92,10 +103,17 @@ fn set_metadata(object: &mut Object, field: &str, values: &Value) {
     }
 }
 
-/// Runs the post-renderers as `postRenderStrategy` says, and adds common metadata and origin labels.
-fn post_render_all(documents: Vec<Document>, spec: &Value, origin: &Value, renderer: &Renderer) -> Result<Vec<Object>> {
-    let (hooks, manifests): (Vec<Document>, Vec<Document>) =
-        documents.into_iter().partition(|one| hook_events(&one.value).is_some());
+/// Runs the post-renderers as `postRenderStrategy` says, and adds common metadata and origin
+/// labels.
+fn post_render_all(
+    documents: Vec<Document>,
+    spec: &Value,
+    origin: &Value,
+    renderer: &Renderer,
+) -> Result<Vec<Object>> {
+    let (hooks, manifests): (Vec<Document>, Vec<Document>) = documents
+        .into_iter()
+        .partition(|one| hook_events(&one.value).is_some());
     let render = |documents: &[Document]| -> Result<Vec<Object>> {
         let mut objects = post_render(documents, &spec["postRenderers"], renderer)?;
         for object in &mut objects {
@@ -121,15 +139,22 @@ fn post_render_all(documents: Vec<Document>, spec: &Value, origin: &Value, rende
     }
 }
 
-/// Runs the post-renderers one after the other. Without any, the objects still pass through kustomize, since helm-controller uses
-/// it to add labels.
-fn post_render(documents: &[Document], post_renderers: &Value, renderer: &Renderer) -> Result<Vec<Object>> {
+/// Runs the post-renderers one after the other. Without any, the objects still pass through
+/// kustomize, since helm-controller uses it to add labels.
+fn post_render(
+    documents: &[Document],
+    post_renderers: &Value,
+    renderer: &Renderer,
+) -> Result<Vec<Object>> {
     if documents.is_empty() {
         return Ok(Vec::new());
     }
     let empty = [json!({})];
     let post_renderers = post_renderers.as_array().into_iter().flatten();
-    let mut steps: Vec<&Value> = post_renderers.map(|one| &one["kustomize"]).filter(|one| one.is_object()).collect();
+    let mut steps: Vec<&Value> = post_renderers
+        .map(|one| &one["kustomize"])
+        .filter(|one| one.is_object())
+        .collect();
     if steps.is_empty() {
         steps.extend(&empty);
     }
@@ -138,23 +163,33 @@ fn post_render(documents: &[Document], post_renderers: &Value, renderer: &Render
     for step in steps {
         let rendered = kustomize(&text, step, renderer)?;
         text = concat(rendered.documents.iter().map(|document| &document.text));
-        objects = rendered.documents.iter().map(|document| document.object.clone()).collect();
+        objects = rendered
+            .documents
+            .iter()
+            .map(|document| document.object.clone())
+            .collect();
     }
     Ok(objects)
 }
 
 fn concat<'t>(documents: impl Iterator<Item = &'t String>) -> String {
-    documents.flat_map(|text| ["---\n", text.as_str(), "\n"]).collect()
+    documents
+        .flat_map(|text| ["---\n", text.as_str(), "\n"])
+        .collect()
 }
 
 fn kustomize(text: &str, step: &Value, renderer: &Renderer) -> Result<Rendered> {
-    let patches = step["patches"].as_array().into_iter().flatten().map(|patch| {
-        let mut out = json!({"patch": patch["patch"]});
-        if patch["target"].is_object() {
-            out["target"] = patch["target"].clone();
-        }
-        out
-    });
+    let patches = step["patches"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .map(|patch| {
+            let mut out = json!({"patch": patch["patch"]});
+            if patch["target"].is_object() {
+                out["target"] = patch["target"].clone();
+            }
+            out
+        });
     let patches: Vec<Value> = patches.collect();
     let mut kustomization = json!({"resources": [INPUT_FILE]});
     if !patches.is_empty() {
@@ -165,31 +200,45 @@ fn kustomize(text: &str, step: &Value, renderer: &Renderer) -> Result<Rendered> 
     }
     let files = [
         (INPUT_FILE.to_owned(), text.to_owned().into_bytes()),
-        ("kustomization.yaml".to_owned(), yaml::emit(&kustomization).into_bytes()),
+        (
+            "kustomization.yaml".to_owned(),
+            yaml::emit(&kustomization).into_bytes(),
+        ),
     ];
     // The location in an error would be that of a temporary file.
-    renderer.render(&Tree::from_memory(files), "the release", &json!({})).map_err(|error| match error {
-        Error::Kustomize(message) => Error::PostRender(message),
-        other => Error::PostRender(other.to_string()),
-    })
+    renderer
+        .render(&Tree::from_memory(files), "the release", &json!({}))
+        .map_err(|error| match error {
+            Error::Kustomize(message) => Error::PostRender(message),
+            other => Error::PostRender(other.to_string()),
+        })
 }
 
-/// Splits the output of `helm template`. A comment before each document contains the file that it comes from.
+/// Splits the output of `helm template`. A comment before each document contains the file that it
+/// comes from.
 fn parse(output: &str) -> Result<Vec<Document>> {
     let mut documents = Vec::new();
     let mut text = String::new();
     let mut is_crd = false;
     let finish = |text: &mut String, is_crd: bool, documents: &mut Vec<Document>| -> Result<()> {
         let text = std::mem::take(text);
-        let node = yaml::parse_one(&text).map_err(|error| Error::Helm(format!("the output is not valid YAML: {error}")))?;
+        let node = yaml::parse_one(&text)
+            .map_err(|error| Error::Helm(format!("the output is not valid YAML: {error}")))?;
         let value = node.to_json();
         if value.is_object() {
-            documents.push(Document { text, value, is_crd });
+            documents.push(Document {
+                text,
+                value,
+                is_crd,
+            });
         }
         Ok(())
     };
     for line in output.lines() {
-        if line.strip_prefix("---").is_some_and(|rest| rest.trim_start().is_empty() || rest.trim_start().starts_with('#')) {
+        if line
+            .strip_prefix("---")
+            .is_some_and(|rest| rest.trim_start().is_empty() || rest.trim_start().starts_with('#'))
+        {
             finish(&mut text, is_crd, &mut documents)?;
             continue;
         }

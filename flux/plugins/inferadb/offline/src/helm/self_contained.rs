@@ -1,5 +1,6 @@
-//! Prepares a chart for a helm that is not confined. A schema of values is the only part of a chart that makes helm read a file
-//! or URL, so helm gets only schemas and archives that the plugin has checked and written itself.
+//! Prepares a chart for a helm that is not confined. A schema of values is the only part of a chart
+//! that makes helm read a file or URL, so helm gets only schemas and archives that the plugin has
+//! checked and written itself.
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
@@ -12,25 +13,43 @@ use crate::tree::Tree;
 
 /// How many archives may be inside of each other.
 const MAX_DEPTH: usize = 8;
-/// They set the URL that `#` refers to. Helm loads it if it spells the URL differently, as it does for `file:/PATH`.
+/// They set the URL that `#` refers to. Helm loads it if it spells the URL differently, as it does
+/// for `file:/PATH`.
 const IDS: [&str; 2] = ["$id", "id"];
 const REFERENCES: [&str; 3] = ["$ref", "$dynamicRef", "$recursiveRef"];
 
 /// Returns an equivalent chart. Fails if a schema refers to anything outside of itself.
 pub(super) fn rewrite(chart: &Tree) -> Result<Tree> {
     let rewrite = |path: &str| Ok((path.to_owned(), rewrite_file(path, chart.bytes(path)?, 0)?));
-    Ok(Tree::from_memory(chart.files_below("").into_iter().map(rewrite).collect::<Result<Vec<_>>>()?))
+    Ok(Tree::from_memory(
+        chart
+            .files_below("")
+            .into_iter()
+            .map(rewrite)
+            .collect::<Result<Vec<_>>>()?,
+    ))
 }
 
 fn rewrite_file(path: &str, content: Vec<u8>, depth: usize) -> Result<Vec<u8>> {
-    let refuse = |what: &str| Error::NotRendered(format!("`{path}` in its chart {what}. {}", confinement::ADVICE));
+    let refuse = |what: &str| {
+        Error::NotRendered(format!(
+            "`{path}` in its chart {what}. {}",
+            confinement::ADVICE
+        ))
+    };
     // Some file systems ignore the case.
     let name = path.to_uppercase().to_lowercase();
     if name.contains("values.schema.json") {
-        let text = content.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&content);
-        let mut schema: Value = serde_json::from_slice(text).map_err(|_| refuse("is not valid JSON"))?;
+        let text = content
+            .strip_prefix("\u{feff}".as_bytes())
+            .unwrap_or(&content);
+        let mut schema: Value =
+            serde_json::from_slice(text).map_err(|_| refuse("is not valid JSON"))?;
         // References to the schema itself need no name for it.
-        schema.as_object_mut().into_iter().for_each(|root| root.retain(|key, _| !IDS.contains(&key.as_str())));
+        schema
+            .as_object_mut()
+            .into_iter()
+            .for_each(|root| root.retain(|key, _| !IDS.contains(&key.as_str())));
         return match find_outside_reference(&schema) {
             Some(reference) => Err(refuse(&format!("refers to `{reference}`"))),
             None => Ok(schema.to_string().into_bytes()),
@@ -50,25 +69,37 @@ fn rewrite_file(path: &str, content: Vec<u8>, depth: usize) -> Result<Vec<u8>> {
         let mut header = tar::Header::new_gnu();
         header.set_size(content.len() as u64);
         header.set_mode(0o644);
-        archive.append_data(&mut header, format!("chart/{file}"), content.as_slice()).map_err(failed)?;
+        archive
+            .append_data(&mut header, format!("chart/{file}"), content.as_slice())
+            .map_err(failed)?;
     }
-    archive.into_inner().and_then(GzEncoder::finish).map_err(failed)
+    archive
+        .into_inner()
+        .and_then(GzEncoder::finish)
+        .map_err(failed)
 }
 
 fn find_outside_reference(schema: &Value) -> Option<&str> {
     match schema {
         Value::Array(items) => items.iter().find_map(find_outside_reference),
-        Value::Object(map) => map.iter().find_map(|(key, value)| match (key.as_str(), value.as_str()) {
-            (key, Some(url)) if REFERENCES.contains(&key) || (IDS.contains(&key) && has_reference(schema)) => {
-                (!url.starts_with('#')).then_some(url)
-            }
-            ("$schema", Some(url)) => {
-                let is_built_in =
-                    ["http://json-schema.org/", "https://json-schema.org/"].iter().any(|site| url.starts_with(site));
-                (!is_built_in).then_some(url)
-            }
-            _ => find_outside_reference(value),
-        }),
+        Value::Object(map) => {
+            map.iter()
+                .find_map(|(key, value)| match (key.as_str(), value.as_str()) {
+                    (key, Some(url))
+                        if REFERENCES.contains(&key)
+                            || (IDS.contains(&key) && has_reference(schema)) =>
+                    {
+                        (!url.starts_with('#')).then_some(url)
+                    }
+                    ("$schema", Some(url)) => {
+                        let is_built_in = ["http://json-schema.org/", "https://json-schema.org/"]
+                            .iter()
+                            .any(|site| url.starts_with(site));
+                        (!is_built_in).then_some(url)
+                    }
+                    _ => find_outside_reference(value),
+                })
+        }
         _ => None,
     }
 }
@@ -76,7 +107,9 @@ fn find_outside_reference(schema: &Value) -> Option<&str> {
 fn has_reference(schema: &Value) -> bool {
     match schema {
         Value::Array(items) => items.iter().any(has_reference),
-        Value::Object(map) => map.iter().any(|(key, value)| REFERENCES.contains(&key.as_str()) || has_reference(value)),
+        Value::Object(map) => map
+            .iter()
+            .any(|(key, value)| REFERENCES.contains(&key.as_str()) || has_reference(value)),
         _ => false,
     }
 }

@@ -1,5 +1,6 @@
-//! Parses the syntax of `--set`, such as `a.b[0].c=value`, like Helm's package `strvals`. Flux uses it for `targetPath`. Path and
-//! value are one text, so an unescaped comma in a value starts another path.
+//! Parses the syntax of `--set`, such as `a.b[0].c=value`, like Helm's package `strvals`. Flux uses
+//! it for `targetPath`. Path and value are one text, so an unescaped comma in a value starts
+//! another path.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -21,7 +22,11 @@ enum Stop {
 
 /// Applies assignments to `into`. With `as_text`, all values are strings.
 pub(super) fn set(text: &str, into: &Map, as_text: bool) -> Result<(), &'static str> {
-    let mut parser = Parser { text: text.chars().collect(), at: 0, as_text };
+    let mut parser = Parser {
+        text: text.chars().collect(),
+        at: 0,
+        as_text,
+    };
     loop {
         match parser.key(into, 0) {
             Ok(()) => {}
@@ -63,7 +68,8 @@ impl Parser {
         next
     }
 
-    /// Reads until one of the stop characters. Returns the text before it, and the stop character unless the text ends.
+    /// Reads until one of the stop characters. Returns the text before it, and the stop character
+    /// unless the text ends.
     fn read_until(&mut self, stops: &[char]) -> (String, Option<char>) {
         let mut text = String::new();
         while let Some(c) = self.next() {
@@ -91,7 +97,9 @@ impl Parser {
                 let list = match map.borrow().get(&key) {
                     None => List::default(),
                     Some(GoValue::List(list)) => Rc::clone(list),
-                    Some(_) => return Err(Stop::Invalid("the value before an index is not a list")),
+                    Some(_) => {
+                        return Err(Stop::Invalid("the value before an index is not a list"));
+                    }
                 };
                 let (list, result) = self.item(list, index, depth);
                 put(map, &key, GoValue::List(list));
@@ -114,7 +122,9 @@ impl Parser {
                 let inner = match map.borrow().get(&key) {
                     None => GoValue::map(),
                     Some(GoValue::Map(inner)) => Rc::clone(inner),
-                    Some(_) => return Err(Stop::Invalid("the value before a key is not a mapping")),
+                    Some(_) => {
+                        return Err(Stop::Invalid("the value before a key is not a mapping"));
+                    }
                 };
                 let result = self.key(&inner, depth + 1);
                 let is_empty = inner.borrow().is_empty();
@@ -132,11 +142,14 @@ impl Parser {
     fn index(&mut self) -> Result<i64, Stop> {
         match self.read_until(&[']']) {
             (_, None) => Err(Stop::End),
-            (index, Some(_)) => index.parse().map_err(|_| Stop::Invalid("an index is not a number")),
+            (index, Some(_)) => index
+                .parse()
+                .map_err(|_| Stop::Invalid("an index is not a number")),
         }
     }
 
-    /// Parses what follows an index. Returns the list that contains the new item, which may be another one.
+    /// Parses what follows an index. Returns the list that contains the new item, which may be
+    /// another one.
     fn item(&mut self, list: List, index: i64, depth: usize) -> (List, Result<(), Stop>) {
         if index < 0 {
             return (list, Err(Stop::Invalid("an index is negative")));
@@ -237,7 +250,8 @@ fn put(map: &Map, key: &str, value: GoValue) {
     }
 }
 
-/// Sets an item. Modifies the shared list if it is long enough. Otherwise returns a longer copy, like `append` in Go.
+/// Sets an item. Modifies the shared list if it is long enough. Otherwise returns a longer copy,
+/// like `append` in Go.
 fn put_at(list: List, index: i64, value: GoValue) -> (List, Result<(), Stop>) {
     if index > MAX_INDEX {
         return (list, Err(Stop::Invalid("an index is too large")));

@@ -43,11 +43,19 @@ impl Helm {
     /// Finds helm: the `chosen` path, `HELM`, or `PATH`. Returns `None` if it is not installed.
     pub(crate) fn find(chosen: Option<&Path>, cache: &Cache) -> Result<Option<Self>> {
         let advice = "Set the path of helm with `--helm` or HELM.";
-        let Some(path) = installed::find("helm", chosen, "HELM", advice)? else { return Ok(None) };
-        let (tool, version) = Tool::probe(&path, &["version", "--template", "{{.Version}}"], advice, cache)?;
+        let Some(path) = installed::find("helm", chosen, "HELM", advice)? else {
+            return Ok(None);
+        };
+        let (tool, version) = Tool::probe(
+            &path,
+            &["version", "--template", "{{.Version}}"],
+            advice,
+            cache,
+        )?;
         if !is_version(&version) {
             return Err(Error::Usage(format!(
-                "`{}` is not helm: `helm version` printed `{}`. Set the path of helm with `--helm` or HELM.",
+                "`{}` is not helm: `helm version` printed `{}`. Set the path of helm with \
+                 `--helm` or HELM.",
                 tool.path.display(),
                 version.chars().take(80).collect::<String>().escape_debug()
             )));
@@ -57,7 +65,13 @@ impl Helm {
 
     /// Returns a warning if this is another major version than that of Flux.
     pub(crate) fn warning(&self) -> Option<String> {
-        let major = |version: &str| version.trim_start_matches('v').split('.').next().map(str::to_owned);
+        let major = |version: &str| {
+            version
+                .trim_start_matches('v')
+                .split('.')
+                .next()
+                .map(str::to_owned)
+        };
         (major(&self.version) != major(VERSION)).then(|| {
             format!(
                 "`{}` is helm {}, but Flux 2.9 uses {VERSION}. The output may differ.",
@@ -67,7 +81,8 @@ impl Helm {
         })
     }
 
-    /// Returns the files that this helm may get for a chart. Fails if it is not confined, and the chart refers to other files.
+    /// Returns the files that this helm may get for a chart. Fails if it is not confined, and the
+    /// chart refers to other files.
     pub(super) fn admit(&self, chart: &Tree) -> Result<Tree> {
         match self.tool.confinement {
             Confinement::Landlock => Ok(chart.clone()),
@@ -88,15 +103,29 @@ impl Helm {
                 .args(["template", "--include-crds", "--values=values.json"])
                 .arg(format!("--namespace={}", request.namespace))
                 .arg(format!("--kube-version={}", request.kube_version))
-                .args(request.api_versions.iter().map(|version| format!("--api-versions={version}")))
-                .args(request.integers.iter().map(|(path, number)| format!("--set={}={number}", set_path(path))))
+                .args(
+                    request
+                        .api_versions
+                        .iter()
+                        .map(|version| format!("--api-versions={version}")),
+                )
+                .args(
+                    request
+                        .integers
+                        .iter()
+                        .map(|(path, number)| format!("--set={}={number}", set_path(path))),
+                )
                 .args((!request.checks_schema).then_some("--skip-schema-validation"))
                 .args(["--", request.release, "chart"])
                 .env("KUBECONFIG", root.join("none"))
-                .envs(["CACHE", "CONFIG", "DATA"].map(|kind| (format!("HELM_{kind}_HOME"), root.join("helm").join(kind))))
+                .envs(
+                    ["CACHE", "CONFIG", "DATA"]
+                        .map(|kind| (format!("HELM_{kind}_HOME"), root.join("helm").join(kind))),
+                )
         });
         match output {
-            Ok(output) => String::from_utf8(output).map_err(|_| Error::Helm("the output is not UTF-8".to_owned())),
+            Ok(output) => String::from_utf8(output)
+                .map_err(|_| Error::Helm("the output is not UTF-8".to_owned())),
             Err(Error::Command { message, .. }) => Err(Error::Helm(clean_up(&message, root))),
             Err(error) => Err(error),
         }
@@ -125,7 +154,9 @@ fn set_path(path: &[PathSegment]) -> String {
 /// Removes the temporary folder's path, logs, and advice about flags from an error message of helm.
 fn clean_up(message: &str, root: &Path) -> String {
     let message = message.replace(&format!("{}/", root.display()), "");
-    let lines = message.lines().filter(|line| !line.starts_with("Use --debug") && !line.starts_with("level="));
+    let lines = message
+        .lines()
+        .filter(|line| !line.starts_with("Use --debug") && !line.starts_with("level="));
     let message = lines.collect::<Vec<_>>().join("\n");
     message.trim().trim_start_matches("Error: ").to_owned()
 }

@@ -1,5 +1,5 @@
-//! Composes the values of a release like helm-controller: first `valuesFrom` in order, then `values`, which takes precedence. A
-//! `targetPath` sets a single value in what was merged before.
+//! Composes the values of a release like helm-controller: first `valuesFrom` in order, then
+//! `values`, which takes precedence. A `targetPath` sets a single value in what was merged before.
 
 use serde_json::Value;
 
@@ -38,7 +38,9 @@ pub(crate) fn compose_values(
     config: &ConfigStore,
     secrets: SecretValues,
 ) -> Result<ComposedValues> {
-    let inline = spec["values"].as_object().map_or_else(GoValue::map, map_from_json);
+    let inline = spec["values"]
+        .as_object()
+        .map_or_else(GoValue::map, map_from_json);
     let mut result = GoValue::map();
     let mut has_secrets = false;
     let mut has_placeholders = false;
@@ -48,7 +50,11 @@ pub(crate) fn compose_values(
         let name = text("name").unwrap_or_default();
         let key = text("valuesKey").unwrap_or("values.yaml");
         let is_optional = reference["optional"] == true;
-        let invalid = |reason: &str| Error::Values(format!("{kind} `{namespace}/{name}`, key `{key}`: {reason}"));
+        let invalid = |reason: &str| {
+            Error::Values(format!(
+                "{kind} `{namespace}/{name}`, key `{key}`: {reason}"
+            ))
+        };
         if !matches!(kind, "ConfigMap" | "Secret") {
             return Err(invalid("values can only come from a ConfigMap or Secret"));
         }
@@ -57,7 +63,9 @@ pub(crate) fn compose_values(
                 continue;
             }
             return Err(Error::NotRendered(format!(
-                "its values come from {kind} `{namespace}/{name}`, which does not exist in this repository. Correct the name. If the object exists only in the cluster, add it with `--vars`."
+                "its values come from {kind} `{namespace}/{name}`, which does not exist in this \
+                 repository. Correct the name. If the object exists only in the cluster, add it \
+                 with `--vars`."
             )));
         };
         let Some(variable) = data.get(key) else {
@@ -71,22 +79,34 @@ pub(crate) fn compose_values(
         let use_decoy = variable.secret && secrets == SecretValues::Decoys;
         if let Some(path) = text("targetPath") {
             result = merge(&result, &inline);
-            let value = if use_decoy { decoys::for_text(&variable.value) } else { variable.value.clone() };
+            let value = if use_decoy {
+                decoys::for_text(&variable.value)
+            } else {
+                variable.value.clone()
+            };
             let is_literal = reference["literal"] == true;
-            set(&result, path, &value, is_literal).map_err(|reason| invalid(&format!("cannot set `{path}`: {reason}")))?;
+            set(&result, path, &value, is_literal)
+                .map_err(|reason| invalid(&format!("cannot set `{path}`: {reason}")))?;
             continue;
         }
         if variable.value.trim().starts_with(sops::PLACEHOLDER) {
-            return Err(Error::NotRendered(format!("key `{key}` of {kind} `{namespace}/{name}` is encrypted with SOPS")));
+            return Err(Error::NotRendered(format!(
+                "key `{key}` of {kind} `{namespace}/{name}` is encrypted with SOPS"
+            )));
         }
         if variable.secret && variable.value.starts_with(PLACEHOLDER) {
             return Err(Error::NotRendered(format!(
-                "key `{key}` of {kind} `{namespace}/{name}` is hidden. Only keys that end in `.yaml` keep their fields."
+                "key `{key}` of {kind} `{namespace}/{name}` is hidden. Only keys that end in \
+                 `.yaml` keep their fields."
             )));
         }
         let parsed = yaml::parse_one(&variable.value).map_err(|error| {
             // The message may quote the value.
-            let reason = if variable.secret { format!("line {}", error.line) } else { error.to_string() };
+            let reason = if variable.secret {
+                format!("line {}", error.line)
+            } else {
+                error.to_string()
+            };
             invalid(&format!("invalid YAML: {reason}"))
         })?;
         match parsed.to_json() {
@@ -104,11 +124,22 @@ pub(crate) fn compose_values(
     let mut integers = Vec::new();
     let values = result.to_json(&mut Vec::new(), &mut integers);
     has_placeholders |= values.to_string().contains(PLACEHOLDER);
-    Ok(ComposedValues { values, integers, has_secrets, has_placeholders })
+    Ok(ComposedValues {
+        values,
+        integers,
+        has_secrets,
+        has_placeholders,
+    })
 }
 
-/// Sets the value at a path. A value in quotes becomes a string without the quotes. A literal value is not parsed.
-fn set(into: &Map, path: &str, value: &str, is_literal: bool) -> std::result::Result<(), &'static str> {
+/// Sets the value at a path. A value in quotes becomes a string without the quotes. A literal value
+/// is not parsed.
+fn set(
+    into: &Map,
+    path: &str,
+    value: &str,
+    is_literal: bool,
+) -> std::result::Result<(), &'static str> {
     if is_literal {
         let mut escaped = String::with_capacity(value.len());
         for c in value.chars() {
@@ -119,7 +150,13 @@ fn set(into: &Map, path: &str, value: &str, is_literal: bool) -> std::result::Re
         }
         return strvals::set(&format!("{path}={escaped}"), into, true);
     }
-    let is_quoted = ['\'', '"'].into_iter().any(|quote| value.starts_with(quote) && value.ends_with(quote));
-    let value = if is_quoted { value.trim_matches(['\'', '"']) } else { value };
+    let is_quoted = ['\'', '"']
+        .into_iter()
+        .any(|quote| value.starts_with(quote) && value.ends_with(quote));
+    let value = if is_quoted {
+        value.trim_matches(['\'', '"'])
+    } else {
+        value
+    };
     strvals::set(&format!("{path}={value}"), into, is_quoted)
 }

@@ -1,5 +1,11 @@
-//! Compares composed values with those of `github.com/fluxcd/pkg/chartutil`, which `flux-oracle` runs, for generated releases.
-#![allow(clippy::unwrap_used, clippy::panic, clippy::print_stdout, reason = "tests")]
+//! Compares composed values with those of `github.com/fluxcd/pkg/chartutil`, which `flux-oracle`
+//! runs, for generated releases.
+#![allow(
+    clippy::unwrap_used,
+    clippy::panic,
+    clippy::print_stdout,
+    reason = "tests"
+)]
 
 use std::collections::BTreeMap;
 
@@ -86,7 +92,16 @@ const SINGLES: [&str; 40] = [
     "x,a.b=",
     "line\nbreak",
 ];
-const TEXTS: [&str; 8] = ["", "null", "[1]", "just text", "a: [", "a: 1\na: 2\n", "a: 0x1F\nb: 1_000\n1: yes\n", "# nothing\n"];
+const TEXTS: [&str; 8] = [
+    "",
+    "null",
+    "[1]",
+    "just text",
+    "a: [",
+    "a: 1\na: 2\n",
+    "a: 0x1F\nb: 1_000\n1: yes\n",
+    "# nothing\n",
+];
 
 /// Generates the inputs of a release.
 struct Generator(Random);
@@ -115,20 +130,34 @@ impl Generator {
     }
 
     fn map(&mut self, depth: usize) -> Value {
-        let keys = (0..=self.below(3)).map(|_| self.choose(&KEYS)).collect::<Vec<_>>();
-        keys.into_iter().map(|key| (key.to_owned(), self.value(depth))).collect::<serde_json::Map<_, _>>().into()
+        let keys = (0..=self.below(3))
+            .map(|_| self.choose(&KEYS))
+            .collect::<Vec<_>>();
+        keys.into_iter()
+            .map(|key| (key.to_owned(), self.value(depth)))
+            .collect::<serde_json::Map<_, _>>()
+            .into()
     }
 
     fn objects(&mut self) -> Vec<Value> {
         let mut objects = Vec::new();
         for kind in ["ConfigMap", "Secret"] {
             for name in ["one", "two", "three"] {
-                let whole = if self.below(6) == 0 { self.choose(&TEXTS).to_owned() } else { yaml::emit(&self.map(0)) };
-                let mut data = json!({"values.yaml": whole, "other.yaml": yaml::emit(&self.map(0))});
+                let whole = if self.below(6) == 0 {
+                    self.choose(&TEXTS).to_owned()
+                } else {
+                    yaml::emit(&self.map(0))
+                };
+                let mut data =
+                    json!({"values.yaml": whole, "other.yaml": yaml::emit(&self.map(0))});
                 for key in ["v", "w", "x"] {
                     data[key] = json!(self.choose(&SINGLES));
                 }
-                let field = if kind == "Secret" { "stringData" } else { "data" };
+                let field = if kind == "Secret" {
+                    "stringData"
+                } else {
+                    "data"
+                };
                 objects.push(
                     json!({"apiVersion": "v1", "kind": kind, "metadata": {"name": name, "namespace": "apps"}, field: data}),
                 );
@@ -138,19 +167,38 @@ impl Generator {
     }
 
     fn reference(&mut self) -> Value {
-        let kind = if self.below(40) == 0 { "Other" } else { self.choose(&["ConfigMap", "Secret"]) };
-        let name = if self.below(15) == 0 { "missing" } else { self.choose(&["one", "two", "three"]) };
+        let kind = if self.below(40) == 0 {
+            "Other"
+        } else {
+            self.choose(&["ConfigMap", "Secret"])
+        };
+        let name = if self.below(15) == 0 {
+            "missing"
+        } else {
+            self.choose(&["one", "two", "three"])
+        };
         let mut reference = json!({"kind": kind, "name": name});
         if self.below(5) < 3 {
             let single = self.below(20) != 0;
-            reference["valuesKey"] = json!(if single { self.choose(&["v", "w", "x"]) } else { "values.yaml" });
-            reference["targetPath"] =
-                json!(if self.below(30) == 0 { "a.".repeat(31) + "b" } else { self.choose(&PATHS).to_owned() });
+            reference["valuesKey"] = json!(if single {
+                self.choose(&["v", "w", "x"])
+            } else {
+                "values.yaml"
+            });
+            reference["targetPath"] = json!(if self.below(30) == 0 {
+                "a.".repeat(31) + "b"
+            } else {
+                self.choose(&PATHS).to_owned()
+            });
             if self.below(4) == 0 {
                 reference["literal"] = json!(true);
             }
         } else if self.below(3) == 0 {
-            reference["valuesKey"] = json!(if self.below(6) == 0 { "none.yaml" } else { "other.yaml" });
+            reference["valuesKey"] = json!(if self.below(6) == 0 {
+                "none.yaml"
+            } else {
+                "other.yaml"
+            });
         }
         if self.below(3) == 0 {
             reference["optional"] = json!(true);
@@ -162,10 +210,15 @@ impl Generator {
 /// Makes equal numbers equal, whatever their type.
 fn normalize(value: &Value) -> Value {
     match value {
-        Value::Number(number) => yaml::number_from_float(number.as_f64().unwrap()).map_or(Value::Null, Value::Number),
+        Value::Number(number) => {
+            yaml::number_from_float(number.as_f64().unwrap()).map_or(Value::Null, Value::Number)
+        }
         Value::Array(items) => items.iter().map(normalize).collect(),
         Value::Object(map) => {
-            let sorted: BTreeMap<_, _> = map.iter().map(|(key, item)| (key.clone(), normalize(item))).collect();
+            let sorted: BTreeMap<_, _> = map
+                .iter()
+                .map(|(key, item)| (key.clone(), normalize(item)))
+                .collect();
             sorted.into_iter().collect::<serde_json::Map<_, _>>().into()
         }
         other => other.clone(),
@@ -178,7 +231,11 @@ fn integers(composed: &ComposedValues) -> Vec<String> {
         PathSegment::Index(index) => format!("/{index}"),
     };
     let path = |path: &[PathSegment]| path.iter().map(format).collect::<String>();
-    let mut paths: Vec<String> = composed.integers.iter().map(|(integer, _)| path(integer)).collect();
+    let mut paths: Vec<String> = composed
+        .integers
+        .iter()
+        .map(|(integer, _)| path(integer))
+        .collect();
     paths.sort();
     paths
 }
@@ -201,7 +258,10 @@ fn composes_values_like_flux() {
             (release, random.objects())
         })
         .collect();
-    let requests: Vec<Value> = cases.iter().map(|(release, objects)| json!({"release": release, "objects": objects})).collect();
+    let requests: Vec<Value> = cases
+        .iter()
+        .map(|(release, objects)| json!({"release": release, "objects": objects}))
+        .collect();
     let answers = test_support::oracle::ask("flux-oracle", &requests);
     let mut equal = 0;
     let mut rejected = 0;
@@ -211,11 +271,18 @@ fn composes_values_like_flux() {
         for object in objects {
             config.add(&Object(object.clone()), None);
         }
-        match (compose_values(&release["spec"], "apps", &config, SecretValues::Real), theirs["error"].as_str()) {
+        match (
+            compose_values(&release["spec"], "apps", &config, SecretValues::Real),
+            theirs["error"].as_str(),
+        ) {
             (Ok(ours), None) => {
                 let same = normalize(&ours.values) == normalize(&theirs["values"]);
-                let mut numbers: Vec<String> =
-                    theirs["integers"].as_array().into_iter().flatten().map(|one| one.as_str().unwrap().to_owned()).collect();
+                let mut numbers: Vec<String> = theirs["integers"]
+                    .as_array()
+                    .into_iter()
+                    .flatten()
+                    .map(|one| one.as_str().unwrap().to_owned())
+                    .collect();
                 numbers.sort();
                 if same && integers(&ours) == numbers {
                     equal += 1;
@@ -228,7 +295,9 @@ fn composes_values_like_flux() {
                 }
             }
             (Err(_), Some(_)) => rejected += 1,
-            (ours, theirs) => different.push(format!("{release}\n{objects:?}\nplugin: {ours:?}\nFlux: {theirs:?}")),
+            (ours, theirs) => different.push(format!(
+                "{release}\n{objects:?}\nplugin: {ours:?}\nFlux: {theirs:?}"
+            )),
         }
     }
     println!("{equal} equal, {rejected} rejected by both (seed {seed})");
@@ -236,7 +305,14 @@ fn composes_values_like_flux() {
         different.is_empty(),
         "{} differ:\n{}",
         different.len(),
-        different.into_iter().take(3).collect::<Vec<_>>().join("\n\n")
+        different
+            .into_iter()
+            .take(3)
+            .collect::<Vec<_>>()
+            .join("\n\n")
     );
-    assert!(equal > CASES / 3 && rejected > CASES / 10, "too few cases: {equal} equal, {rejected} rejected");
+    assert!(
+        equal > CASES / 3 && rejected > CASES / 10,
+        "too few cases: {equal} equal, {rejected} rejected"
+    );
 }

@@ -2,9 +2,13 @@
 
 use serde_json::Value;
 
-use super::policy::{Peer, Port, Problem, Rule, Rules, Spec, items, objects, parse_cidr, without_secrets};
+use super::policy::{
+    Peer, Port, Problem, Rule, Rules, Spec, items, objects, parse_cidr, without_secrets,
+};
 use super::ports::Protocol;
-use super::selector::{API_SERVER, HOST, INGRESS, NAMESPACE, REMOTE_NODE, Requirement, Selector, WORLD};
+use super::selector::{
+    API_SERVER, HOST, INGRESS, NAMESPACE, REMOTE_NODE, Requirement, Selector, WORLD,
+};
 
 /// The names of the fields of one direction.
 struct Fields {
@@ -33,9 +37,14 @@ const MAX_PORTS: usize = 40;
 
 /// `namespace` is empty for a cluster-wide policy.
 pub(super) fn parse(policy: &Value, namespace: &str) -> Result<Vec<Spec>, Problem> {
-    let specs = std::iter::once(&policy["spec"]).filter(|spec| !spec.is_null()).chain(items(&policy["specs"])?);
+    let specs = std::iter::once(&policy["spec"])
+        .filter(|spec| !spec.is_null())
+        .chain(items(&policy["specs"])?);
     let parse = |spec| match parse_spec(spec, namespace) {
-        Err(Problem::Unsupported(feature)) => Ok(Spec::unsupported(Selector::default().in_namespace(namespace), feature)),
+        Err(Problem::Unsupported(feature)) => Ok(Spec::unsupported(
+            Selector::default().in_namespace(namespace),
+            feature,
+        )),
         other => other,
     };
     specs.map(parse).collect()
@@ -47,17 +56,34 @@ fn parse_spec(spec: &Value, namespace: &str) -> Result<Spec, Problem> {
     if ingress.rules.is_empty() && egress.rules.is_empty() {
         return Err(Problem::Invalid("it has no rules"));
     }
-    match (spec["endpointSelector"].is_null(), spec["nodeSelector"].is_null()) {
+    match (
+        spec["endpointSelector"].is_null(),
+        spec["nodeSelector"].is_null(),
+    ) {
         (false, true) => {}
-        (true, false) if namespace.is_empty() => return Ok(Spec::unsupported(Selector::having(HOST), "nodeSelector")),
-        _ => return Err(Problem::Invalid("it needs an endpointSelector and no nodeSelector")),
+        (true, false) if namespace.is_empty() => {
+            return Ok(Spec::unsupported(Selector::having(HOST), "nodeSelector"));
+        }
+        _ => {
+            return Err(Problem::Invalid(
+                "it needs an endpointSelector and no nodeSelector",
+            ));
+        }
     }
     let mut subject = without_secrets(&spec["endpointSelector"])?.clone();
     // Cilium replaces this label with the namespace of the policy.
-    if let Some(labels) = subject.get_mut("matchLabels").and_then(Value::as_object_mut).filter(|_| !namespace.is_empty()) {
+    if let Some(labels) = subject
+        .get_mut("matchLabels")
+        .and_then(Value::as_object_mut)
+        .filter(|_| !namespace.is_empty())
+    {
         labels.remove(&format!("k8s:{NAMESPACE}"));
     }
-    Ok(Spec { subject: Selector::parse(&subject, "")?.in_namespace(namespace), ingress, egress })
+    Ok(Spec {
+        subject: Selector::parse(&subject, "")?.in_namespace(namespace),
+        ingress,
+        egress,
+    })
 }
 
 fn parse_rules(spec: &Value, fields: &Fields, namespace: &str) -> Result<Rules, Problem> {
@@ -67,18 +93,38 @@ fn parse_rules(spec: &Value, fields: &Fields, namespace: &str) -> Result<Rules, 
             let peers = parse_peers(rule, fields, namespace, &mut rules)?;
             let ports = parse_ports(rule, &mut rules)?;
             // Unlike in a NetworkPolicy, an empty rule matches nothing.
-            let peers = peers.unwrap_or_else(|| if ports.is_some() { vec![Peer::All] } else { Vec::new() });
-            rules.rules.push(Rule { is_deny, peers, ports: ports.unwrap_or_else(Port::all) });
+            let peers = peers.unwrap_or_else(|| {
+                if ports.is_some() {
+                    vec![Peer::All]
+                } else {
+                    Vec::new()
+                }
+            });
+            rules.rules.push(Rule {
+                is_deny,
+                peers,
+                ports: ports.unwrap_or_else(Port::all),
+            });
         }
     }
-    rules.denies_by_default = !rules.rules.is_empty() && without_secrets(&spec["enableDefaultDeny"])?[fields.allow] != false;
+    rules.denies_by_default = !rules.rules.is_empty()
+        && without_secrets(&spec["enableDefaultDeny"])?[fields.allow] != false;
     Ok(rules)
 }
 
 /// Returns `None` if the rule has no field for peers.
-fn parse_peers(rule: &Value, fields: &Fields, namespace: &str, rules: &mut Rules) -> Result<Option<Vec<Peer>>, Problem> {
+fn parse_peers(
+    rule: &Value,
+    fields: &Fields,
+    namespace: &str,
+    rules: &mut Rules,
+) -> Result<Option<Vec<Peer>>, Problem> {
     let has_items = |key: &str| rule[key].as_array().is_some_and(|items| !items.is_empty());
-    let used = fields.peers.iter().chain(fields.unsupported_peers).filter(|key| has_items(key) && !key.ends_with("Requires"));
+    let used = fields
+        .peers
+        .iter()
+        .chain(fields.unsupported_peers)
+        .filter(|key| has_items(key) && !key.ends_with("Requires"));
     if used.count() > 1 {
         return Err(Problem::Invalid("a rule combines different kinds of peers"));
     }
@@ -93,7 +139,10 @@ fn parse_peers(rule: &Value, fields: &Fields, namespace: &str, rules: &mut Rules
             let peer = without_secrets(peer).and_then(|peer| match key {
                 _ if key == endpoints => parse_endpoints(peer, namespace),
                 _ if key == entities => parse_entity(peer),
-                _ if key == cidrs => Ok(Peer::Block { cidr: parse_cidr(peer)?, except: Vec::new() }),
+                _ if key == cidrs => Ok(Peer::Block {
+                    cidr: parse_cidr(peer)?,
+                    except: Vec::new(),
+                }),
                 _ if peer["cidr"].is_null() => Err(Problem::Unsupported("CIDR groups")),
                 _ => Peer::block(peer),
             });
@@ -101,10 +150,19 @@ fn parse_peers(rule: &Value, fields: &Fields, namespace: &str, rules: &mut Rules
         }
     }
     // An empty list matches nothing, whatever else the rule has.
-    if fields.peers.iter().chain(fields.unsupported_peers.first()).any(|key| rule[*key].is_array() && !has_items(key)) {
+    if fields
+        .peers
+        .iter()
+        .chain(fields.unsupported_peers.first())
+        .any(|key| rule[*key].is_array() && !has_items(key))
+    {
         return Ok(Some(Vec::new()));
     }
-    Ok(fields.peers.iter().any(|key| has_items(key)).then_some(peers))
+    Ok(fields
+        .peers
+        .iter()
+        .any(|key| has_items(key))
+        .then_some(peers))
 }
 
 fn parse_endpoints(selector: &Value, namespace: &str) -> Result<Peer, Problem> {
@@ -128,7 +186,11 @@ fn parse_entity(entity: &Value) -> Result<Peer, Problem> {
         "kube-apiserver" => API_SERVER,
         "ingress" => INGRESS,
         "none" => "reserved:none",
-        "init" | "health" | "unmanaged" => return Err(Problem::Unsupported("the entities init, health and unmanaged")),
+        "init" | "health" | "unmanaged" => {
+            return Err(Problem::Unsupported(
+                "the entities init, health and unmanaged",
+            ));
+        }
         _ => return Err(Problem::Invalid("an entity is unknown")),
     };
     Ok(Peer::Labels(Selector::having(label)))
@@ -142,12 +204,23 @@ fn parse_ports(rule: &Value, rules: &mut Rules) -> Result<Option<Vec<Port>>, Pro
         return Err(Problem::Invalid("a rule combines icmps and toPorts"));
     }
     rules.unsupported.extend(has_icmp.then_some("icmps"));
-    rules.unsupported.extend(rule["authentication"].is_object().then_some("authentication"));
+    rules.unsupported.extend(
+        rule["authentication"]
+            .is_object()
+            .then_some("authentication"),
+    );
     let mut ports = Vec::new();
     for group in groups {
         // These restrict requests on a port that is open.
-        let has_proxy =
-            ["rules", "terminatingTLS", "originatingTLS", "serverNames", "listener"].iter().any(|key| !group[*key].is_null());
+        let has_proxy = [
+            "rules",
+            "terminatingTLS",
+            "originatingTLS",
+            "serverNames",
+            "listener",
+        ]
+        .iter()
+        .any(|key| !group[*key].is_null());
         rules.unsupported.extend(has_proxy.then_some("L7 rules"));
         let list = objects(&group["ports"])?;
         if list.len() > MAX_PORTS {
@@ -161,12 +234,20 @@ fn parse_ports(rule: &Value, rules: &mut Rules) -> Result<Option<Vec<Port>>, Pro
 }
 
 fn parse_port(port: &Value) -> Result<Vec<Port>, Problem> {
-    let protocols = match without_secrets(port)?["protocol"].as_str().unwrap_or_default() {
+    let protocols = match without_secrets(port)?["protocol"]
+        .as_str()
+        .unwrap_or_default()
+    {
         "" | "ANY" => Protocol::ALL.to_vec(),
-        name => vec![Protocol::parse(name).ok_or(Problem::Unsupported("protocols other than TCP, UDP and SCTP"))?],
+        name => vec![Protocol::parse(name).ok_or(Problem::Unsupported(
+            "protocols other than TCP, UDP and SCTP",
+        ))?],
     };
     if port["port"].is_null() {
         return Err(Problem::Invalid("a port is missing"));
     }
-    protocols.into_iter().map(|protocol| Port::parse(port, protocol)).collect()
+    protocols
+        .into_iter()
+        .map(|protocol| Port::parse(port, protocol))
+        .collect()
 }

@@ -12,14 +12,25 @@ impl DefaultDeny {
     /// Ignores invalid policies, as Cilium does.
     pub(crate) fn new<'o>(objects: impl Iterator<Item = &'o Object>) -> Self {
         let policies = objects.filter(|object| policy::is_policy(object.kind()));
-        let specs = policies.flat_map(|object| policy::parse(&object.id(), object.namespace(), &object.0).unwrap_or_default());
-        let denying = specs.filter(|spec| spec.ingress.denies_by_default && !spec.ingress.rules.iter().any(allows_everything));
-        Self(denying.map(|spec| spec.subject).filter(|subject| subject.0.iter().all(Requirement::is_about_namespace)).collect())
+        let specs = policies.flat_map(|object| {
+            policy::parse(&object.id(), object.namespace(), &object.0).unwrap_or_default()
+        });
+        let denying = specs.filter(|spec| {
+            spec.ingress.denies_by_default && !spec.ingress.rules.iter().any(allows_everything)
+        });
+        Self(
+            denying
+                .map(|spec| spec.subject)
+                .filter(|subject| subject.0.iter().all(Requirement::is_about_namespace))
+                .collect(),
+        )
     }
 
     pub(crate) fn covers(&self, namespace: &Object) -> bool {
         let mut labels = namespace_labels(&namespace.0);
-        labels.extend([NAMESPACE, NAMESPACE_NAME].map(|key| (key.to_owned(), namespace.name().to_owned())));
+        labels.extend(
+            [NAMESPACE, NAMESPACE_NAME].map(|key| (key.to_owned(), namespace.name().to_owned())),
+        );
         self.0.iter().any(|subject| subject.matches(&labels))
     }
 }

@@ -1,7 +1,8 @@
 //! Finds the network access that a change opens or closes, with the semantics of Cilium 1.20.
 //!
-//! `inventory` reads policies and workloads, `endpoints` lists what can connect, `access` evaluates the pairs that can change,
-//! and `summary` names them. The test `network_equality` compares the results with Cilium's own code.
+//! `inventory` reads policies and workloads, `endpoints` lists what can connect, `access` evaluates
+//! the pairs that can change, and `summary` names them. The test `network_equality` compares the
+//! results with Cilium's own code.
 
 mod access;
 mod cilium;
@@ -85,34 +86,62 @@ pub(crate) enum Detail {
 
 /// Whether access can depend on an object.
 pub(crate) fn is_relevant(object: &Object) -> bool {
-    policy::is_policy(object.kind()) || object.is("", "Namespace") || workloads::pod_template(&object.0).is_some()
+    policy::is_policy(object.kind())
+        || object.is("", "Namespace")
+        || workloads::pod_template(&object.0).is_some()
 }
 
-/// Compares the relevant objects of a cluster. `new_namespaces` are those that had no pods before the change.
-pub(crate) fn compare(objects: &[Versions<'_>], new_namespaces: &BTreeSet<&str>, detail: Detail) -> Report {
-    if !objects.iter().any(|object| policy::is_policy(&object.id.kind)) {
+/// Compares the relevant objects of a cluster. `new_namespaces` are those that had no pods before
+/// the change.
+pub(crate) fn compare(
+    objects: &[Versions<'_>],
+    new_namespaces: &BTreeSet<&str>,
+    detail: Detail,
+) -> Report {
+    if !objects
+        .iter()
+        .any(|object| policy::is_policy(&object.id.kind))
+    {
         return Report::default();
     }
     let mut notes = Notes::default();
     let inventory = Inventory::new(objects, new_namespaces, &mut notes);
     for policy in &inventory.policies {
-        let features =
-            policy.specs.iter().flatten().flat_map(|spec| spec.ingress.unsupported.iter().chain(&spec.egress.unsupported));
+        let features = policy.specs.iter().flatten().flat_map(|spec| {
+            spec.ingress
+                .unsupported
+                .iter()
+                .chain(&spec.egress.unsupported)
+        });
         // Such a label matches pods, so it can decide about any connection that the change touches.
-        let matters = |feature: &&&str| policy.has_changed || (**feature == selector::AMBIGUOUS_LABEL && inventory.has_changed());
-        features.filter(matters).for_each(|feature| notes.not_evaluated(feature, &policy.title));
+        let matters = |feature: &&&str| {
+            policy.has_changed
+                || (**feature == selector::AMBIGUOUS_LABEL && inventory.has_changed())
+        };
+        features
+            .filter(matters)
+            .for_each(|feature| notes.not_evaluated(feature, &policy.title));
     }
     let mut changes = Vec::new();
     if inventory.has_changed() {
         match find_changes(&inventory, detail, &mut notes) {
             Ok(found) => changes = found,
-            Err(TooLarge) => notes.add("not evaluated: the cluster has too many workloads or rules".to_owned()),
+            Err(TooLarge) => {
+                notes.add("not evaluated: the cluster has too many workloads or rules".to_owned())
+            }
         }
     }
-    Report { changes, notes: notes.into_lines(detail) }
+    Report {
+        changes,
+        notes: notes.into_lines(detail),
+    }
 }
 
-fn find_changes(inventory: &Inventory, detail: Detail, notes: &mut Notes) -> Result<Vec<AccessChange>, TooLarge> {
+fn find_changes(
+    inventory: &Inventory,
+    detail: Detail,
+    notes: &mut Notes,
+) -> Result<Vec<AccessChange>, TooLarge> {
     let mut budget = Budget(MAX_STEPS);
     let endpoints = endpoints::find(inventory, &mut budget)?;
     let groups = access::compare(inventory, &endpoints, &mut budget, notes)?;
@@ -130,7 +159,10 @@ fn find_changes(inventory: &Inventory, detail: Detail, notes: &mut Notes) -> Res
         if let Some(next) = groups.get(MAX_LINES) {
             let label = next.effect.label();
             let count = groups.len();
-            notes.add(format!("{MAX_LINES} of {count} \"{label}\" lines are shown. To see all, pass --connections"));
+            notes.add(format!(
+                "{MAX_LINES} of {count} \"{label}\" lines are shown. To see all, pass \
+                 --connections"
+            ));
         }
     }
     Ok(changes)
@@ -140,12 +172,21 @@ fn each_connection(groups: &[Group], endpoints: &[Endpoint]) -> Vec<AccessChange
     let mut connections = BTreeMap::new();
     for group in groups {
         for from in &group.sources {
-            connections.extend(group.destinations.iter().map(|to| ((group.effect, *from, *to), &group.ports)));
+            connections.extend(
+                group
+                    .destinations
+                    .iter()
+                    .map(|to| ((group.effect, *from, *to), &group.ports)),
+            );
         }
     }
     let name = |index: usize| endpoints[index].name.clone();
-    let change =
-        |((effect, from, to), ports): (_, &String)| AccessChange { effect, from: name(from), to: name(to), ports: ports.clone() };
+    let change = |((effect, from, to), ports): (_, &String)| AccessChange {
+        effect,
+        from: name(from),
+        to: name(to),
+        ports: ports.clone(),
+    };
     connections.into_iter().map(change).collect()
 }
 
@@ -162,20 +203,29 @@ impl Notes {
     }
 
     fn not_evaluated(&mut self, feature: &'static str, title: &str) {
-        self.not_evaluated.entry(feature).or_default().insert(title.to_owned());
+        self.not_evaluated
+            .entry(feature)
+            .or_default()
+            .insert(title.to_owned());
     }
 
     fn into_lines(mut self, detail: Detail) -> Vec<String> {
         for (feature, titles) in self.not_evaluated {
             let titles: Vec<String> = titles.into_iter().collect();
-            let titles = if detail == Detail::Summary { summary::list(&titles) } else { titles.join(", ") };
-            self.lines.push(format!("not evaluated: {feature} in {titles}"));
+            let titles = if detail == Detail::Summary {
+                summary::list(&titles)
+            } else {
+                titles.join(", ")
+            };
+            self.lines
+                .push(format!("not evaluated: {feature} in {titles}"));
         }
         self.lines
     }
 }
 
-/// The remaining steps. The work grows with the square of the input, which anybody who opens a pull request controls.
+/// The remaining steps. The work grows with the square of the input, which anybody who opens a pull
+/// request controls.
 struct Budget(usize);
 
 struct TooLarge;

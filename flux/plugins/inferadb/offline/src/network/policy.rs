@@ -30,10 +30,18 @@ pub(super) struct Spec {
 }
 
 impl Spec {
-    /// Represents a policy of which nothing is known, except that it selects no more than `subject`.
+    /// Represents a policy of which nothing is known, except that it selects no more than
+    /// `subject`.
     pub(super) fn unsupported(subject: Selector, feature: &'static str) -> Self {
-        let rules = Rules { unsupported: [feature].into(), ..Rules::default() };
-        Spec { subject, ingress: rules.clone(), egress: rules }
+        let rules = Rules {
+            unsupported: [feature].into(),
+            ..Rules::default()
+        };
+        Spec {
+            subject,
+            ingress: rules.clone(),
+            egress: rules,
+        }
     }
 
     pub(super) fn rules(&self) -> impl Iterator<Item = &Rule> {
@@ -70,7 +78,11 @@ impl Rules {
             Peer::Block { except, .. } => 1 + except.len(),
             Peer::All | Peer::Cluster => 1,
         };
-        1 + self.rules.iter().map(|rule| 1 + rule.ports.len() + rule.peers.iter().map(of_peer).sum::<usize>()).sum::<usize>()
+        1 + self
+            .rules
+            .iter()
+            .map(|rule| 1 + rule.ports.len() + rule.peers.iter().map(of_peer).sum::<usize>())
+            .sum::<usize>()
     }
 }
 
@@ -101,9 +113,14 @@ impl Peer {
     /// Parses an object with `cidr` and `except`.
     pub(super) fn block(block: &Value) -> Result<Self, Problem> {
         let cidr = parse_cidr(&block["cidr"])?;
-        let except = items(&block["except"])?.iter().map(parse_cidr).collect::<Result<Vec<_>, _>>()?;
+        let except = items(&block["except"])?
+            .iter()
+            .map(parse_cidr)
+            .collect::<Result<Vec<_>, _>>()?;
         if except.iter().any(|except| !cidr.contains(except)) {
-            return Err(Problem::Invalid("a CIDR block does not contain its exception"));
+            return Err(Problem::Invalid(
+                "a CIDR block does not contain its exception",
+            ));
         }
         Ok(Peer::Block { cidr, except })
     }
@@ -111,8 +128,12 @@ impl Peer {
 
 pub(super) fn parse_cidr(cidr: &Value) -> Result<IpNet, Problem> {
     let text = cidr.as_str().unwrap_or_default();
-    let cidr = text.parse::<IpNet>().ok().or_else(|| text.parse::<std::net::IpAddr>().ok().map(IpNet::from));
-    cidr.map(|cidr| cidr.trunc()).ok_or(Problem::Invalid("a CIDR block is malformed"))
+    let cidr = text
+        .parse::<IpNet>()
+        .ok()
+        .or_else(|| text.parse::<std::net::IpAddr>().ok().map(IpNet::from));
+    cidr.map(|cidr| cidr.trunc())
+        .ok_or(Problem::Invalid("a CIDR block is malformed"))
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -124,7 +145,10 @@ pub(super) enum Port {
 
 impl Port {
     pub(super) fn all() -> Vec<Port> {
-        Protocol::ALL.into_iter().map(|protocol| Port::Range(protocol, 1, u16::MAX)).collect()
+        Protocol::ALL
+            .into_iter()
+            .map(|protocol| Port::Range(protocol, 1, u16::MAX))
+            .collect()
     }
 
     /// Parses an object with `port` and `endPort`.
@@ -139,8 +163,12 @@ impl Port {
         match (number(&port["port"]), port["port"].as_str()) {
             (Some(0), _) => Ok(Port::Range(protocol, 1, u16::MAX)),
             (Some(first), _) => Ok(Port::Range(protocol, first, last.max(first))),
-            (None, Some(name)) if is_port_name(name) && last == 0 => Ok(Port::Named(protocol, name.to_ascii_lowercase())),
-            (None, Some(name)) if is_port_name(name) => Err(Problem::Unsupported("named ports with endPort")),
+            (None, Some(name)) if is_port_name(name) && last == 0 => {
+                Ok(Port::Named(protocol, name.to_ascii_lowercase()))
+            }
+            (None, Some(name)) if is_port_name(name) => {
+                Err(Problem::Unsupported("named ports with endPort"))
+            }
             _ => Err(INVALID),
         }
     }
@@ -148,7 +176,9 @@ impl Port {
 
 fn is_port_name(name: &str) -> bool {
     let is_word = |word: &str| !word.is_empty() && word.chars().all(|c| c.is_ascii_alphanumeric());
-    name.len() <= 15 && name.split('-').all(is_word) && name.contains(|c: char| c.is_ascii_alphabetic())
+    name.len() <= 15
+        && name.split('-').all(is_word)
+        && name.contains(|c: char| c.is_ascii_alphabetic())
 }
 
 /// Includes the kinds of other network plugins, which are reported as not evaluated.
@@ -157,16 +187,25 @@ pub(super) fn is_policy(kind: &str) -> bool {
 }
 
 /// Returns the specs of a policy, or why it is invalid.
-pub(super) fn parse(id: &ObjectId, namespace: &str, policy: &Value) -> Result<Vec<Spec>, &'static str> {
+pub(super) fn parse(
+    id: &ObjectId,
+    namespace: &str,
+    policy: &Value,
+) -> Result<Vec<Spec>, &'static str> {
     let specs = match (id.group.as_str(), id.kind.as_str()) {
-        ("networking.k8s.io", "NetworkPolicy") => kubernetes::parse(&policy["spec"], namespace).map(|spec| vec![spec]),
+        ("networking.k8s.io", "NetworkPolicy") => {
+            kubernetes::parse(&policy["spec"], namespace).map(|spec| vec![spec])
+        }
         ("cilium.io", "CiliumNetworkPolicy") => cilium::parse(policy, namespace),
         ("cilium.io", "CiliumClusterwideNetworkPolicy") => cilium::parse(policy, ""),
         _ => Err(Problem::Unsupported("policies of other kinds")),
     };
     specs.or_else(|problem| match problem {
         Problem::Invalid(reason) => Err(reason),
-        Problem::Unsupported(feature) => Ok(vec![Spec::unsupported(Selector::default().in_namespace(&id.namespace), feature)]),
+        Problem::Unsupported(feature) => Ok(vec![Spec::unsupported(
+            Selector::default().in_namespace(&id.namespace),
+            feature,
+        )]),
     })
 }
 
@@ -183,12 +222,20 @@ pub(super) fn items(list: &Value) -> Result<&[Value], Problem> {
 pub(super) fn objects(list: &Value) -> Result<&[Value], Problem> {
     let items = items(list)?;
     let is_valid = items.iter().all(|item| item.is_object() || item.is_null());
-    if is_valid { Ok(items) } else { Err(Problem::Invalid("an item of a list is not an object")) }
+    if is_valid {
+        Ok(items)
+    } else {
+        Err(Problem::Invalid("an item of a list is not an object"))
+    }
 }
 
 /// Returns a value, unless a part of it is masked.
 pub(super) fn without_secrets(value: &Value) -> Result<&Value, Problem> {
-    if has_secret(value) { Err(Problem::Unsupported(SECRET_VALUES)) } else { Ok(value) }
+    if has_secret(value) {
+        Err(Problem::Unsupported(SECRET_VALUES))
+    } else {
+        Ok(value)
+    }
 }
 
 pub(super) fn has_secret(value: &Value) -> bool {

@@ -13,7 +13,9 @@ impl Protocol {
     pub(super) const ALL: [Protocol; 3] = [Protocol::Tcp, Protocol::Udp, Protocol::Sctp];
 
     pub(super) fn parse(text: &str) -> Option<Self> {
-        Protocol::ALL.into_iter().find(|protocol| protocol.name().eq_ignore_ascii_case(text))
+        Protocol::ALL
+            .into_iter()
+            .find(|protocol| protocol.name().eq_ignore_ascii_case(text))
     }
 
     fn name(self) -> &'static str {
@@ -39,14 +41,16 @@ impl Protocol {
         self.offset() + u64::from(first.max(1))..self.offset() + u64::from(last) + 1
     }
 
-    /// A named port whose number is not known. `index` is its position in the list that [`Ports::describe`] gets.
+    /// A named port whose number is not known. `index` is its position in the list that
+    /// [`Ports::describe`] gets.
     pub(super) fn named(self, index: usize) -> Range<u64> {
         let position = self.offset() + FIRST_NAME + 2 * index as u64;
         position..position + 1
     }
 }
 
-/// All ports are on one axis. Each protocol has a part of it: first its numbers, then names, with gaps so that they do not merge.
+/// All ports are on one axis. Each protocol has a part of it: first its numbers, then names, with
+/// gaps so that they do not merge.
 const PROTOCOL_SIZE: u64 = 1 << 40;
 const FIRST_NAME: u64 = 1 << 17;
 
@@ -72,7 +76,12 @@ impl Ports {
     }
 
     fn of(protocols: &[Protocol]) -> Self {
-        Ports::new(protocols.iter().map(|protocol| protocol.all_ports()).collect())
+        Ports::new(
+            protocols
+                .iter()
+                .map(|protocol| protocol.all_ports())
+                .collect(),
+        )
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -82,8 +91,15 @@ impl Ports {
     pub(super) fn without(&self, other: &Ports) -> Ports {
         let mut rest = Vec::new();
         for &(mut start, end) in &self.0 {
-            let first = other.0.partition_point(|(_, other_end)| *other_end <= start);
-            for &(hole_start, hole_end) in other.0.iter().skip(first).take_while(|(hole_start, _)| *hole_start < end) {
+            let first = other
+                .0
+                .partition_point(|(_, other_end)| *other_end <= start);
+            for &(hole_start, hole_end) in other
+                .0
+                .iter()
+                .skip(first)
+                .take_while(|(hole_start, _)| *hole_start < end)
+            {
                 if start < hole_start {
                     rest.push((start, hole_start));
                 }
@@ -102,16 +118,23 @@ impl Ports {
 
     /// Whether the intersection depends on the number of a named port.
     pub(super) fn may_overlap(&self, other: &Ports) -> bool {
-        let is_name = |&(start, end): &(u64, u64)| start % PROTOCOL_SIZE >= FIRST_NAME && start % 2 == 0 && end == start + 1;
+        let is_name = |&(start, end): &(u64, u64)| {
+            start % PROTOCOL_SIZE >= FIRST_NAME && start % 2 == 0 && end == start + 1
+        };
         let is_number = |&(start, _): &(u64, u64)| start % PROTOCOL_SIZE < FIRST_NAME;
         let own = self.without(other).0;
         let others = other.without(self).0;
-        (own.iter().any(is_name) && others.iter().any(is_number)) || (others.iter().any(is_name) && own.iter().any(is_number))
+        (own.iter().any(is_name) && others.iter().any(is_number))
+            || (others.iter().any(is_name) && own.iter().any(is_number))
     }
 
     /// Returns a text such as `TCP 80, 443; UDP 53` or `all ports except UDP 53`.
     pub(super) fn describe(&self, names: &[&str]) -> String {
-        let is_open_ended = |protocol: Protocol| self.0.iter().any(|(_, end)| *end == protocol.all_ports().end);
+        let is_open_ended = |protocol: Protocol| {
+            self.0
+                .iter()
+                .any(|(_, end)| *end == protocol.all_ports().end)
+        };
         if Protocol::ALL.into_iter().all(is_open_ended) {
             let missing = Ports::all().without(self);
             return if missing.is_empty() {
@@ -138,7 +161,9 @@ impl Ports {
         let items = self.0.iter().map(|(start, end)| {
             let first = start % PROTOCOL_SIZE;
             let last = (end - 1) % PROTOCOL_SIZE;
-            let name = first.checked_sub(FIRST_NAME).and_then(|position| names.get(usize::try_from(position / 2).ok()?));
+            let name = first
+                .checked_sub(FIRST_NAME)
+                .and_then(|position| names.get(usize::try_from(position / 2).ok()?));
             match name {
                 Some(name) => (*name).to_owned(),
                 None if first == last => first.to_string(),
@@ -157,11 +182,26 @@ mod tests {
     #[test]
     fn describes_a_set_or_what_it_lacks() {
         let names = ["http", "metrics"];
-        let some = Ports::new(vec![Udp.numbers(53, 53), Tcp.numbers(81, 90), Tcp.named(1), Tcp.named(0), Tcp.numbers(80, 85)]);
+        let some = Ports::new(vec![
+            Udp.numbers(53, 53),
+            Tcp.numbers(81, 90),
+            Tcp.named(1),
+            Tcp.named(0),
+            Tcp.numbers(80, 85),
+        ]);
         assert_eq!(some.describe(&names), "TCP 80-90, http, metrics; UDP 53");
-        assert_eq!(Ports::all().without(&some).describe(&names), "all ports except TCP 80-90, http, metrics; UDP 53");
-        assert_eq!(Ports::of(&[Udp]).without(&some).describe(&names), "UDP any except 53");
-        assert_eq!(Ports::new(vec![Tcp.numbers(1, u16::MAX), Udp.numbers(0, 2)]).describe(&names), "TCP any; UDP 1-2");
+        assert_eq!(
+            Ports::all().without(&some).describe(&names),
+            "all ports except TCP 80-90, http, metrics; UDP 53"
+        );
+        assert_eq!(
+            Ports::of(&[Udp]).without(&some).describe(&names),
+            "UDP any except 53"
+        );
+        assert_eq!(
+            Ports::new(vec![Tcp.numbers(1, u16::MAX), Udp.numbers(0, 2)]).describe(&names),
+            "TCP any; UDP 1-2"
+        );
         assert_eq!(Ports::all().describe(&names), "all ports");
     }
 
@@ -170,6 +210,10 @@ mod tests {
         let name = Ports::new(vec![Tcp.named(0)]);
         let number = Ports::new(vec![Tcp.numbers(80, 80)]);
         assert!(name.may_overlap(&number) && number.may_overlap(&name));
-        assert!(!name.may_overlap(&name) && !name.may_overlap(&Ports::all()) && !name.may_overlap(&Ports::default()));
+        assert!(
+            !name.may_overlap(&name)
+                && !name.may_overlap(&Ports::all())
+                && !name.may_overlap(&Ports::default())
+        );
     }
 }

@@ -1,7 +1,9 @@
-//! Finds the files that a build uses, by following the references in `kustomization.yaml` files. They determine the cache key.
+//! Finds the files that a build uses, by following the references in `kustomization.yaml` files.
+//! They determine the cache key.
 //!
-//! A confined kustomize cannot read other files, whatever is missed here. One that is not confined only runs if every reference
-//! is resolved, and gets each file with references as the plugin has parsed it (ADR 0044).
+//! A confined kustomize cannot read other files, whatever is missed here. One that is not confined
+//! only runs if every reference is resolved, and gets each file with references as the plugin has
+//! parsed it (ADR 0044).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -57,18 +59,26 @@ impl InputFiles {
     pub(super) fn rendered(&self, documents: Arc<Vec<Document>>) -> Result<Rendered> {
         match self.remote.first() {
             Some(remote) if documents.is_empty() => Err(remote.to_error()),
-            _ => Ok(Rendered { documents, files: self.referenced(), remote: self.remote.clone() }),
+            _ => Ok(Rendered {
+                documents,
+                files: self.referenced(),
+                remote: self.remote.clone(),
+            }),
         }
     }
 
     /// Returns the files that a `kustomization.yaml` refers to.
     pub(super) fn referenced(&self) -> Vec<String> {
-        self.files.keys().filter(|path| !self.unreferenced.contains(*path)).cloned().collect()
+        self.files
+            .keys()
+            .filter(|path| !self.unreferenced.contains(*path))
+            .cloned()
+            .collect()
     }
 }
 
-/// Collects the files that a generated `kustomization.yaml` uses. With `decrypts`, values that SOPS encrypted are replaced with
-/// placeholders.
+/// Collects the files that a generated `kustomization.yaml` uses. With `decrypts`, values that SOPS
+/// encrypted are replaced with placeholders.
 pub(super) fn collect(
     tree: &Tree,
     folder: &str,
@@ -88,17 +98,29 @@ pub(super) fn collect(
     };
     let mut content = kustomization.content.clone();
     collector.add_kustomization(folder, &kustomization.path, &mut content)?;
-    let Collector { mut input, rewritten, has_patches, has_schema, .. } = collector;
+    let Collector {
+        mut input,
+        rewritten,
+        has_patches,
+        has_schema,
+        ..
+    } = collector;
     // Kustomize reports an error if there is more than one.
     for path in kustomization_files(tree, folder) {
         input.files.insert(path.clone(), tree.bytes(&path)?);
     }
     input.needs_merged_lists = has_patches && !has_schema && !input.needs_all;
     if input.needs_merged_lists {
-        content.insert("openapi".to_owned(), json!({"path": merged_lists::FILE_NAME}));
+        content.insert(
+            "openapi".to_owned(),
+            json!({"path": merged_lists::FILE_NAME}),
+        );
     }
     input.files.extend(rewritten);
-    input.files.insert(kustomization.path.clone(), yaml::emit_json(&Value::Object(content)).into_bytes());
+    input.files.insert(
+        kustomization.path.clone(),
+        yaml::emit_json(&Value::Object(content)).into_bytes(),
+    );
     Ok(input)
 }
 
@@ -131,12 +153,22 @@ impl Collector<'_> {
         }
         let paths: Vec<String> = kustomization_files(self.tree, folder).collect();
         if paths.is_empty() && self.confinement == Confinement::None {
-            return self.add_missing(origin, &format!("{reference}/{}", KUSTOMIZATION_FILE_NAMES[0]));
+            return self.add_missing(
+                origin,
+                &format!("{reference}/{}", KUSTOMIZATION_FILE_NAMES[0]),
+            );
         }
         for path in paths {
-            self.input.files.insert(path.clone(), self.tree.bytes(&path)?);
+            self.input
+                .files
+                .insert(path.clone(), self.tree.bytes(&path)?);
             let parsed = self.tree.text(&path).and_then(|text| {
-                yaml::parse_one(&text).map(|node| node.to_json()).map_err(|source| Error::Yaml { path: path.clone(), source })
+                yaml::parse_one(&text)
+                    .map(|node| node.to_json())
+                    .map_err(|source| Error::Yaml {
+                        path: path.clone(),
+                        source,
+                    })
             });
             let original = match parsed {
                 Ok(content) => content,
@@ -149,13 +181,19 @@ impl Collector<'_> {
                 self.add_kustomization(folder, &path, content)?;
             }
             if self.confinement == Confinement::None || content != original {
-                self.rewritten.insert(path, yaml::emit_json(&content).into_bytes());
+                self.rewritten
+                    .insert(path, yaml::emit_json(&content).into_bytes());
             }
         }
         Ok(())
     }
 
-    fn add_kustomization(&mut self, folder: &str, path: &str, content: &mut Map<String, Value>) -> Result<()> {
+    fn add_kustomization(
+        &mut self,
+        folder: &str,
+        path: &str,
+        content: &mut Map<String, Value>,
+    ) -> Result<()> {
         let origin = Origin { folder, path };
         for key in content.keys() {
             match fold_case(key).as_str() {
@@ -165,19 +203,27 @@ impl Collector<'_> {
                 _ => {}
             }
         }
-        references::of_kustomization(content).into_iter().try_for_each(|(role, reference)| self.add(origin, role, reference))
+        references::of_kustomization(content)
+            .into_iter()
+            .try_for_each(|(role, reference)| self.add(origin, role, reference))
     }
 
     /// Adds what a reference names, and replaces the reference if kustomize must get another.
     fn add(&mut self, origin: Origin<'_>, role: Role, reference: &mut String) -> Result<()> {
         match role {
-            Role::Resource if self.is_remote_file(origin, reference) => *reference = self.add_remote(origin, reference),
+            Role::Resource if self.is_remote_file(origin, reference) => {
+                *reference = self.add_remote(origin, reference)
+            }
             // A component changes other objects, so they cannot be built without it.
             Role::Resource | Role::Component => self.add_resource(origin, reference)?,
             Role::Plugins => self.add_plugins(origin, reference)?,
-            Role::PatchOrInline if self.is_inline(origin, reference) => self.mark_as_inline(origin, reference)?,
+            Role::PatchOrInline if self.is_inline(origin, reference) => {
+                self.mark_as_inline(origin, reference)?
+            }
             Role::PatchOrInline | Role::File => self.add_file(origin, reference, None)?,
-            Role::Patch => self.add_file(origin, reference, Some(sops::Format::from_path(reference)))?,
+            Role::Patch => {
+                self.add_file(origin, reference, Some(sops::Format::from_path(reference)))?
+            }
             Role::Data { is_secret } => {
                 let start = reference.find('=').map_or(0, |at| at + 1);
                 let (key, file) = reference.split_at(start);
@@ -187,17 +233,26 @@ impl Collector<'_> {
                 }
                 let name = key.strip_suffix('=').unwrap_or(file);
                 self.input.opaque.extend(join(origin.folder, file));
-                self.add_file(origin, file, is_secret.then(|| sops::Format::from_path(name)))?;
+                self.add_file(
+                    origin,
+                    file,
+                    is_secret.then(|| sops::Format::from_path(name)),
+                )?;
             }
             Role::Env { is_secret } => {
                 self.input.opaque.extend(join(origin.folder, reference));
-                self.add_file(origin, reference, is_secret.then(|| sops::Format::of_env_file(reference)))?;
+                self.add_file(
+                    origin,
+                    reference,
+                    is_secret.then(|| sops::Format::of_env_file(reference)),
+                )?;
             }
         }
         Ok(())
     }
 
-    /// Adds the configuration of generators, transformers or validators, and the files that it names.
+    /// Adds the configuration of generators, transformers or validators, and the files that it
+    /// names.
     fn add_plugins(&mut self, origin: Origin<'_>, reference: &mut String) -> Result<()> {
         let is_inline = self.is_inline(origin, reference);
         if !is_inline {
@@ -210,25 +265,43 @@ impl Collector<'_> {
             // A folder can generate and patch the configuration.
             None => return self.add_unresolved(origin, reference),
         };
-        let Ok(documents) = yaml::parse(&text) else { return self.add_unresolved(origin, reference) };
-        let mut configs: Vec<Value> = documents.iter().map(yaml::Node::to_json).filter(|config| !config.is_null()).collect();
-        let inner = Origin { path: file.as_deref().unwrap_or(origin.path), ..origin };
+        let Ok(documents) = yaml::parse(&text) else {
+            return self.add_unresolved(origin, reference);
+        };
+        let mut configs: Vec<Value> = documents
+            .iter()
+            .map(yaml::Node::to_json)
+            .filter(|config| !config.is_null())
+            .collect();
+        let inner = Origin {
+            path: file.as_deref().unwrap_or(origin.path),
+            ..origin
+        };
         for config in &mut configs {
             let kind = config["kind"].as_str().unwrap_or("kind").to_owned();
             match references::of_plugin(config) {
-                Some(references) => references.into_iter().try_for_each(|(role, reference)| self.add(inner, role, reference))?,
+                Some(references) => references
+                    .into_iter()
+                    .try_for_each(|(role, reference)| self.add(inner, role, reference))?,
                 None => self.add_unresolved(inner, &kind)?,
             }
         }
         if self.confinement == Confinement::None {
-            *reference = configs.iter().map(yaml::emit_json).collect::<Vec<_>>().join("\n---\n");
+            *reference = configs
+                .iter()
+                .map(yaml::emit_json)
+                .collect::<Vec<_>>()
+                .join("\n---\n");
             self.mark_as_inline(origin, reference)?;
         }
         Ok(())
     }
 
     fn is_inline(&self, origin: Origin<'_>, reference: &str) -> bool {
-        let is_yaml = || reference.contains('\n') || yaml::parse_one(reference).is_ok_and(|node| node.to_json().is_object());
+        let is_yaml = || {
+            reference.contains('\n')
+                || yaml::parse_one(reference).is_ok_and(|node| node.to_json().is_object())
+        };
         !self.exists(origin, reference) && is_yaml()
     }
 
@@ -254,15 +327,24 @@ impl Collector<'_> {
     }
 
     /// Adds a file. If it has a format and is encrypted, its values are replaced with placeholders.
-    fn add_file(&mut self, origin: Origin<'_>, reference: &str, format: Option<sops::Format>) -> Result<()> {
+    fn add_file(
+        &mut self,
+        origin: Origin<'_>,
+        reference: &str,
+        format: Option<sops::Format>,
+    ) -> Result<()> {
         let path = self.resolve(origin, reference)?;
         if !self.tree.has_file(&path) {
             return self.add_missing(origin, reference);
         }
         let bytes = self.tree.bytes(&path)?;
-        match format.filter(|_| self.decrypts).and_then(|format| sops::mask_file(&bytes, format)) {
+        match format
+            .filter(|_| self.decrypts)
+            .and_then(|format| sops::mask_file(&bytes, format))
+        {
             Some(masked) => _ = self.input.files.insert(path, masked),
-            // Keeps a version with placeholders: Flux decrypts the file on disk, so all references see it decrypted.
+            // Keeps a version with placeholders: Flux decrypts the file on disk, so all references
+            // see it decrypted.
             None => _ = self.input.files.entry(path).or_insert(bytes),
         }
         Ok(())
@@ -273,12 +355,19 @@ impl Collector<'_> {
         if self.is_remote_file(origin, reference) {
             return Err(self.remote(origin, reference).to_error());
         }
-        let Some(path) = join(origin.folder, reference).filter(|_| !reference.starts_with('/')) else {
+        let Some(path) = join(origin.folder, reference).filter(|_| !reference.starts_with('/'))
+        else {
             let line = self.line(origin, reference);
-            return Err(Error::Outside { path: origin.path.to_owned(), line, reference: reference.to_owned() });
+            return Err(Error::Outside {
+                path: origin.path.to_owned(),
+                line,
+                reference: reference.to_owned(),
+            });
         };
         // For kustomize, these can be URLs, paths of Windows, or inline text.
-        let has_user = reference.split_once('/').is_some_and(|(first, _)| first.contains('@'));
+        let has_user = reference
+            .split_once('/')
+            .is_some_and(|(first, _)| first.contains('@'));
         if reference.contains([':', '\\', '\n']) || has_user || is_remote(reference) {
             self.add_unresolved(origin, reference)?;
         }
@@ -287,9 +376,16 @@ impl Collector<'_> {
 
     fn add_missing(&mut self, origin: Origin<'_>, reference: &str) -> Result<()> {
         if self.confinement == Confinement::None {
-            return Err(missing_file(self.tree, origin.path, self.line(origin, reference), reference));
+            return Err(missing_file(
+                self.tree,
+                origin.path,
+                self.line(origin, reference),
+                reference,
+            ));
         }
-        self.input.missing.push((origin.path.to_owned(), reference.to_owned()));
+        self.input
+            .missing
+            .push((origin.path.to_owned(), reference.to_owned()));
         Ok(())
     }
 
@@ -297,14 +393,18 @@ impl Collector<'_> {
     fn add_unresolved(&mut self, origin: Origin<'_>, what: &str) -> Result<()> {
         if self.confinement == Confinement::None {
             let location = format!("{}:{}", origin.path, self.line(origin, what));
-            return Err(Error::NotRendered(format!("{location}: `{what}` can refer to any file. {}", confinement::ADVICE)));
+            return Err(Error::NotRendered(format!(
+                "{location}: `{what}` can refer to any file. {}",
+                confinement::ADVICE
+            )));
         }
         self.input.needs_all = true;
         Ok(())
     }
 
     fn exists(&self, origin: Origin<'_>, reference: &str) -> bool {
-        join(origin.folder, reference).is_some_and(|path| self.tree.has_file(&path) || self.tree.has_folder(&path))
+        join(origin.folder, reference)
+            .is_some_and(|path| self.tree.has_file(&path) || self.tree.has_folder(&path))
     }
 
     fn is_remote_file(&self, origin: Origin<'_>, reference: &str) -> bool {
@@ -316,20 +416,32 @@ impl Collector<'_> {
     }
 
     fn remote(&self, origin: Origin<'_>, reference: &str) -> RemoteReference {
-        RemoteReference { path: origin.path.to_owned(), line: self.line(origin, reference), reference: reference.to_owned() }
+        RemoteReference {
+            path: origin.path.to_owned(),
+            line: self.line(origin, reference),
+            reference: reference.to_owned(),
+        }
     }
 
-    /// Adds a stand-in for a remote file, and returns the reference to it. As a manifest, it contains no objects. In a generated
-    /// object, it shows what is missing.
+    /// Adds a stand-in for a remote file, and returns the reference to it. As a manifest, it
+    /// contains no objects. In a generated object, it shows what is missing.
     fn add_remote(&mut self, origin: Origin<'_>, reference: &str) -> String {
         let remote = self.remote(origin, reference);
-        let position = self.input.remote.iter().position(|known| *known == remote).unwrap_or_else(|| {
-            self.input.remote.push(remote);
-            self.input.remote.len() - 1
-        });
+        let position = self
+            .input
+            .remote
+            .iter()
+            .position(|known| *known == remote)
+            .unwrap_or_else(|| {
+                self.input.remote.push(remote);
+                self.input.remote.len() - 1
+            });
         let stand_in = remote::stand_in(position, reference);
         let path = join(origin.folder, &stand_in).unwrap_or_default();
-        self.input.files.insert(path.clone(), format!("# {}\n", reference.escape_debug()).into_bytes());
+        self.input.files.insert(
+            path.clone(),
+            format!("# {}\n", reference.escape_debug()).into_bytes(),
+        );
         self.input.unreferenced.insert(path);
         stand_in
     }
@@ -340,5 +452,7 @@ fn is_remote(reference: &str) -> bool {
     lower.contains("://")
         || lower.contains("?ref=")
         || lower.contains(".git//")
-        || ["git@", "git::", "gh:", "github.com"].iter().any(|prefix| lower.starts_with(prefix))
+        || ["git@", "git::", "gh:", "github.com"]
+            .iter()
+            .any(|prefix| lower.starts_with(prefix))
 }

@@ -1,5 +1,5 @@
-//! The fields of a `kustomization.yaml`. Flux decodes the file into kustomize's Go types and writes it again. This drops unknown
-//! fields, ignores the case of names, and converts numbers to strings.
+//! The fields of a `kustomization.yaml`. Flux decodes the file into kustomize's Go types and writes
+//! it again. This drops unknown fields, ignores the case of names, and converts numbers to strings.
 
 use serde_json::{Map, Value};
 use strsim::osa_distance;
@@ -26,7 +26,15 @@ use Type::{Any, Bool, Int, String as Str, StringMap, Strings, Struct, Structs};
 pub(super) const KUSTOMIZATION: &[Field] = &[
     ("apiVersion", Str),
     ("kind", Str),
-    ("metadata", Struct(&[("name", Str), ("namespace", Str), ("labels", StringMap), ("annotations", StringMap)])),
+    (
+        "metadata",
+        Struct(&[
+            ("name", Str),
+            ("namespace", Str),
+            ("labels", StringMap),
+            ("annotations", StringMap),
+        ]),
+    ),
     ("openapi", StringMap),
     ("namePrefix", Str),
     ("nameSuffix", Str),
@@ -42,7 +50,16 @@ pub(super) const KUSTOMIZATION: &[Field] = &[
     ("replacements", Structs(REPLACEMENT)),
     ("replicas", Structs(&[("name", Str), ("count", Int)])),
     ("vars", Structs(VAR)),
-    ("sortOptions", Struct(&[("order", Str), ("legacySortOptions", Struct(&[("orderFirst", Strings), ("orderLast", Strings)]))])),
+    (
+        "sortOptions",
+        Struct(&[
+            ("order", Str),
+            (
+                "legacySortOptions",
+                Struct(&[("orderFirst", Strings), ("orderLast", Strings)]),
+            ),
+        ]),
+    ),
     ("resources", Strings),
     ("components", Strings),
     ("crds", Strings),
@@ -64,7 +81,16 @@ const LABEL: &[Field] = &[
     ("pairs", StringMap),
     ("includeSelectors", Bool),
     ("includeTemplates", Bool),
-    ("fields", Structs(&[("group", Str), ("version", Str), ("kind", Str), ("path", Str), ("create", Bool)])),
+    (
+        "fields",
+        Structs(&[
+            ("group", Str),
+            ("version", Str),
+            ("kind", Str),
+            ("path", Str),
+            ("create", Bool),
+        ]),
+    ),
 ];
 
 const SELECTOR: &[Field] = &[
@@ -81,12 +107,26 @@ const PATCH: &[Field] = &[
     ("path", Str),
     ("patch", Str),
     ("target", Struct(SELECTOR)),
-    ("options", Struct(&[("allowNameChange", Bool), ("allowKindChange", Bool)])),
+    (
+        "options",
+        Struct(&[("allowNameChange", Bool), ("allowKindChange", Bool)]),
+    ),
 ];
 
-const IMAGE: &[Field] = &[("name", Str), ("newName", Str), ("tagSuffix", Str), ("newTag", Str), ("digest", Str)];
+const IMAGE: &[Field] = &[
+    ("name", Str),
+    ("newName", Str),
+    ("tagSuffix", Str),
+    ("newTag", Str),
+    ("digest", Str),
+];
 
-const FIELD_OPTIONS: &[Field] = &[("delimiter", Str), ("index", Int), ("encoding", Str), ("create", Bool)];
+const FIELD_OPTIONS: &[Field] = &[
+    ("delimiter", Str),
+    ("index", Int),
+    ("encoding", Str),
+    ("create", Bool),
+];
 
 const REPLACEMENT: &[Field] = &[
     ("path", Str),
@@ -118,13 +158,24 @@ const VAR: &[Field] = &[
     ("name", Str),
     (
         "objref",
-        Struct(&[("apiVersion", Str), ("group", Str), ("version", Str), ("kind", Str), ("name", Str), ("namespace", Str)]),
+        Struct(&[
+            ("apiVersion", Str),
+            ("group", Str),
+            ("version", Str),
+            ("kind", Str),
+            ("name", Str),
+            ("namespace", Str),
+        ]),
     ),
     ("fieldref", Struct(&[("fieldPath", Str)])),
 ];
 
-const GENERATOR_OPTIONS: &[Field] =
-    &[("labels", StringMap), ("annotations", StringMap), ("disableNameSuffixHash", Bool), ("immutable", Bool)];
+const GENERATOR_OPTIONS: &[Field] = &[
+    ("labels", StringMap),
+    ("annotations", StringMap),
+    ("disableNameSuffixHash", Bool),
+    ("immutable", Bool),
+];
 
 const CONFIG_MAP: &[Field] = &[
     ("namespace", Str),
@@ -156,7 +207,11 @@ pub(super) struct WrongType {
 }
 
 /// Decodes a node into the fields of a struct. Leaves out empty values, like Go's `omitempty`.
-pub(super) fn decode(node: &Node, fields: &[Field], path: &str) -> Result<Map<String, Value>, WrongType> {
+pub(super) fn decode(
+    node: &Node,
+    fields: &[Field],
+    path: &str,
+) -> Result<Map<String, Value>, WrongType> {
     let entries = match &node.kind {
         Kind::Map(entries) => entries.as_slice(),
         Kind::Null => &[],
@@ -165,10 +220,18 @@ pub(super) fn decode(node: &Node, fields: &[Field], path: &str) -> Result<Map<St
     let mut out = Map::new();
     for entry in entries {
         let exact = fields.iter().find(|(name, _)| *name == entry.key);
-        let Some((name, kind)) = exact.or_else(|| fields.iter().find(|(name, _)| name.eq_ignore_ascii_case(&entry.key))) else {
+        let Some((name, kind)) = exact.or_else(|| {
+            fields
+                .iter()
+                .find(|(name, _)| name.eq_ignore_ascii_case(&entry.key))
+        }) else {
             continue;
         };
-        let path = if path.is_empty() { (*name).to_owned() } else { format!("{path}.{name}") };
+        let path = if path.is_empty() {
+            (*name).to_owned()
+        } else {
+            format!("{path}.{name}")
+        };
         if let Some(value) = decode_value(&entry.value, kind, &path)? {
             out.insert((*name).to_owned(), value);
         }
@@ -192,25 +255,48 @@ pub(crate) fn unknown_fields(node: &Node) -> Vec<UnknownField> {
 }
 
 fn find_unknown(node: &Node, fields: &[Field], path: &str, unknown: &mut Vec<UnknownField>) {
-    let Kind::Map(entries) = &node.kind else { return };
+    let Kind::Map(entries) = &node.kind else {
+        return;
+    };
     for entry in entries {
-        let field = if path.is_empty() { entry.key.clone() } else { format!("{path}.{}", entry.key) };
-        match fields.iter().find(|(name, _)| name.eq_ignore_ascii_case(&entry.key)) {
+        let field = if path.is_empty() {
+            entry.key.clone()
+        } else {
+            format!("{path}.{}", entry.key)
+        };
+        match fields
+            .iter()
+            .find(|(name, _)| name.eq_ignore_ascii_case(&entry.key))
+        {
             Some((_, Struct(inner))) => find_unknown(&entry.value, inner, &field, unknown),
             Some((_, Structs(inner))) => {
-                entry.value.items().iter().for_each(|item| find_unknown(item, inner, &field, unknown));
+                entry
+                    .value
+                    .items()
+                    .iter()
+                    .for_each(|item| find_unknown(item, inner, &field, unknown));
             }
             Some(_) => {}
             None => {
-                let suggestion = fields.iter().map(|(name, _)| *name).min_by_key(|name| osa_distance(name, &entry.key));
-                unknown.push(UnknownField { line: entry.line, field, suggestion: suggestion.unwrap_or_default() });
+                let suggestion = fields
+                    .iter()
+                    .map(|(name, _)| *name)
+                    .min_by_key(|name| osa_distance(name, &entry.key));
+                unknown.push(UnknownField {
+                    line: entry.line,
+                    field,
+                    suggestion: suggestion.unwrap_or_default(),
+                });
             }
         }
     }
 }
 
 fn wrong_type(path: &str, expected: &'static str) -> WrongType {
-    WrongType { field: path.to_owned(), expected }
+    WrongType {
+        field: path.to_owned(),
+        expected,
+    }
 }
 
 /// Returns the value, or `None` if it is the zero value of its type.
@@ -225,7 +311,9 @@ fn decode_value(node: &Node, kind: &Type, path: &str) -> Result<Option<Value>, W
     Ok(match kind {
         Any => Some(node.to_json()),
         // `sourceValue` is a pointer in Go, so an empty string is not left out.
-        Str => decode_string(node, path)?.filter(|text| !text.is_empty() || path.ends_with("sourceValue")).map(Value::String),
+        Str => decode_string(node, path)?
+            .filter(|text| !text.is_empty() || path.ends_with("sourceValue"))
+            .map(Value::String),
         Bool => match node.kind {
             Kind::Bool(true) => Some(Value::Bool(true)),
             Kind::Bool(false) => None,
@@ -237,23 +325,36 @@ fn decode_value(node: &Node, kind: &Type, path: &str) -> Result<Option<Value>, W
         },
         Strings => {
             let items = list("list of strings")?;
-            let strings: Result<Vec<Value>, WrongType> =
-                items.iter().map(|item| Ok(Value::String(decode_string(item, path)?.unwrap_or_default()))).collect();
+            let strings: Result<Vec<Value>, WrongType> = items
+                .iter()
+                .map(|item| {
+                    Ok(Value::String(
+                        decode_string(item, path)?.unwrap_or_default(),
+                    ))
+                })
+                .collect();
             Some(Value::Array(strings?)).filter(|_| !items.is_empty())
         }
         StringMap => {
-            let Kind::Map(entries) = &node.kind else { return Err(wrong_type(path, "mapping of strings")) };
+            let Kind::Map(entries) = &node.kind else {
+                return Err(wrong_type(path, "mapping of strings"));
+            };
             let mut map = Map::new();
             for entry in entries {
-                map.insert(entry.key.clone(), Value::String(decode_string(&entry.value, path)?.unwrap_or_default()));
+                map.insert(
+                    entry.key.clone(),
+                    Value::String(decode_string(&entry.value, path)?.unwrap_or_default()),
+                );
             }
             (!map.is_empty()).then_some(Value::Object(map))
         }
         Struct(fields) => Some(Value::Object(decode(node, fields, path)?)),
         Structs(fields) => {
             let items = list("list")?;
-            let structs: Result<Vec<Value>, WrongType> =
-                items.iter().map(|item| Ok(Value::Object(decode(item, fields, path)?))).collect();
+            let structs: Result<Vec<Value>, WrongType> = items
+                .iter()
+                .map(|item| Ok(Value::Object(decode(item, fields, path)?)))
+                .collect();
             Some(Value::Array(structs?)).filter(|_| !items.is_empty())
         }
     })

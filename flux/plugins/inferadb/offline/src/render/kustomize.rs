@@ -14,7 +14,8 @@ const MIN_VERSION: (u32, u32) = (5, 8);
 /// The line that `buildMetadata: [managedByLabel]` adds, without the version.
 const MANAGED_BY: &str = "    app.kubernetes.io/managed-by: kustomize-";
 
-const OUTSIDE: &str = "it needs a file or URL outside of the source, where Flux cannot read it. Copy it into the repository, and use a relative path.";
+const OUTSIDE: &str = "it needs a file or URL outside of the source, where Flux cannot read it. \
+                       Copy it into the repository, and use a relative path.";
 
 /// An installed kustomize.
 #[derive(Clone, Debug)]
@@ -29,16 +30,25 @@ impl Kustomize {
         let advice = "Set the path of kustomize with `--kustomize` or KUSTOMIZE.";
         let path = installed::find("kustomize", chosen, "KUSTOMIZE", advice)?.ok_or_else(|| {
             Error::Usage(format!(
-                "kustomize is not installed. Install {VERSION} or later with `go install sigs.k8s.io/kustomize/kustomize/v5@{VERSION}`. If it is not on PATH, set its path with `--kustomize` or KUSTOMIZE."
+                "kustomize is not installed. Install {VERSION} or later with `go install \
+                 sigs.k8s.io/kustomize/kustomize/v5@{VERSION}`. If it is not on PATH, set its \
+                 path with `--kustomize` or KUSTOMIZE."
             ))
         })?;
         let (tool, output) = Tool::probe(&path, &["version"], advice, cache)?;
-        Ok(Kustomize { version: parse_version(&tool.path, &output)?, tool })
+        Ok(Kustomize {
+            version: parse_version(&tool.path, &output)?,
+            tool,
+        })
     }
 
     /// Returns a warning if this version may render differently from Flux.
     pub(crate) fn warning(&self) -> Option<String> {
-        let mut parts = self.version.trim_start_matches('v').split('.').map(|part| part.parse::<u32>().ok());
+        let mut parts = self
+            .version
+            .trim_start_matches('v')
+            .split('.')
+            .map(|part| part.parse::<u32>().ok());
         match (parts.next().flatten(), parts.next().flatten()) {
             (Some(major), Some(minor)) if major == MIN_VERSION.0 && minor >= MIN_VERSION.1 => None,
             _ => Some(format!(
@@ -54,7 +64,13 @@ impl Kustomize {
         let root = scratch.path();
         let output = self.tool.run(scratch, |command| {
             command
-                .args(["build", "--load-restrictor", "LoadRestrictionsNone", "--reorder", "none"])
+                .args([
+                    "build",
+                    "--load-restrictor",
+                    "LoadRestrictionsNone",
+                    "--reorder",
+                    "none",
+                ])
                 .arg(root.join(folder))
                 // Collects garbage less often, since the process is short.
                 .env("GOGC", "400")
@@ -62,7 +78,12 @@ impl Kustomize {
         match output {
             // The library in the controller does not know its version.
             Ok(output) => String::from_utf8(output)
-                .map(|text| text.replace(&format!("{MANAGED_BY}{}\n", self.version), &format!("{MANAGED_BY}(devel)\n")))
+                .map(|text| {
+                    text.replace(
+                        &format!("{MANAGED_BY}{}\n", self.version),
+                        &format!("{MANAGED_BY}(devel)\n"),
+                    )
+                })
                 .map_err(|_| Error::Encoding(folder.to_owned())),
             Err(Error::Command { message, .. }) => Err(Error::Kustomize(clean_up(&message, root))),
             Err(error) => Err(error),
@@ -73,15 +94,29 @@ impl Kustomize {
 /// Removes the temporary folder's path and warnings from an error message of kustomize.
 fn clean_up(message: &str, root: &Path) -> String {
     let prefix = format!("{}/", root.display());
-    let message = message.replace(&prefix, "").replace(&*root.to_string_lossy(), ".");
+    let message = message
+        .replace(&prefix, "")
+        .replace(&*root.to_string_lossy(), ".");
     // The message would tell whether a file of this machine exists, and where a link points.
-    let outside = [" lstat /", " open /", " read /", "in directory '/", "permission denied"];
-    if outside.iter().any(|sign| message.contains(sign)) || message.split('\'').any(|path| is_outside_folder(path, &message)) {
+    let outside = [
+        " lstat /",
+        " open /",
+        " read /",
+        "in directory '/",
+        "permission denied",
+    ];
+    if outside.iter().any(|sign| message.contains(sign))
+        || message
+            .split('\'')
+            .any(|path| is_outside_folder(path, &message))
+    {
         return OUTSIDE.to_owned();
     }
-    let lines = message
-        .lines()
-        .filter(|line| !line.starts_with("# Warning") && !line.starts_with("Flag --") && !line.contains(" Warning: "));
+    let lines = message.lines().filter(|line| {
+        !line.starts_with("# Warning")
+            && !line.starts_with("Flag --")
+            && !line.contains(" Warning: ")
+    });
     let message = lines.collect::<Vec<_>>().join("\n");
     message.trim().trim_start_matches("Error: ").to_owned()
 }
@@ -92,12 +127,28 @@ fn is_outside_folder(path: &str, message: &str) -> bool {
 
 fn parse_version(program: &Path, output: &str) -> Result<String> {
     // `v5.8.1`, or `{kustomize/v5.5.0  2024-…  }` in older versions.
-    let version = output.trim_matches(['{', '}']).split_whitespace().next().unwrap_or_default();
+    let version = output
+        .trim_matches(['{', '}'])
+        .split_whitespace()
+        .next()
+        .unwrap_or_default();
     let version = version.rsplit('/').next().unwrap_or(version);
-    if version == "(devel)" || version.trim_start_matches('v').split('.').next().is_some_and(|major| major.parse::<u32>().is_ok())
+    if version == "(devel)"
+        || version
+            .trim_start_matches('v')
+            .split('.')
+            .next()
+            .is_some_and(|major| major.parse::<u32>().is_ok())
     {
         return Ok(version.to_owned());
     }
-    let output: String = output.chars().filter(|c| !c.is_control()).take(60).collect();
-    Err(Error::Usage(format!("`{}` is not kustomize. `kustomize version` printed `{output}`.", program.display())))
+    let output: String = output
+        .chars()
+        .filter(|c| !c.is_control())
+        .take(60)
+        .collect();
+    Err(Error::Usage(format!(
+        "`{}` is not kustomize. `kustomize version` printed `{output}`.",
+        program.display()
+    )))
 }

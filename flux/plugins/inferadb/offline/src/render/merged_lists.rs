@@ -1,5 +1,6 @@
-//! A small schema for kustomize. Before the first strategic merge patch, kustomize reads its OpenAPI schema of Kubernetes, which
-//! takes ten times as long as the rest of a build. All it looks up there is which lists are merged, and by which keys.
+//! A small schema for kustomize. Before the first strategic merge patch, kustomize reads its
+//! OpenAPI schema of Kubernetes, which takes ten times as long as the rest of a build. All it looks
+//! up there is which lists are merged, and by which keys.
 
 /// The file next to the generated `kustomization.yaml`.
 pub(super) const FILE_NAME: &str = ".merged-lists.json";

@@ -1,7 +1,8 @@
-//! Renders a Flux Kustomization as kustomize-controller does, up to the output of `kustomize build`. `post_build` does the rest.
+//! Renders a Flux Kustomization as kustomize-controller does, up to the output of
+//! `kustomize build`. `post_build` does the rest.
 //!
-//! Start reading in `renderer`. `kustomization_file` generates the `kustomization.yaml` that Flux builds, and `input_files` finds
-//! the files that it uses.
+//! Start reading in `renderer`. `kustomization_file` generates the `kustomization.yaml` that Flux
+//! builds, and `input_files` finds the files that it uses.
 
 mod build_error;
 mod document;
@@ -16,7 +17,9 @@ mod renderer;
 
 pub(crate) use document::Document;
 pub(crate) use kustomization_fields::unknown_fields;
-pub(crate) use kustomization_file::{KUSTOMIZATION_FILE_NAMES, is_kustomization_file, kustomization_files};
+pub(crate) use kustomization_file::{
+    KUSTOMIZATION_FILE_NAMES, is_kustomization_file, kustomization_files,
+};
 pub(crate) use kustomize::{Kustomize, VERSION};
 pub(crate) use remote::RemoteReference;
 pub(crate) use renderer::{PreparedBuild, Rendered, Renderer};

@@ -1,5 +1,5 @@
-//! The fields in which a `kustomization.yaml`, or the configuration of a built-in plugin, names other files (kustomize's
-//! `api/types` and `api/internal/builtins`).
+//! The fields in which a `kustomization.yaml`, or the configuration of a built-in plugin, names
+//! other files (kustomize's `api/types` and `api/internal/builtins`).
 
 use serde_json::{Map, Value};
 
@@ -42,10 +42,22 @@ const KUSTOMIZATION: &[Place] = &[
     (&["patchesjson6902", "path"], Role::File),
     (&["replacements", "path"], Role::File),
     (&["openapi", "path"], Role::File),
-    (&["configmapgenerator", "files"], Role::Data { is_secret: false }),
-    (&["configmapgenerator", "envs"], Role::Env { is_secret: false }),
-    (&["configmapgenerator", "env"], Role::Env { is_secret: false }),
-    (&["secretgenerator", "files"], Role::Data { is_secret: true }),
+    (
+        &["configmapgenerator", "files"],
+        Role::Data { is_secret: false },
+    ),
+    (
+        &["configmapgenerator", "envs"],
+        Role::Env { is_secret: false },
+    ),
+    (
+        &["configmapgenerator", "env"],
+        Role::Env { is_secret: false },
+    ),
+    (
+        &["secretgenerator", "files"],
+        Role::Data { is_secret: true },
+    ),
     (&["secretgenerator", "envs"], Role::Env { is_secret: true }),
     (&["secretgenerator", "env"], Role::Env { is_secret: true }),
 ];
@@ -86,8 +98,10 @@ pub(super) fn of_kustomization(content: &mut Map<String, Value>) -> Vec<(Role, &
 
 /// Returns the references in the configuration of a plugin, or `None` if it can have others.
 pub(super) fn of_plugin(config: &mut Value) -> Option<Vec<(Role, &mut String)>> {
-    let is_known = config["apiVersion"] == "builtin" && KNOWN_PLUGINS.iter().any(|kind| config["kind"] == *kind);
-    // Kustomize writes the configuration as YAML and reads it again, which turns this key into a merge.
+    let is_known = config["apiVersion"] == "builtin"
+        && KNOWN_PLUGINS.iter().any(|kind| config["kind"] == *kind);
+    // Kustomize writes the configuration as YAML and reads it again, which turns this key into a
+    // merge.
     if !is_known || config.to_string().contains("\"<<\":") {
         return None;
     }
@@ -118,7 +132,9 @@ fn find<'v>(content: &'v mut Map<String, Value>, places: &[Place]) -> Vec<(Role,
         for item in items {
             match (item, inner.as_slice()) {
                 (Value::Object(map), _) => references.extend(find(map, &inner)),
-                (Value::String(text), [([], role)]) if !text.is_empty() => references.push((*role, text)),
+                (Value::String(text), [([], role)]) if !text.is_empty() => {
+                    references.push((*role, text))
+                }
                 _ => {}
             }
         }

@@ -1,4 +1,5 @@
-//! Remote files and folders, which are not downloaded. Kustomize gets a stand-in for each, so that it can build the rest.
+//! Remote files and folders, which are not downloaded. Kustomize gets a stand-in for each, so that
+//! it can build the rest.
 
 use crate::error::Error;
 
@@ -13,16 +14,38 @@ pub(crate) struct RemoteReference {
 
 impl RemoteReference {
     pub(crate) fn to_error(&self) -> Error {
-        let RemoteReference { path, line, reference } = self.clone();
-        Error::Remote { path, line, reference }
+        let RemoteReference {
+            path,
+            line,
+            reference,
+        } = self.clone();
+        Error::Remote {
+            path,
+            line,
+            reference,
+        }
     }
 }
 
-/// Returns the path of a stand-in, relative to the `kustomization.yaml`. It keeps the name of the file, which generators use as
-/// the key, as far as that is valid.
+/// Returns the path of a stand-in, relative to the `kustomization.yaml`. It keeps the name of the
+/// file, which generators use as the key, as far as that is valid.
 pub(super) fn stand_in(position: usize, reference: &str) -> String {
-    let path = reference.split('?').next().unwrap_or_default().trim_end_matches('/');
+    let path = reference
+        .split('?')
+        .next()
+        .unwrap_or_default()
+        .trim_end_matches('/');
     let name = path.rsplit('/').next().unwrap_or_default();
-    let name = name.replace(|c: char| !c.is_ascii_alphanumeric() && !matches!(c, '.' | '-' | '_'), "_");
-    format!("remote-{position}/{}", if name.trim_matches('.').is_empty() { "_" } else { &name })
+    let name = name.replace(
+        |c: char| !c.is_ascii_alphanumeric() && !matches!(c, '.' | '-' | '_'),
+        "_",
+    );
+    format!(
+        "remote-{position}/{}",
+        if name.trim_matches('.').is_empty() {
+            "_"
+        } else {
+            &name
+        }
+    )
 }

@@ -66,16 +66,29 @@ impl Build {
         let folder = join_secure(spec["path"].as_str().unwrap_or_default());
         if !tree.has_folder(&folder) {
             let path = spec["path"].as_str().unwrap_or_default().to_owned();
-            return Err(Error::NoPath { path, source_name: source_name.to_owned() });
+            return Err(Error::NoPath {
+                path,
+                source_name: source_name.to_owned(),
+            });
         }
         let kustomization = kustomization_file::generate(tree, &folder, spec)?;
         let decrypts = spec["decryption"]["provider"] == "sops";
-        let mut input = input_files::collect(tree, &folder, &kustomization, decrypts, kustomize.tool.confinement)?;
+        let mut input = input_files::collect(
+            tree,
+            &folder,
+            &kustomization,
+            decrypts,
+            kustomize.tool.confinement,
+        )?;
         if input.needs_all {
             input.add_all(tree)?;
         }
         let cache_key = cache_key(kustomize, &folder, &input);
-        Ok(Build { folder, input, cache_key })
+        Ok(Build {
+            folder,
+            input,
+            cache_key,
+        })
     }
 }
 
@@ -126,12 +139,22 @@ impl Renderer {
     }
 
     /// Prepares a build without running kustomize.
-    pub(crate) fn prepare(&self, tree: &Tree, source_name: &str, spec: &Value) -> Result<PreparedBuild> {
+    pub(crate) fn prepare(
+        &self,
+        tree: &Tree,
+        source_name: &str,
+        spec: &Value,
+    ) -> Result<PreparedBuild> {
         let build = Build::new(&self.kustomize, tree, source_name, spec)?;
         Ok(match self.lookup(&build.cache_key) {
             Some(documents) => PreparedBuild::Cached(build.input.rendered(documents)?),
-            None if build.input.files.values().map(Vec::len).sum::<usize>() > MAX_BYTES_IN_MEMORY => {
-                PreparedBuild::Large { source_name: source_name.to_owned(), spec: spec.clone() }
+            None if build.input.files.values().map(Vec::len).sum::<usize>()
+                > MAX_BYTES_IN_MEMORY =>
+            {
+                PreparedBuild::Large {
+                    source_name: source_name.to_owned(),
+                    spec: spec.clone(),
+                }
             }
             None => PreparedBuild::Ready(Box::new(build)),
         })
@@ -147,19 +170,32 @@ impl Renderer {
     }
 
     fn run(&self, tree: &Tree, build: Build) -> Result<Rendered> {
-        let Build { folder, mut input, cache_key: key } = build;
-        let manifests: Vec<String> = input.referenced().into_iter().filter(|path| !input.opaque.contains(path)).collect();
+        let Build {
+            folder,
+            mut input,
+            cache_key: key,
+        } = build;
+        let manifests: Vec<String> = input
+            .referenced()
+            .into_iter()
+            .filter(|path| !input.opaque.contains(path))
+            .collect();
         let documents = match self.build_once(&key, &folder, &input) {
             // The input may lack a file that `input_files` did not find. Try again with all files.
-            Err(Error::Kustomize(message)) if self.may_see_all_files() && !input.needs_all && is_missing_file(&message) => {
+            Err(Error::Kustomize(message))
+                if self.may_see_all_files() && !input.needs_all && is_missing_file(&message) =>
+            {
                 input.add_all(tree)?;
                 let key = cache_key(&self.kustomize, &folder, &input);
-                self.lookup(&key).map_or_else(|| self.build_once(&key, &folder, &input), Ok)
+                self.lookup(&key)
+                    .map_or_else(|| self.build_once(&key, &folder, &input), Ok)
             }
             result => result,
         };
         let documents = documents.map_err(|error| match (error, input.remote.first()) {
-            (Error::Kustomize(message), Some(remote)) if needs_object(&message) => remote.to_error(),
+            (Error::Kustomize(message), Some(remote)) if needs_object(&message) => {
+                remote.to_error()
+            }
             (Error::Kustomize(message), _) => locate(tree, &manifests, &input.missing, &message),
             (error, _) => error,
         })?;
@@ -170,7 +206,8 @@ impl Renderer {
         self.kustomize.tool.confinement == Confinement::Landlock
     }
 
-    /// Returns the output of a finished build. Does not wait for a running one: the caller may occupy the core that it needs.
+    /// Returns the output of a finished build. Does not wait for a running one: the caller may
+    /// occupy the core that it needs.
     fn lookup(&self, key: &str) -> Option<Arc<Vec<Document>>> {
         if let Some(result) = self.shared_result(key).get() {
             return result.as_ref().ok().cloned();
@@ -182,7 +219,9 @@ impl Renderer {
         drop(cached);
         let documents = Arc::new(document::from_cache(&self.cache.get(key)?)?);
         cached = self.cached.lock().unwrap_or_else(PoisonError::into_inner);
-        Some(Arc::clone(cached.entry(key.to_owned()).or_insert(documents)))
+        Some(Arc::clone(
+            cached.entry(key.to_owned()).or_insert(documents),
+        ))
     }
 
     fn shared_result(&self, key: &str) -> SharedResult {
@@ -190,7 +229,12 @@ impl Renderer {
         Arc::clone(builds.entry(key.to_owned()).or_default())
     }
 
-    fn build_once(&self, key: &str, folder: &str, input: &InputFiles) -> Result<Arc<Vec<Document>>> {
+    fn build_once(
+        &self,
+        key: &str,
+        folder: &str,
+        input: &InputFiles,
+    ) -> Result<Arc<Vec<Document>>> {
         let shared = self.shared_result(key);
         let result = shared.get_or_init(|| {
             self.build(key, folder, input).map_err(|error| match error {
@@ -209,7 +253,10 @@ impl Renderer {
                 scratch.write(path, content)?;
             }
             if input.needs_merged_lists {
-                scratch.write(&join(folder, merged_lists::FILE_NAME).unwrap_or_default(), merged_lists::CONTENT)?;
+                scratch.write(
+                    &join(folder, merged_lists::FILE_NAME).unwrap_or_default(),
+                    merged_lists::CONTENT,
+                )?;
             }
             let output = self.kustomize.build(&scratch, folder)?;
             Ok((scratch, output))
@@ -243,7 +290,13 @@ fn cache_key(kustomize: &Kustomize, folder: &str, input: &InputFiles) -> String 
 
 /// Whether a patch or replacement needs an object that is missing.
 fn needs_object(message: &str) -> bool {
-    ["no matches for Id", "no resource matches", "nothing selected by"].iter().any(|reason| message.contains(reason))
+    [
+        "no matches for Id",
+        "no resource matches",
+        "nothing selected by",
+    ]
+    .iter()
+    .any(|reason| message.contains(reason))
 }
 
 fn is_missing_file(message: &str) -> bool {

@@ -1,4 +1,5 @@
-//! The inputs of a ResourceSet. They come from the ResourceSet itself and from ResourceSetInputProviders.
+//! The inputs of a ResourceSet. They come from the ResourceSet itself and from
+//! ResourceSetInputProviders.
 
 use std::collections::BTreeMap;
 
@@ -26,7 +27,11 @@ pub(crate) enum MissingProviders {
 /// Returns which providers of a ResourceSet are missing.
 pub(crate) fn missing_providers(set: &Object, providers: &Providers) -> MissingProviders {
     let references = || set.0["spec"]["inputsFrom"].as_array().into_iter().flatten();
-    let is_missing = |reference: &Json| reference["name"].as_str().is_some_and(|name| find(set, providers, name).is_none());
+    let is_missing = |reference: &Json| {
+        reference["name"]
+            .as_str()
+            .is_some_and(|name| find(set, providers, name).is_none())
+    };
     if references().any(is_missing) {
         MissingProviders::Named
     } else if references().any(|reference| reference["selector"].is_object()) {
@@ -46,26 +51,40 @@ pub(super) fn combine(set: &Object, providers: &Providers) -> Result<Vec<Value>>
     let mut selected: BTreeMap<&str, &Object> = BTreeMap::new();
     for reference in spec["inputsFrom"].as_array().into_iter().flatten() {
         let Some(name) = reference["name"].as_str().filter(|name| !name.is_empty()) else {
-            let own = providers.values().filter(|provider| provider.namespace() == set.namespace());
-            selected.extend(own.filter(|one| matches(&reference["selector"], one)).map(|one| (one.name(), one)));
+            let own = providers
+                .values()
+                .filter(|provider| provider.namespace() == set.namespace());
+            selected.extend(
+                own.filter(|one| matches(&reference["selector"], one))
+                    .map(|one| (one.name(), one)),
+            );
             continue;
         };
         let Some(provider) = find(set, providers, name) else {
             return Err(Error::ResourceSet(format!(
-                "ResourceSetInputProvider `{}/{name}` does not exist. Correct `inputsFrom`. If the object is created outside this repository, pass its manifest with `--vars FILE`.",
+                "ResourceSetInputProvider `{}/{name}` does not exist. Correct `inputsFrom`. If \
+                 the object is created outside this repository, pass its manifest with `--vars \
+                 FILE`.",
                 set.namespace()
             )));
         };
         selected.insert(provider.name(), provider);
     }
-    let own =
-        spec["inputs"].as_array().into_iter().flatten().map(|inputs| with_provider(Value::from_json(inputs), set)).collect();
+    let own = spec["inputs"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .map(|inputs| with_provider(Value::from_json(inputs), set))
+        .collect();
     let mut sources: Vec<(&str, Vec<Value>)> = vec![(set.name(), own)];
     for provider in selected.into_values() {
         sources.push((provider.name(), exported_inputs(provider)?));
     }
     match spec["inputStrategy"]["name"].as_str().unwrap_or("Flatten") {
-        "Permute" => permute(sources, spec["inputStrategy"]["includeEmptyProviders"] == true),
+        "Permute" => permute(
+            sources,
+            spec["inputStrategy"]["includeEmptyProviders"] == true,
+        ),
         _ => Ok(sources.into_iter().flat_map(|(_, inputs)| inputs).collect()),
     }
 }
@@ -73,18 +92,29 @@ pub(super) fn combine(set: &Object, providers: &Providers) -> Result<Vec<Value>>
 /// Returns the inputs that a provider exports.
 fn exported_inputs(provider: &Object) -> Result<Vec<Value>> {
     let spec = &provider.0["spec"];
-    let title = format!("ResourceSetInputProvider `{}/{}`", provider.namespace(), provider.name());
+    let title = format!(
+        "ResourceSetInputProvider `{}/{}`",
+        provider.namespace(),
+        provider.name()
+    );
     if let Some(exported) = provider.0["status"]["exportedInputs"].as_array() {
-        return Ok(exported.iter().map(|inputs| with_provider(Value::from_json(inputs), provider)).collect());
+        return Ok(exported
+            .iter()
+            .map(|inputs| with_provider(Value::from_json(inputs), provider))
+            .collect());
     }
     if spec["type"] != "Static" {
         let kind = spec["type"].as_str().unwrap_or_default();
         return Err(Error::NotRendered(format!(
-            "its inputs come from {title} of the type {kind}, and `flux inferadb` downloads nothing. Use `--vars` to pass the provider, including its `status.exportedInputs`."
+            "its inputs come from {title} of the type {kind}, and `flux inferadb` downloads \
+             nothing. Use `--vars` to pass the provider, including its `status.exportedInputs`."
         )));
     }
     let Value::Map(defaults) = Value::from_json(&spec["defaultValues"]) else {
-        return Ok(vec![with_provider(Value::map([("id".to_owned(), unknown_id(&title))]), provider)]);
+        return Ok(vec![with_provider(
+            Value::map([("id".to_owned(), unknown_id(&title))]),
+            provider,
+        )]);
     };
     let mut inputs = defaults.as_ref().clone();
     inputs.insert("id".to_owned(), unknown_id(&title));
@@ -105,7 +135,9 @@ fn with_provider(inputs: Value, provider: &Object) -> Value {
         text("name", provider.name()),
         text("namespace", provider.namespace()),
     ]);
-    let Value::Map(map) = inputs else { return inputs };
+    let Value::Map(map) = inputs else {
+        return inputs;
+    };
     let mut map = map.as_ref().clone();
     map.insert("provider".to_owned(), reference);
     Value::map(map)
@@ -121,9 +153,13 @@ fn permute(sources: Vec<(&str, Vec<Value>)>, include_empty: bool) -> Result<Vec<
     if sources.is_empty() {
         return Ok(Vec::new());
     }
-    let count = sources.iter().try_fold(1_usize, |count, (_, inputs)| count.checked_mul(inputs.len()));
+    let count = sources.iter().try_fold(1_usize, |count, (_, inputs)| {
+        count.checked_mul(inputs.len())
+    });
     if count.is_none_or(|count| count > MAX_PERMUTATIONS) {
-        return Err(Error::ResourceSet(format!("`inputStrategy` gives more than {MAX_PERMUTATIONS} permutations")));
+        return Err(Error::ResourceSet(format!(
+            "`inputStrategy` gives more than {MAX_PERMUTATIONS} permutations"
+        )));
     }
     let mut permutations: Vec<Vec<(&str, usize, &Value)>> = vec![Vec::new()];
     for (name, inputs) in &sources {
@@ -137,9 +173,17 @@ fn permute(sources: Vec<(&str, Vec<Value>)>, include_empty: bool) -> Result<Vec<
         permutations = permutations.into_iter().flat_map(extend).collect();
     }
     let to_inputs = |permutation: Vec<(&str, usize, &Value)>| {
-        let id: Vec<String> = permutation.iter().map(|(name, index, _)| format!("{name}={index}")).collect();
-        let parts = permutation.into_iter().map(|(name, _, inputs)| (name.to_owned(), inputs.clone()));
-        let id = ("id".to_owned(), Value::Text(adler32(&id.join("/")).to_string()));
+        let id: Vec<String> = permutation
+            .iter()
+            .map(|(name, index, _)| format!("{name}={index}"))
+            .collect();
+        let parts = permutation
+            .into_iter()
+            .map(|(name, _, inputs)| (name.to_owned(), inputs.clone()));
+        let id = (
+            "id".to_owned(),
+            Value::Text(adler32(&id.join("/")).to_string()),
+        );
         Value::map(parts.chain([id]))
     };
     Ok(permutations.into_iter().map(to_inputs).collect())
@@ -147,18 +191,33 @@ fn permute(sources: Vec<(&str, Vec<Value>)>, include_empty: bool) -> Result<Vec<
 
 /// Converts the name of a source to a key that templates can use.
 fn normalize(name: &str) -> String {
-    let words = name.split(|letter: char| !letter.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
-    words.map(str::to_ascii_lowercase).collect::<Vec<_>>().join("_")
+    let words = name
+        .split(|letter: char| !letter.is_ascii_alphanumeric())
+        .filter(|word| !word.is_empty());
+    words
+        .map(str::to_ascii_lowercase)
+        .collect::<Vec<_>>()
+        .join("_")
 }
 
 /// Whether a label selector matches an object.
 fn matches(selector: &Json, object: &Object) -> bool {
     let labels = selector["matchLabels"].as_object().into_iter().flatten();
-    let expressions = selector["matchExpressions"].as_array().into_iter().flatten();
+    let expressions = selector["matchExpressions"]
+        .as_array()
+        .into_iter()
+        .flatten();
     let holds = |expression: &Json| {
         let label = object.label(expression["key"].as_str().unwrap_or_default());
-        let is_listed =
-            || label.is_some_and(|label| expression["values"].as_array().into_iter().flatten().any(|value| value == label));
+        let is_listed = || {
+            label.is_some_and(|label| {
+                expression["values"]
+                    .as_array()
+                    .into_iter()
+                    .flatten()
+                    .any(|value| value == label)
+            })
+        };
         match expression["operator"].as_str().unwrap_or_default() {
             "In" => is_listed(),
             "NotIn" => !is_listed(),
@@ -167,6 +226,8 @@ fn matches(selector: &Json, object: &Object) -> bool {
         }
     };
     selector.is_object()
-        && labels.into_iter().all(|(key, value)| value.as_str() == object.label(key))
+        && labels
+            .into_iter()
+            .all(|(key, value)| value.as_str() == object.label(key))
         && expressions.into_iter().all(holds)
 }

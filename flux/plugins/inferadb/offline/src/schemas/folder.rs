@@ -6,7 +6,8 @@
 //! | `pinned/KEY.rendered/REPOSITORY/` | the definitions in its templates. Values can put anything there, so fleets do not share them |
 //! | `k8s/`, `crd-manifests/` | the schemas of the last fleet without their versions, for other tools |
 //!
-//! A folder without `pinned` is maintained by hand. All clusters then use its `k8s`, `crds`, `crd-manifests` and `charts`.
+//! A folder without `pinned` is maintained by hand. All clusters then use its `k8s`, `crds`,
+//! `crd-manifests` and `charts`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -42,12 +43,16 @@ pub(crate) struct Locations {
 
 impl SchemaFolder {
     pub(crate) fn new(path: PathBuf, repository: &Path) -> Self {
-        SchemaFolder { path, repository: hex(&Sha256::digest(repository.as_os_str().as_encoded_bytes())[..16]) }
+        SchemaFolder {
+            path,
+            repository: hex(&Sha256::digest(repository.as_os_str().as_encoded_bytes())[..16]),
+        }
     }
 
     /// Returns `$INFERADB_SCHEMA_DIR`, or `schemas` in the user's cache. The folder may not exist.
     pub(crate) fn of_user(repository: &Path) -> Option<Self> {
-        let path = path_from_env("INFERADB_SCHEMA_DIR").or_else(|| Some(Cache::of_user().folder()?.join("schemas")))?;
+        let path = path_from_env("INFERADB_SCHEMA_DIR")
+            .or_else(|| Some(Cache::of_user().folder()?.join("schemas")))?;
         Some(SchemaFolder::new(path, repository))
     }
 
@@ -58,19 +63,25 @@ impl SchemaFolder {
 
     pub(crate) fn has(&self, pin: &Pin) -> bool {
         let rendered = self.rendered_of(pin);
-        self.schemas_of(pin).is_dir() && (rendered.is_dir() || !rendered.parent().is_some_and(Path::is_dir))
+        self.schemas_of(pin).is_dir()
+            && (rendered.is_dir() || !rendered.parent().is_some_and(Path::is_dir))
     }
 
     pub(crate) fn charts(&self) -> PathBuf {
         self.path.join("charts")
     }
 
-    /// Returns the existing folders for a cluster with these pins. Schemas of other versions are never used.
+    /// Returns the existing folders for a cluster with these pins. Schemas of other versions are
+    /// never used.
     pub(crate) fn locations(&self, pins: &BTreeSet<Pin>) -> Locations {
         let mut locations = Locations::default();
         if self.is_downloaded() {
             for pin in pins {
-                let folders = if is_built_in(pin) { &mut locations.json_schemas } else { &mut locations.crds };
+                let folders = if is_built_in(pin) {
+                    &mut locations.json_schemas
+                } else {
+                    &mut locations.crds
+                };
                 folders.extend([self.rendered_of(pin), self.schemas_of(pin)]);
             }
         } else {
@@ -84,11 +95,18 @@ impl SchemaFolder {
 
     /// Fails if writing could replace somebody's files.
     pub(crate) fn check_writable(&self) -> Result<()> {
-        if self.is_downloaded() || fs::read_dir(&self.path).into_iter().flatten().next().is_none() {
+        if self.is_downloaded()
+            || fs::read_dir(&self.path)
+                .into_iter()
+                .flatten()
+                .next()
+                .is_none()
+        {
             return Ok(());
         }
         Err(Error::Usage(format!(
-            "`{}` contains files that `flux inferadb schemas` did not write. Choose an empty folder with `--dir` or INFERADB_SCHEMA_DIR.",
+            "`{}` contains files that `flux inferadb schemas` did not write. Choose an empty \
+             folder with `--dir` or INFERADB_SCHEMA_DIR.",
             self.path.display()
         )))
     }
@@ -109,22 +127,35 @@ impl SchemaFolder {
             let staged = self.stage(files)?;
             // Another process may be faster.
             match fs::rename(staged.path(), &target) {
-                Err(source) if !target.is_dir() => return Err(Error::Write { path: target, source }),
+                Err(source) if !target.is_dir() => {
+                    return Err(Error::Write {
+                        path: target,
+                        source,
+                    });
+                }
                 _ => {}
             }
         }
-        files.iter().try_for_each(|(path, content)| write(&target.join(path), content))
+        files
+            .iter()
+            .try_for_each(|(path, content)| write(&target.join(path), content))
     }
 
-    /// Stores the definitions that the releases of this repository render. Those of earlier runs stay if `is_partial`.
+    /// Stores the definitions that the releases of this repository render. Those of earlier runs
+    /// stay if `is_partial`.
     pub(crate) fn put_rendered(&self, pin: &Pin, files: Files, is_partial: bool) -> Result<()> {
         let target = self.rendered_of(pin);
-        let mut all = if is_partial { read(&target).unwrap_or_default() } else { Files::new() };
+        let mut all = if is_partial {
+            read(&target).unwrap_or_default()
+        } else {
+            Files::new()
+        };
         all.extend(files);
         self.replace(target, &all)
     }
 
-    /// Replaces `k8s` and `crd-manifests` by the schemas of these pins. The first pin that has a kind provides it.
+    /// Replaces `k8s` and `crd-manifests` by the schemas of these pins. The first pin that has a
+    /// kind provides it.
     pub(crate) fn export(&self, pins: &BTreeSet<Pin>) -> Result<()> {
         for (name, built_in) in [(BUILT_IN, true), (DEFINITIONS, false)] {
             let mut files = Files::new();
@@ -144,16 +175,27 @@ impl SchemaFolder {
         let staged = self.stage(files)?;
         let previous = self.stage(&Files::new())?;
         let _ = fs::rename(&target, previous.path());
-        let moved = target.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| fs::rename(staged.path(), &target));
-        moved.map_err(|source| Error::Write { path: target, source })
+        let moved = target
+            .parent()
+            .map_or(Ok(()), fs::create_dir_all)
+            .and_then(|()| fs::rename(staged.path(), &target));
+        moved.map_err(|source| Error::Write {
+            path: target,
+            source,
+        })
     }
 
     /// Writes files to a temporary folder on the same file system.
     fn stage(&self, files: &Files) -> Result<tempfile::TempDir> {
         let parent = self.path.join(PINNED);
         let staged = fs::create_dir_all(&parent).and_then(|()| tempfile::tempdir_in(&parent));
-        let staged = staged.map_err(|source| Error::Write { path: parent, source })?;
-        files.iter().try_for_each(|(path, content)| write(&staged.path().join(path), content))?;
+        let staged = staged.map_err(|source| Error::Write {
+            path: parent,
+            source,
+        })?;
+        files
+            .iter()
+            .try_for_each(|(path, content)| write(&staged.path().join(path), content))?;
         Ok(staged)
     }
 
@@ -162,7 +204,10 @@ impl SchemaFolder {
     }
 
     fn rendered_of(&self, pin: &Pin) -> PathBuf {
-        self.path.join(PINNED).join(format!("{}.rendered", pin.key())).join(&self.repository)
+        self.path
+            .join(PINNED)
+            .join(format!("{}.rendered", pin.key()))
+            .join(&self.repository)
     }
 
     pub(crate) fn archive_of(&self, pin: &Pin) -> PathBuf {
@@ -190,7 +235,10 @@ fn read(folder: &Path) -> Result<Files> {
             let group = group?;
             for file in fs::read_dir(group.path())? {
                 let file = file?;
-                let path = relative_path(&group.file_name().to_string_lossy(), &file.file_name().to_string_lossy());
+                let path = relative_path(
+                    &group.file_name().to_string_lossy(),
+                    &file.file_name().to_string_lossy(),
+                );
                 if let Some(path) = path {
                     files.insert(path, fs::read(file.path())?);
                 }
@@ -198,7 +246,10 @@ fn read(folder: &Path) -> Result<Files> {
         }
         Ok(files)
     };
-    read().map_err(|source| Error::Read { path: folder.to_owned(), source })
+    read().map_err(|source| Error::Read {
+        path: folder.to_owned(),
+        source,
+    })
 }
 
 /// Writes a file atomically, unless it already has this content.
@@ -214,5 +265,8 @@ fn write(path: &Path, content: &[u8]) -> Result<()> {
         file.persist(path)?;
         Ok(())
     };
-    write().map_err(|source| Error::Write { path: path.to_owned(), source })
+    write().map_err(|source| Error::Write {
+        path: path.to_owned(),
+        source,
+    })
 }

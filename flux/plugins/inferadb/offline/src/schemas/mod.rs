@@ -1,7 +1,8 @@
 //! Downloads the schemas of the versions that a fleet pins.
 //!
-//! Start reading in `pins`, which lists what a cluster needs. `registry` and `http` download it, `openapi` and `crds` extract the
-//! schemas, and `folder` stores them where the other commands look.
+//! Start reading in `pins`, which lists what a cluster needs. `registry` and `http` download it,
+//! `openapi` and `crds` extract the schemas, and `folder` stores them where the other commands
+//! look.
 
 mod crds;
 mod folder;

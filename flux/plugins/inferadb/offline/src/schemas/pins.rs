@@ -1,4 +1,5 @@
-//! Lists the schemas that a cluster needs: those of its Kubernetes, its Flux, its charts, and the files in the settings.
+//! Lists the schemas that a cluster needs: those of its Kubernetes, its Flux, its charts, and the
+//! files in the settings.
 
 use std::collections::BTreeSet;
 
@@ -34,7 +35,9 @@ pub(crate) enum Origin {
 
 impl Pin {
     pub(crate) fn title(&self) -> String {
-        format!("{} {}", self.name, self.version).trim_end().to_owned()
+        format!("{} {}", self.name, self.version)
+            .trim_end()
+            .to_owned()
     }
 
     /// Returns a file name that differs for each origin and version.
@@ -42,11 +45,18 @@ impl Pin {
         let origin = match &self.origin {
             Origin::OpenApi(url) | Origin::HelmRepository(url) => url.clone(),
             Origin::Manifests(urls) => urls.join(" "),
-            Origin::Oci { url, digest } => format!("{url}@{}", digest.as_deref().unwrap_or_default()),
+            Origin::Oci { url, digest } => {
+                format!("{url}@{}", digest.as_deref().unwrap_or_default())
+            }
         };
         let hash = hex(&Sha256::digest(format!("{origin} {}", self.title()))[..8]);
         let is_safe = |c: &char| c.is_ascii_alphanumeric() || *c == '.';
-        let title: String = self.title().chars().take(100).map(|c| if is_safe(&c) { c } else { '-' }).collect();
+        let title: String = self
+            .title()
+            .chars()
+            .take(100)
+            .map(|c| if is_safe(&c) { c } else { '-' })
+            .collect();
         format!("{title}-{hash}")
     }
 }
@@ -54,22 +64,44 @@ impl Pin {
 /// Returns the pins of a cluster. Releases without a [`chart_pin`] are left out.
 pub(crate) fn pins_of(cluster: &Cluster, settings: &Settings) -> BTreeSet<Pin> {
     let version = settings.kubernetes(&cluster.name);
-    let url = format!("https://raw.githubusercontent.com/kubernetes/kubernetes/v{version}.0/api/openapi-spec/swagger.json");
-    let mut pins = BTreeSet::from([Pin { origin: Origin::OpenApi(url), name: "kubernetes".to_owned(), version }]);
+    let url = format!(
+        "https://raw.githubusercontent.com/kubernetes/kubernetes/v{version}.0/api/openapi-spec/swagger.json"
+    );
+    let mut pins = BTreeSet::from([Pin {
+        origin: Origin::OpenApi(url),
+        name: "kubernetes".to_owned(),
+        version,
+    }]);
     pins.extend(flux_pin(cluster));
     pins.extend(
-        objects(cluster).filter(|object| object.is_helm_release()).filter_map(|release| chart_pin(cluster, release).ok()),
+        objects(cluster)
+            .filter(|object| object.is_helm_release())
+            .filter_map(|release| chart_pin(cluster, release).ok()),
     );
     for source in &settings.crds {
         let (name, version) = match &source.version_from {
             Some(id) => match version_of(cluster, id) {
-                Some(version) => (format!("CRDs of {}", id.rsplit('/').next().unwrap_or(id)), version),
+                Some(version) => (
+                    format!("CRDs of {}", id.rsplit('/').next().unwrap_or(id)),
+                    version,
+                ),
                 None => continue,
             },
-            None => (source.urls.first().cloned().unwrap_or_default(), String::new()),
+            None => (
+                source.urls.first().cloned().unwrap_or_default(),
+                String::new(),
+            ),
         };
-        let urls = source.urls.iter().map(|url| url.replace(VERSION, &version)).collect();
-        pins.insert(Pin { origin: Origin::Manifests(urls), name, version });
+        let urls = source
+            .urls
+            .iter()
+            .map(|url| url.replace(VERSION, &version))
+            .collect();
+        pins.insert(Pin {
+            origin: Origin::Manifests(urls),
+            name,
+            version,
+        });
     }
     pins
 }
@@ -78,33 +110,56 @@ pub(crate) fn pins_of(cluster: &Cluster, settings: &Settings) -> BTreeSet<Pin> {
 pub(crate) fn chart_pin(cluster: &Cluster, release: &Object) -> Result<Pin, String> {
     let (name, version) = match chart_reference(cluster, release)? {
         ChartReference::Repository { name, version } => (name, version),
-        ChartReference::Path { source, .. } => return Err(format!("its chart is a path in {source}")),
+        ChartReference::Path { source, .. } => {
+            return Err(format!("its chart is a path in {source}"));
+        }
     };
     check_chart(&name, &version).map_err(|error| error.to_string())?;
     if !is_exact(&version) {
         return Err(format!("`{version}` is not one version of its chart"));
     }
-    let (kind, spec) = chart_repository(cluster, release).ok_or("the source of its chart does not exist in this cluster")?;
-    let has_provider = spec["provider"].as_str().is_some_and(|provider| provider != "generic");
+    let (kind, spec) = chart_repository(cluster, release)
+        .ok_or("the source of its chart does not exist in this cluster")?;
+    let has_provider = spec["provider"]
+        .as_str()
+        .is_some_and(|provider| provider != "generic");
     if has_provider || spec["secretRef"].is_object() || spec["serviceAccountName"].is_string() {
         return Err(format!("its {kind} requires credentials"));
     }
-    let url = spec["url"].as_str().unwrap_or_default().trim_end_matches('/');
-    let scheme = if spec["insecure"] == true { "http" } else { "https" };
+    let url = spec["url"]
+        .as_str()
+        .unwrap_or_default()
+        .trim_end_matches('/');
+    let scheme = if spec["insecure"] == true {
+        "http"
+    } else {
+        "https"
+    };
     let origin = match url.strip_prefix("oci://") {
-        Some(path) if kind == "OCIRepository" => {
-            Origin::Oci { url: format!("{scheme}://{path}"), digest: spec["ref"]["digest"].as_str().map(str::to_owned) }
-        }
-        Some(path) => Origin::Oci { url: format!("{scheme}://{path}/{name}"), digest: None },
+        Some(path) if kind == "OCIRepository" => Origin::Oci {
+            url: format!("{scheme}://{path}"),
+            digest: spec["ref"]["digest"].as_str().map(str::to_owned),
+        },
+        Some(path) => Origin::Oci {
+            url: format!("{scheme}://{path}/{name}"),
+            digest: None,
+        },
         None => Origin::HelmRepository(url.to_owned()),
     };
-    Ok(Pin { origin, name, version })
+    Ok(Pin {
+        origin,
+        name,
+        version,
+    })
 }
 
-/// Returns the release of Flux, unless the cluster applies Flux's definitions itself, as after `flux bootstrap`.
+/// Returns the release of Flux, unless the cluster applies Flux's definitions itself, as after
+/// `flux bootstrap`.
 fn flux_pin(cluster: &Cluster) -> Option<Pin> {
-    let is_own =
-        |object: &Object| object.kind() == "CustomResourceDefinition" && object.0["spec"]["group"] == FLUX_KUSTOMIZE_GROUP;
+    let is_own = |object: &Object| {
+        object.kind() == "CustomResourceDefinition"
+            && object.0["spec"]["group"] == FLUX_KUSTOMIZE_GROUP
+    };
     if objects(cluster).any(is_own) {
         return None;
     }
@@ -114,21 +169,30 @@ fn flux_pin(cluster: &Cluster) -> Option<Pin> {
         _ => format!("2.{}.0", cluster.flux.minor()),
     };
     let url = format!("https://github.com/fluxcd/flux2/releases/download/v{version}/install.yaml");
-    Some(Pin { origin: Origin::Manifests(vec![url]), name: "flux".to_owned(), version })
+    Some(Pin {
+        origin: Origin::Manifests(vec![url]),
+        name: "flux".to_owned(),
+        version,
+    })
 }
 
 /// Returns the tag or commit of a source, or the chart version of a release.
 fn version_of(cluster: &Cluster, id: &str) -> Option<String> {
     let is_it = |object: &&Object| {
         (object.is_helm_release() || object.group() == FLUX_SOURCE_GROUP)
-            && id.split('/').eq([object.kind(), object.namespace(), object.name()])
+            && id
+                .split('/')
+                .eq([object.kind(), object.namespace(), object.name()])
     };
     let object = objects(cluster).find(is_it)?;
     if object.is_helm_release() {
         return chart_pin(cluster, object).ok().map(|pin| pin.version);
     }
     let reference = &object.0["spec"]["ref"];
-    reference["tag"].as_str().or(reference["commit"].as_str()).map(str::to_owned)
+    reference["tag"]
+        .as_str()
+        .or(reference["commit"].as_str())
+        .map(str::to_owned)
 }
 
 fn objects(cluster: &Cluster) -> impl Iterator<Item = &Object> {

@@ -10,14 +10,17 @@ use crate::cache::hex;
 use crate::error::Result;
 use crate::yaml::{self, Node};
 
-const MANIFEST_TYPES: &str = "application/vnd.oci.image.manifest.v1+json, application/vnd.docker.distribution.manifest.v2+json";
+const MANIFEST_TYPES: &str = "application/vnd.oci.image.manifest.v1+json, \
+                              application/vnd.docker.distribution.manifest.v2+json";
 const CHART_TYPE: &str = "application/vnd.cncf.helm.chart.content.v1.tar+gzip";
 
 /// Returns the archive of a chart, or nothing if the pin is not a chart.
 pub(crate) fn download_chart(client: &Client, pin: &Pin) -> Result<Option<Vec<u8>>> {
     match &pin.origin {
         Origin::HelmRepository(url) => from_index(client, url, pin).map(Some),
-        Origin::Oci { url, digest } => from_oci(client, url, &pin.version, digest.as_deref()).map(Some),
+        Origin::Oci { url, digest } => {
+            from_oci(client, url, &pin.version, digest.as_deref()).map(Some)
+        }
         Origin::OpenApi(_) | Origin::Manifests(_) => Ok(None),
     }
 }
@@ -30,16 +33,36 @@ fn from_index(client: &Client, repository: &str, pin: &Pin) -> Result<Vec<u8>> {
         .map_err(|error| invalid(&format!("invalid YAML: {error}")))?;
     let is_pinned = |entry: &&Node| {
         let version = entry.at(&["version"]).and_then(Node::text);
-        version.is_some_and(|version| version.trim_start_matches('v') == pin.version.trim_start_matches('v'))
+        version.is_some_and(|version| {
+            version.trim_start_matches('v') == pin.version.trim_start_matches('v')
+        })
     };
-    let entry = index.at(&["entries", &pin.name]).and_then(|entries| entries.items().iter().find(is_pinned));
-    let entry = entry.ok_or_else(|| invalid("the repository does not have this version. Correct the HelmRelease."))?.to_json();
-    let location = entry["urls"][0].as_str().ok_or_else(|| invalid("the chart has no URL"))?;
-    if let Some((path, tag)) = location.strip_prefix("oci://").and_then(|reference| reference.rsplit_once(':')) {
+    let entry = index
+        .at(&["entries", &pin.name])
+        .and_then(|entries| entries.items().iter().find(is_pinned));
+    let entry = entry
+        .ok_or_else(|| {
+            invalid("the repository does not have this version. Correct the HelmRelease.")
+        })?
+        .to_json();
+    let location = entry["urls"][0]
+        .as_str()
+        .ok_or_else(|| invalid("the chart has no URL"))?;
+    if let Some((path, tag)) = location
+        .strip_prefix("oci://")
+        .and_then(|reference| reference.rsplit_once(':'))
+    {
         return from_oci(client, &format!("https://{path}"), tag, None);
     }
-    let resolve = || UriRef::parse(location).ok()?.resolve_against(&Uri::parse(index_url.as_str()).ok()?).ok();
-    let url = resolve().ok_or_else(|| invalid("the chart has an invalid URL"))?.into_string();
+    let resolve = || {
+        UriRef::parse(location)
+            .ok()?
+            .resolve_against(&Uri::parse(index_url.as_str()).ok()?)
+            .ok()
+    };
+    let url = resolve()
+        .ok_or_else(|| invalid("the chart has an invalid URL"))?
+        .into_string();
     match entry["digest"].as_str().filter(|digest| !digest.is_empty()) {
         Some(digest) => verified(&url, client.get(&url)?, digest),
         None if repository.starts_with("https://") && !url.starts_with("https://") => {
@@ -50,19 +73,33 @@ fn from_index(client: &Client, repository: &str, pin: &Pin) -> Result<Vec<u8>> {
 }
 
 /// <https://github.com/opencontainers/distribution-spec/blob/v1.1.1/spec.md#pull>
-fn from_oci(client: &Client, repository: &str, version: &str, digest: Option<&str>) -> Result<Vec<u8>> {
-    let api = api_url(repository).ok_or_else(|| failed(repository, "expected a URL with the format oci://HOST/PATH"))?;
+fn from_oci(
+    client: &Client,
+    repository: &str,
+    version: &str,
+    digest: Option<&str>,
+) -> Result<Vec<u8>> {
+    let api = api_url(repository)
+        .ok_or_else(|| failed(repository, "expected a URL with the format oci://HOST/PATH"))?;
     // Tags cannot contain `+`.
-    let url = format!("{api}/manifests/{}", digest.map_or_else(|| version.replace('+', "_"), str::to_owned));
+    let url = format!(
+        "{api}/manifests/{}",
+        digest.map_or_else(|| version.replace('+', "_"), str::to_owned)
+    );
     let mut manifest = client.get_as(&url, MANIFEST_TYPES)?;
     if let Some(digest) = digest {
         manifest = verified(&url, manifest, digest)?;
     }
-    let manifest: Value =
-        serde_json::from_slice(&manifest).map_err(|error| failed(&url, &format!("invalid manifest: {error}")))?;
+    let manifest: Value = serde_json::from_slice(&manifest)
+        .map_err(|error| failed(&url, &format!("invalid manifest: {error}")))?;
     let layers = manifest["layers"].as_array().map_or(&[][..], Vec::as_slice);
-    let layer = layers.iter().find(|layer| layer["mediaType"] == CHART_TYPE).or(layers.first());
-    let digest = layer.and_then(|layer| layer["digest"].as_str()).ok_or_else(|| failed(&url, "the manifest has no layers"))?;
+    let layer = layers
+        .iter()
+        .find(|layer| layer["mediaType"] == CHART_TYPE)
+        .or(layers.first());
+    let digest = layer
+        .and_then(|layer| layer["digest"].as_str())
+        .ok_or_else(|| failed(&url, "the manifest has no layers"))?;
     let url = format!("{api}/blobs/{digest}");
     verified(&url, client.get(&url)?, digest)
 }
@@ -70,14 +107,21 @@ fn from_oci(client: &Client, repository: &str, version: &str, digest: Option<&st
 pub(crate) fn api_url(repository: &str) -> Option<String> {
     let (scheme, rest) = repository.split_once("://")?;
     let (host, path) = rest.split_once('/')?;
-    let host = if host == "docker.io" { "registry-1.docker.io" } else { host };
+    let host = if host == "docker.io" {
+        "registry-1.docker.io"
+    } else {
+        host
+    };
     Some(format!("{scheme}://{host}/v2/{path}"))
 }
 
 fn verified(url: &str, content: Vec<u8>, digest: &str) -> Result<Vec<u8>> {
     let actual = hex(&Sha256::digest(&content));
     if actual != digest.trim_start_matches("sha256:") {
-        return Err(failed(url, &format!("the content has the digest sha256:{actual} instead of {digest}")));
+        return Err(failed(
+            url,
+            &format!("the content has the digest sha256:{actual} instead of {digest}"),
+        ));
     }
     Ok(content)
 }

@@ -1,5 +1,6 @@
-//! Keeps downloads away from this machine and from the metadata service of its cloud. The repository chooses the URLs, and their
-//! servers choose redirects, so the check applies to the addresses of each connection.
+//! Keeps downloads away from this machine and from the metadata service of its cloud. The
+//! repository chooses the URLs, and their servers choose redirects, so the check applies to the
+//! addresses of each connection.
 
 use std::net::IpAddr;
 
@@ -15,13 +16,25 @@ pub(super) struct RemoteOnly {
 }
 
 impl Resolver for RemoteOnly {
-    fn resolve(&self, uri: &Uri, config: &Config, timeout: NextTimeout) -> Result<ResolvedSocketAddrs, ureq::Error> {
+    fn resolve(
+        &self,
+        uri: &Uri,
+        config: &Config,
+        timeout: NextTimeout,
+    ) -> Result<ResolvedSocketAddrs, ureq::Error> {
         let addresses = DefaultResolver::default().resolve(uri, config, timeout)?;
-        let is_chosen = self.mirrors.iter().chain(config.proxy().map(ureq::Proxy::uri)).any(|chosen| is_same_server(chosen, uri));
-        match addresses.iter().find(|address| !is_chosen && is_local(address.ip())) {
-            Some(address) => {
-                Err(ureq::Error::Other(format!("{address} is a local address. To use it, name it in `--mirror`.").into()))
-            }
+        let is_chosen = self
+            .mirrors
+            .iter()
+            .chain(config.proxy().map(ureq::Proxy::uri))
+            .any(|chosen| is_same_server(chosen, uri));
+        match addresses
+            .iter()
+            .find(|address| !is_chosen && is_local(address.ip()))
+        {
+            Some(address) => Err(ureq::Error::Other(
+                format!("{address} is a local address. To use it, name it in `--mirror`.").into(),
+            )),
             None => Ok(addresses),
         }
     }
@@ -33,11 +46,16 @@ pub(super) fn is_same_server(one: &Uri, other: &Uri) -> bool {
 
 fn is_local(address: IpAddr) -> bool {
     match address.to_canonical() {
-        IpAddr::V4(address) => address.is_loopback() || address.is_link_local() || address.octets()[0] == 0,
+        IpAddr::V4(address) => {
+            address.is_loopback() || address.is_link_local() || address.octets()[0] == 0
+        }
         IpAddr::V6(address) => {
             // AWS has its metadata services in `fd00:ec2::/32`.
             let is_metadata = address.segments().starts_with(&[0xfd00, 0xec2]);
-            address.is_loopback() || address.is_unicast_link_local() || address.is_unspecified() || is_metadata
+            address.is_loopback()
+                || address.is_unicast_link_local()
+                || address.is_unspecified()
+                || is_metadata
         }
     }
 }

@@ -1,4 +1,5 @@
-//! The section `schemas` of `.flux-inferadb.yaml`: versions and sources that the manifests do not name.
+//! The section `schemas` of `.flux-inferadb.yaml`: versions and sources that the manifests do not
+//! name.
 
 use std::collections::BTreeMap;
 
@@ -24,26 +25,32 @@ pub(crate) struct Settings {
 /// Files with CustomResourceDefinitions that no chart contains.
 pub(super) struct CrdSource {
     pub(super) urls: Vec<String>,
-    /// A Flux source or HelmRelease, as `KIND/NAMESPACE/NAME`. Clusters without it do not use the files.
+    /// A Flux source or HelmRelease, as `KIND/NAMESPACE/NAME`. Clusters without it do not use the
+    /// files.
     pub(super) version_from: Option<String>,
 }
 
 impl Settings {
-    /// Reads the settings of a repository. `kube_version` overrides the Kubernetes version of all clusters.
+    /// Reads the settings of a repository. `kube_version` overrides the Kubernetes version of all
+    /// clusters.
     pub(crate) fn read(repository: &Tree, kube_version: Option<&str>) -> Result<Self> {
         let mut settings = Settings::default();
         if let Some(section) = settings_file::read(repository)?.at(&["schemas"]) {
             settings_file::check_keys(section, &["kubernetes", "crds"])?;
             if let Some(node) = section.at(&["kubernetes"]) {
                 settings.kubernetes = match &node.kind {
-                    Kind::Map(entries) => {
-                        entries.iter().map(|entry| Ok((entry.key.clone(), version(&entry.value)?))).collect::<Result<_>>()?
-                    }
+                    Kind::Map(entries) => entries
+                        .iter()
+                        .map(|entry| Ok((entry.key.clone(), version(&entry.value)?)))
+                        .collect::<Result<_>>()?,
                     _ => BTreeMap::from([(DEFAULT.to_owned(), version(node)?)]),
                 };
             }
             match section.at(&["crds"]) {
-                Some(Node { kind: Kind::List(items), .. }) => {
+                Some(Node {
+                    kind: Kind::List(items),
+                    ..
+                }) => {
                     settings.crds = items.iter().map(crd_source).collect::<Result<_>>()?;
                 }
                 Some(other) => return Err(invalid(other.line, "`crds` must be a list")),
@@ -53,7 +60,8 @@ impl Settings {
         if let Some(version) = kube_version {
             if !is_version(version) {
                 return Err(Error::Usage(format!(
-                    "invalid `--kube-version {version}`: use the format MAJOR.MINOR or MAJOR.MINOR.PATCH"
+                    "invalid `--kube-version {version}`: use the format MAJOR.MINOR or \
+                     MAJOR.MINOR.PATCH"
                 )));
             }
             settings.kubernetes = BTreeMap::from([(DEFAULT.to_owned(), version.to_owned())]);
@@ -61,28 +69,53 @@ impl Settings {
         Ok(settings)
     }
 
-    /// Returns the Kubernetes version of a cluster as `MAJOR.MINOR`. Patch releases do not change the API.
+    /// Returns the Kubernetes version of a cluster as `MAJOR.MINOR`. Patch releases do not change
+    /// the API.
     pub(super) fn kubernetes(&self, cluster: &str) -> String {
-        let version = self.kubernetes.get(cluster).or(self.kubernetes.get(DEFAULT)).map_or(KUBERNETES_VERSION, String::as_str);
-        version.trim_start_matches('v').split(['.', '-', '+']).take(2).collect::<Vec<_>>().join(".")
+        let version = self
+            .kubernetes
+            .get(cluster)
+            .or(self.kubernetes.get(DEFAULT))
+            .map_or(KUBERNETES_VERSION, String::as_str);
+        version
+            .trim_start_matches('v')
+            .split(['.', '-', '+'])
+            .take(2)
+            .collect::<Vec<_>>()
+            .join(".")
     }
 
     /// Returns the minor version of Kubernetes 1 in a cluster.
     pub(crate) fn kubernetes_minor(&self, cluster: &str) -> u32 {
-        self.kubernetes(cluster).rsplit('.').next().and_then(|minor| minor.parse().ok()).unwrap_or(u32::MAX)
+        self.kubernetes(cluster)
+            .rsplit('.')
+            .next()
+            .and_then(|minor| minor.parse().ok())
+            .unwrap_or(u32::MAX)
     }
 }
 
 fn version(node: &Node) -> Result<String> {
-    let version = node.text().filter(|text| is_version(text)).map(str::to_owned);
-    version.ok_or_else(|| invalid(node.line, "expected a Kubernetes version in quotes, such as \"1.36\""))
+    let version = node
+        .text()
+        .filter(|text| is_version(text))
+        .map(str::to_owned);
+    version.ok_or_else(|| {
+        invalid(
+            node.line,
+            "expected a Kubernetes version in quotes, such as \"1.36\"",
+        )
+    })
 }
 
 fn crd_source(node: &Node) -> Result<CrdSource> {
     settings_file::check_keys(node, &["urls", "version-from"])?;
     let version_from = node.at(&["version-from"]).map(|from| match from.text() {
         Some(text) if text.split('/').count() == 3 => Ok(text.to_owned()),
-        _ => Err(invalid(from.line, "`version-from` must have the format KIND/NAMESPACE/NAME")),
+        _ => Err(invalid(
+            from.line,
+            "`version-from` must have the format KIND/NAMESPACE/NAME",
+        )),
     });
     let version_from = version_from.transpose()?;
     let url = |item: &Node| match item.text() {
@@ -90,11 +123,22 @@ fn crd_source(node: &Node) -> Result<CrdSource> {
             Err(invalid(item.line, "`{version}` requires `version-from`"))
         }
         Some(url) if url.starts_with("https://") => Ok(url.to_owned()),
-        _ => Err(invalid(item.line, "expected a URL that starts with `https://`")),
+        _ => Err(invalid(
+            item.line,
+            "expected a URL that starts with `https://`",
+        )),
     };
-    let urls: Vec<String> = node.at(&["urls"]).map_or(&[][..], Node::items).iter().map(url).collect::<Result<_>>()?;
+    let urls: Vec<String> = node
+        .at(&["urls"])
+        .map_or(&[][..], Node::items)
+        .iter()
+        .map(url)
+        .collect::<Result<_>>()?;
     if urls.is_empty() {
-        return Err(invalid(node.line, "`urls` must be a list of at least one URL"));
+        return Err(invalid(
+            node.line,
+            "`urls` must be a list of at least one URL",
+        ));
     }
     Ok(CrdSource { urls, version_from })
 }

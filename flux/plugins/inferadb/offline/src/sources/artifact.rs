@@ -7,7 +7,8 @@ use crate::error::{Error, Result};
 use crate::render::{Rendered, kustomization_files};
 use crate::tree::{Tree, is_within, join, join_secure, parent_of};
 
-/// The files of a source. Also caches what was rendered from them, since clusters share most of their Kustomizations.
+/// The files of a source. Also caches what was rendered from them, since clusters share most of
+/// their Kustomizations.
 pub(crate) struct Artifact {
     pub(crate) tree: Tree,
     pub(super) key: ArtifactKey,
@@ -19,7 +20,8 @@ pub(crate) struct Artifact {
 /// How an artifact differs from the folder that it comes from.
 #[derive(Default)]
 pub(super) struct Layout {
-    /// For files that are copied from other artifacts: their paths in this repository, if they have one.
+    /// For files that are copied from other artifacts: their paths in this repository, if they have
+    /// one.
     pub(super) origins: BTreeMap<String, Option<String>>,
     /// All files of the revision, if `sparseCheckout` leaves some out.
     pub(super) before_sparse_checkout: Option<Tree>,
@@ -29,11 +31,18 @@ pub(super) struct Layout {
 
 impl Artifact {
     pub(crate) fn rendered(&self, spec: &str) -> Option<Rendered> {
-        self.rendered.lock().unwrap_or_else(PoisonError::into_inner).get(spec).cloned()
+        self.rendered
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .get(spec)
+            .cloned()
     }
 
     pub(crate) fn add_rendered(&self, spec: String, rendered: &Rendered) {
-        self.rendered.lock().unwrap_or_else(PoisonError::into_inner).insert(spec, rendered.clone());
+        self.rendered
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .insert(spec, rendered.clone());
     }
 
     /// Returns the path in this repository that a file comes from.
@@ -48,63 +57,99 @@ impl Artifact {
         }
     }
 
-    /// Makes the paths of files relative to the repository instead of the source. Files of other sources are dropped.
+    /// Makes the paths of files relative to the repository instead of the source. Files of other
+    /// sources are dropped.
     pub(crate) fn with_repository_paths(&self, mut rendered: Rendered) -> Rendered {
-        rendered.files = rendered.files.iter().filter_map(|file| self.repository_path(file)).collect();
+        rendered.files = rendered
+            .files
+            .iter()
+            .filter_map(|file| self.repository_path(file))
+            .collect();
         for remote in &mut rendered.remote {
-            remote.path = self.repository_path(&remote.path).unwrap_or_else(|| remote.path.clone());
+            remote.path = self
+                .repository_path(&remote.path)
+                .unwrap_or_else(|| remote.path.clone());
         }
         rendered
     }
 
-    /// Returns the paths that the artifact includes from sources that are not available, each with that source.
+    /// Returns the paths that the artifact includes from sources that are not available, each with
+    /// that source.
     pub(super) fn unavailable(&self) -> &[(String, String)] {
         &self.layout.unavailable
     }
 
-    /// Returns an error for each unavailable source below a path, if Flux applies everything that it finds there.
+    /// Returns an error for each unavailable source below a path, if Flux applies everything that
+    /// it finds there.
     pub(crate) fn gaps_at(&self, path: &str) -> Vec<Error> {
         let folder = join_secure(path);
         let has_list = |folder: &str| kustomization_files(&self.tree, folder).next().is_some();
         let is_scanned = |included: &str| {
-            let parents = std::iter::successors(Some(included), |path| (*path != folder).then(|| parent_of(path)));
+            let parents = std::iter::successors(Some(included), |path| {
+                (*path != folder).then(|| parent_of(path))
+            });
             is_within(included, &folder) && !parents.into_iter().any(has_list)
         };
-        self.unavailable().iter().filter(|(included, _)| is_scanned(included)).map(not_included).collect()
+        self.unavailable()
+            .iter()
+            .filter(|(included, _)| is_scanned(included))
+            .map(not_included)
+            .collect()
     }
 
     /// Explains why a path is missing, if the layout is the cause.
     pub(crate) fn explain_missing(&self, path: &str) -> Option<Error> {
-        let overlaps = |(included, _): &&(String, String)| is_within(path, included) || is_within(included, path);
+        let overlaps = |(included, _): &&(String, String)| {
+            is_within(path, included) || is_within(included, path)
+        };
         let is_left_out = |all: &Tree| all.has_file(path) || all.has_folder(path);
-        let is_sparse = self.layout.before_sparse_checkout.as_ref().is_some_and(is_left_out) && !self.tree.ignores(path);
-        self.unavailable().iter().find(overlaps).map(not_included).or_else(|| is_sparse.then(|| Error::Sparse(path.to_owned())))
+        let is_sparse = self
+            .layout
+            .before_sparse_checkout
+            .as_ref()
+            .is_some_and(is_left_out)
+            && !self.tree.ignores(path);
+        self.unavailable()
+            .iter()
+            .find(overlaps)
+            .map(not_included)
+            .or_else(|| is_sparse.then(|| Error::Sparse(path.to_owned())))
     }
 
     fn explain(&self, error: Error) -> Error {
         let explained = match &error {
             Error::NoPath { path, .. } => self.explain_missing(&join_secure(path)),
-            Error::NoFile { path, reference, .. } => {
-                join(parent_of(path), reference).and_then(|path| self.explain_missing(&path))
-            }
+            Error::NoFile {
+                path, reference, ..
+            } => join(parent_of(path), reference).and_then(|path| self.explain_missing(&path)),
             // Components of the Flux Kustomization are in no file.
-            Error::Kustomize(message) => self.unavailable().iter().find(|(path, _)| message.contains(path)).map(not_included),
+            Error::Kustomize(message) => self
+                .unavailable()
+                .iter()
+                .find(|(path, _)| message.contains(path))
+                .map(not_included),
             _ => None,
         };
         explained.unwrap_or(error)
     }
 
-    /// Explains missing files. Makes the path in an error relative to the repository, or adds the folder of another source.
+    /// Explains missing files. Makes the path in an error relative to the repository, or adds the
+    /// folder of another source.
     pub(crate) fn locate(&self, error: Error) -> Error {
         self.explain(error).with_path(|file| match &self.key {
             ArtifactKey::Folder { path, .. } => format!("{path}/{file}"),
-            _ => self.repository_path(file).unwrap_or_else(|| file.to_owned()),
+            _ => self
+                .repository_path(file)
+                .unwrap_or_else(|| file.to_owned()),
         })
     }
 }
 
 fn not_included((path, source): &(String, String)) -> Error {
-    Error::Included { path: path.clone(), source_name: source.clone() }
+    Error::Included {
+        path: path.clone(),
+        source_name: source.clone(),
+    }
 }
 
 /// The fields of a source that select its files.
@@ -130,11 +175,17 @@ pub(super) struct Include {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) enum ArtifactKey {
     /// A folder of this repository. Empty for all of it.
-    Repository { folder: String, selection: Selection },
+    Repository {
+        folder: String,
+        selection: Selection,
+    },
     /// Another folder on this machine.
     Folder { path: String, selection: Selection },
     /// Copied from other artifacts by an ArtifactGenerator.
-    Generated { operations: String, sources: Vec<(String, ArtifactKey)> },
+    Generated {
+        operations: String,
+        sources: Vec<(String, ArtifactKey)>,
+    },
 }
 
 /// The artifacts that all clusters share.
@@ -152,7 +203,12 @@ impl Artifacts {
             return Ok(Arc::clone(artifact));
         }
         let (tree, layout) = create()?;
-        let artifact = Arc::new(Artifact { tree, key: key.clone(), layout, rendered: Mutex::default() });
+        let artifact = Arc::new(Artifact {
+            tree,
+            key: key.clone(),
+            layout,
+            rendered: Mutex::default(),
+        });
         artifacts.insert(key, Arc::clone(&artifact));
         Ok(artifact)
     }

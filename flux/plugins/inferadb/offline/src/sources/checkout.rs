@@ -1,5 +1,5 @@
-//! Selects the files of an artifact from those of a revision, in the order of source-controller 1.9: `sparseCheckout`, `include`,
-//! and then the patterns to ignore.
+//! Selects the files of an artifact from those of a revision, in the order of source-controller
+//! 1.9: `sparseCheckout`, `include`, and then the patterns to ignore.
 
 use std::sync::Arc;
 
@@ -14,27 +14,49 @@ use crate::tree::{Tree, is_within, join_secure};
 pub(super) fn selection(source: &str, spec: &Value) -> Selection {
     let (kind, name) = source.split_once('/').unwrap_or_default();
     let namespace = name.split('/').next().unwrap_or_default();
-    let items = |field: &str| spec[field].as_array().filter(|_| kind == "GitRepository").into_iter().flatten();
+    let items = |field: &str| {
+        spec[field]
+            .as_array()
+            .filter(|_| kind == "GitRepository")
+            .into_iter()
+            .flatten()
+    };
     let include = |item: &Value| {
         let name = item["repository"]["name"].as_str().unwrap_or_default();
         Include {
             source: format!("GitRepository/{namespace}/{name}"),
             from: join_secure(item["fromPath"].as_str().unwrap_or_default()),
-            to: join_secure(item["toPath"].as_str().filter(|path| !path.is_empty()).unwrap_or(name)),
+            to: join_secure(
+                item["toPath"]
+                    .as_str()
+                    .filter(|path| !path.is_empty())
+                    .unwrap_or(name),
+            ),
             key: None,
         }
     };
     Selection {
         is_bucket: kind == "Bucket",
         // A layer that is copied is not unpacked.
-        ignore: spec["ignore"].as_str().filter(|_| spec["layerSelector"]["operation"] != "copy").map(str::to_owned),
-        sparse_checkout: items("sparseCheckout").filter_map(Value::as_str).map(str::to_owned).collect(),
+        ignore: spec["ignore"]
+            .as_str()
+            .filter(|_| spec["layerSelector"]["operation"] != "copy")
+            .map(str::to_owned),
+        sparse_checkout: items("sparseCheckout")
+            .filter_map(Value::as_str)
+            .map(str::to_owned)
+            .collect(),
         includes: items("include").map(include).collect(),
     }
 }
 
-/// Returns the files of the artifact. `included` has the artifact of each include, if it is available.
-pub(super) fn select(revision: &Tree, selection: &Selection, included: &[Option<Arc<Artifact>>]) -> Result<(Tree, Layout)> {
+/// Returns the files of the artifact. `included` has the artifact of each include, if it is
+/// available.
+pub(super) fn select(
+    revision: &Tree,
+    selection: &Selection,
+    included: &[Option<Arc<Artifact>>],
+) -> Result<(Tree, Layout)> {
     let mut layout = Layout::default();
     if selection.is_bucket {
         return Ok((of_bucket(revision, selection)?, layout));
@@ -61,19 +83,36 @@ fn of_bucket(objects: &Tree, selection: &Selection) -> Result<Tree> {
 }
 
 fn sparse_checkout(revision: &Tree, paths: &[String]) -> Result<Tree> {
-    // go-git compares the start of each path, so `app` selects `apps` too, and `/app` selects nothing.
-    let prefixes: Vec<&str> = paths.iter().map(|path| path.strip_prefix("./").unwrap_or(path)).collect();
-    let tree = filter(revision, |file| prefixes.iter().any(|prefix| file.starts_with(prefix)));
-    match paths.iter().find(|path| !tree.has_folder(&join_secure(path)) && !tree.has_file(&join_secure(path))) {
+    // go-git compares the start of each path, so `app` selects `apps` too, and `/app` selects
+    // nothing.
+    let prefixes: Vec<&str> = paths
+        .iter()
+        .map(|path| path.strip_prefix("./").unwrap_or(path))
+        .collect();
+    let tree = filter(revision, |file| {
+        prefixes.iter().any(|prefix| file.starts_with(prefix))
+    });
+    match paths
+        .iter()
+        .find(|path| !tree.has_folder(&join_secure(path)) && !tree.has_file(&join_secure(path)))
+    {
         Some(path) => Err(Error::Source(format!(
-            "`{path}` in `sparseCheckout` selects nothing. Use the path of an existing folder, without a leading `/`."
+            "`{path}` in `sparseCheckout` selects nothing. Use the path of an existing folder, \
+             without a leading `/`."
         ))),
         None => Ok(tree),
     }
 }
 
-fn add_include(tree: &mut Tree, layout: &mut Layout, include: &Include, artifact: Option<&Artifact>) -> Result<()> {
-    let Include { source, from, to, .. } = include;
+fn add_include(
+    tree: &mut Tree,
+    layout: &mut Layout,
+    include: &Include,
+    artifact: Option<&Artifact>,
+) -> Result<()> {
+    let Include {
+        source, from, to, ..
+    } = include;
     // The controller renames the files, which cannot replace a folder.
     if tree.has_folder(to) {
         return Err(Error::Source(format!(
@@ -93,13 +132,21 @@ fn add_include(tree: &mut Tree, layout: &mut Layout, include: &Include, artifact
             layout.unavailable.push((target(path), source.clone()));
         }
     }
-    let files = if artifact.tree.has_file(from) { vec![from.as_str()] } else { artifact.tree.files_below(from) };
+    let files = if artifact.tree.has_file(from) {
+        vec![from.as_str()]
+    } else {
+        artifact.tree.files_below(from)
+    };
     if files.is_empty() && !artifact.tree.has_folder(from) && layout.unavailable.len() == before {
-        return Err(Error::Source(format!("it includes `{from}`, which does not exist in {source}. Correct `fromPath`.")));
+        return Err(Error::Source(format!(
+            "it includes `{from}`, which does not exist in {source}. Correct `fromPath`."
+        )));
     }
     for file in files {
         tree.copy_file(&target(file), &artifact.tree, file);
-        layout.origins.insert(target(file), artifact.repository_path(file));
+        layout
+            .origins
+            .insert(target(file), artifact.repository_path(file));
     }
     Ok(())
 }

@@ -1,7 +1,9 @@
-//! A cluster's Flux sources, and the files in their artifacts. Nothing is downloaded: a source is this repository, a part of it
-//! that an ArtifactGenerator copies, or replaced by a local folder (`--source`).
+//! A cluster's Flux sources, and the files in their artifacts. Nothing is downloaded: a source is
+//! this repository, a part of it that an ArtifactGenerator copies, or replaced by a local folder
+//! (`--source`).
 //!
-//! `checkout` selects the files of a source, `generator` copies those of an ExternalArtifact, and `artifact` holds the result.
+//! `checkout` selects the files of a source, `generator` copies those of an ExternalArtifact, and
+//! `artifact` holds the result.
 
 mod artifact;
 mod checkout;
@@ -52,7 +54,12 @@ pub(crate) struct Sources {
 
 impl Sources {
     pub(crate) fn new(root_source: String, root_folder: String) -> Self {
-        Sources { root_source, root_folder, specs: HashMap::new(), generators: Vec::new() }
+        Sources {
+            root_source,
+            root_folder,
+            specs: HashMap::new(),
+            generators: Vec::new(),
+        }
     }
 
     /// Adds an object if it defines a source. Keeps the first of two with the same name.
@@ -67,7 +74,11 @@ impl Sources {
             (FLUX_OPERATOR_GROUP, "FluxInstance") => {
                 // Flux Operator creates the root's source from this.
                 let sync = &spec["sync"];
-                let field = if sync["kind"] == "OCIRepository" { "tag" } else { "name" };
+                let field = if sync["kind"] == "OCIRepository" {
+                    "tag"
+                } else {
+                    "name"
+                };
                 self.specs
                     .entry(self.root_source.clone())
                     .or_insert_with(|| json!({"url": sync["url"], "ref": {field: sync["ref"]}}));
@@ -76,12 +87,20 @@ impl Sources {
         }
     }
 
-    /// Whether the definitions of a source and of those that it includes are known. Otherwise, a Kustomization may add them.
+    /// Whether the definitions of a source and of those that it includes are known. Otherwise, a
+    /// Kustomization may add them.
     pub(crate) fn contains(&self, source: &str, overrides: &SourceOverrides) -> bool {
-        let is_known =
-            |source: &str| source == self.root_source || overrides.contains_key(source) || self.specs.contains_key(source);
-        let includes = self.spec(source).map(|spec| checkout::selection(source, spec).includes).unwrap_or_default();
-        (is_known(source) || self.is_generated(source)) && includes.iter().all(|include| is_known(&include.source))
+        let is_known = |source: &str| {
+            source == self.root_source
+                || overrides.contains_key(source)
+                || self.specs.contains_key(source)
+        };
+        let includes = self
+            .spec(source)
+            .map(|spec| checkout::selection(source, spec).includes)
+            .unwrap_or_default();
+        (is_known(source) || self.is_generated(source))
+            && includes.iter().all(|include| is_known(&include.source))
     }
 
     pub(crate) fn spec(&self, source: &str) -> Option<&Value> {
@@ -96,7 +115,10 @@ impl Sources {
     /// Whether a source is this repository, in any revision.
     pub(crate) fn has_own_url(&self, source: &str) -> bool {
         let url = |source: &str| self.specs.get(source)?["url"].as_str();
-        source == self.root_source || url(source).zip(url(&self.root_source)).is_some_and(|(url, root)| is_same_url(url, root))
+        source == self.root_source
+            || url(source)
+                .zip(url(&self.root_source))
+                .is_some_and(|(url, root)| is_same_url(url, root))
     }
 
     /// Whether an ArtifactGenerator creates a source.
@@ -106,26 +128,49 @@ impl Sources {
 
     /// Returns the ArtifactGenerators that may create an ExternalArtifact.
     fn generators_of(&self, source: &str) -> impl Iterator<Item = &Object> {
-        let parts = source.strip_prefix("ExternalArtifact/").and_then(|rest| rest.split_once('/'));
+        let parts = source
+            .strip_prefix("ExternalArtifact/")
+            .and_then(|rest| rest.split_once('/'));
         let may_create = move |generator: &&Object| {
-            parts.is_some_and(|(namespace, name)| generator.namespace() == namespace && generator::may_create(generator, name))
+            parts.is_some_and(|(namespace, name)| {
+                generator.namespace() == namespace && generator::may_create(generator, name)
+            })
         };
         self.generators.iter().filter(may_create)
     }
 
-    /// Returns the files of the repository that an ArtifactGenerator may copy or merge into a source.
-    pub(crate) fn copied_files(&self, source: &str, repository: &Tree, artifacts: &Artifacts) -> Vec<String> {
+    /// Returns the files of the repository that an ArtifactGenerator may copy or merge into a
+    /// source.
+    pub(crate) fn copied_files(
+        &self,
+        source: &str,
+        repository: &Tree,
+        artifacts: &Artifacts,
+    ) -> Vec<String> {
         let name = source.rsplit('/').next().unwrap_or_default();
         let artifact = |(alias, used): (String, String)| {
-            Some((alias, self.artifact(&used, repository, &SourceOverrides::new(), artifacts).ok()?))
+            Some((
+                alias,
+                self.artifact(&used, repository, &SourceOverrides::new(), artifacts)
+                    .ok()?,
+            ))
         };
-        let inputs = |one: &Object| generator::inputs(one, name, &generator::sources(one).filter_map(artifact).collect());
+        let inputs = |one: &Object| {
+            generator::inputs(
+                one,
+                name,
+                &generator::sources(one).filter_map(artifact).collect(),
+            )
+        };
         self.generators_of(source).flat_map(inputs).collect()
     }
 
     /// Returns the sources that a source includes.
     pub(crate) fn included(&self, source: &str) -> Vec<String> {
-        let includes = self.spec(source).map(|spec| checkout::selection(source, spec).includes).unwrap_or_default();
+        let includes = self
+            .spec(source)
+            .map(|spec| checkout::selection(source, spec).includes)
+            .unwrap_or_default();
         includes.into_iter().map(|include| include.source).collect()
     }
 
@@ -139,7 +184,9 @@ impl Sources {
     ) -> Result<Arc<Artifact>> {
         if !overrides.contains_key(source) {
             for generator in self.generators_of(source) {
-                if let Some(artifact) = self.generated(source, generator, repository, overrides, artifacts)? {
+                if let Some(artifact) =
+                    self.generated(source, generator, repository, overrides, artifacts)?
+                {
                     return Ok(artifact);
                 }
             }
@@ -165,9 +212,18 @@ impl Sources {
         let mut included = Vec::new();
         for include in &mut selection.includes {
             *includes_left = includes_left.checked_sub(1).ok_or_else(|| {
-                Error::Source(format!("it includes itself, or more than {MAX_INCLUDES} sources. Correct `spec.include`."))
+                Error::Source(format!(
+                    "it includes itself, or more than {MAX_INCLUDES} sources. Correct \
+                     `spec.include`."
+                ))
             })?;
-            let artifact = match self.check_out(&include.source, repository, overrides, artifacts, includes_left) {
+            let artifact = match self.check_out(
+                &include.source,
+                repository,
+                overrides,
+                artifacts,
+                includes_left,
+            ) {
                 // The rule `source` reports one that does not exist.
                 Err(Error::NotRendered(_) | Error::NoSource(_)) => None,
                 artifact => Some(artifact?),
@@ -176,14 +232,33 @@ impl Sources {
             included.push(artifact);
         }
         let select = |revision: &Tree| checkout::select(revision, &selection, &included);
-        if let Some(SourceOverride { path, secret_files, is_used }) = local {
+        if let Some(SourceOverride {
+            path,
+            secret_files,
+            is_used,
+        }) = local
+        {
             is_used.store(true, Ordering::Relaxed);
-            let key = ArtifactKey::Folder { path: path.display().to_string(), selection: selection.clone() };
-            return artifacts.get_or_create(key, || select(&Tree::from_folder(path)?.with_contents(secret_files)));
+            let key = ArtifactKey::Folder {
+                path: path.display().to_string(),
+                selection: selection.clone(),
+            };
+            return artifacts.get_or_create(key, || {
+                select(&Tree::from_folder(path)?.with_contents(secret_files))
+            });
         }
         let folder = &self.root_folder;
-        let key = ArtifactKey::Repository { folder: folder.clone(), selection: selection.clone() };
-        artifacts.get_or_create(key, || if folder.is_empty() { select(repository) } else { select(&repository.subtree(folder)) })
+        let key = ArtifactKey::Repository {
+            folder: folder.clone(),
+            selection: selection.clone(),
+        };
+        artifacts.get_or_create(key, || {
+            if folder.is_empty() {
+                select(repository)
+            } else {
+                select(&repository.subtree(folder))
+            }
+        })
     }
 
     /// Returns an ExternalArtifact, or nothing if the generator does not create it.
@@ -198,45 +273,73 @@ impl Sources {
         let mut aliases = BTreeMap::new();
         for (alias, used) in generator::sources(generator) {
             // Generators can use each other's results, and even their own.
-            if self.generators_of(&used).flat_map(generator::sources).any(|(_, source)| self.is_generated(&source)) {
+            if self
+                .generators_of(&used)
+                .flat_map(generator::sources)
+                .any(|(_, source)| self.is_generated(&source))
+            {
                 return Err(Error::NotRendered(format!(
-                    "its source {source} comes from more than two ArtifactGenerators in a row, which is not supported. Pass a local folder with `--source {source}=DIR`."
+                    "its source {source} comes from more than two ArtifactGenerators in a row, \
+                     which is not supported. Pass a local folder with `--source {source}=DIR`."
                 )));
             }
             let artifact = self.artifact(&used, repository, overrides, artifacts)?;
             if let Some((path, included)) = artifact.unavailable().first() {
-                return Err(Error::Included { path: path.clone(), source_name: included.clone() });
+                return Err(Error::Included {
+                    path: path.clone(),
+                    source_name: included.clone(),
+                });
             }
             aliases.insert(alias, artifact);
         }
         let name = source.rsplit('/').next().unwrap_or_default();
-        let Some(operations) = generator::operations(generator, name, &aliases)? else { return Ok(None) };
-        let sources = aliases.iter().map(|(alias, artifact)| (alias.clone(), artifact.key.clone())).collect();
-        let key = ArtifactKey::Generated { operations: Value::Array(operations.clone()).to_string(), sources };
+        let Some(operations) = generator::operations(generator, name, &aliases)? else {
+            return Ok(None);
+        };
+        let sources = aliases
+            .iter()
+            .map(|(alias, artifact)| (alias.clone(), artifact.key.clone()))
+            .collect();
+        let key = ArtifactKey::Generated {
+            operations: Value::Array(operations.clone()).to_string(),
+            sources,
+        };
         let create = || {
-            generator::build(&operations, &aliases)
-                .map(|copied| (copied.tree, Layout { origins: copied.origins, ..Layout::default() }))
+            generator::build(&operations, &aliases).map(|copied| {
+                (
+                    copied.tree,
+                    Layout {
+                        origins: copied.origins,
+                        ..Layout::default()
+                    },
+                )
+            })
         };
         artifacts.get_or_create(key, create).map(Some)
     }
 
     /// Describes why a source has no artifact here.
     fn not_available(&self, source: &str) -> Error {
-        let Some(spec) = self.specs.get(source) else { return Error::NoSource(source.to_owned()) };
+        let Some(spec) = self.specs.get(source) else {
+            return Error::NoSource(source.to_owned());
+        };
         let what = match spec["url"].as_str() {
             Some(_) if self.has_own_url(source) => "another revision of this repository".to_owned(),
             Some(url) => format!("`{url}`"),
             None => "not in this repository".to_owned(),
         };
         Error::NotRendered(format!(
-            "its source {source} is {what}, and `flux inferadb` downloads nothing. Pass a local folder with `--source {source}=DIR`."
+            "its source {source} is {what}, and `flux inferadb` downloads nothing. Pass a local \
+             folder with `--source {source}=DIR`."
         ))
     }
 
-    /// Whether a source that is not available here may contain files of this repository: another revision of it, or an artifact
-    /// that CI builds from it. Only a GitRepository with another URL certainly does not.
+    /// Whether a source that is not available here may contain files of this repository: another
+    /// revision of it, or an artifact that CI builds from it. Only a GitRepository with another URL
+    /// certainly does not.
     pub(crate) fn may_be_this_repository(&self, source: &str) -> bool {
-        let has_git_url = |source: &str| source.starts_with("GitRepository/") && self.spec(source).is_some();
+        let has_git_url =
+            |source: &str| source.starts_with("GitRepository/") && self.spec(source).is_some();
         self.has_own_url(source) || !has_git_url(source) || !has_git_url(&self.root_source)
     }
 
@@ -244,36 +347,60 @@ impl Sources {
     pub(crate) fn redirected_root(&self, before: &Sources) -> Option<&str> {
         let new = self.specs.get(&self.root_source)?;
         let old = before.specs.get(&before.root_source)?;
-        let is_same = is_same_url(new["url"].as_str().unwrap_or_default(), old["url"].as_str().unwrap_or_default())
-            && revision(&new["ref"]) == revision(&old["ref"])
-            && ["endpoint", "bucketName", "prefix"].iter().all(|field| new[field] == old[field]);
+        let is_same = is_same_url(
+            new["url"].as_str().unwrap_or_default(),
+            old["url"].as_str().unwrap_or_default(),
+        ) && revision(&new["ref"]) == revision(&old["ref"])
+            && ["endpoint", "bucketName", "prefix"]
+                .iter()
+                .all(|field| new[field] == old[field]);
         (!is_same).then_some(&self.root_source)
     }
 
     /// Whether a source is the same revision of the same repository as the root's.
     fn is_this_repository(&self, source: &str) -> bool {
-        let (Some(one), Some(root)) = (self.specs.get(source), self.specs.get(&self.root_source)) else { return false };
+        let (Some(one), Some(root)) = (self.specs.get(source), self.specs.get(&self.root_source))
+        else {
+            return false;
+        };
         let has_same_kind = source.split('/').next() == self.root_source.split('/').next();
-        let (Some(url), Some(root_url)) = (one["url"].as_str(), root["url"].as_str()) else { return false };
-        has_same_kind && is_same_url(url, root_url) && revision(&one["ref"]) == revision(&root["ref"])
+        let (Some(url), Some(root_url)) = (one["url"].as_str(), root["url"].as_str()) else {
+            return false;
+        };
+        has_same_kind
+            && is_same_url(url, root_url)
+            && revision(&one["ref"]) == revision(&root["ref"])
     }
 }
 
-/// Compares URLs of repositories. The protocol, the user, the port and the suffix `.git` make no difference.
+/// Compares URLs of repositories. The protocol, the user, the port and the suffix `.git` make no
+/// difference.
 fn is_same_url(one: &str, other: &str) -> bool {
     let normalize = |url: &str| {
         let rest = url.split_once("://").map_or(url, |(_, rest)| rest);
         let (host, path) = rest.split_once('/').unwrap_or((rest, ""));
         let host = host.rsplit('@').next().unwrap_or(host).to_lowercase();
-        let host = host.rsplit_once(':').filter(|(_, port)| port.parse::<u16>().is_ok()).map_or(host.as_str(), |(name, _)| name);
-        format!("{host}/{}", path.trim_end_matches('/').trim_end_matches(".git"))
+        let host = host
+            .rsplit_once(':')
+            .filter(|(_, port)| port.parse::<u16>().is_ok())
+            .map_or(host.as_str(), |(name, _)| name);
+        format!(
+            "{host}/{}",
+            path.trim_end_matches('/').trim_end_matches(".git")
+        )
     };
     normalize(one) == normalize(other)
 }
 
-/// Returns what `spec.ref` of a source selects. `commit` takes precedence over all other fields, and `name` over the rest.
+/// Returns what `spec.ref` of a source selects. `commit` takes precedence over all other fields,
+/// and `name` over the rest.
 fn revision(reference: &Value) -> (&'static str, String) {
-    let text = |field: &str| reference[field].as_str().filter(|text| !text.is_empty()).map(str::to_owned);
+    let text = |field: &str| {
+        reference[field]
+            .as_str()
+            .filter(|text| !text.is_empty())
+            .map(str::to_owned)
+    };
     for field in ["commit", "digest", "name", "semver"] {
         if let Some(value) = text(field) {
             return (field, value);
@@ -281,7 +408,10 @@ fn revision(reference: &Value) -> (&'static str, String) {
     }
     match (text("tag"), text("branch")) {
         (Some(tag), _) => ("name", format!("refs/tags/{tag}")),
-        (None, branch) => ("name", format!("refs/heads/{}", branch.as_deref().unwrap_or("master"))),
+        (None, branch) => (
+            "name",
+            format!("refs/heads/{}", branch.as_deref().unwrap_or("master")),
+        ),
     }
 }
 
@@ -301,13 +431,29 @@ mod tests {
             assert_eq!(is_same_url(url, other), is_same, "{other}");
         }
         for (one, other, is_same) in [
-            (json!({"branch": "main"}), json!({"name": "refs/heads/main"}), true),
+            (
+                json!({"branch": "main"}),
+                json!({"name": "refs/heads/main"}),
+                true,
+            ),
             (json!(null), json!({"branch": "master"}), true),
             (json!({"branch": "main"}), json!({"tag": "v1"}), false),
-            (json!({"branch": "main"}), json!({"name": "refs/heads/main", "commit": "1a2b"}), false),
-            (json!({"branch": "main", "tag": "v1"}), json!({"tag": "v1"}), true),
+            (
+                json!({"branch": "main"}),
+                json!({"name": "refs/heads/main", "commit": "1a2b"}),
+                false,
+            ),
+            (
+                json!({"branch": "main", "tag": "v1"}),
+                json!({"tag": "v1"}),
+                true,
+            ),
         ] {
-            assert_eq!(revision(&one) == revision(&other), is_same, "{one} and {other}");
+            assert_eq!(
+                revision(&one) == revision(&other),
+                is_same,
+                "{one} and {other}"
+            );
         }
     }
 }

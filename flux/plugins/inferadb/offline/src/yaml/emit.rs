@@ -104,7 +104,8 @@ fn text(out: &mut String, value: &str, block: Option<usize>) {
     } else if is_plain(value) {
         out.push_str(value);
     } else if value.chars().all(is_printable) && !is_typed(value) {
-        // Single-quoted scalars have no escape sequences. `go-yaml` only uses them for texts that cannot be read as another type.
+        // Single-quoted scalars have no escape sequences. `go-yaml` only uses them for texts that
+        // cannot be read as another type.
         out.push('\'');
         out.push_str(&value.replace('\'', "''"));
         out.push('\'');
@@ -116,13 +117,19 @@ fn text(out: &mut String, value: &str, block: Option<usize>) {
 fn is_block(value: &str) -> bool {
     value.contains('\n')
         && !value.starts_with([' ', '\n', '\t'])
-        && value.trim_end_matches('\n').chars().all(|letter| letter == '\n' || is_printable(letter))
+        && value
+            .trim_end_matches('\n')
+            .chars()
+            .all(|letter| letter == '\n' || is_printable(letter))
         && !value.lines().any(|line| line.ends_with(' '))
 }
 
-/// Whether `go-yaml` writes a string without quotes. In a template, that decides the type of the result.
+/// Whether `go-yaml` writes a string without quotes. In a template, that decides the type of the
+/// result.
 fn is_plain(value: &str) -> bool {
-    let Some(first) = value.chars().next() else { return false };
+    let Some(first) = value.chars().next() else {
+        return false;
+    };
     let is_indicator = match first {
         '?' | ':' | '-' => value.len() == 1 || value[1..].starts_with(' '),
         _ => " #,[]{}&*!|>'\"%@`".contains(first),
@@ -148,7 +155,8 @@ fn is_typed(value: &str) -> bool {
 fn is_timestamp(value: &str) -> bool {
     let (date, time) = value.split_once(['T', 't', ' ']).unwrap_or((value, "0:0"));
     let parts: Vec<&str> = date.split('-').collect();
-    let is_number = |text: &&str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
+    let is_number =
+        |text: &&str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     parts.len() == 3
         && parts[0].len() == 4
         && parts.iter().all(is_number)
@@ -160,7 +168,10 @@ fn is_timestamp(value: &str) -> bool {
 fn is_printable(letter: char) -> bool {
     letter >= ' '
         && !('\u{7f}'..'\u{a0}').contains(&letter)
-        && !matches!(letter, '\u{feff}' | '\u{2028}' | '\u{2029}' | '\u{fffe}' | '\u{ffff}')
+        && !matches!(
+            letter,
+            '\u{feff}' | '\u{2028}' | '\u{2029}' | '\u{fffe}' | '\u{ffff}'
+        )
 }
 
 #[cfg(test)]
@@ -174,7 +185,10 @@ mod tests {
     #[test]
     fn sorts_keys_and_does_not_indent_lists() {
         let value = json!({"b": [{"y": 1, "x": "yes"}, [1, "2"]], "a": "one\ntwo\n", "c": {}});
-        assert_eq!(emit(&value), "a: |\n  one\n  two\nb:\n- x: \"yes\"\n  \"y\": 1\n- - 1\n  - \"2\"\nc: {}\n");
+        assert_eq!(
+            emit(&value),
+            "a: |\n  one\n  two\nb:\n- x: \"yes\"\n  \"y\": 1\n- - 1\n  - \"2\"\nc: {}\n"
+        );
     }
 
     fn values() -> impl Strategy<Value = Value> {
@@ -188,7 +202,8 @@ mod tests {
         leaf.prop_recursive(3, 24, 4, |inner| {
             prop_oneof![
                 prop::collection::vec(inner.clone(), 0..4).prop_map(Value::Array),
-                prop::collection::btree_map("[ -~]{1,6}", inner, 0..4).prop_map(|map| Value::Object(map.into_iter().collect())),
+                prop::collection::btree_map("[ -~]{1,6}", inner, 0..4)
+                    .prop_map(|map| Value::Object(map.into_iter().collect())),
             ]
         })
     }

@@ -1,5 +1,5 @@
-//! Reads and writes YAML like `sigs.k8s.io/yaml`, the library of Flux and Kubernetes. Scalars follow YAML 1.1, so `yes` is a
-//! boolean. Nodes know their line, so that findings can point at it.
+//! Reads and writes YAML like `sigs.k8s.io/yaml`, the library of Flux and Kubernetes. Scalars
+//! follow YAML 1.1, so `yes` is a boolean. Nodes know their line, so that findings can point at it.
 
 mod emit;
 mod json;

@@ -40,7 +40,8 @@ impl Node {
 
     /// Returns the node at a path of keys.
     pub(crate) fn at(&self, path: &[&str]) -> Option<&Node> {
-        path.iter().try_fold(self, |node, key| node.entry(key).map(|entry| &entry.value))
+        path.iter()
+            .try_fold(self, |node, key| node.entry(key).map(|entry| &entry.value))
     }
 
     pub(crate) fn text(&self) -> Option<&str> {
@@ -65,9 +66,12 @@ impl Node {
             Kind::Number(value) => Value::Number(value.clone()),
             Kind::Text(value) => Value::String(value.clone()),
             Kind::List(items) => Value::Array(items.iter().map(Node::to_json).collect()),
-            Kind::Map(entries) => {
-                Value::Object(entries.iter().map(|entry| (entry.key.clone(), entry.value.to_json())).collect::<Map<_, _>>())
-            }
+            Kind::Map(entries) => Value::Object(
+                entries
+                    .iter()
+                    .map(|entry| (entry.key.clone(), entry.value.to_json()))
+                    .collect::<Map<_, _>>(),
+            ),
         }
     }
 }

@@ -7,7 +7,11 @@ use super::node::{Entry, Kind, Node};
 use super::scalar;
 
 /// Much larger than any manifest.
-const LIMITS: Limits = Limits { nodes: 2_000_000, depth: 200, repeated_bytes: 64 << 20 };
+const LIMITS: Limits = Limits {
+    nodes: 2_000_000,
+    depth: 200,
+    repeated_bytes: 64 << 20,
+};
 
 /// Parses all documents of a text. Leaves out empty documents.
 pub(crate) fn parse(text: &str) -> Result<Vec<Node>, YamlError> {
@@ -16,10 +20,14 @@ pub(crate) fn parse(text: &str) -> Result<Vec<Node>, YamlError> {
 
 /// Parses the first document of a text, like Go's `yaml.Unmarshal`. Returns null if there is none.
 pub(crate) fn parse_one(text: &str) -> Result<Node, YamlError> {
-    Ok(parse(text)?.into_iter().next().unwrap_or(Node { line: 1, kind: Kind::Null }))
+    Ok(parse(text)?.into_iter().next().unwrap_or(Node {
+        line: 1,
+        kind: Kind::Null,
+    }))
 }
 
-/// Returns the line of the first key that its mapping contains twice. Kustomize rejects these, while `parse` accepts them.
+/// Returns the line of the first key that its mapping contains twice. Kustomize rejects these,
+/// while `parse` accepts them.
 pub(crate) fn duplicate_key(text: &str) -> Option<usize> {
     let mut parser = Parser::new(text);
     parser.documents().ok()?;
@@ -33,7 +41,10 @@ struct Parser<'t> {
 
 impl<'t> Parser<'t> {
     fn new(text: &'t str) -> Self {
-        Parser { events: Events::new(text, LIMITS), duplicate_key: None }
+        Parser {
+            events: Events::new(text, LIMITS),
+            duplicate_key: None,
+        }
     }
 
     fn documents(&mut self) -> Result<Vec<Node>, YamlError> {
@@ -54,7 +65,9 @@ impl<'t> Parser<'t> {
 
     fn node(&mut self, line: usize, event: Event<'t>) -> Result<Node, YamlError> {
         let kind = match event {
-            Event::Scalar(scalar) => resolve(scalar).map_err(|message| YamlError::new(line, message))?,
+            Event::Scalar(scalar) => {
+                resolve(scalar).map_err(|message| YamlError::new(line, message))?
+            }
             Event::List => {
                 let mut items = Vec::new();
                 loop {
@@ -88,11 +101,20 @@ impl<'t> Parser<'t> {
                 Kind::Bool(value) => value.to_string(),
                 Kind::Number(value) => value.to_string(),
                 Kind::Null => return Err(YamlError::new(line, "a key cannot be null")),
-                Kind::List(_) | Kind::Map(_) => return Err(YamlError::new(line, "a key cannot be a list or mapping")),
+                Kind::List(_) | Kind::Map(_) => {
+                    return Err(YamlError::new(line, "a key cannot be a list or mapping"));
+                }
             };
-            let entry = Entry { key, line, value: self.next_node()? };
+            let entry = Entry {
+                key,
+                line,
+                value: self.next_node()?,
+            };
             // Like Go's non-strict decoder, the last value replaces earlier ones.
-            match keys.position(&entries, &entry.key, |entry| &entry.key).and_then(|position| entries.get_mut(position)) {
+            match keys
+                .position(&entries, &entry.key, |entry| &entry.key)
+                .and_then(|position| entries.get_mut(position))
+            {
                 Some(existing) => {
                     self.duplicate_key.get_or_insert(line);
                     *existing = entry;
@@ -102,7 +124,8 @@ impl<'t> Parser<'t> {
         }
         for value in merged {
             let line = value.line;
-            merge(&mut entries, &mut keys, value).map_err(|message| YamlError::new(line, message))?;
+            merge(&mut entries, &mut keys, value)
+                .map_err(|message| YamlError::new(line, message))?;
         }
         Ok(entries)
     }
@@ -121,13 +144,18 @@ fn merge(entries: &mut Vec<Entry>, keys: &mut KeyIndex, value: Node) -> Result<(
     match value.kind {
         Kind::Map(more) => {
             for entry in more {
-                if keys.position(entries, &entry.key, |entry| &entry.key).is_none() {
+                if keys
+                    .position(entries, &entry.key, |entry| &entry.key)
+                    .is_none()
+                {
                     entries.push(entry);
                 }
             }
             Ok(())
         }
-        Kind::List(items) => items.into_iter().try_for_each(|item| merge(entries, keys, item)),
+        Kind::List(items) => items
+            .into_iter()
+            .try_for_each(|item| merge(entries, keys, item)),
         _ => Err("a merge key `<<` requires a mapping"),
     }
 }
@@ -142,7 +170,9 @@ mod tests {
     fn converts_keys_to_text_and_keeps_the_last_duplicate() {
         let node = parse_one("a: 1\nyes: 2\n3: x\na: 4\n").unwrap();
         assert_eq!(node.to_json(), json!({"a": 4, "true": 2, "3": "x"}));
-        let Kind::Map(entries) = node.kind else { panic!("not a mapping") };
+        let Kind::Map(entries) = node.kind else {
+            panic!("not a mapping")
+        };
         assert_eq!(entries[0].line, 4);
     }
 
@@ -156,6 +186,9 @@ mod tests {
 
     #[test]
     fn errors_have_a_line() {
-        assert_eq!(parse("a: b\nc: [\n").map_err(|error| error.line >= 2), Err(true));
+        assert_eq!(
+            parse("a: b\nc: [\n").map_err(|error| error.line >= 2),
+            Err(true)
+        );
     }
 }

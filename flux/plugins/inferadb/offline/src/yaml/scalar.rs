@@ -8,9 +8,14 @@ use super::node::Kind;
 pub(super) fn resolve(text: &str) -> Result<Kind, &'static str> {
     Ok(match text {
         "" | "~" | "null" | "Null" | "NULL" => Kind::Null,
-        "y" | "Y" | "yes" | "Yes" | "YES" | "true" | "True" | "TRUE" | "on" | "On" | "ON" => Kind::Bool(true),
-        "n" | "N" | "no" | "No" | "NO" | "false" | "False" | "FALSE" | "off" | "Off" | "OFF" => Kind::Bool(false),
-        ".nan" | ".NaN" | ".NAN" | ".inf" | ".Inf" | ".INF" | "+.inf" | "+.Inf" | "+.INF" | "-.inf" | "-.Inf" | "-.INF" => {
+        "y" | "Y" | "yes" | "Yes" | "YES" | "true" | "True" | "TRUE" | "on" | "On" | "ON" => {
+            Kind::Bool(true)
+        }
+        "n" | "N" | "no" | "No" | "NO" | "false" | "False" | "FALSE" | "off" | "Off" | "OFF" => {
+            Kind::Bool(false)
+        }
+        ".nan" | ".NaN" | ".NAN" | ".inf" | ".Inf" | ".INF" | "+.inf" | "+.Inf" | "+.INF"
+        | "-.inf" | "-.Inf" | "-.INF" => {
             return Err("JSON does not support infinity and NaN");
         }
         _ => match number(text)? {
@@ -23,14 +28,20 @@ pub(super) fn resolve(text: &str) -> Result<Kind, &'static str> {
 /// Returns whether a text must be quoted, because it would otherwise have another type.
 pub(super) fn is_special(text: &str) -> bool {
     // The first character rules out most texts.
-    let may_be = |first: &u8| matches!(first, b'~' | b'.' | b'+' | b'-' | b'0'..=b'9') || b"nNyYtTfFoO".contains(first);
+    let may_be = |first: &u8| {
+        matches!(first, b'~' | b'.' | b'+' | b'-' | b'0'..=b'9') || b"nNyYtTfFoO".contains(first)
+    };
     text.as_bytes().first().is_none_or(may_be) && !matches!(resolve(text), Ok(Kind::Text(_)))
 }
 
 fn number(text: &str) -> Result<Option<Number>, &'static str> {
     let first = text.as_bytes().first().copied().unwrap_or_default();
     if first == b'.' {
-        return if text.len() > 1 && is_float(text) { float(text) } else { Ok(None) };
+        return if text.len() > 1 && is_float(text) {
+            float(text)
+        } else {
+            Ok(None)
+        };
     }
     if !first.is_ascii_digit() && first != b'+' && first != b'-' {
         return Ok(None);
@@ -39,10 +50,15 @@ fn number(text: &str) -> Result<Option<Number>, &'static str> {
     if let Some(integer) = integer(&plain) {
         return Ok(Some(integer));
     }
-    if is_float(&plain) { float(&plain) } else { Ok(None) }
+    if is_float(&plain) {
+        float(&plain)
+    } else {
+        Ok(None)
+    }
 }
 
-/// Parses an integer like Go's `strconv.ParseInt` with base 0: `0x`, `0o`, `0b`, and a leading zero for octal.
+/// Parses an integer like Go's `strconv.ParseInt` with base 0: `0x`, `0o`, `0b`, and a leading zero
+/// for octal.
 fn integer(text: &str) -> Option<Number> {
     let (negative, digits) = match text.as_bytes().first()? {
         b'-' => (true, &text[1..]),
@@ -76,7 +92,10 @@ fn integer(text: &str) -> Option<Number> {
 fn is_float(text: &str) -> bool {
     let unsigned = text.strip_prefix(['-', '+']).unwrap_or(text);
     let (mantissa, exponent) = match unsigned.split_once(['e', 'E']) {
-        Some((mantissa, exponent)) => (mantissa, Some(exponent.strip_prefix(['-', '+']).unwrap_or(exponent))),
+        Some((mantissa, exponent)) => (
+            mantissa,
+            Some(exponent.strip_prefix(['-', '+']).unwrap_or(exponent)),
+        ),
         None => (unsigned, None),
     };
     let digits = |text: &str| text.bytes().all(|b| b.is_ascii_digit());
@@ -99,7 +118,9 @@ fn float(text: &str) -> Result<Option<Number>, &'static str> {
         // Go keeps numbers that are out of range as text.
         return Ok(None);
     }
-    Ok(Some(number_from_float(value).ok_or("JSON does not support infinity and NaN")?))
+    Ok(Some(
+        number_from_float(value).ok_or("JSON does not support infinity and NaN")?,
+    ))
 }
 
 /// Converts a float like Go's JSON encoder, which writes it as an integer if it has no fraction.
@@ -120,7 +141,11 @@ mod tests {
     use super::*;
 
     fn parse(text: &str) -> serde_json::Value {
-        crate::yaml::Node { line: 1, kind: resolve(text).unwrap() }.to_json()
+        crate::yaml::Node {
+            line: 1,
+            kind: resolve(text).unwrap(),
+        }
+        .to_json()
     }
 
     #[test]
@@ -138,7 +163,10 @@ mod tests {
             (".5", json!(0.5)),
             ("1.", json!(1)),
             ("1.50", json!(1.5)),
-            ("18446744073709551615", json!(18_446_744_073_709_551_615_u64)),
+            (
+                "18446744073709551615",
+                json!(18_446_744_073_709_551_615_u64),
+            ),
             ("1:30", json!("1:30")),
             ("2026-01-01", json!("2026-01-01")),
             ("-", json!("-")),

@@ -29,7 +29,8 @@ enum Command {
 
 /// Show the times that can be restored.
 ///
-/// Exit codes: 0 if something can be restored, 1 if not, 2 if it cannot read the bucket, 3 if it cannot reach the cluster.
+/// Exit codes: 0 if something can be restored, 1 if not, 2 if it cannot read the bucket, 3 if it
+/// cannot reach the cluster.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   flux inferadb backup list prod-nyc1
@@ -105,17 +106,43 @@ pub(crate) async fn run(args: &BackupArgs) -> Result<Status> {
 async fn list(args: &ListArgs) -> Result<Status> {
     let fleet = Fleet::open(&args.repository)?;
     let cluster = fleet.cluster(&args.cluster)?;
-    let bucket = Bucket::of(fleet.region(&cluster.environment, args.from.as_ref().unwrap_or(&cluster.region))?, cluster)?;
+    let bucket = Bucket::of(
+        fleet.region(
+            &cluster.environment,
+            args.from.as_ref().unwrap_or(&cluster.region),
+        )?,
+        cluster,
+    )?;
     let step = Step::start(format!("Reading {}", bucket.name));
-    let backups = Region::connect(cluster).await?.backups().list(&bucket).await?;
+    let backups = Region::connect(cluster)
+        .await?
+        .backups()
+        .list(&bucket)
+        .await?;
     drop(step);
     let entry = |backup: Backup| {
-        let (from, until) = backup.period().map(|(start, end)| (start.rounded_up().to_string(), end.to_string())).unzip();
-        Entry { restorable: backup.versions.is_some(), from, until, bytes: backup.bytes, name: backup.name }
+        let (from, until) = backup
+            .period()
+            .map(|(start, end)| (start.rounded_up().to_string(), end.to_string()))
+            .unzip();
+        Entry {
+            restorable: backup.versions.is_some(),
+            from,
+            until,
+            bytes: backup.bytes,
+            name: backup.name,
+        }
     };
-    let listing = Listing { bucket: bucket.name, backups: backups.into_iter().map(entry).collect() };
+    let listing = Listing {
+        bucket: bucket.name,
+        backups: backups.into_iter().map(entry).collect(),
+    };
     args.output.print(&listing)?;
-    Ok(if listing.backups.iter().any(|entry| entry.restorable) { Status::Success } else { Status::Findings })
+    Ok(if listing.backups.iter().any(|entry| entry.restorable) {
+        Status::Success
+    } else {
+        Status::Findings
+    })
 }
 
 async fn now(args: &NowArgs) -> Result<Status> {
@@ -128,27 +155,49 @@ async fn now(args: &NowArgs) -> Result<Status> {
         return Err(region.busy(operation));
     }
     if state.is_locked {
-        return Err(Error::new(format!("the database of {} is locked", cluster.name)).next("Back up the active cluster."));
+        return Err(
+            Error::new(format!("the database of {} is locked", cluster.name))
+                .next("Back up the active cluster."),
+        );
     }
     if args.dry_run {
         let steps = vec![format!("Wait until {} has all commits so far", bucket.name)];
-        args.output.print(&Plan { title: format!("Back up {}.", cluster.name), steps, warnings: Vec::new() })?;
+        args.output.print(&Plan {
+            title: format!("Back up {}.", cluster.name),
+            steps,
+            warnings: Vec::new(),
+        })?;
     } else {
         let (backup, time) = checkpoint(&region, &bucket, args.timeout).await?;
-        args.output.print(&Checkpoint { cluster: &cluster.name, backup, time: time.to_string() })?;
+        args.output.print(&Checkpoint {
+            cluster: &cluster.name,
+            backup,
+            time: time.to_string(),
+        })?;
     }
     Ok(Status::Success)
 }
 
-/// Waits until the bucket has all commits so far. Returns the backup, and a whole second that restores them.
-async fn checkpoint(region: &Region, bucket: &Bucket, timeout: Duration) -> Result<(String, Timestamp)> {
+/// Waits until the bucket has all commits so far. Returns the backup, and a whole second that
+/// restores them.
+async fn checkpoint(
+    region: &Region,
+    bucket: &Bucket,
+    timeout: Duration,
+) -> Result<(String, Timestamp)> {
     let version = region.database().commit().await?;
     let name = region.await_backup(timeout).await?;
     let step = Step::start(format!("Reading {}", bucket.name));
     let time = wait_until(&step, timeout, async || {
         let backup = region.backups().describe(bucket, name.clone()).await?;
-        let time = backup.period_from(version).map(|(start, _)| start.rounded_up()).filter(|time| backup.at(*time).is_some());
-        Ok(time.map_or_else(|| Poll::Pending("waiting for the log and the timeline".to_owned()), Poll::Done))
+        let time = backup
+            .period_from(version)
+            .map(|(start, _)| start.rounded_up())
+            .filter(|time| backup.at(*time).is_some());
+        Ok(time.map_or_else(
+            || Poll::Pending("waiting for the log and the timeline".to_owned()),
+            Poll::Done,
+        ))
     });
     let time = time.await?;
     Ok((name, time))
@@ -157,10 +206,20 @@ async fn checkpoint(region: &Region, bucket: &Bucket, timeout: Duration) -> Resu
 impl Report for Listing {
     fn text(&self) -> String {
         if self.backups.is_empty() {
-            return format!("{} has no backup. Only the active region writes one.\n", self.bucket);
+            return format!(
+                "{} has no backup. Only the active region writes one.\n",
+                self.bucket
+            );
         }
         let mut table = Table::new(&["BACKUP", "SIZE", "FROM", "UNTIL"]);
-        for Entry { name, restorable, from, until, bytes: size } in &self.backups {
+        for Entry {
+            name,
+            restorable,
+            from,
+            until,
+            bytes: size,
+        } in &self.backups
+        {
             match from.as_ref().zip(until.as_ref()) {
                 Some((from, until)) => table.row(&[name, &bytes(*size), from, until]),
                 None if *restorable => table.row(&[name, &bytes(*size), "only `--to latest`"]),
@@ -173,6 +232,9 @@ impl Report for Listing {
 
 impl Report for Checkpoint<'_> {
     fn text(&self) -> String {
-        format!("To return to this state, run `flux inferadb restore {} --to {}`.\n", self.cluster, self.time)
+        format!(
+            "To return to this state, run `flux inferadb restore {} --to {}`.\n",
+            self.cluster, self.time
+        )
     }
 }

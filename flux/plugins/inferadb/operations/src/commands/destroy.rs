@@ -19,12 +19,12 @@ use crate::terraform::{Adoption, Terraform};
 
 /// Delete the clusters of an environment with all their data, and list what remains.
 ///
-/// Shows what it deletes, and asks you to type the environment's name. Volumes, backups, logs and metrics are deleted too. The
-/// state bucket, the DNS zone and the secrets remain: `bootstrap` uses them again, and copies of backups need the secrets. If the
-/// command is interrupted, run it again.
+/// Shows what it deletes, and asks you to type the environment's name. Volumes, backups, logs and
+/// metrics are deleted too. The state bucket, the DNS zone and the secrets remain: `bootstrap` uses
+/// them again, and copies of backups need the secrets. If the command is interrupted, run it again.
 ///
-/// Exit codes: 0 for success, 1 if a network, cluster or backup store remains, 2 if the command fails or is cancelled, 3 if it
-/// cannot reach a server.
+/// Exit codes: 0 for success, 1 if a network, cluster or backup store remains, 2 if the command
+/// fails or is cancelled, 3 if it cannot reach a server.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Delete the trial
@@ -66,7 +66,9 @@ pub(crate) async fn run(args: &DestroyArgs) -> Result<Status> {
     let deployment = Deployment::open(args.repository.root()?, &args.environment).await?;
     let name = deployment.name();
     let clusters = deployment.clusters()?;
-    let first = clusters.first().ok_or_else(|| Error::new(format!("{name} has no regions")))?;
+    let first = clusters
+        .first()
+        .ok_or_else(|| Error::new(format!("{name} has no regions")))?;
     let step = Step::start(format!("Planning the deletion of {name}"));
     deployment.check_credentials(first).await?;
     let account = deployment.account(first).await?;
@@ -74,14 +76,34 @@ pub(crate) async fn run(args: &DestroyArgs) -> Result<Status> {
     let mut resources = Vec::new();
     if account.has_bucket || deployment.is_on_docker() {
         terraform.init(&deployment.provider, true).await?;
-        terraform.recover(Adoption { zone: None, ..account.adoption() }, &step).await?;
-        let plan = terraform.plan(&["-destroy".to_owned()]).await.map_err(|error| explain_protection(&deployment, error))?;
-        resources.extend(plan.changes.iter().map(|change| (change.address.clone(), change.kind.clone())));
+        terraform
+            .recover(
+                Adoption {
+                    zone: None,
+                    ..account.adoption()
+                },
+                &step,
+            )
+            .await?;
+        let plan = terraform
+            .plan(&["-destroy".to_owned()])
+            .await
+            .map_err(|error| explain_protection(&deployment, error))?;
+        resources.extend(
+            plan.changes
+                .iter()
+                .map(|change| (change.address.clone(), change.kind.clone())),
+        );
     }
     drop(step);
 
-    if !resources.is_empty() || (deployment.is_on_docker() && dev_registry::has_leftovers(&deployment).await?) {
-        let names: Vec<&str> = clusters.iter().map(|cluster| cluster.name.as_str()).collect();
+    if !resources.is_empty()
+        || (deployment.is_on_docker() && dev_registry::has_leftovers(&deployment).await?)
+    {
+        let names: Vec<&str> = clusters
+            .iter()
+            .map(|cluster| cluster.name.as_str())
+            .collect();
         let place = deployment.place(&clusters);
         print_message(&format!(
             "This deletes {} {place}: {}, with the database, its volumes and its backups.",
@@ -94,16 +116,33 @@ pub(crate) async fn run(args: &DestroyArgs) -> Result<Status> {
             dev_registry::delete(&deployment).await?;
         }
         let options = allow_deleting_data(&deployment, &terraform, &resources, &step).await?;
-        terraform.apply(&terraform.plan(&[options, vec!["-destroy".to_owned()]].concat()).await?, &step).await?;
+        terraform
+            .apply(
+                &terraform
+                    .plan(&[options, vec!["-destroy".to_owned()]].concat())
+                    .await?,
+                &step,
+            )
+            .await?;
         if deployment.is_on_docker() {
             dev_registry::delete_leftovers(&deployment).await?;
         }
         step.finish(format!("Deleted {}", names.join(" and ")));
     }
     let remaining = remaining(&deployment, &account).await?;
-    let is_complete = remaining.iter().all(|remainder| remainder.monthly_cost.is_some());
-    args.output.print(&Outcome { environment: name.to_owned(), deleted: resources.len(), remaining })?;
-    Ok(if is_complete { Status::Success } else { Status::Findings })
+    let is_complete = remaining
+        .iter()
+        .all(|remainder| remainder.monthly_cost.is_some());
+    args.output.print(&Outcome {
+        environment: name.to_owned(),
+        deleted: resources.len(),
+        remaining,
+    })?;
+    Ok(if is_complete {
+        Status::Success
+    } else {
+        Status::Findings
+    })
 }
 
 fn explain_protection(deployment: &Deployment, error: Error) -> Error {
@@ -113,20 +152,31 @@ fn explain_protection(deployment: &Deployment, error: Error) -> Error {
     let name = deployment.name();
     let folder = deployment.environment.terraform_folder();
     Error::new(format!("{name} is protected from deletion")).next(format!(
-        "Nothing was deleted. Set `deletion_protection = false` in `{folder}/terraform.tfvars`, push it, and run \
-         `flux inferadb bootstrap {name} --only infrastructure`."
+        "Nothing was deleted. Set `deletion_protection = false` in `{folder}/terraform.tfvars`, \
+         push it, and run `flux inferadb bootstrap {name} --only infrastructure`."
     ))
 }
 
 async fn confirm(name: &str, given: Option<&str>) -> Result<()> {
     let typed = match given {
         Some(typed) => typed.to_owned(),
-        None => prompt::ask(&format!("Type `{name}` to delete it:"), &format!("--confirm {name}")).await?,
+        None => {
+            prompt::ask(
+                &format!("Type `{name}` to delete it:"),
+                &format!("--confirm {name}"),
+            )
+            .await?
+        }
     };
-    if typed == name { Ok(()) } else { Err(Error::new(format!("`{typed}` is not `{name}`")).next("Nothing was deleted.")) }
+    if typed == name {
+        Ok(())
+    } else {
+        Err(Error::new(format!("`{typed}` is not `{name}`")).next("Nothing was deleted."))
+    }
 }
 
-/// Terraform only deletes volumes and the content of buckets if the state allows it. Returns the options that do.
+/// Terraform only deletes volumes and the content of buckets if the state allows it. Returns the
+/// options that do.
 async fn allow_deleting_data(
     deployment: &Deployment,
     terraform: &Terraform,
@@ -142,22 +192,38 @@ async fn allow_deleting_data(
         region.insert("force_destroy".to_owned(), json!(true));
     }
     let options = vec![format!("-var=regions={}", Json::Object(regions))];
-    let holds_data = |kind: &str| ["inferadb_cluster", "inferadb_fdb_backup", "aws_s3_bucket"].contains(&kind);
-    let mut targets: Vec<&String> = resources.iter().filter(|(_, kind)| holds_data(kind)).map(|(address, _)| address).collect();
-    // The second attempt leaves out what an interrupted run has not completed, because the apply would complete it.
+    let holds_data =
+        |kind: &str| ["inferadb_cluster", "inferadb_fdb_backup", "aws_s3_bucket"].contains(&kind);
+    let mut targets: Vec<&String> = resources
+        .iter()
+        .filter(|(_, kind)| holds_data(kind))
+        .map(|(address, _)| address)
+        .collect();
+    // The second attempt leaves out what an interrupted run has not completed, because the apply
+    // would complete it.
     for _ in 0..2 {
         if targets.is_empty() {
             break;
         }
         let selection = targets.iter().map(|address| format!("-target={address}"));
-        let plan = terraform.plan(&options.iter().cloned().chain(selection).collect::<Vec<_>>()).await?;
-        if plan.changes.iter().all(|change| change.action() == "update") {
+        let plan = terraform
+            .plan(&options.iter().cloned().chain(selection).collect::<Vec<_>>())
+            .await?;
+        if plan
+            .changes
+            .iter()
+            .all(|change| change.action() == "update")
+        {
             if !plan.changes.is_empty() {
                 terraform.apply(&plan, step).await?;
             }
             break;
         }
-        targets.retain(|address| plan.changes.iter().any(|change| change.address == **address && change.action() == "update"));
+        targets.retain(|address| {
+            plan.changes
+                .iter()
+                .any(|change| change.address == **address && change.action() == "update")
+        });
     }
     Ok(options)
 }
@@ -170,7 +236,11 @@ async fn remaining(deployment: &Deployment, account: &Account) -> Result<Vec<Rem
         for resource in deployment.account(cluster).await?.resources {
             let name = format!("{} ({})", resource.name, resource.id);
             if remaining.iter().all(|listed| listed.name != name) {
-                remaining.push(Remainder { kind: resource.kind, name, monthly_cost: None });
+                remaining.push(Remainder {
+                    kind: resource.kind,
+                    name,
+                    monthly_cost: None,
+                });
             }
         }
     }
@@ -178,21 +248,45 @@ async fn remaining(deployment: &Deployment, account: &Account) -> Result<Vec<Rem
         return Ok(remaining);
     }
     let prices = environment.prices()?;
-    let mut add =
-        |kind: &str, name: String, cost: f64| remaining.push(Remainder { kind: kind.to_owned(), name, monthly_cost: Some(cost) });
-    if let Some(bucket) = environment.state_bucket(&deployment.values).filter(|_| account.has_bucket) {
+    let mut add = |kind: &str, name: String, cost: f64| {
+        remaining.push(Remainder {
+            kind: kind.to_owned(),
+            name,
+            monthly_cost: Some(cost),
+        })
+    };
+    if let Some(bucket) = environment
+        .state_bucket(&deployment.values)
+        .filter(|_| account.has_bucket)
+    {
         add("S3 bucket", bucket.clone(), 0.0);
-        add("KMS key", format!("alias/{bucket}"), prices.get("month", "kms_key")?);
+        add(
+            "KMS key",
+            format!("alias/{bucket}"),
+            prices.get("month", "kms_key")?,
+        );
         add("IAM policy", format!("inferadb-{name}-boundary"), 0.0);
         add("IAM role", format!("inferadb-{name}-account"), 0.0);
     }
-    if let Some(domain) = deployment.values.text("domain").filter(|_| account.zone.is_some()) {
-        add("DNS zone", domain.to_owned(), prices.get("month", "hosted_zone")?);
+    if let Some(domain) = deployment
+        .values
+        .text("domain")
+        .filter(|_| account.zone.is_some())
+    {
+        add(
+            "DNS zone",
+            domain.to_owned(),
+            prices.get("month", "hosted_zone")?,
+        );
     }
     let store = SecretStore::new(&deployment.provider, &deployment.fleet, name)?;
     let copies: f64 = 1.0 + store.replica_regions().iter().map(|_| 1.0).sum::<f64>();
     for stored in store.list().await? {
-        add("secret", store.name(&stored.key), copies * prices.get("month", "secret")?);
+        add(
+            "secret",
+            store.name(&stored.key),
+            copies * prices.get("month", "secret")?,
+        );
     }
     Ok(remaining)
 }
@@ -204,20 +298,39 @@ impl Report for Outcome {
             return format!("Nothing of {name} remains.\n");
         }
         let mut table = Table::new(&["REMAINS", "NAME", "A MONTH"]);
-        for Remainder { kind, name, monthly_cost } in &self.remaining {
-            table.row(&[kind, name, &monthly_cost.map_or_else(|| "unknown".to_owned(), |cost| format!("${cost:.2}"))]);
+        for Remainder {
+            kind,
+            name,
+            monthly_cost,
+        } in &self.remaining
+        {
+            table.row(&[
+                kind,
+                name,
+                &monthly_cost.map_or_else(|| "unknown".to_owned(), |cost| format!("${cost:.2}")),
+            ]);
         }
-        let total: f64 = self.remaining.iter().filter_map(|remainder| remainder.monthly_cost).sum();
+        let total: f64 = self
+            .remaining
+            .iter()
+            .filter_map(|remainder| remainder.monthly_cost)
+            .sum();
         let mut text = format!("\n{}\n", table.text());
-        let _ = if self.remaining.iter().any(|remainder| remainder.monthly_cost.is_none()) {
+        let _ = if self
+            .remaining
+            .iter()
+            .any(|remainder| remainder.monthly_cost.is_none())
+        {
             writeln!(
                 text,
-                "What costs `unknown` is in no state. Run `flux inferadb bootstrap {name} --until infrastructure`, and destroy again."
+                "What costs `unknown` is in no state. Run `flux inferadb bootstrap {name} \
+                 --until infrastructure`, and destroy again."
             )
         } else {
             writeln!(
                 text,
-                "This costs ${total:.2} a month. To delete it too, follow \"Destroy\" in terraform/accounts/README.md."
+                "This costs ${total:.2} a month. To delete it too, follow \"Destroy\" in \
+                 terraform/accounts/README.md."
             )
         };
         text

@@ -24,11 +24,13 @@ const ATTEMPTS: usize = 3;
 
 /// Write your own values for an environment, and generate all files that depend on them.
 ///
-/// The values go into `environments/ENVIRONMENT.yaml`. The command asks for those that neither this file nor an option has. It
-/// then generates Terraform's backends and variables, locks the versions of the providers, and sets the values in the clusters'
-/// folders. It creates nothing in the cloud. Run it again after you edit the file, and commit the result.
+/// The values go into `environments/ENVIRONMENT.yaml`. The command asks for those that neither this
+/// file nor an option has. It then generates Terraform's backends and variables, locks the versions
+/// of the providers, and sets the values in the clusters' folders. It creates nothing in the cloud.
+/// Run it again after you edit the file, and commit the result.
 ///
-/// Exit codes: 0 for success, 2 if a value is missing or invalid, or if the providers cannot be installed.
+/// Exit codes: 0 for success, 2 if a value is missing or invalid, or if the providers cannot be
+/// installed.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Answer questions for the smallest environment on AWS
@@ -59,7 +61,8 @@ pub struct InitArgs {
     /// Registry and path that contain the images, such as `ghcr.io/example`
     #[arg(long, value_name = "REPOSITORY")]
     image_repository: Option<String>,
-    /// Tag of all images, or of one, such as `engine=v1.0.0`; can be repeated. It is stored in `flux/apps/ENVIRONMENT`
+    /// Tag of all images, or of one, such as `engine=v1.0.0`; can be repeated. It is stored in
+    /// `flux/apps/ENVIRONMENT`
     #[arg(long, value_name = "[IMAGE=]TAG")]
     image_tag: Vec<String>,
     /// CIDR blocks allowed to reach InferaDB
@@ -71,13 +74,15 @@ pub struct InitArgs {
     /// Domain that you delegate to the environment. A trial has none
     #[arg(long)]
     domain: Option<String>,
-    /// Size of production's database: `standard` (nine nodes in each region) or `small` (three). Choose it before `bootstrap`
+    /// Size of production's database: `standard` (nine nodes in each region) or `small` (three).
+    /// Choose it before `bootstrap`
     #[arg(long)]
     size: Option<String>,
     /// CIDR blocks allowed to reach the Kubernetes and Talos APIs from the internet
     #[arg(long, value_name = "CIDR", value_delimiter = ',')]
     admin_cidrs: Vec<String>,
-    /// Keep the APIs on AWS and Google Cloud private, so that `--admin-cidrs` only opens those on DigitalOcean
+    /// Keep the APIs on AWS and Google Cloud private, so that `--admin-cidrs` only opens those on
+    /// DigitalOcean
     #[arg(long)]
     no_public_endpoint: bool,
     /// Create no Tailscale subnet routers. Needs `--admin-cidrs`
@@ -104,8 +109,16 @@ impl Report for Outcome {
         if self.changed.is_empty() {
             return format!("All files of {name} are up to date.\n");
         }
-        let mut text: String = self.changed.iter().map(|file| format!("  wrote {file}\n")).collect();
-        let first = if self.needs_push { "Commit and push these files. Then run" } else { "Next, run" };
+        let mut text: String = self
+            .changed
+            .iter()
+            .map(|file| format!("  wrote {file}\n"))
+            .collect();
+        let first = if self.needs_push {
+            "Commit and push these files. Then run"
+        } else {
+            "Next, run"
+        };
         let _ = writeln!(text, "\n{first} `flux inferadb bootstrap {name}`.");
         text
     }
@@ -125,8 +138,14 @@ pub(crate) async fn run(args: &InitArgs) -> Result<Status> {
     }
     values.check_complete(&environment)?;
     let tags = match args.image_tag.as_slice() {
-        [] if previous.is_none() && std::io::stdin().is_terminal() => ask_for_tags(&environment, &values).await?,
-        tags => tags.iter().map(|tag| parse_tag(tag)).collect::<Result<Vec<_>>>()?.concat(),
+        [] if previous.is_none() && std::io::stdin().is_terminal() => {
+            ask_for_tags(&environment, &values).await?
+        }
+        tags => tags
+            .iter()
+            .map(|tag| parse_tag(tag))
+            .collect::<Result<Vec<_>>>()?
+            .concat(),
     };
 
     let mut files = environment.generated_files(&values)?;
@@ -141,13 +160,23 @@ pub(crate) async fn run(args: &InitArgs) -> Result<Status> {
     if needs_push {
         changed.extend(lock_providers(root, name).await?);
     }
-    args.output.print(&Outcome { environment: name.clone(), changed, needs_push })?;
+    args.output.print(&Outcome {
+        environment: name.clone(),
+        changed,
+        needs_push,
+    })?;
     Ok(Status::Success)
 }
 
 impl InitArgs {
     fn values(&self) -> impl Iterator<Item = (&'static str, Json)> {
-        let list = |items: &Vec<String>| if items.is_empty() { Json::Null } else { cidr_blocks(&items.join(",")) };
+        let list = |items: &Vec<String>| {
+            if items.is_empty() {
+                Json::Null
+            } else {
+                cidr_blocks(&items.join(","))
+            }
+        };
         let values = [
             ("account", json!(self.account)),
             ("gcp_project", json!(self.gcp_project)),
@@ -160,15 +189,24 @@ impl InitArgs {
             ("domain", json!(self.domain)),
             ("size", json!(self.size)),
             ("admin_cidrs", list(&self.admin_cidrs)),
-            ("public_endpoint", json!(self.no_public_endpoint.then_some(false))),
+            (
+                "public_endpoint",
+                json!(self.no_public_endpoint.then_some(false)),
+            ),
             ("tailscale", json!(self.no_tailscale.then_some(false))),
         ];
         values.into_iter().filter(|(_, value)| !value.is_null())
     }
 }
 
-/// Sets a missing value. Without a terminal, only what follows from the credentials and the checkout is filled in.
-async fn ask(root: &Path, environment: &Environment, setting: &Setting, values: &mut Values) -> Result<()> {
+/// Sets a missing value. Without a terminal, only what follows from the credentials and the
+/// checkout is filled in.
+async fn ask(
+    root: &Path,
+    environment: &Environment,
+    setting: &Setting,
+    values: &mut Values,
+) -> Result<()> {
     let key = setting.key;
     let has_terminal = std::io::stdin().is_terminal();
     let option = format!("--{}", key.replace('_', "-"));
@@ -176,9 +214,9 @@ async fn ask(root: &Path, environment: &Environment, setting: &Setting, values: 
         "account" => account_of_credentials(root, environment.name()).await,
         "digitalocean_team" => Account::team_of_token().await.ok(),
         "git_url" => origin_url(root).await,
-        "allowed_client_cidrs" if has_terminal => {
-            blocking(|| Ok(remote::public_address())).await?.map(|address| format!("{address}/32"))
-        }
+        "allowed_client_cidrs" if has_terminal => blocking(|| Ok(remote::public_address()))
+            .await?
+            .map(|address| format!("{address}/32")),
         _ => None,
     };
     let value = |text: &str| match setting.format {
@@ -186,15 +224,26 @@ async fn ask(root: &Path, environment: &Environment, setting: &Setting, values: 
         _ => json!(text.trim_matches('"')),
     };
     if !has_terminal {
-        let missing = || Error::new(format!("`{key}` is not set")).next(format!("{}. Pass `{option}`.", setting.description));
-        return values.set(environment, key, value(&default.ok_or_else(missing)?)).map_err(|_| missing());
+        let missing = || {
+            Error::new(format!("`{key}` is not set"))
+                .next(format!("{}. Pass `{option}`.", setting.description))
+        };
+        return values
+            .set(environment, key, value(&default.ok_or_else(missing)?))
+            .map_err(|_| missing());
     }
     let question = match &default {
         Some(default) => format!("{} [{default}]:", setting.description),
-        None => format!("{}, such as {}:", setting.description, setting.example.trim_matches(['"', '[', ']'])),
+        None => format!(
+            "{}, such as {}:",
+            setting.description,
+            setting.example.trim_matches(['"', '[', ']'])
+        ),
     };
     for _ in 0..ATTEMPTS {
-        let answer = Some(prompt::ask(&question, &option).await?).filter(|answer| !answer.is_empty()).or(default.clone());
+        let answer = Some(prompt::ask(&question, &option).await?)
+            .filter(|answer| !answer.is_empty())
+            .or(default.clone());
         match values.set(environment, key, value(&answer.unwrap_or_default())) {
             Ok(()) => return Ok(()),
             Err(problem) => print_message(&problem),
@@ -205,33 +254,61 @@ async fn ask(root: &Path, environment: &Environment, setting: &Setting, values: 
 
 /// Also accepts a list in YAML, because errors show one as their example.
 fn cidr_blocks(text: &str) -> Json {
-    text.split([',', ' ', '[', ']', '"']).filter(|block| !block.is_empty()).collect()
+    text.split([',', ' ', '[', ']', '"'])
+        .filter(|block| !block.is_empty())
+        .collect()
 }
 
 async fn account_of_credentials(root: &Path, environment: &str) -> Option<String> {
     let fleet = Fleet::read(root.to_owned()).ok()?;
-    Account::id_of_credentials(&Provider::locate().ok()?, fleet.environment(environment).ok()?.first()?).await.ok()
+    Account::id_of_credentials(
+        &Provider::locate().ok()?,
+        fleet.environment(environment).ok()?.first()?,
+    )
+    .await
+    .ok()
 }
 
-async fn ask_for_tags(environment: &Environment, values: &Values) -> Result<Vec<(&'static str, String)>> {
+async fn ask_for_tags(
+    environment: &Environment,
+    values: &Values,
+) -> Result<Vec<(&'static str, String)>> {
     let mut tags: Vec<(&str, String)> = Vec::new();
     for image in environment.images(values)? {
         let default = tags.last().map_or(image.tag, |(_, tag)| tag.clone());
-        let answer = prompt::ask(&format!("Tag of {} [{default}]:", image.name), "--image-tag").await?;
-        tags.extend(parse_tag(&format!("{}={}", image.service, if answer.is_empty() { default } else { answer }))?);
+        let answer = prompt::ask(
+            &format!("Tag of {} [{default}]:", image.name),
+            "--image-tag",
+        )
+        .await?;
+        tags.extend(parse_tag(&format!(
+            "{}={}",
+            image.service,
+            if answer.is_empty() { default } else { answer }
+        ))?);
     }
     Ok(tags)
 }
 
 fn parse_tag(text: &str) -> Result<Vec<(&'static str, String)>> {
-    let (service, tag) = text.split_once('=').map_or((None, text), |(service, tag)| (Some(service), tag));
-    let services = SERVICES.into_iter().filter(|name| service.is_none_or(|service| service == *name));
+    let (service, tag) = text
+        .split_once('=')
+        .map_or((None, text), |(service, tag)| (Some(service), tag));
+    let services = SERVICES
+        .into_iter()
+        .filter(|name| service.is_none_or(|service| service == *name));
     let tags: Vec<_> = services.map(|name| (name, tag.to_owned())).collect();
     let is_tag = tag.starts_with(|c: char| c.is_ascii_alphanumeric())
-        && tag.chars().all(|c| c.is_ascii_alphanumeric() || "._-".contains(c));
+        && tag
+            .chars()
+            .all(|c| c.is_ascii_alphanumeric() || "._-".contains(c));
     if tags.is_empty() || !is_tag {
-        return Err(Error::new(format!("`{text}` is not the tag of an image"))
-            .next(format!("Use `TAG` or `IMAGE=TAG`, where IMAGE is one of: {}.", SERVICES.join(", "))));
+        return Err(
+            Error::new(format!("`{text}` is not the tag of an image")).next(format!(
+                "Use `TAG` or `IMAGE=TAG`, where IMAGE is one of: {}.",
+                SERVICES.join(", ")
+            )),
+        );
     }
     Ok(tags)
 }
@@ -241,14 +318,29 @@ async fn lock_providers(root: PathBuf, name: &str) -> Result<Vec<String>> {
     let deployment = Deployment::open(root, name).await?;
     let environment = &deployment.environment;
     let mut written = Vec::new();
-    for folder in environment.account_folder().into_iter().chain([environment.terraform_folder()]) {
+    for folder in environment
+        .account_folder()
+        .into_iter()
+        .chain([environment.terraform_folder()])
+    {
         let lock = format!("{folder}/.terraform.lock.hcl");
-        let read = async || tokio::fs::read_to_string(deployment.fleet.root.join(&lock)).await.ok();
+        let read = async || {
+            tokio::fs::read_to_string(deployment.fleet.root.join(&lock))
+                .await
+                .ok()
+        };
         let before = read().await;
-        let needs_google = folder == environment.terraform_folder() && environment.uses_cloud("gcp");
-        if before.as_ref().is_none_or(|text| needs_google && !text.contains("/hashicorp/google\"")) {
+        let needs_google =
+            folder == environment.terraform_folder() && environment.uses_cloud("gcp");
+        if before
+            .as_ref()
+            .is_none_or(|text| needs_google && !text.contains("/hashicorp/google\""))
+        {
             let _step = Step::start(format!("Locking the providers of {folder}"));
-            deployment.terraform(deployment.fleet.root.join(&folder), "init").init(&deployment.provider, false).await?;
+            deployment
+                .terraform(deployment.fleet.root.join(&folder), "init")
+                .init(&deployment.provider, false)
+                .await?;
             written.extend((read().await != before).then_some(lock.clone()));
         }
     }

@@ -1,4 +1,5 @@
-//! `flux inferadb kubeconfig` and `talosconfig`. The provider's binary issues the credentials and merges them.
+//! `flux inferadb kubeconfig` and `talosconfig`. The provider's binary issues the credentials and
+//! merges them.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -17,8 +18,9 @@ use crate::provider::Provider;
 
 /// Add a cluster to your kubeconfig, and make it the current context.
 ///
-/// The file keeps its other contexts. An admin's context does not expire: kubectl renews its certificate with your credentials
-/// for the cloud. With `--group` or `--static`, the file contains the certificate, and needs no such credentials.
+/// The file keeps its other contexts. An admin's context does not expire: kubectl renews its
+/// certificate with your credentials for the cloud. With `--group` or `--static`, the file contains
+/// the certificate, and needs no such credentials.
 ///
 /// Exit codes: 0 for success, 2 if the command fails.
 #[derive(Args, Debug)]
@@ -44,7 +46,8 @@ pub struct KubeconfigArgs {
 
 /// Add a cluster to your talosconfig, and make it the current context.
 ///
-/// The file keeps its other contexts. The context expires after `--ttl`. Its default node is the first control-plane node.
+/// The file keeps its other contexts. The context expires after `--ttl`. Its default node is the
+/// first control-plane node.
 ///
 /// Exit codes: 0 for success, 2 if the command fails.
 #[derive(Args, Debug)]
@@ -93,34 +96,63 @@ struct Merged {
 
 impl Report for Merged {
     fn text(&self) -> String {
-        let kept =
-            if self.other_contexts == 0 { String::new() } else { format!(", beside {}", count(self.other_contexts, "other")) };
+        let kept = if self.other_contexts == 0 {
+            String::new()
+        } else {
+            format!(", beside {}", count(self.other_contexts, "other"))
+        };
         let lifetime = match &self.expires {
             Some(time) => format!("It expires at {time}."),
             None => "kubectl renews it with your credentials for the cloud.".to_owned(),
         };
-        format!("`{}` is the current context of {}{kept}.\n{lifetime}\n", self.context, self.file)
+        format!(
+            "`{}` is the current context of {}{kept}.\n{lifetime}\n",
+            self.context, self.file
+        )
     }
 }
 
 pub(crate) async fn kubeconfig(args: &KubeconfigArgs) -> Result<Status> {
-    let mut options: Vec<String> = args.groups.iter().map(|group| format!("--group={group}")).collect();
+    let mut options: Vec<String> = args
+        .groups
+        .iter()
+        .map(|group| format!("--group={group}"))
+        .collect();
     if options.is_empty() && !args.is_static {
         options.push("--renew".to_owned());
     }
-    run(&args.common, "kubeconfig", &options, &kubeconfig_file(args.file.as_deref())?).await
+    run(
+        &args.common,
+        "kubeconfig",
+        &options,
+        &kubeconfig_file(args.file.as_deref())?,
+    )
+    .await
 }
 
 pub(crate) async fn talosconfig(args: &TalosconfigArgs) -> Result<Status> {
-    let options: Vec<String> = args.roles.iter().map(|role| format!("--role={role}")).collect();
+    let options: Vec<String> = args
+        .roles
+        .iter()
+        .map(|role| format!("--role={role}"))
+        .collect();
     let chosen = inferadb_offline::path_from_env("TALOSCONFIG");
-    run(&args.common, "talosconfig", &options, &or_in_home(args.file.clone().or(chosen), ".talos/config")?).await
+    run(
+        &args.common,
+        "talosconfig",
+        &options,
+        &or_in_home(args.file.clone().or(chosen), ".talos/config")?,
+    )
+    .await
 }
 
 async fn run(args: &CommonArgs, command: &str, options: &[String], file: &Path) -> Result<Status> {
     let fleet = Fleet::open(&args.repository)?;
     let cluster = fleet.cluster(&args.cluster)?;
-    let program = Provider::locate()?.command_for(cluster, command).args(options).arg(format!("--ttl={}s", args.ttl.as_secs()));
+    let program = Provider::locate()?
+        .command_for(cluster, command)
+        .args(options)
+        .arg(format!("--ttl={}s", args.ttl.as_secs()));
     let step = Step::start(format!("Getting a {command} for {}", cluster.name));
     let merged = write(program, cluster, file).await?;
     drop(step);
@@ -130,9 +162,16 @@ async fn run(args: &CommonArgs, command: &str, options: &[String], file: &Path) 
 
 async fn write(program: Program, cluster: &Cluster, file: &Path) -> Result<Merged> {
     let file = std::path::absolute(file).map_err(|error| Error::file("write", file, error))?;
-    let summary = program.arg(cluster.id()).args(["--json", "--output"]).arg(file).output().await?;
-    serde_json::from_str(summary.expose())
-        .map_err(|_| Error::new("the provider did not say what it wrote").next("Check that it has the plugin's version."))
+    let summary = program
+        .arg(cluster.id())
+        .args(["--json", "--output"])
+        .arg(file)
+        .output()
+        .await?;
+    serde_json::from_str(summary.expose()).map_err(|_| {
+        Error::new("the provider did not say what it wrote")
+            .next("Check that it has the plugin's version.")
+    })
 }
 
 /// kubectl reads all files in `KUBECONFIG`, and the first one wins.

@@ -13,11 +13,12 @@ use crate::smoke::{self, Target, TargetArgs};
 
 /// Replace the data of a cluster with that of a backup.
 ///
-/// First checks the database, that a backup covers the time, that its files are complete, and that the data fits. Then shows the
-/// plan, and asks. The replaced data stays restorable. If the command is interrupted, run it again: it resumes.
+/// First checks the database, that a backup covers the time, that its files are complete, and that
+/// the data fits. Then shows the plan, and asks. The replaced data stays restorable. If the command
+/// is interrupted, run it again: it resumes.
 ///
-/// Exit codes: 0 for success, 1 if the smoke test fails, 2 if a check or a step fails or you cancel, 3 if it cannot reach a
-/// server.
+/// Exit codes: 0 for success, 1 if the smoke test fails, 2 if a check or a step fails or you
+/// cancel, 3 if it cannot reach a server.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Return to a time
@@ -62,7 +63,9 @@ struct Outcome {
 pub(crate) async fn run(args: &RestoreArgs) -> Result<Status> {
     let fleet = Fleet::open(&args.common.repository)?;
     let cluster @ Cluster { environment, .. } = fleet.cluster(&args.cluster)?;
-    let Some(time) = &args.to else { return abort(&args.common, &Region::connect(cluster).await?).await };
+    let Some(time) = &args.to else {
+        return abort(&args.common, &Region::connect(cluster).await?).await;
+    };
     let request = request(args, time, &fleet, cluster)?;
     let region = Region::connect(cluster).await?;
     let endpoint = Target::of(cluster, &args.target).await?;
@@ -72,29 +75,55 @@ pub(crate) async fn run(args: &RestoreArgs) -> Result<Status> {
     }
     restore.run(args.common.timeout).await.map_err(resumable)?;
 
-    let mut outcome = Outcome { restored_time: restore.progress.time.map(|time| time.to_string()), ..Outcome::default() };
+    let mut outcome = Outcome {
+        restored_time: restore.progress.time.map(|time| time.to_string()),
+        ..Outcome::default()
+    };
     if restore.role == Role::Active {
         outcome.smoke = Some(smoke::run_until_it_passes(&endpoint, args.common.timeout).await?);
         outcome.new_backup = Some(region.await_backup(args.common.timeout).await?);
-        region.database().forget_restore().await.map_err(resumable)?;
-        outcome.next_steps.push(format!("A standby no longer replicates. Run `flux inferadb failback {environment}` for it."));
+        region
+            .database()
+            .forget_restore()
+            .await
+            .map_err(resumable)?;
+        outcome.next_steps.push(format!(
+            "A standby no longer replicates. Run `flux inferadb failback {environment}` for it."
+        ));
     } else {
-        outcome
-            .next_steps
-            .push(format!("To serve this data, run `flux inferadb failover {environment} --to {}`.", cluster.region));
+        outcome.next_steps.push(format!(
+            "To serve this data, run `flux inferadb failover {environment} --to {}`.",
+            cluster.region
+        ));
     }
     outcome.next_steps.extend(undo(&restore, cluster));
     args.common.output.print(&outcome)?;
-    Ok(outcome.smoke.map_or(Status::Success, |smoke| smoke.status()))
+    Ok(outcome
+        .smoke
+        .map_or(Status::Success, |smoke| smoke.status()))
 }
 
-fn request<'a>(args: &'a RestoreArgs, time: &str, fleet: &'a Fleet, cluster: &Cluster) -> Result<Request<'a>> {
-    let origin = fleet.region(&cluster.environment, args.from.as_ref().unwrap_or(&cluster.region))?;
+fn request<'a>(
+    args: &'a RestoreArgs,
+    time: &str,
+    fleet: &'a Fleet,
+    cluster: &Cluster,
+) -> Result<Request<'a>> {
+    let origin = fleet.region(
+        &cluster.environment,
+        args.from.as_ref().unwrap_or(&cluster.region),
+    )?;
     let time = match time {
         // In a rebuilt cluster, that is the backup of the empty database.
         "latest" if origin.name == cluster.name && args.backup.is_none() => {
-            return Err(Error::new(format!("the latest backup of {} has the data that it has now", cluster.name))
-                .next(format!("Pass a time or `--backup`. `flux inferadb backup list {}` shows both.", cluster.name)));
+            return Err(Error::new(format!(
+                "the latest backup of {} has the data that it has now",
+                cluster.name
+            ))
+            .next(format!(
+                "Pass a time or `--backup`. `flux inferadb backup list {}` shows both.",
+                cluster.name
+            )));
         }
         "latest" => None,
         _ => Some(Timestamp::parse(time).ok_or_else(|| {
@@ -102,44 +131,82 @@ fn request<'a>(args: &'a RestoreArgs, time: &str, fleet: &'a Fleet, cluster: &Cl
                 .next("Write it like `2027-01-15T09:30:00Z` or `2027-01-15T04:30:00-05:00`.")
         })?),
     };
-    let options = [("--to", &args.to), ("--from", &args.from), ("--backup", &args.backup)];
-    let options: Vec<String> = options.iter().filter_map(|(name, value)| Some(format!("{name} {}", value.as_ref()?))).collect();
-    Ok(Request { origin, backup: args.backup.as_deref(), time, options: options.join(" ") })
+    let options = [
+        ("--to", &args.to),
+        ("--from", &args.from),
+        ("--backup", &args.backup),
+    ];
+    let options: Vec<String> = options
+        .iter()
+        .filter_map(|(name, value)| Some(format!("{name} {}", value.as_ref()?)))
+        .collect();
+    Ok(Request {
+        origin,
+        backup: args.backup.as_deref(),
+        time,
+        options: options.join(" "),
+    })
 }
 
 async fn abort(args: &RecoveryArgs, region: &Region) -> Result<Status> {
     let name = region.name();
     let Some(mut restore) = Restore::under_way(region).await? else {
         let next_steps = vec![format!("No restore of {name} is under way.")];
-        return args.output.print(&Outcome { next_steps, ..Outcome::default() }).map(|()| Status::Success);
+        return args
+            .output
+            .print(&Outcome {
+                next_steps,
+                ..Outcome::default()
+            })
+            .map(|()| Status::Success);
     };
     let (step, result) = if restore.is_unchanged() {
-        ("Connect engine and control again", "The data is unchanged. To check a standby, run `flux inferadb failback`.")
+        (
+            "Connect engine and control again",
+            "The data is unchanged. To check a standby, run `flux inferadb failback`.",
+        )
     } else {
         (
             "Stop the agents' work, and lock the database",
             "The data is incomplete. Clients stay disconnected until another restore.",
         )
     };
-    let plan =
-        Plan { title: format!("Abort the restore of {name}."), steps: vec![step.to_owned()], warnings: vec![result.to_owned()] };
+    let plan = Plan {
+        title: format!("Abort the restore of {name}."),
+        steps: vec![step.to_owned()],
+        warnings: vec![result.to_owned()],
+    };
     if args.approve(&plan).await? {
         restore.abort().await.map_err(resumable)?;
         let undo = undo(&restore, &region.cluster).filter(|_| !restore.is_unchanged());
-        let next_steps = [format!("Aborted the restore of {name}.")].into_iter().chain(undo).collect();
-        args.output.print(&Outcome { next_steps, ..Outcome::default() })?;
+        let next_steps = [format!("Aborted the restore of {name}.")]
+            .into_iter()
+            .chain(undo)
+            .collect();
+        args.output.print(&Outcome {
+            next_steps,
+            ..Outcome::default()
+        })?;
     }
     Ok(Status::Success)
 }
 
 fn undo(restore: &Restore<'_>, cluster: &Cluster) -> Option<String> {
     let backup = restore.progress.undo.as_ref()?;
-    Some(format!("To get the replaced data back, run `flux inferadb restore {} --backup {backup} --to latest`.", cluster.name))
+    Some(format!(
+        "To get the replaced data back, run `flux inferadb restore {} --backup {backup} --to \
+         latest`.",
+        cluster.name
+    ))
 }
 
 impl Report for Outcome {
     fn text(&self) -> String {
-        let smoke = self.smoke.as_ref().map(|smoke| format!("\n{}", smoke.text())).unwrap_or_default();
+        let smoke = self
+            .smoke
+            .as_ref()
+            .map(|smoke| format!("\n{}", smoke.text()))
+            .unwrap_or_default();
         format!("{smoke}\n{}\n", self.next_steps.join("\n"))
     }
 }

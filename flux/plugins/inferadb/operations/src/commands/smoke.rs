@@ -11,11 +11,12 @@ use crate::smoke::{self, Target, TargetArgs};
 
 /// Check that a cluster serves InferaDB, through its public name.
 ///
-/// Verifies the certificate and the region that answers. Then gets a token from control, writes a relationship, and checks that
-/// the engine allows it and denies another. For that, it registers a temporary user, and deletes the user again.
+/// Verifies the certificate and the region that answers. Then gets a token from control, writes a
+/// relationship, and checks that the engine allows it and denies another. For that, it registers a
+/// temporary user, and deletes the user again.
 ///
-/// Exit codes: 0 if all checks pass, 1 if one fails, 2 if the test cannot start, 3 if it needs the cluster's CA and cannot reach
-/// the Kubernetes API.
+/// Exit codes: 0 if all checks pass, 1 if one fails, 2 if the test cannot start, 3 if it needs the
+/// cluster's CA and cannot reach the Kubernetes API.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Test a cluster

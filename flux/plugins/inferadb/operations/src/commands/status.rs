@@ -21,12 +21,13 @@ const CLEAR_SCREEN: &str = "\x1b[H\x1b[2J";
 
 /// Show how each cluster is doing, and why something is not ready.
 ///
-/// Prints one row for each cluster, its error budgets, and then its problems and firing alerts, with causes before their effects.
-/// LAG is how far the standby is behind, BACKUP the age of the latest point that can be restored, and CERTS the time until the
-/// first certificate expires. A cluster that does not answer is a row, too. The command changes nothing.
+/// Prints one row for each cluster, its error budgets, and then its problems and firing alerts,
+/// with causes before their effects. LAG is how far the standby is behind, BACKUP the age of the
+/// latest point that can be restored, and CERTS the time until the first certificate expires. A
+/// cluster that does not answer is a row, too. The command changes nothing.
 ///
-/// Exit codes: 0 for success, 1 if `--exit-code` is set and a cluster is degraded, unreachable or not found, 2 if the command
-/// fails.
+/// Exit codes: 0 for success, 1 if `--exit-code` is set and a cluster is degraded, unreachable or
+/// not found, 2 if the command fails.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Show all clusters
@@ -63,14 +64,24 @@ pub(crate) async fn run(args: &StatusArgs) -> Result<Status> {
     let fleet = Fleet::open(&args.repository)?;
     let clusters = fleet.select(args.environment.as_deref())?;
     let provider = Provider::locate()?;
-    let mut monitors: Vec<Monitor<'_>> = clusters.iter().map(|cluster| Monitor::new(&fleet.root, &provider, cluster)).collect();
+    let mut monitors: Vec<Monitor<'_>> = clusters
+        .iter()
+        .map(|cluster| Monitor::new(&fleet.root, &provider, cluster))
+        .collect();
     let step = Step::start(format!("Checking {}", count(clusters.len(), "cluster")));
     let mut status = check(&mut monitors, args.timeout).await;
     drop(step);
     if !args.watch {
         args.output.print(&status)?;
-        let works = status.clusters.iter().all(|cluster| matches!(cluster.state, State::Healthy | State::Warning));
-        return Ok(if args.exit_code && !works { Status::Findings } else { Status::Success });
+        let works = status
+            .clusters
+            .iter()
+            .all(|cluster| matches!(cluster.state, State::Healthy | State::Warning));
+        return Ok(if args.exit_code && !works {
+            Status::Findings
+        } else {
+            Status::Success
+        });
     }
     while show(&status, args.output).is_ok() {
         tokio::time::sleep(args.interval).await;
@@ -81,7 +92,10 @@ pub(crate) async fn run(args: &StatusArgs) -> Result<Status> {
 
 async fn check(monitors: &mut [Monitor<'_>], timeout: Duration) -> FleetStatus {
     let clusters = join_all(monitors.iter_mut().map(|monitor| monitor.check(timeout))).await;
-    FleetStatus { time: format_time(OffsetDateTime::now_utc()), clusters }
+    FleetStatus {
+        time: format_time(OffsetDateTime::now_utc()),
+        clusters,
+    }
 }
 
 /// Shows one check of a watch. Fails when nobody reads it anymore.
@@ -91,7 +105,12 @@ fn show(status: &FleetStatus, output: OutputArgs) -> std::io::Result<()> {
         writeln!(out, "{}", serde_json::to_string(status)?)?;
     } else {
         let clear = if out.is_terminal() { CLEAR_SCREEN } else { "" };
-        writeln!(out, "{clear}{}\n{}", status.time, escape_lines(&status.text()))?;
+        writeln!(
+            out,
+            "{clear}{}\n{}",
+            status.time,
+            escape_lines(&status.text())
+        )?;
     }
     out.flush()
 }

@@ -29,14 +29,24 @@ impl BackupStatus {
     /// Parses the output of `fdbbackup status --json`.
     pub(super) fn parse(output: &str) -> Option<Self> {
         let status: Json = serde_json::from_str(output).ok()?;
-        let name = status["DestinationURL"].as_str().and_then(name_in).map(str::to_owned);
+        let name = status["DestinationURL"]
+            .as_str()
+            .and_then(name_in)
+            .map(str::to_owned);
         let point = &status["LatestRestorablePoint"];
-        let lag = point["LagSeconds"].as_f64().and_then(|lag| Duration::try_from_secs_f64(lag.max(0.0)).ok());
+        let lag = point["LagSeconds"]
+            .as_f64()
+            .and_then(|lag| Duration::try_from_secs_f64(lag.max(0.0)).ok());
         Some(match point["Version"].as_i64() {
-            Some(version) if status["Status"]["Completed"] == true => Self::Completed { name, version },
-            version if status["Status"]["Running"] == true => {
-                Self::Running { name, latest: version.zip(lag).map(|(version, lag)| RestorablePoint { version, lag }) }
+            Some(version) if status["Status"]["Completed"] == true => {
+                Self::Completed { name, version }
             }
+            version if status["Status"]["Running"] == true => Self::Running {
+                name,
+                latest: version
+                    .zip(lag)
+                    .map(|(version, lag)| RestorablePoint { version, lag }),
+            },
             _ => Self::Stopped,
         })
     }
@@ -48,5 +58,9 @@ impl BackupStatus {
 
 /// Returns the name of the backup at a URL.
 pub(super) fn name_in(url: &str) -> Option<&str> {
-    url.strip_prefix("blobstore://")?.split('?').next()?.rsplit('/').next()
+    url.strip_prefix("blobstore://")?
+        .split('?')
+        .next()?
+        .rsplit('/')
+        .next()
 }

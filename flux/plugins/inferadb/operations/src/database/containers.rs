@@ -7,13 +7,33 @@ pub(crate) const NAME_LABEL: &str = "app.kubernetes.io/name";
 /// The label of the servers' pods.
 pub(crate) const SERVER_LABEL: (&str, &str) = ("foundationdb.org/fdb-cluster-name", "inferadb-fdb");
 
-pub(crate) const SERVER: Container<'_> = Container { namespace: NAMESPACE, label: SERVER_LABEL, name: "foundationdb" };
-pub(crate) const STATUS: Container<'_> = Container { label: (NAME_LABEL, "fdb-status"), ..SERVER };
-pub(super) const BACKUP_AGENT: Container<'_> = Container { label: (NAME_LABEL, "fdb-backup-agent"), ..SERVER };
+pub(crate) const SERVER: Container<'_> = Container {
+    namespace: NAMESPACE,
+    label: SERVER_LABEL,
+    name: "foundationdb",
+};
+pub(crate) const STATUS: Container<'_> = Container {
+    label: (NAME_LABEL, "fdb-status"),
+    ..SERVER
+};
+pub(super) const BACKUP_AGENT: Container<'_> = Container {
+    label: (NAME_LABEL, "fdb-backup-agent"),
+    ..SERVER
+};
 /// It has the AWS CLI.
-pub(super) const TIMELINE: Container<'_> = Container { name: "timeline", ..BACKUP_AGENT };
-pub(super) const DR_AGENT: Container<'_> = Container { namespace: "fdb-dr", label: (NAME_LABEL, "dr-agent"), name: "agent" };
-pub(super) const REVERSE_AGENT: Container<'_> = Container { name: "reverse-agent", ..DR_AGENT };
+pub(super) const TIMELINE: Container<'_> = Container {
+    name: "timeline",
+    ..BACKUP_AGENT
+};
+pub(super) const DR_AGENT: Container<'_> = Container {
+    namespace: "fdb-dr",
+    label: (NAME_LABEL, "dr-agent"),
+    name: "agent",
+};
+pub(super) const REVERSE_AGENT: Container<'_> = Container {
+    name: "reverse-agent",
+    ..DR_AGENT
+};
 
 /// The cluster file in the namespace `inferadb`.
 pub(super) const CLUSTER_FILE: &str = "/var/run/fdb/cluster-file";

@@ -19,7 +19,11 @@ impl<'a> Link<'a> {
 
     /// Returns the active database. This works without the Kubernetes API of its region.
     pub(crate) fn source(&self) -> Database<'a> {
-        Database { api: self.0, container: DR_AGENT, file: REMOTE }
+        Database {
+            api: self.0,
+            container: DR_AGENT,
+            file: REMOTE,
+        }
     }
 
     /// Without these, a switch hangs while both databases are locked.
@@ -37,7 +41,8 @@ impl<'a> Link<'a> {
         self.fdbdr(&["abort", "--cleanup"]).await
     }
 
-    /// Locks the source, waits for its last commit, reverses the replication, and unlocks the standby.
+    /// Locks the source, waits for its last commit, reverses the replication, and unlocks the
+    /// standby.
     pub(crate) async fn switch(&self) -> Result<()> {
         // Its own checks would refuse to resume, because the source is locked by then.
         self.fdbdr(&["switch", "-f"]).await
@@ -45,10 +50,26 @@ impl<'a> Link<'a> {
 
     /// Compares a sample of both databases, and returns the result as a sentence.
     pub(crate) async fn compare(&self, timeout: Duration) -> Result<String> {
-        Ok(self.0.exec(DR_AGENT, &["bash", "/scripts/dr-verify.sh", REMOTE, LOCAL], timeout).await?.trim().to_owned())
+        Ok(self
+            .0
+            .exec(
+                DR_AGENT,
+                &["bash", "/scripts/dr-verify.sh", REMOTE, LOCAL],
+                timeout,
+            )
+            .await?
+            .trim()
+            .to_owned())
     }
 
     async fn fdbdr(&self, action: &[&str]) -> Result<()> {
-        self.0.exec(DR_AGENT, &[&["fdbdr"], action, &["-s", REMOTE, "-d", LOCAL]].concat(), Self::TIMEOUT).await.map(drop)
+        self.0
+            .exec(
+                DR_AGENT,
+                &[&["fdbdr"], action, &["-s", REMOTE, "-d", LOCAL]].concat(),
+                Self::TIMEOUT,
+            )
+            .await
+            .map(drop)
     }
 }

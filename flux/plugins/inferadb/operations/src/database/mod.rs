@@ -1,7 +1,8 @@
 //! FoundationDB, through its own programs in the pods of `flux/database`.
 //!
-//! `client` reads and changes one database, `link` the replication between two, and `backups` the buckets. `sample` only reads a
-//! log, and so needs no permission to run programs. The procedures are in `recovery`.
+//! `client` reads and changes one database, `link` the replication between two, and `backups` the
+//! buckets. `sample` only reads a log, and so needs no permission to run programs. The procedures
+//! are in `recovery`.
 
 mod backup_status;
 mod backups;
@@ -17,5 +18,7 @@ pub(crate) use backups::{Backup, Backups, Bucket, RestoreState};
 pub(crate) use client::Database;
 pub(crate) use link::Link;
 pub(crate) use sample::Sample;
-pub(crate) use state::{FailbackStage, Operation, Replication, RestoreProgress, RestoreStage, State};
+pub(crate) use state::{
+    FailbackStage, Operation, Replication, RestoreProgress, RestoreStage, State,
+};
 pub(crate) use timeline::Timestamp;

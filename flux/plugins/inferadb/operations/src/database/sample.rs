@@ -1,5 +1,6 @@
-//! The state of FoundationDB, from the log of the Deployment `fdb-status` (`flux/database/scripts/status.sh`). Unlike its
-//! metrics, the log needs neither Prometheus nor a network policy that admits the API server.
+//! The state of FoundationDB, from the log of the Deployment `fdb-status`
+//! (`flux/database/scripts/status.sh`). Unlike its metrics, the log needs neither Prometheus nor a
+//! network policy that admits the API server.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -22,21 +23,48 @@ impl Sample {
     /// Returns the latest sample. There is a new one about every 30 seconds.
     pub(crate) async fn read(api: &Kubernetes) -> Result<Self> {
         let (key, value) = STATUS.label;
-        let pods = api.list_where(kinds::POD, Some(NAMESPACE), &format!("labelSelector={key}%3D{value}")).await?;
-        let running = pods.iter().filter(|pod| pod.text("/status/phase") == Some("Running"));
+        let pods = api
+            .list_where(
+                kinds::POD,
+                Some(NAMESPACE),
+                &format!("labelSelector={key}%3D{value}"),
+            )
+            .await?;
+        let running = pods
+            .iter()
+            .filter(|pod| pod.text("/status/phase") == Some("Running"));
         let pod = running.max_by_key(|pod| pod.time("/metadata/creationTimestamp"));
         let pod = pod.ok_or_else(|| Error::unreachable("no pod of `fdb-status` runs"))?;
-        let path = format!("{}/{}/log?container=foundationdb&tailLines=50", kinds::POD.path(Some(NAMESPACE)), pod.name());
-        let log = api.read(&path).await.map_err(|error| Error::unreachable(error.problem()))?.unwrap_or_default();
-        log.lines().rev().find_map(Self::parse).ok_or_else(|| Error::unreachable("`fdb-status` has not logged a status"))
+        let path = format!(
+            "{}/{}/log?container=foundationdb&tailLines=50",
+            kinds::POD.path(Some(NAMESPACE)),
+            pod.name()
+        );
+        let log = api
+            .read(&path)
+            .await
+            .map_err(|error| Error::unreachable(error.problem()))?
+            .unwrap_or_default();
+        log.lines()
+            .rev()
+            .find_map(Self::parse)
+            .ok_or_else(|| Error::unreachable("`fdb-status` has not logged a status"))
     }
 
     /// Parses `NAME=VALUE NAME=VALUE …`.
     fn parse(line: &str) -> Option<Self> {
-        let pairs: BTreeMap<&str, &str> = line.split_whitespace().map(|pair| pair.split_once('=')).collect::<Option<_>>()?;
+        let pairs: BTreeMap<&str, &str> = line
+            .split_whitespace()
+            .map(|pair| pair.split_once('='))
+            .collect::<Option<_>>()?;
         let time = OffsetDateTime::from_unix_timestamp(pairs.get(TIMESTAMP)?.parse().ok()?).ok()?;
-        let metrics = pairs.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value.parse().ok()?)));
-        Some(Self { time, metrics: metrics.collect() })
+        let metrics = pairs
+            .into_iter()
+            .filter_map(|(name, value)| Some((name.to_owned(), value.parse().ok()?)));
+        Some(Self {
+            time,
+            metrics: metrics.collect(),
+        })
     }
 
     pub(crate) fn number(&self, metric: &str) -> Option<f64> {

@@ -14,16 +14,19 @@ pub(crate) struct State {
     pub(crate) is_empty: bool,
     /// A time before which all commits of the active region are in this database.
     pub(crate) heartbeat: Option<Timestamp>,
-    /// When the last failover to it began. Of two unlocked databases, the later one is the active one.
+    /// When the last failover to it began. Of two unlocked databases, the later one is the active
+    /// one.
     pub(crate) activated: Option<Timestamp>,
     /// Whether a standby has contacted it since it became active.
     pub(crate) has_standby: bool,
-    /// A restore whose data clients already use, but whose command has not ended. Resuming it must not delete their commits.
+    /// A restore whose data clients already use, but whose command has not ended. Resuming it must
+    /// not delete their commits.
     pub(crate) served_restore: Option<RestoreProgress>,
     pub(crate) operation: Option<Operation>,
 }
 
-/// A command that has not finished. It is stored in the database that it changes, so anybody can resume it.
+/// A command that has not finished. It is stored in the database that it changes, so anybody can
+/// resume it.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 pub(crate) enum Operation {
     /// This database becomes the active one.
@@ -93,7 +96,8 @@ pub(crate) enum Replication {
 }
 
 impl Replication {
-    /// Reads the output of `fdbdr status` (`getStatus` in `fdbclient/DatabaseBackupAgent.actor.cpp`).
+    /// Reads the output of `fdbdr status` (`getStatus` in
+    /// `fdbclient/DatabaseBackupAgent.actor.cpp`).
     pub(super) fn parse(output: &str) -> Result<Self> {
         let line = output.lines().next().unwrap_or_default();
         let states = [
@@ -104,9 +108,18 @@ impl Replication {
             ("is NOT a complete copy", Self::Copying),
             ("is a complete copy", Self::Complete),
         ];
-        let version = line.split_once("completed at version ").and_then(|(_, rest)| rest.trim_end_matches('.').parse().ok());
-        let state = version.map(Self::Switched).or_else(|| Some(states.iter().find(|(text, _)| line.contains(text))?.1));
-        state.ok_or_else(|| Error::unreachable(format!("`fdbdr status` printed no known state: {}", one_line(output, 200))))
+        let version = line
+            .split_once("completed at version ")
+            .and_then(|(_, rest)| rest.trim_end_matches('.').parse().ok());
+        let state = version
+            .map(Self::Switched)
+            .or_else(|| Some(states.iter().find(|(text, _)| line.contains(text))?.1));
+        state.ok_or_else(|| {
+            Error::unreachable(format!(
+                "`fdbdr status` printed no known state: {}",
+                one_line(output, 200)
+            ))
+        })
     }
 
     /// Whether `fdbdr abort` has something to do.

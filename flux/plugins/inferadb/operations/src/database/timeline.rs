@@ -1,5 +1,6 @@
-//! Converts between times and commit versions. A backup only knows versions, and FoundationDB's own table of times is lost with
-//! its database. So `flux/database/scripts/backup.sh` stores points in the backup.
+//! Converts between times and commit versions. A backup only knows versions, and FoundationDB's own
+//! table of times is lost with its database. So `flux/database/scripts/backup.sh` stores points in
+//! the backup.
 
 use std::fmt;
 use std::time::Duration;
@@ -20,11 +21,19 @@ pub(crate) struct Timestamp(pub(crate) i64);
 impl Timestamp {
     /// Parses RFC 3339.
     pub(crate) fn parse(text: &str) -> Option<Self> {
-        (parse_time(text)?.unix_timestamp_nanos() / 1_000_000).try_into().ok().map(Self)
+        (parse_time(text)?.unix_timestamp_nanos() / 1_000_000)
+            .try_into()
+            .ok()
+            .map(Self)
     }
 
     pub(crate) fn since(self, earlier: Self) -> Duration {
-        Duration::from_millis(self.0.saturating_sub(earlier.0).try_into().unwrap_or_default())
+        Duration::from_millis(
+            self.0
+                .saturating_sub(earlier.0)
+                .try_into()
+                .unwrap_or_default(),
+        )
     }
 
     /// Returns the next whole second. `Display` shows the previous one.
@@ -35,7 +44,11 @@ impl Timestamp {
 
 impl fmt::Display for Timestamp {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&OffsetDateTime::from_unix_timestamp(self.0 / 1000).map(format_time).unwrap_or_default())
+        f.write_str(
+            &OffsetDateTime::from_unix_timestamp(self.0 / 1000)
+                .map(format_time)
+                .unwrap_or_default(),
+        )
     }
 }
 
@@ -61,23 +74,36 @@ impl Timeline {
     pub(super) fn parse(keys: &str) -> Self {
         let points = keys.split_whitespace().filter_map(|key| {
             let (time, version) = key.rsplit('/').next()?.split_once('-')?;
-            Some(Point { time: Timestamp(time.parse().ok()?), version: version.parse().ok()? })
+            Some(Point {
+                time: Timestamp(time.parse().ok()?),
+                version: version.parse().ok()?,
+            })
         });
         let mut points: Vec<Point> = points.collect();
         points.sort();
         Self(points)
     }
 
-    /// Returns the point at a time. Around a jump of the version, it returns the last point before it.
+    /// Returns the point at a time. Around a jump of the version, it returns the last point before
+    /// it.
     pub(super) fn at(&self, time: Timestamp) -> Option<Point> {
-        let (earlier, later) = self.0.split_at(self.0.partition_point(|point| point.time <= time));
+        let (earlier, later) = self
+            .0
+            .split_at(self.0.partition_point(|point| point.time <= time));
         let before = *earlier.last()?;
         let after = later.first().unwrap_or(&before);
         if after.offset().abs_diff(before.offset()) > MAX_DRIFT_MILLISECONDS {
             return Some(before);
         }
-        let version = before.offset().min(after.offset()).saturating_add(time.0).saturating_mul(VERSIONS_PER_MILLISECOND);
-        Some(Point { time, version: version.max(before.version) })
+        let version = before
+            .offset()
+            .min(after.offset())
+            .saturating_add(time.0)
+            .saturating_mul(VERSIONS_PER_MILLISECOND);
+        Some(Point {
+            time,
+            version: version.max(before.version),
+        })
     }
 
     /// Returns the first and the last time whose point is between two versions.
@@ -93,7 +119,11 @@ impl Timeline {
         let mut high = i64::MAX;
         while low < high {
             let middle = low.midpoint(high);
-            if self.at(Timestamp(middle))?.version >= version { high = middle } else { low = middle + 1 }
+            if self.at(Timestamp(middle))?.version >= version {
+                high = middle
+            } else {
+                low = middle + 1
+            }
         }
         Some(Timestamp(low))
     }
@@ -114,8 +144,8 @@ mod tests {
     }
 
     fn timeline() -> Timeline {
-        let keys =
-            [70_000, 10_000, 60_000, 200_000, 1_000_000].map(|time| format!("data/a-1/timeline/{time}-{}", true_version(time)));
+        let keys = [70_000, 10_000, 60_000, 200_000, 1_000_000]
+            .map(|time| format!("data/a-1/timeline/{time}-{}", true_version(time)));
         Timeline::parse(&(keys.join("\t") + "\nNone"))
     }
 
@@ -125,16 +155,27 @@ mod tests {
         assert_eq!(timeline.at(Timestamp(9_999)), None);
         for time in (10_000..1_100_000).step_by(250) {
             let point = timeline.at(Timestamp(time)).unwrap();
-            let is_near_a_jump = (60_001..70_000).contains(&time) || (200_001..1_000_000).contains(&time);
+            let is_near_a_jump =
+                (60_001..70_000).contains(&time) || (200_001..1_000_000).contains(&time);
             assert_eq!(point.version, true_version(point.time.0));
-            assert!(if is_near_a_jump { point.time.0 < time } else { point.time.0 == time }, "{time}: {point:?}");
+            assert!(
+                if is_near_a_jump {
+                    point.time.0 < time
+                } else {
+                    point.time.0 == time
+                },
+                "{time}: {point:?}"
+            );
         }
     }
 
     #[test]
     fn a_period_only_has_restorable_times() {
-        let period =
-            |first, last| timeline().period(true_version(first), true_version(last)).map(|(start, end)| (start.0, end.0));
+        let period = |first, last| {
+            timeline()
+                .period(true_version(first), true_version(last))
+                .map(|(start, end)| (start.0, end.0))
+        };
         assert_eq!(period(20_000, 1_050_000), Some((20_000, 1_050_000)));
         assert_eq!(period(66_000, 80_000), Some((70_000, 80_000)));
         assert_eq!(period(62_000, 66_000), None);

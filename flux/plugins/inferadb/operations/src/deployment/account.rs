@@ -1,4 +1,5 @@
-//! What the cloud account of an environment contains, as the provider's command `account` reports it.
+//! What the cloud account of an environment contains, as the provider's command `account` reports
+//! it.
 
 use serde::Deserialize;
 
@@ -46,41 +47,74 @@ pub(crate) struct Resource {
 
 impl Account {
     /// Returns the ID of the account that the user's credentials belong to.
-    pub(crate) async fn id_of_credentials(provider: &Provider, cluster: &Cluster) -> Result<String> {
+    pub(crate) async fn id_of_credentials(
+        provider: &Provider,
+        cluster: &Cluster,
+    ) -> Result<String> {
         Ok(Self::read(at_home(provider, cluster)).await?.id)
     }
 
-    /// Returns the DigitalOcean team that the user's token belongs to. It is the same in all regions.
+    /// Returns the DigitalOcean team that the user's token belongs to. It is the same in all
+    /// regions.
     pub(crate) async fn team_of_token() -> Result<String> {
-        Ok(Self::read(Provider::locate()?.command("account").arg("digitalocean/nyc1")).await?.id)
+        Ok(Self::read(
+            Provider::locate()?
+                .command("account")
+                .arg("digitalocean/nyc1"),
+        )
+        .await?
+        .id)
     }
 
-    /// Fails unless the credentials work and belong to the `expected` account. Names of clusters and secrets are the same in all.
-    pub(crate) async fn check_credentials(provider: &Provider, cluster: &Cluster, expected: Option<&str>) -> Result<()> {
+    /// Fails unless the credentials work and belong to the `expected` account. Names of clusters
+    /// and secrets are the same in all.
+    pub(crate) async fn check_credentials(
+        provider: &Provider,
+        cluster: &Cluster,
+        expected: Option<&str>,
+    ) -> Result<()> {
         let actual = Self::id_of_credentials(provider, cluster).await?;
         let name = &cluster.environment;
-        let Some(expected) = expected.filter(|expected| *expected != actual) else { return Ok(()) };
-        Err(Error::new(format!("your credentials are for the AWS account {actual}, but {name} is in {expected}"))
-            .next(format!("Select other credentials with `AWS_PROFILE`, or correct `account` in `environments/{name}.yaml`.")))
+        let Some(expected) = expected.filter(|expected| *expected != actual) else {
+            return Ok(());
+        };
+        Err(Error::new(format!(
+            "your credentials are for the AWS account {actual}, but {name} is in {expected}"
+        ))
+        .next(format!(
+            "Select other credentials with `AWS_PROFILE`, or correct `account` in \
+             `environments/{name}.yaml`."
+        )))
     }
 
     async fn read(command: Program) -> Result<Self> {
-        serde_json::from_str(command.output().await?.expose())
-            .map_err(|error| Error::new(format!("the provider printed an invalid description of the account: {error}")))
+        serde_json::from_str(command.output().await?.expose()).map_err(|error| {
+            Error::new(format!(
+                "the provider printed an invalid description of the account: {error}"
+            ))
+        })
     }
 
     pub(crate) fn has_cluster(&self, cluster: &Cluster) -> bool {
-        self.resources.iter().any(|resource| resource.kind == "cluster" && resource.name == cluster.name)
+        self.resources
+            .iter()
+            .any(|resource| resource.kind == "cluster" && resource.name == cluster.name)
     }
 
     pub(crate) fn adoption(&self) -> Adoption<'_> {
-        Adoption { account: &self.id, zone: self.zone.as_ref().map(|zone| zone.id.as_str()) }
+        Adoption {
+            account: &self.id,
+            zone: self.zone.as_ref().map(|zone| zone.id.as_str()),
+        }
     }
 }
 
 /// Asks the cloud of a cluster's nodes.
 fn in_cloud(provider: &Provider, cluster: &Cluster) -> Program {
-    provider.command_for(cluster, "account").arg(format!("{}/{}", cluster.provider_type, cluster.provider_region))
+    provider.command_for(cluster, "account").arg(format!(
+        "{}/{}",
+        cluster.provider_type, cluster.provider_region
+    ))
 }
 
 /// Asks the account with the environment's state, DNS zone and buckets.
@@ -92,34 +126,56 @@ fn at_home(provider: &Provider, cluster: &Cluster) -> Program {
 }
 
 impl Deployment {
-    /// Fails unless the credentials work and belong to the environment's accounts. Terraform needs those of all its regions.
+    /// Fails unless the credentials work and belong to the environment's accounts. Terraform needs
+    /// those of all its regions.
     pub(crate) async fn check_credentials(&self, cluster: &Cluster) -> Result<()> {
         Account::check_credentials(&self.provider, cluster, self.values.text("account")).await?;
         // Google's project is the one that we select.
-        let on_digitalocean = self.clusters()?.into_iter().chain([cluster]).find(|it| it.provider_type == "digitalocean");
-        let Some((cluster, expected)) = on_digitalocean.zip(self.values.text("digitalocean_team")) else { return Ok(()) };
+        let on_digitalocean = self
+            .clusters()?
+            .into_iter()
+            .chain([cluster])
+            .find(|it| it.provider_type == "digitalocean");
+        let Some((cluster, expected)) = on_digitalocean.zip(self.values.text("digitalocean_team"))
+        else {
+            return Ok(());
+        };
         let actual = Account::read(in_cloud(&self.provider, cluster)).await?.id;
         if actual == expected {
             return Ok(());
         }
-        Err(Error::new(format!("your token is for the DigitalOcean team {actual}, but {} is in {expected}", self.name()))
-            .next(format!("Set another `DIGITALOCEAN_TOKEN`, or correct `digitalocean_team` in `{}`.", self.environment.file())))
+        Err(Error::new(format!(
+            "your token is for the DigitalOcean team {actual}, but {} is in {expected}",
+            self.name()
+        ))
+        .next(format!(
+            "Set another `DIGITALOCEAN_TOKEN`, or correct `digitalocean_team` in `{}`.",
+            self.environment.file()
+        )))
     }
 
     /// Describes where clusters are, such as `in the AWS account 123456789012`.
     pub(crate) fn place(&self, clusters: &[&Cluster]) -> String {
-        let Some(account) = self.values.text("account") else { return "on Docker".to_owned() };
+        let Some(account) = self.values.text("account") else {
+            return "on Docker".to_owned();
+        };
         let mut accounts = vec![format!("in the AWS account {account}")];
-        for (cloud, noun, key) in
-            [("gcp", "Google Cloud project", "gcp_project"), ("digitalocean", "DigitalOcean team", "digitalocean_team")]
-        {
-            let id = self.values.text(key).filter(|_| clusters.iter().any(|cluster| cluster.provider_type == cloud));
+        for (cloud, noun, key) in [
+            ("gcp", "Google Cloud project", "gcp_project"),
+            ("digitalocean", "DigitalOcean team", "digitalocean_team"),
+        ] {
+            let id = self.values.text(key).filter(|_| {
+                clusters
+                    .iter()
+                    .any(|cluster| cluster.provider_type == cloud)
+            });
             accounts.extend(id.map(|id| format!("the {noun} {id}")));
         }
         accounts.join(" and ")
     }
 
-    /// Reads the account in the AWS region of a cluster, with the quotas and the resources of the cluster's own cloud.
+    /// Reads the account in the AWS region of a cluster, with the quotas and the resources of the
+    /// cluster's own cloud.
     pub(crate) async fn account(&self, cluster: &Cluster) -> Result<Account> {
         let environment = ["--environment", self.name()];
         let mut home = at_home(&self.provider, cluster).args(environment);
@@ -141,8 +197,16 @@ impl Deployment {
             return Account::read(home.args(nodes)).await;
         }
         let mut account = Account::read(home).await?;
-        let own = Account::read(in_cloud(&self.provider, cluster).args(environment).args(nodes)).await?;
+        let own = Account::read(
+            in_cloud(&self.provider, cluster)
+                .args(environment)
+                .args(nodes),
+        )
+        .await?;
         account.resources.extend(own.resources);
-        Ok(Account { quotas: own.quotas, ..account })
+        Ok(Account {
+            quotas: own.quotas,
+            ..account
+        })
     }
 }

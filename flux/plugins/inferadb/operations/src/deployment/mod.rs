@@ -37,15 +37,21 @@ impl From<EnvironmentError> for Error {
 impl From<RemoteError> for Error {
     fn from(error: RemoteError) -> Self {
         match error {
-            RemoteError::Unreachable(problem) => Self::unreachable(problem).next("Check the network and `HTTPS_PROXY`."),
+            RemoteError::Unreachable(problem) => {
+                Self::unreachable(problem).next("Check the network and `HTTPS_PROXY`.")
+            }
             RemoteError::Failed(problem) => Self::new(problem),
         }
     }
 }
 
 /// Runs a function that reads files or the network, without stopping the progress display.
-pub(crate) async fn blocking<T: Send + 'static>(work: impl FnOnce() -> Result<T> + Send + 'static) -> Result<T> {
-    tokio::task::spawn_blocking(work).await.map_err(|error| Error::new(format!("a task has failed: {error}")))?
+pub(crate) async fn blocking<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T> + Send + 'static,
+) -> Result<T> {
+    tokio::task::spawn_blocking(work)
+        .await
+        .map_err(|error| Error::new(format!("a task has failed: {error}")))?
 }
 
 /// Reads only an environment's files, for commands that must work without Terraform.
@@ -56,15 +62,26 @@ pub(crate) async fn open_environment(fleet: &Fleet, name: &str) -> Result<Enviro
 }
 
 impl Deployment {
-    /// Reads an environment and finds the programs. Fails unless its generated files are up to date.
+    /// Reads an environment and finds the programs. Fails unless its generated files are up to
+    /// date.
     pub(crate) async fn open(root: PathBuf, name: &str) -> Result<Self> {
         let name = name.to_owned();
         let (fleet, environment, values, workspace) = blocking(move || {
             let environment = Environment::open(&root, &name)?;
             let values = environment.values()?;
-            if let Some(stale) = environment.generated_files(&values)?.iter().find(|file| file.stale_line.is_some()) {
-                return Err(Error::new(format!("`{}` does not match `{}`", stale.path, environment.file()))
-                    .next(format!("Run `flux inferadb init {name}`, and commit the result.")));
+            if let Some(stale) = environment
+                .generated_files(&values)?
+                .iter()
+                .find(|file| file.stale_line.is_some())
+            {
+                return Err(Error::new(format!(
+                    "`{}` does not match `{}`",
+                    stale.path,
+                    environment.file()
+                ))
+                .next(format!(
+                    "Run `flux inferadb init {name}`, and commit the result."
+                )));
             }
             let workspace = Workspace::lock(&root, &name)?;
             Ok((Fleet::read(root)?, environment, values, workspace))
@@ -73,11 +90,21 @@ impl Deployment {
         let provider = Provider::locate()?;
         let version = provider.command("--version").output().await?;
         if version.expose().split_whitespace().last() != Some(env!("CARGO_PKG_VERSION")) {
-            return Err(Error::new(format!("`{}` has another version than this plugin", provider.path().display()))
-                .next("Run `make install`."));
+            return Err(Error::new(format!(
+                "`{}` has another version than this plugin",
+                provider.path().display()
+            ))
+            .next("Run `make install`."));
         }
         let tool = Tool::find(&workspace.plugin_cache()).await?;
-        Ok(Self { fleet, environment, values, provider, tool, workspace })
+        Ok(Self {
+            fleet,
+            environment,
+            values,
+            provider,
+            tool,
+            workspace,
+        })
     }
 
     pub(crate) fn name(&self) -> &str {
@@ -90,7 +117,12 @@ impl Deployment {
 
     /// Returns the clusters of the variable `regions`, the active one first.
     pub(crate) fn clusters(&self) -> Result<Vec<&Cluster>> {
-        let mut clusters = self.environment.regions().keys().map(|region| self.cluster(region)).collect::<Result<Vec<_>>>()?;
+        let mut clusters = self
+            .environment
+            .regions()
+            .keys()
+            .map(|region| self.cluster(region))
+            .collect::<Result<Vec<_>>>()?;
         clusters.sort_by_key(|cluster| cluster.is_standby());
         Ok(clusters)
     }
@@ -102,7 +134,10 @@ impl Deployment {
 
     /// Returns the root module with the networks and clusters.
     pub(crate) fn infrastructure(&self) -> Terraform {
-        self.terraform(self.fleet.root.join(self.environment.terraform_folder()), "infrastructure")
+        self.terraform(
+            self.fleet.root.join(self.environment.terraform_folder()),
+            "infrastructure",
+        )
     }
 
     /// Returns a root module. `name` is that of its journal.

@@ -6,7 +6,11 @@ use crate::process::Program;
 
 /// Returns its URL as Flux would use it.
 pub(crate) async fn origin_url(root: &Path) -> Option<String> {
-    let url = Program::git(root, "config").args(["--get", "remote.origin.url"]).output().await.ok()?;
+    let url = Program::git(root, "config")
+        .args(["--get", "remote.origin.url"])
+        .output()
+        .await
+        .ok()?;
     https_url(url.expose().trim())
 }
 
@@ -20,10 +24,15 @@ fn https_url(remote: &str) -> Option<String> {
         }
         Some(("ssh", rest)) => {
             let (authority, path) = rest.split_once('/')?;
-            Some(format!("https://{}/{path}", host(authority)?.split(':').next()?))
+            Some(format!(
+                "https://{}/{path}",
+                host(authority)?.split(':').next()?
+            ))
         }
         Some(_) => None,
-        None => remote.split_once(':').and_then(|(authority, path)| Some(format!("https://{}/{path}", host(authority)?))),
+        None => remote
+            .split_once(':')
+            .and_then(|(authority, path)| Some(format!("https://{}/{path}", host(authority)?))),
     }
 }
 
@@ -38,7 +47,11 @@ mod tests {
             "ssh://git@github.com:22/example/deploy.git",
             "https://me:p@ss@github.com/example/deploy.git",
         ] {
-            assert_eq!(https_url(remote).as_deref(), Some("https://github.com/example/deploy.git"), "{remote}");
+            assert_eq!(
+                https_url(remote).as_deref(),
+                Some("https://github.com/example/deploy.git"),
+                "{remote}"
+            );
         }
         assert_eq!(https_url("../deploy"), None);
     }

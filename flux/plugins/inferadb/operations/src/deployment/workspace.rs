@@ -1,4 +1,5 @@
-//! The folder `.inferadb/ENVIRONMENT`, which Git ignores: plans, journals, and the state of an account until its bucket exists.
+//! The folder `.inferadb/ENVIRONMENT`, which Git ignores: plans, journals, and the state of an
+//! account until its bucket exists.
 
 use std::fs::{self, DirBuilder, File, TryLockError};
 use std::os::unix::fs::DirBuilderExt as _;
@@ -18,16 +19,25 @@ impl Workspace {
     pub(super) fn lock(root: &Path, environment: &str) -> Result<Self> {
         let path = root.join(".inferadb").join(environment);
         let failed = |error| Error::file("write", &path, error);
-        DirBuilder::new().recursive(true).mode(0o700).create(&path).map_err(failed)?;
+        DirBuilder::new()
+            .recursive(true)
+            .mode(0o700)
+            .create(&path)
+            .map_err(failed)?;
         let lock = File::create(path.join("lock")).map_err(failed)?;
         match lock.try_lock() {
             Ok(()) => {
                 delete_temporary_files(&path);
-                Ok(Self { root: root.to_owned(), path, _lock: lock })
+                Ok(Self {
+                    root: root.to_owned(),
+                    path,
+                    _lock: lock,
+                })
             }
-            Err(TryLockError::WouldBlock) => {
-                Err(Error::new(format!("another command is working on {environment}")).next("Wait until it has ended."))
-            }
+            Err(TryLockError::WouldBlock) => Err(Error::new(format!(
+                "another command is working on {environment}"
+            ))
+            .next("Wait until it has ended.")),
             Err(TryLockError::Error(error)) => Err(failed(error)),
         }
     }
@@ -45,18 +55,21 @@ impl Workspace {
         self.path.join("local").join(folder)
     }
 
-    /// Copies the Terraform configuration without its backends, whose bucket does not exist yet. States in the copy stay.
+    /// Copies the Terraform configuration without its backends, whose bucket does not exist yet.
+    /// States in the copy stay.
     pub(crate) async fn copy_without_backends(&self) -> Result<()> {
         let from = self.root.join("terraform");
         let to = self.in_copy("terraform");
         blocking(move || mirror(&from, &to).map_err(|error| Error::file("copy", &from, error)))
-        .await
+            .await
     }
 
     /// Deletes the copy, once its state is in the bucket.
     pub(crate) async fn delete_copy(&self) -> Result<()> {
         let copy = self.in_copy("");
-        tokio::fs::remove_dir_all(&copy).await.map_err(|error| Error::file("delete", &copy, error))
+        tokio::fs::remove_dir_all(&copy)
+            .await
+            .map_err(|error| Error::file("delete", &copy, error))
     }
 }
 
@@ -64,7 +77,9 @@ impl Workspace {
 fn delete_temporary_files(folder: &Path) {
     for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
         let path = entry.path();
-        if entry.file_name().to_string_lossy().starts_with(".tmp") || path.extension().is_some_and(|it| it == "tfplan") {
+        if entry.file_name().to_string_lossy().starts_with(".tmp")
+            || path.extension().is_some_and(|it| it == "tfplan")
+        {
             let _ = fs::remove_file(&path).or_else(|_| fs::remove_dir_all(&path));
         }
     }

@@ -12,13 +12,23 @@ pub struct Kind {
 
 impl Kind {
     pub const fn new(api_version: &'static str, name: &'static str, plural: &'static str) -> Self {
-        Self { api_version, name, plural }
+        Self {
+            api_version,
+            name,
+            plural,
+        }
     }
 
     /// Returns the path of the objects in a namespace. Without one, it is the path of all objects.
     pub fn path(self, namespace: Option<&str>) -> String {
-        let root = if self.api_version.contains('/') { "apis" } else { "api" };
-        let namespace = namespace.map(|namespace| format!("/namespaces/{namespace}")).unwrap_or_default();
+        let root = if self.api_version.contains('/') {
+            "apis"
+        } else {
+            "api"
+        };
+        let namespace = namespace
+            .map(|namespace| format!("/namespaces/{namespace}"))
+            .unwrap_or_default();
         format!("/{root}/{}{namespace}/{}", self.api_version, self.plural)
     }
 }
@@ -36,25 +46,64 @@ pub const DAEMON_SET: Kind = Kind::new("apps/v1", "DaemonSet", "daemonsets");
 pub const DEPLOYMENT: Kind = Kind::new("apps/v1", "Deployment", "deployments");
 pub const STATEFUL_SET: Kind = Kind::new("apps/v1", "StatefulSet", "statefulsets");
 pub const CRON_JOB: Kind = Kind::new("batch/v1", "CronJob", "cronjobs");
-pub const DISRUPTION_BUDGET: Kind = Kind::new("policy/v1", "PodDisruptionBudget", "poddisruptionbudgets");
+pub const DISRUPTION_BUDGET: Kind =
+    Kind::new("policy/v1", "PodDisruptionBudget", "poddisruptionbudgets");
 pub const JOB: Kind = Kind::new("batch/v1", "Job", "jobs");
 
-pub const FLUX_INSTANCE: Kind = Kind::new("fluxcd.controlplane.io/v1", "FluxInstance", "fluxinstances");
-pub const GIT_REPOSITORY: Kind = Kind::new("source.toolkit.fluxcd.io/v1", "GitRepository", "gitrepositories");
-pub const HELM_RELEASE: Kind = Kind::new("helm.toolkit.fluxcd.io/v2", "HelmRelease", "helmreleases");
-pub const HELM_REPOSITORY: Kind = Kind::new("source.toolkit.fluxcd.io/v1", "HelmRepository", "helmrepositories");
-pub const KUSTOMIZATION: Kind = Kind::new("kustomize.toolkit.fluxcd.io/v1", "Kustomization", "kustomizations");
-pub const OCI_REPOSITORY: Kind = Kind::new("source.toolkit.fluxcd.io/v1", "OCIRepository", "ocirepositories");
-pub const RESOURCE_SET: Kind = Kind::new("fluxcd.controlplane.io/v1", "ResourceSet", "resourcesets");
-pub const RESOURCE_SET_INPUT: Kind =
-    Kind::new("fluxcd.controlplane.io/v1", "ResourceSetInputProvider", "resourcesetinputproviders");
+pub const FLUX_INSTANCE: Kind =
+    Kind::new("fluxcd.controlplane.io/v1", "FluxInstance", "fluxinstances");
+pub const GIT_REPOSITORY: Kind = Kind::new(
+    "source.toolkit.fluxcd.io/v1",
+    "GitRepository",
+    "gitrepositories",
+);
+pub const HELM_RELEASE: Kind =
+    Kind::new("helm.toolkit.fluxcd.io/v2", "HelmRelease", "helmreleases");
+pub const HELM_REPOSITORY: Kind = Kind::new(
+    "source.toolkit.fluxcd.io/v1",
+    "HelmRepository",
+    "helmrepositories",
+);
+pub const KUSTOMIZATION: Kind = Kind::new(
+    "kustomize.toolkit.fluxcd.io/v1",
+    "Kustomization",
+    "kustomizations",
+);
+pub const OCI_REPOSITORY: Kind = Kind::new(
+    "source.toolkit.fluxcd.io/v1",
+    "OCIRepository",
+    "ocirepositories",
+);
+pub const RESOURCE_SET: Kind =
+    Kind::new("fluxcd.controlplane.io/v1", "ResourceSet", "resourcesets");
+pub const RESOURCE_SET_INPUT: Kind = Kind::new(
+    "fluxcd.controlplane.io/v1",
+    "ResourceSetInputProvider",
+    "resourcesetinputproviders",
+);
 
 pub const CANARY: Kind = Kind::new("flagger.app/v1beta1", "Canary", "canaries");
 pub const CERTIFICATE: Kind = Kind::new("cert-manager.io/v1", "Certificate", "certificates");
-pub const CILIUM_POLICY: Kind = Kind::new("cilium.io/v2", "CiliumNetworkPolicy", "ciliumnetworkpolicies");
+pub const CILIUM_POLICY: Kind = Kind::new(
+    "cilium.io/v2",
+    "CiliumNetworkPolicy",
+    "ciliumnetworkpolicies",
+);
 pub const CLUSTER_ISSUER: Kind = Kind::new("cert-manager.io/v1", "ClusterIssuer", "clusterissuers");
-pub const CLUSTER_SECRET_STORE: Kind = Kind::new("external-secrets.io/v1", "ClusterSecretStore", "clustersecretstores");
-pub const EXTERNAL_SECRET: Kind = Kind::new("external-secrets.io/v1", "ExternalSecret", "externalsecrets");
-pub const FOUNDATIONDB_CLUSTER: Kind = Kind::new("apps.foundationdb.org/v1beta2", "FoundationDBCluster", "foundationdbclusters");
+pub const CLUSTER_SECRET_STORE: Kind = Kind::new(
+    "external-secrets.io/v1",
+    "ClusterSecretStore",
+    "clustersecretstores",
+);
+pub const EXTERNAL_SECRET: Kind = Kind::new(
+    "external-secrets.io/v1",
+    "ExternalSecret",
+    "externalsecrets",
+);
+pub const FOUNDATIONDB_CLUSTER: Kind = Kind::new(
+    "apps.foundationdb.org/v1beta2",
+    "FoundationDBCluster",
+    "foundationdbclusters",
+);
 pub const GATEWAY: Kind = Kind::new("gateway.networking.k8s.io/v1", "Gateway", "gateways");
 pub const HTTP_ROUTE: Kind = Kind::new("gateway.networking.k8s.io/v1", "HTTPRoute", "httproutes");

@@ -45,7 +45,8 @@ pub struct Response {
 }
 
 impl Kubernetes {
-    /// Gets an admin's credentials with the user's credentials for the cloud. It sends no request to the cluster yet.
+    /// Gets an admin's credentials with the user's credentials for the cloud. It sends no request
+    /// to the cluster yet.
     pub async fn connect(provider: &Provider, cluster: &Cluster) -> Result<Self> {
         Self::from_kubeconfig(&provider.kubeconfig(cluster).await?).await
     }
@@ -53,15 +54,25 @@ impl Kubernetes {
     /// Uses the context of a kubeconfig that the provider has issued.
     pub async fn from_kubeconfig(kubeconfig: &Secret) -> Result<Self> {
         // The parser's message would quote the key.
-        let invalid = || Error::new("the provider printed an invalid kubeconfig").next("Check that it has the plugin's version.");
+        let invalid = || {
+            Error::new("the provider printed an invalid kubeconfig")
+                .next("Check that it has the plugin's version.")
+        };
         let kubeconfig = Kubeconfig::from_yaml(kubeconfig.expose()).map_err(|_| invalid())?;
         let mut config =
-            kube::Config::from_custom_kubeconfig(kubeconfig, &KubeConfigOptions::default()).await.map_err(|_| invalid())?;
-        // A 503 is often the answer that a command looks for, and waits repeat their requests anyway.
+            kube::Config::from_custom_kubeconfig(kubeconfig, &KubeConfigOptions::default())
+                .await
+                .map_err(|_| invalid())?;
+        // A 503 is often the answer that a command looks for, and waits repeat their requests
+        // anyway.
         config.default_retry = false;
-        let server = config.cluster_url.to_string().trim_end_matches('/').to_owned();
-        let client =
-            kube::Client::try_from(config).map_err(|error| Error::new(format!("cannot connect to {server}: {error}")))?;
+        let server = config
+            .cluster_url
+            .to_string()
+            .trim_end_matches('/')
+            .to_owned();
+        let client = kube::Client::try_from(config)
+            .map_err(|error| Error::new(format!("cannot connect to {server}: {error}")))?;
         Ok(Self { client, server })
     }
 
@@ -71,18 +82,32 @@ impl Kubernetes {
     }
 
     /// Returns an object, or `None` if it or its kind does not exist.
-    pub async fn get(&self, kind: Kind, namespace: Option<&str>, name: &str) -> Result<Option<Object>> {
+    pub async fn get(
+        &self,
+        kind: Kind,
+        namespace: Option<&str>,
+        name: &str,
+    ) -> Result<Option<Object>> {
         let path = format!("{}/{name}", kind.path(namespace));
-        self.read(&path).await?.map(|body| parse(&path, &body)).transpose()
+        self.read(&path)
+            .await?
+            .map(|body| parse(&path, &body))
+            .transpose()
     }
 
-    /// Returns the objects in one or all namespaces. There are none of a kind that is not installed.
+    /// Returns the objects in one or all namespaces. There are none of a kind that is not
+    /// installed.
     pub async fn list(&self, kind: Kind, namespace: Option<&str>) -> Result<Vec<Object>> {
         self.list_where(kind, namespace, "").await
     }
 
     /// Like [`Kubernetes::list`], with an encoded query such as `labelSelector=app%3Dweb`.
-    pub async fn list_where(&self, kind: Kind, namespace: Option<&str>, query: &str) -> Result<Vec<Object>> {
+    pub async fn list_where(
+        &self,
+        kind: Kind,
+        namespace: Option<&str>,
+        query: &str,
+    ) -> Result<Vec<Object>> {
         #[derive(Deserialize)]
         struct Page {
             metadata: Value,
@@ -91,7 +116,10 @@ impl Kubernetes {
         let path = kind.path(namespace);
         let mut objects = Vec::new();
         let mut next = String::new();
-        while let Some(body) = self.read(&format!("{path}?limit={PAGE_SIZE}&continue={next}&{query}")).await? {
+        while let Some(body) = self
+            .read(&format!("{path}?limit={PAGE_SIZE}&continue={next}&{query}"))
+            .await?
+        {
             let page: Page = parse(&path, &body)?;
             objects.extend(page.items.into_iter().flatten());
             match page.metadata["continue"].as_str() {
@@ -105,61 +133,119 @@ impl Kubernetes {
 
     /// Creates or updates an object with server-side apply, and takes over the fields that it sets.
     pub async fn apply(&self, kind: Kind, object: &Object) -> Result<Object> {
-        let path = format!("{}/{}?fieldManager={FIELD_MANAGER}&force=true", kind.path(object.namespace()), object.name());
-        self.write(Method::PATCH, &path, "application/apply-patch+yaml", &object.0).await
+        let path = format!(
+            "{}/{}?fieldManager={FIELD_MANAGER}&force=true",
+            kind.path(object.namespace()),
+            object.name()
+        );
+        self.write(
+            Method::PATCH,
+            &path,
+            "application/apply-patch+yaml",
+            &object.0,
+        )
+        .await
     }
 
     /// Changes an object with a JSON merge patch.
-    pub async fn patch(&self, kind: Kind, namespace: Option<&str>, name: &str, patch: &Value) -> Result<Object> {
-        let path = format!("{}/{name}?fieldManager={FIELD_MANAGER}", kind.path(namespace));
-        self.write(Method::PATCH, &path, "application/merge-patch+json", patch).await
+    pub async fn patch(
+        &self,
+        kind: Kind,
+        namespace: Option<&str>,
+        name: &str,
+        patch: &Value,
+    ) -> Result<Object> {
+        let path = format!(
+            "{}/{name}?fieldManager={FIELD_MANAGER}",
+            kind.path(namespace)
+        );
+        self.write(Method::PATCH, &path, "application/merge-patch+json", patch)
+            .await
     }
 
-    /// Asks Flux to reconcile an object now. Returns what its `lastHandledReconcileAt` then becomes.
-    pub(crate) async fn reconcile(&self, kind: Kind, namespace: &str, name: &str) -> Result<String> {
+    /// Asks Flux to reconcile an object now. Returns what its `lastHandledReconcileAt` then
+    /// becomes.
+    pub(crate) async fn reconcile(
+        &self,
+        kind: Kind,
+        namespace: &str,
+        name: &str,
+    ) -> Result<String> {
         let now = format_time(OffsetDateTime::now_utc());
-        let patch = json!({ "metadata": { "annotations": { "reconcile.fluxcd.io/requestedAt": now } } });
-        self.patch(kind, Some(namespace), name, &patch).await.map(|_| now)
+        let patch =
+            json!({ "metadata": { "annotations": { "reconcile.fluxcd.io/requestedAt": now } } });
+        self.patch(kind, Some(namespace), name, &patch)
+            .await
+            .map(|_| now)
     }
 
     /// Deletes an object, if it exists.
     pub async fn delete(&self, kind: Kind, namespace: Option<&str>, name: &str) -> Result<()> {
         let path = format!("{}/{name}", kind.path(namespace));
         let response = self.send(Method::DELETE, &path, None).await?;
-        if response.status == StatusCode::NOT_FOUND { Ok(()) } else { check(&Method::DELETE, &path, response).map(drop) }
+        if response.status == StatusCode::NOT_FOUND {
+            Ok(())
+        } else {
+            check(&Method::DELETE, &path, response).map(drop)
+        }
     }
 
     /// Returns the body at a path, or `None` for the status 404.
     pub async fn read(&self, path: &str) -> Result<Option<Zeroizing<String>>> {
         let response = self.send(Method::GET, path, None).await?;
-        if response.status == StatusCode::NOT_FOUND { Ok(None) } else { check(&Method::GET, path, response).map(Some) }
+        if response.status == StatusCode::NOT_FOUND {
+            Ok(None)
+        } else {
+            check(&Method::GET, path, response).map(Some)
+        }
     }
 
     /// Sends JSON, and returns the object in the answer.
-    pub async fn write(&self, method: Method, path: &str, content_type: &str, body: &Value) -> Result<Object> {
-        let response = self.send(method.clone(), path, Some((content_type, body))).await?;
+    pub async fn write(
+        &self,
+        method: Method,
+        path: &str,
+        content_type: &str,
+        body: &Value,
+    ) -> Result<Object> {
+        let response = self
+            .send(method.clone(), path, Some((content_type, body)))
+            .await?;
         parse(path, &check(&method, path, response)?)
     }
 
     /// Sends a request. It only fails if there is no answer.
-    pub async fn send(&self, method: Method, path: &str, body: Option<(&str, &Value)>) -> Result<Response> {
+    pub async fn send(
+        &self,
+        method: Method,
+        path: &str,
+        body: Option<(&str, &Value)>,
+    ) -> Result<Response> {
         let request = Request::builder().method(method).uri(path);
         let request = match body {
-            Some((content_type, body)) => {
-                request.header(header::CONTENT_TYPE, content_type).body(Body::from(body.to_string().into_bytes()))
-            }
+            Some((content_type, body)) => request
+                .header(header::CONTENT_TYPE, content_type)
+                .body(Body::from(body.to_string().into_bytes())),
             None => request.body(Body::empty()),
         };
-        let request = request.map_err(|error| Error::new(format!("invalid request for `{path}`: {error}")))?;
+        let request = request
+            .map_err(|error| Error::new(format!("invalid request for `{path}`: {error}")))?;
         let exchange = async {
             let (head, body) = self.client.send(request).await?.into_parts();
             let body = body.collect().await?.to_bytes();
-            Ok::<_, kube::Error>(Response { status: head.status, body: String::from_utf8_lossy(&body).into_owned().into() })
+            Ok::<_, kube::Error>(Response {
+                status: head.status,
+                body: String::from_utf8_lossy(&body).into_owned().into(),
+            })
         };
         let problem = match tokio::time::timeout(REQUEST_TIMEOUT, exchange).await {
             Ok(Ok(response)) => return Ok(response),
             Ok(Err(error)) => format!("cannot reach {}: {}", self.server, root_cause(&error)),
-            Err(_) => format!("{} did not answer within {}", self.server, short(REQUEST_TIMEOUT)),
+            Err(_) => format!(
+                "{} did not answer within {}",
+                self.server,
+                short(REQUEST_TIMEOUT)
+            ),
         };
         Err(Error::unreachable(problem).next(UNREACHABLE_ADVICE))
     }
@@ -176,13 +262,26 @@ fn check(method: &Method, path: &str, response: Response) -> Result<Zeroizing<St
     }
     let details: Value = serde_json::from_str(&body).unwrap_or_default();
     let message = one_line(details["message"].as_str().unwrap_or(&body), 400);
-    let problem = format!("{method} {} answered {}: {message}", without_query(path), status.as_u16());
+    let problem = format!(
+        "{method} {} answered {}: {message}",
+        without_query(path),
+        status.as_u16()
+    );
     let is_temporary = status.is_server_error() || status == StatusCode::TOO_MANY_REQUESTS;
-    Err(if is_temporary { Error::unreachable(problem) } else { Error::new(problem) })
+    Err(if is_temporary {
+        Error::unreachable(problem)
+    } else {
+        Error::new(problem)
+    })
 }
 
 fn parse<T: serde::de::DeserializeOwned>(path: &str, body: &str) -> Result<T> {
-    serde_json::from_str(body).map_err(|_| Error::new(format!("the answer for {} is not an object", without_query(path))))
+    serde_json::from_str(body).map_err(|_| {
+        Error::new(format!(
+            "the answer for {} is not an object",
+            without_query(path)
+        ))
+    })
 }
 
 fn without_query(path: &str) -> &str {

@@ -1,4 +1,5 @@
-//! Objects of any kind. Most kinds that the commands read are custom resources, of which they need few fields.
+//! Objects of any kind. Most kinds that the commands read are custom resources, of which they need
+//! few fields.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -10,7 +11,8 @@ use zeroize::Zeroizing;
 use super::kinds::Kind;
 use crate::duration::parse_time;
 
-/// An object. It has no `Debug`, because it can be a Secret. Fields are selected by JSON pointers, such as `/spec/replicas`.
+/// An object. It has no `Debug`, because it can be a Secret. Fields are selected by JSON pointers,
+/// such as `/spec/replicas`.
 #[derive(Clone, Deserialize)]
 #[serde(transparent)]
 pub struct Object(pub Value);
@@ -29,8 +31,7 @@ pub struct Condition<'a> {
 impl Object {
     /// Creates an object in a namespace.
     pub fn new(kind: Kind, namespace: &str, name: &str, spec: Value) -> Self {
-        let mut object =
-            json!({ "apiVersion": kind.api_version, "kind": kind.name, "metadata": { "namespace": namespace, "name": name } });
+        let mut object = json!({ "apiVersion": kind.api_version, "kind": kind.name, "metadata": { "namespace": namespace, "name": name } });
         object["spec"] = spec;
         Self(object)
     }
@@ -47,7 +48,10 @@ impl Object {
 
     /// Returns `NAMESPACE/NAME`, or the name of an object without a namespace.
     pub fn qualified_name(&self) -> String {
-        self.namespace().map_or_else(|| self.name().to_owned(), |namespace| format!("{namespace}/{}", self.name()))
+        self.namespace().map_or_else(
+            || self.name().to_owned(),
+            |namespace| format!("{namespace}/{}", self.name()),
+        )
     }
 
     /// Returns the value of a label.
@@ -77,36 +81,61 @@ impl Object {
 
     /// Returns the items of a list, or none if it is missing.
     pub fn items(&self, pointer: &str) -> &[Value] {
-        self.0.pointer(pointer).and_then(Value::as_array).map_or(&[], Vec::as_slice)
+        self.0
+            .pointer(pointer)
+            .and_then(Value::as_array)
+            .map_or(&[], Vec::as_slice)
     }
 
     /// Returns the condition of a type, such as `Ready`.
     pub fn condition(&self, name: &str) -> Option<Condition<'_>> {
-        let condition = self.items("/status/conditions").iter().find(|condition| condition["type"] == name)?;
+        let condition = self
+            .items("/status/conditions")
+            .iter()
+            .find(|condition| condition["type"] == name)?;
         let text = |key: &str| condition[key].as_str().unwrap_or_default();
         let status = text("status").to_lowercase().parse().ok();
-        Some(Condition { status, reason: text("reason"), message: text("message") })
+        Some(Condition {
+            status,
+            reason: text("reason"),
+            message: text("message"),
+        })
     }
 
     /// Whether the condition `Ready` is true, and the controller has seen the current `spec`.
     pub fn is_ready(&self) -> bool {
-        self.is_observed() && self.condition("Ready").is_some_and(|ready| ready.status == Some(true))
+        self.is_observed()
+            && self
+                .condition("Ready")
+                .is_some_and(|ready| ready.status == Some(true))
     }
 
     /// Whether the status is that of the current `spec`, as far as the kind says so.
     pub fn is_observed(&self) -> bool {
-        self.0.pointer("/status/observedGeneration").is_none_or(|seen| seen.as_u64() >= self.number("/metadata/generation"))
+        self.0
+            .pointer("/status/observedGeneration")
+            .is_none_or(|seen| seen.as_u64() >= self.number("/metadata/generation"))
     }
 
     /// Whether this workload's `matchLabels` select a pod.
     pub fn selects(&self, pod: &Object) -> bool {
-        let labels = self.0.pointer("/spec/selector/matchLabels").and_then(Value::as_object);
+        let labels = self
+            .0
+            .pointer("/spec/selector/matchLabels")
+            .and_then(Value::as_object);
         self.namespace() == pod.namespace()
-            && labels.is_some_and(|labels| labels.iter().all(|(key, value)| pod.label(key) == value.as_str()))
+            && labels.is_some_and(|labels| {
+                labels
+                    .iter()
+                    .all(|(key, value)| pod.label(key) == value.as_str())
+            })
     }
 
     /// Returns a decoded value of a Secret.
     pub fn secret_value(&self, key: &str) -> Option<Zeroizing<Vec<u8>>> {
-        STANDARD.decode(self.0.get("data")?.get(key)?.as_str()?).ok().map(Zeroizing::new)
+        STANDARD
+            .decode(self.0.get("data")?.get(key)?.as_str()?)
+            .ok()
+            .map(Zeroizing::new)
     }
 }

@@ -1,4 +1,5 @@
-//! What the cloud and Talos say about a cluster: the conditions of the data source `inferadb_cluster`.
+//! What the cloud and Talos say about a cluster: the conditions of the data source
+//! `inferadb_cluster`.
 
 use std::collections::BTreeMap;
 
@@ -18,12 +19,20 @@ struct Condition {
 impl Health {
     /// Returns the message of a condition that is not true.
     pub fn problem(&self, name: &str) -> Option<&str> {
-        self.0.get(name).filter(|condition| condition.status != "True").map(|condition| condition.message.as_str())
+        self.0
+            .get(name)
+            .filter(|condition| condition.status != "True")
+            .map(|condition| condition.message.as_str())
     }
 
     /// Returns how many members of etcd are healthy, and how many there should be.
     pub fn etcd_members(&self) -> Option<(usize, usize)> {
-        let (healthy, total) = self.0.get("EtcdHealthy")?.message.strip_suffix(" members are healthy.")?.split_once(" of ")?;
+        let (healthy, total) = self
+            .0
+            .get("EtcdHealthy")?
+            .message
+            .strip_suffix(" members are healthy.")?
+            .split_once(" of ")?;
         Some((healthy.parse().ok()?, total.parse().ok()?))
     }
 }

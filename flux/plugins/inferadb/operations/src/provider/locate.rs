@@ -10,13 +10,23 @@ const VARIABLE: &str = "INFERADB_PROVIDER";
 /// Returns `$INFERADB_PROVIDER`, or else the binary next to this program or on `PATH`.
 pub(super) fn locate() -> Result<PathBuf> {
     if let Some(path) = inferadb_offline::path_from_env(VARIABLE) {
-        return std::path::absolute(&path).ok().filter(|path| path.is_file()).ok_or_else(|| {
-            Error::new(format!("`{}` is not a file", path.display())).next(format!("Correct or unset `{VARIABLE}`."))
-        });
+        return std::path::absolute(&path)
+            .ok()
+            .filter(|path| path.is_file())
+            .ok_or_else(|| {
+                Error::new(format!("`{}` is not a file", path.display()))
+                    .next(format!("Correct or unset `{VARIABLE}`."))
+            });
     }
-    let beside = std::env::current_exe().ok().map(|program| program.with_file_name(NAME));
-    let found = beside.filter(|path| path.is_file()).or_else(|| inferadb_offline::find_on_path(NAME));
+    let beside = std::env::current_exe()
+        .ok()
+        .map(|program| program.with_file_name(NAME));
+    let found = beside
+        .filter(|path| path.is_file())
+        .or_else(|| inferadb_offline::find_on_path(NAME));
     found.ok_or_else(|| {
-        Error::new(format!("cannot find `{NAME}`")).next(format!("Run `make install`, or set `{VARIABLE}` to the binary."))
+        Error::new(format!("cannot find `{NAME}`")).next(format!(
+            "Run `make install`, or set `{VARIABLE}` to the binary."
+        ))
     })
 }

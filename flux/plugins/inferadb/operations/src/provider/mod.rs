@@ -1,4 +1,5 @@
-//! The provider's binary. It has the clouds' SDKs, so everything that needs a cloud's API is one of its commands.
+//! The provider's binary. It has the clouds' SDKs, so everything that needs a cloud's API is one of
+//! its commands.
 
 mod health;
 mod locate;
@@ -33,7 +34,8 @@ impl Provider {
         Program::new(&self.path).arg(name)
     }
 
-    /// Prepares a command that calls the cloud of a cluster. Google's credentials do not select a project.
+    /// Prepares a command that calls the cloud of a cluster. Google's credentials do not select a
+    /// project.
     pub fn command_for(&self, cluster: &Cluster, name: &str) -> Program {
         match &cluster.gcp_project {
             Some(project) => self.command(name).env("GOOGLE_PROJECT", project),
@@ -41,14 +43,22 @@ impl Provider {
         }
     }
 
-    /// Returns an admin's kubeconfig. It lasts longer than the longest wait of a command, and is not stored.
+    /// Returns an admin's kubeconfig. It lasts longer than the longest wait of a command, and is
+    /// not stored.
     pub async fn kubeconfig(&self, cluster: &Cluster) -> Result<Secret> {
-        self.command_for(cluster, "kubeconfig").args([&cluster.id(), "--ttl", "3h"]).output().await
+        self.command_for(cluster, "kubeconfig")
+            .args([&cluster.id(), "--ttl", "3h"])
+            .output()
+            .await
     }
 
     /// Asks the cloud and Talos about a cluster.
     pub async fn health(&self, cluster: &Cluster) -> Result<Health> {
-        let conditions = self.command_for(cluster, "health").arg(cluster.id()).output().await?;
+        let conditions = self
+            .command_for(cluster, "health")
+            .arg(cluster.id())
+            .output()
+            .await?;
         serde_json::from_str(conditions.expose())
             .map_err(|error| Error::new(format!("the provider printed invalid JSON: {error}")))
     }
@@ -56,5 +66,7 @@ impl Provider {
 
 /// Whether a command of the provider has failed because the account has no such cluster.
 pub fn is_missing_cluster(error: &Error) -> bool {
-    error.problem().lines().next().is_some_and(|summary| summary.contains("Cluster `") && summary.ends_with("` does not exist"))
+    error.problem().lines().next().is_some_and(|summary| {
+        summary.contains("Cluster `") && summary.ends_with("` does not exist")
+    })
 }

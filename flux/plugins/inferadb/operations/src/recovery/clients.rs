@@ -1,4 +1,5 @@
-//! Keeps engine and control away from the database. A lock cannot do that, because `fdbrestore` needs it unlocked and empty.
+//! Keeps engine and control away from the database. A lock cannot do that, because `fdbrestore`
+//! needs it unlocked and empty.
 
 use serde_json::json;
 
@@ -16,17 +17,38 @@ pub(super) async fn disconnect(region: &Region) -> Result<()> {
         "endpointSelector": { "matchLabels": { CLIENT_LABEL: "true" } },
         "egressDeny": [{ "toEndpoints": [{ "matchLabels": { SERVER_LABEL.0: SERVER_LABEL.1 } }] }],
     });
-    region.api.apply(kinds::CILIUM_POLICY, &Object::new(kinds::CILIUM_POLICY, NAMESPACE, POLICY, spec)).await.map(drop)
+    region
+        .api
+        .apply(
+            kinds::CILIUM_POLICY,
+            &Object::new(kinds::CILIUM_POLICY, NAMESPACE, POLICY, spec),
+        )
+        .await
+        .map(drop)
 }
 
 pub(super) async fn reconnect(region: &Region) -> Result<()> {
-    region.api.delete(kinds::CILIUM_POLICY, Some(NAMESPACE), POLICY).await
+    region
+        .api
+        .delete(kinds::CILIUM_POLICY, Some(NAMESPACE), POLICY)
+        .await
 }
 
 /// Their caches have the replaced data.
 pub(super) async fn restart(region: &Region) -> Result<()> {
-    for pod in region.api.list_where(kinds::POD, Some(NAMESPACE), &format!("labelSelector={CLIENT_LABEL}%3Dtrue")).await? {
-        region.api.delete(kinds::POD, Some(NAMESPACE), pod.name()).await?;
+    for pod in region
+        .api
+        .list_where(
+            kinds::POD,
+            Some(NAMESPACE),
+            &format!("labelSelector={CLIENT_LABEL}%3Dtrue"),
+        )
+        .await?
+    {
+        region
+            .api
+            .delete(kinds::POD, Some(NAMESPACE), pod.name())
+            .await?;
     }
     Ok(())
 }

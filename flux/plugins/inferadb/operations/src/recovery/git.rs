@@ -1,5 +1,5 @@
-//! The roles in Git. The commit is built on the remote branch in a temporary folder, so the state of the user's checkout neither
-//! blocks a failover nor gets into it.
+//! The roles in Git. The commit is built on the remote branch in a temporary folder, so the state
+//! of the user's checkout neither blocks a failover nor gets into it.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -26,11 +26,21 @@ pub(crate) struct Branch {
 
 impl Branch {
     pub(crate) async fn fetch(fleet: &Fleet, region: &Region) -> Result<Self> {
-        let folder = blocking(|| TempDir::new().map_err(|error| Error::new(format!("cannot create a folder: {error}")))).await?;
-        let mut branch = Self { root: fleet.root.clone(), name: region.synced_branch().await?, commit: String::new(), folder };
+        let folder = blocking(|| {
+            TempDir::new().map_err(|error| Error::new(format!("cannot create a folder: {error}")))
+        })
+        .await?;
+        let mut branch = Self {
+            root: fleet.root.clone(),
+            name: region.synced_branch().await?,
+            commit: String::new(),
+            folder,
+        };
         branch.commit = branch.head().await?;
         output(branch.in_copy("read-tree").arg(&branch.commit)).await?;
-        tokio::fs::create_dir(branch.tree()).await.map_err(|error| Error::file("create", &branch.tree(), error))?;
+        tokio::fs::create_dir(branch.tree())
+            .await
+            .map_err(|error| Error::file("create", &branch.tree(), error))?;
         output(branch.in_copy("checkout-index").arg("--all")).await?;
         Ok(branch)
     }
@@ -42,15 +52,25 @@ impl Branch {
         blocking(move || Ok(!Fleet::read(tree)?.cluster(&name)?.is_standby())).await
     }
 
-    /// Commits and pushes the roles, unless the branch has them. If it is protected, the commit goes to another branch.
+    /// Commits and pushes the roles, unless the branch has them. If it is protected, the commit
+    /// goes to another branch.
     pub(crate) async fn activate(&mut self, cluster: &Cluster) -> Result<()> {
         let tree = self.tree();
-        let Cluster { environment, region, .. } = cluster.clone();
+        let Cluster {
+            environment,
+            region,
+            ..
+        } = cluster.clone();
         let message = format!("Fail over {environment} to {region}");
         let proposal = format!("failover/{environment}-{region}");
         let paths = blocking(move || {
-            let files = Environment::open(&tree, &environment)?.with_active_region(&region)?.into_iter();
-            files.filter(|file| file.stale_line.is_some()).map(|file| Ok(file.write(&tree).map(|()| file.path)?)).collect()
+            let files = Environment::open(&tree, &environment)?
+                .with_active_region(&region)?
+                .into_iter();
+            files
+                .filter(|file| file.stale_line.is_some())
+                .map(|file| Ok(file.write(&tree).map(|()| file.path)?))
+                .collect()
         });
         let paths: Vec<String> = paths.await?;
         if paths.is_empty() {
@@ -58,19 +78,42 @@ impl Branch {
         }
         output(self.in_copy("update-index").arg("--").args(paths)).await?;
         let tree = output(self.in_copy("write-tree")).await?;
-        let signs = output(self.git("config").args(["--bool", "commit.gpgSign"])).await.is_ok_and(|value| value == "true");
-        let commit = self.git("commit-tree").args(signs.then_some("-S")).args(["-p", &self.commit, "-m", &message, &tree]);
+        let signs = output(self.git("config").args(["--bool", "commit.gpgSign"]))
+            .await
+            .is_ok_and(|value| value == "true");
+        let commit = self.git("commit-tree").args(signs.then_some("-S")).args([
+            "-p",
+            &self.commit,
+            "-m",
+            &message,
+            &tree,
+        ]);
         let commit = output(commit).await?;
-        if let Err(refusal) = output(self.git("push").args(["origin", &format!("{commit}:refs/heads/{}", self.name)])).await {
-            output(self.git("push").args(["origin", &format!("+{commit}:refs/heads/{proposal}")])).await?;
-            return Err(refusal.next(format!("Merge the branch `{proposal}`, and run the command again.")));
+        if let Err(refusal) = output(
+            self.git("push")
+                .args(["origin", &format!("{commit}:refs/heads/{}", self.name)]),
+        )
+        .await
+        {
+            output(
+                self.git("push")
+                    .args(["origin", &format!("+{commit}:refs/heads/{proposal}")]),
+            )
+            .await?;
+            return Err(refusal.next(format!(
+                "Merge the branch `{proposal}`, and run the command again."
+            )));
         }
-        Step::done(&format!("Pushed \"{message}\" to {}. Run `git pull` to get it", self.name));
+        Step::done(&format!(
+            "Pushed \"{message}\" to {}. Run `git pull` to get it",
+            self.name
+        ));
         self.commit = commit;
         Ok(())
     }
 
-    /// Unpins the role of a cluster once it has this commit or a later one. Before that, Flux would restore the old role.
+    /// Unpins the role of a cluster once it has this commit or a later one. Before that, Flux would
+    /// restore the old role.
     pub(crate) async fn hand_over(&self, region: &Region, timeout: Duration) -> Result<()> {
         if !region.assignment().await?.is_pinned {
             return Ok(());
@@ -80,7 +123,11 @@ impl Branch {
         wait_until(&step, timeout, async || {
             let applied = region.applied_commit().await?;
             let is_current = applied == self.commit || applied == self.head().await?;
-            Ok(if is_current { Poll::Done(()) } else { Poll::Pending(format!("it has not applied {} of `origin`", self.name)) })
+            Ok(if is_current {
+                Poll::Done(())
+            } else {
+                Poll::Pending(format!("it has not applied {} of `origin`", self.name))
+            })
         })
         .await?;
         region.unpin().await?;
@@ -90,7 +137,12 @@ impl Branch {
 
     async fn head(&self) -> Result<String> {
         let tracking = format!("refs/remotes/origin/{}", self.name);
-        output(self.git("fetch").args(["--quiet", "origin", &format!("+refs/heads/{}:{tracking}", self.name)])).await?;
+        output(self.git("fetch").args([
+            "--quiet",
+            "origin",
+            &format!("+refs/heads/{}:{tracking}", self.name),
+        ]))
+        .await?;
         output(self.git("rev-parse").arg(tracking)).await
     }
 
@@ -103,7 +155,9 @@ impl Branch {
     }
 
     fn in_copy(&self, command: &str) -> Program {
-        self.git(command).env("GIT_INDEX_FILE", self.folder.path().join("index")).env("GIT_WORK_TREE", self.tree())
+        self.git(command)
+            .env("GIT_INDEX_FILE", self.folder.path().join("index"))
+            .env("GIT_WORK_TREE", self.tree())
     }
 }
 

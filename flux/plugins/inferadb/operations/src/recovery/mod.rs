@@ -1,7 +1,8 @@
 //! Failover, failback and restore.
 //!
-//! Each has `prepare`, which checks and changes nothing, and `run`. A step looks before it acts. What cannot be seen afterwards
-//! is in the database's key `operation`, so the next run finishes a killed one (`docs/architecture-decisions/0075`).
+//! Each has `prepare`, which checks and changes nothing, and `run`. A step looks before it acts.
+//! What cannot be seen afterwards is in the database's key `operation`, so the next run finishes a
+//! killed one (`docs/architecture-decisions/0075`).
 
 mod clients;
 mod failback;

@@ -39,9 +39,18 @@ pub(crate) struct Plan {
 
 impl Report for Plan {
     fn text(&self) -> String {
-        let steps = (1..).zip(&self.steps).map(|(number, step)| format!("  {number}. {step}\n"));
-        let warnings = self.warnings.iter().map(|warning| format!("\n! {warning}\n"));
-        format!("{}\n\n{}", self.title, steps.chain(warnings).collect::<String>())
+        let steps = (1..)
+            .zip(&self.steps)
+            .map(|(number, step)| format!("  {number}. {step}\n"));
+        let warnings = self
+            .warnings
+            .iter()
+            .map(|warning| format!("\n! {warning}\n"));
+        format!(
+            "{}\n\n{}",
+            self.title,
+            steps.chain(warnings).collect::<String>()
+        )
     }
 }
 
@@ -58,5 +67,9 @@ impl RecoveryArgs {
 
 /// Adds the usual next step to an error after the first change.
 pub(crate) fn resumable(error: Error) -> Error {
-    if error.next_step().is_some() { error } else { error.next("Run the command again to resume.") }
+    if error.next_step().is_some() {
+        error
+    } else {
+        error.next("Run the command again to resume.")
+    }
 }

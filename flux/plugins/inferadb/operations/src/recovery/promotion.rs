@@ -17,7 +17,11 @@ pub(crate) struct Promotion {
 }
 
 /// Reverses the replication, without loss.
-pub(super) async fn switch(target: &Region, source: Database<'_>, timeout: Duration) -> Result<Promotion> {
+pub(super) async fn switch(
+    target: &Region,
+    source: Database<'_>,
+    timeout: Duration,
+) -> Result<Promotion> {
     let database = target.database();
     let step = Step::start(format!("Switching to {}", target.name()));
     let started = Instant::now();
@@ -28,7 +32,8 @@ pub(super) async fn switch(target: &Region, source: Database<'_>, timeout: Durat
         let Replication::Switched(version) = database.replication().await? else {
             return target.link().switch().await.map(Poll::Done);
         };
-        // `fdbdr switch` cannot resume from here. A reverse replication that starts after the unlock would miss commits.
+        // `fdbdr switch` cannot resume from here. A reverse replication that starts after the
+        // unlock would miss commits.
         match source.replication().await? {
             Replication::Submitted => return Ok(Poll::Pending("the reverse replication has not started".to_owned())),
             reverse if !reverse.is_running() && started.elapsed() < Link::TIMEOUT => {
@@ -41,16 +46,29 @@ pub(super) async fn switch(target: &Region, source: Database<'_>, timeout: Durat
     })
     .await
     .map_err(|error| error.next("Both databases may be locked. Run the command again, with `--promote` if this repeats."))?;
-    step.finish(format!("{} has all commits, and accepts writes", target.name()));
-    Ok(Promotion { lost_since: None, lag: Duration::ZERO })
+    step.finish(format!(
+        "{} has all commits, and accepts writes",
+        target.name()
+    ));
+    Ok(Promotion {
+        lost_since: None,
+        lag: Duration::ZERO,
+    })
 }
 
-/// Locks the old database if it is reachable, waits at most `patience` for its last commits, and returns what is missing then.
-pub(super) async fn fence(target: &Region, source: Option<Database<'_>>, patience: Duration) -> Result<Promotion> {
+/// Locks the old database if it is reachable, waits at most `patience` for its last commits, and
+/// returns what is missing then.
+pub(super) async fn fence(
+    target: &Region,
+    source: Option<Database<'_>>,
+    patience: Duration,
+) -> Result<Promotion> {
     let database = target.database();
     if let Some(source) = source {
         let step = Step::start("Locking the old database");
-        source.lock().await.map_err(|error| error.next("To promote without the lock, run the command with `--no-lock`."))?;
+        source.lock().await.map_err(|error| {
+            error.next("To promote without the lock, run the command with `--no-lock`.")
+        })?;
         step.finish("The old database is locked");
     }
     let heartbeat = last_heartbeat(target).await?;
@@ -60,11 +78,18 @@ pub(super) async fn fence(target: &Region, source: Option<Database<'_>>, patienc
         (Replication::Complete, Some(source)) => {
             let last = source.write_heartbeat().await?;
             let step = Step::start("Waiting for the last commits");
-            wait_until(&step, patience, async || target.has_commits_until(last).await).await.is_ok()
+            wait_until(&step, patience, async || {
+                target.has_commits_until(last).await
+            })
+            .await
+            .is_ok()
         }
         _ => false,
     };
-    Ok(Promotion { lost_since: (!is_complete).then_some(heartbeat), lag })
+    Ok(Promotion {
+        lost_since: (!is_complete).then_some(heartbeat),
+        lag,
+    })
 }
 
 /// Ends the replication without the old database. This cannot be undone.
@@ -83,7 +108,10 @@ pub(super) async fn promote(target: &Region) -> Result<()> {
 
 pub(super) async fn last_heartbeat(target: &Region) -> Result<Timestamp> {
     target.state().await?.heartbeat.ok_or_else(|| {
-        Error::new(format!("the copy in {} has no heartbeat, so its age is unknown", target.name()))
-            .next("If you know its age, follow the manual steps in docs/runbooks/region-failover.md.")
+        Error::new(format!(
+            "the copy in {} has no heartbeat, so its age is unknown",
+            target.name()
+        ))
+        .next("If you know its age, follow the manual steps in docs/runbooks/region-failover.md.")
     })
 }

@@ -23,14 +23,18 @@ pub(crate) struct Region {
 }
 
 impl Region {
-    /// Connects to the Kubernetes API. This needs nothing of another region, and no Terraform state.
+    /// Connects to the Kubernetes API. This needs nothing of another region, and no Terraform
+    /// state.
     pub(crate) async fn connect(cluster: &Cluster) -> Result<Self> {
         let provider = Provider::locate()?;
         let api = before(Instant::now() + CONNECT_TIMEOUT, async {
             let api = Kubernetes::connect(&provider, cluster).await?;
             api.read("/version").await.map(|_| api)
         });
-        Ok(Self { cluster: cluster.clone(), api: api.await.map_err(|error| error.context(&cluster.name))? })
+        Ok(Self {
+            cluster: cluster.clone(),
+            api: api.await.map_err(|error| error.context(&cluster.name))?,
+        })
     }
 
     pub(crate) fn name(&self) -> &str {
@@ -51,24 +55,38 @@ impl Region {
 
     pub(crate) async fn state(&self) -> Result<State> {
         self.database().state().await.map_err(|error| {
-            let next = error.next_step().unwrap_or("Follow docs/runbooks/fdb-cluster-recovery.md, and run the command again.");
-            error.clone().context(format!("cannot read the database of {}", self.name())).next(next)
+            let next = error.next_step().unwrap_or(
+                "Follow docs/runbooks/fdb-cluster-recovery.md, and run the command again.",
+            );
+            error
+                .clone()
+                .context(format!("cannot read the database of {}", self.name()))
+                .next(next)
         })
     }
 
     /// Returns the error for a command that must wait until another one is finished.
     pub(crate) fn busy(&self, operation: &Operation) -> Error {
-        let Cluster { name, environment, region, .. } = &self.cluster;
+        let Cluster {
+            name,
+            environment,
+            region,
+            ..
+        } = &self.cluster;
         let (noun, arguments) = match operation {
-            Operation::Failover { .. } | Operation::Restored => ("failover", format!("{environment} --to {region}")),
+            Operation::Failover { .. } | Operation::Restored => {
+                ("failover", format!("{environment} --to {region}"))
+            }
             Operation::Failback { .. } => ("failback", format!("{environment} --region {region}")),
             Operation::EndOfDrill => ("drill", "--clean-up".to_owned()),
             Operation::Restore(progress) => ("restore", format!("{name} {}", progress.request)),
         };
-        Error::new(format!("the {noun} of {name} is not finished")).next(format!("Run `flux inferadb {noun} {arguments}` first."))
+        Error::new(format!("the {noun} of {name} is not finished"))
+            .next(format!("Run `flux inferadb {noun} {arguments}` first."))
     }
 
-    /// Whether this standby gets commits from `source`. Its own status cannot tell: it stays the same when the link is cut.
+    /// Whether this standby gets commits from `source`. Its own status cannot tell: it stays the
+    /// same when the link is cut.
     pub(super) async fn follows(&self, source: Database<'_>, step: &Step) -> Result<bool> {
         if !source.feeds_a_standby().await? {
             return Ok(false);
@@ -88,9 +106,9 @@ impl Region {
     pub(super) async fn has_commits_until(&self, time: Timestamp) -> Result<Poll<()>> {
         Ok(match self.database().state().await?.heartbeat {
             Some(heartbeat) if heartbeat >= time => Poll::Done(()),
-            Some(heartbeat) if time.since(heartbeat) > Duration::from_secs(10) => {
-                Poll::Pending(format!("{} is {} behind", self.name(), short(time.since(heartbeat))))
-            }
+            Some(heartbeat) if time.since(heartbeat) > Duration::from_secs(10) => Poll::Pending(
+                format!("{} is {} behind", self.name(), short(time.since(heartbeat))),
+            ),
             _ => Poll::Pending(format!("waiting for a new heartbeat in {}", self.name())),
         })
     }
@@ -101,9 +119,18 @@ impl Region {
         let current = self.database().commit().await?;
         let name = wait_until(&step, timeout, async || {
             Ok(match self.database().backup_status("default").await? {
-                BackupStatus::Running { name: Some(name), latest: Some(point) } if point.version >= current => Poll::Done(name),
-                BackupStatus::Running { name: Some(_), latest: Some(_) } => Poll::Pending("writing the log".to_owned()),
-                BackupStatus::Running { name: Some(_), latest: None } => Poll::Pending("writing the first snapshot".to_owned()),
+                BackupStatus::Running {
+                    name: Some(name),
+                    latest: Some(point),
+                } if point.version >= current => Poll::Done(name),
+                BackupStatus::Running {
+                    name: Some(_),
+                    latest: Some(_),
+                } => Poll::Pending("writing the log".to_owned()),
+                BackupStatus::Running {
+                    name: Some(_),
+                    latest: None,
+                } => Poll::Pending("writing the first snapshot".to_owned()),
                 _ => Poll::Pending("waiting for the agents to start a backup".to_owned()),
             })
         })

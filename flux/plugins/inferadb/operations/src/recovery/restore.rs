@@ -7,8 +7,8 @@ use super::options::Plan;
 use super::region::Region;
 use super::role::Role;
 use crate::database::{
-    Backup, BackupStatus, Bucket, MAX_BACKUP_LAG, Operation, Replication, RestoreProgress, RestoreStage, RestoreState, State,
-    Timestamp,
+    Backup, BackupStatus, Bucket, MAX_BACKUP_LAG, Operation, Replication, RestoreProgress,
+    RestoreStage, RestoreState, State, Timestamp,
 };
 use crate::error::{Error, Result};
 use crate::fleet::Cluster;
@@ -36,26 +36,39 @@ pub(crate) struct Restore<'a> {
 }
 
 impl<'a> Restore<'a> {
-    /// Returns the restore that can be aborted. Fails for one that has all data, which clients may already use.
+    /// Returns the restore that can be aborted. Fails for one that has all data, which clients may
+    /// already use.
     pub(crate) async fn under_way(region: &'a Region) -> Result<Option<Self>> {
-        let restore = Self::unfinished(region, region.assignment().await?.role, &region.state().await?)?;
+        let restore = Self::unfinished(
+            region,
+            region.assignment().await?.role,
+            &region.state().await?,
+        )?;
         if let Some(Self { progress, .. }) = &restore
             && progress.stage == RestoreStage::Replacing
             && region.backups().restore_state(&progress.tag).await? == RestoreState::Completed
         {
             let name = region.name();
             let request = &progress.request;
-            return Err(Error::new(format!("cannot abort: the data of {name} is already restored"))
-                .next(format!("Finish with `flux inferadb restore {name} {request}`. You can then restore again.")));
+            return Err(Error::new(format!(
+                "cannot abort: the data of {name} is already restored"
+            ))
+            .next(format!(
+                "Finish with `flux inferadb restore {name} {request}`. You can then restore again."
+            )));
         }
         Ok(restore)
     }
 
     fn unfinished(region: &'a Region, role: Role, state: &State) -> Result<Option<Self>> {
         match &state.operation {
-            Some(Operation::Restore(progress)) => {
-                Ok(Some(Self { region, role, progress: progress.clone(), size: None, is_empty: state.is_empty }))
-            }
+            Some(Operation::Restore(progress)) => Ok(Some(Self {
+                region,
+                role,
+                progress: progress.clone(),
+                size: None,
+                is_empty: state.is_empty,
+            })),
             // The active region can be lost during a failback.
             None | Some(Operation::Restored | Operation::Failback { .. }) => Ok(None),
             Some(operation) => Err(region.busy(operation)),
@@ -70,35 +83,64 @@ impl<'a> Restore<'a> {
         let state = region.state().await?;
         let is_empty = state.is_empty;
         let earlier = Self::unfinished(region, role, &state)?;
-        if let Some(progress) = state.served_restore.filter(|it| it.request == request.options && state.operation.is_none()) {
-            return Ok(Self { region, role, progress, size: None, is_empty });
+        if let Some(progress) = state
+            .served_restore
+            .filter(|it| it.request == request.options && state.operation.is_none())
+        {
+            return Ok(Self {
+                region,
+                role,
+                progress,
+                size: None,
+                is_empty,
+            });
         }
         let (stage, undo) = match earlier {
-            Some(earlier) if earlier.progress.stage == RestoreStage::Aborted => (RestoreStage::Replacing, earlier.progress.undo),
+            Some(earlier) if earlier.progress.stage == RestoreStage::Aborted => {
+                (RestoreStage::Replacing, earlier.progress.undo)
+            }
             Some(earlier) if earlier.progress.request == request.options => return Ok(earlier),
             Some(earlier) => {
-                return Err(Error::new(format!("another restore of {name} is not finished"))
-                    .next(format!("Resume it with `{}`, or stop it with `--abort`.", earlier.progress.request)));
+                return Err(
+                    Error::new(format!("another restore of {name} is not finished")).next(format!(
+                        "Resume it with `{}`, or stop it with `--abort`.",
+                        earlier.progress.request
+                    )),
+                );
             }
             None => match database.backup_status("default").await? {
-                BackupStatus::Running { name, latest: Some(point) } if point.lag < MAX_BACKUP_LAG => {
-                    (RestoreStage::Preparing, name)
-                }
+                BackupStatus::Running {
+                    name,
+                    latest: Some(point),
+                } if point.lag < MAX_BACKUP_LAG => (RestoreStage::Preparing, name),
                 _ => (RestoreStage::Preparing, None),
             },
         };
         let bucket = Bucket::of(request.origin, &region.cluster)?;
         step.update(format!("reading {}", bucket.name));
-        let (backup, version, time) = select(region, &bucket, &request).await?.ok_or_else(|| {
-            Error::new(format!("no backup in `{}` matches `{}`", bucket.name, request.options))
-                .next(format!("Run `flux inferadb backup list {name} --from {}`.", request.origin.region))
-        })?;
-        let newer = state.heartbeat.filter(|heartbeat| request.time.is_none() && time.is_some_and(|time| *heartbeat > time));
+        let (backup, version, time) =
+            select(region, &bucket, &request).await?.ok_or_else(|| {
+                Error::new(format!(
+                    "no backup in `{}` matches `{}`",
+                    bucket.name, request.options
+                ))
+                .next(format!(
+                    "Run `flux inferadb backup list {name} --from {}`.",
+                    request.origin.region
+                ))
+            })?;
+        let newer = state.heartbeat.filter(|heartbeat| {
+            request.time.is_none() && time.is_some_and(|time| *heartbeat > time)
+        });
         if let Some(heartbeat) = newer
             && database.replication().await? == Replication::Complete
         {
-            return Err(Error::new(format!("{name} has all commits until {heartbeat}, which is later than the backup"))
-                .next("Promote it with `flux inferadb failover`. To go back on purpose, pass a time."));
+            return Err(Error::new(format!(
+                "{name} has all commits until {heartbeat}, which is later than the backup"
+            ))
+            .next(
+                "Promote it with `flux inferadb failover`. To go back on purpose, pass a time.",
+            ));
         }
         step.update(format!("checking the files of {}", backup.name));
         let url = bucket.url(&backup.name);
@@ -111,35 +153,78 @@ impl<'a> Restore<'a> {
 
         let tag = format!("restore-{}", database.now().await?.0);
         let undo = undo.filter(|_| !is_empty || stage == RestoreStage::Replacing);
-        let progress =
-            RestoreProgress { request: request.options, stage, tag, backup: backup.name.clone(), url, version, time, undo };
-        Ok(Self { region, role, progress, size: Some(backup.bytes), is_empty })
+        let progress = RestoreProgress {
+            request: request.options,
+            stage,
+            tag,
+            backup: backup.name.clone(),
+            url,
+            version,
+            time,
+            undo,
+        };
+        Ok(Self {
+            region,
+            role,
+            progress,
+            size: Some(backup.bytes),
+            is_empty,
+        })
     }
 
     pub(crate) fn plan(&self) -> Plan {
         let name = self.region.name();
-        let RestoreProgress { backup, time, undo, stage, .. } = &self.progress;
+        let RestoreProgress {
+            backup,
+            time,
+            undo,
+            stage,
+            ..
+        } = &self.progress;
         let time = time.map_or_else(|| "its end".to_owned(), |time| time.to_string());
-        let size = self.size.map(|size| format!(" ({})", bytes(size))).unwrap_or_default();
-        let mut plan = Plan { title: format!("Restore {name} from the backup {backup}{size}, as of {time}."), ..Plan::default() };
+        let size = self
+            .size
+            .map(|size| format!(" ({})", bytes(size)))
+            .unwrap_or_default();
+        let mut plan = Plan {
+            title: format!("Restore {name} from the backup {backup}{size}, as of {time}."),
+            ..Plan::default()
+        };
         if *stage == RestoreStage::Serving {
-            plan.steps.push("Run the smoke test, and wait for the new backup. An earlier run has restored the data".to_owned());
+            plan.steps.push(
+                "Run the smoke test, and wait for the new backup. An earlier run has restored \
+                 the data"
+                    .to_owned(),
+            );
             return plan;
         }
         if *stage == RestoreStage::Preparing {
             plan.steps.push("Disconnect engine and control".to_owned());
-            plan.steps.extend(undo.iter().map(|undo| format!("Wait until the backup {undo} has the current data")));
-            plan.steps.push("Stop the backup and the replication".to_owned());
+            plan.steps.extend(
+                undo.iter()
+                    .map(|undo| format!("Wait until the backup {undo} has the current data")),
+            );
+            plan.steps
+                .push("Stop the backup and the replication".to_owned());
         }
-        plan.steps.push(format!("Delete all data in {name}, and restore"));
+        plan.steps
+            .push(format!("Delete all data in {name}, and restore"));
         plan.steps.push(match self.role {
-            Role::Active => "Restart engine and control, start a new backup, and run the smoke test".to_owned(),
-            Role::Standby => "Lock the database until `flux inferadb failover` promotes it".to_owned(),
+            Role::Active => {
+                "Restart engine and control, start a new backup, and run the smoke test".to_owned()
+            }
+            Role::Standby => {
+                "Lock the database until `flux inferadb failover` promotes it".to_owned()
+            }
         });
         if undo.is_none() && !self.is_empty && *stage == RestoreStage::Preparing {
-            plan.warnings.push(format!("{name} has no current backup, so this restore cannot be undone."));
+            plan.warnings.push(format!(
+                "{name} has no current backup, so this restore cannot be undone."
+            ));
         }
-        plan.warnings.push(format!("Ctrl-C does not stop the restore. `flux inferadb restore {name} --abort` does."));
+        plan.warnings.push(format!(
+            "Ctrl-C does not stop the restore. `flux inferadb restore {name} --abort` does."
+        ));
         plan
     }
 
@@ -155,7 +240,8 @@ impl<'a> Restore<'a> {
         if self.progress.stage == RestoreStage::Preparing {
             // The policy takes a moment, and the backup must have the last commit.
             database.lock().await?;
-            if self.progress.undo.is_some() && database.backup_status("default").await?.is_running() {
+            if self.progress.undo.is_some() && database.backup_status("default").await?.is_running()
+            {
                 region.await_backup(timeout).await?;
             }
             // The version can jump. A standby keeps the replaced data.
@@ -163,18 +249,22 @@ impl<'a> Restore<'a> {
             database.abort_replication().await?;
             self.record(RestoreStage::Replacing).await?;
         }
-        let RestoreProgress { tag, url, version, .. } = &self.progress;
+        let RestoreProgress {
+            tag, url, version, ..
+        } = &self.progress;
         let step = Step::start(format!("Restoring {}", region.name()));
         if backups.restore_state(tag).await? == RestoreState::NotStarted {
             database.empty().await?;
             backups.start_restore(tag, url, *version).await?;
         }
-        wait_until(&step, timeout, async || match backups.restore_state(tag).await? {
-            RestoreState::Completed => Ok(Poll::Done(())),
-            RestoreState::Running(progress) => Ok(Poll::Pending(progress)),
-            RestoreState::NotStarted | RestoreState::Aborted => {
-                Err(Error::new("somebody has aborted the restore")
-                    .next("Run the command with `--abort`, and then restore again."))
+        wait_until(&step, timeout, async || {
+            match backups.restore_state(tag).await? {
+                RestoreState::Completed => Ok(Poll::Done(())),
+                RestoreState::Running(progress) => Ok(Poll::Pending(progress)),
+                RestoreState::NotStarted | RestoreState::Aborted => {
+                    Err(Error::new("somebody has aborted the restore")
+                        .next("Run the command with `--abort`, and then restore again."))
+                }
             }
         })
         .await?;
@@ -182,7 +272,12 @@ impl<'a> Restore<'a> {
         clients::restart(region).await?;
         clients::reconnect(region).await?;
         if self.role == Role::Active {
-            database.remember_restore(&RestoreProgress { stage: RestoreStage::Serving, ..self.progress.clone() }).await?;
+            database
+                .remember_restore(&RestoreProgress {
+                    stage: RestoreStage::Serving,
+                    ..self.progress.clone()
+                })
+                .await?;
             return database.finish_operation().await;
         }
         database.lock().await?;
@@ -204,26 +299,52 @@ impl<'a> Restore<'a> {
             clients::reconnect(self.region).await?;
             return database.finish_operation().await;
         }
-        self.region.backups().abort_restore(&self.progress.tag).await?;
+        self.region
+            .backups()
+            .abort_restore(&self.progress.tag)
+            .await?;
         database.lock().await?;
         self.record(RestoreStage::Aborted).await
     }
 
     async fn record(&mut self, stage: RestoreStage) -> Result<()> {
         self.progress.stage = stage;
-        self.region.database().set_operation(&Operation::Restore(self.progress.clone())).await
+        self.region
+            .database()
+            .set_operation(&Operation::Restore(self.progress.clone()))
+            .await
     }
 }
 
 /// Returns the newest backup that matches, with the version and its time.
-async fn select(region: &Region, bucket: &Bucket, request: &Request<'_>) -> Result<Option<(Backup, i64, Option<Timestamp>)>> {
-    let is_candidate = |name: &String| request.backup.map_or(!name.ends_with("-saved"), |wanted| wanted == name);
+async fn select(
+    region: &Region,
+    bucket: &Bucket,
+    request: &Request<'_>,
+) -> Result<Option<(Backup, i64, Option<Timestamp>)>> {
+    let is_candidate = |name: &String| {
+        request
+            .backup
+            .map_or(!name.ends_with("-saved"), |wanted| wanted == name)
+    };
     // Describing a backup lists all its files, so older ones are only read if they are needed.
-    for name in region.backups().names(bucket).await?.into_iter().rev().filter(is_candidate) {
+    for name in region
+        .backups()
+        .names(bucket)
+        .await?
+        .into_iter()
+        .rev()
+        .filter(is_candidate)
+    {
         let backup = region.backups().describe(bucket, name).await?;
         let point = match request.time {
-            Some(time) => backup.at(time).map(|point| (point.version, Some(point.time))),
-            None => backup.versions.as_ref().map(|versions| (*versions.end(), backup.period().map(|(_, end)| end))),
+            Some(time) => backup
+                .at(time)
+                .map(|point| (point.version, Some(point.time))),
+            None => backup
+                .versions
+                .as_ref()
+                .map(|versions| (*versions.end(), backup.period().map(|(_, end)| end))),
         };
         if let Some((version, time)) = point {
             return Ok(Some((backup, version, time)));
@@ -232,11 +353,19 @@ async fn select(region: &Region, bucket: &Bucket, request: &Request<'_>) -> Resu
     Ok(None)
 }
 
-/// Fails if the data cannot fit. Writes stop when a disk is 95% full, which would leave the restore stuck.
+/// Fails if the data cannot fit. Writes stop when a disk is 95% full, which would leave the restore
+/// stuck.
 async fn check_capacity(region: &Region, size: u64) -> Result<()> {
     let status = &region.database().status().await?["cluster"];
-    let roles = status["processes"].as_object().into_iter().flatten().filter_map(|(_, process)| process["roles"].as_array());
-    let disks = roles.flatten().filter(|role| role["role"] == "storage").filter_map(|role| role["kvstore_total_bytes"].as_u64());
+    let roles = status["processes"]
+        .as_object()
+        .into_iter()
+        .flatten()
+        .filter_map(|(_, process)| process["roles"].as_array());
+    let disks = roles
+        .flatten()
+        .filter(|role| role["role"] == "storage")
+        .filter_map(|role| role["kvstore_total_bytes"].as_u64());
     let copies = match status["configuration"]["redundancy_mode"].as_str() {
         Some("single") => 1,
         Some("double") => 2,
@@ -249,7 +378,10 @@ async fn check_capacity(region: &Region, size: u64) -> Result<()> {
             bytes(size),
             bytes(capacity)
         ))
-        .next("Nothing was changed. Follow docs/runbooks/fdb-cluster-recovery.md to bring them back or enlarge them."));
+        .next(
+            "Nothing was changed. Follow docs/runbooks/fdb-cluster-recovery.md to bring them \
+             back or enlarge them.",
+        ));
     }
     Ok(())
 }

@@ -1,7 +1,8 @@
 //! The role of a running cluster.
 //!
-//! Git decides it. But a failover must not wait for a review or for the Git server, and a drill must not push. So they *pin* the
-//! role: they change the three objects that depend on it, and tell Flux to leave those alone until Git agrees.
+//! Git decides it. But a failover must not wait for a review or for the Git server, and a drill
+//! must not push. So they *pin* the role: they change the three objects that depend on it, and tell
+//! Flux to leave those alone until Git agrees.
 
 use serde_json::json;
 
@@ -36,27 +37,52 @@ impl Region {
     pub(crate) async fn assignment(&self) -> Result<Assignment> {
         let settings = self.flux_object(kinds::CONFIG_MAP, SETTINGS).await?;
         Ok(Assignment {
-            role: if settings.text("/data/DATABASE_ROLE") == Some("standby") { Role::Standby } else { Role::Active },
-            active_dns: settings.text("/data/ACTIVE_REGION_DNS").unwrap_or_default().to_owned(),
+            role: if settings.text("/data/DATABASE_ROLE") == Some("standby") {
+                Role::Standby
+            } else {
+                Role::Active
+            },
+            active_dns: settings
+                .text("/data/ACTIVE_REGION_DNS")
+                .unwrap_or_default()
+                .to_owned(),
             is_pinned: is_pinned(&settings),
         })
     }
 
     pub(crate) async fn pin(&self, role: Role, active_dns: &str) -> Result<()> {
-        let role = if role == Role::Active { "active" } else { "standby" };
+        let role = if role == Role::Active {
+            "active"
+        } else {
+            "standby"
+        };
         let metadata = json!({ "annotations": { RECONCILE: "disabled" } });
         // First, or new DR agents would start with the old address.
         let settings = json!({ "metadata": metadata, "data": { "DATABASE_ROLE": role, "ACTIVE_REGION_DNS": active_dns } });
-        self.api.patch(kinds::CONFIG_MAP, Some(FLUX), SETTINGS, &settings).await?;
+        self.api
+            .patch(kinds::CONFIG_MAP, Some(FLUX), SETTINGS, &settings)
+            .await?;
         for name in KUSTOMIZATIONS {
             let kustomization = self.flux_object(kinds::KUSTOMIZATION, name).await?;
-            let paths = kustomization.items("/spec/components").iter().filter_map(|path| path.as_str());
+            let paths = kustomization
+                .items("/spec/components")
+                .iter()
+                .filter_map(|path| path.as_str());
             let components: Vec<String> = paths
-                .map(|path| if path.starts_with("../roles/") { format!("../roles/{role}") } else { path.to_owned() })
+                .map(|path| {
+                    if path.starts_with("../roles/") {
+                        format!("../roles/{role}")
+                    } else {
+                        path.to_owned()
+                    }
+                })
                 .collect();
-            // An unready chart or source must not keep the services from starting. Flux restores the dependencies later.
+            // An unready chart or source must not keep the services from starting. Flux restores
+            // the dependencies later.
             let patch = json!({ "metadata": metadata, "spec": { "components": components, "dependsOn": null } });
-            self.api.patch(kinds::KUSTOMIZATION, Some(FLUX), name, &patch).await?;
+            self.api
+                .patch(kinds::KUSTOMIZATION, Some(FLUX), name, &patch)
+                .await?;
         }
         Ok(())
     }
@@ -65,9 +91,13 @@ impl Region {
     pub(crate) async fn unpin(&self) -> Result<()> {
         let patch = json!({ "metadata": { "annotations": { RECONCILE: null } } });
         for name in KUSTOMIZATIONS {
-            self.api.patch(kinds::KUSTOMIZATION, Some(FLUX), name, &patch).await?;
+            self.api
+                .patch(kinds::KUSTOMIZATION, Some(FLUX), name, &patch)
+                .await?;
         }
-        self.api.patch(kinds::CONFIG_MAP, Some(FLUX), SETTINGS, &patch).await?;
+        self.api
+            .patch(kinds::CONFIG_MAP, Some(FLUX), SETTINGS, &patch)
+            .await?;
         self.reconcile(kinds::KUSTOMIZATION).await
     }
 
@@ -79,8 +109,12 @@ impl Region {
     /// Returns the branch that the cluster syncs.
     pub(super) async fn synced_branch(&self) -> Result<String> {
         let source = self.flux_object(kinds::GIT_REPOSITORY, FLUX).await?;
-        let branch = source.text("/spec/ref/name").and_then(|name| name.strip_prefix("refs/heads/"));
-        branch.map(str::to_owned).ok_or_else(|| Error::new(format!("{} syncs no branch", self.name())))
+        let branch = source
+            .text("/spec/ref/name")
+            .and_then(|name| name.strip_prefix("refs/heads/"));
+        branch
+            .map(str::to_owned)
+            .ok_or_else(|| Error::new(format!("{} syncs no branch", self.name())))
     }
 
     /// Returns the commit that Flux has applied.
@@ -96,9 +130,18 @@ impl Region {
     /// Fails if Flux would not apply a new role.
     pub(super) async fn check_flux(&self) -> Result<()> {
         for name in KUSTOMIZATIONS {
-            if self.flux_object(kinds::KUSTOMIZATION, name).await?.is("/spec/suspend") {
-                return Err(Error::new(format!("the Kustomization `{name}` of {} is suspended", self.name()))
-                    .next(format!("Run `flux resume kustomization {name}` in that cluster.")));
+            if self
+                .flux_object(kinds::KUSTOMIZATION, name)
+                .await?
+                .is("/spec/suspend")
+            {
+                return Err(Error::new(format!(
+                    "the Kustomization `{name}` of {} is suspended",
+                    self.name()
+                ))
+                .next(format!(
+                    "Run `flux resume kustomization {name}` in that cluster."
+                )));
             }
         }
         Ok(())
@@ -106,8 +149,10 @@ impl Region {
 
     async fn flux_object(&self, kind: Kind, name: &str) -> Result<Object> {
         self.api.get(kind, Some(FLUX), name).await?.ok_or_else(|| {
-            Error::new(format!("{} has no {} `{name}`", self.name(), kind.name))
-                .next(format!("Run `flux inferadb bootstrap {} {}`.", self.cluster.environment, self.cluster.region))
+            Error::new(format!("{} has no {} `{name}`", self.name(), kind.name)).next(format!(
+                "Run `flux inferadb bootstrap {} {}`.",
+                self.cluster.environment, self.cluster.region
+            ))
         })
     }
 }

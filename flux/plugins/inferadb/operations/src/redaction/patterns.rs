@@ -28,13 +28,19 @@ impl Patterns {
             r"((?:tskey-|xox[a-z]-|gh[pousr]_|github_pat_|glpat-|AGE-SECRET-KEY-)[A-Za-z0-9_-]{8,}|(?:AKIA|ASIA)[A-Z0-9]{16})",
         ];
         Ok(Self {
-            secrets: secrets.into_iter().map(Regex::new).collect::<Result<_, _>>()?,
+            secrets: secrets
+                .into_iter()
+                .map(Regex::new)
+                .collect::<Result<_, _>>()?,
             name: Regex::new(&format!("{NAME}$"))?,
         })
     }
 
     pub(super) fn find(&self, text: &str) -> Vec<Range<usize>> {
-        let matches = self.secrets.iter().flat_map(|pattern| pattern.captures_iter(text));
+        let matches = self
+            .secrets
+            .iter()
+            .flat_map(|pattern| pattern.captures_iter(text));
         matches
             .filter_map(|groups| Some(groups.iter().skip(1).flatten().next()?.range()))
             .filter(|range| !range.is_empty())

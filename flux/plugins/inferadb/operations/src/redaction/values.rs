@@ -20,11 +20,26 @@ const SHORTEST_WORD: usize = 16;
 pub(super) fn spellings(secrets: &[Object], patterns: &Patterns) -> Vec<Zeroizing<String>> {
     let mut spellings = Vec::new();
     for secret in secrets {
-        let keys = secret.0["data"].as_object().into_iter().flat_map(|data| data.keys());
-        for value in keys.filter(|key| !PUBLIC_KEYS.contains(&key.as_str())).filter_map(|key| secret.secret_value(key)) {
-            let parts = std::str::from_utf8(&value).map(|text| parts(text, patterns)).unwrap_or_default();
-            let values = parts.iter().map(|part| part.as_bytes()).chain([value.as_slice()]);
-            spellings.extend(values.filter(|value| (SHORTEST_VALUE..=LONGEST_VALUE).contains(&value.len())).flat_map(encodings));
+        let keys = secret.0["data"]
+            .as_object()
+            .into_iter()
+            .flat_map(|data| data.keys());
+        for value in keys
+            .filter(|key| !PUBLIC_KEYS.contains(&key.as_str()))
+            .filter_map(|key| secret.secret_value(key))
+        {
+            let parts = std::str::from_utf8(&value)
+                .map(|text| parts(text, patterns))
+                .unwrap_or_default();
+            let values = parts
+                .iter()
+                .map(|part| part.as_bytes())
+                .chain([value.as_slice()]);
+            spellings.extend(
+                values
+                    .filter(|value| (SHORTEST_VALUE..=LONGEST_VALUE).contains(&value.len()))
+                    .flat_map(encodings),
+            );
         }
     }
     spellings.sort_by(|a, b| a.as_str().cmp(b));
@@ -32,34 +47,64 @@ pub(super) fn spellings(secrets: &[Object], patterns: &Patterns) -> Vec<Zeroizin
     spellings
 }
 
-/// Returns the parts of a value that are secrets by themselves, such as the lines of a key or the password in a config file.
+/// Returns the parts of a value that are secrets by themselves, such as the lines of a key or the
+/// password in a config file.
 fn parts(text: &str, patterns: &Patterns) -> Vec<Zeroizing<String>> {
     let words = text.split(|c: char| c.is_whitespace() || matches!(c, '"' | '\''));
-    let words =
-        words.filter(|word| word.len() >= SHORTEST_WORD && word.contains(|c: char| c.is_ascii_digit() || c.is_uppercase()));
-    let found = patterns.find(text).into_iter().filter_map(|range| text.get(range));
-    words.chain(found).chain([text.trim()]).map(|part| Zeroizing::new(part.to_owned())).collect()
+    let words = words.filter(|word| {
+        word.len() >= SHORTEST_WORD
+            && word.contains(|c: char| c.is_ascii_digit() || c.is_uppercase())
+    });
+    let found = patterns
+        .find(text)
+        .into_iter()
+        .filter_map(|range| text.get(range));
+    words
+        .chain(found)
+        .chain([text.trim()])
+        .map(|part| Zeroizing::new(part.to_owned()))
+        .collect()
 }
 
 fn encodings(value: &[u8]) -> Vec<Zeroizing<String>> {
-    let mut encodings = vec![STANDARD.encode(value), value.iter().map(|byte| format!("{byte:02x}")).collect()];
-    // In the middle of other data, Base64 depends on the position. Characters that share bits with their neighbors are left out.
+    let mut encodings = vec![
+        STANDARD.encode(value),
+        value.iter().map(|byte| format!("{byte:02x}")).collect(),
+    ];
+    // In the middle of other data, Base64 depends on the position. Characters that share bits with
+    // their neighbors are left out.
     for (offset, skipped) in [(0, 0), (1, 2), (2, 3)] {
         let shifted = Zeroizing::new([&[0; 2][..offset], value].concat());
         for engine in [STANDARD_NO_PAD, URL_SAFE_NO_PAD] {
-            encodings.extend(engine.encode(&*shifted).get(skipped..shifted.len() * 4 / 3).map(str::to_owned));
+            encodings.extend(
+                engine
+                    .encode(&*shifted)
+                    .get(skipped..shifted.len() * 4 / 3)
+                    .map(str::to_owned),
+            );
         }
     }
     if let Ok(text) = std::str::from_utf8(value) {
         let quoted = Value::from(text).to_string();
         let json = quoted.get(1..quoted.len() - 1).unwrap_or_default();
-        let go_json = json.replace('&', r"\u0026").replace('<', r"\u003c").replace('>', r"\u003e");
+        let go_json = json
+            .replace('&', r"\u0026")
+            .replace('<', r"\u003c")
+            .replace('>', r"\u003e");
         let escape = |byte: &u8| match byte {
-            b'-' | b'.' | b'_' | b'~' | b'0'..=b'9' | b'A'..=b'Z' | b'a'..=b'z' => char::from(*byte).to_string(),
+            b'-' | b'.' | b'_' | b'~' | b'0'..=b'9' | b'A'..=b'Z' | b'a'..=b'z' => {
+                char::from(*byte).to_string()
+            }
             _ => format!("%{byte:02X}"),
         };
         let url: String = value.iter().map(escape).collect();
-        encodings.extend([text.to_owned(), json.to_owned(), go_json, url.replace("%20", "+"), url]);
+        encodings.extend([
+            text.to_owned(),
+            json.to_owned(),
+            go_json,
+            url.replace("%20", "+"),
+            url,
+        ]);
     }
     encodings.into_iter().map(Zeroizing::new).collect()
 }

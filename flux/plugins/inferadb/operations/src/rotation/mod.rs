@@ -1,5 +1,6 @@
-//! Brings a new version of a secret into a cluster. `consumers` finds what reads it, `delivery` waits for external-secrets and
-//! cert-manager, and `restart` replaces the pods. `authority` has the versions through which the database's CA goes.
+//! Brings a new version of a secret into a cluster. `consumers` finds what reads it, `delivery`
+//! waits for external-secrets and cert-manager, and `restart` replaces the pods. `authority` has
+//! the versions through which the database's CA goes.
 
 pub(crate) mod authority;
 mod consumers;
@@ -28,19 +29,33 @@ pub(crate) struct Site<'a> {
 }
 
 impl<'a> Site<'a> {
-    /// Reads clusters concurrently. One that does not exist, such as a standby between drills, is left out.
-    pub(crate) async fn read_all(provider: &Provider, clusters: &[&'a Cluster]) -> Vec<Result<Self>> {
+    /// Reads clusters concurrently. One that does not exist, such as a standby between drills, is
+    /// left out.
+    pub(crate) async fn read_all(
+        provider: &Provider,
+        clusters: &[&'a Cluster],
+    ) -> Vec<Result<Self>> {
         let read = async |cluster: &&'a Cluster| {
             let site = before(tokio::time::Instant::now() + READ_TIMEOUT, async {
                 let api = Kubernetes::connect(provider, cluster).await?;
-                Ok(Self { cluster, inventory: Inventory::read(&api).await?, api })
+                Ok(Self {
+                    cluster,
+                    inventory: Inventory::read(&api).await?,
+                    api,
+                })
             });
             match site.await {
                 Err(error) if provider::is_missing_cluster(&error) => None,
-                site => Some(site.map_err(|error| error.context(format!("cannot read `{}`", cluster.name)))),
+                site => Some(
+                    site.map_err(|error| error.context(format!("cannot read `{}`", cluster.name))),
+                ),
             }
         };
-        join_all(clusters.iter().map(read)).await.into_iter().flatten().collect()
+        join_all(clusters.iter().map(read))
+            .await
+            .into_iter()
+            .flatten()
+            .collect()
     }
 
     /// Gets new credentials, because a rotation can outlast them.

@@ -19,12 +19,20 @@ impl Site<'_> {
     /// Restarts the workloads one after another. Each must be ready before the next one restarts.
     pub(crate) async fn restart(&self, consumers: &Consumers<'_>, timeout: Duration) -> Result<()> {
         // The next run of a CronJob reads the new version.
-        for workload in consumers.workloads.iter().filter(|workload| workload.kind != kinds::CRON_JOB) {
+        for workload in consumers
+            .workloads
+            .iter()
+            .filter(|workload| workload.kind != kinds::CRON_JOB)
+        {
             let title = format!("{} in {}", workload.title(), self.cluster.name);
             let step = Step::start(format!("Restarting {title}"));
             let restarted = match workload.kind {
-                kinds::FOUNDATIONDB_CLUSTER => self.restart_database(workload.object, &step, timeout).await,
-                kinds::CANARY => wait_until(&step, timeout, async || self.promotion(workload).await).await,
+                kinds::FOUNDATIONDB_CLUSTER => {
+                    self.restart_database(workload.object, &step, timeout).await
+                }
+                kinds::CANARY => {
+                    wait_until(&step, timeout, async || self.promotion(workload).await).await
+                }
                 kind => self.roll(kind, workload.object, &step, timeout).await,
             };
             restarted.map_err(|error| error.context(format!("cannot restart {title}")))?;
@@ -33,18 +41,34 @@ impl Site<'_> {
         Ok(())
     }
 
-    /// Does what `kubectl rollout restart` does. Flux would undo that command, but keeps the fields of other managers.
-    async fn roll(&self, kind: Kind, workload: &Object, step: &Step, timeout: Duration) -> Result<()> {
+    /// Does what `kubectl rollout restart` does. Flux would undo that command, but keeps the fields
+    /// of other managers.
+    async fn roll(
+        &self,
+        kind: Kind,
+        workload: &Object,
+        step: &Step,
+        timeout: Duration,
+    ) -> Result<()> {
         let now = OffsetDateTime::now_utc();
         // Two restarts can be within a second.
         let annotations = json!({ "inferadb.com/restarted-at": format!("{} {}", format_time(now), now.nanosecond()) });
-        let patch = json!({ "spec": { "template": { "metadata": { "annotations": annotations } } } });
-        self.api.patch(kind, workload.namespace(), workload.name(), &patch).await?;
-        wait_until(step, timeout, async || self.rollout(kind, workload.namespace(), workload.name()).await).await
+        let patch =
+            json!({ "spec": { "template": { "metadata": { "annotations": annotations } } } });
+        self.api
+            .patch(kind, workload.namespace(), workload.name(), &patch)
+            .await?;
+        wait_until(step, timeout, async || {
+            self.rollout(kind, workload.namespace(), workload.name())
+                .await
+        })
+        .await
     }
 
     async fn rollout(&self, kind: Kind, namespace: Option<&str>, name: &str) -> Result<Poll<()>> {
-        let Some(workload) = self.api.get(kind, namespace, name).await? else { return Ok(Poll::Done(())) };
+        let Some(workload) = self.api.get(kind, namespace, name).await? else {
+            return Ok(Poll::Done(()));
+        };
         let pointers = if kind == kinds::DAEMON_SET {
             [
                 "/status/desiredNumberScheduled",
@@ -53,30 +77,65 @@ impl Site<'_> {
                 "/status/numberAvailable",
             ]
         } else {
-            ["/spec/replicas", "/status/replicas", "/status/updatedReplicas", "/status/availableReplicas"]
+            [
+                "/spec/replicas",
+                "/status/replicas",
+                "/status/updatedReplicas",
+                "/status/availableReplicas",
+            ]
         };
-        let [desired, existing, updated, available] = pointers.map(|pointer| workload.number(pointer).unwrap_or_default());
-        Ok(if workload.number("/status/observedGeneration") < workload.number("/metadata/generation") {
-            Poll::Pending("waiting for its controller".to_owned())
-        } else if [existing, updated, available] == [desired; 3] {
-            Poll::Done(())
-        } else {
-            Poll::Pending(format!("{updated} of {desired} pods are new, {available} of {existing} are available"))
-        })
+        let [desired, existing, updated, available] =
+            pointers.map(|pointer| workload.number(pointer).unwrap_or_default());
+        Ok(
+            if workload.number("/status/observedGeneration")
+                < workload.number("/metadata/generation")
+            {
+                Poll::Pending("waiting for its controller".to_owned())
+            } else if [existing, updated, available] == [desired; 3] {
+                Poll::Done(())
+            } else {
+                Poll::Pending(format!(
+                    "{updated} of {desired} pods are new, {available} of {existing} are available"
+                ))
+            },
+        )
     }
 
     /// Flagger releases a changed Secret like a new image, and then copies it to the primary.
-    async fn promotion(&self, Workload { object: before, secrets, .. }: &Workload<'_>) -> Result<Poll<()>> {
+    async fn promotion(
+        &self,
+        Workload {
+            object: before,
+            secrets,
+            ..
+        }: &Workload<'_>,
+    ) -> Result<Poll<()>> {
         let namespace = before.namespace();
-        let Some(canary) = self.api.get(kinds::CANARY, namespace, before.name()).await? else { return Ok(Poll::Done(())) };
+        let Some(canary) = self
+            .api
+            .get(kinds::CANARY, namespace, before.name())
+            .await?
+        else {
+            return Ok(Poll::Done(()));
+        };
         let phase = canary.text("/status/phase").unwrap_or("Initializing");
-        if phase == "Failed" && canary.text("/status/lastTransitionTime") != before.text("/status/lastTransitionTime") {
-            return Err(Error::new("Flagger has rolled the new version back, so its pods still use the old one"));
+        if phase == "Failed"
+            && canary.text("/status/lastTransitionTime")
+                != before.text("/status/lastTransitionTime")
+        {
+            return Err(Error::new(
+                "Flagger has rolled the new version back, so its pods still use the old one",
+            ));
         }
         let mut is_promoted = matches!(phase, "Succeeded" | "Initialized");
         for name in secrets {
             let data = async |name: &str| {
-                Ok::<_, Error>(self.api.get(kinds::SECRET, namespace, name).await?.map(|mut secret| secret.0["data"].take()))
+                Ok::<_, Error>(
+                    self.api
+                        .get(kinds::SECRET, namespace, name)
+                        .await?
+                        .map(|mut secret| secret.0["data"].take()),
+                )
             };
             is_promoted &= data(name).await? == data(&format!("{name}{PRIMARY}")).await?;
         }
@@ -89,19 +148,38 @@ impl Site<'_> {
         self.rollout(
             kinds::DEPLOYMENT,
             namespace,
-            &format!("{}{PRIMARY}", canary.text("/spec/targetRef/name").unwrap_or_default()),
+            &format!(
+                "{}{PRIMARY}",
+                canary.text("/spec/targetRef/name").unwrap_or_default()
+            ),
         )
         .await
     }
 
-    /// Evicts the pods of one node at a time. The drain guard would miss a restart of a few seconds.
-    async fn restart_database(&self, database: &Object, step: &Step, timeout: Duration) -> Result<()> {
-        let selector = format!("labelSelector=foundationdb.org/fdb-cluster-name%3D{}", database.name());
-        let list = async || self.api.list_where(kinds::POD, database.namespace(), &selector).await;
+    /// Evicts the pods of one node at a time. The drain guard would miss a restart of a few
+    /// seconds.
+    async fn restart_database(
+        &self,
+        database: &Object,
+        step: &Step,
+        timeout: Duration,
+    ) -> Result<()> {
+        let selector = format!(
+            "labelSelector=foundationdb.org/fdb-cluster-name%3D{}",
+            database.name()
+        );
+        let list = async || {
+            self.api
+                .list_where(kinds::POD, database.namespace(), &selector)
+                .await
+        };
         let pods = list().await?;
         let mut nodes: BTreeMap<Option<&str>, Vec<&Object>> = BTreeMap::new();
         for pod in &pods {
-            nodes.entry(pod.text("/spec/nodeName")).or_default().push(pod);
+            nodes
+                .entry(pod.text("/spec/nodeName"))
+                .or_default()
+                .push(pod);
         }
         let uid = |pod: &Object| pod.text("/metadata/uid").map(str::to_owned);
         self.await_database(step, timeout).await?;
@@ -112,9 +190,16 @@ impl Site<'_> {
             }
             let is_replaced = async || {
                 let current = list().await?;
-                let ready = current.iter().filter(|pod| pod.is_ready() && evicted.iter().all(|old| uid(old) != uid(pod))).count();
+                let ready = current
+                    .iter()
+                    .filter(|pod| pod.is_ready() && evicted.iter().all(|old| uid(old) != uid(pod)))
+                    .count();
                 let waiting = format!("{position}: {ready} of {} pods run", pods.len());
-                Ok(if ready >= pods.len() { Poll::Done(()) } else { Poll::Pending(waiting) })
+                Ok(if ready >= pods.len() {
+                    Poll::Done(())
+                } else {
+                    Poll::Pending(waiting)
+                })
             };
             wait_until(step, timeout, is_replaced).await?;
             self.await_database(step, timeout).await?;
@@ -123,20 +208,42 @@ impl Site<'_> {
     }
 
     async fn evict(&self, pod: &Object) -> Result<Poll<()>> {
-        let path = format!("{}/{}/eviction", kinds::POD.path(pod.namespace()), pod.name());
+        let path = format!(
+            "{}/{}/eviction",
+            kinds::POD.path(pod.namespace()),
+            pod.name()
+        );
         let eviction = json!({
             "apiVersion": "policy/v1", "kind": "Eviction", "metadata": { "name": pod.name() },
             // The new pod has the same name.
             "deleteOptions": { "preconditions": { "uid": pod.text("/metadata/uid") } },
         });
-        match self.api.send(Method::POST, &path, Some(("application/json", &eviction))).await?.status {
-            status if status.is_success() || matches!(status, StatusCode::NOT_FOUND | StatusCode::CONFLICT) => Ok(Poll::Done(())),
-            StatusCode::TOO_MANY_REQUESTS => Ok(Poll::Pending(format!("a disruption budget protects {}", pod.name()))),
-            status => Ok(Poll::Pending(format!("the eviction of {} answered {}", pod.name(), status.as_u16()))),
+        match self
+            .api
+            .send(Method::POST, &path, Some(("application/json", &eviction)))
+            .await?
+            .status
+        {
+            status
+                if status.is_success()
+                    || matches!(status, StatusCode::NOT_FOUND | StatusCode::CONFLICT) =>
+            {
+                Ok(Poll::Done(()))
+            }
+            StatusCode::TOO_MANY_REQUESTS => Ok(Poll::Pending(format!(
+                "a disruption budget protects {}",
+                pod.name()
+            ))),
+            status => Ok(Poll::Pending(format!(
+                "the eviction of {} answered {}",
+                pod.name(),
+                status.as_u16()
+            ))),
         }
     }
 
-    /// Waits for a healthy sample that is newer than the latest one. Comparing two samples needs no synchronized clock.
+    /// Waits for a healthy sample that is newer than the latest one. Comparing two samples needs no
+    /// synchronized clock.
     async fn await_database(&self, step: &Step, timeout: Duration) -> Result<()> {
         let mut first = None;
         let check = async || {
@@ -158,7 +265,11 @@ impl Site<'_> {
             Ok(_) => "is not healthy".to_owned(),
             Err(error) => format!("has no known state: {}", error.problem()),
         };
-        Err(Error::new(format!("the database of `{}` {problem}", self.cluster.name))
-            .next(format!("Nothing was changed. Run `flux inferadb status {}` to see why.", self.cluster.environment)))
+        Err(
+            Error::new(format!("the database of `{}` {problem}", self.cluster.name)).next(format!(
+                "Nothing was changed. Run `flux inferadb status {}` to see why.",
+                self.cluster.environment
+            )),
+        )
     }
 }

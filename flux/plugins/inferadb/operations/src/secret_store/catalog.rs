@@ -1,8 +1,11 @@
-//! The keys of the store, and where their values come from. The table in `flux/README.md` lists who reads them.
+//! The keys of the store, and where their values come from. The table in `flux/README.md` lists who
+//! reads them.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use rcgen::{BasicConstraints, CertificateParams, DistinguishedName, DnType, IsCa, KeyPair, KeyUsagePurpose};
+use rcgen::{
+    BasicConstraints, CertificateParams, DistinguishedName, DnType, IsCa, KeyPair, KeyUsagePurpose,
+};
 use time::{Duration, OffsetDateTime};
 use zeroize::Zeroizing;
 
@@ -23,24 +26,59 @@ pub struct Entry {
     pub asked: &'static [&'static str],
 }
 
-const fn asked(key: &'static str, asked: &'static [&'static str], description: &'static str) -> Entry {
-    Entry { key, description, generated: &[], asked }
+const fn asked(
+    key: &'static str,
+    asked: &'static [&'static str],
+    description: &'static str,
+) -> Entry {
+    Entry {
+        key,
+        description,
+        generated: &[],
+        asked,
+    }
 }
 
 /// All keys.
 pub static SECRETS: &[Entry] = &[
-    Entry { key: "foundationdb-ca", description: "CA of FoundationDB", generated: &["certificate", "key"], asked: &[] },
-    Entry { key: "engine", description: "signing key of the engine", generated: &["private_key"], asked: &[] },
+    Entry {
+        key: "foundationdb-ca",
+        description: "CA of FoundationDB",
+        generated: &["certificate", "key"],
+        asked: &[],
+    },
+    Entry {
+        key: "engine",
+        description: "signing key of the engine",
+        generated: &["private_key"],
+        asked: &[],
+    },
     Entry {
         key: "control",
         description: "keys and SMTP account of control",
         generated: &["private_key", "master_key"],
         asked: &["smtp_host", "smtp_username", "smtp_password"],
     },
-    asked("tailscale-router", &["auth_key"], "auth key of the subnet routers"),
-    asked("tailscale", &["client_id", "client_secret"], "OAuth client of the Tailscale operator"),
-    asked("fdb-dr", &["tailscale_client_secret"], "Tailscale OAuth client of the DR agents"),
-    asked("etcd-snapshots", &["bucket", "region"], "bucket for snapshots of etcd"),
+    asked(
+        "tailscale-router",
+        &["auth_key"],
+        "auth key of the subnet routers",
+    ),
+    asked(
+        "tailscale",
+        &["client_id", "client_secret"],
+        "OAuth client of the Tailscale operator",
+    ),
+    asked(
+        "fdb-dr",
+        &["tailscale_client_secret"],
+        "Tailscale OAuth client of the DR agents",
+    ),
+    asked(
+        "etcd-snapshots",
+        &["bucket", "region"],
+        "bucket for snapshots of etcd",
+    ),
     asked("slack", &["token"], "token of the Slack bot"),
     asked("pagerduty", &["routing_key"], "routing key of PagerDuty"),
     asked("heartbeat", &["url"], "URL that expects heartbeats"),
@@ -51,40 +89,64 @@ pub static SECRETS: &[Entry] = &[
 pub fn generate(key: &str) -> Result<Properties> {
     let properties = match key {
         "foundationdb-ca" => {
-            let (certificate, key) = authority().map_err(|error| Error::new(format!("cannot create a CA: {error}")))?;
+            let (certificate, key) =
+                authority().map_err(|error| Error::new(format!("cannot create a CA: {error}")))?;
             vec![("certificate", certificate), ("key", key)]
         }
         "engine" => vec![("private_key", signing_key())],
-        "control" => vec![("private_key", signing_key()), ("master_key", STANDARD.encode(random_key().as_slice()).into())],
+        "control" => vec![
+            ("private_key", signing_key()),
+            (
+                "master_key",
+                STANDARD.encode(random_key().as_slice()).into(),
+            ),
+        ],
         _ => Vec::new(),
     };
-    Ok(properties.into_iter().map(|(name, value)| (name.to_owned(), value)).collect())
+    Ok(properties
+        .into_iter()
+        .map(|(name, value)| (name.to_owned(), value))
+        .collect())
 }
 
 fn random_key() -> Zeroizing<[u8; 32]> {
     Zeroizing::new(rand::random())
 }
 
-/// Returns an Ed25519 key as OpenSSL writes it (RFC 8410, section 10.3). rcgen writes version 2 of PKCS #8, which not every
-/// parser reads.
+/// Returns an Ed25519 key as OpenSSL writes it (RFC 8410, section 10.3). rcgen writes version 2 of
+/// PKCS #8, which not every parser reads.
 fn signing_key() -> Secret {
-    const HEADER: [u8; 16] = [0x30, 0x2e, 0x02, 0x01, 0x00, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x04, 0x22, 0x04, 0x20];
+    const HEADER: [u8; 16] = [
+        0x30, 0x2e, 0x02, 0x01, 0x00, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x04, 0x22, 0x04,
+        0x20,
+    ];
     let der = Zeroizing::new([HEADER.as_slice(), random_key().as_slice()].concat());
     let text = Zeroizing::new(STANDARD.encode(der.as_slice()));
-    format!("-----BEGIN PRIVATE KEY-----\n{}\n-----END PRIVATE KEY-----\n", text.as_str()).into()
+    format!(
+        "-----BEGIN PRIVATE KEY-----\n{}\n-----END PRIVATE KEY-----\n",
+        text.as_str()
+    )
+    .into()
 }
 
-/// Returns a certificate for ten years, and its key. Each has its own name, so that two can be trusted during a rotation.
+/// Returns a certificate for ten years, and its key. Each has its own name, so that two can be
+/// trusted during a rotation.
 fn authority() -> std::result::Result<(Secret, Secret), rcgen::Error> {
     let key = KeyPair::generate()?;
     let now = OffsetDateTime::now_utc();
     let mut params = CertificateParams::default();
     params.distinguished_name = DistinguishedName::new();
-    params.distinguished_name.push(DnType::CommonName, format!("foundationdb-ca-{:08x}", rand::random::<u32>()));
+    params.distinguished_name.push(
+        DnType::CommonName,
+        format!("foundationdb-ca-{:08x}", rand::random::<u32>()),
+    );
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign];
     (params.not_before, params.not_after) = (now - Duration::hours(1), now + Duration::days(3650));
-    Ok((params.self_signed(&key)?.pem().into(), key.serialize_pem().into()))
+    Ok((
+        params.self_signed(&key)?.pem().into(),
+        key.serialize_pem().into(),
+    ))
 }
 
 #[cfg(test)]
@@ -97,25 +159,43 @@ mod tests {
             let first = generate(entry.key).unwrap();
             let second = generate(entry.key).unwrap();
             assert_eq!(first.len(), entry.generated.len(), "{}", entry.key);
-            assert!(entry.generated.iter().all(|name| first[*name] != second[*name]), "{}", entry.key);
+            assert!(
+                entry
+                    .generated
+                    .iter()
+                    .all(|name| first[*name] != second[*name]),
+                "{}",
+                entry.key
+            );
         }
     }
 
     #[test]
     fn signing_keys_are_ed25519() {
-        assert_eq!(KeyPair::from_pem(signing_key().expose()).unwrap().algorithm(), &rcgen::PKCS_ED25519);
+        assert_eq!(
+            KeyPair::from_pem(signing_key().expose())
+                .unwrap()
+                .algorithm(),
+            &rcgen::PKCS_ED25519
+        );
     }
 
     #[test]
     fn has_every_property_that_the_tree_reads() {
         let page = include_str!("../../../../../README.md");
         let cells = regex::Regex::new(r"key `([a-z-]+)` of the store:([^|]*)").unwrap();
-        let documented: Vec<[&str; 2]> = cells.captures_iter(page).map(|cell| cell.extract().1).collect();
+        let documented: Vec<[&str; 2]> = cells
+            .captures_iter(page)
+            .map(|cell| cell.extract().1)
+            .collect();
         assert!(documented.len() > 5);
         for [key, properties] in documented {
             let entry = SECRETS.iter().find(|entry| entry.key == key).unwrap();
             for property in properties.split('`').skip(1).step_by(2) {
-                assert!(entry.generated.contains(&property) || entry.asked.contains(&property), "{key}: {property}");
+                assert!(
+                    entry.generated.contains(&property) || entry.asked.contains(&property),
+                    "{key}: {property}"
+                );
             }
         }
     }

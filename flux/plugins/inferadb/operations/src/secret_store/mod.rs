@@ -1,4 +1,5 @@
-//! The secrets of an environment in AWS Secrets Manager, from which external-secrets copies them into the clusters.
+//! The secrets of an environment in AWS Secrets Manager, from which external-secrets copies them
+//! into the clusters.
 
 pub mod catalog;
 
@@ -25,7 +26,8 @@ pub struct StoredKey {
     pub changed: Option<OffsetDateTime>,
 }
 
-/// The store of an environment. It is written in the AWS region of its first cluster, and AWS copies it to the others.
+/// The store of an environment. It is written in the AWS region of its first cluster, and AWS
+/// copies it to the others.
 pub struct SecretStore {
     provider: Provider,
     prefix: String,
@@ -38,18 +40,33 @@ impl SecretStore {
     pub fn new(provider: &Provider, fleet: &Fleet, environment: &str) -> Result<Self> {
         let clusters: Vec<&Cluster> = fleet.environment(environment)?;
         if clusters.iter().any(|cluster| cluster.is_on_docker()) {
-            return Err(Error::new(format!("`{environment}` has no secret store")).next("Its cluster generates its own secrets."));
+            return Err(Error::new(format!("`{environment}` has no secret store"))
+                .next("Its cluster generates its own secrets."));
         }
-        // The order of `regions` is the order of their creation. Unlike the active region, it survives a failover.
+        // The order of `regions` is the order of their creation. Unlike the active region, it
+        // survives a failover.
         let first = inferadb_offline::environment::Environment::open(&fleet.root, environment).ok();
         let first = first.and_then(|environment| environment.regions().keys().next().cloned());
-        let home = clusters.iter().find(|cluster| Some(&cluster.region) == first.as_ref()).or(clusters.first());
-        let region = home.and_then(|cluster| cluster.aws_region.clone()).unwrap_or_default();
-        let mut replica_regions: Vec<String> = clusters.iter().filter_map(|cluster| cluster.aws_region.clone()).collect();
+        let home = clusters
+            .iter()
+            .find(|cluster| Some(&cluster.region) == first.as_ref())
+            .or(clusters.first());
+        let region = home
+            .and_then(|cluster| cluster.aws_region.clone())
+            .unwrap_or_default();
+        let mut replica_regions: Vec<String> = clusters
+            .iter()
+            .filter_map(|cluster| cluster.aws_region.clone())
+            .collect();
         replica_regions.retain(|other| *other != region);
         replica_regions.sort();
         replica_regions.dedup();
-        Ok(Self { provider: provider.clone(), prefix: format!("inferadb/{environment}/"), region, replica_regions })
+        Ok(Self {
+            provider: provider.clone(),
+            prefix: format!("inferadb/{environment}/"),
+            region,
+            replica_regions,
+        })
     }
 
     /// Returns the cloud region in which the store is written.
@@ -68,7 +85,11 @@ impl SecretStore {
     }
 
     fn command(&self, action: &str, key: &str) -> Program {
-        self.provider.command("secrets").args([&format!("aws/{}", self.region), action, &self.name(key)])
+        self.provider.command("secrets").args([
+            &format!("aws/{}", self.region),
+            action,
+            &self.name(key),
+        ])
     }
 
     /// Returns all keys, sorted. A key that is only minutes old can be missing.
@@ -78,11 +99,21 @@ impl SecretStore {
             name: String,
             changed: Option<i64>,
         }
-        let entries: Vec<Entry> = serde_json::from_str(self.command("list", "").output().await?.expose())
-            .map_err(|error| Error::new(format!("the provider printed an invalid list of secrets: {error}")))?;
+        let entries: Vec<Entry> = serde_json::from_str(
+            self.command("list", "").output().await?.expose(),
+        )
+        .map_err(|error| {
+            Error::new(format!(
+                "the provider printed an invalid list of secrets: {error}"
+            ))
+        })?;
         let keys = entries.into_iter().filter_map(|Entry { name, changed }| {
-            let changed = changed.and_then(|seconds| OffsetDateTime::from_unix_timestamp(seconds).ok());
-            Some(StoredKey { key: name.strip_prefix(&self.prefix)?.to_owned(), changed })
+            let changed =
+                changed.and_then(|seconds| OffsetDateTime::from_unix_timestamp(seconds).ok());
+            Some(StoredKey {
+                key: name.strip_prefix(&self.prefix)?.to_owned(),
+                changed,
+            })
         });
         Ok(keys.collect())
     }
@@ -95,19 +126,33 @@ impl SecretStore {
         }
         // The parser's message would quote the value.
         serde_json::from_str(value.expose()).map(Some).map_err(|_| {
-            Error::new(format!("the secret `{}` is not a JSON object of strings", self.name(key)))
-                .next("Store it with the properties that flux/README.md lists.")
+            Error::new(format!(
+                "the secret `{}` is not a JSON object of strings",
+                self.name(key)
+            ))
+            .next("Store it with the properties that flux/README.md lists.")
         })
     }
 
     /// Creates a key. Returns `false`, and changes nothing, if it exists.
     pub async fn create(&self, key: &str, properties: &Properties) -> Result<bool> {
-        Ok(self.command("create", key).input(encode(properties)?).output().await?.expose().trim() == "true")
+        Ok(self
+            .command("create", key)
+            .input(encode(properties)?)
+            .output()
+            .await?
+            .expose()
+            .trim()
+            == "true")
     }
 
     /// Stores a new version of an existing key.
     pub async fn put(&self, key: &str, properties: &Properties) -> Result<()> {
-        self.command("put", key).input(encode(properties)?).output().await.map(drop)
+        self.command("put", key)
+            .input(encode(properties)?)
+            .output()
+            .await
+            .map(drop)
     }
 
     /// Makes sure that every region of the environment has a copy of a key.
@@ -115,11 +160,20 @@ impl SecretStore {
         if self.replica_regions.is_empty() {
             return Ok(());
         }
-        self.command("replicate", key).args(&self.replica_regions).output().await.map(drop)
+        self.command("replicate", key)
+            .args(&self.replica_regions)
+            .output()
+            .await
+            .map(drop)
     }
 }
 
 fn encode(properties: &Properties) -> Result<Secret> {
-    let exposed: BTreeMap<&str, &str> = properties.iter().map(|(name, value)| (name.as_str(), value.expose())).collect();
-    serde_json::to_string(&exposed).map(Secret::from).map_err(|error| Error::new(format!("cannot write JSON: {error}")))
+    let exposed: BTreeMap<&str, &str> = properties
+        .iter()
+        .map(|(name, value)| (name.as_str(), value.expose()))
+        .collect();
+    serde_json::to_string(&exposed)
+        .map(Secret::from)
+        .map_err(|error| Error::new(format!("cannot write JSON: {error}")))
 }

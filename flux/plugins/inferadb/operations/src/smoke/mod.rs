@@ -1,5 +1,5 @@
-//! The smoke test: uses InferaDB as a client does. Probes cannot replace it, because they pass while the engine and control
-//! refuse each other.
+//! The smoke test: uses InferaDB as a client does. Probes cannot replace it, because they pass
+//! while the engine and control refuse each other.
 
 mod client;
 mod requests;
@@ -44,20 +44,36 @@ struct Check {
 /// Runs the test, and shows each check in `step`. A check that fails is part of the outcome.
 pub async fn run(target: &Target, step: &Step) -> Result<Outcome> {
     let mut session = Session::new(target)?;
-    let mut checks = Checks { done: Vec::new(), step };
+    let mut checks = Checks {
+        done: Vec::new(),
+        step,
+    };
     let passed = checks.run("tls", session.tls()).await
         && checks.run("region", session.region()).await
         && checks.run("token", session.token()).await
         && checks.run("write", session.write()).await
         && checks.run("allow", session.allow()).await
         && checks.run("deny", session.deny()).await;
-    let cleanup_error = session.clean_up().await.err().map(|error| error.problem().to_owned());
-    Ok(Outcome { cluster: target.cluster.name.clone(), url: target.url.to_string(), passed, checks: checks.done, cleanup_error })
+    let cleanup_error = session
+        .clean_up()
+        .await
+        .err()
+        .map(|error| error.problem().to_owned());
+    Ok(Outcome {
+        cluster: target.cluster.name.clone(),
+        url: target.url.to_string(),
+        passed,
+        checks: checks.done,
+        cleanup_error,
+    })
 }
 
 /// Runs the test once, and fails if it does.
 pub(crate) async fn check(target: &Target) -> Result<()> {
-    run_until_it_passes(target, Duration::ZERO).await?.failure().map_or(Ok(()), Err)
+    run_until_it_passes(target, Duration::ZERO)
+        .await?
+        .failure()
+        .map_or(Ok(()), Err)
 }
 
 /// Repeats the test until it passes, and returns the last result.
@@ -68,7 +84,9 @@ pub(crate) async fn run_until_it_passes(target: &Target, timeout: Duration) -> R
     wait_until(&step, timeout + Duration::from_mins(10), async || {
         let outcome = run(target, &step).await?;
         Ok(match outcome.failure() {
-            Some(failure) if started.elapsed() < timeout => Poll::Pending(failure.problem().to_owned()),
+            Some(failure) if started.elapsed() < timeout => {
+                Poll::Pending(failure.problem().to_owned())
+            }
             _ => Poll::Done(outcome),
         })
     })
@@ -81,14 +99,28 @@ struct Checks<'a> {
 }
 
 impl Checks<'_> {
-    async fn run(&mut self, name: &'static str, check: impl Future<Output = Result<String>>) -> bool {
+    async fn run(
+        &mut self,
+        name: &'static str,
+        check: impl Future<Output = Result<String>>,
+    ) -> bool {
         self.step.hint(name);
         let started = Instant::now();
         let (passed, detail, next_step) = match Box::pin(check).await {
             Ok(detail) => (true, detail, None),
-            Err(error) => (false, error.problem().to_owned(), error.next_step().map(str::to_owned)),
+            Err(error) => (
+                false,
+                error.problem().to_owned(),
+                error.next_step().map(str::to_owned),
+            ),
         };
-        self.done.push(Check { name, passed, detail, next_step, milliseconds: started.elapsed().as_millis() });
+        self.done.push(Check {
+            name,
+            passed,
+            detail,
+            next_step,
+            milliseconds: started.elapsed().as_millis(),
+        });
         passed
     }
 }
@@ -96,13 +128,20 @@ impl Checks<'_> {
 impl Outcome {
     /// Returns how a command with this result ends.
     pub fn status(&self) -> Status {
-        if self.passed { Status::Success } else { Status::Findings }
+        if self.passed {
+            Status::Success
+        } else {
+            Status::Findings
+        }
     }
 
     /// Returns the check that failed, as an error.
     pub fn failure(&self) -> Option<Error> {
         let check = self.checks.iter().find(|check| !check.passed)?;
-        let error = Error::new(format!("the smoke test of `{}` failed at `{}`: {}", self.cluster, check.name, check.detail));
+        let error = Error::new(format!(
+            "the smoke test of `{}` failed at `{}`: {}",
+            self.cluster, check.name, check.detail
+        ));
         Some(check.next_step.iter().fold(error, Error::next))
     }
 }
@@ -111,15 +150,30 @@ impl Report for Outcome {
     fn text(&self) -> String {
         let mut table = Table::default();
         for check in &self.checks {
-            table.row(&[&format!("{} {}", if check.passed { '✓' } else { '✗' }, check.name), &check.detail]);
+            table.row(&[
+                &format!("{} {}", if check.passed { '✓' } else { '✗' }, check.name),
+                &check.detail,
+            ]);
             if let Some(next_step) = &check.next_step {
                 table.row(&["", next_step]);
             }
         }
         if let Some(error) = &self.cleanup_error {
-            table.row(&["! cleanup", &format!("the user `smoke-test` still exists: {error}")]);
+            table.row(&[
+                "! cleanup",
+                &format!("the user `smoke-test` still exists: {error}"),
+            ]);
         }
-        let verdict = if self.passed { "serves InferaDB" } else { "failed the smoke test" };
-        format!("{}\n{} {verdict} at {}\n", table.text(), self.cluster, self.url)
+        let verdict = if self.passed {
+            "serves InferaDB"
+        } else {
+            "failed the smoke test"
+        };
+        format!(
+            "{}\n{} {verdict} at {}\n",
+            table.text(),
+            self.cluster,
+            self.url
+        )
     }
 }

@@ -27,10 +27,12 @@ pub struct TargetArgs {
     /// URL of InferaDB [default: the cluster's public name]
     #[arg(long, value_name = "URL", value_parser = parse_url)]
     pub url: Option<Uri>,
-    /// Address to connect to instead of the URL's, such as a load balancer that DNS does not point to yet
+    /// Address to connect to instead of the URL's, such as a load balancer that DNS does not point
+    /// to yet
     #[arg(long, value_name = "HOST[:PORT]")]
     pub connect_to: Option<Authority>,
-    /// PEM file with the CAs to trust [default: the public CAs, or the cluster's own issuer if it is not public]
+    /// PEM file with the CAs to trust [default: the public CAs, or the cluster's own issuer if it
+    /// is not public]
     #[arg(long, value_name = "FILE")]
     pub ca_file: Option<PathBuf>,
 }
@@ -55,30 +57,41 @@ pub(super) struct Origin {
 
 impl Origin {
     pub(super) fn authority(&self) -> String {
-        self.port.map_or_else(|| self.host.clone(), |port| format!("{}:{port}", self.host))
+        self.port
+            .map_or_else(|| self.host.clone(), |port| format!("{}:{port}", self.host))
     }
 }
 
 impl std::fmt::Display for Origin {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{}://{}", if self.is_tls { "https" } else { "http" }, self.authority())
+        write!(
+            f,
+            "{}://{}",
+            if self.is_tls { "https" } else { "http" },
+            self.authority()
+        )
     }
 }
 
 impl Target {
-    /// Finds the endpoint. It only needs the provider and the Kubernetes API if the cluster's issuer is not public.
+    /// Finds the endpoint. It only needs the provider and the Kubernetes API if the cluster's
+    /// issuer is not public.
     pub async fn of(cluster: &Cluster, args: &TargetArgs) -> Result<Self> {
         let url = args.url.as_ref().map(|url| Origin {
             is_tls: url.scheme() == Some(&Scheme::HTTPS),
             host: url.host().unwrap_or_default().to_owned(),
             port: url.port_u16(),
         });
-        let is_complete = url.as_ref().is_some_and(|url| !url.is_tls || args.ca_file.is_some());
+        let is_complete = url
+            .as_ref()
+            .is_some_and(|url| !url.is_tls || args.ca_file.is_some());
         let gateway = if is_complete || cluster.setting("TLS_ISSUER") == Some(PUBLIC_ISSUER) {
             None
         } else {
             let gateway = Gateway::read(cluster).await;
-            Some(gateway.map_err(|error| error.context(format!("cannot read the CA of `{}`", cluster.name)))?)
+            Some(gateway.map_err(|error| {
+                error.context(format!("cannot read the CA of `{}`", cluster.name))
+            })?)
         };
         let url = url.map_or_else(|| public_url(cluster, gateway.as_ref()), Ok)?;
         let (host, port) = match &args.connect_to {
@@ -87,37 +100,76 @@ impl Target {
             None if url.host.ends_with(".localhost") => ("127.0.0.1", url.port),
             None => (url.host.as_str(), url.port),
         };
-        let address = Origin { is_tls: url.is_tls, host: host.to_owned(), port };
+        let address = Origin {
+            is_tls: url.is_tls,
+            host: host.to_owned(),
+            port,
+        };
         if !address.is_tls && !matches!(host, "localhost" | "127.0.0.1" | "[::1]") {
-            return Err(Error::new(format!("the test would send a password to {address} without TLS")).next("Use `https`."));
+            return Err(Error::new(format!(
+                "the test would send a password to {address} without TLS"
+            ))
+            .next("Use `https`."));
         }
         let (certificates, trust_source) = if let Some(path) = &args.ca_file {
-            let pem = tokio::fs::read(path).await.map_err(|error| Error::file("read", path, error))?;
-            (certificates::from_pem(&pem), format!("`{}`", path.display()))
+            let pem = tokio::fs::read(path)
+                .await
+                .map_err(|error| Error::file("read", path, error))?;
+            (
+                certificates::from_pem(&pem),
+                format!("`{}`", path.display()),
+            )
         } else if !url.is_tls {
             (Vec::new(), String::new())
         } else if let Some(gateway) = gateway {
-            (certificates::from_pem(&gateway.chain), "the cluster's issuer".to_owned())
+            (
+                certificates::from_pem(&gateway.chain),
+                "the cluster's issuer".to_owned(),
+            )
         } else {
             let public = tokio::task::spawn_blocking(rustls_native_certs::load_native_certs).await;
-            (public.map(|public| public.certs).unwrap_or_default(), "this machine's CAs".to_owned())
+            (
+                public.map(|public| public.certs).unwrap_or_default(),
+                "this machine's CAs".to_owned(),
+            )
         };
         let mut trusted = RootCertStore::empty();
         trusted.add_parsable_certificates(certificates);
         if url.is_tls && trusted.is_empty() {
-            return Err(Error::new(format!("found no certificate of {trust_source}")).next("Pass a PEM file with `--ca-file`."));
+            return Err(
+                Error::new(format!("found no certificate of {trust_source}"))
+                    .next("Pass a PEM file with `--ca-file`."),
+            );
         }
-        Ok(Self { cluster: cluster.clone(), url, address, trusted, trust_source })
+        Ok(Self {
+            cluster: cluster.clone(),
+            url,
+            address,
+            trusted,
+            trust_source,
+        })
     }
 }
 
 fn public_url(cluster: &Cluster, gateway: Option<&Gateway>) -> Result<Origin> {
     let address = gateway.and_then(|gateway| gateway.address.as_ref());
-    let setting = |key| address.and_then(|address| address.text(&format!("/data/{key}"))).or(cluster.setting(key));
-    let (Some(record), Some(zone)) = (setting("DNS_RECORD"), setting("DNS_ZONE")) else {
-        return Err(Error::new(format!("`{}` has no public name in its settings", cluster.name)).next("Pass `--url`."));
+    let setting = |key| {
+        address
+            .and_then(|address| address.text(&format!("/data/{key}")))
+            .or(cluster.setting(key))
     };
-    Ok(Origin { is_tls: true, host: format!("{record}.{zone}"), port: cluster.is_on_docker().then_some(DOCKER_PORT) })
+    let (Some(record), Some(zone)) = (setting("DNS_RECORD"), setting("DNS_ZONE")) else {
+        return Err(Error::new(format!(
+            "`{}` has no public name in its settings",
+            cluster.name
+        ))
+        .next("Pass `--url`."));
+    };
+    Ok(Origin {
+        is_tls: true,
+        host: format!("{record}.{zone}"),
+        port: cluster.is_on_docker().then_some(DOCKER_PORT),
+    })
 }
 
 /// What only the cluster knows about its gateway.
@@ -131,18 +183,39 @@ struct Gateway {
 impl Gateway {
     async fn read(cluster: &Cluster) -> Result<Self> {
         let api = Kubernetes::connect(&Provider::locate()?, cluster).await?;
-        let secret = api.get(kinds::SECRET, Some(GATEWAY_NAMESPACE), GATEWAY_SECRET).await?.ok_or_else(|| {
-            Error::new("the gateway has no certificate yet")
-                .next(format!("Run `flux inferadb status {}` to see why.", cluster.environment))
-        })?;
-        let parts = ["ca.crt", "tls.crt"].map(|key| secret.secret_value(key).map(|pem| pem.to_vec()).unwrap_or_default());
-        Ok(Self { chain: parts.join(&b'\n'), address: api.get(kinds::CONFIG_MAP, Some("flux-system"), "cluster-address").await? })
+        let secret = api
+            .get(kinds::SECRET, Some(GATEWAY_NAMESPACE), GATEWAY_SECRET)
+            .await?
+            .ok_or_else(|| {
+                Error::new("the gateway has no certificate yet").next(format!(
+                    "Run `flux inferadb status {}` to see why.",
+                    cluster.environment
+                ))
+            })?;
+        let parts = ["ca.crt", "tls.crt"].map(|key| {
+            secret
+                .secret_value(key)
+                .map(|pem| pem.to_vec())
+                .unwrap_or_default()
+        });
+        Ok(Self {
+            chain: parts.join(&b'\n'),
+            address: api
+                .get(kinds::CONFIG_MAP, Some("flux-system"), "cluster-address")
+                .await?,
+        })
     }
 }
 
 fn parse_url(text: &str) -> std::result::Result<Uri, String> {
     let is_origin = |url: &Uri| {
-        matches!(url.scheme_str(), Some("http" | "https")) && url.path() == "/" && url.query().is_none() && !text.contains('@')
+        matches!(url.scheme_str(), Some("http" | "https"))
+            && url.path() == "/"
+            && url.query().is_none()
+            && !text.contains('@')
     };
-    text.parse().ok().filter(is_origin).ok_or_else(|| "use a URL without a path, such as `https://api.example.com`".to_owned())
+    text.parse()
+        .ok()
+        .filter(is_origin)
+        .ok_or_else(|| "use a URL without a path, such as `https://api.example.com`".to_owned())
 }

@@ -22,7 +22,10 @@ impl<'a> TestData<'a> {
         self.0.region().await?;
         self.0.renew_token().await?;
         self.0.allow().await?;
-        Step::done(&format!("{} serves what a client wrote before the failover", target.cluster.name));
+        Step::done(&format!(
+            "{} serves what a client wrote before the failover",
+            target.cluster.name
+        ));
         Ok(())
     }
 

@@ -1,4 +1,5 @@
-//! Finds out how a cluster is doing: `snapshot` reads it, `diagnosis` and `revision` judge it, and `text` shows the result.
+//! Finds out how a cluster is doing: `snapshot` reads it, `diagnosis` and `revision` judge it, and
+//! `text` shows the result.
 //!
 //! Nothing here fails or outlasts its timeout. What cannot be found out is a problem of its own.
 
@@ -37,24 +38,48 @@ pub(crate) struct Monitor<'a> {
 
 impl<'a> Monitor<'a> {
     pub(crate) fn new(root: &'a Path, provider: &'a Provider, cluster: &'a Cluster) -> Self {
-        Self { root, provider, cluster, connection: None }
+        Self {
+            root,
+            provider,
+            cluster,
+            connection: None,
+        }
     }
 
     pub(crate) async fn check(&mut self, timeout: Duration) -> ClusterStatus {
-        let Self { root, provider, cluster, .. } = *self;
+        let Self {
+            root,
+            provider,
+            cluster,
+            ..
+        } = *self;
         // The last fifth is for the steps that need the snapshot.
         let deadline = Instant::now() + timeout * 4 / 5;
         let end = Instant::now() + timeout;
-        let mut status =
-            ClusterStatus { name: cluster.name.clone(), environment: cluster.environment.clone(), ..Default::default() };
+        let mut status = ClusterStatus {
+            name: cluster.name.clone(),
+            environment: cluster.environment.clone(),
+            ..Default::default()
+        };
         let mut secrets = Vec::new();
-        let (health, observed) = tokio::join!(before(deadline, provider.health(cluster)), Box::pin(self.observe(deadline)));
+        let (health, observed) = tokio::join!(
+            before(deadline, provider.health(cluster)),
+            Box::pin(self.observe(deadline))
+        );
         match observed {
             Ok((api, snapshot)) => {
                 diagnosis::diagnose(cluster, &snapshot, &health, &mut status);
                 let has_messages = !status.problems.is_empty();
-                let read = async { if has_messages { before(end, read_secrets(&api)).await.ok() } else { None } };
-                secrets = tokio::join!(read, revision::diagnose(root, &snapshot, end, &mut status)).0.unwrap_or_default();
+                let read = async {
+                    if has_messages {
+                        before(end, read_secrets(&api)).await.ok()
+                    } else {
+                        None
+                    }
+                };
+                secrets = tokio::join!(read, revision::diagnose(root, &snapshot, end, &mut status))
+                    .0
+                    .unwrap_or_default();
                 status.problems.sort_by_key(|problem| problem.severity);
                 status.state = match status.problems.first().map(|problem| problem.severity) {
                     Some(Severity::Error) => State::Degraded,
@@ -62,7 +87,9 @@ impl<'a> Monitor<'a> {
                     None => State::Healthy,
                 };
             }
-            Err(Unobserved::Credentials(error)) if provider::is_missing_cluster(&error) => status.state = State::NotFound,
+            Err(Unobserved::Credentials(error)) if provider::is_missing_cluster(&error) => {
+                status.state = State::NotFound
+            }
             Err(Unobserved::Credentials(error)) => status.error("Credentials", error.to_string()),
             Err(Unobserved::Api(error)) => {
                 status.error("Kubernetes API", error.next(UNREACHABLE_ADVICE).to_string());
@@ -76,14 +103,19 @@ impl<'a> Monitor<'a> {
     }
 
     async fn observe(&mut self, deadline: Instant) -> Result<(Kubernetes, Snapshot), Unobserved> {
-        let recent = self.connection.take().filter(|(_, since)| since.elapsed() < RECONNECT_AFTER);
+        let recent = self
+            .connection
+            .take()
+            .filter(|(_, since)| since.elapsed() < RECONNECT_AFTER);
         let (api, since) = if let Some(connection) = recent {
             connection
         } else {
             let api = before(deadline, Kubernetes::connect(self.provider, self.cluster)).await;
             (api.map_err(Unobserved::Credentials)?, Instant::now())
         };
-        let snapshot = Snapshot::read(&api, deadline).await.map_err(Unobserved::Api)?;
+        let snapshot = Snapshot::read(&api, deadline)
+            .await
+            .map_err(Unobserved::Api)?;
         self.connection = Some((api.clone(), since));
         Ok((api, snapshot))
     }
@@ -102,6 +134,10 @@ fn redact(status: &mut ClusterStatus, secrets: &[Object]) {
     }
     let redactor = Redactor::new(secrets);
     for problem in &mut status.problems {
-        problem.cause = redactor.as_ref().map_or_else(ToString::to_string, |redactor| redactor.text(&problem.cause));
+        problem.cause = redactor
+            .as_ref()
+            .map_or_else(ToString::to_string, |redactor| {
+                redactor.text(&problem.cause)
+            });
     }
 }

@@ -1,4 +1,5 @@
-//! What `status` knows about a cluster. It is also the JSON output. `None` means unknown, never that all is well.
+//! What `status` knows about a cluster. It is also the JSON output. `None` means unknown, never
+//! that all is well.
 
 use std::collections::BTreeMap;
 
@@ -61,7 +62,8 @@ pub(crate) struct Etcd {
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Revision {
-    /// The commit or digest that Flux has applied. If Kustomizations differ, it is one that is not the latest.
+    /// The commit or digest that Flux has applied. If Kustomizations differ, it is one that is not
+    /// the latest.
     pub(crate) applied: String,
     /// The head of the branch in Git, or the digest of the artifact that Flux has fetched.
     pub(crate) latest: Option<String>,
@@ -112,10 +114,18 @@ pub(crate) enum Severity {
 
 impl ClusterStatus {
     pub(super) fn error(&mut self, subject: impl Into<String>, cause: impl Into<String>) {
-        self.problems.push(Problem { severity: Severity::Error, subject: subject.into(), cause: cause.into() });
+        self.problems.push(Problem {
+            severity: Severity::Error,
+            subject: subject.into(),
+            cause: cause.into(),
+        });
     }
 
     pub(super) fn warning(&mut self, subject: impl Into<String>, cause: impl Into<String>) {
-        self.problems.push(Problem { severity: Severity::Warning, subject: subject.into(), cause: cause.into() });
+        self.problems.push(Problem {
+            severity: Severity::Warning,
+            subject: subject.into(),
+            cause: cause.into(),
+        });
     }
 }

@@ -21,20 +21,37 @@ impl Monitoring {
     pub(super) async fn read(api: &Kubernetes) -> Result<Option<Self>> {
         let read = async |path: &str| -> Result<Option<Value>> {
             let body = api.read(&format!("{API}/{path}")).await?;
-            body.map(|body| serde_json::from_str(&body).map_err(|_| Error::new("its answer is not JSON"))).transpose()
+            body.map(|body| {
+                serde_json::from_str(&body).map_err(|_| Error::new("its answer is not JSON"))
+            })
+            .transpose()
         };
-        let (alerts, budgets) = tokio::try_join!(read("alerts"), read("query?query=slo:period_error_budget_remaining:ratio"))?;
-        Ok(alerts.zip(budgets).map(|(alerts, budgets)| Self { alerts, budgets }))
+        let (alerts, budgets) = tokio::try_join!(
+            read("alerts"),
+            read("query?query=slo:period_error_budget_remaining:ratio")
+        )?;
+        Ok(alerts
+            .zip(budgets)
+            .map(|(alerts, budgets)| Self { alerts, budgets }))
     }
 
     pub(super) fn report(&self, status: &mut ClusterStatus) {
         let mut firing = BTreeSet::new();
-        for alert in items(&self.alerts["data"]["alerts"]).filter(|alert| alert["state"] == "firing") {
-            let fields = [&alert["labels"]["alertname"], &alert["labels"]["severity"], &alert["annotations"]["summary"]];
+        for alert in
+            items(&self.alerts["data"]["alerts"]).filter(|alert| alert["state"] == "firing")
+        {
+            let fields = [
+                &alert["labels"]["alertname"],
+                &alert["labels"]["severity"],
+                &alert["annotations"]["summary"],
+            ];
             firing.insert(fields.map(|field| field.as_str().unwrap_or_default()));
         }
         if !firing.iter().any(|[name, ..]| *name == "Watchdog") {
-            status.warning("Alerts", "unknown: `Watchdog` does not fire, so Prometheus lacks its rules or its targets");
+            status.warning(
+                "Alerts",
+                "unknown: `Watchdog` does not fire, so Prometheus lacks its rules or its targets",
+            );
         }
         for [name, severity, summary] in firing {
             match severity {
@@ -43,7 +60,11 @@ impl Monitoring {
                 _ => status.warning(format!("Alert {name}"), summary),
             }
         }
-        status.error_budgets = Some(items(&self.budgets["data"]["result"]).filter_map(budget).collect::<BTreeMap<_, _>>());
+        status.error_budgets = Some(
+            items(&self.budgets["data"]["result"])
+                .filter_map(budget)
+                .collect::<BTreeMap<_, _>>(),
+        );
     }
 }
 
@@ -52,7 +73,11 @@ fn items(list: &Value) -> impl Iterator<Item = &Value> {
 }
 
 fn budget(sample: &Value) -> Option<(String, f64)> {
-    let remaining = sample["value"][1].as_str()?.parse::<f64>().ok().filter(|ratio| ratio.is_finite())?;
+    let remaining = sample["value"][1]
+        .as_str()?
+        .parse::<f64>()
+        .ok()
+        .filter(|ratio| ratio.is_finite())?;
     Some((sample["metric"]["sloth_id"].as_str()?.to_owned(), remaining))
 }
 
@@ -75,9 +100,20 @@ mod tests {
             alerts: json!({ "data": { "alerts": alerts.iter().map(alert).collect::<Value>() } }),
             budgets: json!({ "data": { "result": budgets.iter().map(sample).collect::<Value>() } }),
         };
-        let mut status = ClusterStatus { name: "prod-nyc1".to_owned(), ..Default::default() };
+        let mut status = ClusterStatus {
+            name: "prod-nyc1".to_owned(),
+            ..Default::default()
+        };
         monitoring.report(&mut status);
-        FleetStatus { time: String::new(), clusters: vec![status] }.text().split_once("\n\n").unwrap().1.to_owned()
+        FleetStatus {
+            time: String::new(),
+            clusters: vec![status],
+        }
+        .text()
+        .split_once("\n\n")
+        .unwrap()
+        .1
+        .to_owned()
     }
 
     #[test]
@@ -88,7 +124,11 @@ mod tests {
             ["ServiceDown", "critical", "firing"],
             ["ZoneDown", "critical", "pending"],
         ];
-        let budgets = [["engine-latency", "0.874"], ["engine-availability", "-0.5"], ["control-availability", "NaN"]];
+        let budgets = [
+            ["engine-latency", "0.874"],
+            ["engine-availability", "-0.5"],
+            ["control-availability", "NaN"],
+        ];
         let expected = "\
 CLUSTER    REMAINING ERROR BUDGETS
 prod-nyc1  engine-availability -50%, engine-latency 87%

@@ -48,21 +48,35 @@ pub(super) struct Snapshot {
 }
 
 impl Snapshot {
-    /// Fails if the API does not accept the credentials. Whatever fails after that is part of the snapshot.
+    /// Fails if the API does not accept the credentials. Whatever fails after that is part of the
+    /// snapshot.
     pub(super) async fn read(api: &Kubernetes, deadline: Instant) -> Result<Self> {
         // Unlike `/readyz`, it does not wait for etcd.
         before(deadline, api.read("/version")).await?;
         let list = async |kind: &Kind| (kind.name, before(deadline, api.list(*kind, None)).await);
         let (readiness, settings, database_ca, database, monitoring, lists) = tokio::join!(
             before(deadline, api.send(Method::GET, "/readyz?verbose", None)),
-            before(deadline, api.get(kinds::CONFIG_MAP, Some("flux-system"), "cluster-settings")),
-            before(deadline, api.get(kinds::SECRET, Some("cert-manager"), "foundationdb-ca")),
+            before(
+                deadline,
+                api.get(kinds::CONFIG_MAP, Some("flux-system"), "cluster-settings")
+            ),
+            before(
+                deadline,
+                api.get(kinds::SECRET, Some("cert-manager"), "foundationdb-ca")
+            ),
             before(deadline, Sample::read(api)),
             before(deadline, Box::pin(Monitoring::read(api))),
             join_all(LISTED.iter().map(list)),
         );
         let readiness = readiness.map(|response| response.body.to_string());
-        Ok(Self { readiness, settings, database_ca, database, monitoring, lists: lists.into_iter().collect() })
+        Ok(Self {
+            readiness,
+            settings,
+            database_ca,
+            database,
+            monitoring,
+            lists: lists.into_iter().collect(),
+        })
     }
 
     /// Returns the objects of a kind, or `None` if they could not be read.
@@ -77,8 +91,17 @@ impl Snapshot {
 
     /// Returns what could not be read, and why.
     pub(super) fn gaps(&self) -> Vec<(&'static str, &Error)> {
-        let singles = [("ConfigMap", self.settings.as_ref().err()), ("Secret", self.database_ca.as_ref().err())];
-        let lists = self.lists.iter().map(|(kind, list)| (*kind, list.as_ref().err()));
-        lists.chain(singles).filter_map(|(kind, error)| Some((kind, error?))).collect()
+        let singles = [
+            ("ConfigMap", self.settings.as_ref().err()),
+            ("Secret", self.database_ca.as_ref().err()),
+        ];
+        let lists = self
+            .lists
+            .iter()
+            .map(|(kind, list)| (*kind, list.as_ref().err()));
+        lists
+            .chain(singles)
+            .filter_map(|(kind, error)| Some((kind, error?)))
+            .collect()
     }
 }

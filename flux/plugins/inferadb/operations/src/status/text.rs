@@ -3,12 +3,25 @@
 use std::fmt::Write as _;
 use std::time::Duration;
 
-use super::model::{ClusterStatus, Database, DatabaseHealth, Etcd, FleetStatus, Ratio, Revision, Severity, State};
+use super::model::{
+    ClusterStatus, Database, DatabaseHealth, Etcd, FleetStatus, Ratio, Revision, Severity, State,
+};
 use crate::duration::{parse_time, short, until};
 use crate::output::{Report, Table, one_line};
 
-const HEADINGS: &[&str] =
-    &["CLUSTER", "STATE", "NODES", "ETCD", "TALOS", "KUBERNETES", "REVISION", "DATABASE", "LAG", "BACKUP", "CERTS"];
+const HEADINGS: &[&str] = &[
+    "CLUSTER",
+    "STATE",
+    "NODES",
+    "ETCD",
+    "TALOS",
+    "KUBERNETES",
+    "REVISION",
+    "DATABASE",
+    "LAG",
+    "BACKUP",
+    "CERTS",
+];
 const MAX_PROBLEMS: usize = 8;
 const MAX_CAUSE: usize = 300;
 
@@ -27,11 +40,24 @@ impl Report for FleetStatus {
             }
             let _ = write!(text, "\n{}", budgets.text());
         }
-        for cluster in self.clusters.iter().filter(|cluster| !cluster.problems.is_empty()) {
+        for cluster in self
+            .clusters
+            .iter()
+            .filter(|cluster| !cluster.problems.is_empty())
+        {
             let _ = writeln!(text, "\n{}", cluster.name);
             for problem in cluster.problems.iter().take(MAX_PROBLEMS) {
-                let mark = if problem.severity == Severity::Error { '✗' } else { '!' };
-                let _ = writeln!(text, "  {mark} {}: {}", problem.subject, one_line(&problem.cause, MAX_CAUSE));
+                let mark = if problem.severity == Severity::Error {
+                    '✗'
+                } else {
+                    '!'
+                };
+                let _ = writeln!(
+                    text,
+                    "  {mark} {}: {}",
+                    problem.subject,
+                    one_line(&problem.cause, MAX_CAUSE)
+                );
             }
             if let Some(more @ 1..) = cluster.problems.len().checked_sub(MAX_PROBLEMS) {
                 let _ = writeln!(text, "  … and {more} more, which `--output json` lists");
@@ -49,9 +75,19 @@ fn row(cluster: &ClusterStatus) -> Vec<String> {
         State::Unreachable => "unreachable",
         State::NotFound => "not found",
     };
-    let seconds =
-        |read: fn(&Database) -> Option<u64>| cluster.database.as_ref().and_then(read).map(Duration::from_secs).map(short);
-    let expiry = cluster.certificate.as_ref().and_then(|certificate| parse_time(&certificate.expires)).map(until);
+    let seconds = |read: fn(&Database) -> Option<u64>| {
+        cluster
+            .database
+            .as_ref()
+            .and_then(read)
+            .map(Duration::from_secs)
+            .map(short)
+    };
+    let expiry = cluster
+        .certificate
+        .as_ref()
+        .and_then(|certificate| parse_time(&certificate.expires))
+        .map(until);
     let cells = [
         Some(cluster.name.clone()),
         Some(state.to_owned()),
@@ -63,14 +99,27 @@ fn row(cluster: &ClusterStatus) -> Vec<String> {
         cluster.database.as_ref().map(database),
         seconds(|database| database.replication_lag_seconds),
         seconds(|database| database.backup_age_seconds),
-        expiry.map(|left| if left.is_zero() { "expired".to_owned() } else { short(left) }),
+        expiry.map(|left| {
+            if left.is_zero() {
+                "expired".to_owned()
+            } else {
+                short(left)
+            }
+        }),
     ];
-    cells.into_iter().map(|cell| cell.unwrap_or_else(|| "-".to_owned())).collect()
+    cells
+        .into_iter()
+        .map(|cell| cell.unwrap_or_else(|| "-".to_owned()))
+        .collect()
 }
 
 fn error_budgets(cluster: &ClusterStatus) -> Option<Vec<String>> {
-    let budgets: Vec<String> =
-        cluster.error_budgets.as_ref()?.iter().map(|(slo, left)| format!("{slo} {:.0}%", left * 100.0)).collect();
+    let budgets: Vec<String> = cluster
+        .error_budgets
+        .as_ref()?
+        .iter()
+        .map(|(slo, left)| format!("{slo} {:.0}%", left * 100.0))
+        .collect();
     (!budgets.is_empty()).then(|| vec![cluster.name.clone(), budgets.join(", ")])
 }
 
@@ -79,11 +128,18 @@ fn ratio(Ratio { ready, total }: Ratio) -> String {
 }
 
 fn etcd(etcd: &Etcd) -> String {
-    etcd.members.map_or_else(|| if etcd.has_quorum { "up" } else { "down" }.to_owned(), ratio)
+    etcd.members.map_or_else(
+        || if etcd.has_quorum { "up" } else { "down" }.to_owned(),
+        ratio,
+    )
 }
 
 fn versions(versions: &[String]) -> Option<String> {
-    if versions.len() > 1 { Some("mixed".to_owned()) } else { versions.first().cloned() }
+    if versions.len() > 1 {
+        Some("mixed".to_owned())
+    } else {
+        versions.first().cloned()
+    }
 }
 
 fn revision(revision: &Revision) -> String {
@@ -103,5 +159,8 @@ fn database(database: &Database) -> String {
         DatabaseHealth::Unavailable => "unavailable",
         DatabaseHealth::Unknown => "unknown",
     };
-    database.role.as_ref().map_or_else(|| health.to_owned(), |role| format!("{role}, {health}"))
+    database
+        .role
+        .as_ref()
+        .map_or_else(|| health.to_owned(), |role| format!("{role}, {health}"))
 }

@@ -1,7 +1,8 @@
 //! The output of all commands that have changed a state since its last complete apply.
 //!
-//! Terraform writes straight to this file, and holds a lock on it until it exits. So it survives the end of the plugin and saves
-//! its state, and the next run can wait for it. If Terraform itself is killed, the file says what it was doing.
+//! Terraform writes straight to this file, and holds a lock on it until it exits. So it survives
+//! the end of the plugin and saves its state, and the next run can wait for it. If Terraform itself
+//! is killed, the file says what it was doing.
 
 use std::fs::{File, TryLockError};
 use std::path::{Path, PathBuf};
@@ -39,31 +40,48 @@ impl Journal {
             return Ok(Vec::new());
         }
         let _lock = self.lock(step).await?;
-        let text = tokio::fs::read(&self.path).await.map_err(|error| Error::file("read", &self.path, error))?;
-        Ok(String::from_utf8_lossy(&text).lines().map(Event::parse).collect())
+        let text = tokio::fs::read(&self.path)
+            .await
+            .map_err(|error| Error::file("read", &self.path, error))?;
+        Ok(String::from_utf8_lossy(&text)
+            .lines()
+            .map(Event::parse)
+            .collect())
     }
 
     /// Records that the state is complete. The output stays, as a log.
     pub(super) async fn close(&self) -> Result<()> {
         match tokio::fs::rename(&self.path, self.path.with_extension("log")).await {
-            Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(Error::file("rename", &self.path, error)),
+            Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
+                Err(Error::file("rename", &self.path, error))
+            }
             _ => Ok(()),
         }
     }
 
     async fn lock(&self, step: &Step) -> Result<File> {
         let failed = |error| Error::file("write", &self.path, error);
-        let file = tokio::fs::File::options().create(true).append(true).open(&self.path).await.map_err(failed)?.into_std().await;
+        let file = tokio::fs::File::options()
+            .create(true)
+            .append(true)
+            .open(&self.path)
+            .await
+            .map_err(failed)?
+            .into_std()
+            .await;
         let attempt = async || match file.try_lock() {
             Ok(()) => Ok(Poll::Done(())),
-            Err(TryLockError::WouldBlock) => Ok(Poll::Pending("Terraform of an earlier run is still at work".to_owned())),
+            Err(TryLockError::WouldBlock) => Ok(Poll::Pending(
+                "Terraform of an earlier run is still at work".to_owned(),
+            )),
             Err(TryLockError::Error(error)) => Err(failed(error)),
         };
         wait_until(step, super::APPLY_TIMEOUT, attempt).await?;
         Ok(file)
     }
 
-    /// Runs a command, and passes on its new lines at short intervals. Returns whether it succeeded.
+    /// Runs a command, and passes on its new lines at short intervals. Returns whether it
+    /// succeeded.
     pub(super) async fn run(
         &self,
         mut command: Command,
@@ -73,32 +91,53 @@ impl Journal {
     ) -> Result<bool> {
         let failed = |error| Error::file("write", &self.path, error);
         let file = self.lock(step).await?;
-        command.stdin(Stdio::null()).stdout(file.try_clone().map_err(failed)?).stderr(file.try_clone().map_err(failed)?);
+        command
+            .stdin(Stdio::null())
+            .stdout(file.try_clone().map_err(failed)?)
+            .stderr(file.try_clone().map_err(failed)?);
         let mut file = tokio::fs::File::from_std(file);
         let mut note = async |event: serde_json::Value| {
             // A killed command can leave half a line.
             file.write_all(format!("\n{event}\n").as_bytes()).await?;
             file.flush().await
         };
-        note(json!({ "type": "command_start", "time": OffsetDateTime::now_utc().unix_timestamp() })).await.map_err(failed)?;
+        note(
+            json!({ "type": "command_start", "time": OffsetDateTime::now_utc().unix_timestamp() }),
+        )
+        .await
+        .map_err(failed)?;
         let mut tail = Tail::open(&self.path).await?;
-        let mut child = command.spawn().map_err(|error| Error::new(format!("cannot run Terraform: {error}")))?;
+        let mut child = command
+            .spawn()
+            .map_err(|error| Error::new(format!("cannot run Terraform: {error}")))?;
         let started = Instant::now();
         let status = loop {
             let exit = tokio::time::timeout(POLL, child.wait()).await;
             follow(tail.read().await).await;
             match exit {
-                Ok(status) => break status.map_err(|error| Error::new(format!("cannot wait for Terraform: {error}")))?,
+                Ok(status) => {
+                    break status.map_err(|error| {
+                        Error::new(format!("cannot wait for Terraform: {error}"))
+                    })?;
+                }
                 Err(_) if started.elapsed() < timeout => {}
                 Err(_) => {
-                    return Err(Error::new(format!("Terraform is still running after {}", short(timeout)))
-                        .next(format!("Read `{}`, and run the command again.", self.path.display())));
+                    return Err(Error::new(format!(
+                        "Terraform is still running after {}",
+                        short(timeout)
+                    ))
+                    .next(format!(
+                        "Read `{}`, and run the command again.",
+                        self.path.display()
+                    )));
                 }
             }
         };
         // Without an exit code, it was killed and has released no lock.
         if status.code().is_some() {
-            note(json!({ "type": "command_exit" })).await.map_err(failed)?;
+            note(json!({ "type": "command_exit" }))
+                .await
+                .map_err(failed)?;
         }
         Ok(status.success())
     }
@@ -116,14 +155,24 @@ impl Tail {
         let failed = |error| Error::file("read", path, error);
         let mut file = tokio::fs::File::open(path).await.map_err(failed)?;
         file.seek(std::io::SeekFrom::End(0)).await.map_err(failed)?;
-        Ok(Self { file, rest: Vec::new() })
+        Ok(Self {
+            file,
+            rest: Vec::new(),
+        })
     }
 
     pub(super) async fn read(&mut self) -> Vec<String> {
         // The next call reads what this one could not.
         let _ = self.file.read_to_end(&mut self.rest).await;
-        let end = self.rest.iter().rposition(|byte| *byte == b'\n').map_or(0, |index| index + 1);
+        let end = self
+            .rest
+            .iter()
+            .rposition(|byte| *byte == b'\n')
+            .map_or(0, |index| index + 1);
         let complete: Vec<u8> = self.rest.drain(..end).collect();
-        String::from_utf8_lossy(&complete).lines().map(str::to_owned).collect()
+        String::from_utf8_lossy(&complete)
+            .lines()
+            .map(str::to_owned)
+            .collect()
     }
 }

@@ -1,7 +1,8 @@
 //! Runs Terraform or OpenTofu.
 //!
-//! `tool` finds the program, and `init` prepares a configuration for it. Commands that change the state write their output to a
-//! `journal`, from which `recovery` repairs what a killed run left behind. Plans take no lock, so they can be killed at any time.
+//! `tool` finds the program, and `init` prepares a configuration for it. Commands that change the
+//! state write their output to a `journal`, from which `recovery` repairs what a killed run left
+//! behind. Plans take no lock, so they can be killed at any time.
 
 mod events;
 mod init;
@@ -45,31 +46,63 @@ impl Terraform {
     /// `name` is that of its files in `work`.
     pub(crate) fn new(tool: &Tool, folder: PathBuf, work: &Path, name: &'static str) -> Self {
         let journal = Journal::new(work.join(format!("{name}.journal")));
-        Self { tool: tool.clone(), folder, journal, work: work.to_owned(), name, variables: Vec::new() }
+        Self {
+            tool: tool.clone(),
+            folder,
+            journal,
+            work: work.to_owned(),
+            name,
+            variables: Vec::new(),
+        }
     }
 
     pub(crate) fn with_var_file(self, file: &str) -> Self {
-        Self { variables: vec![format!("-var-file={file}")], ..self }
+        Self {
+            variables: vec![format!("-var-file={file}")],
+            ..self
+        }
     }
 
     fn command(&self, name: &str) -> Program {
-        let program = Program::new(&self.tool.path).arg(name).current_dir(&self.folder).timeout(READ_TIMEOUT);
-        self.tool.variables().into_iter().fold(program, |program, (name, value)| program.env(name, value))
+        let program = Program::new(&self.tool.path)
+            .arg(name)
+            .current_dir(&self.folder)
+            .timeout(READ_TIMEOUT);
+        self.tool
+            .variables()
+            .into_iter()
+            .fold(program, |program, (name, value)| program.env(name, value))
     }
 
     /// Prepares a command that changes the state.
     fn changing_command(&self, arguments: &[&str]) -> tokio::process::Command {
         let mut command = tokio::process::Command::new(&self.tool.path);
-        command.args(arguments).current_dir(&self.folder).envs(self.tool.variables());
+        command
+            .args(arguments)
+            .current_dir(&self.folder)
+            .envs(self.tool.variables());
         command
     }
 
     /// Runs a short command that changes the state. The error is its output.
-    async fn change_state(&self, arguments: &[&str], step: &Step) -> Result<std::result::Result<(), String>> {
+    async fn change_state(
+        &self,
+        arguments: &[&str],
+        step: &Step,
+    ) -> Result<std::result::Result<(), String>> {
         let mut output = Vec::new();
         let command = self.changing_command(arguments);
-        let is_success = self.journal.run(command, READ_TIMEOUT, step, async |lines| output.extend(lines)).await?;
-        Ok(if is_success { Ok(()) } else { Err(output.join("\n")) })
+        let is_success = self
+            .journal
+            .run(command, READ_TIMEOUT, step, async |lines| {
+                output.extend(lines)
+            })
+            .await?;
+        Ok(if is_success {
+            Ok(())
+        } else {
+            Err(output.join("\n"))
+        })
     }
 
     /// Returns the state, or null if there is none. It contains secrets.
@@ -87,29 +120,48 @@ impl Terraform {
     pub(crate) async fn has_instance(&self, kind: &str, name: &str, key: &str) -> Result<bool> {
         let state = self.state().await?;
         let mut resources = state["resources"].as_array().into_iter().flatten();
-        let resource = resources.find(|it| it["module"].is_null() && it["type"] == kind && it["name"] == name);
-        Ok(resource.and_then(|it| it["instances"].as_array()).is_some_and(|all| all.iter().any(|it| it["index_key"] == key)))
+        let resource =
+            resources.find(|it| it["module"].is_null() && it["type"] == kind && it["name"] == name);
+        Ok(resource
+            .and_then(|it| it["instances"].as_array())
+            .is_some_and(|all| all.iter().any(|it| it["index_key"] == key)))
     }
 
     /// Copies a local state into the backend, unless that already has one.
     pub(crate) async fn push_state(&self, file: &Path, step: &Step) -> Result<()> {
         self.unlock(step).await?;
-        if self.state().await?["resources"].as_array().is_some_and(|resources| !resources.is_empty()) {
+        if self.state().await?["resources"]
+            .as_array()
+            .is_some_and(|resources| !resources.is_empty())
+        {
             return Ok(());
         }
         // `init` may have written an empty state with another lineage.
-        let pushed = self.change_state(&["state", "push", "-force", &file.to_string_lossy()], step).await?;
-        pushed.map_err(|output| Error::new(format!("cannot move the state into its bucket: {output}")))?;
+        let pushed = self
+            .change_state(&["state", "push", "-force", &file.to_string_lossy()], step)
+            .await?;
+        pushed.map_err(|output| {
+            Error::new(format!("cannot move the state into its bucket: {output}"))
+        })?;
         self.journal.close().await
     }
 
     /// Applies a plan, and shows what Terraform and the provider wait for.
     pub(crate) async fn apply(&self, plan: &Plan, step: &Step) -> Result<()> {
         let log = self.work.join(format!("{}.provider.log", self.name));
-        tokio::fs::write(&log, "").await.map_err(|error| Error::file("write", &log, error))?;
+        tokio::fs::write(&log, "")
+            .await
+            .map_err(|error| Error::file("write", &log, error))?;
         let mut provider_log = journal::Tail::open(&log).await?;
-        let mut command = self.changing_command(&["apply", "-input=false", "-json", &plan.file.to_string_lossy()]);
-        command.env("TF_LOG_PROVIDER", "INFO").env("TF_LOG_PATH", &log);
+        let mut command = self.changing_command(&[
+            "apply",
+            "-input=false",
+            "-json",
+            &plan.file.to_string_lossy(),
+        ]);
+        command
+            .env("TF_LOG_PROVIDER", "INFO")
+            .env("TF_LOG_PATH", &log);
 
         let mut progress = Progress::new(plan.changes.len());
         let mut errors = Vec::new();
@@ -118,17 +170,33 @@ impl Terraform {
                 errors.extend(event.error());
                 progress.record(&event);
             }
-            provider_log.read().await.iter().for_each(|line| progress.record_provider_line(line));
+            provider_log
+                .read()
+                .await
+                .iter()
+                .for_each(|line| progress.record_provider_line(line));
             step.update(progress.describe());
         };
-        if self.journal.run(command, APPLY_TIMEOUT, step, follow).await? {
+        if self
+            .journal
+            .run(command, APPLY_TIMEOUT, step, follow)
+            .await?
+        {
             return self.journal.close().await;
         }
-        let cause = if errors.is_empty() { "it was stopped".to_owned() } else { errors.join("\n\n") };
+        let cause = if errors.is_empty() {
+            "it was stopped".to_owned()
+        } else {
+            errors.join("\n\n")
+        };
         if let Some(locked) = self.explain_lock(&cause) {
             return Err(locked);
         }
-        Err(Error::new(format!("{} failed: {cause}\n", self.tool.name))
-            .next(format!("Run the command again to resume. The log is in `{}`.", self.journal.path().display())))
+        Err(
+            Error::new(format!("{} failed: {cause}\n", self.tool.name)).next(format!(
+                "Run the command again to resume. The log is in `{}`.",
+                self.journal.path().display()
+            )),
+        )
     }
 }

@@ -40,13 +40,20 @@ struct Details {
 }
 
 impl Change {
-    /// Returns `create`, `update`, `delete`, `replace`, or `resume` for what an interrupted apply has left tainted.
+    /// Returns `create`, `update`, `delete`, `replace`, or `resume` for what an interrupted apply
+    /// has left tainted.
     pub(crate) fn action(&self) -> &str {
-        // The provider only resumes what is unfinished. It deletes a finished cluster that somebody has tainted.
-        let is_finished = self.kind.starts_with("inferadb_") && self.change.before["status"] != "unfinished";
+        // The provider only resumes what is unfinished. It deletes a finished cluster that somebody
+        // has tainted.
+        let is_finished =
+            self.kind.starts_with("inferadb_") && self.change.before["status"] != "unfinished";
         match self.change.actions.as_slice() {
             [action] => action,
-            _ if self.action_reason.as_deref() == Some("replace_because_tainted") && !is_finished => "resume",
+            _ if self.action_reason.as_deref() == Some("replace_because_tainted")
+                && !is_finished =>
+            {
+                "resume"
+            }
             _ => "replace",
         }
     }
@@ -80,28 +87,61 @@ impl Terraform {
             output_changes: std::collections::BTreeMap<String, Details>,
         }
         let file = self.work.join(format!("{}.tfplan", self.name));
-        let mut plan = Plan { file, changes: Vec::new(), warnings: Vec::new(), has_output_changes: false };
+        let mut plan = Plan {
+            file,
+            changes: Vec::new(),
+            warnings: Vec::new(),
+            has_output_changes: false,
+        };
         let mut errors = Vec::new();
         // The apply refuses the plan if the state has changed meanwhile.
-        let command = self.command("plan").args(["-input=false", "-json", "-lock=false", "-out"]).arg(&plan.file).args(options);
+        let command = self
+            .command("plan")
+            .args(["-input=false", "-json", "-lock=false", "-out"])
+            .arg(&plan.file)
+            .args(options);
         let result = command
             .args(&self.variables)
             .stream(|(Line::Output(line) | Line::Message(line))| {
                 let event = Event::parse(line);
                 errors.extend(event.error());
-                plan.warnings.extend(event.diagnostic("warning").map(|text| (event.address().map(str::to_owned), text)));
+                plan.warnings.extend(
+                    event
+                        .diagnostic("warning")
+                        .map(|text| (event.address().map(str::to_owned), text)),
+                );
             })
             .await;
         if !errors.is_empty() {
-            return Err(Error::new(format!("{} cannot plan: {}\n", self.tool.name, errors.join("\n\n")))
-                .next("Correct this, and run the command again."));
+            return Err(Error::new(format!(
+                "{} cannot plan: {}\n",
+                self.tool.name,
+                errors.join("\n\n")
+            ))
+            .next("Correct this, and run the command again."));
         }
         result?;
-        let shown = self.command("show").arg("-json").arg(&plan.file).output().await?;
-        let shown: Shown = serde_json::from_str(shown.expose())
-            .map_err(|_| Error::new(format!("cannot read the plan of {} {}", self.tool.name, self.tool.version)))?;
-        plan.has_output_changes = shown.output_changes.values().any(|output| output.actions != ["no-op"]);
-        plan.changes = shown.resource_changes.into_iter().filter(|change| !matches!(change.action(), "no-op" | "read")).collect();
+        let shown = self
+            .command("show")
+            .arg("-json")
+            .arg(&plan.file)
+            .output()
+            .await?;
+        let shown: Shown = serde_json::from_str(shown.expose()).map_err(|_| {
+            Error::new(format!(
+                "cannot read the plan of {} {}",
+                self.tool.name, self.tool.version
+            ))
+        })?;
+        plan.has_output_changes = shown
+            .output_changes
+            .values()
+            .any(|output| output.actions != ["no-op"]);
+        plan.changes = shown
+            .resource_changes
+            .into_iter()
+            .filter(|change| !matches!(change.action(), "no-op" | "read"))
+            .collect();
         Ok(plan)
     }
 }
@@ -124,7 +164,11 @@ mod tests {
                 "address": "a", "type": kind, "action_reason": "replace_because_tainted",
                 "change": { "actions": ["delete", "create"], "before": { "status": status } },
             });
-            assert_eq!(serde_json::from_value::<Change>(change).unwrap().action(), action, "{kind} {status}");
+            assert_eq!(
+                serde_json::from_value::<Change>(change).unwrap().action(),
+                action,
+                "{kind} {status}"
+            );
         }
     }
 }

@@ -1,5 +1,5 @@
-//! Repairs what a killed Terraform leaves behind: a lock, resources that are not in the state, and tainted ones that must not be
-//! replaced. It only touches what the journal shows to be ours.
+//! Repairs what a killed Terraform leaves behind: a lock, resources that are not in the state, and
+//! tainted ones that must not be replaced. It only touches what the journal shows to be ours.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,8 +17,14 @@ const LOCK_WINDOW: i64 = 120;
 /// An import can reveal the ID of a resource that depends on it: region, cluster, roles.
 const IMPORT_ROUNDS: usize = 4;
 /// Creating these again only sets the same values again.
-const REPEATABLE: [&str; 6] =
-    ["aws_s3_bucket_", "aws_s3_object", "aws_iam_role_policy", "aws_sqs_", "aws_cloudwatch_event_", "aws_ce_"];
+const REPEATABLE: [&str; 6] = [
+    "aws_s3_bucket_",
+    "aws_s3_object",
+    "aws_iam_role_policy",
+    "aws_sqs_",
+    "aws_cloudwatch_event_",
+    "aws_ce_",
+];
 /// These have `prevent_destroy`, so Terraform cannot plan while they are tainted.
 const PROTECTED: [&str; 2] = ["module.state_backend", "module.zone"];
 
@@ -32,7 +38,11 @@ pub(crate) struct Adoption<'a> {
 
 impl Terraform {
     /// Plans, after it has repaired what earlier runs left behind.
-    pub(crate) async fn recover_and_plan(&self, adoption: Adoption<'_>, step: &Step) -> Result<Plan> {
+    pub(crate) async fn recover_and_plan(
+        &self,
+        adoption: Adoption<'_>,
+        step: &Step,
+    ) -> Result<Plan> {
         let events = self.journal.read(step).await?;
         if !events.is_empty() {
             self.unlock(step).await?;
@@ -43,7 +53,11 @@ impl Terraform {
         for _ in 0..IMPORT_ROUNDS {
             let plan = self.plan(&[]).await?;
             let mut has_imported = false;
-            for change in plan.changes.iter().filter(|change| change.action() == "create") {
+            for change in plan
+                .changes
+                .iter()
+                .filter(|change| change.action() == "create")
+            {
                 let id = match started.get(&change.address) {
                     _ if change.kind == "aws_route53_zone" => zone.take().map(str::to_owned),
                     Some(logged) => import_id(change, logged.as_deref(), &plan, adoption),
@@ -54,7 +68,12 @@ impl Terraform {
                 step.update(format!("adopting {}", change.address));
                 // It fails if the resource does not exist. The apply then creates it.
                 let mut import = vec!["import", "-input=false", "-no-color"];
-                import.extend(self.variables.iter().chain([&change.address, &id]).map(String::as_str));
+                import.extend(
+                    self.variables
+                        .iter()
+                        .chain([&change.address, &id])
+                        .map(String::as_str),
+                );
                 has_imported |= self.change_state(&import, step).await?.is_ok();
             }
             if plan.is_empty() {
@@ -82,24 +101,43 @@ impl Terraform {
             return Ok(());
         }
         // It takes the lock, and changes nothing.
-        let probe = ["untaint", "-no-color", "-allow-missing", "terraform_data.lock_probe"];
-        let Err(output) = self.change_state(&probe, step).await? else { return Ok(()) };
-        let Some(id) = field(&output, "ID") else { return Ok(()) };
+        let probe = [
+            "untaint",
+            "-no-color",
+            "-allow-missing",
+            "terraform_data.lock_probe",
+        ];
+        let Err(output) = self.change_state(&probe, step).await? else {
+            return Ok(());
+        };
+        let Some(id) = field(&output, "ID") else {
+            return Ok(());
+        };
         let host = Program::new("uname").arg("-n").output().await?;
         if !is_own_lock(&output, host.expose().trim(), &killed) {
             return Err(self.locked(id, &output));
         }
         step.update("releasing the lock of a killed run");
-        self.command("force-unlock").args(["-force", id]).output().await.map(drop)
+        self.command("force-unlock")
+            .args(["-force", id])
+            .output()
+            .await
+            .map(drop)
     }
 
     /// Returns the error for a command that has failed because another run has the lock.
     pub(super) fn explain_lock(&self, output: &str) -> Option<Error> {
-        field(output, "ID").filter(|_| output.contains("Error acquiring the state lock")).map(|id| self.locked(id, output))
+        field(output, "ID")
+            .filter(|_| output.contains("Error acquiring the state lock"))
+            .map(|id| self.locked(id, output))
     }
 
     fn locked(&self, id: &str, output: &str) -> Error {
-        Error::new(format!("the state is locked by {}", field(output, "Who").unwrap_or("someone else"))).next(format!(
+        Error::new(format!(
+            "the state is locked by {}",
+            field(output, "Who").unwrap_or("someone else")
+        ))
+        .next(format!(
             "Wait for that run. If it was killed, run `{} force-unlock {id}` in `{}`.",
             self.tool.path.file_name().unwrap_or_default().display(),
             self.folder.display()
@@ -108,23 +146,38 @@ impl Terraform {
 
     async fn untaint(&self, step: &Step) -> Result<()> {
         for address in tainted(&self.state().await?) {
-            let untainted = self.change_state(&["untaint", "-no-color", &address], step).await?;
-            untainted.map_err(|output| Error::new(format!("cannot resume the creation of `{address}`: {output}")))?;
+            let untainted = self
+                .change_state(&["untaint", "-no-color", &address], step)
+                .await?;
+            untainted.map_err(|output| {
+                Error::new(format!(
+                    "cannot resume the creation of `{address}`: {output}"
+                ))
+            })?;
         }
         Ok(())
     }
 }
 
-/// Returns the resources whose creation has started, with their IDs if it was completed. Those whose names were taken are not
-/// ours.
+/// Returns the resources whose creation has started, with their IDs if it was completed. Those
+/// whose names were taken are not ours.
 fn creations(events: &[Event]) -> BTreeMap<String, Option<String>> {
     let mut started = BTreeMap::new();
     let mut taken = BTreeSet::new();
     for event in events {
-        let (Some(address), hook) = (event.address(), &event.0["hook"]) else { continue };
+        let (Some(address), hook) = (event.address(), &event.0["hook"]) else {
+            continue;
+        };
         if matches!(event.kind(), "apply_start" | "apply_complete") && hook["action"] == "create" {
-            started.insert(address.to_owned(), hook["id_value"].as_str().map(str::to_owned));
-        } else if event.error().is_some_and(|error| ["already", "duplicate"].iter().any(|it| error.to_lowercase().contains(it))) {
+            started.insert(
+                address.to_owned(),
+                hook["id_value"].as_str().map(str::to_owned),
+            );
+        } else if event.error().is_some_and(|error| {
+            ["already", "duplicate"]
+                .iter()
+                .any(|it| error.to_lowercase().contains(it))
+        }) {
             taken.insert(address);
         }
     }
@@ -132,56 +185,112 @@ fn creations(events: &[Event]) -> BTreeMap<String, Option<String>> {
     started
 }
 
-fn import_id(change: &Change, logged: Option<&str>, plan: &Plan, adoption: Adoption<'_>) -> Option<String> {
+fn import_id(
+    change: &Change,
+    logged: Option<&str>,
+    plan: &Plan,
+    adoption: Adoption<'_>,
+) -> Option<String> {
     let account = adoption.account;
     let name = change.planned("name");
     let id = match change.kind.as_str() {
         kind if REPEATABLE.iter().any(|prefix| kind.starts_with(prefix)) => return None,
-        // The provider resumes an unfinished resource itself. For a finished one, it warns and names the import.
+        // The provider resumes an unfinished resource itself. For a finished one, it warns and
+        // names the import.
         kind if kind.starts_with("inferadb_") => {
-            let mut warnings = plan.warnings.iter().filter(|(address, _)| address.as_ref() == Some(&change.address));
+            let mut warnings = plan
+                .warnings
+                .iter()
+                .filter(|(address, _)| address.as_ref() == Some(&change.address));
             return warnings.find_map(|(_, text)| import_in(text));
         }
         _ if logged.is_some() => logged?.to_owned(),
         "aws_iam_role" | "aws_iam_instance_profile" | "aws_kms_alias" => name?.to_owned(),
         "aws_s3_bucket" => change.planned("bucket")?.to_owned(),
-        "aws_iam_policy" => format!("arn:aws:iam::{account}:policy{}{}", change.planned("path")?, name?),
+        "aws_iam_policy" => format!(
+            "arn:aws:iam::{account}:policy{}{}",
+            change.planned("path")?,
+            name?
+        ),
         "aws_iam_openid_connect_provider" => {
-            format!("arn:aws:iam::{account}:oidc-provider/{}", change.planned("url")?.trim_start_matches("https://"))
+            format!(
+                "arn:aws:iam::{account}:oidc-provider/{}",
+                change.planned("url")?.trim_start_matches("https://")
+            )
         }
-        "google_service_account" => format!("{}/{}", change.planned("project")?, change.planned("email")?),
-        "google_compute_instance" => format!("{}/{}/{}", change.planned("project")?, change.planned("zone")?, name?),
+        "google_service_account" => format!(
+            "{}/{}",
+            change.planned("project")?,
+            change.planned("email")?
+        ),
+        "google_compute_instance" => format!(
+            "{}/{}/{}",
+            change.planned("project")?,
+            change.planned("zone")?,
+            name?
+        ),
         "aws_budgets_budget" => format!("{account}:{}", name?),
-        "aws_route53_record" => format!("{}_{}_{}", change.planned("zone_id")?, name?, change.planned("type")?),
+        "aws_route53_record" => format!(
+            "{}_{}_{}",
+            change.planned("zone_id")?,
+            name?,
+            change.planned("type")?
+        ),
         _ => return None,
     };
-    Some(change.planned("region").map_or_else(|| id.clone(), |region| format!("{id}@{region}")))
+    Some(
+        change
+            .planned("region")
+            .map_or_else(|| id.clone(), |region| format!("{id}@{region}")),
+    )
 }
 
 /// Returns the ID in `terraform import ADDRESS ID`.
 fn import_in(warning: &str) -> Option<String> {
-    let id = warning.split_once("terraform import ")?.1.split_whitespace().nth(1)?;
-    Some(id.trim_matches(|c: char| !c.is_ascii_alphanumeric()).to_owned())
+    let id = warning
+        .split_once("terraform import ")?
+        .1
+        .split_whitespace()
+        .nth(1)?;
+    Some(
+        id.trim_matches(|c: char| !c.is_ascii_alphanumeric())
+            .to_owned(),
+    )
 }
 
-/// Refuses to create what another state may manage, and warns about resources whose IDs only the killed process knew.
+/// Refuses to create what another state may manage, and warns about resources whose IDs only the
+/// killed process knew.
 fn check_leftovers(mut plan: Plan, started: &BTreeMap<String, Option<String>>) -> Result<Plan> {
-    let is_created =
-        |address: &String| plan.changes.iter().any(|change| change.address == *address && change.action() == "create");
-    if let Some((_, text)) =
-        plan.warnings.iter().find(|(address, text)| address.as_ref().is_some_and(is_created) && import_in(text).is_some())
-    {
+    let is_created = |address: &String| {
+        plan.changes
+            .iter()
+            .any(|change| change.address == *address && change.action() == "create")
+    };
+    if let Some((_, text)) = plan.warnings.iter().find(|(address, text)| {
+        address.as_ref().is_some_and(is_created) && import_in(text).is_some()
+    }) {
         return Err(Error::new(text.clone()));
     }
     let is_anonymous = |change: &&Change| {
-        ["aws_kms_key", "aws_instance", "google_billing_budget", "google_monitoring_notification_channel"]
-            .contains(&change.kind.as_str())
+        [
+            "aws_kms_key",
+            "aws_instance",
+            "google_billing_budget",
+            "google_monitoring_notification_channel",
+        ]
+        .contains(&change.kind.as_str())
             || change.planned("name_prefix").is_some()
     };
-    for change in plan.changes.iter().filter(|change| change.action() == "create").filter(is_anonymous) {
+    for change in plan
+        .changes
+        .iter()
+        .filter(|change| change.action() == "create")
+        .filter(is_anonymous)
+    {
         if started.contains_key(&change.address) {
             let text = format!(
-                "An earlier run ended while it created `{}`\nIf the cloud's console shows one that no state contains, delete it.",
+                "An earlier run ended while it created `{}`\nIf the cloud's console shows one \
+                 that no state contains, delete it.",
                 change.address
             );
             plan.warnings.push((Some(change.address.clone()), text));
@@ -190,7 +299,8 @@ fn check_leftovers(mut plan: Plan, started: &BTreeMap<String, Option<String>>) -
     Ok(plan)
 }
 
-/// Returns when each command started that never exited, or that could not release its lock, as with expired credentials.
+/// Returns when each command started that never exited, or that could not release its lock, as with
+/// expired credentials.
 fn killed_commands(events: &[Event]) -> Vec<i64> {
     let mut starts = Vec::new();
     let mut has_kept_lock = false;
@@ -201,7 +311,11 @@ fn killed_commands(events: &[Event]) -> Vec<i64> {
                 has_kept_lock = false;
             }
             "command_exit" if !has_kept_lock => drop(starts.pop()),
-            _ => has_kept_lock |= event.error().is_some_and(|error| error.starts_with("Error releasing the state lock")),
+            _ => {
+                has_kept_lock |= event
+                    .error()
+                    .is_some_and(|error| error.starts_with("Error releasing the state lock"))
+            }
         }
     }
     starts
@@ -217,20 +331,36 @@ fn field<'t>(output: &'t str, name: &str) -> Option<&'t str> {
 }
 
 fn is_own_lock(output: &str, host: &str, killed: &[i64]) -> bool {
-    let created = field(output, "Created").and_then(|time| parse_time(&time.replacen(' ', "T", 1).replace(" +0000 UTC", "Z")));
-    let is_in_window = |time: i64| killed.iter().any(|start| (*start..start + LOCK_WINDOW).contains(&time));
+    let created = field(output, "Created")
+        .and_then(|time| parse_time(&time.replacen(' ', "T", 1).replace(" +0000 UTC", "Z")));
+    let is_in_window = |time: i64| {
+        killed
+            .iter()
+            .any(|start| (*start..start + LOCK_WINDOW).contains(&time))
+    };
     field(output, "Who").and_then(|who| who.rsplit('@').next()) == Some(host)
         && created.is_some_and(|created| is_in_window(created.unix_timestamp()))
 }
 
 fn tainted(state: &Json) -> Vec<String> {
     let address = |resource: &Json| {
-        let module = resource["module"].as_str().filter(|module| PROTECTED.iter().any(|prefix| module.starts_with(prefix)))?;
+        let module = resource["module"]
+            .as_str()
+            .filter(|module| PROTECTED.iter().any(|prefix| module.starts_with(prefix)))?;
         let instance = &resource["instances"][0];
-        let address = format!("{module}.{}.{}", resource["type"].as_str()?, resource["name"].as_str()?);
+        let address = format!(
+            "{module}.{}.{}",
+            resource["type"].as_str()?,
+            resource["name"].as_str()?
+        );
         (instance["status"] == "tainted" && instance["index_key"].is_null()).then_some(address)
     };
-    state["resources"].as_array().into_iter().flatten().filter_map(address).collect()
+    state["resources"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .filter_map(address)
+        .collect()
 }
 
 #[cfg(test)]
@@ -243,25 +373,39 @@ mod tests {
     fn releases_only_the_lock_of_a_command_that_was_killed_here() {
         let output = "Error acquiring the state lock\nLock Info:\n  ID:        1-2\n  Who:       me@laptop\n  \
                       Created:   2026-01-01 00:00:05.123 +0000 UTC\n";
-        let start = |time: i64| Event(json!({"type": "command_start", "time": 1_767_225_600 + time}));
+        let start =
+            |time: i64| Event(json!({"type": "command_start", "time": 1_767_225_600 + time}));
         let exit = || Event(json!({"type": "command_exit"}));
-        let is_own = |host: &str, events: &[Event]| is_own_lock(output, host, &killed_commands(events));
+        let is_own =
+            |host: &str, events: &[Event]| is_own_lock(output, host, &killed_commands(events));
         assert!(is_own("laptop", &[start(0), start(900), exit()]));
         assert!(!is_own("runner", &[start(0)]), "another machine");
-        assert!(!is_own("laptop", &[start(0), exit()]), "the command has released its lock");
-        let kept = Event(json!({"diagnostic": {"severity": "error", "summary": "Error releasing the state lock"}}));
-        assert!(is_own("laptop", &[start(0), kept, exit(), start(900), exit()]), "its credentials had expired");
+        assert!(
+            !is_own("laptop", &[start(0), exit()]),
+            "the command has released its lock"
+        );
+        let kept = Event(
+            json!({"diagnostic": {"severity": "error", "summary": "Error releasing the state lock"}}),
+        );
+        assert!(
+            is_own("laptop", &[start(0), kept, exit(), start(900), exit()]),
+            "its credentials had expired"
+        );
         assert!(!is_own("laptop", &[start(6)]), "the lock is older");
-        assert!(!is_own("laptop", &[start(-900)]), "the lock is that of a later run");
+        assert!(
+            !is_own("laptop", &[start(-900)]),
+            "the lock is that of a later run"
+        );
     }
 
     #[test]
     fn never_adopts_what_existed_before() {
         let hook = |kind: &str, address: &str, id: Json| {
-            Event(json!({"type": kind, "hook": {"resource": {"addr": address}, "action": "create", "id_value": id}}))
+            Event(
+                json!({"type": kind, "hook": {"resource": {"addr": address}, "action": "create", "id_value": id}}),
+            )
         };
-        let taken =
-            json!({"type": "diagnostic", "diagnostic": {"severity": "error", "address": "c", "summary": "EntityAlreadyExists"}});
+        let taken = json!({"type": "diagnostic", "diagnostic": {"severity": "error", "address": "c", "summary": "EntityAlreadyExists"}});
         let events = [
             hook("apply_start", "a", Json::Null),
             hook("apply_complete", "a", json!("1")),
@@ -270,6 +414,13 @@ mod tests {
             Event(taken),
             hook("apply_start", "c", Json::Null),
         ];
-        assert_eq!(creations(&events), [("a".to_owned(), Some("1".to_owned())), ("b".to_owned(), None)].into());
+        assert_eq!(
+            creations(&events),
+            [
+                ("a".to_owned(), Some("1".to_owned())),
+                ("b".to_owned(), None)
+            ]
+            .into()
+        );
     }
 }

@@ -8,9 +8,11 @@ use inferadb_offline::find_on_path;
 use crate::error::{Error, Result};
 use crate::process::Program;
 
-/// The oldest minor versions with write-only attributes and ephemeral resources that the tests cover.
+/// The oldest minor versions with write-only attributes and ephemeral resources that the tests
+/// cover.
 const OLDEST: [(&str, u32); 2] = [("Terraform", 11), ("OpenTofu", 12)];
-const INSTALL: &str = "Install Terraform 1.11 or OpenTofu 1.12 or later, or set `TF_BIN` to its path.";
+const INSTALL: &str =
+    "Install Terraform 1.11 or OpenTofu 1.12 or later, or set `TF_BIN` to its path.";
 
 /// The program.
 #[derive(Clone, Debug)]
@@ -31,30 +33,65 @@ impl Tool {
             Some(name) => find_on_path(&name),
             None => find_on_path("terraform").or_else(|| find_on_path("tofu")),
         };
-        let path = path.ok_or_else(|| Error::new("cannot find Terraform or OpenTofu").next(INSTALL))?;
-        let output = Program::new(&path).arg("version").env("CHECKPOINT_DISABLE", "1").output().await?;
+        let path =
+            path.ok_or_else(|| Error::new("cannot find Terraform or OpenTofu").next(INSTALL))?;
+        let output = Program::new(&path)
+            .arg("version")
+            .env("CHECKPOINT_DISABLE", "1")
+            .output()
+            .await?;
         let found = OLDEST.into_iter().find_map(|(name, oldest)| {
-            let version = output.expose().lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(" v"))?;
+            let version = output
+                .expose()
+                .lines()
+                .find_map(|line| line.strip_prefix(name)?.strip_prefix(" v"))?;
             Some((name, oldest, version.to_owned()))
         });
-        let (name, oldest, version) =
-            found.ok_or_else(|| Error::new(format!("`{}` is neither Terraform nor OpenTofu", path.display())).next(INSTALL))?;
-        let numbers: Vec<u32> = version.split('.').map_while(|number| number.parse().ok()).collect();
+        let (name, oldest, version) = found.ok_or_else(|| {
+            Error::new(format!(
+                "`{}` is neither Terraform nor OpenTofu",
+                path.display()
+            ))
+            .next(INSTALL)
+        })?;
+        let numbers: Vec<u32> = version
+            .split('.')
+            .map_while(|number| number.parse().ok())
+            .collect();
         if numbers < vec![1, oldest] {
             return Err(Error::new(format!("{name} {version} is too old")).next(INSTALL));
         }
-        tokio::fs::create_dir_all(cache).await.map_err(|error| Error::file("create", cache, error))?;
-        Ok(Self { path, name, version, cache: cache.to_owned() })
+        tokio::fs::create_dir_all(cache)
+            .await
+            .map_err(|error| Error::file("create", cache, error))?;
+        Ok(Self {
+            path,
+            name,
+            version,
+            cache: cache.to_owned(),
+        })
     }
 
-    /// Returns the environment variables of each command. The user's own options and workspace would make it plan something
-    /// that is not in Git.
+    /// Returns the environment variables of each command. The user's own options and workspace
+    /// would make it plan something that is not in Git.
     pub(super) fn variables(&self) -> Vec<(OsString, OsString)> {
-        let cache = std::env::var_os("TF_PLUGIN_CACHE_DIR").unwrap_or_else(|| self.cache.clone().into());
-        let fixed =
-            [("TF_IN_AUTOMATION", "1"), ("CHECKPOINT_DISABLE", "1"), ("TF_WORKSPACE", "default"), ("TF_DATA_DIR", ".terraform")];
-        let options = std::env::vars_os().map(|(name, _)| name).filter(|name| name.to_string_lossy().starts_with("TF_CLI_ARGS"));
-        let fixed = fixed.into_iter().map(|(name, value)| (name.into(), value.into()));
-        fixed.chain(options.map(|name| (name, OsString::new()))).chain([("TF_PLUGIN_CACHE_DIR".into(), cache)]).collect()
+        let cache =
+            std::env::var_os("TF_PLUGIN_CACHE_DIR").unwrap_or_else(|| self.cache.clone().into());
+        let fixed = [
+            ("TF_IN_AUTOMATION", "1"),
+            ("CHECKPOINT_DISABLE", "1"),
+            ("TF_WORKSPACE", "default"),
+            ("TF_DATA_DIR", ".terraform"),
+        ];
+        let options = std::env::vars_os()
+            .map(|(name, _)| name)
+            .filter(|name| name.to_string_lossy().starts_with("TF_CLI_ARGS"));
+        let fixed = fixed
+            .into_iter()
+            .map(|(name, value)| (name.into(), value.into()));
+        fixed
+            .chain(options.map(|name| (name, OsString::new())))
+            .chain([("TF_PLUGIN_CACHE_DIR".into(), cache)])
+            .collect()
     }
 }

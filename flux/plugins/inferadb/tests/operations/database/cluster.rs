@@ -9,9 +9,12 @@ use std::sync::{Mutex, OnceLock};
 use serde_json::{Value, json};
 
 const SETTINGS: &str = "/api/v1/namespaces/flux-system/configmaps/cluster-settings";
-const KUSTOMIZATIONS: &str = "/apis/kustomize.toolkit.fluxcd.io/v1/namespaces/flux-system/kustomizations";
-const SOURCE: &str = "/apis/source.toolkit.fluxcd.io/v1/namespaces/flux-system/gitrepositories/flux-system";
-const DENIAL: &str = "/apis/cilium.io/v2/namespaces/inferadb/ciliumnetworkpolicies/deny-fdb-clients-during-restore";
+const KUSTOMIZATIONS: &str =
+    "/apis/kustomize.toolkit.fluxcd.io/v1/namespaces/flux-system/kustomizations";
+const SOURCE: &str =
+    "/apis/source.toolkit.fluxcd.io/v1/namespaces/flux-system/gitrepositories/flux-system";
+const DENIAL: &str =
+    "/apis/cilium.io/v2/namespaces/inferadb/ciliumnetworkpolicies/deny-fdb-clients-during-restore";
 pub(super) const PODS: &str = "/api/v1/namespaces/inferadb/pods";
 
 /// What is behind the API.
@@ -34,14 +37,27 @@ pub(super) struct Cluster {
 impl Cluster {
     pub(super) fn new(name: &str, origin: PathBuf) -> Self {
         let (objects, backend, is_down) = Default::default();
-        let cluster = Self { name: name.to_owned(), origin, objects, backend, is_down };
-        cluster.put(SOURCE, &json!({ "spec": { "ref": { "name": "refs/heads/main" } } }));
+        let cluster = Self {
+            name: name.to_owned(),
+            origin,
+            objects,
+            backend,
+            is_down,
+        };
+        cluster.put(
+            SOURCE,
+            &json!({ "spec": { "ref": { "name": "refs/heads/main" } } }),
+        );
         for (namespace, name, containers) in [
             ("inferadb", "fdb-status", ["foundationdb", "heartbeat"]),
             ("inferadb", "fdb-backup-agent", ["foundationdb", "timeline"]),
             ("fdb-dr", "dr-agent", ["agent", "reverse-agent"]),
         ] {
-            let pod = pod(name, &json!({ "app.kubernetes.io/name": name }), &containers);
+            let pod = pod(
+                name,
+                &json!({ "app.kubernetes.io/name": name }),
+                &containers,
+            );
             cluster.put(&format!("/api/v1/namespaces/{namespace}/pods/{name}"), &pod);
         }
         cluster.fetch();
@@ -61,7 +77,14 @@ impl Cluster {
     }
 
     pub(super) fn put(&self, path: &str, patch: &Value) {
-        merge(self.objects.lock().unwrap().entry(path.to_owned()).or_default(), patch);
+        merge(
+            self.objects
+                .lock()
+                .unwrap()
+                .entry(path.to_owned())
+                .or_default(),
+            patch,
+        );
     }
 
     pub(super) fn settings(&self) -> BTreeMap<String, String> {
@@ -70,7 +93,9 @@ impl Cluster {
 
     /// Whether the Kustomization `database` or `apps` has the role `active`.
     pub(super) fn is_active(&self, kustomization: &str) -> bool {
-        self.get(&format!("{KUSTOMIZATIONS}/{kustomization}")).unwrap()["spec"]["components"][0] == "../roles/active"
+        self.get(&format!("{KUSTOMIZATIONS}/{kustomization}"))
+            .unwrap()["spec"]["components"][0]
+            == "../roles/active"
     }
 
     pub(super) fn are_clients_disconnected(&self) -> bool {
@@ -81,22 +106,35 @@ impl Cluster {
         self.objects.lock().unwrap().values().any(is_pinned)
     }
 
-    /// Fetches and applies the branch. Like Flux between its intervals, nothing else notices a push.
+    /// Fetches and applies the branch. Like Flux between its intervals, nothing else notices a
+    /// push.
     pub(super) fn fetch(&self) {
-        self.put(SOURCE, &json!({ "status": { "commit": self.git(&["rev-parse", "main"]).trim() } }));
+        self.put(
+            SOURCE,
+            &json!({ "status": { "commit": self.git(&["rev-parse", "main"]).trim() } }),
+        );
         self.apply();
     }
 
     fn apply(&self) {
-        let commit = self.get(SOURCE).unwrap()["status"]["commit"].as_str().unwrap().to_owned();
-        let file = self.git(&["show", &format!("{commit}:flux/clusters/{}/cluster-settings.yaml", self.name)]);
+        let commit = self.get(SOURCE).unwrap()["status"]["commit"]
+            .as_str()
+            .unwrap()
+            .to_owned();
+        let file = self.git(&[
+            "show",
+            &format!("{commit}:flux/clusters/{}/cluster-settings.yaml", self.name),
+        ]);
         let settings: Value = serde_saphyr::from_str(&file).unwrap();
-        let role =
-            json!({ "spec": { "components": [format!("../roles/{}", settings["data"]["DATABASE_ROLE"].as_str().unwrap())] } });
+        let role = json!({ "spec": { "components": [format!("../roles/{}", settings["data"]["DATABASE_ROLE"].as_str().unwrap())] } });
         let root = json!({ "status": { "lastAppliedRevision": format!("refs/heads/main@sha1:{commit}") } });
         let kustomizations = [("database", &role), ("apps", &role), ("flux-system", &root)];
-        let kustomizations = kustomizations.map(|(name, object)| (format!("{KUSTOMIZATIONS}/{name}"), object));
-        for (path, object) in [(SETTINGS.to_owned(), &settings)].into_iter().chain(kustomizations) {
+        let kustomizations =
+            kustomizations.map(|(name, object)| (format!("{KUSTOMIZATIONS}/{name}"), object));
+        for (path, object) in [(SETTINGS.to_owned(), &settings)]
+            .into_iter()
+            .chain(kustomizations)
+        {
             if !self.get(&path).as_ref().is_some_and(is_pinned) {
                 self.put(&path, object);
             }
@@ -104,7 +142,15 @@ impl Cluster {
     }
 
     fn git(&self, arguments: &[&str]) -> String {
-        String::from_utf8(Command::new("git").args(arguments).current_dir(&self.origin).output().unwrap().stdout).unwrap()
+        String::from_utf8(
+            Command::new("git")
+                .args(arguments)
+                .current_dir(&self.origin)
+                .output()
+                .unwrap()
+                .stdout,
+        )
+        .unwrap()
     }
 
     pub(super) fn list(&self, path: &str, selector: Option<&str>) -> Vec<Value> {
@@ -113,12 +159,22 @@ impl Cluster {
         }
         let label = selector.and_then(|selector| selector.split_once('='));
         let objects = self.objects.lock().unwrap();
-        let below = objects.iter().filter(|(own, _)| own.starts_with(path)).map(|(_, object)| object);
-        below.filter(|object| label.is_none_or(|(key, value)| object["metadata"]["labels"][key] == value)).cloned().collect()
+        let below = objects
+            .iter()
+            .filter(|(own, _)| own.starts_with(path))
+            .map(|(_, object)| object);
+        below
+            .filter(|object| {
+                label.is_none_or(|(key, value)| object["metadata"]["labels"][key] == value)
+            })
+            .cloned()
+            .collect()
     }
 
     pub(super) fn request(&self, method: &str, path: &str, body: &Value) -> Option<Value> {
-        let name = body["metadata"]["name"].as_str().filter(|_| method == "POST");
+        let name = body["metadata"]["name"]
+            .as_str()
+            .filter(|_| method == "POST");
         let path = name.map_or_else(|| path.to_owned(), |name| format!("{path}/{name}"));
         let answer = match method {
             "GET" => return self.get(&path),
@@ -135,25 +191,51 @@ impl Cluster {
                 self.get(&path)?
             }
         };
-        self.backend.wait().changed(format!("{}: {method} {path} pinned={}", self.name, is_pinned(body)));
+        self.backend.wait().changed(format!(
+            "{}: {method} {path} pinned={}",
+            self.name,
+            is_pinned(body)
+        ));
         Some(answer)
     }
 
     pub(super) fn exec(&self, pod: &str, container: &str, command: &[String]) -> Value {
-        assert_eq!(command[0], "timeout", "a program must end even if the plugin is killed");
-        let result = self.backend.wait().exec(&self.name, pod, container, command);
+        assert_eq!(
+            command[0], "timeout",
+            "a program must end even if the plugin is killed"
+        );
+        let result = self
+            .backend
+            .wait()
+            .exec(&self.name, pod, container, command);
         let text = command[2..].join(" ");
-        let reads = ["getrangekeys", " status", "list", " describe ", "--dryrun", "date +", "cat /", "/clock 1", "dr-verify"];
-        if text.contains("--delete-data") || !(text.contains("fdbbackup cleanup") || reads.iter().any(|read| text.contains(read)))
+        let reads = [
+            "getrangekeys",
+            " status",
+            "list",
+            " describe ",
+            "--dryrun",
+            "date +",
+            "cat /",
+            "/clock 1",
+            "dr-verify",
+        ];
+        if text.contains("--delete-data")
+            || !(text.contains("fdbbackup cleanup") || reads.iter().any(|read| text.contains(read)))
         {
-            self.backend.wait().changed(format!("{}: {text}", self.name));
+            self.backend
+                .wait()
+                .changed(format!("{}: {text}", self.name));
         }
         result
     }
 }
 
 pub(super) fn pod(name: &str, labels: &Value, containers: &[&str]) -> Value {
-    let statuses: Vec<Value> = containers.iter().map(|name| json!({ "name": name, "state": { "running": {} } })).collect();
+    let statuses: Vec<Value> = containers
+        .iter()
+        .map(|name| json!({ "name": name, "state": { "running": {} } }))
+        .collect();
     json!({ "metadata": { "name": name, "labels": labels }, "status": { "containerStatuses": statuses } })
 }
 
@@ -164,7 +246,9 @@ fn is_pinned(object: &Value) -> bool {
 /// A JSON merge patch, in which a removed key stays as null.
 fn merge(object: &mut Value, patch: &Value) {
     match patch.as_object() {
-        Some(entries) if object.is_object() => entries.iter().for_each(|(key, value)| merge(&mut object[key], value)),
+        Some(entries) if object.is_object() => entries
+            .iter()
+            .for_each(|(key, value)| merge(&mut object[key], value)),
         _ => *object = patch.clone(),
     }
 }

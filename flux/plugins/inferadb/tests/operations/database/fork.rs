@@ -27,7 +27,10 @@ impl Fork {
         let services = Services::start(PUBLIC_NAME, "nyc1");
         let prefix = environment.replace("production", "prod");
         workspace.write("ca.crt", services.ca_certificate());
-        workspace.write("home/.gitconfig", "[user]\nname = a\nemail = a@example.com\n");
+        workspace.write(
+            "home/.gitconfig",
+            "[user]\nname = a\nemail = a@example.com\n",
+        );
         // A user's fork has other buckets and roles than the recordings.
         workspace.shell(&format!(
             r#"for folder in terraform/accounts/{environment} terraform/environments/{environment} flux/apps/{environment} \
@@ -44,20 +47,38 @@ impl Fork {
                git clone -q --bare . home/fork.git && git remote add origin "$HOME/fork.git""#,
             repository().display()
         ));
-        let clusters =
-            REGIONS.map(|region| Arc::new(Cluster::new(&format!("{prefix}-{region}"), workspace.path("home/fork.git"))));
+        let clusters = REGIONS.map(|region| {
+            Arc::new(Cluster::new(
+                &format!("{prefix}-{region}"),
+                workspace.path("home/fork.git"),
+            ))
+        });
         for cluster in &clusters {
             workspace.add_credentials(&cluster.name, &api::serve(Arc::clone(cluster)), "");
         }
-        Self { workspace, clusters, services }
+        Self {
+            workspace,
+            clusters,
+            services,
+        }
     }
 
     pub(super) fn command(&self, arguments: &str) -> Command {
         let mut command = self.workspace.command(arguments);
-        if ["failover", "restore", "drill", "chaos"].iter().any(|name| arguments.starts_with(name)) {
+        if ["failover", "restore", "drill", "chaos"]
+            .iter()
+            .any(|name| arguments.starts_with(name))
+        {
             let url = format!("https://{PUBLIC_NAME}");
             let address = format!("127.0.0.1:{}", self.services.port());
-            command.args(["--url", &url, "--connect-to", &address, "--ca-file", "ca.crt"]);
+            command.args([
+                "--url",
+                &url,
+                "--connect-to",
+                &address,
+                "--ca-file",
+                "ca.crt",
+            ]);
         }
         command.env("GIT_PASSWORD", "token");
         command
@@ -65,10 +86,13 @@ impl Fork {
 
     /// Returns the messages of the commits on the remote's `main`, the newest first.
     pub(super) fn log(&self) -> String {
-        self.workspace.shell("git -C home/fork.git log --format=%s main")
+        self.workspace
+            .shell("git -C home/fork.git log --format=%s main")
     }
 }
 
 pub(super) fn recording(name: &str) -> PathBuf {
-    repository().join(format!("flux/plugins/inferadb/tests/operations/database/recordings/{name}.json"))
+    repository().join(format!(
+        "flux/plugins/inferadb/tests/operations/database/recordings/{name}.json"
+    ))
 }

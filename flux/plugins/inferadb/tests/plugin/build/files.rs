@@ -11,7 +11,10 @@ use crate::repo::{Repo, kustomization, object};
 #[ignore = "needs kustomize"]
 fn does_not_modify_the_checkout() {
     let repo = Repo::new(&[
-        ("clusters/one/all.yaml", &flux("apps", "./apps", "  namePrefix: p-\n")),
+        (
+            "clusters/one/all.yaml",
+            &flux("apps", "./apps", "  namePrefix: p-\n"),
+        ),
         ("apps/a.yaml", &config_map("a", "{x: y}")),
     ]);
     repo.commit();
@@ -28,7 +31,10 @@ fn renders_equal_folders_once() {
     let options = ["--releases", "never"];
     let repo = Repo::new(&[("apps/a.yaml", &config_map("a", "{x: y}"))]);
     for cluster in ["one", "two", "three"] {
-        repo.write(&format!("clusters/{cluster}/all.yaml"), &flux("apps", "./apps", ""));
+        repo.write(
+            &format!("clusters/{cluster}/all.yaml"),
+            &flux("apps", "./apps", ""),
+        );
     }
     repo.build(&options);
     // Three roots, one `apps`, and the version of kustomize.
@@ -38,20 +44,32 @@ fn renders_equal_folders_once() {
     repo.write("apps/a.yaml", &config_map("a", "{x: z}"));
     let built = repo.build(&options);
     assert_eq!(cached(&repo), 6);
-    assert_eq!(object(kustomization(&built, "two", "apps"), "ConfigMap", "a")["data"]["x"], "z");
+    assert_eq!(
+        object(kustomization(&built, "two", "apps"), "ConfigMap", "a")["data"]["x"],
+        "z"
+    );
 }
 
 #[test]
 #[ignore = "needs kustomize"]
 fn finds_files_that_changed_since_the_last_build() {
-    let repo = Repo::new(&[("clusters/one/all.yaml", &flux("apps", "./apps", "")), ("apps/a.yaml", &config_map("a", "{x: y}"))]);
+    let repo = Repo::new(&[
+        ("clusters/one/all.yaml", &flux("apps", "./apps", "")),
+        ("apps/a.yaml", &config_map("a", "{x: y}")),
+    ]);
     repo.commit();
     let names = |folder: &str| {
         let ran = repo.run(&["build", "--output", "json"]);
         assert_eq!((ran.code, ran.err.as_str()), (0, ""), "after {folder}");
         let built = serde_json::from_str(&ran.out).unwrap();
-        let objects = kustomization(&built, "one", "apps")["objects"].as_array().unwrap().clone();
-        objects.iter().map(|object| object["metadata"]["name"].as_str().unwrap().to_owned()).collect::<Vec<_>>()
+        let objects = kustomization(&built, "one", "apps")["objects"]
+            .as_array()
+            .unwrap()
+            .clone();
+        objects
+            .iter()
+            .map(|object| object["metadata"]["name"].as_str().unwrap().to_owned())
+            .collect::<Vec<_>>()
     };
     assert_eq!(names("the first build"), ["a"]);
     repo.write("apps/b.yaml", &config_map("b", "{x: y}"));
@@ -72,7 +90,8 @@ fn finds_files_that_changed_since_the_last_build() {
     std::fs::remove_dir_all(repo.path().join(".git")).unwrap();
     assert_eq!(
         repo.run(&["build", "--repo", ".", "--output", "json"]).out,
-        repo.run(&["build", "--no-cache", "--repo", ".", "--output", "json"]).out
+        repo.run(&["build", "--no-cache", "--repo", ".", "--output", "json"])
+            .out
     );
     assert_eq!(names("the deleted repository"), ["d"]);
 }
@@ -82,17 +101,27 @@ fn finds_files_that_changed_since_the_last_build() {
 fn does_not_download_remote_bases() {
     let repo = Repo::new(&[
         ("clusters/one/all.yaml", &flux("apps", "./apps", "")),
-        ("apps/kustomization.yaml", "resources: [\"https://example.com/manifests.yaml\"]\n"),
+        (
+            "apps/kustomization.yaml",
+            "resources: [\"https://example.com/manifests.yaml\"]\n",
+        ),
     ]);
     let ran = repo.run(&["build"]);
     assert_eq!(ran.code, 0);
-    let note = "note: one: Kustomization flux-system/apps is not rendered: apps/kustomization.yaml:1: `https://example.com/manifests.yaml` is remote";
+    let note = "note: one: Kustomization flux-system/apps is not rendered: \
+                apps/kustomization.yaml:1: `https://example.com/manifests.yaml` is remote";
     assert!(ran.err.starts_with(note), "{}", ran.err);
     // Without its root, nothing of a cluster is known.
-    repo.write("clusters/one/kustomization.yaml", "resources: [\"https://example.com/manifests.yaml\"]\n");
+    repo.write(
+        "clusters/one/kustomization.yaml",
+        "resources: [\"https://example.com/manifests.yaml\"]\n",
+    );
     let ran = repo.run(&["build"]);
     assert!(
-        ran.code == 1 && ran.err.starts_with("error: one: Kustomization flux-system/flux-system: clusters/one/"),
+        ran.code == 1
+            && ran
+                .err
+                .starts_with("error: one: Kustomization flux-system/flux-system: clusters/one/"),
         "{}",
         ran.err
     );
@@ -101,25 +130,57 @@ fn does_not_download_remote_bases() {
 #[test]
 #[ignore = "needs kustomize"]
 fn a_local_folder_can_replace_a_source() {
-    let theirs = Repo::new(&[("deploy/a.yaml", &config_map("a", "{x: theirs}")), ("deploy/b.yaml", &config_map("b", "{}"))]);
-    let source = "apiVersion: source.toolkit.fluxcd.io/v1\nkind: GitRepository\nmetadata: {name: theirs, namespace: flux-system}\nspec: {url: \"https://example.com/theirs\", ignore: b.yaml}\n";
+    let theirs = Repo::new(&[
+        ("deploy/a.yaml", &config_map("a", "{x: theirs}")),
+        ("deploy/b.yaml", &config_map("b", "{}")),
+    ]);
+    let source = "apiVersion: source.toolkit.fluxcd.io/v1\nkind: GitRepository\n\
+                  metadata: {name: theirs, namespace: flux-system}\n\
+                  spec: {url: \"https://example.com/theirs\", ignore: b.yaml}\n";
     let repo = Repo::new(&[(
         "clusters/one/all.yaml",
-        &format!("{source}---\n{}", flux("theirs", "./deploy", "").replace("name: flux-system}\n", "name: theirs}\n")),
+        &format!(
+            "{source}---\n{}",
+            flux("theirs", "./deploy", "").replace("name: flux-system}\n", "name: theirs}\n")
+        ),
     )]);
     let without = repo.run(&["build"]);
     assert_eq!(without.code, 0);
     assert!(
-        without.err.contains("its source GitRepository/flux-system/theirs is `https://example.com/theirs`, and `flux inferadb` downloads nothing. Pass a local folder with `--source GitRepository/flux-system/theirs=DIR`"),
+        without.err.contains(
+            "its source GitRepository/flux-system/theirs is `https://example.com/theirs`, and \
+             `flux inferadb` downloads nothing. Pass a local folder with `--source \
+             GitRepository/flux-system/theirs=DIR`"
+        ),
         "{}",
         without.err
     );
     // The path is relative to the working directory.
-    let from_there = ["build", "--output", "json", "--source", "GitRepository/flux-system/theirs=./", "--repo"];
-    let ran = repo.run_in(theirs.path(), &[&from_there[..], &[repo.path().to_str().unwrap()]].concat(), Stdio::null());
+    let from_there = [
+        "build",
+        "--output",
+        "json",
+        "--source",
+        "GitRepository/flux-system/theirs=./",
+        "--repo",
+    ];
+    let ran = repo.run_in(
+        theirs.path(),
+        &[&from_there[..], &[repo.path().to_str().unwrap()]].concat(),
+        Stdio::null(),
+    );
     let built: Value = serde_json::from_str(&ran.out).unwrap();
-    assert_eq!(object(kustomization(&built, "one", "theirs"), "ConfigMap", "a")["data"]["x"], "theirs");
-    let built = repo.build(&["--source", &format!("GitRepository/flux-system/theirs={}", theirs.path().display())]);
+    assert_eq!(
+        object(kustomization(&built, "one", "theirs"), "ConfigMap", "a")["data"]["x"],
+        "theirs"
+    );
+    let built = repo.build(&[
+        "--source",
+        &format!(
+            "GitRepository/flux-system/theirs={}",
+            theirs.path().display()
+        ),
+    ]);
     let theirs = kustomization(&built, "one", "theirs");
     assert_eq!(object(theirs, "ConfigMap", "a")["data"]["x"], "theirs");
     // The source's `spec.ignore` applies.
@@ -150,11 +211,22 @@ fn leaves_out_ignored_files_and_links() {
 #[test]
 #[ignore = "needs kustomize"]
 fn rejects_paths_that_the_source_ignores() {
-    let repo = Repo::new(&[("clusters/one/all.yaml", &flux("apps", "./apps", "")), ("apps/a.yaml", &config_map("a", "{x: y}"))]);
-    for (pattern, message) in [("/apps", "path `./apps` does not exist in"), ("apps/", "path `./apps` does not exist in")] {
+    let repo = Repo::new(&[
+        ("clusters/one/all.yaml", &flux("apps", "./apps", "")),
+        ("apps/a.yaml", &config_map("a", "{x: y}")),
+    ]);
+    for (pattern, message) in [
+        ("/apps", "path `./apps` does not exist in"),
+        ("apps/", "path `./apps` does not exist in"),
+    ] {
         repo.write(".sourceignore", pattern);
         let ran = repo.run(&["build"]);
-        assert!(ran.code == 1 && ran.err.contains(message), "{pattern}: {}{}", ran.err, ran.out);
+        assert!(
+            ran.code == 1 && ran.err.contains(message),
+            "{pattern}: {}{}",
+            ran.err,
+            ran.out
+        );
     }
     // If only the files are ignored, the folder exists and is empty.
     repo.write(".sourceignore", "*.yaml\n!/clusters/**");
@@ -174,10 +246,21 @@ fn errors_name_the_innermost_file() {
         ])
     };
     let ran = files("resorces: [a.yaml]\n").run(&["build"]);
-    assert!(ran.err.contains("resorces") && !ran.err.contains("is a directory"), "{}", ran.err);
+    assert!(
+        ran.err.contains("resorces") && !ran.err.contains("is a directory"),
+        "{}",
+        ran.err
+    );
     let repo = files("resources: [a.yaml]\n");
-    std::fs::write(repo.path().join("apps/base/engine/a.yaml"), b"apiVersion: v1\nkind: ConfigMap\nmetadata: {name: \xff}\n")
-        .unwrap();
+    std::fs::write(
+        repo.path().join("apps/base/engine/a.yaml"),
+        b"apiVersion: v1\nkind: ConfigMap\nmetadata: {name: \xff}\n",
+    )
+    .unwrap();
     let ran = repo.run(&["build"]);
-    assert!(ran.err.contains("apps/base/engine/a.yaml: not valid UTF-8"), "{}", ran.err);
+    assert!(
+        ran.err.contains("apps/base/engine/a.yaml: not valid UTF-8"),
+        "{}",
+        ran.err
+    );
 }

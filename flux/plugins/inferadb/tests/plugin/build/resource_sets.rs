@@ -5,18 +5,28 @@ use serde_json::{Value, json};
 
 fn set(name: &str, spec: &str) -> String {
     format!(
-        "apiVersion: fluxcd.controlplane.io/v1\nkind: ResourceSet\nmetadata: {{name: {name}, namespace: flux-system}}\nspec:\n{spec}"
+        "apiVersion: fluxcd.controlplane.io/v1\nkind: ResourceSet\n\
+         metadata: {{name: {name}, namespace: flux-system}}\nspec:\n{spec}"
     )
 }
 
 fn resource_set<'v>(built: &'v Value, name: &str) -> &'v Value {
-    let sets = built["clusters"][0]["resourceSets"].as_array().unwrap_or_else(|| panic!("{built:#}"));
-    sets.iter().find(|set| set["name"] == name).unwrap_or_else(|| panic!("no ResourceSet {name}"))
+    let sets = built["clusters"][0]["resourceSets"]
+        .as_array()
+        .unwrap_or_else(|| panic!("{built:#}"));
+    sets.iter()
+        .find(|set| set["name"] == name)
+        .unwrap_or_else(|| panic!("no ResourceSet {name}"))
 }
 
 fn names(set: &Value) -> Vec<&str> {
-    let objects = set["objects"].as_array().unwrap_or_else(|| panic!("{set:#}"));
-    objects.iter().map(|object| object["metadata"]["name"].as_str().unwrap()).collect()
+    let objects = set["objects"]
+        .as_array()
+        .unwrap_or_else(|| panic!("{set:#}"));
+    objects
+        .iter()
+        .map(|object| object["metadata"]["name"].as_str().unwrap())
+        .collect()
 }
 
 #[test]
@@ -38,7 +48,9 @@ fn builds_kustomizations_that_a_resource_set_creates() {
     );
     let repo = Repo::new(&[("clusters/one/tenants.yaml", &tenants)]);
     for tenant in ["blue", "green"] {
-        let config = format!("apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: {tenant}, namespace: default}}\n");
+        let config = format!(
+            "apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: {tenant}, namespace: default}}\n"
+        );
         repo.write(&format!("tenants/{tenant}/cm.yaml"), &config);
     }
     let built = repo.build(&[]);
@@ -46,7 +58,11 @@ fn builds_kustomizations_that_a_resource_set_creates() {
         object(kustomization(&built, "one", tenant), "ConfigMap", tenant);
     }
     assert_eq!(names(resource_set(&built, "tenants")), ["blue", "green"]);
-    assert!(repo.run(&["build"]).out.contains("---\n# one: ResourceSet flux-system/tenants\napiVersion: kustomize"));
+    assert!(
+        repo.run(&["build"])
+            .out
+            .contains("---\n# one: ResourceSet flux-system/tenants\napiVersion: kustomize")
+    );
     assert_eq!(repo.run(&["validate"]).code, 0);
     let graph = repo.run(&["graph"]).out;
     assert!(
@@ -55,9 +71,18 @@ fn builds_kustomizations_that_a_resource_set_creates() {
         "{graph}"
     );
     // A mistake in a created object is reported at its template.
-    repo.write("clusters/one/tenants.yaml", &tenants.replace("./tenants/", "./tenant/"));
+    repo.write(
+        "clusters/one/tenants.yaml",
+        &tenants.replace("./tenants/", "./tenant/"),
+    );
     let out = repo.run(&["validate"]).out;
-    assert!(out.starts_with("clusters/one/tenants.yaml:12: build: Kustomization.kustomize.toolkit.fluxcd.io flux-system/blue: path `./tenant/blue` does not exist"), "{out}");
+    assert!(
+        out.starts_with(
+            "clusters/one/tenants.yaml:12: build: Kustomization.kustomize.toolkit.fluxcd.io \
+             flux-system/blue: path `./tenant/blue` does not exist"
+        ),
+        "{out}"
+    );
 }
 
 #[test]
@@ -100,19 +125,37 @@ fn combines_inputs_and_resources_like_flux_operator() {
       metadata: {name: \"<< inputs.permuted.x >>-<< inputs.static.name >>-<< inputs.id >>\", namespace: default}
 ",
                 ),
-                "apiVersion: fluxcd.controlplane.io/v1\nkind: ResourceSetInputProvider\nmetadata: {name: static, namespace: flux-system, labels: {team: blue}}\nspec: {type: Static, defaultValues: {name: theirs, replicas: \"3\"}}\n".to_owned(),
+                "apiVersion: fluxcd.controlplane.io/v1\nkind: ResourceSetInputProvider\n\
+                 metadata: {name: static, namespace: flux-system, labels: {team: blue}}\n\
+                 spec: {type: Static, defaultValues: {name: theirs, replicas: \"3\"}}\n".to_owned(),
             ]
             .join("---\n"),
         ),
     ]);
     let built = repo.build(&[]);
     let flat = resource_set(&built, "flat");
-    assert_eq!(names(flat), ["shared", "theirs", "own-80", "own-443", "theirs-80", "theirs-443"]);
+    assert_eq!(
+        names(flat),
+        [
+            "shared",
+            "theirs",
+            "own-80",
+            "own-443",
+            "theirs-80",
+            "theirs-443"
+        ]
+    );
     let thing = object(flat, "Thing", "theirs");
-    assert_eq!(thing["spec"], json!({"replicas": 3, "from": "ResourceSetInputProvider"}));
+    assert_eq!(
+        thing["spec"],
+        json!({"replicas": 3, "from": "ResourceSetInputProvider"})
+    );
     assert_eq!(thing["metadata"]["labels"], json!({"team": "blue"}));
     // The IDs are checksums of `permuted=0/static=0` and `permuted=1/static=0`.
-    assert_eq!(names(resource_set(&built, "permuted")), ["a-theirs-1238238968", "b-theirs-1238894329"]);
+    assert_eq!(
+        names(resource_set(&built, "permuted")),
+        ["a-theirs-1238238968", "b-theirs-1238894329"]
+    );
 }
 
 #[test]
@@ -125,33 +168,54 @@ fn copies_data_of_other_objects() {
 ";
     let apps = "---\napiVersion: kustomize.toolkit.fluxcd.io/v1\nkind: Kustomization\nmetadata: {name: apps, namespace: flux-system}\nspec:\n  path: ./apps\n  sourceRef: {kind: GitRepository, name: flux-system}\n  postBuild: {substituteFrom: [{kind: ConfigMap, name: copy}]}\n";
     let repo = Repo::new(&[
-        ("clusters/one/all.yaml", &format!("{}{apps}", set("copies", &copy.replace("NAME", "info")))),
+        (
+            "clusters/one/all.yaml",
+            &format!("{}{apps}", set("copies", &copy.replace("NAME", "info"))),
+        ),
         (
             "clusters/one/info.yaml",
-            "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: info, namespace: flux-system}\ndata: {DOMAIN: example.com}\n",
+            "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: info, namespace: flux-system}\n\
+             data: {DOMAIN: example.com}\n",
         ),
         (
             "apps/a.yaml",
-            "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a, namespace: default}\ndata: {host: \"${DOMAIN}\"}\n",
+            "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a, namespace: default}\n\
+             data: {host: \"${DOMAIN}\"}\n",
         ),
     ]);
     let built = repo.build(&[]);
-    assert_eq!(object(kustomization(&built, "one", "apps"), "ConfigMap", "a")["data"], json!({"host": "example.com"}));
+    assert_eq!(
+        object(kustomization(&built, "one", "apps"), "ConfigMap", "a")["data"],
+        json!({"host": "example.com"})
+    );
     // An object that exists only in the cluster.
-    repo.write("clusters/one/all.yaml", &format!("{}{apps}", set("copies", &copy.replace("NAME", "unknown"))));
+    repo.write(
+        "clusters/one/all.yaml",
+        &format!("{}{apps}", set("copies", &copy.replace("NAME", "unknown"))),
+    );
     let ran = repo.run(&["build"]);
-    assert!(ran.err.contains("ConfigMap `flux-system/copy` in `substituteFrom` does not exist"), "{}", ran.err);
+    assert!(
+        ran.err
+            .contains("ConfigMap `flux-system/copy` in `substituteFrom` does not exist"),
+        "{}",
+        ran.err
+    );
 }
 
 #[test]
 #[ignore = "needs kustomize"]
 fn names_what_only_the_cluster_knows() {
     let resource = |name: &str| {
-        format!("  resources: [{{apiVersion: v1, kind: ConfigMap, metadata: {{name: \"{name}\", namespace: default}}}}]\n")
+        format!(
+            "  resources: [{{apiVersion: v1, kind: ConfigMap, metadata: {{name: \"{name}\", \
+             namespace: default}}}}]\n"
+        )
     };
     let provider = |kind: &str| {
         format!(
-            "---\napiVersion: fluxcd.controlplane.io/v1\nkind: ResourceSetInputProvider\nmetadata: {{name: inputs, namespace: flux-system}}\nspec: {{type: {kind}, url: \"https://example.com/a\"}}\n"
+            "---\napiVersion: fluxcd.controlplane.io/v1\nkind: ResourceSetInputProvider\n\
+             metadata: {{name: inputs, namespace: flux-system}}\n\
+             spec: {{type: {kind}, url: \"https://example.com/a\"}}\n"
         )
     };
     let from = "  inputsFrom: [{name: inputs}]\n";
@@ -159,12 +223,14 @@ fn names_what_only_the_cluster_knows() {
         (
             format!("{from}{}", resource("pr-<< inputs.id >>")),
             provider("GitHubPullRequest"),
-            "its inputs come from ResourceSetInputProvider `flux-system/inputs` of the type GitHubPullRequest",
+            "its inputs come from ResourceSetInputProvider `flux-system/inputs` of the type \
+             GitHubPullRequest",
         ),
         (
             format!("{from}{}", resource("a-<< inputs.id >>")),
             provider("Static"),
-            "`spec.resources[0]` cannot be evaluated: it needs the `id` of ResourceSetInputProvider `flux-system/inputs`, which only the cluster knows",
+            "`spec.resources[0]` cannot be evaluated: it needs the `id` of \
+             ResourceSetInputProvider `flux-system/inputs`, which only the cluster knows",
         ),
         (
             resource("<< typeOf 1 >>"),
@@ -172,11 +238,16 @@ fn names_what_only_the_cluster_knows() {
             "`spec.resources[0]` cannot be evaluated: the function `typeOf` is not supported",
         ),
     ] {
-        let repo = Repo::new(&[("clusters/one/all.yaml", &format!("{}{provider}", set("previews", &spec)))]);
+        let repo = Repo::new(&[(
+            "clusters/one/all.yaml",
+            &format!("{}{provider}", set("previews", &spec)),
+        )]);
         let ran = repo.run(&["build"]);
         assert_eq!(ran.code, 0, "{}", ran.err);
         assert!(
-            ran.err.starts_with(&format!("note: one: ResourceSet flux-system/previews is not rendered: {reason}")),
+            ran.err.starts_with(&format!(
+                "note: one: ResourceSet flux-system/previews is not rendered: {reason}"
+            )),
             "{}",
             ran.err
         );
@@ -188,13 +259,28 @@ fn names_what_only_the_cluster_knows() {
             "clusters/one/all.yaml",
             &format!(
                 "{}{}",
-                set("previews", &format!("{from}{}", resource("pr-<< inputs.id >>"))),
+                set(
+                    "previews",
+                    &format!("{from}{}", resource("pr-<< inputs.id >>"))
+                ),
                 provider("GitHubPullRequest")
             ),
         ),
-        ("vars.yaml", &format!("{}status: {{exportedInputs: [{{id: \"7\"}}]}}\n", provider("GitHubPullRequest"))),
+        (
+            "vars.yaml",
+            &format!(
+                "{}status: {{exportedInputs: [{{id: \"7\"}}]}}\n",
+                provider("GitHubPullRequest")
+            ),
+        ),
     ]);
-    assert_eq!(names(resource_set(&repo.build(&["--vars", "vars.yaml"]), "previews")), ["pr-7"]);
+    assert_eq!(
+        names(resource_set(
+            &repo.build(&["--vars", "vars.yaml"]),
+            "previews"
+        )),
+        ["pr-7"]
+    );
 }
 
 #[test]
@@ -218,9 +304,10 @@ fn reports_templates_that_flux_operator_rejects() {
         let ran = repo.run(&["build"]);
         assert!(
             ran.code == 1
-                && ran
-                    .err
-                    .starts_with(&format!("error: one: ResourceSet flux-system/broken (clusters/one/all.yaml:1): {reason}")),
+                && ran.err.starts_with(&format!(
+                    "error: one: ResourceSet flux-system/broken (clusters/one/all.yaml:1): \
+                     {reason}"
+                )),
             "{}",
             ran.err
         );

@@ -1,4 +1,5 @@
-//! Finds clusters in repositories with different layouts, and the root Kustomization that Flux would use.
+//! Finds clusters in repositories with different layouts, and the root Kustomization that Flux
+//! would use.
 
 mod layouts;
 mod roots;
@@ -13,11 +14,17 @@ fn flux(name: &str, path: &str, more: &str) -> String {
 /// Returns the file that `flux bootstrap` writes for a path.
 fn gotk_sync(path: &str) -> String {
     format!(
-        "apiVersion: source.toolkit.fluxcd.io/v1\nkind: GitRepository\nmetadata: {{name: flux-system, namespace: flux-system}}\nspec: {{interval: 1m, url: \"https://git.example.com/team/fleet\", ref: {{branch: main}}}}\n---\n{}",
+        "apiVersion: source.toolkit.fluxcd.io/v1\nkind: GitRepository\n\
+         metadata: {{name: flux-system, namespace: flux-system}}\n\
+         spec: {{interval: 1m, url: \"https://git.example.com/team/fleet\", ref: {{branch: main}}}}\n\
+         ---\n{}",
         flux("flux-system", path, "")
     )
 }
 
 fn config_map(name: &str, data: &str) -> String {
-    format!("apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: {name}, namespace: default}}\ndata: {data}\n")
+    format!(
+        "apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: {name}, namespace: default}}\n\
+         data: {data}\n"
+    )
 }

@@ -14,7 +14,10 @@ pub(crate) struct Sampler {
 
 impl Sampler {
     pub(crate) fn new(seed: u64) -> Self {
-        Sampler { random: Random::new(seed), valid_texts: HashMap::new() }
+        Sampler {
+            random: Random::new(seed),
+            valid_texts: HashMap::new(),
+        }
     }
 }
 
@@ -71,7 +74,13 @@ fn gather(value: &Value, words: &mut Vec<String>) {
     match value {
         Value::Object(map) => {
             if let Some(rule) = map.get("rule").and_then(Value::as_str) {
-                words.extend(rule.split(['\'', '"']).skip(1).step_by(2).filter(|word| word.len() < 30).map(str::to_owned));
+                words.extend(
+                    rule.split(['\'', '"'])
+                        .skip(1)
+                        .step_by(2)
+                        .filter(|word| word.len() < 30)
+                        .map(str::to_owned),
+                );
             }
             map.values().for_each(|value| gather(value, words));
         }
@@ -93,7 +102,12 @@ pub(crate) fn object(schema: &Value, words: &[String], sampler: &mut Sampler) ->
     object
 }
 
-fn generate(schema: &Value, words: &[String], sampler: &mut Sampler, depth: usize) -> Option<Value> {
+fn generate(
+    schema: &Value,
+    words: &[String],
+    sampler: &mut Sampler,
+    depth: usize,
+) -> Option<Value> {
     if sampler.random.chance(1) {
         return Some(Value::Null);
     }
@@ -101,15 +115,26 @@ fn generate(schema: &Value, words: &[String], sampler: &mut Sampler, depth: usiz
         return Some(values[sampler.random.below(values.len())].clone());
     }
     if schema["x-kubernetes-int-or-string"] == true {
-        return if sampler.random.chance(50) { number(schema, sampler) } else { text(schema, words, sampler) };
+        return if sampler.random.chance(50) {
+            number(schema, sampler)
+        } else {
+            text(schema, words, sampler)
+        };
     }
     match schema["type"].as_str() {
         Some("object") => Some(fields(schema, words, sampler, depth)),
         Some("array") => {
             let least = schema["minItems"].as_u64().unwrap_or(0);
             let most = schema["maxItems"].as_u64().unwrap_or(4).min(least + 3);
-            let count = least + sampler.random.below(usize::try_from(most - least + 1).unwrap()) as u64;
-            Some((0..count).filter_map(|_| generate(&schema["items"], words, sampler, depth + 1)).collect())
+            let count = least
+                + sampler
+                    .random
+                    .below(usize::try_from(most - least + 1).unwrap()) as u64;
+            Some(
+                (0..count)
+                    .filter_map(|_| generate(&schema["items"], words, sampler, depth + 1))
+                    .collect(),
+            )
         }
         Some("string") => text(schema, words, sampler),
         Some("integer") => number(schema, sampler),
@@ -133,13 +158,18 @@ fn fields(schema: &Value, words: &[String], sampler: &mut Sampler, depth: usize)
     let rules = schema["x-kubernetes-validations"].to_string();
     for (name, property) in properties.into_iter().flatten() {
         let needed = required.is_some_and(|names| names.iter().any(|one| one == name));
-        let percent = if rules.contains(name.as_str()) || property.to_string().contains("x-kubernetes-validations") {
+        let percent = if rules.contains(name.as_str())
+            || property.to_string().contains("x-kubernetes-validations")
+        {
             percent.max(50)
         } else {
             percent
         };
-        if (if needed { sampler.random.chance(99) } else { sampler.random.chance(percent) })
-            && let Some(value) = generate(property, words, sampler, depth + 1)
+        if (if needed {
+            sampler.random.chance(99)
+        } else {
+            sampler.random.chance(percent)
+        }) && let Some(value) = generate(property, words, sampler, depth + 1)
         {
             map.insert(name.clone(), value);
         }
@@ -147,7 +177,9 @@ fn fields(schema: &Value, words: &[String], sampler: &mut Sampler, depth: usize)
     if schema["additionalProperties"].is_object() {
         for _ in 0..sampler.random.below(3) {
             let key = words[sampler.random.below(words.len())].clone();
-            if let Some(value) = generate(&schema["additionalProperties"], words, sampler, depth + 1) {
+            if let Some(value) =
+                generate(&schema["additionalProperties"], words, sampler, depth + 1)
+            {
                 map.insert(key, value);
             }
         }
@@ -178,9 +210,15 @@ fn text(schema: &Value, words: &[String], sampler: &mut Sampler) -> Option<Value
     let key = format!("{wanted}{}", schema["format"]);
     if !sampler.valid_texts.contains_key(&key) {
         let patterns = jsonschema::PatternOptions::regex();
-        let wanted = jsonschema::options().with_pattern_options(patterns).build(&wanted).unwrap();
-        let fits = |word: &&String| fits_format(&schema["format"], word) && wanted.is_valid(&json!(word));
-        sampler.valid_texts.insert(key.clone(), words.iter().filter(fits).cloned().collect());
+        let wanted = jsonschema::options()
+            .with_pattern_options(patterns)
+            .build(&wanted)
+            .unwrap();
+        let fits =
+            |word: &&String| fits_format(&schema["format"], word) && wanted.is_valid(&json!(word));
+        sampler
+            .valid_texts
+            .insert(key.clone(), words.iter().filter(fits).cloned().collect());
     }
     let which = sampler.random.below(1_000_000);
     let valid_texts = &sampler.valid_texts[&key];

@@ -6,7 +6,10 @@ use super::{config_map, kustomization, repo};
 #[ignore = "needs kustomize"]
 fn reports_no_changes() {
     let ran = repo().run(&["diff", "HEAD", "--exit-code"]);
-    assert_eq!((ran.code, ran.out.as_str(), ran.err.as_str()), (0, "No changes in any cluster.\n", ""));
+    assert_eq!(
+        (ran.code, ran.out.as_str(), ran.err.as_str()),
+        (0, "No changes in any cluster.\n", "")
+    );
 }
 
 #[test]
@@ -53,7 +56,10 @@ fn reports_objects_that_move_to_another_kustomization() {
     repo.remove("data/c.yaml");
     repo.write("apps/c.yaml", &config_map("c", "{x: y}"));
     let ran = repo.run(&["diff", "HEAD"]);
-    assert_eq!(ran.out, "cluster one\n  > moved: ConfigMap x/c (from flux-system/data to flux-system/apps)\n");
+    assert_eq!(
+        ran.out,
+        "cluster one\n  > moved: ConfigMap x/c (from flux-system/data to flux-system/apps)\n"
+    );
 }
 
 #[test]
@@ -69,7 +75,8 @@ fn does_not_compare_objects_of_failed_kustomizations() {
     );
     assert!(
         ran.err.starts_with(
-            "error: one: in the new revision: Kustomization flux-system/data: data/kustomization.yaml:1: `nowhere.yaml` does not exist"
+            "error: one: in the new revision: Kustomization flux-system/data: \
+             data/kustomization.yaml:1: `nowhere.yaml` does not exist"
         ),
         "{}",
         ran.err
@@ -78,7 +85,12 @@ fn does_not_compare_objects_of_failed_kustomizations() {
     repo.commit();
     repo.remove("data/kustomization.yaml");
     let ran = repo.run(&["diff", "HEAD"]);
-    assert!(ran.out.contains("fails to build in the old revision; 2 objects"), "{}", ran.out);
+    assert!(
+        ran.out
+            .contains("fails to build in the old revision; 2 objects"),
+        "{}",
+        ran.out
+    );
     assert!(!ran.out.contains("created"), "{}", ran.out);
 }
 
@@ -86,9 +98,13 @@ fn does_not_compare_objects_of_failed_kustomizations() {
 #[ignore = "needs kustomize"]
 fn remote_files_are_no_build_error() {
     let repo = repo();
-    repo.write("data/kustomization.yaml", "resources: [\"https://example.com/x.yaml\"]\n");
+    repo.write(
+        "data/kustomization.yaml",
+        "resources: [\"https://example.com/x.yaml\"]\n",
+    );
     let ran = repo.run(&["diff", "HEAD"]);
-    let text = "! Kustomization flux-system/data needs remote files in the new revision, so it cannot be compared; 2 objects";
+    let text = "! Kustomization flux-system/data needs remote files in the new revision, so it \
+                cannot be compared; 2 objects";
     assert!(ran.out.contains(text), "{}{}", ran.out, ran.err);
 }
 
@@ -96,13 +112,19 @@ fn remote_files_are_no_build_error() {
 #[ignore = "needs kustomize"]
 fn does_not_compare_children_of_failed_kustomizations() {
     let repo = repo();
-    repo.write("clusters/one/kustomization.yaml", "resources: [nowhere.yaml]\n");
+    repo.write(
+        "clusters/one/kustomization.yaml",
+        "resources: [nowhere.yaml]\n",
+    );
     let ran = repo.run(&["diff", "HEAD"]);
     assert_eq!(ran.code, 2);
     // Two Kustomizations, and three objects of theirs.
-    let start =
-        "cluster one\n  ! Kustomization flux-system/flux-system fails to build in the new revision; 5 objects are not compared\n";
-    assert!(ran.out.starts_with(start) && !ran.out.contains("deleted"), "{}", ran.out);
+    let start = "cluster one\n  ! Kustomization flux-system/flux-system fails to build in the new revision; 5 objects are not compared\n";
+    assert!(
+        ran.out.starts_with(start) && !ran.out.contains("deleted"),
+        "{}",
+        ran.out
+    );
 }
 
 #[test]
@@ -111,12 +133,26 @@ fn does_not_report_objects_of_suspended_kustomizations() {
     let repo = repo();
     repo.write(
         "clusters/one/all.yaml",
-        &[kustomization("apps", "./apps", "  suspend: true\n"), kustomization("data", "./data", "")].join("---\n"),
+        &[
+            kustomization("apps", "./apps", "  suspend: true\n"),
+            kustomization("data", "./data", ""),
+        ]
+        .join("---\n"),
     );
     repo.write("apps/a.yaml", &config_map("a", "{x: z}"));
     let ran = repo.run(&["diff", "HEAD"]);
-    assert!(ran.out.contains("~ changed: Kustomization.kustomize.toolkit.fluxcd.io flux-system/apps"), "{}", ran.out);
-    assert!(ran.out.contains("note: Kustomization flux-system/apps is suspended"), "{}", ran.out);
+    assert!(
+        ran.out
+            .contains("~ changed: Kustomization.kustomize.toolkit.fluxcd.io flux-system/apps"),
+        "{}",
+        ran.out
+    );
+    assert!(
+        ran.out
+            .contains("note: Kustomization flux-system/apps is suspended"),
+        "{}",
+        ran.out
+    );
     assert!(!ran.out.contains("ConfigMap x/a"), "{}", ran.out);
 }
 
@@ -131,7 +167,10 @@ fn notes_objects_that_two_kustomizations_apply() {
         "cluster one\n  note: ConfigMap x/c is applied by Kustomization flux-system/apps and Kustomization flux-system/data, which overwrite each other\n"
     );
     repo.commit();
-    assert_eq!(repo.run(&["diff", "HEAD"]).out, "No changes in any cluster.\n");
+    assert_eq!(
+        repo.run(&["diff", "HEAD"]).out,
+        "No changes in any cluster.\n"
+    );
 }
 
 #[test]
@@ -152,13 +191,20 @@ fn warns_about_options_without_effect_on_either_side() {
     let settings = "  postBuild: {substituteFrom: [{kind: ConfigMap, name: settings}]}\n";
     repo.write(
         "clusters/one/all.yaml",
-        &format!("{}---\n{}", kustomization("apps", "./apps", settings), kustomization("data", "./data", "")),
+        &format!(
+            "{}---\n{}",
+            kustomization("apps", "./apps", settings),
+            kustomization("data", "./data", "")
+        ),
     );
     repo.write("apps/a.yaml", &config_map("a", "{x: \"${X:=y}\"}"));
     let ran = repo.run(&["diff", "HEAD", "--set", "X=y", "--set", "Y=1"]);
     assert_eq!(ran.code, 0, "{}", ran.err);
     // Before the change, neither has an effect. After it, `X` has one.
-    assert_eq!(ran.err, "warning: `--set Y` has no effect: no object uses this variable\n");
+    assert_eq!(
+        ran.err,
+        "warning: `--set Y` has no effect: no object uses this variable\n"
+    );
     assert_eq!(repo.run(&["diff", "HEAD", "--set", "X=y"]).err, "");
 }
 
@@ -168,11 +214,23 @@ fn refuses_clusters_that_exist_on_neither_side() {
     let repo = repo();
     let ran = repo.run(&["diff", "HEAD", "--cluster", "one", "--cluster", "noe"]);
     assert_eq!((ran.code, ran.out.as_str()), (2, ""));
-    assert!(ran.err.contains("unknown cluster `noe`. Available: one."), "{}", ran.err);
+    assert!(
+        ran.err.contains("unknown cluster `noe`. Available: one."),
+        "{}",
+        ran.err
+    );
     // A cluster may exist on one side only.
-    repo.write("clusters/two/all.yaml", &kustomization("apps", "./apps", ""));
+    repo.write(
+        "clusters/two/all.yaml",
+        &kustomization("apps", "./apps", ""),
+    );
     let ran = repo.run(&["diff", "HEAD", "--cluster", "two"]);
-    assert!(ran.code == 0 && ran.out.contains("cluster two\n"), "{}{}", ran.out, ran.err);
+    assert!(
+        ran.code == 0 && ran.out.contains("cluster two\n"),
+        "{}{}",
+        ran.out,
+        ran.err
+    );
 }
 
 #[test]
@@ -180,14 +238,27 @@ fn refuses_clusters_that_exist_on_neither_side() {
 fn explains_how_to_name_a_revision() {
     let repo = repo();
     for (revision, advice) in [
-        ("main..HEAD", "Pass two revisions as two arguments: `diff main HEAD`."),
-        ("main...HEAD", "Pass two revisions as two arguments: `diff main HEAD`."),
-        ("release", "run `git fetch origin release` and use `FETCH_HEAD`"),
+        (
+            "main..HEAD",
+            "Pass two revisions as two arguments: `diff main HEAD`.",
+        ),
+        (
+            "main...HEAD",
+            "Pass two revisions as two arguments: `diff main HEAD`.",
+        ),
+        (
+            "release",
+            "run `git fetch origin release` and use `FETCH_HEAD`",
+        ),
         ("one", "To select a cluster, use `--cluster`"),
     ] {
         let ran = repo.run(&["diff", revision]);
         assert_eq!(ran.code, 2);
-        assert!(ran.err.contains(&format!("unknown revision `{revision}`")) && ran.err.contains(advice), "{}", ran.err);
+        assert!(
+            ran.err.contains(&format!("unknown revision `{revision}`")) && ran.err.contains(advice),
+            "{}",
+            ran.err
+        );
     }
 }
 
@@ -196,9 +267,14 @@ fn explains_how_to_name_a_revision() {
 fn cluster_scoped_objects_have_no_namespace() {
     let repo = repo();
     let target = |namespace: &str| format!("  targetNamespace: {namespace}\n");
-    let all = format!("{}---\n{}", kustomization("apps", "./apps", &target("x")), kustomization("data", "./data", &target("y")));
+    let all = format!(
+        "{}---\n{}",
+        kustomization("apps", "./apps", &target("x")),
+        kustomization("data", "./data", &target("y"))
+    );
     repo.write("clusters/one/all.yaml", &all);
-    let issuer = "apiVersion: cert-manager.io/v1\nkind: ClusterIssuer\nmetadata: {name: public}\nspec: {selfSigned: {}}\n";
+    let issuer = "apiVersion: cert-manager.io/v1\nkind: ClusterIssuer\nmetadata: {name: public}\n\
+                  spec: {selfSigned: {}}\n";
     repo.write("apps/issuer.yaml", issuer);
     repo.commit();
     repo.remove("apps/issuer.yaml");

@@ -4,18 +4,28 @@ use super::{CLAIM, assert_reports, config_map, diff_with, fleet, kustomization};
 use crate::repo::{Repo, helm, release};
 
 const RELEASE: &str = "apps/web.yaml";
-const REINSTALLED: &str = "- REINSTALLED, MAY LOSE DATA: HelmRelease.helm.toolkit.fluxcd.io team/web (flux-system/apps; ";
+const REINSTALLED: &str =
+    "- REINSTALLED, MAY LOSE DATA: HelmRelease.helm.toolkit.fluxcd.io team/web (flux-system/apps; ";
 const CLAIM_GOES: &str = "cluster one\n  - DELETED WITH ITS DATA: PersistentVolumeClaim x/d (";
 
 fn fleet_with_release(more: &str) -> Repo {
-    let kept = CLAIM.replace("name: d", "name: kept, annotations: {helm.sh/resource-policy: keep}");
+    let kept = CLAIM.replace(
+        "name: d",
+        "name: kept, annotations: {helm.sh/resource-policy: keep}",
+    );
     fleet(
         "",
         &[
             (RELEASE, &release(more)),
-            ("charts/web/Chart.yaml", "apiVersion: v2\nname: web\nversion: 1.0.0\n"),
+            (
+                "charts/web/Chart.yaml",
+                "apiVersion: v2\nname: web\nversion: 1.0.0\n",
+            ),
             ("charts/web/templates/claim.yaml", CLAIM),
-            ("charts/web/templates/others.yaml", &format!("{kept}---\n{}", config_map("c", "{}"))),
+            (
+                "charts/web/templates/others.yaml",
+                &format!("{kept}---\n{}", config_map("c", "{}")),
+            ),
         ],
     )
 }
@@ -27,23 +37,53 @@ fn a_release_with_another_identity_is_uninstalled() {
     let render = ["--releases", "always", "--helm", &helm()];
     for (edit, part) in [
         ((RELEASE, "releaseName: web", "releaseName: shop"), "name"),
-        ((RELEASE, "interval: 1h", "storageNamespace: default"), "storage namespace"),
-        ((RELEASE, "interval: 1h", "targetNamespace: default"), "target namespace"),
-        (("charts/web/Chart.yaml", "name: web", "name: shop"), "chart name"),
+        (
+            (RELEASE, "interval: 1h", "storageNamespace: default"),
+            "storage namespace",
+        ),
+        (
+            (RELEASE, "interval: 1h", "targetNamespace: default"),
+            "target namespace",
+        ),
+        (
+            ("charts/web/Chart.yaml", "name: web", "name: shop"),
+            "chart name",
+        ),
     ] {
         let line = format!("{REINSTALLED}Flux uninstalls the release, because its {part} changes)");
         let ran = diff_with(&repo, edit, &render);
-        assert_reports(&ran, 0, &[CLAIM_GOES, &line, "- deleted and created again: ConfigMap x/c"]);
+        assert_reports(
+            &ran,
+            0,
+            &[
+                CLAIM_GOES,
+                &line,
+                "- deleted and created again: ConfigMap x/c",
+            ],
+        );
         assert!(!ran.out.contains("x/kept"), "{}", ran.out);
-        assert!(diff_with(&repo, edit, &[]).out.starts_with(&format!("cluster one\n  {line}")), "{edit:?}");
+        assert!(
+            diff_with(&repo, edit, &[])
+                .out
+                .starts_with(&format!("cluster one\n  {line}")),
+            "{edit:?}"
+        );
     }
     // The defaults, and a release that Flux leaves alone.
-    for to in ["storageNamespace: team", "targetNamespace: team\n  releaseName: web", "releaseName: shop\n  suspend: true"] {
+    for to in [
+        "storageNamespace: team",
+        "targetNamespace: team\n  releaseName: web",
+        "releaseName: shop\n  suspend: true",
+    ] {
         let ran = diff_with(&repo, (RELEASE, "releaseName: web", to), &render);
         assert!(ran.code == 0 && !ran.out.contains("DATA"), "{to}: {ran:?}");
     }
     // The old HelmRelease uninstalls the release that both name.
-    assert_reports(&diff_with(&repo, (RELEASE, "{name: web,", "{name: shop,"), &render), 0, &[CLAIM_GOES]);
+    assert_reports(
+        &diff_with(&repo, (RELEASE, "{name: web,", "{name: shop,"), &render),
+        0,
+        &[CLAIM_GOES],
+    );
 }
 
 #[test]
@@ -62,8 +102,15 @@ spec:
 ";
     let repo = fleet("", &[(RELEASE, objects)]);
     let reference = "chartRef: {kind: OCIRepository, name: chart}";
-    let chart = |name: &str| format!("chart: {{spec: {{chart: {name}, sourceRef: {{kind: HelmRepository, name: charts}}}}}}");
-    let in_place = format!("{}\n  upgrade: {{chartNameChangeStrategy: InPlaceUpdate}}", chart("shop"));
+    let chart = |name: &str| {
+        format!(
+            "chart: {{spec: {{chart: {name}, sourceRef: {{kind: HelmRepository, name: charts}}}}}}"
+        )
+    };
+    let in_place = format!(
+        "{}\n  upgrade: {{chartNameChangeStrategy: InPlaceUpdate}}",
+        chart("shop")
+    );
     for (from, to, is_reinstalled) in [
         ("charts/web", "charts/shop", true),
         ("example.com/charts", "example.org/mirror", false),
@@ -72,7 +119,11 @@ spec:
         (reference, &in_place, false),
     ] {
         let ran = diff_with(&repo, (RELEASE, from, to), &["--exit-code"]);
-        assert_eq!((ran.code, ran.out.contains(REINSTALLED)), (1, is_reinstalled), "{to}: {ran:?}");
+        assert_eq!(
+            (ran.code, ran.out.contains(REINSTALLED)),
+            (1, is_reinstalled),
+            "{to}: {ran:?}"
+        );
     }
 }
 
@@ -82,18 +133,25 @@ fn a_rejected_upgrade_can_end_in_an_uninstall() {
     let render = ["--releases", "always", "--helm", &helm()];
     let edit = ("charts/web/templates/claim.yaml", "slow", "fast");
     let repo = fleet_with_release("  upgrade: {force: true, remediation: {retries: 1}}\n");
-    let rejected = "! rejected by the API server: PersistentVolumeClaim x/d (HelmRelease team/web; spec.storageClassName is immutable, so the upgrade fails)";
+    let rejected = "! rejected by the API server: PersistentVolumeClaim x/d (HelmRelease \
+                    team/web; spec.storageClassName is immutable, so the upgrade fails)";
     assert_reports(&diff_with(&repo, edit, &render), 0, &[rejected]);
     let repo = fleet_with_release("  upgrade: {remediation: {retries: 1, strategy: uninstall}}\n");
-    assert_reports(&diff_with(&repo, edit, &render), 0, &[CLAIM_GOES, REINSTALLED]);
+    assert_reports(
+        &diff_with(&repo, edit, &render),
+        0,
+        &[CLAIM_GOES, REINSTALLED],
+    );
 }
 
 #[test]
 #[ignore = "needs kustomize"]
 fn force_deletes_what_cannot_be_updated() {
     let with = |metadata: &str| CLAIM.replace("name: d", &format!("name: d, {metadata}"));
-    let annotated =
-        with("annotations: {kustomize.toolkit.fluxcd.io/force: Enabled, kustomize.toolkit.fluxcd.io/prune: disabled}");
+    let annotated = with(
+        "annotations: {kustomize.toolkit.fluxcd.io/force: Enabled, \
+         kustomize.toolkit.fluxcd.io/prune: disabled}",
+    );
     let labeled = with("labels: {kustomize.toolkit.fluxcd.io/force: enabled}");
     let set = "apiVersion: fluxcd.controlplane.io/v1
 kind: ResourceSet
@@ -109,16 +167,30 @@ spec:
         ("", set, set),
     ] {
         let repo = fleet(spec, &[("apps/d.yaml", old)]);
-        let ran = diff_with(&repo, ("apps/d.yaml", old, &new.replace("slow", "fast")), &[]);
+        let ran = diff_with(
+            &repo,
+            ("apps/d.yaml", old, &new.replace("slow", "fast")),
+            &[],
+        );
         assert_reports(
             &ran,
             0,
-            &[CLAIM_GOES, "spec.storageClassName is immutable, so force deletes the object and creates it again"],
+            &[
+                CLAIM_GOES,
+                "spec.storageClassName is immutable, so force deletes the object and creates it \
+                 again",
+            ],
         );
     }
     let repo = fleet("  force: true\n", &[("apps/d.yaml", CLAIM)]);
     assert!(
-        diff_with(&repo, ("apps/d.yaml", "name: d", "name: d, labels: {a: b}"), &[]).out.starts_with("cluster one\n  ~ changed")
+        diff_with(
+            &repo,
+            ("apps/d.yaml", "name: d", "name: d, labels: {a: b}"),
+            &[]
+        )
+        .out
+        .starts_with("cluster one\n  ~ changed")
     );
 }
 
@@ -134,7 +206,10 @@ kind: CustomResourceDefinition
 metadata: {name: clusters.postgresql.cnpg.io}
 spec: {group: postgresql.cnpg.io, scope: Namespaced, names: {kind: Cluster}}
 ";
-    let protected = CLAIM.replace("name: d", "name: d, annotations: {kustomize.toolkit.fluxcd.io/prune: disabled}");
+    let protected = CLAIM.replace(
+        "name: d",
+        "name: d, annotations: {kustomize.toolkit.fluxcd.io/prune: disabled}",
+    );
     let data = kustomization("data", "./data", "");
     let repo = fleet(
         "",
@@ -142,15 +217,28 @@ spec: {group: postgresql.cnpg.io, scope: Namespaced, names: {kind: Cluster}}
             ("apps/containers.yaml", containers),
             ("apps/data.yaml", &data),
             ("data/d.yaml", &protected),
-            ("data/db.yaml", "apiVersion: postgresql.cnpg.io/v1\nkind: Cluster\nmetadata: {name: db, namespace: db}\n"),
+            (
+                "data/db.yaml",
+                "apiVersion: postgresql.cnpg.io/v1\nkind: Cluster\n\
+                 metadata: {name: db, namespace: db}\n",
+            ),
         ],
     );
     let (namespace, definition) = containers.split_once("---\n").unwrap();
-    let claim = "- DELETED WITH ITS DATA: PersistentVolumeClaim x/d (flux-system/data; it goes with Namespace x)\n";
-    assert_reports(&diff_with(&repo, ("apps/containers.yaml", namespace, ""), &[]), 0, &[claim]);
-    let database =
-        "- DELETED WITH ITS DATA: Cluster.postgresql.cnpg.io db/db (flux-system/data; it goes with CustomResourceDefinition";
-    assert_reports(&diff_with(&repo, ("apps/containers.yaml", definition, ""), &[]), 0, &[database]);
+    let claim = "- DELETED WITH ITS DATA: PersistentVolumeClaim x/d (flux-system/data; it goes \
+                 with Namespace x)\n";
+    assert_reports(
+        &diff_with(&repo, ("apps/containers.yaml", namespace, ""), &[]),
+        0,
+        &[claim],
+    );
+    let database = "- DELETED WITH ITS DATA: Cluster.postgresql.cnpg.io db/db (flux-system/data; \
+                    it goes with CustomResourceDefinition";
+    assert_reports(
+        &diff_with(&repo, ("apps/containers.yaml", definition, ""), &[]),
+        0,
+        &[database],
+    );
     // The old parent may prune a Kustomization that moves.
     repo.remove("apps/data.yaml");
     repo.write("clusters/one/data.yaml", &data);
@@ -158,7 +246,10 @@ spec: {group: postgresql.cnpg.io, scope: Namespaced, names: {kind: Cluster}}
     assert_reports(
         &ran,
         0,
-        &["- DELETED, MAY LOSE DATA: Cluster.postgresql.cnpg.io db/db (flux-system/data; it goes if Kustomization"],
+        &[
+            "- DELETED, MAY LOSE DATA: Cluster.postgresql.cnpg.io db/db (flux-system/data; it \
+             goes if Kustomization",
+        ],
     );
     assert!(!ran.out.contains("x/d"), "{}", ran.out);
 }
@@ -166,8 +257,9 @@ spec: {group: postgresql.cnpg.io, scope: Namespaced, names: {kind: Cluster}}
 #[test]
 #[ignore = "needs kustomize"]
 fn knows_databases_and_the_kinds_of_the_fleet() {
-    let object =
-        |api: &str, kind: &str| format!("apiVersion: {api}/v1\nkind: {kind}\nmetadata: {{name: db, namespace: x}}\n---\n");
+    let object = |api: &str, kind: &str| {
+        format!("apiVersion: {api}/v1\nkind: {kind}\nmetadata: {{name: db, namespace: x}}\n---\n")
+    };
     let kinds = [
         ("postgresql.cnpg.io", "Cluster"),
         ("k8s.mariadb.com", "MariaDB"),
@@ -177,7 +269,10 @@ fn knows_databases_and_the_kinds_of_the_fleet() {
     let repo = fleet(
         "",
         &[
-            ("apps/db.yaml", &kinds.map(|(api, kind)| object(api, kind)).concat()),
+            (
+                "apps/db.yaml",
+                &kinds.map(|(api, kind)| object(api, kind)).concat(),
+            ),
             ("apps/a.yaml", &config_map("a", "{}")),
             (".flux-inferadb.yaml", "data-kinds: [Ledger.example.com]\n"),
         ],
@@ -194,7 +289,13 @@ fn knows_databases_and_the_kinds_of_the_fleet() {
     assert_eq!(repo.run(&["diff", "HEAD"]).out, expected);
     repo.write(".flux-inferadb.yaml", "data-kinds:\n- example.com/Ledger\n");
     let ran = repo.run(&["diff", "HEAD"]);
-    assert!(ran.code == 2 && ran.err.contains(".flux-inferadb.yaml:2: `data-kinds` must be a list of `KIND.GROUP`"), "{ran:?}");
+    assert!(
+        ran.code == 2
+            && ran
+                .err
+                .contains(".flux-inferadb.yaml:2: `data-kinds` must be a list of `KIND.GROUP`"),
+        "{ran:?}"
+    );
 }
 
 #[test]
@@ -210,18 +311,45 @@ spec:
 ";
     let repo = fleet("", &[("apps/db.yaml", set)]);
     let diff = |from, to| diff_with(&repo, ("apps/db.yaml", from, to), &[]);
-    assert_reports(&diff("name: db", "name: other"), 0, &["- DELETED WITH ITS DATA: StatefulSet.apps x/db"]);
-    assert_reports(&diff("replicas: 3", "replicas: 2"), 0, &["- SCALED DOWN WITH DATA LOSS: StatefulSet.apps x/db"]);
-    assert_reports(&diff("replicas: 3", "replicas: 4"), 0, &["~ changed: StatefulSet.apps x/db"]);
+    assert_reports(
+        &diff("name: db", "name: other"),
+        0,
+        &["- DELETED WITH ITS DATA: StatefulSet.apps x/db"],
+    );
+    assert_reports(
+        &diff("replicas: 3", "replicas: 2"),
+        0,
+        &["- SCALED DOWN WITH DATA LOSS: StatefulSet.apps x/db"],
+    );
+    assert_reports(
+        &diff("replicas: 3", "replicas: 4"),
+        0,
+        &["~ changed: StatefulSet.apps x/db"],
+    );
 }
 
 #[test]
 #[ignore = "needs kustomize"]
 fn objects_of_other_clusters_are_other_objects() {
-    let spoke = kustomization("spoke", "./spoke", "  kubeConfig: {secretRef: {name: spoke}}\n");
-    let repo = fleet("", &[("clusters/one/spoke.yaml", &spoke), ("apps/d.yaml", CLAIM), ("spoke/d.yaml", CLAIM)]);
+    let spoke = kustomization(
+        "spoke",
+        "./spoke",
+        "  kubeConfig: {secretRef: {name: spoke}}\n",
+    );
+    let repo = fleet(
+        "",
+        &[
+            ("clusters/one/spoke.yaml", &spoke),
+            ("apps/d.yaml", CLAIM),
+            ("spoke/d.yaml", CLAIM),
+        ],
+    );
     for folder in ["apps", "spoke"] {
-        let ran = diff_with(&repo, (&format!("{folder}/d.yaml"), "name: d", "name: e"), &[]);
+        let ran = diff_with(
+            &repo,
+            (&format!("{folder}/d.yaml"), "name: d", "name: e"),
+            &[],
+        );
         assert_reports(&ran, 0, &[&format!("{CLAIM_GOES}flux-system/{folder})")]);
     }
 }

@@ -21,7 +21,9 @@ fn kustomization(name: &str, path: &str, more: &str) -> String {
 }
 
 fn config_map(name: &str, data: &str) -> String {
-    format!("apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: {name}, namespace: x}}\ndata: {data}\n")
+    format!(
+        "apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: {name}, namespace: x}}\ndata: {data}\n"
+    )
 }
 
 /// The files of `flux bootstrap` for the cluster `one`.
@@ -39,8 +41,8 @@ spec: {path: ./clusters/one, prune: true, sourceRef: {kind: GitRepository, name:
 ",
 );
 
-const CLAIM: &str =
-    "apiVersion: v1\nkind: PersistentVolumeClaim\nmetadata: {name: d, namespace: x}\nspec: {storageClassName: slow}\n";
+const CLAIM: &str = "apiVersion: v1\nkind: PersistentVolumeClaim\n\
+                     metadata: {name: d, namespace: x}\nspec: {storageClassName: slow}\n";
 
 /// Creates and commits a cluster with the Kustomization `apps`, which has `more` in its spec.
 fn fleet(more: &str, files: &[(&str, &str)]) -> Repo {
@@ -76,10 +78,17 @@ fn repo() -> Repo {
     let repo = Repo::new(&[
         (
             "clusters/one/all.yaml",
-            &format!("{}---\n{}", kustomization("apps", "./apps", ""), kustomization("data", "./data", "")),
+            &format!(
+                "{}---\n{}",
+                kustomization("apps", "./apps", ""),
+                kustomization("data", "./data", "")
+            ),
         ),
         ("apps/a.yaml", &config_map("a", "{x: y}")),
-        ("data/d.yaml", "apiVersion: v1\nkind: PersistentVolumeClaim\nmetadata: {name: d, namespace: x}\n"),
+        (
+            "data/d.yaml",
+            "apiVersion: v1\nkind: PersistentVolumeClaim\nmetadata: {name: d, namespace: x}\n",
+        ),
         ("data/c.yaml", &config_map("c", "{x: y}")),
     ]);
     repo.commit();

@@ -17,13 +17,18 @@ fn reports_objects_that_are_not_pruned_as_orphaned() {
     let repo = repo();
     repo.write(
         "clusters/one/all.yaml",
-        &[kustomization("apps", "./apps", ""), kustomization("data", "./data", "").replace("prune: true", "prune: false")]
-            .join("---\n"),
+        &[
+            kustomization("apps", "./apps", ""),
+            kustomization("data", "./data", "").replace("prune: true", "prune: false"),
+        ]
+        .join("---\n"),
     );
     repo.write(
         "apps/a.yaml",
-        &config_map("a", "{x: y}")
-            .replace("namespace: x", "namespace: x, annotations: {kustomize.toolkit.fluxcd.io/prune: disabled}"),
+        &config_map("a", "{x: y}").replace(
+            "namespace: x",
+            "namespace: x, annotations: {kustomize.toolkit.fluxcd.io/prune: disabled}",
+        ),
     );
     repo.write("apps/b.yaml", &config_map("b", "{x: y}"));
     repo.commit();
@@ -44,7 +49,10 @@ fn reports_objects_that_are_not_pruned_as_orphaned() {
 fn reports_objects_of_orphaned_kustomizations() {
     let repo = repo();
     let apps = kustomization("apps", "./apps", "");
-    repo.write("clusters/one/all.yaml", &[apps.clone(), orphaned("data", "./data", "")].join("---\n"));
+    repo.write(
+        "clusters/one/all.yaml",
+        &[apps.clone(), orphaned("data", "./data", "")].join("---\n"),
+    );
     repo.commit();
     repo.write("clusters/one/all.yaml", &apps);
     let ran = repo.run(&["diff", "HEAD"]);
@@ -57,21 +65,30 @@ fn reports_objects_of_orphaned_kustomizations() {
 "
     );
     // Under another name, both apply the same.
-    repo.write("clusters/one/all.yaml", &[apps, orphaned("date", "./data", "")].join("---\n"));
+    repo.write(
+        "clusters/one/all.yaml",
+        &[apps, orphaned("date", "./data", "")].join("---\n"),
+    );
     let ran = repo.run(&["diff", "HEAD"]);
     for id in ["ConfigMap x/c", "PersistentVolumeClaim x/d"] {
         let line = format!(
-            "  ! applied twice: {id} (by flux-system/date and by flux-system/data, which is removed from Git but keeps running in the cluster)\n"
+            "  ! applied twice: {id} (by flux-system/date and by flux-system/data, which is \
+             removed from Git but keeps running in the cluster)\n"
         );
         assert!(ran.out.contains(&line), "{}", ran.out);
     }
-    assert!(!ran.out.contains("> moved") && !ran.out.contains("DELETED"), "{}", ran.out);
+    assert!(
+        !ran.out.contains("> moved") && !ran.out.contains("DELETED"),
+        "{}",
+        ran.out
+    );
 }
 
 #[test]
 #[ignore = "needs kustomize"]
 fn respects_the_deletion_policy() {
-    let id = "Kustomization.kustomize.toolkit.fluxcd.io flux-system/data (flux-system/flux-system)\n";
+    let id =
+        "Kustomization.kustomize.toolkit.fluxcd.io flux-system/data (flux-system/flux-system)\n";
     let claim = "PersistentVolumeClaim x/d";
     for (spec, prune, takes) in [
         ("", "true", true),
@@ -83,17 +100,28 @@ fn respects_the_deletion_policy() {
     ] {
         let repo = repo();
         let apps = kustomization("apps", "./apps", "");
-        let data = kustomization("data", "./data", spec).replace("prune: true", &format!("prune: {prune}"));
+        let data = kustomization("data", "./data", spec)
+            .replace("prune: true", &format!("prune: {prune}"));
         repo.write("clusters/one/all.yaml", &[apps.clone(), data].join("---\n"));
         repo.commit();
         repo.write("clusters/one/all.yaml", &apps);
         let ran = repo.run(&["diff", "HEAD"]);
         let (kustomization, data) = if takes {
-            (format!("  - DELETED, MAY LOSE DATA: {id}"), format!("  - DELETED WITH ITS DATA: {claim} (flux-system/data)\n"))
+            (
+                format!("  - DELETED, MAY LOSE DATA: {id}"),
+                format!("  - DELETED WITH ITS DATA: {claim} (flux-system/data)\n"),
+            )
         } else {
-            (format!("  - deleted: {id}"), format!("  - orphaned: {claim} (flux-system/data does not prune it)\n"))
+            (
+                format!("  - deleted: {id}"),
+                format!("  - orphaned: {claim} (flux-system/data does not prune it)\n"),
+            )
         };
-        assert!(ran.out.contains(&kustomization) && ran.out.contains(&data), "{spec}{prune}: {}", ran.out);
+        assert!(
+            ran.out.contains(&kustomization) && ran.out.contains(&data),
+            "{spec}{prune}: {}",
+            ran.out
+        );
     }
 }
 
@@ -108,23 +136,42 @@ fn warns_if_moving_an_object_may_delete_its_data() {
         (
             after("data"),
             String::new(),
-            format!("  > MOVED WITH DATA LOSS: {id} ({both}; flux-system/data deletes it before flux-system/apps applies it)\n"),
+            format!(
+                "  > MOVED WITH DATA LOSS: {id} ({both}; flux-system/data deletes it before \
+                 flux-system/apps applies it)\n"
+            ),
         ),
         (
             String::new(),
             String::new(),
             format!(
-                "  > MOVED, MAY LOSE DATA: {id} ({both}; flux-system/data may delete it before flux-system/apps applies it)\n"
+                "  > MOVED, MAY LOSE DATA: {id} ({both}; flux-system/data may delete it before \
+                 flux-system/apps applies it)\n"
             ),
         ),
         // The new Kustomization is first and labels the object as its own.
-        (String::new(), after("apps"), format!("  > moved: {id} ({both})\n")),
-        (String::new(), "  prune: false\n".to_owned(), format!("  > moved: {id} ({both})\n")),
+        (
+            String::new(),
+            after("apps"),
+            format!("  > moved: {id} ({both})\n"),
+        ),
+        (
+            String::new(),
+            "  prune: false\n".to_owned(),
+            format!("  > moved: {id} ({both})\n"),
+        ),
     ] {
         let repo = repo();
         let data = kustomization("data", "./data", &data);
-        let data = if data.contains("prune: false") { data.replace("  prune: true\n", "") } else { data };
-        repo.write("clusters/one/all.yaml", &[kustomization("apps", "./apps", &apps), data].join("---\n"));
+        let data = if data.contains("prune: false") {
+            data.replace("  prune: true\n", "")
+        } else {
+            data
+        };
+        repo.write(
+            "clusters/one/all.yaml",
+            &[kustomization("apps", "./apps", &apps), data].join("---\n"),
+        );
         repo.commit();
         repo.remove("data/d.yaml");
         repo.write("apps/d.yaml", claim);
@@ -133,12 +180,18 @@ fn warns_if_moving_an_object_may_delete_its_data() {
     }
     // An object that is excluded from pruning keeps its data.
     let repo = repo();
-    let protected = claim.replace("namespace: x", "namespace: x, annotations: {kustomize.toolkit.fluxcd.io/prune: disabled}");
+    let protected = claim.replace(
+        "namespace: x",
+        "namespace: x, annotations: {kustomize.toolkit.fluxcd.io/prune: disabled}",
+    );
     repo.write("data/d.yaml", &protected);
     repo.commit();
     repo.remove("data/d.yaml");
     repo.write("apps/d.yaml", &protected);
-    assert_eq!(repo.run(&["diff", "HEAD"]).out, format!("cluster one\n  > moved: {id} ({both})\n"));
+    assert_eq!(
+        repo.run(&["diff", "HEAD"]).out,
+        format!("cluster one\n  > moved: {id} ({both})\n")
+    );
 }
 
 #[test]
@@ -147,11 +200,20 @@ fn reports_objects_that_move_to_a_suspended_kustomization_as_deleted() {
     let repo = repo();
     repo.write(
         "clusters/one/all.yaml",
-        &[kustomization("apps", "./apps", "  suspend: true\n"), kustomization("data", "./data", "")].join("---\n"),
+        &[
+            kustomization("apps", "./apps", "  suspend: true\n"),
+            kustomization("data", "./data", ""),
+        ]
+        .join("---\n"),
     );
     repo.commit();
     repo.remove("data/c.yaml");
     repo.write("apps/c.yaml", &config_map("c", "{x: y}"));
     let ran = repo.run(&["diff", "HEAD"]);
-    assert!(ran.out.contains("  - deleted: ConfigMap x/c (flux-system/data)\n"), "{}", ran.out);
+    assert!(
+        ran.out
+            .contains("  - deleted: ConfigMap x/c (flux-system/data)\n"),
+        "{}",
+        ran.out
+    );
 }

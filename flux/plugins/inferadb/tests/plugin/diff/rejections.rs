@@ -1,10 +1,12 @@
-//! Updates that the API server rejects. The test `immutable_fields` sends the same ones to a real API server.
+//! Updates that the API server rejects. The test `immutable_fields` sends the same ones to a real
+//! API server.
 
 use serde_json::{Value, json};
 
 use super::{assert_reports, diff_with, fleet};
 
-const POD: &str = "metadata: {labels: {a: b, c: d}}, spec: {containers: [{name: m, image: 'm:1'}], restartPolicy: Always}";
+const POD: &str = "metadata: {labels: {a: b, c: d}}, spec: {containers: [{name: m, image: \
+                   'm:1'}], restartPolicy: Always}";
 const CLAIM: &str = "accessModes: [ReadWriteOnce], resources: {requests: {storage: 2Gi}}";
 
 pub(crate) const DEFINITION: &str = "
@@ -55,18 +57,30 @@ type Edit = (&'static str, &'static str, bool);
 fn table() -> Vec<(&'static str, String, Vec<Edit>)> {
     let workload = format!("selector: {{matchLabels: {{a: b}}}}, template: {{{POD}}}");
     let selector = ("matchLabels: {a: b}", "matchLabels: {c: d}", true);
-    let job = format!("completions: 2, template: {{{}}}", POD.replace("Always", "Never"));
+    let job = format!(
+        "completions: 2, template: {{{}}}",
+        POD.replace("Always", "Never")
+    );
     let image = ("m:1", "m:2", false);
     let new_image = ("m:1", "m:2", true);
     let node = ("restartPolicy", "nodeSelector: {a: b}, restartPolicy");
     let service = "ports: [{port: 80}]";
     vec![
-        ("apps/v1 Deployment", format!("spec: {{{workload}}}"), vec![selector, image]),
-        ("apps/v1 DaemonSet", format!("spec: {{{workload}}}"), vec![selector, image]),
+        (
+            "apps/v1 Deployment",
+            format!("spec: {{{workload}}}"),
+            vec![selector, image],
+        ),
+        (
+            "apps/v1 DaemonSet",
+            format!("spec: {{{workload}}}"),
+            vec![selector, image],
+        ),
         (
             "apps/v1 StatefulSet",
             format!(
-                "spec: {{serviceName: one, {workload}, volumeClaimTemplates: [{{metadata: {{name: d}}, spec: {{{CLAIM}}}}}]}}"
+                "spec: {{serviceName: one, {workload}, volumeClaimTemplates: [{{metadata: \
+                 {{name: d}}, spec: {{{CLAIM}}}}}]}}"
             ),
             vec![
                 selector,
@@ -75,8 +89,16 @@ fn table() -> Vec<(&'static str, String, Vec<Edit>)> {
                 ("2Gi", "3Gi", true),
                 ("2Gi", "2048Mi", false),
                 ("accessModes", "volumeMode: Filesystem, accessModes", false),
-                ("serviceName", "podManagementPolicy: OrderedReady, serviceName", false),
-                ("serviceName", "podManagementPolicy: Parallel, serviceName", true),
+                (
+                    "serviceName",
+                    "podManagementPolicy: OrderedReady, serviceName",
+                    false,
+                ),
+                (
+                    "serviceName",
+                    "podManagementPolicy: Parallel, serviceName",
+                    true,
+                ),
             ],
         ),
         (
@@ -90,9 +112,21 @@ fn table() -> Vec<(&'static str, String, Vec<Edit>)> {
                 ("completions", "parallelism: 2, completions", false),
             ],
         ),
-        ("batch/v1 Job", format!("spec: {{suspend: true, {job}}}"), vec![new_image, (node.0, node.1, false)]),
-        ("batch/v1 CronJob", format!("spec: {{schedule: '@daily', jobTemplate: {{spec: {{{job}}}}}}}"), vec![image]),
-        ("v1 Pod", "spec: {containers: [{name: m, image: 'm:1', args: [one]}]}".to_owned(), vec![image, ("one", "two", true)]),
+        (
+            "batch/v1 Job",
+            format!("spec: {{suspend: true, {job}}}"),
+            vec![new_image, (node.0, node.1, false)],
+        ),
+        (
+            "batch/v1 CronJob",
+            format!("spec: {{schedule: '@daily', jobTemplate: {{spec: {{{job}}}}}}}"),
+            vec![image],
+        ),
+        (
+            "v1 Pod",
+            "spec: {containers: [{name: m, image: 'm:1', args: [one]}]}".to_owned(),
+            vec![image, ("one", "two", true)],
+        ),
         (
             "v1 PersistentVolumeClaim",
             format!("spec: {{storageClassName: slow, {CLAIM}}}"),
@@ -106,13 +140,19 @@ fn table() -> Vec<(&'static str, String, Vec<Edit>)> {
         ),
         (
             "v1 PersistentVolume",
-            "spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, nfs: {server: one, path: /a}}".to_owned(),
+            "spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, nfs: {server: one, \
+             path: /a}}"
+                .to_owned(),
             vec![("one", "two", true), ("1Gi", "2Gi", false)],
         ),
         (
             "v1 Service",
             format!("spec: {{{service}}}"),
-            vec![("ports", "clusterIP: None, ports", true), ("80", "81", false), ("ports", "type: NodePort, ports", false)],
+            vec![
+                ("ports", "clusterIP: None, ports", true),
+                ("80", "81", false),
+                ("ports", "type: NodePort, ports", false),
+            ],
         ),
         (
             "v1 Service",
@@ -133,19 +173,36 @@ fn table() -> Vec<(&'static str, String, Vec<Edit>)> {
                 ("stringData", "type: a.io/b, stringData", true),
             ],
         ),
-        ("v1 Secret", "immutable: true, stringData: {a: one}".to_owned(), vec![("one", "two", true)]),
-        ("v1 ConfigMap", "immutable: true, data: {a: one}".to_owned(), vec![("one", "two", true), ("true", "false", true)]),
+        (
+            "v1 Secret",
+            "immutable: true, stringData: {a: one}".to_owned(),
+            vec![("one", "two", true)],
+        ),
+        (
+            "v1 ConfigMap",
+            "immutable: true, data: {a: one}".to_owned(),
+            vec![("one", "two", true), ("true", "false", true)],
+        ),
         (
             "v1 ConfigMap",
             "immutable: false, data: {a: one}".to_owned(),
             vec![("false, data: {a: one}", "true, data: {a: two}", false)],
         ),
-        ("v1 ResourceQuota", "spec: {scopes: [Terminating]}".to_owned(), vec![("Terminating", "NotTerminating", true)]),
+        (
+            "v1 ResourceQuota",
+            "spec: {scopes: [Terminating]}".to_owned(),
+            vec![("Terminating", "NotTerminating", true)],
+        ),
         (
             "rbac.authorization.k8s.io/v1 RoleBinding",
-            "roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: one}, subjects: [{kind: User, name: first}]"
+            "roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: one}, subjects: \
+             [{kind: User, name: first}]"
                 .to_owned(),
-            vec![("one", "two", true), ("kind: Role,", "kind: ClusterRole,", true), ("first", "second", false)],
+            vec![
+                ("one", "two", true),
+                ("kind: Role,", "kind: ClusterRole,", true),
+                ("first", "second", false),
+            ],
         ),
         (
             "storage.k8s.io/v1 StorageClass",
@@ -153,24 +210,40 @@ fn table() -> Vec<(&'static str, String, Vec<Edit>)> {
             vec![
                 ("one", "two", true),
                 ("parameters", "reclaimPolicy: Retain, parameters", true),
-                ("parameters", "reclaimPolicy: Delete, allowVolumeExpansion: true, parameters", false),
+                (
+                    "parameters",
+                    "reclaimPolicy: Delete, allowVolumeExpansion: true, parameters",
+                    false,
+                ),
             ],
         ),
         (
             "storage.k8s.io/v1 CSIDriver",
             "spec: {attachRequired: true}".to_owned(),
-            vec![("true", "false", true), ("attachRequired", "podInfoOnMount", false)],
+            vec![
+                ("true", "false", true),
+                ("attachRequired", "podInfoOnMount", false),
+            ],
         ),
         (
             "scheduling.k8s.io/v1 PriorityClass",
             "value: 100, description: one".to_owned(),
             vec![("100", "200", true), ("one", "two", false)],
         ),
-        ("networking.k8s.io/v1 IngressClass", "spec: {controller: a.io/one}".to_owned(), vec![("one", "two", true)]),
-        ("node.k8s.io/v1 RuntimeClass", "handler: one".to_owned(), vec![("one", "two", true)]),
+        (
+            "networking.k8s.io/v1 IngressClass",
+            "spec: {controller: a.io/one}".to_owned(),
+            vec![("one", "two", true)],
+        ),
+        (
+            "node.k8s.io/v1 RuntimeClass",
+            "handler: one".to_owned(),
+            vec![("one", "two", true)],
+        ),
         (
             "example.com/v1 Disk",
-            "spec: {size: 5, tier: 5, tags: [1, 2], parts: [{id: 1, at: 1}, {id: 2, at: 2}]}".to_owned(),
+            "spec: {size: 5, tier: 5, tags: [1, 2], parts: [{id: 1, at: 1}, {id: 2, at: 2}]}"
+                .to_owned(),
             vec![
                 ("size", "zone: b, size", true),
                 ("size", "zone: a, size", false),
@@ -200,12 +273,19 @@ pub(crate) fn updates() -> Vec<Update> {
         for (from, to, is_rejected) in edits {
             assert!(body.contains(from), "no `{from}` in {body}");
             let [old, new] = [body.clone(), body.replacen(from, to, 1)].map(|body| {
-                let mut object: Value =
-                    serde_saphyr::from_str(&format!("{{apiVersion: {version}, kind: {kind}, {body}}}")).unwrap();
-                object["metadata"] = json!({"name": format!("case-{}", updates.len()), "namespace": "default"});
+                let mut object: Value = serde_saphyr::from_str(&format!(
+                    "{{apiVersion: {version}, kind: {kind}, {body}}}"
+                ))
+                .unwrap();
+                object["metadata"] =
+                    json!({"name": format!("case-{}", updates.len()), "namespace": "default"});
                 object
             });
-            updates.push(Update { old, new, is_rejected });
+            updates.push(Update {
+                old,
+                new,
+                is_rejected,
+            });
         }
     }
     updates
@@ -215,37 +295,86 @@ pub(crate) fn updates() -> Vec<Update> {
 #[ignore = "needs kustomize"]
 fn warns_of_exactly_the_updates_that_are_rejected() {
     let updates = updates();
-    let manifests =
-        |side: fn(&Update) -> &Value| updates.iter().map(|one| side(one).to_string()).collect::<Vec<_>>().join("\n---\n");
-    let repo =
-        fleet("", &[("apps/definition.yaml", DEFINITION), ("apps/all.yaml", &format!("---\n{}", manifests(|one| &one.old)))]);
-    repo.write("apps/all.yaml", &format!("---\n{}", manifests(|one| &one.new)));
+    let manifests = |side: fn(&Update) -> &Value| {
+        updates
+            .iter()
+            .map(|one| side(one).to_string())
+            .collect::<Vec<_>>()
+            .join("\n---\n")
+    };
+    let repo = fleet(
+        "",
+        &[
+            ("apps/definition.yaml", DEFINITION),
+            (
+                "apps/all.yaml",
+                &format!("---\n{}", manifests(|one| &one.old)),
+            ),
+        ],
+    );
+    repo.write(
+        "apps/all.yaml",
+        &format!("---\n{}", manifests(|one| &one.new)),
+    );
     let ran = repo.run(&["diff", "HEAD", "--output", "json"]);
     assert_eq!(ran.code, 0, "{}", ran.err);
     let report: Value = serde_json::from_str(&ran.out).unwrap();
-    for Update { old, new, is_rejected } in &updates {
+    for Update {
+        old,
+        new,
+        is_rejected,
+    } in &updates
+    {
         let mut changes = report["clusters"][0]["objects"].as_array().unwrap().iter();
-        let change = changes.find(|change| change["name"] == new["metadata"]["name"]).unwrap();
-        assert_eq!(change["change"], if *is_rejected { "rejected by the API server" } else { "changed" }, "{old}\n{new}");
+        let change = changes
+            .find(|change| change["name"] == new["metadata"]["name"])
+            .unwrap();
+        assert_eq!(
+            change["change"],
+            if *is_rejected {
+                "rejected by the API server"
+            } else {
+                "changed"
+            },
+            "{old}\n{new}"
+        );
     }
 }
 
 #[test]
 #[ignore = "needs kustomize"]
 fn says_what_a_rejected_update_stops() {
-    let job =
-        format!("apiVersion: batch/v1\nkind: Job\nmetadata: {{name: migrate, namespace: x}}\nspec: {{template: {{{POD}}}}}\n");
+    let job = format!(
+        "apiVersion: batch/v1\nkind: Job\nmetadata: {{name: migrate, namespace: x}}\n\
+         spec: {{template: {{{POD}}}}}\n"
+    );
     let repo = fleet("", &[("apps/job.yaml", &job)]);
-    let line = "! rejected by the API server: Job.batch x/migrate (flux-system/apps; spec.template is immutable, so Flux stops applying its other objects too)\n";
+    let line = "! rejected by the API server: Job.batch x/migrate (flux-system/apps; \
+                spec.template is immutable, so Flux stops applying its other objects too)\n";
     let edit = ("apps/job.yaml", "m:1", "m:2");
-    assert_reports(&diff_with(&repo, edit, &["--exit-code"]), 1, &[line, "+      - image: m:2"]);
+    assert_reports(
+        &diff_with(&repo, edit, &["--exit-code"]),
+        1,
+        &[line, "+      - image: m:2"],
+    );
     assert_reports(
         &diff_with(&repo, edit, &["-o", "markdown"]),
         0,
         &["- :warning: rejected by the API server: `Job.batch x/migrate`"],
     );
     // Ignored labels are immutable too.
-    assert_reports(&diff_with(&repo, ("apps/job.yaml", "c: d", "c: d, chart: e"), &[]), 0, &[line]);
-    let once = job.replace("name: migrate", "name: migrate, annotations: {kustomize.toolkit.fluxcd.io/ssa: IfNotPresent}");
-    assert_reports(&diff_with(&fleet("", &[("apps/job.yaml", &once)]), edit, &[]), 0, &["~ changed: Job.batch"]);
+    assert_reports(
+        &diff_with(&repo, ("apps/job.yaml", "c: d", "c: d, chart: e"), &[]),
+        0,
+        &[line],
+    );
+    let once = job.replace(
+        "name: migrate",
+        "name: migrate, annotations: {kustomize.toolkit.fluxcd.io/ssa: IfNotPresent}",
+    );
+    assert_reports(
+        &diff_with(&fleet("", &[("apps/job.yaml", &once)]), edit, &[]),
+        0,
+        &["~ changed: Job.batch"],
+    );
 }

@@ -1,7 +1,8 @@
-//! Runs the commands of `docs/guides/release.md` in a clone of this repository's tree, and compares the output that it shows.
+//! Runs the commands of `docs/guides/release.md` in a clone of this repository's tree, and compares
+//! the output that it shows.
 //!
-//! git and the plugin are real. Stand-ins replace Renovate and GitHub. For kubectl, the named object must be in the
-//! tree.
+//! git and the plugin are real. Stand-ins replace Renovate and GitHub. For kubectl, the named
+//! object must be in the tree.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -16,7 +17,10 @@ use crate::repo::Repo;
 fn commands(guide: &str) -> Vec<(&str, Vec<&str>)> {
     let mut commands: Vec<(&str, Vec<&str>)> = Vec::new();
     for block in guide.split("```").skip(1).step_by(2) {
-        assert!(block.starts_with("console\n$ "), "this test cannot run the block: {block}");
+        assert!(
+            block.starts_with("console\n$ "),
+            "this test cannot run the block: {block}"
+        );
         for line in block.lines().skip(1) {
             match line.strip_prefix("$ ") {
                 Some(command) => commands.push((command, Vec::new())),
@@ -53,7 +57,14 @@ fn classify<'a>(words: &'a [&'a str]) -> Option<Step<'a>> {
     match words {
         ["git", arguments @ ..] => Some(Step::Git(arguments)),
         ["flux", "inferadb", arguments @ ..] => Some(Step::Plugin(arguments)),
-        ["kubectl", "-n", namespace, "get" | "describe" | "wait", object, ..] => Some(Step::Read { namespace, object }),
+        [
+            "kubectl",
+            "-n",
+            namespace,
+            "get" | "describe" | "wait",
+            object,
+            ..,
+        ] => Some(Step::Read { namespace, object }),
         ["gh", "pr", "merge", branch, "--squash", "--delete-branch"] => Some(Step::Merge(branch)),
         ["gh", "pr", "create", "--head", branch, "--fill"] => Some(Step::Propose(branch)),
         _ => None,
@@ -62,14 +73,33 @@ fn classify<'a>(words: &'a [&'a str]) -> Option<Step<'a>> {
 
 /// Returns the files below a folder, without the plugin's own.
 fn files(folder: &Path) -> Vec<PathBuf> {
-    let paths = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).filter(|path| !path.ends_with("plugins"));
-    paths.flat_map(|path| if path.is_dir() { files(&path) } else { vec![path] }).collect()
+    let paths = fs::read_dir(folder)
+        .unwrap()
+        .map(|entry| entry.unwrap().path())
+        .filter(|path| !path.ends_with("plugins"));
+    paths
+        .flat_map(|path| {
+            if path.is_dir() {
+                files(&path)
+            } else {
+                vec![path]
+            }
+        })
+        .collect()
 }
 
 /// Returns Renovate's rule for releases of InferaDB.
 fn release_rule() -> Value {
-    let renovate: Value = serde_json::from_slice(&fs::read(repository().join(".github/renovate.json")).unwrap()).unwrap();
-    renovate["packageRules"].as_array().unwrap().iter().find(|rule| rule["groupName"] == "InferaDB").unwrap().clone()
+    let renovate: Value =
+        serde_json::from_slice(&fs::read(repository().join(".github/renovate.json")).unwrap())
+            .unwrap();
+    renovate["packageRules"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .find(|rule| rule["groupName"] == "InferaDB")
+        .unwrap()
+        .clone()
 }
 
 /// Sets the engine's tag in the files that Renovate updates.
@@ -79,13 +109,21 @@ fn set_release(origin: &Repo, tag: &str) {
         let entry = text.find("name: ghcr.io/inferadb/engine").unwrap();
         let start = entry + text[entry..].find("newTag: ").unwrap();
         let end = start + text[start..].find('\n').unwrap();
-        origin.write(file.as_str().unwrap(), &format!("{}newTag: {tag}{}", &text[..start], &text[end..]));
+        origin.write(
+            file.as_str().unwrap(),
+            &format!("{}newTag: {tag}{}", &text[..start], &text[end..]),
+        );
     }
 }
 
 /// Pushes the branch of Renovate's pull request.
 fn propose_release(origin: &Repo, tag: &str) {
-    origin.git(&["switch", "-q", "-c", &format!("renovate/{}", release_rule()["groupSlug"].as_str().unwrap())]);
+    origin.git(&[
+        "switch",
+        "-q",
+        "-c",
+        &format!("renovate/{}", release_rule()["groupSlug"].as_str().unwrap()),
+    ]);
     set_release(origin, tag);
     origin.commit();
     origin.git(&["switch", "-q", "main"]);
@@ -100,17 +138,27 @@ fn git(repo: &Repo, arguments: &[&str]) -> String {
         .env("GIT_CONFIG_GLOBAL", "/dev/null")
         .output()
         .unwrap();
-    assert!(output.status.success(), "git {arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
+    assert!(
+        output.status.success(),
+        "git {arguments:?}: {}",
+        String::from_utf8_lossy(&output.stderr)
+    );
     String::from_utf8(output.stdout).unwrap()
 }
 
 fn contains(built: &Value, namespace: &str, object: &str) -> bool {
     let (kind, name) = object.split_once('/').unwrap();
     let kustomizations = built["clusters"][0]["kustomizations"].as_array().unwrap();
-    kustomizations.iter().filter_map(|one| one["objects"].as_array()).flatten().any(|one| {
-        let metadata = &one["metadata"];
-        one["kind"].as_str().unwrap().eq_ignore_ascii_case(kind) && metadata["name"] == name && metadata["namespace"] == namespace
-    })
+    kustomizations
+        .iter()
+        .filter_map(|one| one["objects"].as_array())
+        .flatten()
+        .any(|one| {
+            let metadata = &one["metadata"];
+            one["kind"].as_str().unwrap().eq_ignore_ascii_case(kind)
+                && metadata["name"] == name
+                && metadata["namespace"] == namespace
+        })
 }
 
 #[test]
@@ -118,12 +166,18 @@ fn contains(built: &Value, namespace: &str, object: &str) -> bool {
 fn the_commands_print_what_the_guide_shows() {
     let origin = Repo::new(&[]);
     for file in files(&repository().join("flux")) {
-        origin.write(file.strip_prefix(repository()).unwrap().to_str().unwrap(), &fs::read_to_string(&file).unwrap());
+        origin.write(
+            file.strip_prefix(repository()).unwrap().to_str().unwrap(),
+            &fs::read_to_string(&file).unwrap(),
+        );
     }
     set_release(&origin, "v1.2.3"); // the tags in the tree change with every release
     origin.commit();
     let clone = Repo::new(&[]);
-    git(&clone, &["clone", "-q", origin.path().to_str().unwrap(), "."]);
+    git(
+        &clone,
+        &["clone", "-q", origin.path().to_str().unwrap(), "."],
+    );
     propose_release(&origin, "v1.3.0");
     let staging = clone.build(&["staging-nyc1", "--releases", "never"]);
 
@@ -132,7 +186,9 @@ fn the_commands_print_what_the_guide_shows() {
     assert!(!commands.is_empty());
     for (command, shown) in commands {
         let words: Vec<&str> = command.split(' ').collect();
-        let printed = match classify(&words).unwrap_or_else(|| panic!("this test cannot classify `{command}`")) {
+        let printed = match classify(&words)
+            .unwrap_or_else(|| panic!("this test cannot classify `{command}`"))
+        {
             Step::Git(arguments) => git(&clone, arguments),
             Step::Plugin(arguments) => {
                 let ran = clone.run(arguments);
@@ -140,7 +196,10 @@ fn the_commands_print_what_the_guide_shows() {
                 ran.out
             }
             Step::Read { namespace, object } => {
-                assert!(contains(&staging, namespace, object), "{command}: the tree has no such object");
+                assert!(
+                    contains(&staging, namespace, object),
+                    "{command}: the tree has no such object"
+                );
                 // Only a cluster knows the status.
                 if command.contains("jsonpath") {
                     continue;
@@ -158,14 +217,26 @@ fn the_commands_print_what_the_guide_shows() {
                 String::new()
             }
         };
-        assert!(shows(&shown, &printed.lines().collect::<Vec<_>>()), "`{command}` printed:\n{printed}");
+        assert!(
+            shows(&shown, &printed.lines().collect::<Vec<_>>()),
+            "`{command}` printed:\n{printed}"
+        );
     }
 }
 
 #[test]
 fn unknown_commands_and_other_output_fail() {
     assert_eq!(classify(&["helm", "rollback", "engine"]), None);
-    assert_eq!(classify(&["kubectl", "-n", "inferadb", "delete", "canary/inferadb-engine"]), None);
+    assert_eq!(
+        classify(&[
+            "kubectl",
+            "-n",
+            "inferadb",
+            "delete",
+            "canary/inferadb-engine"
+        ]),
+        None
+    );
     assert!(shows(&["a", "...", "d"], &["a", "b", "c", "d"]));
     assert!(!shows(&["a", "...", "c"], &["a", "b", "c", "d"]));
     assert!(!shows(&[], &["a"]));

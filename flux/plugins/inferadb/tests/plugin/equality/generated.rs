@@ -123,8 +123,15 @@ const DIFFICULT_TEXTS: &[&str] = &[
 
 /// Writes a repository with `count` Kustomizations, and returns them.
 pub(crate) fn cases(seed: u64, count: usize, repo: &Repo) -> Vec<Case> {
-    let cases: Vec<Case> =
-        (0..count).map(|number| case(&mut Random::new(seed * 1_000_003 + number as u64), number, repo)).collect();
+    let cases: Vec<Case> = (0..count)
+        .map(|number| {
+            case(
+                &mut Random::new(seed * 1_000_003 + number as u64),
+                number,
+                repo,
+            )
+        })
+        .collect();
     let mut all = String::from(VARIABLES);
     let _ = write!(
         all,
@@ -193,7 +200,11 @@ fn case(random: &mut Random, number: usize, repo: &Repo) -> Case {
             "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: more}\ndata: {v: \"${NAME}\"}\n",
         );
         let missing = random.one_in(3);
-        let component = if missing { "../missing" } else { "../component" };
+        let component = if missing {
+            "../missing"
+        } else {
+            "../component"
+        };
         spec["components"] = json!([component]);
         if missing && random.one_in(2) {
             spec["ignoreMissingComponents"] = json!(true);
@@ -208,18 +219,27 @@ fn case(random: &mut Random, number: usize, repo: &Repo) -> Case {
             "annotations": {"kustomize.toolkit.fluxcd.io/substitute": "disabled"}},
         "spec": spec,
     });
-    Case { name, kustomization }
+    Case {
+        name,
+        kustomization,
+    }
 }
 
 fn post_build(random: &mut Random) -> Value {
     let mut post = json!({});
     if !random.one_in(8) {
-        let mut from = vec![json!({"kind": "ConfigMap", "name": "settings"}), json!({"kind": "Secret", "name": "secrets"})];
+        let mut from = vec![
+            json!({"kind": "ConfigMap", "name": "settings"}),
+            json!({"kind": "Secret", "name": "secrets"}),
+        ];
         if !random.one_in(3) {
             from.push(json!({"kind": "ConfigMap", "name": "overrides"}));
         }
         if random.one_in(4) {
-            from.insert(0, json!({"kind": "ConfigMap", "name": "absent", "optional": true}));
+            from.insert(
+                0,
+                json!({"kind": "ConfigMap", "name": "absent", "optional": true}),
+            );
         }
         if random.one_in(20) {
             from.push(json!({"kind": "ConfigMap", "name": "absent"}));
@@ -245,7 +265,9 @@ fn images(random: &mut Random) -> Value {
     let digest = "sha256:0000000000000000000000000000000000000000000000000000000000000001";
     match random.choose(&[0, 1, 2, 3]) {
         0 => json!([{"name": "registry.example/engine", "newTag": "2.0.0"}]),
-        1 => json!([{"name": "registry.example/engine", "digest": digest}, {"name": "other", "newName": "mirror.example/other"}]),
+        1 => {
+            json!([{"name": "registry.example/engine", "digest": digest}, {"name": "other", "newName": "mirror.example/other"}])
+        }
         2 => json!([{"name": "registry.example/engine", "newName": "mirror.example/engine"}]),
         _ => json!([{"name": "other", "newName": "mirror.example/other", "newTag": "3"}]),
     }
@@ -253,19 +275,33 @@ fn images(random: &mut Random) -> Value {
 
 fn patches(random: &mut Random) -> Value {
     match random.choose(&[0, 1, 2, 3, 4]) {
-        0 => json!([{"target": {"kind": "Deployment"}, "patch": "- op: add\n  path: /spec/replicas\n  value: 4\n"}]),
+        0 => {
+            json!([{"target": {"kind": "Deployment"}, "patch": "- op: add\n  path: /spec/replicas\n  value: 4\n"}])
+        }
         1 => json!([{"target": {"kind": "ConfigMap", "name": "values.*"},
-            "patch": "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: any}\ndata: {patched: \"${NAME}\", number: \"5\"}\n"}]),
-        2 => json!([{"patch": "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: engine}\nspec: {paused: true}\n"}]),
-        3 => json!([{"target": {"labelSelector": "app=engine"}, "patch": "- op: remove\n  path: /metadata/labels/app\n"}]),
-        _ => json!([{"patch": "$patch: delete\napiVersion: v1\nkind: ConfigMap\nmetadata: {name: values}\n"}]),
+            "patch": "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: any}\n\
+                 data: {patched: \"${NAME}\", number: \"5\"}\n"}]),
+        2 => {
+            json!([{"patch": "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: engine}\n\
+                 spec: {paused: true}\n"}])
+        }
+        3 => {
+            json!([{"target": {"labelSelector": "app=engine"}, "patch": "- op: remove\n  path: /metadata/labels/app\n"}])
+        }
+        _ => {
+            json!([{"patch": "$patch: delete\napiVersion: v1\nkind: ConfigMap\nmetadata: {name: values}\n"}])
+        }
     }
 }
 
 fn write_base(random: &mut Random, name: &str, is_difficult: bool, repo: &Repo) {
     let mut values = String::new();
     for key in 0..6 {
-        let text = if is_difficult && key == 0 { random.choose(DIFFICULT_TEXTS) } else { random.choose(TEXTS) };
+        let text = if is_difficult && key == 0 {
+            random.choose(DIFFICULT_TEXTS)
+        } else {
+            random.choose(TEXTS)
+        };
         let _ = writeln!(values, "  k{key}: {text}");
     }
     let switch = match random.choose(&[0, 0, 0, 1, 2]) {
@@ -273,7 +309,9 @@ fn write_base(random: &mut Random, name: &str, is_difficult: bool, repo: &Repo) 
         2 => "  annotations: {kustomize.toolkit.fluxcd.io/substitute: disabled}\n",
         _ => "",
     };
-    let custom = format!("apiVersion: example.com/v1\nkind: Thing\nmetadata:\n  name: thing\n{switch}spec:\n{values}");
+    let custom = format!(
+        "apiVersion: example.com/v1\nkind: Thing\nmetadata:\n  name: thing\n{switch}spec:\n{values}"
+    );
     repo.write(&format!("{name}/base/thing.yaml"), &custom);
     let label = random.choose(&["x", "\"${COUNT:=1}\"", "${COUNT:=1}", "v${COUNT:=1}"]);
     repo.write(
@@ -286,21 +324,40 @@ fn write_base(random: &mut Random, name: &str, is_difficult: bool, repo: &Repo) 
     repo.write(&format!("{name}/base/values.yaml"), values);
     let skipped = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: skipped}\n";
     repo.write(&format!("{name}/base/left.skip.yaml"), skipped);
-    repo.write(&format!("{name}/base/kept.skip.yaml"), &skipped.replace("skipped", "kept"));
+    repo.write(
+        &format!("{name}/base/kept.skip.yaml"),
+        &skipped.replace("skipped", "kept"),
+    );
     repo.write(&format!("{name}/base/README.md"), "no manifest\n");
     if random.one_in(3) {
         // Without a kustomization.yaml, Flux lists all files and the subfolders that have one.
-        repo.write(&format!("{name}/base/deep/er/one.yaml"), &skipped.replace("skipped", "deeper"));
-        repo.write(&format!("{name}/base/deep-er/kustomization.yaml"), "resources: [../deep-er/two.yml]\nnamePrefix: p-\n");
-        repo.write(&format!("{name}/base/deep-er/two.yml"), &skipped.replace("skipped", "two"));
-        repo.write(&format!("{name}/base/deep-er/unlisted.yaml"), &skipped.replace("skipped", "unlisted"));
+        repo.write(
+            &format!("{name}/base/deep/er/one.yaml"),
+            &skipped.replace("skipped", "deeper"),
+        );
+        repo.write(
+            &format!("{name}/base/deep-er/kustomization.yaml"),
+            "resources: [../deep-er/two.yml]\nnamePrefix: p-\n",
+        );
+        repo.write(
+            &format!("{name}/base/deep-er/two.yml"),
+            &skipped.replace("skipped", "two"),
+        );
+        repo.write(
+            &format!("{name}/base/deep-er/unlisted.yaml"),
+            &skipped.replace("skipped", "unlisted"),
+        );
         if random.one_in(2) {
-            repo.write(&format!("{name}/base/.sourceignore"), "deep/\n/thing.yaml\n");
+            repo.write(
+                &format!("{name}/base/.sourceignore"),
+                "deep/\n/thing.yaml\n",
+            );
         }
         return;
     }
     let mut file = String::from(
-        "apiVersion: kustomize.config.k8s.io/v1beta1\nkind: Kustomization\nresources:\n- thing.yaml\n- engine.yaml\n- values.yaml\n",
+        "apiVersion: kustomize.config.k8s.io/v1beta1\nkind: Kustomization\nresources:\n\
+         - thing.yaml\n- engine.yaml\n- values.yaml\n",
     );
     if random.one_in(3) {
         file.push_str("images:\n- name: registry.example/engine\n  newTag: 1.2.3\n");
@@ -311,7 +368,10 @@ fn write_base(random: &mut Random, name: &str, is_difficult: bool, repo: &Repo) 
     }
     if random.one_in(4) {
         file.push_str("configMapGenerator:\n- name: made\n  literals: [a=1, \"b=${NAME:=x}\"]\n  files: [notes.txt]\n");
-        repo.write(&format!("{name}/base/notes.txt"), "two\nlines ${COUNT:=0}\n");
+        repo.write(
+            &format!("{name}/base/notes.txt"),
+            "two\nlines ${COUNT:=0}\n",
+        );
     }
     if random.one_in(4) {
         file.push_str("secretGenerator:\n- name: hidden\n  envs: [.hidden.env]\n  options: {disableNameSuffixHash: true}\n");
@@ -333,7 +393,12 @@ fn write_base(random: &mut Random, name: &str, is_difficult: bool, repo: &Repo) 
     repo.write(
         &format!(
             "{name}/base/{}",
-            random.choose(&["kustomization.yaml", "kustomization.yaml", "kustomization.yml", "Kustomization"])
+            random.choose(&[
+                "kustomization.yaml",
+                "kustomization.yaml",
+                "kustomization.yml",
+                "Kustomization"
+            ])
         ),
         &file,
     );
@@ -341,7 +406,10 @@ fn write_base(random: &mut Random, name: &str, is_difficult: bool, repo: &Repo) 
         repo.write(&format!("{name}/base/kustomization.yml"), &file);
     }
     if random.one_in(8) {
-        repo.write(&format!("{name}/base/.sourceignore"), "README.md\nnotes.*\n");
+        repo.write(
+            &format!("{name}/base/.sourceignore"),
+            "README.md\nnotes.*\n",
+        );
     }
 }
 
@@ -354,7 +422,8 @@ fn write_overlay(random: &mut Random, name: &str, repo: &Repo) {
         file = String::from("resources: []\ncomponents: [../plain]\n");
         repo.write(
             &format!("{name}/plain/kustomization.yaml"),
-            "apiVersion: kustomize.config.k8s.io/v1alpha1\nkind: Component\nresources: [list.yaml]\n",
+            "apiVersion: kustomize.config.k8s.io/v1alpha1\nkind: Component\n\
+             resources: [list.yaml]\n",
         );
         repo.write(
             &format!("{name}/plain/list.yaml"),

@@ -1,5 +1,5 @@
-//! Compares the plugin with Flux's own code, which `flux-oracle` runs: both must return the same objects in the same order, or
-//! both must fail.
+//! Compares the plugin with Flux's own code, which `flux-oracle` runs: both must return the same
+//! objects in the same order, or both must fail.
 
 pub(crate) mod generated;
 
@@ -20,19 +20,33 @@ fn builds_this_repository_like_flux() {
     let tree = repository().to_str().unwrap();
     let ours = crate::repo::build_this_repository(&["--releases", "never"]);
     let mut compared = 0;
-    let walked: Vec<Value> =
-        run(ORACLE, &["walk", "-objects", tree], "").lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+    let walked: Vec<Value> = run(ORACLE, &["walk", "-objects", tree], "")
+        .lines()
+        .map(|line| serde_json::from_str(line).unwrap())
+        .collect();
     for cluster in ours["clusters"].as_array().unwrap() {
         for kustomization in cluster["kustomizations"].as_array().unwrap() {
-            let name = format!("{}/{}", kustomization["namespace"].as_str().unwrap(), kustomization["name"].as_str().unwrap());
+            let name = format!(
+                "{}/{}",
+                kustomization["namespace"].as_str().unwrap(),
+                kustomization["name"].as_str().unwrap()
+            );
             let theirs: Vec<Value> = walked
                 .iter()
                 .filter(|line| line["cluster"] == cluster["name"])
-                .filter(|line| line["kustomization"] == name.as_str() || line["kustomization"] == kustomization["name"])
+                .filter(|line| {
+                    line["kustomization"] == name.as_str()
+                        || line["kustomization"] == kustomization["name"]
+                })
                 .map(|line| line["object"].clone())
                 .collect();
             compared += theirs.len();
-            assert_eq!(difference(&kustomization["objects"], &json!(theirs)), None, "{} {name}", cluster["name"]);
+            assert_eq!(
+                difference(&kustomization["objects"], &json!(theirs)),
+                None,
+                "{} {name}",
+                cluster["name"]
+            );
         }
     }
     assert_eq!(compared, walked.len());
@@ -43,24 +57,34 @@ fn builds_this_repository_like_flux() {
 #[ignore = "needs kustomize and flux-oracle"]
 fn builds_generated_kustomizations_like_flux() {
     let (built, failed) = compare_generated(300, true);
-    assert!(built > 150 && failed > 20, "too few cases: {built} built, {failed} failed");
+    assert!(
+        built > 150 && failed > 20,
+        "too few cases: {built} built, {failed} failed"
+    );
 }
 
 #[test]
 #[ignore = "needs kustomize and flux-oracle"]
 fn builds_generated_kustomizations_like_older_versions_of_flux() {
     let (built, failed) = compare_generated(100, false);
-    assert!(built > 50 && failed > 5, "too few cases: {built} built, {failed} failed");
+    assert!(
+        built > 50 && failed > 5,
+        "too few cases: {built} built, {failed} failed"
+    );
 }
 
-/// Generates Kustomizations with random combinations of features, and compares what Flux 2.9 makes of them, or Flux 2.8 if not
-/// `is_strict`. Returns how many were built, and how many failed. Set `SEED` to generate others.
+/// Generates Kustomizations with random combinations of features, and compares what Flux 2.9 makes
+/// of them, or Flux 2.8 if not `is_strict`. Returns how many were built, and how many failed. Set
+/// `SEED` to generate others.
 fn compare_generated(count: usize, is_strict: bool) -> (usize, usize) {
     let seed = seed(1);
     let repo = Repo::new(&[]);
     let cases = generated::cases(seed, count, &repo);
     if !is_strict {
-        repo.write("clusters/one/flux-system/gotk-components.yaml", "# Flux Version: v2.8.8\n");
+        repo.write(
+            "clusters/one/flux-system/gotk-components.yaml",
+            "# Flux Version: v2.8.8\n",
+        );
     }
     let ours = repo.build(&[]);
     // The oracle copies the source for each job, so each case gets its own.
@@ -75,10 +99,18 @@ fn compare_generated(count: usize, is_strict: bool) -> (usize, usize) {
         })
         .collect();
     // An oracle uses one core and answers in order.
-    let share = jobs.len().div_ceil(std::thread::available_parallelism().map_or(1, usize::from));
+    let share = jobs
+        .len()
+        .div_ceil(std::thread::available_parallelism().map_or(1, usize::from));
     let answers: Vec<Value> = std::thread::scope(|scope| {
-        let asked: Vec<_> = jobs.chunks(share).map(|jobs| scope.spawn(move || ask(ORACLE, jobs))).collect();
-        asked.into_iter().flat_map(|answers| answers.join().unwrap()).collect()
+        let asked: Vec<_> = jobs
+            .chunks(share)
+            .map(|jobs| scope.spawn(move || ask(ORACLE, jobs)))
+            .collect();
+        asked
+            .into_iter()
+            .flat_map(|answers| answers.join().unwrap())
+            .collect()
     });
     let mut built = 0;
     let mut failed = 0;
@@ -94,18 +126,33 @@ fn compare_generated(count: usize, is_strict: bool) -> (usize, usize) {
             }
             (Value::String(our), Value::String(_)) => {
                 failed += 1;
-                *reasons.entry(our.replace(&case.name, "…").chars().take(150).collect::<String>()).or_insert(0) += 1;
+                *reasons
+                    .entry(
+                        our.replace(&case.name, "…")
+                            .chars()
+                            .take(150)
+                            .collect::<String>(),
+                    )
+                    .or_insert(0) += 1;
                 None
             }
             (ours, theirs) => Some(format!("plugin: {ours}\nFlux: {theirs}")),
         };
-        different.extend(difference.map(|difference| format!("{}: {difference}\n{}", case.name, case.kustomization)));
+        different.extend(
+            difference
+                .map(|difference| format!("{}: {difference}\n{}", case.name, case.kustomization)),
+        );
     }
     println!("{built} built, {failed} failed in both (seed {seed}):");
     for (reason, count) in reasons {
         println!("{count} {reason}");
     }
-    assert!(different.is_empty(), "{} differ:\n{}", different.len(), different.join("\n\n"));
+    assert!(
+        different.is_empty(),
+        "{} differ:\n{}",
+        different.len(),
+        different.join("\n\n")
+    );
     assert_eq!(built + failed, count);
     (built, failed)
 }
@@ -221,7 +268,10 @@ spec:
 fn patches_merge_lists_like_flux() {
     let repo = Repo::new(&[
         ("clusters/one/apps.yaml", crate::repo::APPS),
-        ("apps/kustomization.yaml", "resources: [objects.yaml]\npatches: [{path: patches.yaml}]\n"),
+        (
+            "apps/kustomization.yaml",
+            "resources: [objects.yaml]\npatches: [{path: patches.yaml}]\n",
+        ),
         ("apps/objects.yaml", OBJECTS_WITH_LISTS),
         ("apps/patches.yaml", PATCHES_OF_LISTS),
     ]);
@@ -230,16 +280,31 @@ fn patches_merge_lists_like_flux() {
     let job = json!({"source": repo.path(), "kustomization": crate::repo::APPS});
     let theirs = ask(ORACLE, &[job]).remove(0);
     assert_eq!(difference(ours, &theirs["objects"]), None);
-    assert_eq!(ours[2]["spec"]["ports"].as_array().unwrap().len(), 3, "merged by port and protocol");
-    assert_eq!(ours[5]["spec"]["values"]["containers"].as_array().unwrap().len(), 1, "replaced");
+    assert_eq!(
+        ours[2]["spec"]["ports"].as_array().unwrap().len(),
+        3,
+        "merged by port and protocol"
+    );
+    assert_eq!(
+        ours[5]["spec"]["values"]["containers"]
+            .as_array()
+            .unwrap()
+            .len(),
+        1,
+        "replaced"
+    );
 }
 
 #[test]
 #[ignore = "needs flux-oracle"]
 fn merged_lists_are_those_of_kustomize() {
     let checked_in = include_str!("../../../offline/src/render/merged_lists.json");
-    let command = "`.build/bin/flux-oracle merged-lists > flux/plugins/inferadb/offline/src/render/merged_lists.json`";
-    assert!(run(ORACLE, &["merged-lists"], "") == checked_in, "the file is out of date: run {command}");
+    let command = "`.build/bin/flux-oracle merged-lists > \
+                   flux/plugins/inferadb/offline/src/render/merged_lists.json`";
+    assert!(
+        run(ORACLE, &["merged-lists"], "") == checked_in,
+        "the file is out of date: run {command}"
+    );
 }
 
 fn copy(from: &Path, to: &Path) {
@@ -264,5 +329,6 @@ fn difference(ours: &Value, theirs: &Value) -> Option<String> {
             return Some(format!("object {position}\nplugin: {our}\nFlux: {their}"));
         }
     }
-    (ours.len() != theirs.len()).then(|| format!("{} objects instead of {}", ours.len(), theirs.len()))
+    (ours.len() != theirs.len())
+        .then(|| format!("{} objects instead of {}", ours.len(), theirs.len()))
 }

@@ -1,5 +1,5 @@
-//! Injects faults into a fleet of two clusters, and expects `flux inferadb validate` to report exactly these. The
-//! locations are random; `SEED=7` chooses others.
+//! Injects faults into a fleet of two clusters, and expects `flux inferadb validate` to report
+//! exactly these. The locations are random; `SEED=7` chooses others.
 
 mod build_faults;
 mod object_faults;
@@ -32,7 +32,14 @@ enum Needs {
 }
 
 fn faults() -> Vec<Fault> {
-    [build_faults::faults(), reference_faults::faults(), object_faults::faults()].into_iter().flatten().collect()
+    [
+        build_faults::faults(),
+        reference_faults::faults(),
+        object_faults::faults(),
+    ]
+    .into_iter()
+    .flatten()
+    .collect()
 }
 
 /// Returns the exit code, the findings and the whole output.
@@ -40,7 +47,14 @@ fn validate(tree: &Tree, cache: &Path, options: &[String]) -> (i32, Vec<Finding>
     let folder = tempfile::tempdir().unwrap();
     tree.write(folder.path());
     let output = Command::new(env!("CARGO_BIN_EXE_flux-inferadb"))
-        .args(["validate", "--strict", "--output", "json", "--vars", "flux/bootstrap.yaml"])
+        .args([
+            "validate",
+            "--strict",
+            "--output",
+            "json",
+            "--vars",
+            "flux/bootstrap.yaml",
+        ])
         .args(options)
         .current_dir(folder.path())
         .env("KUSTOMIZE", program("kustomize"))
@@ -49,17 +63,26 @@ fn validate(tree: &Tree, cache: &Path, options: &[String]) -> (i32, Vec<Finding>
         .output()
         .unwrap();
     let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
-    let report: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}: {stderr}"));
+    let report: Value =
+        serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}: {stderr}"));
     let text = |finding: &Value, key: &str| finding[key].as_str().unwrap().to_owned();
-    let findings = report["findings"].as_array().unwrap().iter().map(|finding| Finding {
-        rule: text(finding, "rule"),
-        file: text(finding, "file"),
-        line: usize::try_from(finding["line"].as_u64().unwrap()).unwrap(),
-    });
+    let findings = report["findings"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|finding| Finding {
+            rule: text(finding, "rule"),
+            file: text(finding, "file"),
+            line: usize::try_from(finding["line"].as_u64().unwrap()).unwrap(),
+        });
     let mut findings: Vec<Finding> = findings.collect();
     findings.sort();
     findings.dedup();
-    (output.status.code().unwrap(), findings, format!("{report:#}\n{stderr}"))
+    (
+        output.status.code().unwrap(),
+        findings,
+        format!("{report:#}\n{stderr}"),
+    )
 }
 
 #[test]
@@ -67,10 +90,20 @@ fn validate(tree: &Tree, cache: &Path, options: &[String]) -> (i32, Vec<Finding>
 fn reports_each_fault_at_its_location() {
     assert!(faults().len() >= 40, "{} faults", faults().len());
     // The fleet is compared with the version of cert-manager's chart that is available.
-    let mut names = std::fs::read_dir(charts()).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap());
-    let version = names.find_map(|name| name.strip_prefix("cert-manager-").map(str::to_owned)).unwrap();
-    let location = format!("--chart-location={}/{{{{.Chart}}}}-{version}", charts().display());
-    inject_each(Needs::Nothing, &[location, "--skip-rule=schema-missing".to_owned()]);
+    let mut names = std::fs::read_dir(charts())
+        .unwrap()
+        .map(|entry| entry.unwrap().file_name().into_string().unwrap());
+    let version = names
+        .find_map(|name| name.strip_prefix("cert-manager-").map(str::to_owned))
+        .unwrap();
+    let location = format!(
+        "--chart-location={}/{{{{.Chart}}}}-{version}",
+        charts().display()
+    );
+    inject_each(
+        Needs::Nothing,
+        &[location, "--skip-rule=schema-missing".to_owned()],
+    );
 }
 
 mod with_schemas {
@@ -79,12 +112,16 @@ mod with_schemas {
     #[test]
     #[ignore = "needs kustomize and schemas"]
     fn reports_each_fault_at_its_location() {
-        // The fleet pins other versions than this repository, so it uses the folders without versions.
+        // The fleet pins other versions than this repository, so it uses the folders without
+        // versions.
         let folder = test_support::schemas().display().to_string();
         let file = "{{.Group}}/{{.ResourceKind}}_{{.ResourceAPIVersion}}.json";
         inject_each(
             Needs::Schemas,
-            &[format!("--schema-location={folder}/k8s/{file}"), format!("--crd-location={folder}/crd-manifests")],
+            &[
+                format!("--schema-location={folder}/k8s/{file}"),
+                format!("--crd-location={folder}/crd-manifests"),
+            ],
         );
     }
 }
@@ -96,9 +133,15 @@ fn inject_each(needs: Needs, options: &[String]) {
     let faults = faults();
     let cache = tempfile::tempdir().unwrap();
     let (code, findings, output) = validate(&tree, cache.path(), options);
-    assert_eq!((code, findings.as_slice()), (0, &[] as &[Finding]), "{output}");
+    assert_eq!(
+        (code, findings.as_slice()),
+        (0, &[] as &[Finding]),
+        "{output}"
+    );
     let selected = faults.iter().filter(|fault| fault.needs == needs);
-    let jobs: Vec<(&Fault, u64)> = selected.flat_map(|fault| (0..ATTEMPTS).map(move |attempt| (fault, attempt))).collect();
+    let jobs: Vec<(&Fault, u64)> = selected
+        .flat_map(|fault| (0..ATTEMPTS).map(move |attempt| (fault, attempt)))
+        .collect();
     assert!(!jobs.is_empty());
     let next = AtomicUsize::new(0);
     let failures = Mutex::new(Vec::new());
@@ -107,7 +150,8 @@ fn inject_each(needs: Needs, options: &[String]) {
             scope.spawn(|| {
                 while let Some((fault, attempt)) = jobs.get(next.fetch_add(1, Ordering::Relaxed)) {
                     let mut tree = tree.clone();
-                    // Each fault and attempt has its own sequence, so that adding a fault does not change others.
+                    // Each fault and attempt has its own sequence, so that adding a fault does not
+                    // change others.
                     let mix = |sum: u64, byte: u8| sum.wrapping_mul(31).wrapping_add(u64::from(byte));
                     let mut random = Random::new(fault.name.bytes().fold(seed ^ (attempt << 32), mix));
                     let mut expected = (fault.inject)(&mut tree, &mut random);
@@ -126,5 +170,11 @@ fn inject_each(needs: Needs, options: &[String]) {
         }
     });
     let failures = failures.into_inner().unwrap();
-    assert!(failures.is_empty(), "{} of {} reports differ:\n{}", failures.len(), jobs.len(), failures.join("\n"));
+    assert!(
+        failures.is_empty(),
+        "{} of {} reports differ:\n{}",
+        failures.len(),
+        jobs.len(),
+        failures.join("\n")
+    );
 }

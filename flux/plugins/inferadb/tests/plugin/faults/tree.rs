@@ -1,4 +1,5 @@
-//! A copy of the fleet in `fleet/`, where `==> PATH` starts a file. Faults edit its lines, as a person would.
+//! A copy of the fleet in `fleet/`, where `==> PATH` starts a file. Faults edit its lines, as a
+//! person would.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -39,12 +40,23 @@ pub(crate) struct Location {
 impl Location {
     /// Expects a finding in this line.
     pub(crate) fn expect_finding(&self, rule: &str) -> Expected {
-        let finding = Finding { rule: rule.to_owned(), file: self.file.clone(), line: self.line + 1 };
-        Expected { findings: vec![finding], arguments: Vec::new() }
+        let finding = Finding {
+            rule: rule.to_owned(),
+            file: self.file.clone(),
+            line: self.line + 1,
+        };
+        Expected {
+            findings: vec![finding],
+            arguments: Vec::new(),
+        }
     }
 
     pub(crate) fn below(&self, lines: usize) -> Location {
-        Location { file: self.file.clone(), line: self.line + lines, text: String::new() }
+        Location {
+            file: self.file.clone(),
+            line: self.line + lines,
+            text: String::new(),
+        }
     }
 }
 
@@ -68,16 +80,28 @@ pub(crate) struct Tree {
 }
 
 impl Tree {
-    /// Reads the fleet. It is not stored as YAML files, or the plugin would find its clusters in this repository.
+    /// Reads the fleet. It is not stored as YAML files, or the plugin would find its clusters in
+    /// this repository.
     pub(crate) fn read() -> Self {
         let mut files: BTreeMap<String, Vec<String>> = BTreeMap::new();
-        for entry in std::fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/plugin/faults/fleet")).unwrap() {
-            for file in std::fs::read_to_string(entry.unwrap().path()).unwrap().split("==> ").skip(1) {
+        for entry in std::fs::read_dir(
+            Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/plugin/faults/fleet"),
+        )
+        .unwrap()
+        {
+            for file in std::fs::read_to_string(entry.unwrap().path())
+                .unwrap()
+                .split("==> ")
+                .skip(1)
+            {
                 let mut lines = file.lines().map(str::to_owned);
                 files.insert(lines.next().unwrap(), lines.collect());
             }
         }
-        Tree { before: files.clone(), files }
+        Tree {
+            before: files.clone(),
+            files,
+        }
     }
 
     pub(crate) fn write(&self, folder: &Path) {
@@ -91,9 +115,17 @@ impl Tree {
     /// Lists the changed lines, for messages of failed tests.
     pub(crate) fn changes(&self) -> String {
         let mut out = String::new();
-        for (path, lines) in self.files.iter().filter(|(path, lines)| self.before.get(*path) != Some(*lines)) {
+        for (path, lines) in self
+            .files
+            .iter()
+            .filter(|(path, lines)| self.before.get(*path) != Some(*lines))
+        {
             let before = self.before.get(path).cloned().unwrap_or_default();
-            for (number_in_annotation, line) in lines.iter().enumerate().filter(|(_, line)| !before.contains(line)) {
+            for (number_in_annotation, line) in lines
+                .iter()
+                .enumerate()
+                .filter(|(_, line)| !before.contains(line))
+            {
                 let _ = writeln!(out, "  {path}:{}: {line}", number_in_annotation + 1);
             }
         }
@@ -103,9 +135,16 @@ impl Tree {
     /// Returns the files that a kustomization.yaml lists as resources.
     fn resources(&self) -> BTreeSet<String> {
         let mut all = BTreeSet::new();
-        for (path, lines) in self.files.iter().filter(|(path, _)| path.ends_with("/kustomization.yaml")) {
+        for (path, lines) in self
+            .files
+            .iter()
+            .filter(|(path, _)| path.ends_with("/kustomization.yaml"))
+        {
             let folder = path.trim_end_matches("kustomization.yaml");
-            let named = lines.iter().filter_map(|line| line.trim().strip_prefix("- ")).map(|name| format!("{folder}{name}"));
+            let named = lines
+                .iter()
+                .filter_map(|line| line.trim().strip_prefix("- "))
+                .map(|name| format!("{folder}{name}"));
             all.extend(named.filter(|path| self.files.contains_key(path)));
         }
         all
@@ -117,12 +156,17 @@ impl Tree {
         for file in self.resources() {
             let lines = &self.files[&file];
             let mut start = 0;
-            for end in (0..=lines.len()).filter(|end| lines.get(*end).is_none_or(|line| line == "---")) {
+            for end in
+                (0..=lines.len()).filter(|end| lines.get(*end).is_none_or(|line| line == "---"))
+            {
                 let value = |key: &str| {
-                    let value = lines[start..end].iter().find_map(|line| line.strip_prefix(key));
+                    let value = lines[start..end]
+                        .iter()
+                        .find_map(|line| line.strip_prefix(key));
                     value.unwrap_or_default().trim().to_owned()
                 };
-                let first = (start..end).find(|line| lines[*line].starts_with(|c: char| c.is_ascii_alphabetic()));
+                let first = (start..end)
+                    .find(|line| lines[*line].starts_with(|c: char| c.is_ascii_alphabetic()));
                 all.push(Document {
                     file: file.clone(),
                     start: first.unwrap_or(start),
@@ -139,29 +183,58 @@ impl Tree {
 
     /// Returns the manifests of a kind.
     pub(crate) fn of_kind(&self, kind: &str) -> Vec<Document> {
-        self.documents().into_iter().filter(|one| one.kind == kind).collect()
+        self.documents()
+            .into_iter()
+            .filter(|one| one.kind == kind)
+            .collect()
     }
 
     /// Returns the matching lines of a manifest.
-    pub(crate) fn lines_of(&self, document: &Document, is_match: impl Fn(&str) -> bool) -> Vec<Location> {
+    pub(crate) fn lines_of(
+        &self,
+        document: &Document,
+        is_match: impl Fn(&str) -> bool,
+    ) -> Vec<Location> {
         let lines = &self.files[&document.file];
         (document.start..document.end)
             .filter(|line| is_match(&lines[*line]))
-            .map(|line| Location { file: document.file.clone(), line, text: lines[line].clone() })
+            .map(|line| Location {
+                file: document.file.clone(),
+                line,
+                text: lines[line].clone(),
+            })
             .collect()
     }
 
     /// Returns the matching lines of all manifests.
     pub(crate) fn lines(&self, is_match: impl Fn(&Document, &str) -> bool) -> Vec<Location> {
-        self.documents().iter().flat_map(|document| self.lines_of(document, |line| is_match(document, line))).collect()
+        self.documents()
+            .iter()
+            .flat_map(|document| self.lines_of(document, |line| is_match(document, line)))
+            .collect()
     }
 
     /// Returns the matching lines of files.
-    pub(crate) fn lines_of_files(&self, is_file: impl Fn(&str) -> bool, is_match: impl Fn(&str) -> bool) -> Vec<Location> {
+    pub(crate) fn lines_of_files(
+        &self,
+        is_file: impl Fn(&str) -> bool,
+        is_match: impl Fn(&str) -> bool,
+    ) -> Vec<Location> {
         let files = self.files.iter().filter(|(path, _)| is_file(path));
-        let lines = files.flat_map(|(path, lines)| lines.iter().enumerate().map(move |(line, text)| (path, line, text)));
+        let lines = files.flat_map(|(path, lines)| {
+            lines
+                .iter()
+                .enumerate()
+                .map(move |(line, text)| (path, line, text))
+        });
         let fitting = lines.filter(|(_, _, text)| is_match(text));
-        fitting.map(|(path, line, text)| Location { file: path.clone(), line, text: text.clone() }).collect()
+        fitting
+            .map(|(path, line, text)| Location {
+                file: path.clone(),
+                line,
+                text: text.clone(),
+            })
+            .collect()
     }
 
     pub(crate) fn text(&self, location: &Location) -> &str {
@@ -192,16 +265,25 @@ impl Tree {
         lines.push("---".to_owned());
         let line = lines.len();
         lines.extend(text.lines().map(str::to_owned));
-        Location { file: file.to_owned(), line, text: String::new() }
+        Location {
+            file: file.to_owned(),
+            line,
+            text: String::new(),
+        }
     }
 
     pub(crate) fn add_file(&mut self, path: &str, text: &str) {
-        self.files.insert(path.to_owned(), text.lines().map(str::to_owned).collect());
+        self.files
+            .insert(path.to_owned(), text.lines().map(str::to_owned).collect());
     }
 
     /// Chooses a file of manifests with variables.
     pub(crate) fn choose_file(&self, random: &mut Random) -> String {
-        let files: Vec<String> = self.resources().into_iter().filter(|path| is_substituted(path)).collect();
+        let files: Vec<String> = self
+            .resources()
+            .into_iter()
+            .filter(|path| is_substituted(path))
+            .collect();
         random.choose(&files)
     }
 

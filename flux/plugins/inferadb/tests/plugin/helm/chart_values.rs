@@ -35,7 +35,8 @@ stringData: {more: 'a: {base: 2}', port: '5432'}
     repo.write("charts/web/values.yaml", "gone: 1\n");
     repo.write(
         "charts/web/templates/numbers.yaml",
-        "apiVersion: v1\nkind: Service\nmetadata: {name: x}\nspec: {externalName: 'n{{ .Values.number }}-{{ .Values.big }}'}\n",
+        "apiVersion: v1\nkind: Service\nmetadata: {name: x}\n\
+         spec: {externalName: 'n{{ .Values.number }}-{{ .Values.big }}'}\n",
     );
     let release = built(&repo, &helm, &[]);
     assert_eq!(
@@ -43,7 +44,10 @@ stringData: {more: 'a: {base: 2}', port: '5432'}
         json!({"number": 1_000_000, "a": {"own": true, "base": 2}, "ports": [{"number": 5432}], "big": 2_000_000, "annotations": {"a.b/c": "5"}})
     );
     // Numbers in YAML are floats, those with a `targetPath` are integers.
-    assert_eq!(object(&release, "Service", "x")["spec"]["externalName"], "n1e+06-2000000");
+    assert_eq!(
+        object(&release, "Service", "x")["spec"]["externalName"],
+        "n1e+06-2000000"
+    );
 }
 
 #[test]
@@ -51,49 +55,101 @@ stringData: {more: 'a: {base: 2}', port: '5432'}
 fn reads_values_files_and_dependencies_from_the_source() {
     let helm = helm();
     let repo = repo("");
-    let with = |more: &str| release("").replace("      chart: ./charts/web\n", &format!("      chart: ./charts/web\n{more}"));
-    repo.write("apps/web.yaml", &with("      valuesFiles: [charts/web/values.yaml, more/values.yaml]\n"));
+    let with = |more: &str| {
+        release("").replace(
+            "      chart: ./charts/web\n",
+            &format!("      chart: ./charts/web\n{more}"),
+        )
+    };
+    repo.write(
+        "apps/web.yaml",
+        &with("      valuesFiles: [charts/web/values.yaml, more/values.yaml]\n"),
+    );
     repo.write("more/values.yaml", "image: {tag: v2}\n");
-    assert_eq!(values(&built(&repo, &helm, &[])), json!({"replicas": 1, "image": {"tag": "v2"}}));
+    assert_eq!(
+        values(&built(&repo, &helm, &[])),
+        json!({"replicas": 1, "image": {"tag": "v2"}})
+    );
     repo.write(
         "apps/web.yaml",
         &with("      valuesFiles: [absent.yaml, more/values.yaml]\n      ignoreMissingValuesFiles: true\n"),
     );
-    assert_eq!(values(&built(&repo, &helm, &[])), json!({"image": {"tag": "v2"}}));
+    assert_eq!(
+        values(&built(&repo, &helm, &[])),
+        json!({"image": {"tag": "v2"}})
+    );
     repo.write("apps/web.yaml", &with("      valuesFiles: [absent.yaml]\n"));
     assert_eq!(
         built(&repo, &helm, &[])["error"],
-        "values file `absent.yaml` does not exist. Correct `valuesFiles`, or set `ignoreMissingValuesFiles: true`."
+        "values file `absent.yaml` does not exist. Correct `valuesFiles`, or set \
+         `ignoreMissingValuesFiles: true`."
     );
 
     repo.write("apps/web.yaml", &release(""));
     repo.write(
         "charts/web/Chart.yaml",
-        &format!("{CHART}dependencies:\n  - {{name: db, version: 1.0.0, repository: 'file://../db'}}\n"),
+        &format!(
+            "{CHART}dependencies:\n  - {{name: db, version: 1.0.0, repository: 'file://../db'}}\n"
+        ),
     );
-    repo.write("charts/db/Chart.yaml", "apiVersion: v2\nname: db\nversion: 1.0.0\n");
-    repo.write("charts/db/templates/db.yaml", "apiVersion: v1\nkind: Secret\nmetadata: {name: db}\n");
-    assert_eq!(kinds(&built(&repo, &helm, &[])), ["Secret/db", "ConfigMap/web"]);
+    repo.write(
+        "charts/db/Chart.yaml",
+        "apiVersion: v2\nname: db\nversion: 1.0.0\n",
+    );
+    repo.write(
+        "charts/db/templates/db.yaml",
+        "apiVersion: v1\nkind: Secret\nmetadata: {name: db}\n",
+    );
+    assert_eq!(
+        kinds(&built(&repo, &helm, &[])),
+        ["Secret/db", "ConfigMap/web"]
+    );
     repo.write(
         "charts/web/Chart.yaml",
         &format!("{CHART}dependencies:\n  - {{name: redis, version: 1.0.0, repository: 'https://charts.example.com'}}\n"),
     );
     let ran = run(&repo, &helm, &["build"]);
     assert_eq!(ran.code, 1);
-    assert!(ran.err.starts_with("error: one: HelmRelease team/web (apps/web.yaml:1): helm template failed: "), "{}", ran.err);
-    assert!(ran.err.contains("missing in charts/ directory: redis"), "{}", ran.err);
+    assert!(
+        ran.err.starts_with(
+            "error: one: HelmRelease team/web (apps/web.yaml:1): helm template failed: "
+        ),
+        "{}",
+        ran.err
+    );
+    assert!(
+        ran.err.contains("missing in charts/ directory: redis"),
+        "{}",
+        ran.err
+    );
 }
 
 #[test]
 #[ignore = "needs kustomize and helm"]
 fn encrypted_values_are_placeholders() {
     let helm = helm();
-    let repo = repo("  valuesFrom: [{kind: Secret, name: hidden, valuesKey: password, targetPath: password}]\n");
-    repo.write("clusters/one/apps.yaml", &format!("{ROOT}  decryption: {{provider: sops}}\n"));
+    let repo = repo(
+        "  valuesFrom: [{kind: Secret, name: hidden, valuesKey: password, targetPath: password}]\n",
+    );
+    repo.write(
+        "clusters/one/apps.yaml",
+        &format!("{ROOT}  decryption: {{provider: sops}}\n"),
+    );
     let secret = "apiVersion: v1\nkind: Secret\nmetadata: {name: hidden, namespace: team}\nstringData:\n  password: ENC[AES256_GCM,data:x,iv:y,tag:z,type:str]\nsops: {mac: 'ENC[AES256_GCM,data:x,iv:y,tag:z,type:str]'}\n";
     repo.write("apps/hidden.yaml", secret);
-    assert!(values(&built(&repo, &helm, &[]))["password"].as_str().unwrap().starts_with("sops-placeholder-"));
-    repo.write("apps/web.yaml", &release("  valuesFrom: [{kind: Secret, name: hidden, valuesKey: password}]\n"));
+    assert!(
+        values(&built(&repo, &helm, &[]))["password"]
+            .as_str()
+            .unwrap()
+            .starts_with("sops-placeholder-")
+    );
+    repo.write(
+        "apps/web.yaml",
+        &release("  valuesFrom: [{kind: Secret, name: hidden, valuesKey: password}]\n"),
+    );
     let reason = built(&repo, &helm, &[])["notRendered"].clone();
-    assert_eq!(reason, "key `password` of Secret `team/hidden` is encrypted with SOPS");
+    assert_eq!(
+        reason,
+        "key `password` of Secret `team/hidden` is encrypted with SOPS"
+    );
 }

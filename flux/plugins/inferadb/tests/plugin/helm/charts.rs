@@ -15,28 +15,44 @@ fn reports_missing_charts() {
     repo.write("apps/web.yaml", FROM_HELM_REPOSITORY);
     let ran = run(&repo, &helm, &["build", LOCATION]);
     assert_eq!(ran.code, 0);
-    let note = "note: one: HelmRelease team/web is not rendered: its chart web 1.2.3 was not found at `packed/web-1.2.3`, `packed/web-1.2.3.tgz`. Run `flux inferadb schemas`, or set the location of its folder or archive with `--chart-location`.\n";
+    let note = "note: one: HelmRelease team/web is not rendered: its chart web 1.2.3 was not \
+                found at `packed/web-1.2.3`, `packed/web-1.2.3.tgz`. Run `flux inferadb schemas`, \
+                or set the location of its folder or archive with `--chart-location`.\n";
     assert_eq!(ran.err, note);
     // A chart without templates cannot be rendered.
     repo.write("packed/web-1.2.3/Chart.yaml", CHART);
     repo.write("packed/web-1.2.3/values.yaml", "");
     assert_eq!(run(&repo, &helm, &["build", LOCATION]).err, note);
-    assert!(built(&repo, &helm, &[LOCATION])["notRendered"].as_str().unwrap().starts_with("its chart web 1.2.3 was not found"));
+    assert!(
+        built(&repo, &helm, &[LOCATION])["notRendered"]
+            .as_str()
+            .unwrap()
+            .starts_with("its chart web 1.2.3 was not found")
+    );
     let ran = run(&repo, &helm, &["build", LOCATION, "--releases", "always"]);
     assert_eq!(ran.code, 1);
     assert!(
-        ran.err.starts_with("error: one: HelmRelease team/web (apps/web.yaml:1): it cannot be rendered: its chart"),
+        ran.err.starts_with(
+            "error: one: HelmRelease team/web (apps/web.yaml:1): it cannot be rendered: its chart"
+        ),
         "{}",
         ran.err
     );
     // Archives are accepted too.
-    let packed =
-        Command::new("tar").args(["czf", "packed/web-1.2.3.tgz", "-C", "charts", "web"]).current_dir(repo.path()).status();
+    let packed = Command::new("tar")
+        .args(["czf", "packed/web-1.2.3.tgz", "-C", "charts", "web"])
+        .current_dir(repo.path())
+        .status();
     assert!(packed.unwrap().success());
     assert_eq!(kinds(&built(&repo, &helm, &[LOCATION])), ["ConfigMap/web"]);
     // Other versions are not.
-    repo.write("apps/web.yaml", &FROM_HELM_REPOSITORY.replace("1.2.3", "1.2.4"));
-    assert!(built(&repo, &helm, &["--chart-location=packed/web-1.2.3.tgz"])["notRendered"].is_string());
+    repo.write(
+        "apps/web.yaml",
+        &FROM_HELM_REPOSITORY.replace("1.2.3", "1.2.4"),
+    );
+    assert!(
+        built(&repo, &helm, &["--chart-location=packed/web-1.2.3.tgz"])["notRendered"].is_string()
+    );
 }
 
 #[test]
@@ -54,7 +70,11 @@ fn reports_releases_if_helm_is_missing() {
         .unwrap();
     assert_eq!(output.status.code(), Some(0));
     let message = String::from_utf8(output.stderr).unwrap();
-    assert!(message.starts_with("note: one: HelmRelease team/web is not rendered: helm is not installed"), "{message}");
+    assert!(
+        message
+            .starts_with("note: one: HelmRelease team/web is not rendered: helm is not installed"),
+        "{message}"
+    );
 }
 
 #[test]
@@ -63,7 +83,19 @@ fn warns_about_another_major_version_of_helm() {
     let repo = repo("");
     let other = repo.path().join("helm3");
     std::fs::write(&other, "#!/bin/sh\necho v3.17.3\n").unwrap();
-    assert!(Command::new("chmod").arg("+x").arg(&other).status().unwrap().success());
+    assert!(
+        Command::new("chmod")
+            .arg("+x")
+            .arg(&other)
+            .status()
+            .unwrap()
+            .success()
+    );
     let ran = run(&repo, &other.display().to_string(), &["build"]);
-    assert!(ran.err.contains("is helm v3.17.3, but Flux 2.9 uses v4.2.4. The output may differ."), "{}", ran.err);
+    assert!(
+        ran.err
+            .contains("is helm v3.17.3, but Flux 2.9 uses v4.2.4. The output may differ."),
+        "{}",
+        ran.err
+    );
 }

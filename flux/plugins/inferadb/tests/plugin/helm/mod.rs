@@ -78,18 +78,37 @@ fn run(repo: &Repo, helm: &str, arguments: &[&str]) -> Ran {
 
 /// Builds the repository and returns its release.
 fn built(repo: &Repo, helm: &str, arguments: &[&str]) -> Value {
-    let ran = run(repo, helm, &[&["build", "--output", "json"], arguments].concat());
-    let built: Value = serde_json::from_str(&ran.out).unwrap_or_else(|error| panic!("{error}: {}{}", ran.out, ran.err));
+    let ran = run(
+        repo,
+        helm,
+        &[&["build", "--output", "json"], arguments].concat(),
+    );
+    let built: Value = serde_json::from_str(&ran.out)
+        .unwrap_or_else(|error| panic!("{error}: {}{}", ran.out, ran.err));
     kustomization(&built, "one", "apps")["releases"][0].clone()
 }
 
 fn values(release: &Value) -> Value {
-    let map =
-        release["objects"].as_array().unwrap_or_else(|| panic!("{release:#}")).iter().find(|one| one["kind"] == "ConfigMap");
+    let map = release["objects"]
+        .as_array()
+        .unwrap_or_else(|| panic!("{release:#}"))
+        .iter()
+        .find(|one| one["kind"] == "ConfigMap");
     serde_json::from_str(map.unwrap()["data"]["values"].as_str().unwrap()).unwrap()
 }
 
 fn kinds(release: &Value) -> Vec<String> {
-    let objects = release["objects"].as_array().unwrap_or_else(|| panic!("{release:#}"));
-    objects.iter().map(|one| format!("{}/{}", one["kind"].as_str().unwrap(), one["metadata"]["name"].as_str().unwrap())).collect()
+    let objects = release["objects"]
+        .as_array()
+        .unwrap_or_else(|| panic!("{release:#}"));
+    objects
+        .iter()
+        .map(|one| {
+            format!(
+                "{}/{}",
+                one["kind"].as_str().unwrap(),
+                one["metadata"]["name"].as_str().unwrap()
+            )
+        })
+        .collect()
 }

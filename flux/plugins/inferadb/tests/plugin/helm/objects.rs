@@ -12,16 +12,29 @@ fn builds_the_objects_of_a_chart() {
     let repo = repo("  values: {replicas: 3}\n");
     repo.write("charts/web/templates/role.yaml", ROLE);
     repo.write("charts/web/templates/hooks.yaml", HOOKS);
-    repo.write("charts/web/templates/thing.yaml", "apiVersion: example.com/v1\nkind: Thing\nmetadata: {name: web}\n");
+    repo.write(
+        "charts/web/templates/thing.yaml",
+        "apiVersion: example.com/v1\nkind: Thing\nmetadata: {name: web}\n",
+    );
     repo.write("charts/web/crds/thing.yaml", CRD);
     let release = built(&repo, &helm, &[]);
-    assert_eq!((release["namespace"].as_str(), release["name"].as_str()), (Some("team"), Some("web")));
+    assert_eq!(
+        (release["namespace"].as_str(), release["name"].as_str()),
+        (Some("team"), Some("web"))
+    );
     // CustomResourceDefinitions come first and hooks last. Tests are not installed.
     assert_eq!(
         kinds(&release),
-        ["CustomResourceDefinition/things.example.com", "ConfigMap/web", "ClusterRole/web", "Thing/web", "Job/migrate"]
+        [
+            "CustomResourceDefinition/things.example.com",
+            "ConfigMap/web",
+            "ClusterRole/web",
+            "Thing/web",
+            "Job/migrate"
+        ]
     );
-    let origin = json!({"helm.toolkit.fluxcd.io/name": "web", "helm.toolkit.fluxcd.io/namespace": "team"});
+    let origin =
+        json!({"helm.toolkit.fluxcd.io/name": "web", "helm.toolkit.fluxcd.io/namespace": "team"});
     for object in release["objects"].as_array().unwrap() {
         for (key, value) in origin.as_object().unwrap() {
             assert_eq!(object["metadata"]["labels"][key], *value, "{object:#}");
@@ -31,17 +44,32 @@ fn builds_the_objects_of_a_chart() {
     assert_eq!(map["metadata"]["namespace"], "team");
     assert_eq!(map["metadata"]["labels"]["helm.sh/chart"], "web-1.2.3");
     assert_eq!(map["data"]["install"], "true");
-    assert_eq!(values(&release), json!({"replicas": 3, "image": {"tag": "v1"}}));
+    assert_eq!(
+        values(&release),
+        json!({"replicas": 3, "image": {"tag": "v1"}})
+    );
     for (kind, name) in [("ClusterRole", "web"), ("Thing", "web")] {
-        assert_eq!(object(&release, kind, name)["metadata"]["namespace"], Value::Null, "{kind}");
+        assert_eq!(
+            object(&release, kind, name)["metadata"]["namespace"],
+            Value::Null,
+            "{kind}"
+        );
     }
     // In YAML, they follow the release.
     let yaml = run(&repo, &helm, &["build"]).out;
     let (before, after) = yaml.split_once("# one: HelmRelease team/web\n").unwrap();
     assert!(before.contains("kind: HelmRelease"), "{before}");
-    assert!(after.starts_with("apiVersion: apiextensions.k8s.io/v1\n"), "{after}");
+    assert!(
+        after.starts_with("apiVersion: apiextensions.k8s.io/v1\n"),
+        "{after}"
+    );
     let never = run(&repo, &helm, &["build", "--releases", "never"]);
-    assert!(!never.out.contains("ClusterRole") && never.err.is_empty(), "{}{}", never.out, never.err);
+    assert!(
+        !never.out.contains("ClusterRole") && never.err.is_empty(),
+        "{}{}",
+        never.out,
+        never.err
+    );
 }
 
 #[test]
@@ -51,7 +79,10 @@ fn installs_crds_hooks_and_tests_as_configured() {
     let repo = repo("  install: {crds: Skip, disableHooks: true}\n  test: {enable: true}\n");
     repo.write("charts/web/templates/hooks.yaml", HOOKS);
     repo.write("charts/web/crds/thing.yaml", CRD);
-    assert_eq!(kinds(&built(&repo, &helm, &[])), ["ConfigMap/web", "Pod/check"]);
+    assert_eq!(
+        kinds(&built(&repo, &helm, &[])),
+        ["ConfigMap/web", "Pod/check"]
+    );
 }
 
 #[test]
@@ -61,11 +92,20 @@ fn shortens_long_release_names_like_flux() {
     let repo = repo("  targetNamespace: elsewhere\n");
     let objects = built(&repo, &helm, &[]);
     let map = object(&objects, "ConfigMap", "elsewhere-web");
-    assert_eq!((&map["metadata"]["namespace"], &map["data"]["where"]), (&json!("elsewhere"), &json!("elsewhere")));
-    repo.write("apps/web.yaml", &release("  releaseName: some-front-appended-namespace-release-with-a-very-long-name\n"));
+    assert_eq!(
+        (&map["metadata"]["namespace"], &map["data"]["where"]),
+        (&json!("elsewhere"), &json!("elsewhere"))
+    );
+    repo.write(
+        "apps/web.yaml",
+        &release("  releaseName: some-front-appended-namespace-release-with-a-very-long-name\n"),
+    );
     let objects = built(&repo, &helm, &[]);
     // echo -n NAME | sha256sum
-    assert_eq!(kinds(&objects), ["ConfigMap/some-front-appended-namespace-release-wi-b9152014cc9c"]);
+    assert_eq!(
+        kinds(&objects),
+        ["ConfigMap/some-front-appended-namespace-release-wi-b9152014cc9c"]
+    );
 }
 
 #[test]
@@ -87,7 +127,8 @@ fn runs_post_renderers_in_order_and_then_adds_labels() {
     let repo = repo(more);
     repo.write(
         "charts/web/templates/a.yaml",
-        "apiVersion: v1\nkind: Pod\nmetadata: {name: p}\nspec: {containers: [{name: a, image: 'a:1'}]}\n",
+        "apiVersion: v1\nkind: Pod\nmetadata: {name: p}\n\
+         spec: {containers: [{name: a, image: 'a:1'}]}\n",
     );
     repo.write("charts/web/templates/hooks.yaml", HOOKS);
     let objects = built(&repo, &helm, &[]);
@@ -98,9 +139,15 @@ fn runs_post_renderers_in_order_and_then_adds_labels() {
     );
     assert_eq!(pod["metadata"]["annotations"], json!({"note": "x"}));
     assert_eq!(pod["spec"]["containers"][0]["image"], "a:2");
-    let image = |release: &Value| object(release, "Job", "migrate")["spec"]["template"]["spec"]["containers"][0]["image"].clone();
+    let image = |release: &Value| {
+        object(release, "Job", "migrate")["spec"]["template"]["spec"]["containers"][0]["image"]
+            .clone()
+    };
     assert_eq!(image(&objects), "a:2");
-    repo.write("apps/web.yaml", &release(&format!("  postRenderStrategy: nohooks\n{more}")));
+    repo.write(
+        "apps/web.yaml",
+        &release(&format!("  postRenderStrategy: nohooks\n{more}")),
+    );
     assert_eq!(image(&built(&repo, &helm, &[])), "a:1");
 }
 
@@ -120,11 +167,24 @@ data:
   monitors: "{{ .Capabilities.APIVersions.Has "monitoring.coreos.com/v1" }}"
 "#,
     );
-    let capabilities = |arguments: &[&str]| object(&built(&repo, &helm, arguments), "ConfigMap", "web")["data"].clone();
-    assert_eq!(capabilities(&[]), json!({"version": "v1.36.0", "things": "false", "monitors": "false"}));
+    let capabilities = |arguments: &[&str]| {
+        object(&built(&repo, &helm, arguments), "ConfigMap", "web")["data"].clone()
+    };
+    assert_eq!(
+        capabilities(&[]),
+        json!({"version": "v1.36.0", "things": "false", "monitors": "false"})
+    );
     repo.write("apps/thing.yaml", CRD);
-    let arguments = ["--kube-version", "1.34.2", "--api-versions", "monitoring.coreos.com/v1"];
-    assert_eq!(capabilities(&arguments), json!({"version": "v1.34.2", "things": "true", "monitors": "true"}));
+    let arguments = [
+        "--kube-version",
+        "1.34.2",
+        "--api-versions",
+        "monitoring.coreos.com/v1",
+    ];
+    assert_eq!(
+        capabilities(&arguments),
+        json!({"version": "v1.34.2", "things": "true", "monitors": "true"})
+    );
 }
 
 #[test]
@@ -132,30 +192,62 @@ data:
 fn validate_checks_rendered_objects() {
     let helm = helm();
     let repo = repo("");
-    repo.write("theirs.yaml", "apiVersion: v1\nkind: Namespace\nmetadata: {name: team}\n");
-    repo.write("apps/source.yaml", "apiVersion: source.toolkit.fluxcd.io/v1\nkind: GitRepository\nmetadata: {name: flux-system, namespace: flux-system}\nspec: {interval: 1h, url: 'https://example.com/x'}\n");
+    repo.write(
+        "theirs.yaml",
+        "apiVersion: v1\nkind: Namespace\nmetadata: {name: team}\n",
+    );
+    repo.write(
+        "apps/source.yaml",
+        "apiVersion: source.toolkit.fluxcd.io/v1\nkind: GitRepository\n\
+         metadata: {name: flux-system, namespace: flux-system}\n\
+         spec: {interval: 1h, url: 'https://example.com/x'}\n",
+    );
     repo.write(
         "charts/web/templates/pod.yaml",
-        "apiVersion: v1\nkind: Pod\nmetadata: {name: p}\nspec: {containers: [{name: a, image: a}]}\n",
+        "apiVersion: v1\nkind: Pod\nmetadata: {name: p}\n\
+         spec: {containers: [{name: a, image: a}]}\n",
     );
-    assert_eq!(run(&repo, &helm, &["validate", "--vars", "theirs.yaml"]).code, 0);
+    assert_eq!(
+        run(&repo, &helm, &["validate", "--vars", "theirs.yaml"]).code,
+        0
+    );
     let ran = run(
         &repo,
         &helm,
-        &["validate", "--strict", "--skip-rule=schema-missing", "--vars", "theirs.yaml", "--releases", "always"],
+        &[
+            "validate",
+            "--strict",
+            "--skip-rule=schema-missing",
+            "--vars",
+            "theirs.yaml",
+            "--releases",
+            "always",
+        ],
     );
     assert_eq!(ran.code, 1, "{}", ran.err);
     assert_eq!(
         ran.out,
-        "apps/web.yaml:1: image: Pod team/p: image `a` is not pinned. Add a tag other than `latest`, or a digest. [one]\n"
+        "apps/web.yaml:1: image: Pod team/p: image `a` is not pinned. Add a tag other than \
+         `latest`, or a digest. [one]\n"
     );
     // Waivers are annotations of the release.
     let waived = "metadata:\n  name: web\n  namespace: team\n  annotations: {waive.inferadb.com/image: the chart's}\n";
-    repo.write("apps/web.yaml", &release("").replace("metadata: {name: web, namespace: team}\n", waived));
+    repo.write(
+        "apps/web.yaml",
+        &release("").replace("metadata: {name: web, namespace: team}\n", waived),
+    );
     let ran = run(
         &repo,
         &helm,
-        &["validate", "--strict", "--skip-rule=schema-missing", "--vars", "theirs.yaml", "--releases", "always"],
+        &[
+            "validate",
+            "--strict",
+            "--skip-rule=schema-missing",
+            "--vars",
+            "theirs.yaml",
+            "--releases",
+            "always",
+        ],
     );
     assert_eq!((ran.code, ran.out.as_str()), (0, ""), "{}", ran.err);
     // A release that fails to render is a finding.
@@ -163,28 +255,55 @@ fn validate_checks_rendered_objects() {
     let ran = run(
         &repo,
         &helm,
-        &["validate", "--strict", "--skip-rule=schema-missing", "--vars", "theirs.yaml", "--releases", "always"],
+        &[
+            "validate",
+            "--strict",
+            "--skip-rule=schema-missing",
+            "--vars",
+            "theirs.yaml",
+            "--releases",
+            "always",
+        ],
     );
-    assert!(ran.out.contains(": build: HelmRelease.helm.toolkit.fluxcd.io team/web: helm template failed:"), "{}", ran.out);
+    assert!(
+        ran.out.contains(
+            ": build: HelmRelease.helm.toolkit.fluxcd.io team/web: helm template failed:"
+        ),
+        "{}",
+        ran.out
+    );
 }
 
-/// Compares the rendered Cilium chart with the manifests in the machine configuration, with which clusters start.
+/// Compares the rendered Cilium chart with the manifests in the machine configuration, with which
+/// clusters start.
 #[test]
 #[ignore = "needs kustomize, helm and charts"]
 fn cilium_equals_the_manifests_in_the_machine_configuration() {
     let built = crate::repo::build_this_repository(&["prod-nyc1"]);
-    let releases = kustomization(&built, "prod-nyc1", "controllers")["releases"].as_array().unwrap();
+    let releases = kustomization(&built, "prod-nyc1", "controllers")["releases"]
+        .as_array()
+        .unwrap();
     let cilium = releases.iter().find(|one| one["name"] == "cilium").unwrap();
     assert!(cilium["objects"].is_array(), "{cilium:#}");
     let mut ours: Vec<String> = cilium["objects"]
         .as_array()
         .unwrap()
         .iter()
-        .map(|one| format!("{} {} {}", one["kind"], one["metadata"]["namespace"], one["metadata"]["name"]))
+        .map(|one| {
+            format!(
+                "{} {} {}",
+                one["kind"], one["metadata"]["namespace"], one["metadata"]["name"]
+            )
+        })
         .collect();
-    let patch = std::fs::read_to_string(test_support::repository().join("terraform/talos/patches/common/cilium.yaml")).unwrap();
+    let patch = std::fs::read_to_string(
+        test_support::repository().join("terraform/talos/patches/common/cilium.yaml"),
+    )
+    .unwrap();
     let field = |lines: &str, name: &str| {
-        let line = lines.lines().find_map(|line| line.strip_prefix(&format!("        {name}: ")));
+        let line = lines
+            .lines()
+            .find_map(|line| line.strip_prefix(&format!("        {name}: ")));
         json!(line.map(|line| line.trim_matches('"').to_owned()))
     };
     let mut theirs: Vec<String> = patch
@@ -192,13 +311,24 @@ fn cilium_equals_the_manifests_in_the_machine_configuration() {
         .skip(1)
         .map(|document| {
             let metadata = document.split_once("        metadata:\n").unwrap().1;
-            let metadata: Vec<&str> = metadata.lines().take_while(|line| line.starts_with("          ")).collect();
+            let metadata: Vec<&str> = metadata
+                .lines()
+                .take_while(|line| line.starts_with("          "))
+                .collect();
             let metadata = metadata.join("\n");
-            format!("{} {} {}", field(document, "kind"), field(&metadata, "  namespace"), field(&metadata, "  name"))
+            format!(
+                "{} {} {}",
+                field(document, "kind"),
+                field(&metadata, "  namespace"),
+                field(&metadata, "  name")
+            )
         })
         .collect();
     // Flux turns on Hubble's metrics.
-    theirs.extend(["hubble-metrics", "hubble-peer"].map(|name| format!(r#""Service" "kube-system" "{name}""#)));
+    theirs.extend(
+        ["hubble-metrics", "hubble-peer"]
+            .map(|name| format!(r#""Service" "kube-system" "{name}""#)),
+    );
     ours.sort();
     theirs.sort();
     assert_eq!(ours, theirs);

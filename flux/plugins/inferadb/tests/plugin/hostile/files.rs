@@ -7,25 +7,59 @@ use std::process::{Command, Stdio};
 use super::{CANARY, Machine, PLAIN, assert_no_canary, fleet};
 use crate::repo::{Repo, release};
 
-const GENERATOR: &str =
-    "{apiVersion: builtin, kind: ConfigMapGenerator, metadata: {name: out, namespace: default}, files: [FILE]}";
+const GENERATOR: &str = "{apiVersion: builtin, kind: ConfigMapGenerator, metadata: {name: out, \
+                         namespace: default}, files: [FILE]}";
 
 /// Ways to make kustomize read `FILE`: the rest of `kustomization.yaml`, and other files.
 const ROUTES: &[(&str, &[(&str, &str)])] = &[
-    ("configMapGenerator: [{name: out, namespace: default, files: [FILE]}]", &[]),
+    (
+        "configMapGenerator: [{name: out, namespace: default, files: [FILE]}]",
+        &[],
+    ),
     ("generators: [g.yaml]", &[("g.yaml", GENERATOR)]),
     ("generators: ['GENERATOR']", &[]),
-    ("generators: [sub]", &[("sub/kustomization.yaml", "resources: [g.yaml]"), ("sub/g.yaml", GENERATOR)]),
-    ("generators: [g.yaml]", &[("g.yaml", "{apiVersion: v1, kind: List, items: [GENERATOR]}")]),
+    (
+        "generators: [sub]",
+        &[
+            ("sub/kustomization.yaml", "resources: [g.yaml]"),
+            ("sub/g.yaml", GENERATOR),
+        ],
+    ),
     (
         "generators: [g.yaml]",
-        &[("g.yaml", "{apiVersion: builtin, kind: ConfigMapGenerator, metadata: {name: o}, '<<': {files: [FILE]}}")],
+        &[("g.yaml", "{apiVersion: v1, kind: List, items: [GENERATOR]}")],
     ),
-    ("bases: [sub]", &[("sub/kustomization.yaml", "configMapGenerator: []\nconfigmapgenerator: [{name: o, files: [FILE]}]")]),
-    ("bases: [sub]", &[("sub/kustomization.yaml", "reſourceſ: [FILE]")]),
-    ("bases: [sub]", &[("sub/kustomization.yaml", "!!binary cmVzb3VyY2Vz: [FILE]")]),
-    ("bases: [sub]", &[("sub/kustomization.yaml", "resources: [FILE]\n---\n[")]),
-    ("bases: [sub]", &[("sub/kustomization.yaml", "<<: {resources: [FILE]}")]),
+    (
+        "generators: [g.yaml]",
+        &[(
+            "g.yaml",
+            "{apiVersion: builtin, kind: ConfigMapGenerator, metadata: {name: o}, '<<': {files: \
+             [FILE]}}",
+        )],
+    ),
+    (
+        "bases: [sub]",
+        &[(
+            "sub/kustomization.yaml",
+            "configMapGenerator: []\nconfigmapgenerator: [{name: o, files: [FILE]}]",
+        )],
+    ),
+    (
+        "bases: [sub]",
+        &[("sub/kustomization.yaml", "reſourceſ: [FILE]")],
+    ),
+    (
+        "bases: [sub]",
+        &[("sub/kustomization.yaml", "!!binary cmVzb3VyY2Vz: [FILE]")],
+    ),
+    (
+        "bases: [sub]",
+        &[("sub/kustomization.yaml", "resources: [FILE]\n---\n[")],
+    ),
+    (
+        "bases: [sub]",
+        &[("sub/kustomization.yaml", "<<: {resources: [FILE]}")],
+    ),
     ("patchesStrategicMerge: [FILE]", &[]),
 ];
 
@@ -36,21 +70,39 @@ fn no_reference_reads_a_file_of_the_machine() {
     let repo = fleet();
     let canary = machine.path("canary.yaml").display().to_string();
     let up = "/..".repeat(12);
-    let spellings = [canary.clone(), format!("x\\n{up}{canary}"), format!("x:/{up}{canary}"), format!("github.com{up}{canary}")];
+    let spellings = [
+        canary.clone(),
+        format!("x\\n{up}{canary}"),
+        format!("x:/{up}{canary}"),
+        format!("github.com{up}{canary}"),
+    ];
     // One Kustomization for each case.
     let mut cases = 0;
     for file in spellings {
         for (rest, files) in ROUTES {
-            let expand = |text: &str| text.replace("GENERATOR", GENERATOR).replace("FILE", &format!("\"{file}\""));
+            let expand = |text: &str| {
+                text.replace("GENERATOR", GENERATOR)
+                    .replace("FILE", &format!("\"{file}\""))
+            };
             repo.write(&format!("case{cases}/kustomization.yaml"), &expand(rest));
-            files.iter().for_each(|(path, text)| repo.write(&format!("case{cases}/{path}"), &expand(text)));
-            repo.write(&format!("clusters/one/case{cases}.yaml"), &crate::repo::APPS.replace("apps", &format!("case{cases}")));
+            files
+                .iter()
+                .for_each(|(path, text)| repo.write(&format!("case{cases}/{path}"), &expand(text)));
+            repo.write(
+                &format!("clusters/one/case{cases}.yaml"),
+                &crate::repo::APPS.replace("apps", &format!("case{cases}")),
+            );
             cases += 1;
         }
     }
     for ran in machine.run_both_ways(&repo, &["build", "--output", "json"]) {
         assert_no_canary(&ran, "build");
-        assert_eq!(ran.out.matches("\"name\": \"case").count(), 2 * cases, "{}", ran.out);
+        assert_eq!(
+            ran.out.matches("\"name\": \"case").count(),
+            2 * cases,
+            "{}",
+            ran.out
+        );
     }
 }
 
@@ -63,11 +115,21 @@ fn errors_do_not_tell_what_exists_on_the_machine() {
     repo.write("apps/kustomization.yaml", "generators: [sub]\n");
     repo.write("apps/sub/kustomization.yaml", "resources: [g.yaml]\n");
     let errors = ["canary.yaml", "missing", "link", "."].map(|name| {
-        repo.write("apps/sub/g.yaml", &GENERATOR.replace("FILE", &machine.path(name).display().to_string()));
+        repo.write(
+            "apps/sub/g.yaml",
+            &GENERATOR.replace("FILE", &machine.path(name).display().to_string()),
+        );
         machine.run_both_ways(&repo, &["build"]).map(|ran| ran.err)
     });
-    assert!(errors.iter().all(|error| *error == errors[0]), "{errors:#?}");
-    assert!(errors[0][1].contains("apps/kustomization.yaml:1: `sub` can refer to any file."), "{}", errors[0][1]);
+    assert!(
+        errors.iter().all(|error| *error == errors[0]),
+        "{errors:#?}"
+    );
+    assert!(
+        errors[0][1].contains("apps/kustomization.yaml:1: `sub` can refer to any file."),
+        "{}",
+        errors[0][1]
+    );
 }
 
 #[test]
@@ -75,17 +137,30 @@ fn errors_do_not_tell_what_exists_on_the_machine() {
 fn plugins_with_files_of_the_repository_work_without_landlock() {
     let machine = Machine::new();
     let repo = fleet();
-    let label = "{apiVersion: builtin, kind: LabelTransformer, metadata: {name: l}, labels: {a: b}, fieldSpecs: [{path: metadata/labels, create: true}]}";
-    let patch = "{apiVersion: v1, kind: ConfigMap, metadata: {name: plain, namespace: default}, data: {patched: x}}";
+    let label = "{apiVersion: builtin, kind: LabelTransformer, metadata: {name: l}, labels: {a: \
+                 b}, fieldSpecs: [{path: metadata/labels, create: true}]}";
+    let patch = "{apiVersion: v1, kind: ConfigMap, metadata: {name: plain, namespace: default}, \
+                 data: {patched: x}}";
     repo.write(
         "apps/kustomization.yaml",
-        &format!("resources: [plain.yaml, 'https://example.com/a.yaml']\ngenerators: [g.yaml]\ntransformers: ['{label}']\npatchesStrategicMerge: ['{patch}']\n"),
+        &format!(
+            "resources: [plain.yaml, 'https://example.com/a.yaml']\ngenerators: [g.yaml]\n\
+             transformers: ['{label}']\npatchesStrategicMerge: ['{patch}']\n"
+        ),
     );
     repo.write("apps/g.yaml", &GENERATOR.replace("FILE", "../data.txt"));
     repo.write("data.txt", "generated");
     let [confined, resolved] = machine.run_both_ways(&repo, &["build"]);
-    assert!(["data.txt: generated", "a: b", "patched: x"].iter().all(|text| resolved.out.contains(text)), "{resolved:?}");
-    assert_eq!((confined.code, confined.out, confined.err), (0, resolved.out, resolved.err));
+    assert!(
+        ["data.txt: generated", "a: b", "patched: x"]
+            .iter()
+            .all(|text| resolved.out.contains(text)),
+        "{resolved:?}"
+    );
+    assert_eq!(
+        (confined.code, confined.out, confined.err),
+        (0, resolved.out, resolved.err)
+    );
 }
 
 #[test]
@@ -97,24 +172,51 @@ fn neither_kustomize_nor_helm_reaches_a_server_or_schema_of_the_machine() {
     let server = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}/a.json", server.local_addr().unwrap());
     let (sender, connections) = std::sync::mpsc::channel();
-    std::thread::spawn(move || server.incoming().take(100).for_each(|_| sender.send(()).unwrap()));
-    std::fs::write(machine.path("schema.json"), format!(r#"{{"enum": ["{CANARY}"]}}"#)).unwrap();
+    std::thread::spawn(move || {
+        server
+            .incoming()
+            .take(100)
+            .for_each(|_| sender.send(()).unwrap())
+    });
+    std::fs::write(
+        machine.path("schema.json"),
+        format!(r#"{{"enum": ["{CANARY}"]}}"#),
+    )
+    .unwrap();
     // For the plugin, this URL is also a file.
     repo.write(&format!("other/{url}"), PLAIN);
-    repo.write("other/kustomization.yaml", &format!("resources: ['{url}']\n"));
-    repo.write("clusters/one/other.yaml", &crate::repo::APPS.replace("apps", "other"));
+    repo.write(
+        "other/kustomization.yaml",
+        &format!("resources: ['{url}']\n"),
+    );
+    repo.write(
+        "clusters/one/other.yaml",
+        &crate::repo::APPS.replace("apps", "other"),
+    );
     repo.write("apps/kustomization.yaml", "resources: [web.yaml]\n");
     repo.write("apps/web.yaml", &release(""));
-    repo.write("charts/web/Chart.yaml", "{apiVersion: v2, name: web, version: 1.0.0}");
+    repo.write(
+        "charts/web/Chart.yaml",
+        "{apiVersion: v2, name: web, version: 1.0.0}",
+    );
     repo.write("charts/web/templates/a.yaml", PLAIN);
-    for reference in [format!("file://{}", machine.path("schema.json").display()), url] {
+    for reference in [
+        format!("file://{}", machine.path("schema.json").display()),
+        url,
+    ] {
         let schema = format!(r#"{{"$ref": "{reference}"}}"#);
         for (own, packed) in [(schema.as_str(), "{}"), ("{}", schema.as_str())] {
             repo.write("charts/web/values.schema.json", own);
             pack_subchart(&repo, packed);
             let [confined, resolved] = machine.run_both_ways(&repo, &["build"]);
             assert_no_canary(&confined, &schema);
-            assert!(resolved.err.contains(&format!("in its chart refers to `{reference}`")), "{}", resolved.err);
+            assert!(
+                resolved
+                    .err
+                    .contains(&format!("in its chart refers to `{reference}`")),
+                "{}",
+                resolved.err
+            );
         }
     }
     assert!(connections.try_recv().is_err());
@@ -129,22 +231,34 @@ fn neither_kustomize_nor_helm_reaches_a_server_or_schema_of_the_machine() {
 fn the_id_of_a_schema_loads_nothing() {
     let machine = Machine::new();
     let repo = fleet();
-    std::fs::write(machine.path("schema.json"), format!(r#"{{"enum": ["{CANARY}"]}}"#)).unwrap();
+    std::fs::write(
+        machine.path("schema.json"),
+        format!(r#"{{"enum": ["{CANARY}"]}}"#),
+    )
+    .unwrap();
     repo.write("apps/kustomization.yaml", "resources: [web.yaml]\n");
     repo.write("apps/web.yaml", &release(""));
-    repo.write("charts/web/Chart.yaml", "{apiVersion: v2, name: web, version: 1.0.0}");
+    repo.write(
+        "charts/web/Chart.yaml",
+        "{apiVersion: v2, name: web, version: 1.0.0}",
+    );
     repo.write("charts/web/templates/a.yaml", PLAIN);
     let build = |schema: &str| {
         repo.write("charts/web/values.schema.json", schema);
         machine.run_both_ways(&repo, &["build"])
     };
-    let schema = format!(r##"{{"$id": "file:{}", "allOf": [{{"$ref": "#"}}]}}"##, machine.path("schema.json").display());
+    let schema = format!(
+        r##"{{"$id": "file:{}", "allOf": [{{"$ref": "#"}}]}}"##,
+        machine.path("schema.json").display()
+    );
     for schema in [format!(r#"{{"allOf": [{schema}]}}"#), schema] {
         for ran in build(&schema) {
             assert_no_canary(&ran, &schema);
         }
     }
-    for ran in build(r##"{"$id": "https://example.com/a.json", "$ref": "#/$defs/a", "$defs": {"a": {"$id": "b.json"}}}"##) {
+    for ran in build(
+        r##"{"$id": "https://example.com/a.json", "$ref": "#/$defs/a", "$defs": {"a": {"$id": "b.json"}}}"##,
+    ) {
         assert!(ran.out.contains("name: plain"), "{ran:?}");
     }
 }
@@ -154,28 +268,57 @@ fn the_id_of_a_schema_loads_nothing() {
 fn a_folder_that_is_also_a_remote_is_not_cloned() {
     let machine = Machine::new();
     let repo = fleet();
-    super::write_script(&machine.path("git"), &format!("echo >> {}", machine.path("ran").display()));
-    let start = format!("PATH={} exec {} \"$@\"", machine.path("").display(), test_support::program("kustomize").display());
+    super::write_script(
+        &machine.path("git"),
+        &format!("echo >> {}", machine.path("ran").display()),
+    );
+    let start = format!(
+        "PATH={} exec {} \"$@\"",
+        machine.path("").display(),
+        test_support::program("kustomize").display()
+    );
     super::write_script(&machine.path("shim"), &start);
     for folder in ["me@localhost/a/b", "github.com/a/b"] {
-        repo.write("apps/kustomization.yaml", &format!("resources: [{folder}]\n"));
-        repo.write(&format!("apps/{folder}/kustomization.yaml"), "resources: []\n");
-        repo.command(&["build"]).env("KUSTOMIZE", machine.path("shim")).output().unwrap();
+        repo.write(
+            "apps/kustomization.yaml",
+            &format!("resources: [{folder}]\n"),
+        );
+        repo.write(
+            &format!("apps/{folder}/kustomization.yaml"),
+            "resources: []\n",
+        );
+        repo.command(&["build"])
+            .env("KUSTOMIZE", machine.path("shim"))
+            .output()
+            .unwrap();
         assert!(!machine.path("ran").exists(), "{folder}");
     }
 }
 
 fn pack_subchart(repo: &Repo, schema: &str) {
-    let mut archive = tar::Builder::new(flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::default()));
+    let mut archive = tar::Builder::new(flate2::write::GzEncoder::new(
+        Vec::new(),
+        flate2::Compression::default(),
+    ));
     let object = PLAIN.replace("plain", "from-subchart");
     let chart = "{apiVersion: v2, name: sub, version: 1.0.0}";
-    for (path, content) in [("sub/Chart.yaml", chart), ("sub/values.schema.json", schema), ("sub/templates/a.yaml", &object)] {
+    for (path, content) in [
+        ("sub/Chart.yaml", chart),
+        ("sub/values.schema.json", schema),
+        ("sub/templates/a.yaml", &object),
+    ] {
         let mut header = tar::Header::new_gnu();
         header.set_size(content.len() as u64);
-        archive.append_data(&mut header, path, content.as_bytes()).unwrap();
+        archive
+            .append_data(&mut header, path, content.as_bytes())
+            .unwrap();
     }
     std::fs::create_dir_all(repo.path().join("charts/web/charts")).unwrap();
-    std::fs::write(repo.path().join("charts/web/charts/sub-1.0.0.tgz"), archive.into_inner().unwrap().finish().unwrap()).unwrap();
+    std::fs::write(
+        repo.path().join("charts/web/charts/sub-1.0.0.tgz"),
+        archive.into_inner().unwrap().finish().unwrap(),
+    )
+    .unwrap();
     // Flux leaves out archives by default.
     repo.write(".sourceignore", "# nothing\n");
 }
@@ -187,12 +330,19 @@ fn links_are_not_followed() {
     let repo = fleet();
     // The index has the file, and the checkout has a link in place of its folder.
     repo.write("apps/folder/canary.yaml", "");
-    repo.write("apps/kustomization.yaml", "resources: [folder/canary.yaml]\n");
+    repo.write(
+        "apps/kustomization.yaml",
+        "resources: [folder/canary.yaml]\n",
+    );
     repo.commit();
     std::fs::remove_dir_all(repo.path().join("apps/folder")).unwrap();
     std::os::unix::fs::symlink(machine.path(""), repo.path().join("apps/folder")).unwrap();
     std::fs::write(machine.path("settings"), format!("{CANARY}: x\n")).unwrap();
-    std::os::unix::fs::symlink(machine.path("settings"), repo.path().join(".flux-inferadb.yaml")).unwrap();
+    std::os::unix::fs::symlink(
+        machine.path("settings"),
+        repo.path().join(".flux-inferadb.yaml"),
+    )
+    .unwrap();
     for command in ["build", "validate"] {
         for ran in machine.run_both_ways(&repo, &[command]) {
             assert_no_canary(&ran, command);
@@ -208,22 +358,57 @@ fn a_commit_cannot_write_outside_of_the_temporary_folder() {
     let repo = fleet();
     let git = |arguments: &[&str], input: &str| {
         let mut git = Command::new("git");
-        git.args(["-c", "user.name=t", "-c", "user.email=t@example.com"]).args(arguments).current_dir(repo.path());
-        let mut child = git.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
-        child.stdin.take().unwrap().write_all(input.as_bytes()).unwrap();
-        String::from_utf8(child.wait_with_output().unwrap().stdout).unwrap().trim().to_owned()
+        git.args(["-c", "user.name=t", "-c", "user.email=t@example.com"])
+            .args(arguments)
+            .current_dir(repo.path());
+        let mut child = git
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .spawn()
+            .unwrap();
+        child
+            .stdin
+            .take()
+            .unwrap()
+            .write_all(input.as_bytes())
+            .unwrap();
+        String::from_utf8(child.wait_with_output().unwrap().stdout)
+            .unwrap()
+            .trim()
+            .to_owned()
     };
     // With a folder of generators, kustomize gets all files.
     repo.write("apps/kustomization.yaml", "generators: [sub]\n");
     repo.write("apps/sub/kustomization.yaml", "resources: []\n");
     repo.commit();
     let target = format!("{}{}", "/..".repeat(12), machine.path("written").display());
-    let mut entry = format!("100644 blob {}", git(&["hash-object", "-w", "--stdin"], "hostile"));
+    let mut entry = format!(
+        "100644 blob {}",
+        git(&["hash-object", "-w", "--stdin"], "hostile")
+    );
     for name in target.rsplit('/').filter(|name| !name.is_empty()) {
-        entry = format!("040000 tree {}", git(&["mktree"], &format!("{entry}\t{name}\n")));
+        entry = format!(
+            "040000 tree {}",
+            git(&["mktree"], &format!("{entry}\t{name}\n"))
+        );
     }
-    let tree = git(&["mktree"], &format!("{}\n{entry}\t..\n", git(&["ls-tree", "HEAD"], "")));
-    let ran = repo.run(&["diff", "HEAD", &git(&["commit-tree", "-p", "HEAD", "-m", "x", &tree], "")]);
-    assert!(ran.code == 2 && ran.err.contains("has the invalid path `../../"), "{ran:?}");
-    assert_eq!(std::fs::metadata(machine.path("written")).unwrap_err().kind(), ErrorKind::NotFound);
+    let tree = git(
+        &["mktree"],
+        &format!("{}\n{entry}\t..\n", git(&["ls-tree", "HEAD"], "")),
+    );
+    let ran = repo.run(&[
+        "diff",
+        "HEAD",
+        &git(&["commit-tree", "-p", "HEAD", "-m", "x", &tree], ""),
+    ]);
+    assert!(
+        ran.code == 2 && ran.err.contains("has the invalid path `../../"),
+        "{ran:?}"
+    );
+    assert_eq!(
+        std::fs::metadata(machine.path("written"))
+            .unwrap_err()
+            .kind(),
+        ErrorKind::NotFound
+    );
 }

@@ -1,4 +1,5 @@
-//! A repository is hostile: the plugin runs nothing from it, and reads and writes nothing outside of it.
+//! A repository is hostile: the plugin runs nothing from it, and reads and writes nothing outside
+//! of it.
 
 mod files;
 mod programs;
@@ -12,7 +13,8 @@ use tempfile::TempDir;
 use crate::repo::{APPS, Ran, Repo};
 
 const CANARY: &str = "c4nary7f3a";
-const PLAIN: &str = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: plain, namespace: default}\n";
+const PLAIN: &str =
+    "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: plain, namespace: default}\n";
 
 /// What is outside of the repository.
 struct Machine(TempDir);
@@ -20,8 +22,11 @@ struct Machine(TempDir);
 impl Machine {
     fn new() -> Self {
         let machine = Machine(tempfile::tempdir().unwrap());
-        std::fs::write(machine.path("canary.yaml"), format!("{PLAIN}data: {{token: {CANARY}}}\n").replace("plain", "own"))
-            .unwrap();
+        std::fs::write(
+            machine.path("canary.yaml"),
+            format!("{PLAIN}data: {{token: {CANARY}}}\n").replace("plain", "own"),
+        )
+        .unwrap();
         machine
     }
 
@@ -29,20 +34,33 @@ impl Machine {
         self.0.path().canonicalize().unwrap().join(name)
     }
 
-    /// Returns a script that starts a program. Scripts cannot be confined, so the plugin works as on a system without Landlock.
+    /// Returns a script that starts a program. Scripts cannot be confined, so the plugin works as
+    /// on a system without Landlock.
     fn wrapper(&self, name: &str) -> PathBuf {
-        write_script(&self.path(name), &format!("exec {} \"$@\"", test_support::program(name).display()));
+        write_script(
+            &self.path(name),
+            &format!("exec {} \"$@\"", test_support::program(name).display()),
+        );
         self.path(name)
     }
 
     /// Runs the plugin with a kustomize and helm that are confined, and with ones that are not.
     fn run_both_ways(&self, repo: &Repo, arguments: &[&str]) -> [Ran; 2] {
         let confined = ["kustomize", "helm"].map(test_support::program);
-        [confined, ["kustomize", "helm"].map(|name| self.wrapper(name))].map(|[kustomize, helm]| {
+        [
+            confined,
+            ["kustomize", "helm"].map(|name| self.wrapper(name)),
+        ]
+        .map(|[kustomize, helm]| {
             let cache = tempfile::tempdir().unwrap();
             let mut command = repo.command(arguments);
             Ran::new(
-                &command.env("KUSTOMIZE", kustomize).env("HELM", helm).env("FLUX_INFERADB_CACHE", cache.path()).output().unwrap(),
+                &command
+                    .env("KUSTOMIZE", kustomize)
+                    .env("HELM", helm)
+                    .env("FLUX_INFERADB_CACHE", cache.path())
+                    .output()
+                    .unwrap(),
             )
         })
     }
@@ -67,5 +85,10 @@ fn fleet() -> Repo {
 
 #[track_caller]
 fn assert_no_canary(ran: &Ran, case: &str) {
-    assert!(!ran.out.contains(CANARY) && !ran.err.contains(CANARY), "{case}: {}{}", ran.out, ran.err);
+    assert!(
+        !ran.out.contains(CANARY) && !ran.err.contains(CANARY),
+        "{case}: {}{}",
+        ran.out,
+        ran.err
+    );
 }

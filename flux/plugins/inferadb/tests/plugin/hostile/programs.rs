@@ -5,8 +5,14 @@ use std::path::Path;
 use super::{CANARY, Machine, fleet, write_script};
 use crate::repo::Ran;
 
-const COMMANDS: [&[&str]; 6] =
-    [&["build"], &["validate"], &["graph"], &["doctor"], &["diff", "HEAD"], &["__complete", "diff", ""]];
+const COMMANDS: [&[&str]; 6] = [
+    &["build"],
+    &["validate"],
+    &["graph"],
+    &["doctor"],
+    &["diff", "HEAD"],
+    &["__complete", "diff", ""],
+];
 
 #[test]
 #[ignore = "needs kustomize and helm"]
@@ -22,16 +28,30 @@ fn runs_no_program_of_the_repository() {
     // An archive of a checkout brings the configuration too.
     write_script(&repo.path().join("monitor"), &touch);
     repo.git(&["config", "core.fsmonitor", "./monitor"]);
-    let tools = test_support::program("kustomize").parent().unwrap().display().to_string();
+    let tools = test_support::program("kustomize")
+        .parent()
+        .unwrap()
+        .display()
+        .to_string();
     let path = format!(":.:bin:{tools}:{}", std::env::var("PATH").unwrap());
     for arguments in COMMANDS {
         // A name without a folder is on PATH.
         for kustomize in ["", "kustomize"] {
             let ran = Ran::new(
-                &repo.command(arguments).env("PATH", &path).env("KUSTOMIZE", kustomize).env_remove("HELM").output().unwrap(),
+                &repo
+                    .command(arguments)
+                    .env("PATH", &path)
+                    .env("KUSTOMIZE", kustomize)
+                    .env_remove("HELM")
+                    .output()
+                    .unwrap(),
             );
             assert!(ran.code < 2, "{arguments:?}: {ran:?}");
-            assert_eq!(std::fs::read_to_string(machine.path("ran")).ok(), None, "{arguments:?}");
+            assert_eq!(
+                std::fs::read_to_string(machine.path("ran")).ok(),
+                None,
+                "{arguments:?}"
+            );
         }
     }
 }
@@ -41,9 +61,15 @@ fn runs_no_program_of_the_repository() {
 fn a_partial_clone_does_not_start_its_remote() {
     let machine = Machine::new();
     let repo = fleet();
-    write_script(&repo.path().join(".git/remote"), &format!("echo >> {}", machine.path("ran").display()));
-    let settings =
-        [("protocol.ext.allow", "always"), ("remote.origin.url", "ext::.git/remote"), ("remote.origin.promisor", "true")];
+    write_script(
+        &repo.path().join(".git/remote"),
+        &format!("echo >> {}", machine.path("ran").display()),
+    );
+    let settings = [
+        ("protocol.ext.allow", "always"),
+        ("remote.origin.url", "ext::.git/remote"),
+        ("remote.origin.promisor", "true"),
+    ];
     for (key, value) in settings {
         repo.git(&["config", key, value]);
     }
@@ -58,9 +84,16 @@ fn programs_get_none_of_the_users_tokens() {
     let repo = fleet();
     let log = machine.path("log");
     let path = std::env::var_os("PATH").unwrap();
-    let git = std::env::split_paths(&path).map(|folder| folder.join("git")).find(|git| git.is_file()).unwrap();
+    let git = std::env::split_paths(&path)
+        .map(|folder| folder.join("git"))
+        .find(|git| git.is_file())
+        .unwrap();
     let record = |name: &str, real: &Path| {
-        let body = format!("{{ echo {name} in $PWD; export -p; }} >> {}\nexec {} \"$@\"", log.display(), real.display());
+        let body = format!(
+            "{{ echo {name} in $PWD; export -p; }} >> {}\nexec {} \"$@\"",
+            log.display(),
+            real.display()
+        );
         write_script(&machine.path(name), &body);
     };
     record("git", &git);
@@ -68,10 +101,21 @@ fn programs_get_none_of_the_users_tokens() {
         record(name, &test_support::program(name));
     }
     for arguments in COMMANDS {
-        repo.command(arguments).env("PATH", machine.path("")).env("KUSTOMIZE", "").env("GH_TOKEN", CANARY).output().unwrap();
+        repo.command(arguments)
+            .env("PATH", machine.path(""))
+            .env("KUSTOMIZE", "")
+            .env("GH_TOKEN", CANARY)
+            .output()
+            .unwrap();
     }
     let log = std::fs::read_to_string(log).unwrap();
-    assert!(["git in", "kustomize in", "helm in"].iter().all(|name| log.contains(name)) && !log.contains(CANARY), "{log}");
+    assert!(
+        ["git in", "kustomize in", "helm in"]
+            .iter()
+            .all(|name| log.contains(name))
+            && !log.contains(CANARY),
+        "{log}"
+    );
     // A version manager's shim would read the repository's settings there.
     let root = repo.path().canonicalize().unwrap();
     assert!(!log.contains(&format!(" in {}", root.display())), "{log}");
@@ -82,5 +126,10 @@ fn programs_get_none_of_the_users_tokens() {
 #[ignore = "needs kustomize and helm"]
 fn doctor_says_whether_programs_are_confined() {
     let [_, wrapped] = Machine::new().run_both_ways(&fleet(), &["doctor"]);
-    assert_eq!(wrapped.out.matches("), not confined: ").count(), 2, "{}", wrapped.out);
+    assert_eq!(
+        wrapped.out.matches("), not confined: ").count(),
+        2,
+        "{}",
+        wrapped.out
+    );
 }

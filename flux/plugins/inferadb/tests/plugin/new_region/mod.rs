@@ -1,4 +1,5 @@
-//! `flux inferadb new-region`, on a copy of this repository. The new region must build and validate.
+//! `flux inferadb new-region`, on a copy of this repository. The new region must build and
+//! validate.
 
 mod clouds;
 
@@ -11,7 +12,13 @@ use proptest::test_runner::{Config, TestRunner};
 use serde_json::Value;
 use test_support::{regions, repository};
 
-const LONDON: [&str; 5] = ["new-region", "lon1", "--provider=aws", "--env=staging", "--cidr=10.50.0.0/16"];
+const LONDON: [&str; 5] = [
+    "new-region",
+    "lon1",
+    "--provider=aws",
+    "--env=staging",
+    "--cidr=10.50.0.0/16",
+];
 
 /// Copies this repository with its first two regions.
 fn tree() -> Repo {
@@ -33,7 +40,14 @@ fn copy(from: &Path, repo: &Repo, to: &str) {
     }
     for entry in std::fs::read_dir(from).unwrap() {
         let name = entry.as_ref().unwrap().file_name().into_string().unwrap();
-        if !matches!(name.as_str(), ".terraform" | ".terraform.lock.hcl" | "plugins" | "generated.auto.tfvars" | "terraform.d") {
+        if !matches!(
+            name.as_str(),
+            ".terraform"
+                | ".terraform.lock.hcl"
+                | "plugins"
+                | "generated.auto.tfvars"
+                | "terraform.d"
+        ) {
             copy(&entry.unwrap().path(), repo, &format!("{to}/{name}"));
         }
     }
@@ -51,7 +65,12 @@ fn files(repo: &Repo) -> BTreeMap<String, String> {
                     folders.push(path);
                 }
             } else {
-                let name = path.strip_prefix(repo.path()).unwrap().to_str().unwrap().to_owned();
+                let name = path
+                    .strip_prefix(repo.path())
+                    .unwrap()
+                    .to_str()
+                    .unwrap()
+                    .to_owned();
                 files.insert(name, std::fs::read_to_string(path).unwrap());
             }
         }
@@ -60,7 +79,8 @@ fn files(repo: &Repo) -> BTreeMap<String, String> {
 }
 
 fn read(repo: &Repo, path: &str) -> String {
-    std::fs::read_to_string(repo.path().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
+    std::fs::read_to_string(repo.path().join(path))
+        .unwrap_or_else(|error| panic!("{path}: {error}"))
 }
 
 fn edit(repo: &Repo, path: &str, from: &str, to: &str) {
@@ -79,7 +99,11 @@ fn refuses(repo: &Repo, arguments: &[&str], messages: &[&str]) {
     let ran = repo.run(&[&["new-region"], arguments].concat());
     assert_eq!(ran.code, 2, "{arguments:?}: {}", ran.out);
     for message in messages {
-        assert!(ran.err.contains(message), "{arguments:?}: `{message}` is not in {}", ran.err);
+        assert!(
+            ran.err.contains(message),
+            "{arguments:?}: `{message}` is not in {}",
+            ran.err
+        );
     }
     assert_eq!(ran.out, "");
     assert!(files(repo) == before, "{arguments:?} changed a file");
@@ -94,19 +118,45 @@ fn validates(repo: &Repo) {
 fn settings(repo: &Repo, cluster: &str) -> Value {
     let built = repo.build(&[cluster]);
     let kustomizations = built["clusters"][0]["kustomizations"].as_array().unwrap();
-    let names: BTreeSet<_> = kustomizations.iter().map(|one| one["name"].as_str().unwrap()).collect();
-    assert_eq!(names, BTreeSet::from(["apps", "configs", "controllers", "database", "flux-system", "operations", "sources"]));
+    let names: BTreeSet<_> = kustomizations
+        .iter()
+        .map(|one| one["name"].as_str().unwrap())
+        .collect();
+    assert_eq!(
+        names,
+        BTreeSet::from([
+            "apps",
+            "configs",
+            "controllers",
+            "database",
+            "flux-system",
+            "operations",
+            "sources"
+        ])
+    );
     for one in kustomizations {
         assert!(one["error"].is_null(), "{one:#}");
     }
-    crate::repo::object(crate::repo::kustomization(&built, cluster, "flux-system"), "ConfigMap", "cluster-settings")["data"]
+    crate::repo::object(
+        crate::repo::kustomization(&built, cluster, "flux-system"),
+        "ConfigMap",
+        "cluster-settings",
+    )["data"]
         .clone()
 }
 
 /// Returns the name of a region's backup bucket, with the prefix that a cluster in nyc1 has.
 fn bucket_like(repo: &Repo, cluster: &str, region: &str) -> String {
-    let settings: Value = serde_saphyr::from_str(&read(repo, &format!("flux/clusters/{cluster}/cluster-settings.yaml"))).unwrap();
-    let prefix = settings["data"]["FDB_BACKUP_BUCKET"].as_str().unwrap().strip_suffix("-nyc1-fdb-backup").unwrap();
+    let settings: Value = serde_saphyr::from_str(&read(
+        repo,
+        &format!("flux/clusters/{cluster}/cluster-settings.yaml"),
+    ))
+    .unwrap();
+    let prefix = settings["data"]["FDB_BACKUP_BUCKET"]
+        .as_str()
+        .unwrap()
+        .strip_suffix("-nyc1-fdb-backup")
+        .unwrap();
     format!("{prefix}-{region}-fdb-backup")
 }
 
@@ -120,7 +170,12 @@ fn recreates_a_removed_region_exactly() {
     }
     repo.remove("terraform/environments/staging/drill.tfvars");
     let regions = "terraform/environments/staging/regions.tf";
-    edit(&repo, regions, "module \"sfo1\" {\n  source = \"../../regions/sfo1/aws\"\n}\n\n", "");
+    edit(
+        &repo,
+        regions,
+        "module \"sfo1\" {\n  source = \"../../regions/sfo1/aws\"\n}\n\n",
+        "",
+    );
     edit(&repo, regions, ", module.sfo1.region", "");
     assert_success(&repo.run(&[
         "new-region",
@@ -132,11 +187,15 @@ fn recreates_a_removed_region_exactly() {
     ]));
     let after = files(&repo);
     for (path, text) in &before {
-        if path.starts_with("flux/") || path.starts_with("terraform/") && !path.contains("/staging/") || *path == regions {
+        if path.starts_with("flux/")
+            || path.starts_with("terraform/") && !path.contains("/staging/")
+            || *path == regions
+        {
             assert_eq!(after.get(path), Some(text), "{path}");
         }
     }
-    let entry = "sfo1 = { cidr_block = \"10.40.0.0/16\", pod_cidr = \"10.140.0.0/16\", service_cidr = \"10.240.0.0/16\", failover = \"SECONDARY\" }";
+    let entry = "sfo1 = { cidr_block = \"10.40.0.0/16\", pod_cidr = \"10.140.0.0/16\", \
+                 service_cidr = \"10.240.0.0/16\", failover = \"SECONDARY\" }";
     assert!(read(&repo, "terraform/environments/staging/terraform.tfvars").contains(entry));
 }
 
@@ -156,7 +215,9 @@ fn adds_a_region_that_builds_and_validates() {
         ("POD_CIDR", "10.150.0.0/16"),
         (
             "FDB_BACKUP_URL",
-            &format!("blobstore://@s3.eu-west-2.amazonaws.com/staging-lon1?bucket={bucket}&region=eu-west-2&secure_connection=1"),
+            &format!(
+                "blobstore://@s3.eu-west-2.amazonaws.com/staging-lon1?bucket={bucket}&region=eu-west-2&secure_connection=1"
+            ),
         ),
         ("FDB_BACKUP_RETENTION_DAYS", "30"),
     ] {
@@ -164,11 +225,22 @@ fn adds_a_region_that_builds_and_validates() {
     }
     validates(&repo);
     let steps = ran.out.split("\nNext steps:\n").nth(1).unwrap();
-    for step in ["1. Check that your AWS account", "docs/tailnet-policy.md", "   $ flux inferadb bootstrap staging lon1\n"] {
+    for step in [
+        "1. Check that your AWS account",
+        "docs/tailnet-policy.md",
+        "   $ flux inferadb bootstrap staging lon1\n",
+    ] {
         assert!(steps.contains(step), "{step}: {steps}");
     }
     // A second run changes nothing.
-    refuses(&repo, &LONDON[1..], &["already exists: module `lon1`", "`flux/clusters/staging-lon1`"]);
+    refuses(
+        &repo,
+        &LONDON[1..],
+        &[
+            "already exists: module `lon1`",
+            "`flux/clusters/staging-lon1`",
+        ],
+    );
 }
 
 /// Terraform only loads some files by itself, and the last one that sets `regions` wins.
@@ -183,16 +255,33 @@ fn writes_values_that_every_apply_reads() {
     ] {
         let path = format!("terraform/environments/staging/{file}");
         repo.write(&path, text);
-        refuses(&repo, &LONDON[1..], &[&path, "Move `regions` to `terraform.tfvars`"]);
+        refuses(
+            &repo,
+            &LONDON[1..],
+            &[&path, "Move `regions` to `terraform.tfvars`"],
+        );
         repo.remove(&path);
     }
     let values = "terraform/environments/staging/terraform.tfvars";
-    edit(&repo, values, "\"PRIMARY\" }\n", "\"PRIMARY\" } # the first\n  # more to come\n");
+    edit(
+        &repo,
+        values,
+        "\"PRIMARY\" }\n",
+        "\"PRIMARY\" } # the first\n  # more to come\n",
+    );
     let before = files(&repo);
     assert_success(&repo.run(&LONDON));
-    let entry = "  lon1 = { cidr_block = \"10.50.0.0/16\", pod_cidr = \"10.150.0.0/16\", service_cidr = \"10.250.0.0/16\", failover = \"SECONDARY\" }\n";
-    assert_eq!(read(&repo, values), before[values].replace("# more to come\n", &format!("# more to come\n{entry}")));
-    assert!(files(&repo).keys().all(|path| before.contains_key(path) || !path.starts_with("terraform/environments/")));
+    let entry = "  lon1 = { cidr_block = \"10.50.0.0/16\", pod_cidr = \"10.150.0.0/16\", \
+                 service_cidr = \"10.250.0.0/16\", failover = \"SECONDARY\" }\n";
+    assert_eq!(
+        read(&repo, values),
+        before[values].replace("# more to come\n", &format!("# more to come\n{entry}"))
+    );
+    assert!(
+        files(&repo)
+            .keys()
+            .all(|path| before.contains_key(path) || !path.starts_with("terraform/environments/"))
+    );
 }
 
 #[test]
@@ -216,21 +305,53 @@ fn prints_a_patch_in_a_dry_run() {
 fn refuses_invalid_and_existing_names() {
     let repo = tree();
     let long = "n".repeat(25);
-    for name in ["Lon1", "lon_1", "-lon", "1lon", "lon-", "../lon1", "", "for", long.as_str()] {
-        refuses(&repo, &["--provider=aws", "--env=staging", "--", name], &["invalid region name", "1 to 24"]);
+    for name in [
+        "Lon1",
+        "lon_1",
+        "-lon",
+        "1lon",
+        "lon-",
+        "../lon1",
+        "",
+        "for",
+        long.as_str(),
+    ] {
+        refuses(
+            &repo,
+            &["--provider=aws", "--env=staging", "--", name],
+            &["invalid region name", "1 to 24"],
+        );
     }
     // The environment has modules with these names.
     for name in ["stack", "tailscale", "nyc1"] {
-        refuses(&repo, &[name, "--provider=aws", "--env=staging", "--provider-region=eu-west-1"], &["already exists"]);
+        refuses(
+            &repo,
+            &[
+                name,
+                "--provider=aws",
+                "--env=staging",
+                "--provider-region=eu-west-1",
+            ],
+            &["already exists"],
+        );
     }
     refuses(
         &repo,
         &["fra1", "--provider=aws", "--env=staging"],
-        &["cannot derive the `aws` region from the name `fra1`", "`lon1` (eu-west-2)", "--provider-region"],
+        &[
+            "cannot derive the `aws` region from the name `fra1`",
+            "`lon1` (eu-west-2)",
+            "--provider-region",
+        ],
     );
     refuses(
         &repo,
-        &["fra1", "--provider=aws", "--env=staging", "--provider-region=frankfurt"],
+        &[
+            "fra1",
+            "--provider=aws",
+            "--env=staging",
+            "--provider-region=frankfurt",
+        ],
         &["`--provider-region frankfurt`"],
     );
 }
@@ -239,34 +360,79 @@ fn refuses_invalid_and_existing_names() {
 #[ignore = "needs kustomize"]
 fn refuses_environments_that_do_not_support_the_region() {
     let repo = tree();
-    refuses(&repo, &["lon1", "--provider=aws", "--env=test"], &["`test`", "`dev`, `production`, `staging`"]);
+    refuses(
+        &repo,
+        &["lon1", "--provider=aws", "--env=test"],
+        &["`test`", "`dev`, `production`, `staging`"],
+    );
     let other = Repo::new(&[("clusters/one/a.yaml", "")]);
-    refuses(&other, &["lon1", "--provider=aws", "--env=staging"], &["`terraform/environments` contains none."]);
-    refuses(&repo, &["lon1", "--provider=docker", "--env=dev"], &["terraform/environments/dev/regions.tf", "defines its own"]);
+    refuses(
+        &other,
+        &["lon1", "--provider=aws", "--env=staging"],
+        &["`terraform/environments` contains none."],
+    );
+    refuses(
+        &repo,
+        &["lon1", "--provider=docker", "--env=dev"],
+        &["terraform/environments/dev/regions.tf", "defines its own"],
+    );
     refuses(
         &repo,
         &["lon1", "--provider=aws", "--env=production"],
-        &["`nyc1` and `sfo1`", "supports two", "docs/adding-regions.md"],
+        &[
+            "`nyc1` and `sfo1`",
+            "supports two",
+            "docs/adding-regions.md",
+        ],
     );
     for (arguments, message) in [
-        ("lon1 --provider=docker --env=staging", "`aws`, `digitalocean`, `gcp` only"),
-        ("lon1 --provider=gcp --env=trial", "environment `trial` supports `aws` only"),
-        ("lon1 --provider=gcp --env=staging --provider-region=eu-west-2", "such as `europe-west2`"),
-        ("fra1 --provider=digitalocean --env=staging --provider-region=fra1", "Set `--aws-region`"),
-        ("lon1 --provider=digitalocean --env=staging --zones=a,b,c", "`--zones` has no effect"),
+        (
+            "lon1 --provider=docker --env=staging",
+            "`aws`, `digitalocean`, `gcp` only",
+        ),
+        (
+            "lon1 --provider=gcp --env=trial",
+            "environment `trial` supports `aws` only",
+        ),
+        (
+            "lon1 --provider=gcp --env=staging --provider-region=eu-west-2",
+            "such as `europe-west2`",
+        ),
+        (
+            "fra1 --provider=digitalocean --env=staging --provider-region=fra1",
+            "Set `--aws-region`",
+        ),
+        (
+            "lon1 --provider=digitalocean --env=staging --zones=a,b,c",
+            "`--zones` has no effect",
+        ),
     ] {
         refuses(&repo, &arguments.split(' ').collect::<Vec<_>>(), &[message]);
     }
     refuses(
         &repo,
-        &["bjs1", "--provider=aws", "--env=staging", "--provider-region=cn-north-1", "--backup-replica-region=cn-northwest-1"],
+        &[
+            "bjs1",
+            "--provider=aws",
+            "--env=staging",
+            "--provider-region=cn-north-1",
+            "--backup-replica-region=cn-northwest-1",
+        ],
         &["different AWS partitions"],
     );
-    refuses(&repo, &["lon1", "--provider=azure", "--env=staging"], &["possible values: aws, gcp, digitalocean, docker"]);
+    refuses(
+        &repo,
+        &["lon1", "--provider=azure", "--env=staging"],
+        &["possible values: aws, gcp, digitalocean, docker"],
+    );
     for folder in ["flux/clusters/staging-nyc1", "flux/clusters/staging-sfo1"] {
         std::fs::remove_dir_all(repo.path().join(folder)).unwrap();
     }
-    refuses(&repo, &["lon1", "--provider=aws", "--env=staging"], &["environment `staging` has no cluster", "flux/README.md"]);
+    refuses(
+        &repo,
+        &["lon1", "--provider=aws", "--env=staging"],
+        &["environment `staging` has no cluster", "flux/README.md"],
+    );
 }
 
 #[test]
@@ -274,12 +440,17 @@ fn refuses_environments_that_do_not_support_the_region() {
 fn refuses_invalid_options() {
     let repo = tree();
     let refuses = |options: &[&str], messages: &[&str]| {
-        refuses(&repo, &[&["lon1", "--provider=aws", "--env=staging"], options].concat(), messages);
+        refuses(
+            &repo,
+            &[&["lon1", "--provider=aws", "--env=staging"], options].concat(),
+            messages,
+        );
     };
     refuses(
         &["--cidr=10.20.0.0/16"],
         &[
-            "the network `10.20.0.0/16` overlaps with `10.20.0.0/16`, used by region `sfo1` in `terraform/environments/production/terraform.tfvars`",
+            "the network `10.20.0.0/16` overlaps with `10.20.0.0/16`, used by region `sfo1` in \
+             `terraform/environments/production/terraform.tfvars`",
             "--cidr",
         ],
     );
@@ -289,30 +460,66 @@ fn refuses_invalid_options() {
         &["terraform/environments/dev/terraform.tfvars", "--pod-cidr"],
     );
     refuses(&["--cidr=10.50.3.0/16"], &["Did you mean `10.50.0.0/16`"]);
-    refuses(&["--zones=eu-west-2a,eu-west-2b"], &["three different zones of `eu-west-2`"]);
-    refuses(&["--zones=eu-west-2a,eu-west-2b,eu-west-1c"], &["three different zones of `eu-west-2`"]);
-    refuses(&["--backup-replica-region=eu-west-2"], &["the region itself"]);
-    refuses(&["--provider-region=us-west-1"], &["three availability zones"]);
-    edit(&repo, "flux/clusters/staging-sfo1/cluster-settings.yaml", "FDB_VOLUME_SIZE: \"64Gi\"", "FDB_VOLUME_SIZE: \"32Gi\"");
-    refuses(&[], &["`staging-nyc1` and `staging-sfo1`", "`FDB_VOLUME_SIZE`"]);
-    edit(&repo, "flux/clusters/staging-sfo1/cluster-settings.yaml", "FDB_VOLUME_SIZE: \"32Gi\"", "FDB_VOLUME_SIZE: \"64Gi\"");
+    refuses(
+        &["--zones=eu-west-2a,eu-west-2b"],
+        &["three different zones of `eu-west-2`"],
+    );
+    refuses(
+        &["--zones=eu-west-2a,eu-west-2b,eu-west-1c"],
+        &["three different zones of `eu-west-2`"],
+    );
+    refuses(
+        &["--backup-replica-region=eu-west-2"],
+        &["the region itself"],
+    );
+    refuses(
+        &["--provider-region=us-west-1"],
+        &["three availability zones"],
+    );
+    edit(
+        &repo,
+        "flux/clusters/staging-sfo1/cluster-settings.yaml",
+        "FDB_VOLUME_SIZE: \"64Gi\"",
+        "FDB_VOLUME_SIZE: \"32Gi\"",
+    );
+    refuses(
+        &[],
+        &["`staging-nyc1` and `staging-sfo1`", "`FDB_VOLUME_SIZE`"],
+    );
+    edit(
+        &repo,
+        "flux/clusters/staging-sfo1/cluster-settings.yaml",
+        "FDB_VOLUME_SIZE: \"32Gi\"",
+        "FDB_VOLUME_SIZE: \"64Gi\"",
+    );
     repo.write(
         "flux/clusters/staging-nyc1/secret.yaml",
         "apiVersion: v1\nkind: Secret\nsops:\n    mac: ENC[AES256_GCM,data:x]\n",
     );
-    refuses(&[], &["`flux/clusters/staging-nyc1/secret.yaml`, which is encrypted"]);
+    refuses(
+        &[],
+        &["`flux/clusters/staging-nyc1/secret.yaml`, which is encrypted"],
+    );
 }
 
-/// The existing region becomes the primary, and the new one uses the same module as in another environment.
+/// The existing region becomes the primary, and the new one uses the same module as in another
+/// environment.
 #[test]
 #[ignore = "needs kustomize"]
 fn adds_a_second_region_that_another_environment_has() {
     let repo = tree();
     let values = "terraform/environments/production/terraform.tfvars";
-    let sfo1 = "  sfo1 = { cidr_block = \"10.20.0.0/16\", pod_cidr = \"10.120.0.0/16\", service_cidr = \"10.220.0.0/16\", failover = \"SECONDARY\" }\n";
+    let sfo1 = "  sfo1 = { cidr_block = \"10.20.0.0/16\", pod_cidr = \"10.120.0.0/16\", \
+                service_cidr = \"10.220.0.0/16\", failover = \"SECONDARY\" }\n";
     edit(&repo, values, sfo1, "");
     edit(&repo, values, ", failover = \"PRIMARY\" }", " }");
-    assert_success(&repo.run(&["new-region", "london", "--provider=aws", "--env=staging", "--provider-region=eu-west-2"]));
+    assert_success(&repo.run(&[
+        "new-region",
+        "london",
+        "--provider=aws",
+        "--env=staging",
+        "--provider-region=eu-west-2",
+    ]));
     let other = ["new-region", "london", "--provider=aws", "--env=production"];
     refuses(
         &repo,
@@ -321,14 +528,21 @@ fn adds_a_second_region_that_another_environment_has() {
     );
     assert_success(&repo.run(&other));
     let written = read(&repo, "terraform/environments/production/terraform.tfvars");
-    assert!(written.contains("  nyc1   = { cidr_block = \"10.10.0.0/16\", pod_cidr = \"10.110.0.0/16\", service_cidr = \"10.210.0.0/16\", failover = \"PRIMARY\" }\n"), "{written}");
+    assert!(written.contains("  nyc1   = { cidr_block = \"10.10.0.0/16\", pod_cidr = \"10.110.0.0/16\", service_cidr \
+         = \"10.210.0.0/16\", failover = \"PRIMARY\" }\n"), "{written}");
     // Staging's new region has taken the blocks of sfo1.
-    assert!(written.contains("  london = { cidr_block = \"10.50.0.0/16\""), "{written}");
+    assert!(
+        written.contains("  london = { cidr_block = \"10.50.0.0/16\""),
+        "{written}"
+    );
     let staging = settings(&repo, "staging-london");
     let production = settings(&repo, "prod-london");
     assert_eq!(staging["PROVIDER_REGION"], production["PROVIDER_REGION"]);
     assert_eq!(production["FDB_NODES"], "9");
-    assert_eq!(production["FDB_BACKUP_BUCKET"], bucket_like(&repo, "prod-nyc1", "london"));
+    assert_eq!(
+        production["FDB_BACKUP_BUCKET"],
+        bucket_like(&repo, "prod-nyc1", "london")
+    );
     validates(&repo);
 }
 
@@ -338,10 +552,20 @@ fn adds_a_second_region_that_another_environment_has() {
 fn adds_regions_with_any_names() {
     let name = "[a-z]([a-z0-9-]{0,22}[a-z0-9])?";
     let taken = ["stack", "tailscale", "observability", "nyc1", "sfo1", "for"];
-    let strategy = proptest::collection::btree_set(name.prop_filter("free", move |name| !taken.contains(&name.as_str())), 1..5);
-    let mut runner = TestRunner::new(Config { cases: 6, failure_persistence: None, ..Config::default() });
+    let strategy = proptest::collection::btree_set(
+        name.prop_filter("free", move |name| !taken.contains(&name.as_str())),
+        1..5,
+    );
+    let mut runner = TestRunner::new(Config {
+        cases: 6,
+        failure_persistence: None,
+        ..Config::default()
+    });
     let ran = runner.run(
-        &(strategy, proptest::sample::select(&["us-east-2", "eu-central-1", "ap-southeast-2"][..])),
+        &(
+            strategy,
+            proptest::sample::select(&["us-east-2", "eu-central-1", "ap-southeast-2"][..]),
+        ),
         |(names, region)| {
             let repo = tree();
             let region = format!("--provider-region={region}");
@@ -357,11 +581,20 @@ fn adds_regions_with_any_names() {
                 prop_assert_eq!(ran.code, 0, "{}", ran.err);
                 // An environment has two regions at most. Keep the CIDR blocks in use.
                 let values = "terraform/environments/staging/terraform.tfvars";
-                repo.write(&format!("terraform/environments/staging/earlier-{name}.tfvars"), &read(&repo, values));
+                repo.write(
+                    &format!("terraform/environments/staging/earlier-{name}.tfvars"),
+                    &read(&repo, values),
+                );
                 repo.git(&["checkout", "--", values]);
             }
-            let clusters: Vec<Value> = names.iter().map(|name| settings(&repo, &format!("staging-{name}"))).collect();
-            let pod_blocks: BTreeSet<&str> = clusters.iter().map(|settings| settings["POD_CIDR"].as_str().unwrap()).collect();
+            let clusters: Vec<Value> = names
+                .iter()
+                .map(|name| settings(&repo, &format!("staging-{name}")))
+                .collect();
+            let pod_blocks: BTreeSet<&str> = clusters
+                .iter()
+                .map(|settings| settings["POD_CIDR"].as_str().unwrap())
+                .collect();
             prop_assert_eq!(pod_blocks.len(), names.len());
             validates(&repo);
             Ok(())
@@ -377,8 +610,13 @@ fn follows_no_link() {
     let moved = outside.path().join("moved");
     let folder = "terraform/environments/staging";
     repo.write(&format!("{folder}/more.auto.tfvars.json"), "{}");
-    let links = ["terraform.tfvars", "regions.tf", "more.auto.tfvars.json"].map(|file| format!("{folder}/{file}"));
-    for link in links.iter().map(String::as_str).chain([folder, "terraform", "flux/clusters"]) {
+    let links = ["terraform.tfvars", "regions.tf", "more.auto.tfvars.json"]
+        .map(|file| format!("{folder}/{file}"));
+    for link in links
+        .iter()
+        .map(String::as_str)
+        .chain([folder, "terraform", "flux/clusters"])
+    {
         let path = repo.path().join(link);
         let before = files(&repo);
         std::fs::rename(&path, &moved).unwrap();

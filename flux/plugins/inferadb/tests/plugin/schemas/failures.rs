@@ -9,13 +9,19 @@ use crate::repo::Ran;
 /// Expects that `schemas` fails, and that strict validation does too.
 fn refuses(fleet: &Fleet, message: &str) {
     let ran = fleet.download(&[]);
-    assert!(ran.code == 2 && ran.err.contains(message), "expected `{message}`: {ran:?}");
+    assert!(
+        ran.code == 2 && ran.err.contains(message),
+        "expected `{message}`: {ran:?}"
+    );
     fleet.validates(2, "run `flux inferadb schemas`");
 }
 
 fn with_chart_in_index() -> Fleet {
     let fleet = Fleet::new();
-    fleet.repo.write("clusters/one/release.yaml", &helm_release("url: 'https://charts.example.com/stable'", "1.0.0"));
+    fleet.repo.write(
+        "clusters/one/release.yaml",
+        &helm_release("url: 'https://charts.example.com/stable'", "1.0.0"),
+    );
     fleet
 }
 
@@ -25,15 +31,27 @@ fn refuses_content_with_another_digest() {
     let other = chart("widgets", "6.6.6", &[]);
     let fleet = with_chart_in_index();
     fleet.publish_in_index("widgets", "1.0.0", &[]);
-    fleet.registry.put("charts.example.com/files/widgets.tgz", other.clone());
+    fleet
+        .registry
+        .put("charts.example.com/files/widgets.tgz", other.clone());
     refuses(&fleet, "widgets.tgz: the content has the digest");
 
     let archive = chart("widgets", "1.0.0", &[]);
-    let digest = fleet.registry.push("registry-1.docker.io", "team/widgets", "1.0.0", &archive);
-    fleet.repo.write("clusters/one/release.yaml", &oci_release(&format!("tag: 1.0.0, digest: '{digest}'")));
-    fleet.registry.put(&format!("storage/sha256:{}", sha256(&archive)), other);
+    let digest = fleet
+        .registry
+        .push("registry-1.docker.io", "team/widgets", "1.0.0", &archive);
+    fleet.repo.write(
+        "clusters/one/release.yaml",
+        &oci_release(&format!("tag: 1.0.0, digest: '{digest}'")),
+    );
+    fleet
+        .registry
+        .put(&format!("storage/sha256:{}", sha256(&archive)), other);
     refuses(&fleet, &format!("instead of sha256:{}", sha256(&archive)));
-    fleet.registry.put(&format!("registry-1.docker.io/v2/team/widgets/manifests/{digest}"), "{}");
+    fleet.registry.put(
+        &format!("registry-1.docker.io/v2/team/widgets/manifests/{digest}"),
+        "{}",
+    );
     refuses(&fleet, &format!("instead of {digest}"));
 }
 
@@ -43,7 +61,14 @@ fn refuses_names_that_lead_out_of_the_folder() {
     let fleet = with_chart_in_index();
     fleet.publish_in_index("widgets", "1.0.0", &[("../../escaped", "")]);
     refuses(&fleet, "it contains a path outside of the chart");
-    fleet.publish_in_index("widgets", "1.0.0", &[("crds/a.yaml", &crd("Widget", "size").replace("example.com", "../../.."))]);
+    fleet.publish_in_index(
+        "widgets",
+        "1.0.0",
+        &[(
+            "crds/a.yaml",
+            &crd("Widget", "size").replace("example.com", "../../.."),
+        )],
+    );
     refuses(&fleet, "invalid name `widgets.../../..`");
 }
 
@@ -60,11 +85,16 @@ fn reports_what_a_server_does_not_have() {
 #[ignore = "needs kustomize"]
 fn retries_but_accepts_neither_http_nor_an_error_page() {
     let fleet = Fleet::new();
-    fleet.registry.answer(FLUX, Answer::Redirect(fleet.registry.url.replace("https:", "http:")));
+    fleet.registry.answer(
+        FLUX,
+        Answer::Redirect(fleet.registry.url.replace("https:", "http:")),
+    );
     refuses(&fleet, "the server redirects from HTTPS to HTTP");
     fleet.registry.put(FLUX, "<html>Log in</html>");
     refuses(&fleet, "it contains no CustomResourceDefinition");
-    fleet.registry.answer(FLUX, Answer::Unavailable(crd("Widget", "size").into()));
+    fleet
+        .registry
+        .answer(FLUX, Answer::Unavailable(crd("Widget", "size").into()));
     fleet.downloads(&[]);
 }
 
@@ -72,9 +102,16 @@ fn retries_but_accepts_neither_http_nor_an_error_page() {
 #[ignore = "needs kustomize"]
 fn refuses_unknown_certificates() {
     let fleet = Fleet::new();
-    let mut command = fleet.repo.command(&["schemas", "--mirror", &format!("https://={}", fleet.registry.url)]);
+    let mut command = fleet.repo.command(&[
+        "schemas",
+        "--mirror",
+        &format!("https://={}", fleet.registry.url),
+    ]);
     let ran = Ran::new(&command.env("NO_PROXY", "127.0.0.1").output().unwrap());
-    assert!(ran.code == 2 && ran.err.contains("set SSL_CERT_FILE"), "{ran:?}");
+    assert!(
+        ran.code == 2 && ran.err.contains("set SSL_CERT_FILE"),
+        "{ran:?}"
+    );
     assert_eq!(fleet.registry.take_requests(), Vec::<String>::new());
 }
 
@@ -82,12 +119,37 @@ fn refuses_unknown_certificates() {
 #[ignore = "needs kustomize"]
 fn gives_up_early_if_the_proxy_is_unreachable() {
     let fleet = with_chart_in_index();
-    let closed = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
-    let mut command = fleet.repo.command(&["schemas", "--dir", "new", "--mirror", &format!("https://={}", fleet.registry.url)]);
-    command.env("ALL_PROXY", format!("http://{closed}")).env("SSL_CERT_FILE", fleet.registry.certificate.path());
-    let ran = Ran::new(&command.env_remove("NO_PROXY").env_remove("no_proxy").output().unwrap());
-    assert_eq!((ran.code, ran.err.matches("cannot reach").count()), (3, 2), "{ran:?}");
-    assert!(ran.err.contains("Check the network and HTTPS_PROXY, or use `--mirror`."), "{ran:?}");
+    let closed = TcpListener::bind("127.0.0.1:0")
+        .unwrap()
+        .local_addr()
+        .unwrap();
+    let mut command = fleet.repo.command(&[
+        "schemas",
+        "--dir",
+        "new",
+        "--mirror",
+        &format!("https://={}", fleet.registry.url),
+    ]);
+    command
+        .env("ALL_PROXY", format!("http://{closed}"))
+        .env("SSL_CERT_FILE", fleet.registry.certificate.path());
+    let ran = Ran::new(
+        &command
+            .env_remove("NO_PROXY")
+            .env_remove("no_proxy")
+            .output()
+            .unwrap(),
+    );
+    assert_eq!(
+        (ran.code, ran.err.matches("cannot reach").count()),
+        (3, 2),
+        "{ran:?}"
+    );
+    assert!(
+        ran.err
+            .contains("Check the network and HTTPS_PROXY, or use `--mirror`."),
+        "{ran:?}"
+    );
     assert!(!fleet.repo.path().join("new").exists());
 }
 
@@ -98,10 +160,16 @@ fn a_repository_reaches_no_server_of_the_machine() {
     let server = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = server.local_addr().unwrap().port();
     std::thread::spawn(move || server.incoming().for_each(drop));
-    fleet.registry.answer("charts.example.com/stable/index.yaml", Answer::Redirect(format!("https://127.0.0.1:{port}/")));
+    fleet.registry.answer(
+        "charts.example.com/stable/index.yaml",
+        Answer::Redirect(format!("https://127.0.0.1:{port}/")),
+    );
     refuses(&fleet, "is a local address");
     for host in ["127.0.0.1", "localhost", "0.0.0.0", "[::ffff:127.0.0.1]"] {
-        fleet.repo.write("clusters/one/release.yaml", &helm_release(&format!("url: 'http://{host}:{port}'"), "1.0.0"));
+        fleet.repo.write(
+            "clusters/one/release.yaml",
+            &helm_release(&format!("url: 'http://{host}:{port}'"), "1.0.0"),
+        );
         refuses(&fleet, "is a local address");
     }
 }
@@ -110,6 +178,9 @@ fn a_repository_reaches_no_server_of_the_machine() {
 #[ignore = "needs kustomize"]
 fn a_server_gets_no_token_of_an_internal_one() {
     let fleet = with_chart_in_index();
-    fleet.registry.answer("charts.example.com/stable/index.yaml", Answer::Challenge("http://127.0.0.1:1/token".to_owned()));
+    fleet.registry.answer(
+        "charts.example.com/stable/index.yaml",
+        Answer::Challenge("http://127.0.0.1:1/token".to_owned()),
+    );
     refuses(&fleet, "asks for a token from another server without HTTPS");
 }

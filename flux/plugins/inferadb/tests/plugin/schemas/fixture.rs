@@ -38,7 +38,10 @@ pub(super) struct Fleet {
 impl Fleet {
     /// Creates the cluster `one` with a Deployment, and publishes Kubernetes 1.36 and Flux.
     pub(super) fn new() -> Self {
-        let fleet = Fleet { repo: Repo::new(&[("clusters/one/web.yaml", DEPLOYMENT)]), registry: Registry::start() };
+        let fleet = Fleet {
+            repo: Repo::new(&[("clusters/one/web.yaml", DEPLOYMENT)]),
+            registry: Registry::start(),
+        };
         fleet.add_cluster("one");
         fleet.settings("");
         fleet.publish_kubernetes("1.36", &["readinessProbe", "livenessProbe"]);
@@ -49,17 +52,30 @@ impl Fleet {
             ("source.toolkit.fluxcd.io", "OCIRepository", "v1"),
         ];
         let open = json!({"type": "object", "x-kubernetes-preserve-unknown-fields": true});
-        let definitions = kinds.map(|(group, kind, version)| definition(group, kind, version, &open));
-        fleet.registry.put(FLUX, format!("apiVersion: v1\nkind: Namespace\n---\n{}", definitions.join("---\n")));
+        let definitions =
+            kinds.map(|(group, kind, version)| definition(group, kind, version, &open));
+        fleet.registry.put(
+            FLUX,
+            format!(
+                "apiVersion: v1\nkind: Namespace\n---\n{}",
+                definitions.join("---\n")
+            ),
+        );
         fleet
     }
 
     pub(super) fn add_cluster(&self, name: &str) {
-        self.repo.write(&format!("clusters/{name}/flux.yaml"), &INSTANCE.replace("NAME", name));
+        self.repo.write(
+            &format!("clusters/{name}/flux.yaml"),
+            &INSTANCE.replace("NAME", name),
+        );
     }
 
     pub(super) fn settings(&self, more: &str) {
-        self.repo.write(".flux-inferadb.yaml", &format!("strict: true\nskip-rules: [default-deny]\n{more}"));
+        self.repo.write(
+            ".flux-inferadb.yaml",
+            &format!("strict: true\nskip-rules: [default-deny]\n{more}"),
+        );
     }
 
     /// Publishes an OpenAPI document in which containers have these probes.
@@ -67,15 +83,22 @@ impl Fleet {
         let reference = |name: &str| json!({"$ref": format!("#/definitions/{name}")});
         let object = |properties: Value| json!({"type": "object", "properties": properties});
         let text = json!({"type": "string"});
-        let mut container = object(json!({"name": text, "image": text, "memory": reference("api.resource.Quantity")}));
+        let mut container = object(
+            json!({"name": text, "image": text, "memory": reference("api.resource.Quantity")}),
+        );
         container["required"] = json!(["name"]);
         for probe in probes {
             container["properties"][probe] = reference("Probe");
         }
-        let pod = object(json!({"spec": object(json!({"containers": {"type": "array", "items": reference("Container")}}))}));
+        let pod = object(
+            json!({"spec": object(json!({"containers": {"type": "array", "items": reference("Container")}}))}),
+        );
         let spec = object(json!({"replicas": {"type": "integer"}, "template": pod}));
-        let mut deployment = object(json!({"apiVersion": text, "kind": text, "metadata": {"type": "object"}, "spec": spec}));
-        deployment["x-kubernetes-group-version-kind"] = json!([{"group": "apps", "kind": "Deployment", "version": "v1"}]);
+        let mut deployment = object(
+            json!({"apiVersion": text, "kind": text, "metadata": {"type": "object"}, "spec": spec}),
+        );
+        deployment["x-kubernetes-group-version-kind"] =
+            json!([{"group": "apps", "kind": "Deployment", "version": "v1"}]);
         let document = json!({"definitions": {
             "Deployment": deployment,
             "Container": container,
@@ -83,7 +106,9 @@ impl Fleet {
             "IntOrString": {"type": "string", "format": "int-or-string"},
             "api.resource.Quantity": text,
         }});
-        let path = format!("raw.githubusercontent.com/kubernetes/kubernetes/v{version}.0/api/openapi-spec/swagger.json");
+        let path = format!(
+            "raw.githubusercontent.com/kubernetes/kubernetes/v{version}.0/api/openapi-spec/swagger.json"
+        );
         self.registry.put(&path, document.to_string());
     }
 
@@ -91,16 +116,24 @@ impl Fleet {
     pub(super) fn publish_in_index(&self, name: &str, version: &str, files: &[(&str, &str)]) {
         let archive = chart(name, version, files);
         let entry = json!({"version": version, "digest": sha256(&archive), "urls": [format!("../files/{name}.tgz")]});
-        let index = json!({"entries": {name: [{"version": "99.0.0", "urls": ["newer.tgz"]}, entry]}});
-        self.registry.put("charts.example.com/stable/index.yaml", index.to_string());
-        self.registry.put(&format!("charts.example.com/files/{name}.tgz"), archive);
+        let index =
+            json!({"entries": {name: [{"version": "99.0.0", "urls": ["newer.tgz"]}, entry]}});
+        self.registry
+            .put("charts.example.com/stable/index.yaml", index.to_string());
+        self.registry
+            .put(&format!("charts.example.com/files/{name}.tgz"), archive);
     }
 
     /// Runs `schemas` with the registry as the mirror of all hosts.
     pub(super) fn download(&self, options: &[&str]) -> Ran {
         let mut command = self.repo.command(&[&["schemas"], options].concat());
-        command.env("FLUX_INFERADB_MIRRORS", format!("https://={}", self.registry.url));
-        command.env("SSL_CERT_FILE", self.registry.certificate.path()).env_remove("SSL_CERT_DIR");
+        command.env(
+            "FLUX_INFERADB_MIRRORS",
+            format!("https://={}", self.registry.url),
+        );
+        command
+            .env("SSL_CERT_FILE", self.registry.certificate.path())
+            .env_remove("SSL_CERT_DIR");
         for name in ["ALL_PROXY", "HTTPS_PROXY", "HTTP_PROXY"] {
             command.env_remove(name).env_remove(name.to_lowercase());
         }
@@ -115,7 +148,10 @@ impl Fleet {
     /// Expects an exit code of `validate`, and a text in its output or messages.
     pub(super) fn validates(&self, code: i32, text: &str) {
         let ran = self.repo.run(&["validate"]);
-        assert!(ran.code == code && format!("{}{}", ran.out, ran.err).contains(text), "expected {code} and `{text}`: {ran:?}");
+        assert!(
+            ran.code == code && format!("{}{}", ran.out, ran.err).contains(text),
+            "expected {code} and `{text}`: {ran:?}"
+        );
     }
 }
 
@@ -125,7 +161,8 @@ fn definition(group: &str, kind: &str, version: &str, spec: &Value) -> String {
     let versions = json!([{"name": version, "served": true, "schema": schema}]);
     let spec = json!({"group": group, "scope": "Namespaced", "names": {"kind": kind, "plural": plural}, "versions": versions});
     format!(
-        "apiVersion: apiextensions.k8s.io/v1\nkind: CustomResourceDefinition\nmetadata: {{name: {plural}.{group}}}\nspec: {spec}\n"
+        "apiVersion: apiextensions.k8s.io/v1\nkind: CustomResourceDefinition\n\
+         metadata: {{name: {plural}.{group}}}\nspec: {spec}\n"
     )
 }
 
@@ -141,10 +178,14 @@ pub(super) fn crd(kind: &str, field: &str) -> String {
 
 /// Returns an object for [`crd`].
 pub(super) fn custom(kind: &str, field: &str) -> String {
-    format!("apiVersion: example.com/v1\nkind: {kind}\nmetadata: {{name: a, namespace: default}}\nspec: {{{field}: b}}\n")
+    format!(
+        "apiVersion: example.com/v1\nkind: {kind}\nmetadata: {{name: a, namespace: default}}\n\
+         spec: {{{field}: b}}\n"
+    )
 }
 
-/// Returns a release of the chart `widgets` in a HelmRepository. `source` is the content of its `spec`.
+/// Returns a release of the chart `widgets` in a HelmRepository. `source` is the content of its
+/// `spec`.
 pub(super) fn helm_release(source: &str, version: &str) -> String {
     format!(
         "apiVersion: source.toolkit.fluxcd.io/v1
@@ -162,7 +203,8 @@ spec:
     )
 }
 
-/// Returns a release of the chart `widgets` in Docker Hub. `reference` is the content of `spec.ref`.
+/// Returns a release of the chart `widgets` in Docker Hub. `reference` is the content of
+/// `spec.ref`.
 pub(super) fn oci_release(reference: &str) -> String {
     format!(
         "apiVersion: source.toolkit.fluxcd.io/v1

@@ -1,4 +1,5 @@
-//! `flux inferadb schemas` with a registry on loopback, and what the other commands make of its downloads.
+//! `flux inferadb schemas` with a registry on loopback, and what the other commands make of its
+//! downloads.
 
 mod downloads;
 mod failures;

@@ -1,4 +1,5 @@
-//! A server on loopback that plays Helm repositories, OCI registries and GitHub. The first part of a path is the real host.
+//! A server on loopback that plays Helm repositories, OCI registries and GitHub. The first part of
+//! a path is the real host.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -45,15 +46,25 @@ impl Registry {
         let identity = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
         let key = PrivateKeyDer::Pkcs8(identity.signing_key.serialize_der().into());
         let config = Arc::new(
-            ServerConfig::builder().with_no_client_auth().with_single_cert(vec![identity.cert.der().clone()], key).unwrap(),
+            ServerConfig::builder()
+                .with_no_client_auth()
+                .with_single_cert(vec![identity.cert.der().clone()], key)
+                .unwrap(),
         );
         let url = format!("https://{}/", listener.local_addr().unwrap());
-        let registry = Registry { url, certificate: NamedTempFile::new().unwrap(), state: Arc::default() };
+        let registry = Registry {
+            url,
+            certificate: NamedTempFile::new().unwrap(),
+            state: Arc::default(),
+        };
         std::fs::write(registry.certificate.path(), identity.cert.pem()).unwrap();
         let state = Arc::clone(&registry.state);
         std::thread::spawn(move || {
             for connection in listener.incoming() {
-                let stream = StreamOwned::new(ServerConnection::new(Arc::clone(&config)).unwrap(), connection.unwrap());
+                let stream = StreamOwned::new(
+                    ServerConnection::new(Arc::clone(&config)).unwrap(),
+                    connection.unwrap(),
+                );
                 // A client that does not trust the certificate ends the connection.
                 let _ = serve(stream, &state);
             }
@@ -62,14 +73,19 @@ impl Registry {
     }
 
     pub(super) fn answer(&self, path: &str, answer: Answer) {
-        self.state.lock().unwrap().answers.insert(path.to_owned(), answer);
+        self.state
+            .lock()
+            .unwrap()
+            .answers
+            .insert(path.to_owned(), answer);
     }
 
     pub(super) fn put(&self, path: &str, content: impl Into<Vec<u8>>) {
         self.answer(path, Answer::Content(content.into()));
     }
 
-    /// Publishes a chart as `helm push` does. Like real registries, this one redirects to another place for the content.
+    /// Publishes a chart as `helm push` does. Like real registries, this one redirects to another
+    /// place for the content.
     pub(super) fn push(&self, host: &str, repository: &str, tag: &str, chart: &[u8]) -> String {
         let layer = format!("sha256:{}", sha256(chart));
         let manifest = json!({"schemaVersion": 2, "layers": [
@@ -79,9 +95,15 @@ impl Registry {
         .to_string();
         let digest = format!("sha256:{}", sha256(manifest.as_bytes()));
         for reference in [tag, &digest] {
-            self.put(&format!("{host}/v2/{repository}/manifests/{reference}"), manifest.clone());
+            self.put(
+                &format!("{host}/v2/{repository}/manifests/{reference}"),
+                manifest.clone(),
+            );
         }
-        self.answer(&format!("{host}/v2/{repository}/blobs/{layer}"), Answer::Redirect(format!("{}storage/{layer}", self.url)));
+        self.answer(
+            &format!("{host}/v2/{repository}/blobs/{layer}"),
+            Answer::Redirect(format!("{}storage/{layer}", self.url)),
+        );
         self.put(&format!("storage/{layer}"), chart);
         digest
     }
@@ -95,49 +117,82 @@ impl Registry {
 fn serve(mut stream: impl Read + Write, state: &Mutex<State>) -> std::io::Result<()> {
     let lines = BufReader::new(&mut stream).lines().map_while(Result::ok);
     let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
-    let path = head.first().and_then(|line| line.split(' ').nth(1)).ok_or(std::io::ErrorKind::UnexpectedEof)?;
+    let path = head
+        .first()
+        .and_then(|line| line.split(' ').nth(1))
+        .ok_or(std::io::ErrorKind::UnexpectedEof)?;
     let path = path.trim_start_matches('/');
-    let header = |name: &str| head.iter().find_map(|line| line.strip_prefix(name)).unwrap_or_default();
+    let header = |name: &str| {
+        head.iter()
+            .find_map(|line| line.strip_prefix(name))
+            .unwrap_or_default()
+    };
     let mut state = state.lock().unwrap();
     state.requests.push(path.to_owned());
     let (status, headers, body) = match state.answers.get(path).cloned() {
-        _ if path == "auth.example.com/token?service=registry&scope=repository:any:pull" => {
-            (200, String::new(), json!({"token": TOKEN}).to_string().into_bytes())
-        }
+        _ if path == "auth.example.com/token?service=registry&scope=repository:any:pull" => (
+            200,
+            String::new(),
+            json!({"token": TOKEN}).to_string().into_bytes(),
+        ),
         _ if path.contains(".io/v2/") && header("authorization: Bearer ") != TOKEN => {
             let challenge = r#"Bearer realm="https://auth.example.com/token",service="registry",scope="repository:any:pull""#;
-            (401, format!("WWW-Authenticate: {challenge}\r\n"), Vec::new())
+            (
+                401,
+                format!("WWW-Authenticate: {challenge}\r\n"),
+                Vec::new(),
+            )
         }
         // Registries only serve a manifest of a type that the client accepts.
-        _ if path.contains("/manifests/") && !header("accept: ").contains("vnd.oci.image.manifest") => {
+        _ if path.contains("/manifests/")
+            && !header("accept: ").contains("vnd.oci.image.manifest") =>
+        {
             (404, String::new(), Vec::new())
         }
         Some(Answer::Content(content)) => (200, String::new(), content),
         Some(Answer::Redirect(url)) => (307, format!("Location: {url}\r\n"), Vec::new()),
-        Some(Answer::Challenge(url)) => (401, format!("WWW-Authenticate: Bearer realm=\"{url}\"\r\n"), Vec::new()),
+        Some(Answer::Challenge(url)) => (
+            401,
+            format!("WWW-Authenticate: Bearer realm=\"{url}\"\r\n"),
+            Vec::new(),
+        ),
         Some(Answer::Unavailable(content)) => {
-            state.answers.insert(path.to_owned(), Answer::Content(content));
+            state
+                .answers
+                .insert(path.to_owned(), Answer::Content(content));
             (503, String::new(), Vec::new())
         }
         None => (404, String::new(), Vec::new()),
     };
-    write!(stream, "HTTP/1.1 {status} -\r\n{headers}Connection: close\r\nContent-Length: {}\r\n\r\n", body.len())?;
+    write!(
+        stream,
+        "HTTP/1.1 {status} -\r\n{headers}Connection: close\r\nContent-Length: {}\r\n\r\n",
+        body.len()
+    )?;
     stream.write_all(&body)?;
     stream.flush()
 }
 
 pub(super) fn sha256(content: &[u8]) -> String {
-    Sha256::digest(content).iter().fold(String::new(), |mut hex, byte| {
-        write!(hex, "{byte:02x}").unwrap();
-        hex
-    })
+    Sha256::digest(content)
+        .iter()
+        .fold(String::new(), |mut hex, byte| {
+            write!(hex, "{byte:02x}").unwrap();
+            hex
+        })
 }
 
 /// Packages a chart. The paths of `files` are not checked, as `tar` would.
 pub(super) fn chart(name: &str, version: &str, files: &[(&str, &str)]) -> Vec<u8> {
     let metadata = format!("apiVersion: v2\nname: {name}\nversion: {version}\n");
     let mut archive = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::fast()));
-    for (path, content) in [("Chart.yaml", metadata.as_str()), ("values.yaml", "install: false\n")].iter().chain(files) {
+    for (path, content) in [
+        ("Chart.yaml", metadata.as_str()),
+        ("values.yaml", "install: false\n"),
+    ]
+    .iter()
+    .chain(files)
+    {
         let path = format!("{name}/{path}");
         let mut header = tar::Header::new_gnu();
         header.as_old_mut().name[..path.len()].copy_from_slice(path.as_bytes());

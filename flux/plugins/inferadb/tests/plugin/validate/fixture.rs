@@ -8,7 +8,8 @@ pub(crate) const OPTIONS: [&str; 2] = [CHARTS, SCHEMAS];
 pub(crate) const OTHER_KINDS: &str = "--schema-location=schemas/any{{.StrictSuffix}}.json";
 
 const CHARTS: &str = "--chart-location=charts/{{.Chart}}-{{.Version}}";
-const SCHEMAS: &str = "--schema-location=schemas/{{.Group}}/{{.ResourceKind}}_{{.ResourceAPIVersion}}.json";
+const SCHEMAS: &str =
+    "--schema-location=schemas/{{.Group}}/{{.ResourceKind}}_{{.ResourceAPIVersion}}.json";
 
 pub(crate) const ROOT: &str = "apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization
@@ -262,9 +263,18 @@ pub(crate) fn repo() -> Repo {
         ("apps/kustomization.yaml", KUSTOMIZATION),
         ("schemas/apps/deployment_v1.json", SCHEMA),
         ("schemas/any-strict.json", "{}"),
-        ("charts/proxy-1.2.3/Chart.yaml", "name: proxy\nversion: 1.2.3\n"),
-        ("charts/proxy-1.2.3/values.yaml", "replicas: 1\nservice:\n  port: 8080\n"),
-        ("charts/proxy-1.2.3/values.schema.json", r#"{"properties": {"replicas": {"type": "integer"}}}"#),
+        (
+            "charts/proxy-1.2.3/Chart.yaml",
+            "name: proxy\nversion: 1.2.3\n",
+        ),
+        (
+            "charts/proxy-1.2.3/values.yaml",
+            "replicas: 1\nservice:\n  port: 8080\n",
+        ),
+        (
+            "charts/proxy-1.2.3/values.schema.json",
+            r#"{"properties": {"replicas": {"type": "integer"}}}"#,
+        ),
     ])
 }
 

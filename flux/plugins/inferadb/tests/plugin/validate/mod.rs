@@ -1,4 +1,5 @@
-//! `flux inferadb validate`, on a small repository: `rules` breaks each rule and expects one finding, `reports` tests the output.
+//! `flux inferadb validate`, on a small repository: `rules` breaks each rule and expects one
+//! finding, `reports` tests the output.
 
 mod active_regions;
 mod artifacts;
@@ -16,5 +17,13 @@ use crate::repo::{Ran, Repo};
 
 /// Runs `validate` with all rules, and with the charts and schemas of the repository.
 fn validate(repo: &Repo, options: &[&str]) -> Ran {
-    repo.run(&[&["validate", "--strict"], &fixture::OPTIONS[..], &[fixture::OTHER_KINDS], options].concat())
+    repo.run(
+        &[
+            &["validate", "--strict"],
+            &fixture::OPTIONS[..],
+            &[fixture::OTHER_KINDS],
+            options,
+        ]
+        .concat(),
+    )
 }

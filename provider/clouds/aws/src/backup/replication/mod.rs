@@ -1,7 +1,7 @@
 //! Replication to a bucket in a second region.
 //!
-//! Delete markers are replicated too. `fdbbackup expire` therefore frees the space in both buckets, and both keep the deleted
-//! files as noncurrent versions until the lifecycle rules remove them.
+//! Delete markers are replicated too. `fdbbackup expire` therefore frees the space in both buckets,
+//! and both keep the deleted files as noncurrent versions until the lifecycle rules remove them.
 
 mod replicas;
 mod role;
@@ -13,7 +13,10 @@ use clouds::{Error, ReplicaSpec, ReplicaState, Result};
 
 pub(crate) use self::replicas::{Replicas, tag_value};
 use self::role::{delete_role, ensure_role, read_boundary, role_name, write_policy};
-use self::rule::{invalid_request, read_configuration, target, unmanaged, with_rules, write_configuration, write_rule};
+use self::rule::{
+    invalid_request, read_configuration, target, unmanaged, with_rules, write_configuration,
+    write_rule,
+};
 use super::lifecycle::{self, Lifecycle};
 use super::{objects, security};
 use crate::bucket;
@@ -53,8 +56,13 @@ pub(crate) async fn ensure(
         return Err(not_a_replica(&spec.name, source));
     }
     // Replication to the previous bucket continues until the new rule is active.
-    let previous = target(aws, source).await?.map(|(bucket, _)| bucket).filter(|bucket| *bucket != spec.name);
-    let both: Vec<&str> = std::iter::once(spec.name.as_str()).chain(previous.as_deref()).collect();
+    let previous = target(aws, source)
+        .await?
+        .map(|(bucket, _)| bucket)
+        .filter(|bucket| *bucket != spec.name);
+    let both: Vec<&str> = std::iter::once(spec.name.as_str())
+        .chain(previous.as_deref())
+        .collect();
     let ((), (), ()) = tokio::try_join!(
         write_policy(aws, source, &both),
         security::ensure(aws, &spec.provider_region, &spec.name),
@@ -75,30 +83,54 @@ pub(crate) async fn ensure(
 fn not_a_replica(name: &str, source: &str) -> Error {
     Error::NotOwned {
         object: format!("bucket `{name}`"),
-        message: format!("it is not the replica of `{source}`: choose another name for the replica"),
+        message: format!(
+            "it is not the replica of `{source}`: choose another name for the replica"
+        ),
     }
 }
 
 /// Returns the replica and the former ones that still exist.
 ///
-/// The replica is the destination of the replication rule. After an interrupted change, the anchor's tags may name another one.
-/// Without a rule, it is the one in the tags, with an empty `role`.
-pub(crate) async fn read(aws: &Aws, source: &str, replicas: Replicas) -> Result<(Option<ReplicaState>, Vec<String>)> {
+/// The replica is the destination of the replication rule. After an interrupted change, the
+/// anchor's tags may name another one. Without a rule, it is the one in the tags, with an empty
+/// `role`.
+pub(crate) async fn read(
+    aws: &Aws,
+    source: &str,
+    replicas: Replicas,
+) -> Result<(Option<ReplicaState>, Vec<String>)> {
     let recorded = replicas.all();
     if recorded.is_empty() {
         return Ok((None, Vec::new()));
     }
-    let (rule_target, missing) = tokio::try_join!(target(aws, source), missing(aws, source, &replicas))?;
-    let mut existing: BTreeMap<String, String> = recorded.into_iter().filter(|(name, _)| !missing.contains(name)).collect();
+    let (rule_target, missing) =
+        tokio::try_join!(target(aws, source), missing(aws, source, &replicas))?;
+    let mut existing: BTreeMap<String, String> = recorded
+        .into_iter()
+        .filter(|(name, _)| !missing.contains(name))
+        .collect();
     let (bucket, role) = match (rule_target, &replicas.current) {
         (Some((bucket, role)), _) if existing.contains_key(&bucket) => (bucket, role),
         (_, Some((_, bucket))) => (bucket.clone(), String::new()),
         _ => Default::default(),
     };
-    let permissions_boundary = if existing.contains_key(&bucket) { read_boundary(aws, source).await? } else { None };
-    let replica =
-        existing.remove(&bucket).map(|provider_region| ReplicaState { bucket, provider_region, role, permissions_boundary });
-    let mut former: Vec<String> = existing.into_iter().map(|(name, region)| format!("{region}/{name}")).collect();
+    let permissions_boundary = if existing.contains_key(&bucket) {
+        read_boundary(aws, source).await?
+    } else {
+        None
+    };
+    let replica = existing
+        .remove(&bucket)
+        .map(|provider_region| ReplicaState {
+            bucket,
+            provider_region,
+            role,
+            permissions_boundary,
+        });
+    let mut former: Vec<String> = existing
+        .into_iter()
+        .map(|(name, region)| format!("{region}/{name}"))
+        .collect();
     former.sort();
     Ok((replica, former))
 }
@@ -107,7 +139,10 @@ pub(crate) async fn read(aws: &Aws, source: &str, replicas: Replicas) -> Result<
 pub(crate) async fn missing(aws: &Aws, source: &str, replicas: &Replicas) -> Result<Vec<String>> {
     let mut missing = Vec::new();
     for (name, region) in replicas.all() {
-        if !bucket::tags(aws, &region, &name).await?.is_some_and(|tags| belongs_to(&tags, source)) {
+        if !bucket::tags(aws, &region, &name)
+            .await?
+            .is_some_and(|tags| belongs_to(&tags, source))
+        {
             missing.push(name);
         }
     }
@@ -124,34 +159,53 @@ pub(crate) async fn is_empty(aws: &Aws, source: &str, region: &str, name: &str) 
 
 /// Removes the managed replication rule, and the role unless other rules use it.
 pub(crate) async fn stop(aws: &Aws, source: &str) -> Result<()> {
-    let Some(existing) = read_configuration(aws, source).await? else { return delete_role(aws, source).await };
+    let Some(existing) = read_configuration(aws, source).await? else {
+        return delete_role(aws, source).await;
+    };
     let others = unmanaged(Some(&existing));
     if !others.is_empty() {
         let role = existing.role();
         if others.len() < existing.rules().len() {
-            let remaining = with_rules(role, others, None).map_err(|error| invalid_request(source, &error))?;
+            let remaining =
+                with_rules(role, others, None).map_err(|error| invalid_request(source, &error))?;
             write_configuration(aws, source, &remaining).await?;
         }
         if role.rsplit('/').next() == Some(role_name(source).as_str()) {
-            tracing::warn!(bucket = source, role, "keeping the role, because unmanaged rules use it");
+            tracing::warn!(
+                bucket = source,
+                role,
+                "keeping the role, because unmanaged rules use it"
+            );
             return Ok(());
         }
         return delete_role(aws, source).await;
     }
     let client = &crate::bucket::client(aws, aws.region()).await?;
     let deleted = aws
-        .call(Api::S3, "s3:PutReplicationConfiguration", format!("the replication of bucket `{source}`"))
+        .call(
+            Api::S3,
+            "s3:PutReplicationConfiguration",
+            format!("the replication of bucket `{source}`"),
+        )
         .send(|| client.delete_bucket_replication().bucket(source).send())
         .await;
     match deleted {
-        Err(failure) if !failure.is(&["ReplicationConfigurationNotFoundError", "NoSuchBucket"]) => return Err(failure.into()),
+        Err(failure) if !failure.is(&["ReplicationConfigurationNotFoundError", "NoSuchBucket"]) => {
+            return Err(failure.into());
+        }
         _ => {}
     }
     delete_role(aws, source).await
 }
 
 /// Deletes a replica bucket, including its objects if `force` is set.
-pub(crate) async fn delete_bucket(aws: &Aws, source: &str, region: &str, name: &str, force: bool) -> Result<()> {
+pub(crate) async fn delete_bucket(
+    aws: &Aws,
+    source: &str,
+    region: &str,
+    name: &str,
+    force: bool,
+) -> Result<()> {
     match bucket::tags(aws, region, name).await? {
         Some(tags) if belongs_to(&tags, source) => {}
         // It belongs to another bucket or does not exist.

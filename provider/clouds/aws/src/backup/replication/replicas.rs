@@ -27,10 +27,19 @@ fn former_key(bucket: &str) -> String {
 impl Replicas {
     /// Reads the tags of an anchor.
     pub(crate) fn from_tags(anchor: &Tags) -> Self {
-        let current = anchor.get(tags::REPLICA).and_then(|value| value.split_once('/'));
-        let former =
-            anchor.iter().filter_map(|(key, region)| Some((key.strip_prefix(tags::FORMER_REPLICA)?.to_owned(), region.clone())));
-        Self { current: current.map(|(region, name)| (region.to_owned(), name.to_owned())), former: former.collect() }
+        let current = anchor
+            .get(tags::REPLICA)
+            .and_then(|value| value.split_once('/'));
+        let former = anchor.iter().filter_map(|(key, region)| {
+            Some((
+                key.strip_prefix(tags::FORMER_REPLICA)?.to_owned(),
+                region.clone(),
+            ))
+        });
+        Self {
+            current: current.map(|(region, name)| (region.to_owned(), name.to_owned())),
+            former: former.collect(),
+        }
     }
 
     /// Returns whether there is a current replica.
@@ -40,13 +49,20 @@ impl Replicas {
 
     /// Returns the regions of all replicas by name. Bucket names are unique.
     pub(crate) fn all(&self) -> BTreeMap<String, String> {
-        let current = self.current.iter().map(|(region, name)| (name.clone(), region.clone()));
+        let current = self
+            .current
+            .iter()
+            .map(|(region, name)| (name.clone(), region.clone()));
         self.former.clone().into_iter().chain(current).collect()
     }
 
-    /// Returns which tags to set and to remove so that `replica` is the current one and all others are former ones. Those in
-    /// `missing` are forgotten.
-    pub(crate) fn changes(&self, replica: Option<&ReplicaSpec>, missing: &[String]) -> (Tags, Vec<String>) {
+    /// Returns which tags to set and to remove so that `replica` is the current one and all others
+    /// are former ones. Those in `missing` are forgotten.
+    pub(crate) fn changes(
+        &self,
+        replica: Option<&ReplicaSpec>,
+        missing: &[String],
+    ) -> (Tags, Vec<String>) {
         let mut set = Tags::new();
         let mut removed = Vec::new();
         match replica {
@@ -64,8 +80,9 @@ impl Replicas {
                 set.insert(former_key(&name), region);
             }
         }
-        if replica.is_some_and(|replica| self.current.as_ref() == Some(&(replica.provider_region.clone(), replica.name.clone())))
-        {
+        if replica.is_some_and(|replica| {
+            self.current.as_ref() == Some(&(replica.provider_region.clone(), replica.name.clone()))
+        }) {
             set.remove(tags::REPLICA);
         }
         (set, removed)
@@ -77,11 +94,18 @@ mod tests {
     use super::*;
 
     fn anchor(pairs: &[(&str, &str)]) -> Tags {
-        pairs.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect()
+        pairs
+            .iter()
+            .map(|(key, value)| ((*key).to_owned(), (*value).to_owned()))
+            .collect()
     }
 
     fn replica(provider_region: &str, name: &str) -> ReplicaSpec {
-        ReplicaSpec { provider_region: provider_region.to_owned(), name: name.to_owned(), permissions_boundary: None }
+        ReplicaSpec {
+            provider_region: provider_region.to_owned(),
+            name: name.to_owned(),
+            permissions_boundary: None,
+        }
     }
 
     /// Returns the tags of the anchor after the changes.
@@ -96,21 +120,47 @@ mod tests {
     #[test]
     fn records_replicas_until_they_are_deleted() {
         let first = anchor(&[(tags::REPLICA, "us-west-1/a")]);
-        assert_eq!(after(Tags::new(), Some(&replica("us-west-1", "a")), &[]), first);
-        assert_eq!(after(first.clone(), Some(&replica("us-west-1", "a")), &[]), first, "nothing to change");
+        assert_eq!(
+            after(Tags::new(), Some(&replica("us-west-1", "a")), &[]),
+            first
+        );
+        assert_eq!(
+            after(first.clone(), Some(&replica("us-west-1", "a")), &[]),
+            first,
+            "nothing to change"
+        );
 
         let moved = after(first.clone(), Some(&replica("eu-west-2", "b")), &[]);
-        assert_eq!(moved, anchor(&[(tags::REPLICA, "eu-west-2/b"), ("inferadb.com/former-replica/a", "us-west-1")]));
+        assert_eq!(
+            moved,
+            anchor(&[
+                (tags::REPLICA, "eu-west-2/b"),
+                ("inferadb.com/former-replica/a", "us-west-1")
+            ])
+        );
         let none = after(moved, None, &[]);
         assert_eq!(
             none,
-            anchor(&[("inferadb.com/former-replica/a", "us-west-1"), ("inferadb.com/former-replica/b", "eu-west-2")])
+            anchor(&[
+                ("inferadb.com/former-replica/a", "us-west-1"),
+                ("inferadb.com/former-replica/b", "eu-west-2")
+            ])
         );
         assert_eq!(Replicas::from_tags(&none).all().len(), 2);
 
         let back = after(none.clone(), Some(&replica("us-west-1", "a")), &[]);
-        assert_eq!(back, anchor(&[(tags::REPLICA, "us-west-1/a"), ("inferadb.com/former-replica/b", "eu-west-2")]));
-        assert_eq!(after(none, None, &["a", "b"]), Tags::new(), "manually deleted replicas are forgotten");
+        assert_eq!(
+            back,
+            anchor(&[
+                (tags::REPLICA, "us-west-1/a"),
+                ("inferadb.com/former-replica/b", "eu-west-2")
+            ])
+        );
+        assert_eq!(
+            after(none, None, &["a", "b"]),
+            Tags::new(),
+            "manually deleted replicas are forgotten"
+        );
         assert_eq!(after(first, None, &["a"]), Tags::new());
     }
 }

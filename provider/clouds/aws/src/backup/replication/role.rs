@@ -14,11 +14,19 @@ const POLICY: &str = "replicate";
 
 /// Returns the name of the role, which is unique in the account and has at most 64 characters.
 pub(crate) fn role_name(source: &str) -> String {
-    format!("inferadb-replication-{}", naming::digest(&["replication", source], 16))
+    format!(
+        "inferadb-replication-{}",
+        naming::digest(&["replication", source], 16)
+    )
 }
 
 /// Creates or updates the role. Returns its ARN.
-pub(crate) async fn ensure_role(aws: &Aws, source: &str, permissions_boundary: Option<&str>, all: &Tags) -> Result<String> {
+pub(crate) async fn ensure_role(
+    aws: &Aws,
+    source: &str,
+    permissions_boundary: Option<&str>,
+    all: &Tags,
+) -> Result<String> {
     let name = role_name(source);
     if let Some(existing) = iam_role::find(aws, &name).await? {
         iam_role::update(aws, &existing, permissions_boundary, &tags::user_tags(all)).await?;
@@ -37,7 +45,10 @@ pub(crate) async fn ensure_role(aws: &Aws, source: &str, permissions_boundary: O
 /// Returns the permissions boundary of the role.
 pub(crate) async fn read_boundary(aws: &Aws, source: &str) -> Result<Option<String>> {
     let role = iam_role::find(aws, &role_name(source)).await?;
-    Ok(role.as_ref().and_then(iam_role::permissions_boundary).map(str::to_owned))
+    Ok(role
+        .as_ref()
+        .and_then(iam_role::permissions_boundary)
+        .map(str::to_owned))
 }
 
 /// Allows the role to replicate to these buckets.

@@ -29,24 +29,41 @@ pub(super) struct Block {
     _memory: Option<OwnedSemaphorePermit>,
 }
 
-/// Decompresses an image in another thread, which ends when the receiver is dropped. All blocks are valid only if the task
-/// succeeds.
+/// Decompresses an image in another thread, which ends when the receiver is dropped. All blocks are
+/// valid only if the task succeeds.
 ///
-/// Skips only empty blocks outside partitions: Talos wipes the partitions that it creates there. The disks of nodes are
-/// encrypted, so a block that is not in the snapshot reads as random data, which would damage the file system for booting.
+/// Skips only empty blocks outside partitions: Talos wipes the partitions that it creates there.
+/// The disks of nodes are encrypted, so a block that is not in the snapshot reads as random data,
+/// which would damage the file system for booting.
 ///
-/// Does not wait until empty blocks are written. That can take minutes, in which the server would close the connection.
-pub(super) fn read(image: DiskImage) -> (mpsc::UnboundedReceiver<Block>, JoinHandle<Result<(), String>>) {
+/// Does not wait until empty blocks are written. That can take minutes, in which the server would
+/// close the connection.
+pub(super) fn read(
+    image: DiskImage,
+) -> (
+    mpsc::UnboundedReceiver<Block>,
+    JoinHandle<Result<(), String>>,
+) {
     let (sender, receiver) = mpsc::unbounded_channel();
     let runtime = Handle::current();
     let task = tokio::task::spawn_blocking(move || {
-        let compressed = Compressed { image, part: Bytes::new(), sender: sender.clone(), runtime: runtime.clone() };
-        decompress(compressed, &sender, &runtime).map_err(|error| format!("the disk image cannot be read: {error}"))
+        let compressed = Compressed {
+            image,
+            part: Bytes::new(),
+            sender: sender.clone(),
+            runtime: runtime.clone(),
+        };
+        decompress(compressed, &sender, &runtime)
+            .map_err(|error| format!("the disk image cannot be read: {error}"))
     });
     (receiver, task)
 }
 
-fn decompress(compressed: impl Read, sender: &mpsc::UnboundedSender<Block>, runtime: &Handle) -> io::Result<()> {
+fn decompress(
+    compressed: impl Read,
+    sender: &mpsc::UnboundedSender<Block>,
+    runtime: &Handle,
+) -> io::Result<()> {
     let mut disk = XzReader::new(compressed, true);
     let memory = Arc::new(Semaphore::new(MAX_BLOCKS));
     let mut partitions = None;
@@ -58,7 +75,9 @@ fn decompress(compressed: impl Read, sender: &mpsc::UnboundedSender<Block>, runt
         if index == 0 {
             partitions = blocks_by_partition(data);
         }
-        let is_in_partition = partitions.as_ref().is_none_or(|all| all.iter().any(|blocks| blocks.contains(&index)));
+        let is_in_partition = partitions
+            .as_ref()
+            .is_none_or(|all| all.iter().any(|blocks| blocks.contains(&index)));
         let block = if data != &EMPTY[..length] {
             let permit = runtime.block_on(async {
                 tokio::select! {
@@ -68,9 +87,17 @@ fn decompress(compressed: impl Read, sender: &mpsc::UnboundedSender<Block>, runt
             });
             let mut data = data.to_vec();
             data.resize(BLOCK_SIZE, 0);
-            Some(Block { index, data: data.into(), _memory: permit })
+            Some(Block {
+                index,
+                data: data.into(),
+                _memory: permit,
+            })
         } else if is_in_partition && !data.is_empty() {
-            Some(Block { index, data: Bytes::from_static(&EMPTY), _memory: None })
+            Some(Block {
+                index,
+                data: Bytes::from_static(&EMPTY),
+                _memory: None,
+            })
         } else {
             None
         };
@@ -169,12 +196,18 @@ mod tests {
     }
 
     async fn indexes(compressed: &[u8]) -> (Vec<i32>, Result<(), String>) {
-        let parts: Vec<Result<Bytes, String>> = compressed.chunks(100).map(|part| Ok(Bytes::copy_from_slice(part))).collect();
+        let parts: Vec<Result<Bytes, String>> = compressed
+            .chunks(100)
+            .map(|part| Ok(Bytes::copy_from_slice(part)))
+            .collect();
         let (mut blocks, task) = read(stream::iter(parts).boxed());
         let mut indexes = Vec::new();
         while let Some(block) = blocks.recv().await {
             assert_eq!(block.data.len(), BLOCK_SIZE);
-            assert_eq!(block.data.iter().any(|byte| *byte != 0), [0, 4].contains(&block.index));
+            assert_eq!(
+                block.data.iter().any(|byte| *byte != 0),
+                [0, 4].contains(&block.index)
+            );
             indexes.push(block.index);
         }
         (indexes, task.await.unwrap())
@@ -182,8 +215,14 @@ mod tests {
 
     #[tokio::test(flavor = "multi_thread")]
     async fn skips_empty_blocks_between_partitions_only() {
-        assert_eq!(indexes(&compressed(&partitioned_disk())).await, (vec![0, 1, 2, 4], Ok(())));
-        assert_eq!(indexes(&compressed(&disk())).await, (vec![0, 1, 2, 3, 4], Ok(())));
+        assert_eq!(
+            indexes(&compressed(&partitioned_disk())).await,
+            (vec![0, 1, 2, 4], Ok(()))
+        );
+        assert_eq!(
+            indexes(&compressed(&disk())).await,
+            (vec![0, 1, 2, 3, 4], Ok(()))
+        );
     }
 
     #[tokio::test(flavor = "multi_thread")]

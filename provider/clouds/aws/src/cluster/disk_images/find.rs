@@ -1,4 +1,5 @@
-//! Finds what was uploaded for a cluster. A copy can have the same tags, but not the same name, or description of a snapshot.
+//! Finds what was uploaded for a cluster. A copy can have the same tags, but not the same name, or
+//! description of a snapshot.
 
 use aws_sdk_ec2::types::{Filter, Image as Ami, Snapshot};
 use clouds::{Error, Result, Scope};
@@ -22,8 +23,14 @@ fn is_original(tags: &Tags, scope: &Scope, cluster: &str, name: Option<&str>) ->
 
 fn filters(cluster: &str) -> Vec<Filter> {
     vec![
-        Filter::builder().name(format!("tag:{}", tags::CLUSTER)).values(cluster).build(),
-        Filter::builder().name("tag-key").values(tags::SCHEMATIC).build(),
+        Filter::builder()
+            .name(format!("tag:{}", tags::CLUSTER))
+            .values(cluster)
+            .build(),
+        Filter::builder()
+            .name("tag-key")
+            .values(tags::SCHEMATIC)
+            .build(),
     ]
 }
 
@@ -36,10 +43,23 @@ pub(super) async fn images(aws: &Aws, scope: &Scope, cluster: &str) -> Result<Ve
         "ec2:DescribeImages",
         &format!("the images of cluster `{cluster}`"),
         |token| {
-            let request = client.describe_images().owners(SELF).include_deprecated(true).include_disabled(true);
-            request.set_filters(Some(filters(cluster))).max_results(PAGE).set_next_token(token).send()
+            let request = client
+                .describe_images()
+                .owners(SELF)
+                .include_deprecated(true)
+                .include_disabled(true);
+            request
+                .set_filters(Some(filters(cluster)))
+                .max_results(PAGE)
+                .set_next_token(token)
+                .send()
         },
-        |mut page| (page.images.take().unwrap_or_default(), page.next_token.take()),
+        |mut page| {
+            (
+                page.images.take().unwrap_or_default(),
+                page.next_token.take(),
+            )
+        },
     )
     .await?;
     images.retain(|image| is_original(&tags::from_ec2(image.tags()), scope, cluster, image.name()));
@@ -57,7 +77,14 @@ pub(super) async fn snapshots(aws: &Aws, scope: &Scope, cluster: &str) -> Result
         }
         other => other?,
     };
-    snapshots.retain(|snapshot| is_original(&tags::from_ec2(snapshot.tags()), scope, cluster, snapshot.description()));
+    snapshots.retain(|snapshot| {
+        is_original(
+            &tags::from_ec2(snapshot.tags()),
+            scope,
+            cluster,
+            snapshot.description(),
+        )
+    });
     Ok(snapshots)
 }
 
@@ -69,38 +96,61 @@ async fn list_snapshots(aws: &Aws, filters: Vec<Filter>, object: &str) -> Result
         "ec2:DescribeSnapshots",
         object,
         |token| {
-            let request = client.describe_snapshots().owner_ids(SELF).set_filters(Some(filters.clone()));
+            let request = client
+                .describe_snapshots()
+                .owner_ids(SELF)
+                .set_filters(Some(filters.clone()));
             request.max_results(PAGE).set_next_token(token).send()
         },
-        |mut page| (page.snapshots.take().unwrap_or_default(), page.next_token.take()),
+        |mut page| {
+            (
+                page.snapshots.take().unwrap_or_default(),
+                page.next_token.take(),
+            )
+        },
     )
     .await?;
     Ok(snapshots)
 }
 
-/// Returns the AMI with this name. Fails if it does not have the provider's tags, because nodes would boot from it.
+/// Returns the AMI with this name. Fails if it does not have the provider's tags, because nodes
+/// would boot from it.
 pub(super) async fn by_name(aws: &Aws, name: &str, object: &str) -> Result<Option<Ami>> {
     let client = &aws.clients().ec2;
     let filter = Filter::builder().name("name").values(name).build();
     let answer = aws
         .call(Api::Ec2, "ec2:DescribeImages", object)
         .send(|| {
-            let request = client.describe_images().owners(SELF).include_deprecated(true).include_disabled(true);
+            let request = client
+                .describe_images()
+                .owners(SELF)
+                .include_deprecated(true)
+                .include_disabled(true);
             request.filters(filter.clone()).send()
         })
         .await?;
     match answer.images.unwrap_or_default().into_iter().next() {
-        Some(image) if naming::disk_image(&tags::from_ec2(image.tags())) != name => Err(Error::NotOwned {
-            object: format!("{object} (`{}`)", image.image_id().unwrap_or_default()),
-            message: "it does not have the tags of the cluster. Find out who created it, and deregister it".to_owned(),
-        }),
+        Some(image) if naming::disk_image(&tags::from_ec2(image.tags())) != name => {
+            Err(Error::NotOwned {
+                object: format!("{object} (`{}`)", image.image_id().unwrap_or_default()),
+                message: "it does not have the tags of the cluster. Find out who created it, and \
+                 deregister it"
+                    .to_owned(),
+            })
+        }
         image => Ok(image),
     }
 }
 
-/// Returns the snapshots with this description and the provider's tags. Whoever can create a snapshot can choose its description.
+/// Returns the snapshots with this description and the provider's tags. Whoever can create a
+/// snapshot can choose its description.
 pub(super) async fn snapshots_of(aws: &Aws, name: &str, object: &str) -> Result<Vec<Snapshot>> {
-    let mut snapshots = list_snapshots(aws, vec![Filter::builder().name("description").values(name).build()], object).await?;
+    let mut snapshots = list_snapshots(
+        aws,
+        vec![Filter::builder().name("description").values(name).build()],
+        object,
+    )
+    .await?;
     snapshots.retain(|snapshot| naming::disk_image(&tags::from_ec2(snapshot.tags())) == name);
     Ok(snapshots)
 }

@@ -10,22 +10,28 @@ const SECTOR_SIZE: usize = 512;
 const MIN_ENTRY_SIZE: usize = 128;
 
 fn header(start: &[u8]) -> Option<&[u8]> {
-    start.get(SECTOR_SIZE..2 * SECTOR_SIZE).filter(|header| header.starts_with(b"EFI PART"))
+    start
+        .get(SECTOR_SIZE..2 * SECTOR_SIZE)
+        .filter(|header| header.starts_with(b"EFI PART"))
 }
 
-/// Returns the size of a disk in GiB, rounded up. `start` is its first block. Returns `None` if it has no GPT.
+/// Returns the size of a disk in GiB, rounded up. `start` is its first block. Returns `None` if it
+/// has no GPT.
 ///
-/// The size is needed before the first block can be written, but xz has it only at the end. The GPT names the sector of its
-/// backup, which is the last one (UEFI specification, 5.3.1).
+/// The size is needed before the first block can be written, but xz has it only at the end. The GPT
+/// names the sector of its backup, which is the last one (UEFI specification, 5.3.1).
 pub(super) fn size_gib(start: &[u8]) -> Option<i64> {
     let last_sector = long(header(start)?, 32)?;
     i64::try_from(last_sector / ((1 << 30) / SECTOR_SIZE as u64) + 1).ok()
 }
 
-/// Returns the indexes of the blocks in each partition. `start` is the first block of the disk. Returns `None` if it has no GPT.
+/// Returns the indexes of the blocks in each partition. `start` is the first block of the disk.
+/// Returns `None` if it has no GPT.
 pub(super) fn blocks_by_partition(start: &[u8]) -> Option<Vec<RangeInclusive<i32>>> {
     let header = header(start)?;
-    let table_start = usize::try_from(long(header, 72)?).ok()?.checked_mul(SECTOR_SIZE)?;
+    let table_start = usize::try_from(long(header, 72)?)
+        .ok()?
+        .checked_mul(SECTOR_SIZE)?;
     let count = int(header, 80)?;
     let entry_size = int(header, 84)?;
     if entry_size < MIN_ENTRY_SIZE {
@@ -35,7 +41,8 @@ pub(super) fn blocks_by_partition(start: &[u8]) -> Option<Vec<RangeInclusive<i32
     let entries = start.get(table_start..table_end)?.chunks_exact(entry_size);
     // An unused entry has no type.
     let used = entries.filter(|entry| entry.iter().take(16).any(|byte| *byte != 0));
-    used.map(|entry| Some(block_of(long(entry, 32)?)..=block_of(long(entry, 40)?))).collect()
+    used.map(|entry| Some(block_of(long(entry, 32)?)..=block_of(long(entry, 40)?)))
+        .collect()
 }
 
 fn block_of(sector: u64) -> i32 {
@@ -43,11 +50,16 @@ fn block_of(sector: u64) -> i32 {
 }
 
 fn long(bytes: &[u8], start: usize) -> Option<u64> {
-    Some(u64::from_le_bytes(bytes.get(start..start + 8)?.try_into().ok()?))
+    Some(u64::from_le_bytes(
+        bytes.get(start..start + 8)?.try_into().ok()?,
+    ))
 }
 
 fn int(bytes: &[u8], start: usize) -> Option<usize> {
-    usize::try_from(u32::from_le_bytes(bytes.get(start..start + 4)?.try_into().ok()?)).ok()
+    usize::try_from(u32::from_le_bytes(
+        bytes.get(start..start + 4)?.try_into().ok()?,
+    ))
+    .ok()
 }
 
 #[cfg(test)]

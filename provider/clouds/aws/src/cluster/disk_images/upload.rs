@@ -28,7 +28,8 @@ const ATTEMPTS: usize = 3;
 const COMPLETION_TIMEOUT: Duration = Duration::from_mins(30);
 /// How long to wait for the completion of a snapshot that EBS refuses to complete.
 const LOST_RESPONSE_TIMEOUT: Duration = Duration::from_mins(2);
-/// EBS' error code for invalid requests. It is also the one for writes that took too long, and for concurrent writes of a block.
+/// EBS' error code for invalid requests. It is also the one for writes that took too long, and for
+/// concurrent writes of a block.
 const INVALID: &str = "ValidationException";
 
 /// Maximum number of characters in the value of a tag. EC2 accepts one more.
@@ -57,42 +58,77 @@ struct Disk {
 
 impl Disk {
     async fn read(image: DiskImage, object: &str) -> Result<Self> {
-        let failed =
-            |message: &str| Error::Failed { operation: DOWNLOAD, object: object.to_owned(), message: message.to_owned() };
+        let failed = |message: &str| Error::Failed {
+            operation: DOWNLOAD,
+            object: object.to_owned(),
+            message: message.to_owned(),
+        };
         let (mut rest, reader) = blocks::read(image);
         let Some(first) = rest.recv().await else {
             finish(reader, object).await?;
             return Err(failed("the disk image is empty. Check `image_factory`"));
         };
-        let size_gib = partitions::size_gib(&first.data)
-            .ok_or_else(|| failed("the disk image has no partition table, so it does not boot. Check `image_factory`"))?;
-        Ok(Self { size_gib, first, rest, reader })
+        let size_gib = partitions::size_gib(&first.data).ok_or_else(|| {
+            failed(
+                "the disk image has no partition table, so it does not boot. Check `image_factory`",
+            )
+        })?;
+        Ok(Self {
+            size_gib,
+            first,
+            rest,
+            reader,
+        })
     }
 }
 
 /// Fails unless the whole image was read.
 async fn finish(reader: Reader, object: &str) -> Result<()> {
     let read = reader.await.unwrap_or_else(|error| Err(error.to_string()));
-    read.map_err(|message| Error::Failed { operation: DOWNLOAD, object: object.to_owned(), message })
+    read.map_err(|message| Error::Failed {
+        operation: DOWNLOAD,
+        object: object.to_owned(),
+        message,
+    })
 }
 
 /// Returns the ID of a complete snapshot with the disk image. Its description is `name`.
-pub(super) async fn ensure_snapshot(aws: &Aws, name: &str, tags: &Tags, source: &dyn DiskImageSource) -> Result<String> {
+pub(super) async fn ensure_snapshot(
+    aws: &Aws,
+    name: &str,
+    tags: &Tags,
+    source: &dyn DiskImageSource,
+) -> Result<String> {
     let object = format!("the disk of image `{name}`");
     let existing = find::snapshots_of(aws, name, &object).await?;
-    let id_in_state = |state: &SnapshotState| existing.iter().find(|snapshot| snapshot.state() == Some(state));
-    if let Some(id) = id_in_state(&SnapshotState::Completed).and_then(|snapshot| snapshot.snapshot_id()) {
+    let id_in_state = |state: &SnapshotState| {
+        existing
+            .iter()
+            .find(|snapshot| snapshot.state() == Some(state))
+    };
+    if let Some(id) =
+        id_in_state(&SnapshotState::Completed).and_then(|snapshot| snapshot.snapshot_id())
+    {
         return Ok(id.to_owned());
     }
-    let mut pending = id_in_state(&SnapshotState::Pending)
-        .map(|snapshot| Pending { id: snapshot.snapshot_id().unwrap_or_default().to_owned(), is_resumed: true });
+    let mut pending = id_in_state(&SnapshotState::Pending).map(|snapshot| Pending {
+        id: snapshot.snapshot_id().unwrap_or_default().to_owned(),
+        is_resumed: true,
+    });
     let mut attempt = 1;
     loop {
         // Before the snapshot is started, because the source may refuse.
-        let image =
-            source.open().await.map_err(|message| Error::Failed { operation: DOWNLOAD, object: object.clone(), message })?;
+        let image = source.open().await.map_err(|message| Error::Failed {
+            operation: DOWNLOAD,
+            object: object.clone(),
+            message,
+        })?;
         let disk = match Disk::read(image, &object).await {
-            Err(Error::Failed { operation: DOWNLOAD, message, .. }) if attempt < ATTEMPTS => {
+            Err(Error::Failed {
+                operation: DOWNLOAD,
+                message,
+                ..
+            }) if attempt < ATTEMPTS => {
                 tracing::warn!(message, "repeating the download");
                 attempt += 1;
                 continue;
@@ -103,7 +139,12 @@ pub(super) async fn ensure_snapshot(aws: &Aws, name: &str, tags: &Tags, source: 
             Some(snapshot) => snapshot,
             None => start(aws, name, tags, disk.size_gib, &object).await?,
         };
-        tracing::info!(snapshot = snapshot.id, image = name, size_gib = disk.size_gib, "uploading a disk image");
+        tracing::info!(
+            snapshot = snapshot.id,
+            image = name,
+            size_gib = disk.size_gib,
+            "uploading a disk image"
+        );
         match write(aws, name, &snapshot, disk, &object).await {
             Ok(()) => {
                 wait_completed(aws, name, &snapshot.id, &object).await?;
@@ -111,11 +152,16 @@ pub(super) async fn ensure_snapshot(aws: &Aws, name: &str, tags: &Tags, source: 
             }
             Err(error) if attempt == ATTEMPTS => return Err(error),
             // The download broke. Blocks can be written again.
-            Err(Error::Failed { operation: DOWNLOAD, message, .. }) => {
+            Err(Error::Failed {
+                operation: DOWNLOAD,
+                message,
+                ..
+            }) => {
                 tracing::warn!(message, "repeating the upload");
                 pending = Some(snapshot);
             }
-            // The interrupted upload has written another build of the image, or the snapshot no longer accepts blocks.
+            // The interrupted upload has written another build of the image, or the snapshot no
+            // longer accepts blocks.
             Err(error) if snapshot.is_resumed => {
                 tracing::warn!(snapshot = snapshot.id, %error, "cannot resume the upload, starting another one");
                 delete_snapshot(aws, &snapshot.id).await?;
@@ -130,26 +176,46 @@ async fn start(aws: &Aws, name: &str, tags: &Tags, size_gib: i64, object: &str) 
     let client = &aws.clients().ebs;
     // The same for all attempts of this call, so that EBS starts one snapshot.
     let token = OwnershipId::random().0;
-    let (accepted, long): (Tags, Tags) = tags.clone().into_iter().partition(|(_, value)| value.chars().count() <= MAX_TAG_VALUE);
-    let accepted: Vec<Tag> = accepted.iter().map(|(key, value)| Tag::builder().key(key).value(value).build()).collect();
+    let (accepted, long): (Tags, Tags) = tags
+        .clone()
+        .into_iter()
+        .partition(|(_, value)| value.chars().count() <= MAX_TAG_VALUE);
+    let accepted: Vec<Tag> = accepted
+        .iter()
+        .map(|(key, value)| Tag::builder().key(key).value(value).build())
+        .collect();
     let started = aws
         .call(Api::Ebs, "ebs:StartSnapshot", object)
         .send(|| {
-            let request = client.start_snapshot().client_token(&token).volume_size(size_gib).description(name);
+            let request = client
+                .start_snapshot()
+                .client_token(&token)
+                .volume_size(size_gib)
+                .description(name);
             request.set_tags(Some(accepted.clone())).send()
         })
         .await?;
     let id = started.snapshot_id.unwrap_or_default();
     set_ec2_tags(aws, std::slice::from_ref(&id), &long).await?;
-    Ok(Pending { id, is_resumed: false })
+    Ok(Pending {
+        id,
+        is_resumed: false,
+    })
 }
 
-/// Writes all blocks and completes the snapshot. [`Error::Failed`] means that the image could not be read.
+/// Writes all blocks and completes the snapshot. [`Error::Failed`] means that the image could not
+/// be read.
 async fn write(aws: &Aws, name: &str, snapshot: &Pending, disk: Disk, object: &str) -> Result<()> {
-    let Disk { first, mut rest, reader, .. } = disk;
+    let Disk {
+        first,
+        mut rest,
+        reader,
+        ..
+    } = disk;
     let mut checksums = BTreeMap::new();
-    let writes =
-        stream::iter([first]).chain(stream::poll_fn(|cx| rest.poll_recv(cx))).map(|block| put(aws, snapshot, block, object));
+    let writes = stream::iter([first])
+        .chain(stream::poll_fn(|cx| rest.poll_recv(cx)))
+        .map(|block| put(aws, snapshot, block, object));
     let mut writes = Box::pin(writes.buffer_unordered(CONCURRENT_WRITES));
     while let Some(written) = writes.next().await {
         let (index, checksum) = written?;
@@ -176,7 +242,9 @@ async fn write(aws: &Aws, name: &str, snapshot: &Pending, disk: Disk, object: &s
                 .send()
         })
         .await;
-    let Err(failure) = completed else { return Ok(()) };
+    let Err(failure) = completed else {
+        return Ok(());
+    };
     // The response to an earlier attempt may have been lost.
     if failure.is(&[INVALID]) && completes(aws, name, &snapshot.id, object).await? {
         return Ok(());
@@ -189,7 +257,9 @@ async fn completes(aws: &Aws, name: &str, id: &str, object: &str) -> Result<bool
     let mut poll = Poll::new(LOST_RESPONSE_TIMEOUT, Duration::from_secs(5));
     loop {
         let all = find::snapshots_of(aws, name, object).await?;
-        let snapshot = all.iter().find(|snapshot| snapshot.snapshot_id() == Some(id));
+        let snapshot = all
+            .iter()
+            .find(|snapshot| snapshot.snapshot_id() == Some(id));
         if snapshot.and_then(|snapshot| snapshot.state()) == Some(&SnapshotState::Completed) {
             return Ok(true);
         }
@@ -229,14 +299,26 @@ async fn wait_completed(aws: &Aws, name: &str, id: &str, object: &str) -> Result
     let mut poll = Poll::new(COMPLETION_TIMEOUT, Duration::from_secs(5));
     loop {
         let all = find::snapshots_of(aws, name, object).await?;
-        let snapshot = all.iter().find(|snapshot| snapshot.snapshot_id() == Some(id));
+        let snapshot = all
+            .iter()
+            .find(|snapshot| snapshot.snapshot_id() == Some(id));
         match snapshot.and_then(|snapshot| snapshot.state()) {
             Some(SnapshotState::Completed) => return Ok(()),
             Some(SnapshotState::Error) => {
-                let reason = snapshot.and_then(|snapshot| snapshot.state_message()).unwrap_or("EBS gives no reason").to_owned();
-                return Err(Error::Failed { operation: "ebs:CompleteSnapshot", object: object.to_owned(), message: reason });
+                let reason = snapshot
+                    .and_then(|snapshot| snapshot.state_message())
+                    .unwrap_or("EBS gives no reason")
+                    .to_owned();
+                return Err(Error::Failed {
+                    operation: "ebs:CompleteSnapshot",
+                    object: object.to_owned(),
+                    message: reason,
+                });
             }
-            _ => poll.pause_or_timeout(&format!("{object} (`{id}`)"), "complete").await?,
+            _ => {
+                poll.pause_or_timeout(&format!("{object} (`{id}`)"), "complete")
+                    .await?
+            }
         }
     }
 }

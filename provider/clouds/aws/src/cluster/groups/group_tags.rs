@@ -24,10 +24,11 @@ pub(super) const IMAGE: &str = "inferadb.com/image";
 /// EC2 sets it on instances from a launch template. No one else can.
 pub(super) const LAUNCHED_FROM: &str = "aws:ec2launchtemplate:id";
 
-/// The node termination handler ignores other instances (`pkg/config/config.go` in aws/aws-node-termination-handler).
+/// The node termination handler ignores other instances (`pkg/config/config.go` in
+/// aws/aws-node-termination-handler).
 const MANAGED: &str = "aws-node-termination-handler/managed";
-/// Prefix of the tags that the cluster autoscaler reads (`cluster-autoscaler/cloudprovider/aws/aws_manager.go` in
-/// kubernetes/autoscaler).
+/// Prefix of the tags that the cluster autoscaler reads
+/// (`cluster-autoscaler/cloudprovider/aws/aws_manager.go` in kubernetes/autoscaler).
 const AUTOSCALER: &str = "k8s.io/cluster-autoscaler/";
 /// With this tag, the cluster autoscaler uses a group.
 pub(super) const AUTOSCALER_ENABLED: &str = "k8s.io/cluster-autoscaler/enabled";
@@ -35,7 +36,8 @@ pub(super) const AUTOSCALER_ENABLED: &str = "k8s.io/cluster-autoscaler/enabled";
 /// Limits of Auto Scaling (user guide, "Tag naming and usage restrictions").
 const MAX_TAGS: usize = 50;
 const MAX_KEY_LENGTH: usize = 128;
-/// Number of tags that a group with autoscaling has besides those of the user, of labels and of taints.
+/// Number of tags that a group with autoscaling has besides those of the user, of labels and of
+/// taints.
 const OWN_TAGS: usize = 16;
 
 /// Part of the root disk that Talos needs for itself, in GiB.
@@ -44,7 +46,11 @@ const SYSTEM_GIB: u32 = 3;
 /// Returns the tags that a group, its launch template and its instances have in common.
 pub(super) fn common(cluster: &ClusterRef, spec: &GroupSpec) -> Tags {
     let machine = &spec.machine;
-    let display = format!("{}-{}", crate::naming::cluster_name(&cluster.scope, &cluster.name), machine.pool);
+    let display = format!(
+        "{}-{}",
+        crate::naming::cluster_name(&cluster.scope, &cluster.name),
+        machine.pool
+    );
     let mut tags = tags::of_cluster(&cluster.scope, &cluster.name, &display, &machine.tags);
     tags.insert(tags::POOL.to_owned(), machine.pool.clone());
     tags.insert(MANAGED.to_owned(), "true".to_owned());
@@ -69,27 +75,45 @@ pub(super) fn of_group(cluster: &ClusterRef, spec: &GroupSpec, template: String)
     tags.insert(IMAGE.to_owned(), spec.machine.image_id.clone());
     if let Some(template) = &spec.node_template {
         tags.insert(AUTOSCALER_ENABLED.to_owned(), "true".to_owned());
-        tags.insert(autoscaler_of(&cluster.scope, &cluster.name), "owned".to_owned());
-        // Otherwise, pods that request ephemeral storage never start an empty group. The kubelet keeps a tenth free.
+        tags.insert(
+            autoscaler_of(&cluster.scope, &cluster.name),
+            "owned".to_owned(),
+        );
+        // Otherwise, pods that request ephemeral storage never start an empty group. The kubelet
+        // keeps a tenth free.
         let storage = spec.machine.root_disk.size_gib.saturating_sub(SYSTEM_GIB) * 9 / 10;
-        tags.entry(format!("{AUTOSCALER}node-template/resources/ephemeral-storage")).or_insert(format!("{storage}Gi"));
+        tags.entry(format!(
+            "{AUTOSCALER}node-template/resources/ephemeral-storage"
+        ))
+        .or_insert(format!("{storage}Gi"));
         tags.extend(of_node_template(template));
     }
     tags
 }
 
-/// Returns the key of the tag by which the autoscaler of this cluster finds its groups. The name of a cluster alone is not unique
-/// in an account.
+/// Returns the key of the tag by which the autoscaler of this cluster finds its groups. The name of
+/// a cluster alone is not unique in an account.
 pub(super) fn autoscaler_of(scope: &Scope, cluster: &str) -> String {
-    format!("{AUTOSCALER}{}", crate::naming::cluster_name(scope, cluster))
+    format!(
+        "{AUTOSCALER}{}",
+        crate::naming::cluster_name(scope, cluster)
+    )
 }
 
 fn of_node_template(template: &NodeTemplate) -> Tags {
-    let labels = template.labels.iter().map(|(key, value)| (format!("{AUTOSCALER}node-template/label/{key}"), value.clone()));
+    let labels = template.labels.iter().map(|(key, value)| {
+        (
+            format!("{AUTOSCALER}node-template/label/{key}"),
+            value.clone(),
+        )
+    });
     let taints = template.taints.iter().filter_map(|taint| {
         let (name, effect) = taint.rsplit_once(':')?;
         let (key, value) = name.split_once('=').unwrap_or((name, ""));
-        Some((format!("{AUTOSCALER}node-template/taint/{key}"), format!("{value}:{effect}")))
+        Some((
+            format!("{AUTOSCALER}node-template/taint/{key}"),
+            format!("{value}:{effect}"),
+        ))
     });
     labels.chain(taints).collect()
 }
@@ -98,12 +122,15 @@ fn of_node_template(template: &NodeTemplate) -> Tags {
 pub(super) fn check(template: &NodeTemplate, user_tags: usize) -> std::result::Result<(), String> {
     let tags = of_node_template(template);
     if let Some(key) = tags.keys().find(|key| key.len() > MAX_KEY_LENGTH) {
-        return Err(format!("The tag `{key}` has more than {MAX_KEY_LENGTH} characters. Use a shorter key."));
+        return Err(format!(
+            "The tag `{key}` has more than {MAX_KEY_LENGTH} characters. Use a shorter key."
+        ));
     }
     let room = MAX_TAGS - OWN_TAGS;
     if tags.len() + user_tags > room {
         return Err(format!(
-            "The pool has {} labels and taints, and the cluster has {user_tags} tags, but there is room for {room}. Remove some of them.",
+            "The pool has {} labels and taints, and the cluster has {user_tags} tags, but there \
+             is room for {room}. Remove some of them.",
             tags.len()
         ));
     }
@@ -111,16 +138,35 @@ pub(super) fn check(template: &NodeTemplate, user_tags: usize) -> std::result::R
 }
 
 pub(super) fn read(group: &AutoScalingGroup) -> Tags {
-    group.tags().iter().filter_map(|tag| Some((tag.key()?.to_owned(), tag.value().unwrap_or_default().to_owned()))).collect()
+    group
+        .tags()
+        .iter()
+        .filter_map(|tag| {
+            Some((
+                tag.key()?.to_owned(),
+                tag.value().unwrap_or_default().to_owned(),
+            ))
+        })
+        .collect()
 }
 
 /// Returns tags in the form of Auto Scaling. Instances get theirs from the launch template.
 pub(super) fn for_group(group: &str, tags: &Tags) -> Vec<Tag> {
-    tags.iter().map(|(key, value)| tag(group, key).value(value).propagate_at_launch(false).build()).collect()
+    tags.iter()
+        .map(|(key, value)| {
+            tag(group, key)
+                .value(value)
+                .propagate_at_launch(false)
+                .build()
+        })
+        .collect()
 }
 
 fn tag(group: &str, key: &str) -> aws_sdk_autoscaling::types::builders::TagBuilder {
-    Tag::builder().resource_type("auto-scaling-group").resource_id(group).key(key)
+    Tag::builder()
+        .resource_type("auto-scaling-group")
+        .resource_id(group)
+        .key(key)
 }
 
 /// Removes tags from a group, and then sets others.
@@ -134,9 +180,18 @@ pub(super) async fn update(aws: &Aws, group: &str, set: &Tags, removed: &[String
             .await?;
     }
     if !set.is_empty() {
-        aws.call(Api::AutoScaling, "autoscaling:CreateOrUpdateTags", object.as_str())
-            .send(|| client.create_or_update_tags().set_tags(Some(for_group(group, set))).send())
-            .await?;
+        aws.call(
+            Api::AutoScaling,
+            "autoscaling:CreateOrUpdateTags",
+            object.as_str(),
+        )
+        .send(|| {
+            client
+                .create_or_update_tags()
+                .set_tags(Some(for_group(group, set)))
+                .send()
+        })
+        .await?;
     }
     Ok(())
 }
@@ -147,17 +202,37 @@ mod tests {
 
     #[test]
     fn taints_have_the_form_that_the_autoscaler_parses() {
-        let template = NodeTemplate { taints: vec!["a=b:NoSchedule".to_owned(), "c:NoExecute".to_owned()], ..Default::default() };
+        let template = NodeTemplate {
+            taints: vec!["a=b:NoSchedule".to_owned(), "c:NoExecute".to_owned()],
+            ..Default::default()
+        };
         let tags = of_node_template(&template);
-        assert_eq!(tags["k8s.io/cluster-autoscaler/node-template/taint/a"], "b:NoSchedule");
-        assert_eq!(tags["k8s.io/cluster-autoscaler/node-template/taint/c"], ":NoExecute");
+        assert_eq!(
+            tags["k8s.io/cluster-autoscaler/node-template/taint/a"],
+            "b:NoSchedule"
+        );
+        assert_eq!(
+            tags["k8s.io/cluster-autoscaler/node-template/taint/c"],
+            ":NoExecute"
+        );
     }
 
     #[test]
     fn refuses_labels_that_do_not_fit_into_tags() {
-        let with = |key: String| NodeTemplate { labels: [(key, String::new())].into(), ..Default::default() };
+        let with = |key: String| NodeTemplate {
+            labels: [(key, String::new())].into(),
+            ..Default::default()
+        };
         assert_eq!(check(&with("k".repeat(82)), 33), Ok(()));
-        assert!(check(&with("k".repeat(83)), 0).unwrap_err().contains("more than 128 characters"));
-        assert!(check(&with("k".to_owned()), 34).unwrap_err().contains("room for 34"));
+        assert!(
+            check(&with("k".repeat(83)), 0)
+                .unwrap_err()
+                .contains("more than 128 characters")
+        );
+        assert!(
+            check(&with("k".to_owned()), 34)
+                .unwrap_err()
+                .contains("room for 34")
+        );
     }
 }

@@ -1,7 +1,8 @@
 //! Groups: Auto Scaling groups in one zone, each with a launch template of the same name.
 //!
-//! `state` reads them, `apply` and `template` create and update them, and `remove` detaches instances and deletes groups. A tag
-//! on the anchor says whether a cluster has groups, so that other clusters need neither calls nor permissions for Auto Scaling.
+//! `state` reads them, `apply` and `template` create and update them, and `remove` detaches
+//! instances and deletes groups. A tag on the anchor says whether a cluster has groups, so that
+//! other clusters need neither calls nor permissions for Auto Scaling.
 
 mod apply;
 mod group_tags;
@@ -12,7 +13,10 @@ mod template;
 use std::collections::BTreeSet;
 
 use async_trait::async_trait;
-use clouds::{ClusterRef, Group, GroupApi, GroupSpec, Groups, LaunchFailure, NodeTemplate, Replacement, Result, RootDisk};
+use clouds::{
+    ClusterRef, Group, GroupApi, GroupSpec, Groups, LaunchFailure, NodeTemplate, Replacement,
+    Result, RootDisk,
+};
 use zeroize::Zeroizing;
 
 pub(crate) use self::group_tags::GROUP;
@@ -26,13 +30,17 @@ use crate::naming;
 /// The process that moves instances between zones.
 const ZONE_REBALANCING: &str = "AZRebalance";
 
-/// Returns the name of a group and of its launch template. Both are unique in the account and region, and can have 128
-/// characters.
+/// Returns the name of a group and of its launch template. Both are unique in the account and
+/// region, and can have 128 characters.
 fn group_name(anchor_id: &str, cluster: &str, pool: &str, zone: &str) -> String {
-    format!("inferadb-{cluster}-{pool}-{zone}-{}", naming::digest(&["group", anchor_id, pool, zone], 10))
+    format!(
+        "inferadb-{cluster}-{pool}-{zone}-{}",
+        naming::digest(&["group", anchor_id, pool, zone], 10)
+    )
 }
 
-/// Returns whether Auto Scaling has refused a call with one of these texts. Most of its errors have the same code.
+/// Returns whether Auto Scaling has refused a call with one of these texts. Most of its errors have
+/// the same code.
 fn is_refused_with(failure: &Failure, texts: &[&str]) -> bool {
     failure.is(&["ValidationError"]) && texts.iter().any(|text| failure.message.contains(text))
 }
@@ -47,7 +55,11 @@ impl GroupApi for Aws {
         list(self, cluster_anchor_id, FRESH).await
     }
 
-    fn check_node_template(&self, template: &NodeTemplate, user_tags: usize) -> std::result::Result<(), String> {
+    fn check_node_template(
+        &self,
+        template: &NodeTemplate,
+        user_tags: usize,
+    ) -> std::result::Result<(), String> {
         group_tags::check(template, user_tags)
     }
 
@@ -63,7 +75,12 @@ impl GroupApi for Aws {
         state::launch_failure(self, &group.id).await
     }
 
-    async fn detach_machines(&self, group: &Group, machine_ids: &[String], replacement: Replacement) -> Result<()> {
+    async fn detach_machines(
+        &self,
+        group: &Group,
+        machine_ids: &[String],
+        replacement: Replacement,
+    ) -> Result<()> {
         remove::detach(self, &group.id, machine_ids, replacement).await
     }
 
@@ -71,7 +88,11 @@ impl GroupApi for Aws {
         remove::close(self, group).await
     }
 
-    async fn delete_groups_except(&self, cluster: &ClusterRef, kept: &BTreeSet<(String, String)>) -> Result<()> {
+    async fn delete_groups_except(
+        &self,
+        cluster: &ClusterRef,
+        kept: &BTreeSet<(String, String)>,
+    ) -> Result<()> {
         remove::delete_except(self, cluster, kept).await
     }
 }

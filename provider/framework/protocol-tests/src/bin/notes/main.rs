@@ -1,4 +1,5 @@
-//! The provider that the tests start. It keeps notes in a directory, and misbehaves on request: see `note.rs`.
+//! The provider that the tests start. It keeps notes in a directory, and misbehaves on request: see
+//! `note.rs`.
 
 mod draft;
 mod model;
@@ -9,8 +10,8 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use tf_provider::{
-    ConfigureContext, DataSource, Diagnostic, Diagnostics, ErasedDataSource, ErasedEphemeralResource, ErasedResource, Provider,
-    ReadContext, Value,
+    ConfigureContext, DataSource, Diagnostic, Diagnostics, ErasedDataSource,
+    ErasedEphemeralResource, ErasedResource, Provider, ReadContext, Value,
 };
 
 use draft::DraftResource;
@@ -35,7 +36,11 @@ impl Provider for Notes {
     type Config = Config;
     type ProviderData = Directory;
 
-    async fn configure(&self, _cx: &ConfigureContext, config: Config) -> Result<Arc<Directory>, Diagnostics> {
+    async fn configure(
+        &self,
+        _cx: &ConfigureContext,
+        config: Config,
+    ) -> Result<Arc<Directory>, Diagnostics> {
         let directory = config.directory.into_known().unwrap_or_default();
         tracing::info!(%directory, "configured");
         Ok(Arc::new(Directory(directory.into())))
@@ -62,7 +67,11 @@ impl Provider for WithDefaults {
     type Config = Config;
     type ProviderData = Directory;
 
-    async fn configure(&self, cx: &ConfigureContext, config: Config) -> Result<Arc<Directory>, Diagnostics> {
+    async fn configure(
+        &self,
+        cx: &ConfigureContext,
+        config: Config,
+    ) -> Result<Arc<Directory>, Diagnostics> {
         Notes.configure(cx, config).await
     }
 
@@ -78,9 +87,17 @@ impl DataSource for CountDataSource {
     type ProviderData = Directory;
     type Model = Count;
 
-    async fn read(&self, cx: &ReadContext<Directory>, mut config: Count) -> Result<Count, Diagnostics> {
-        let cannot_list = |error: std::io::Error| Diagnostic::error("Cannot list the notes").detail(format!("{error}."));
-        let mut entries = tokio::fs::read_dir(&cx.provider_data.0).await.map_err(cannot_list)?;
+    async fn read(
+        &self,
+        cx: &ReadContext<Directory>,
+        mut config: Count,
+    ) -> Result<Count, Diagnostics> {
+        let cannot_list = |error: std::io::Error| {
+            Diagnostic::error("Cannot list the notes").detail(format!("{error}."))
+        };
+        let mut entries = tokio::fs::read_dir(&cx.provider_data.0)
+            .await
+            .map_err(cannot_list)?;
         let mut number = 0;
         while let Some(entry) = entries.next_entry().await.map_err(cannot_list)? {
             let prefix = config.prefix.as_str().unwrap_or_default();

@@ -72,7 +72,9 @@ fn validate_name(name: &str) -> Result<(), String> {
     if !name.is_empty() && name.chars().all(|c| c.is_ascii_lowercase() || c == '-') {
         return Ok(());
     }
-    Err(format!("`{name}` contains characters other than lowercase letters and hyphens."))
+    Err(format!(
+        "`{name}` contains characters other than lowercase letters and hyphens."
+    ))
 }
 
 /// A line of a note.

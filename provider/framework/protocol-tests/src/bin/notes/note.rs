@@ -1,13 +1,14 @@
-//! The resource `notes_note`. The start of a note's text makes it misbehave: `panic`, `hang` and `fail` do so after the note
-//! is written, `keep` prevents its deletion, and `refuse` fails the plan of an update. `replace` anywhere in the text requires a
-//! replacement.
+//! The resource `notes_note`. The start of a note's text makes it misbehave: `panic`, `hang` and
+//! `fail` do so after the note is written, `keep` prevents its deletion, and `refuse` fails the
+//! plan of an update. `replace` anywhere in the text requires a replacement.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use tf_provider::{
-    ApplyContext, DefaultTimeouts, Diagnostic, Diagnostics, PlanContext, ReadContext, ReadResult, Resource, Timeouts, Value, path,
+    ApplyContext, DefaultTimeouts, Diagnostic, Diagnostics, PlanContext, ReadContext, ReadResult,
+    Resource, Timeouts, Value, path,
 };
 
 use crate::Directory;
@@ -41,26 +42,41 @@ impl NoteResource {
                 .enumerate()
                 .map(|(number, line)| {
                     let length = i64::try_from(line.len()).unwrap_or_default();
-                    (number.to_string(), Value::Known(Line { text: line.into(), length: length.into() }))
+                    (
+                        number.to_string(),
+                        Value::Known(Line {
+                            text: line.into(),
+                            length: length.into(),
+                        }),
+                    )
                 })
                 .collect(),
         );
-        for (number, reader) in (0i64..).zip(note.reader.known_mut().into_iter().flat_map(BTreeMap::values_mut)) {
+        for (number, reader) in (0i64..).zip(
+            note.reader
+                .known_mut()
+                .into_iter()
+                .flat_map(BTreeMap::values_mut),
+        ) {
             reader.number = number.into();
         }
         for (number, footnote) in (0i64..).zip(note.footnote.known_mut().into_iter().flatten()) {
             footnote.number = number.into();
         }
-        tokio::fs::write(&file, &text)
-            .await
-            .map_err(|error| Diagnostic::error("Cannot write the note").detail(format!("`{}`: {error}.", file.display())))?;
+        tokio::fs::write(&file, &text).await.map_err(|error| {
+            Diagnostic::error("Cannot write the note")
+                .detail(format!("`{}`: {error}.", file.display()))
+        })?;
         cx.checkpoint(&note, &private);
         assert!(!text.starts_with("panic"), "requested by the test");
         if text.starts_with("hang") {
             std::future::pending::<()>().await;
         }
         if text.starts_with("fail") {
-            return Err(Diagnostic::error("Failed").detail("Requested by the test.").at(path!("text")).into());
+            return Err(Diagnostic::error("Failed")
+                .detail("Requested by the test.")
+                .at(path!("text"))
+                .into());
         }
         Ok((note, private))
     }
@@ -94,9 +110,16 @@ impl Resource for NoteResource {
         plan: &mut Note,
     ) -> Result<PlannedPrivate, Diagnostics> {
         if config.name.is_known() {
-            plan.id = cx.provider_data.file(&config.name).display().to_string().into();
+            plan.id = cx
+                .provider_data
+                .file(&config.name)
+                .display()
+                .to_string()
+                .into();
         }
-        Ok(PlannedPrivate { planned_by: "create".to_owned() })
+        Ok(PlannedPrivate {
+            planned_by: "create".to_owned(),
+        })
     }
 
     async fn plan_update(
@@ -107,16 +130,29 @@ impl Resource for NoteResource {
         _config: &Note,
         plan: &mut Note,
     ) -> Result<PlannedPrivate, Diagnostics> {
-        if plan.text.as_str().is_some_and(|text| text.contains("replace")) {
+        if plan
+            .text
+            .as_str()
+            .is_some_and(|text| text.contains("replace"))
+        {
             cx.require_replace(path!("text"));
         }
-        if plan.text.as_str().is_some_and(|text| text.starts_with("refuse")) {
+        if plan
+            .text
+            .as_str()
+            .is_some_and(|text| text.starts_with("refuse"))
+        {
             return Err(Diagnostic::error("Refused").at(path!("text")).into());
         }
         if plan != prior {
             plan.revision = Value::unknown();
             plan.lines = Value::unknown();
-            for reader in plan.reader.known_mut().into_iter().flat_map(BTreeMap::values_mut) {
+            for reader in plan
+                .reader
+                .known_mut()
+                .into_iter()
+                .flat_map(BTreeMap::values_mut)
+            {
                 reader.number = Value::unknown();
             }
             for footnote in plan.footnote.known_mut().into_iter().flatten() {
@@ -126,7 +162,9 @@ impl Resource for NoteResource {
         if plan.tags != prior.tags {
             cx.warn(Diagnostic::warning("Tags change").at(path!("tags")));
         }
-        Ok(PlannedPrivate { planned_by: "update".to_owned() })
+        Ok(PlannedPrivate {
+            planned_by: "update".to_owned(),
+        })
     }
 
     async fn plan_destroy(
@@ -135,8 +173,13 @@ impl Resource for NoteResource {
         _private: Option<&Private>,
         prior: &Note,
     ) -> Result<PlannedPrivate, Diagnostics> {
-        cx.warn(Diagnostic::warning(format!("`{}` cannot be restored", prior.name.as_str().unwrap_or_default())));
-        Ok(PlannedPrivate { planned_by: "destroy".to_owned() })
+        cx.warn(Diagnostic::warning(format!(
+            "`{}` cannot be restored",
+            prior.name.as_str().unwrap_or_default()
+        )));
+        Ok(PlannedPrivate {
+            planned_by: "destroy".to_owned(),
+        })
     }
 
     async fn create(
@@ -145,11 +188,18 @@ impl Resource for NoteResource {
         planned_private: PlannedPrivate,
         plan: Note,
     ) -> Result<(Note, Private), Diagnostics> {
-        let private = Private { secret: format!("planned by {}", planned_private.planned_by) };
+        let private = Private {
+            secret: format!("planned by {}", planned_private.planned_by),
+        };
         Self::write(cx, plan, 1, private).await
     }
 
-    async fn read(&self, cx: &ReadContext<Directory>, private: Option<Private>, mut state: Note) -> ReadResult<Self> {
+    async fn read(
+        &self,
+        cx: &ReadContext<Directory>,
+        private: Option<Private>,
+        mut state: Note,
+    ) -> ReadResult<Self> {
         match tokio::fs::read_to_string(cx.provider_data.file(&state.name)).await {
             Ok(text) => {
                 state.text = text.into();
@@ -179,23 +229,34 @@ impl Resource for NoteResource {
         planned_private: PlannedPrivate,
         prior: Note,
     ) -> Result<(), Diagnostics> {
-        if prior.text.as_str().is_some_and(|text| text.starts_with("keep")) {
+        if prior
+            .text
+            .as_str()
+            .is_some_and(|text| text.starts_with("keep"))
+        {
             return Err(Diagnostic::error("Cannot delete the note")
                 .detail(format!("Planned by {}.", planned_private.planned_by))
                 .into());
         }
         let file = cx.provider_data.file(&prior.name);
-        tokio::fs::remove_file(&file)
-            .await
-            .map_err(|error| Diagnostic::error("Cannot delete the note").detail(format!("`{}`: {error}.", file.display())).into())
+        tokio::fs::remove_file(&file).await.map_err(|error| {
+            Diagnostic::error("Cannot delete the note")
+                .detail(format!("`{}`: {error}.", file.display()))
+                .into()
+        })
     }
 
-    async fn import(&self, cx: &ReadContext<Directory>, id: &str) -> Result<(Note, Option<Private>), Diagnostics> {
+    async fn import(
+        &self,
+        cx: &ReadContext<Directory>,
+        id: &str,
+    ) -> Result<(Note, Option<Private>), Diagnostics> {
         let name = Value::from(id);
         let file = cx.provider_data.file(&name);
-        let text = tokio::fs::read_to_string(&file)
-            .await
-            .map_err(|_| Diagnostic::error("Note not found").detail(format!("`{}` does not exist.", file.display())))?;
+        let text = tokio::fs::read_to_string(&file).await.map_err(|_| {
+            Diagnostic::error("Note not found")
+                .detail(format!("`{}` does not exist.", file.display()))
+        })?;
         let note = Note {
             name,
             text: text.into(),
@@ -215,6 +276,11 @@ impl Resource for NoteResource {
             subject: Value::Null,
             timeouts: Value::Null,
         };
-        Ok((note, Some(Private { secret: "imported".to_owned() })))
+        Ok((
+            note,
+            Some(Private {
+                secret: "imported".to_owned(),
+            }),
+        ))
     }
 }

@@ -1,6 +1,6 @@
-//! Replaces and deletes the nodes of groups. A node leaves in this order: detach it from its group, wait for the node that the
-//! group launches instead, drain it, terminate it, delete its Node object. The cloud lists detached instances, so the next apply
-//! resumes at any step.
+//! Replaces and deletes the nodes of groups. A node leaves in this order: detach it from its group,
+//! wait for the node that the group launches instead, drain it, terminate it, delete its Node
+//! object. The cloud lists detached instances, so the next apply resumes at any step.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +15,8 @@ use crate::cluster::execute::errors::lifecycle_error;
 use crate::cluster::spec::groups::{is_outdated, surplus};
 use crate::diagnostics;
 
-/// Rounds of a roll besides those that its nodes need, for instances that were launching or interrupted at the wrong moment.
+/// Rounds of a roll besides those that its nodes need, for instances that were launching or
+/// interrupted at the wrong moment.
 const SPARE_ROUNDS: usize = 20;
 
 /// Keeps evicted pods off the nodes that are drained next, as in kops (`taintAllNeedUpdate` in
@@ -23,7 +24,8 @@ const SPARE_ROUNDS: usize = 20;
 const OUTDATED_TAINT: &str = "inferadb.com/outdated:PreferNoSchedule";
 
 impl PoolGroups<'_> {
-    /// Deletes the surplus nodes of a pool, and replaces the outdated ones, up to `max_surge` at a time.
+    /// Deletes the surplus nodes of a pool, and replaces the outdated ones, up to `max_surge` at a
+    /// time.
     pub(crate) async fn roll(&self, pool: &str, max_surge: usize) -> Result<(), Diagnostics> {
         let mut groups = self.wait_for_nodes(pool).await?;
         self.taint_outdated(pool, &groups).await?;
@@ -31,17 +33,27 @@ impl PoolGroups<'_> {
         // Each node needs a round to be detached, and one to be deleted.
         let nodes: usize = groups.of_pool(pool).map(|group| group.machines.len()).sum();
         for _ in 0..2 * nodes + SPARE_ROUNDS {
-            // After the drains, because a new node may only become healthy with the pods that they evict.
+            // After the drains, because a new node may only become healthy with the pods that they
+            // evict.
             if !groups.detached.iter().any(|machine| machine.pool == pool) {
                 groups = Box::pin(self.wait_for_targets(pool, groups, &mut expected)).await?;
             }
-            let detached: Vec<&GroupMachine> = groups.detached.iter().filter(|machine| machine.pool == pool).collect();
+            let detached: Vec<&GroupMachine> = groups
+                .detached
+                .iter()
+                .filter(|machine| machine.pool == pool)
+                .collect();
             for machine in &detached {
                 self.delete_node(machine).await?;
             }
             let mut replaced = Vec::new();
             if detached.is_empty() {
-                let Some(ids) = self.detach_next(groups.of_pool(pool).collect(), max_surge).await? else { return Ok(()) };
+                let Some(ids) = self
+                    .detach_next(groups.of_pool(pool).collect(), max_surge)
+                    .await?
+                else {
+                    return Ok(());
+                };
                 replaced = ids;
             }
             let before = std::mem::replace(&mut groups, self.wait_for_nodes(pool).await?);
@@ -52,29 +64,60 @@ impl PoolGroups<'_> {
             .into())
     }
 
-    /// Taints the outdated nodes of a pool. Removes the taint from the others, which have it if a failed change was reverted.
-    pub(crate) async fn taint_outdated(&self, pool: &str, groups: &Groups) -> Result<(), Diagnostics> {
-        let Some(spec) = self.specs.first() else { return Ok(()) };
-        let nodes = self.operation.list_kubernetes_nodes().await.map_err(lifecycle_error)?;
-        let machines: Vec<&GroupMachine> = groups.of_pool(pool).flat_map(|group| &group.machines).collect();
+    /// Taints the outdated nodes of a pool. Removes the taint from the others, which have it if a
+    /// failed change was reverted.
+    pub(crate) async fn taint_outdated(
+        &self,
+        pool: &str,
+        groups: &Groups,
+    ) -> Result<(), Diagnostics> {
+        let Some(spec) = self.specs.first() else {
+            return Ok(());
+        };
+        let nodes = self
+            .operation
+            .list_kubernetes_nodes()
+            .await
+            .map_err(lifecycle_error)?;
+        let machines: Vec<&GroupMachine> = groups
+            .of_pool(pool)
+            .flat_map(|group| &group.machines)
+            .collect();
         let taint = [OUTDATED_TAINT.to_owned()];
         for machine in machines {
-            let Some(node) = launched_node(machine, &nodes) else { continue };
-            let planned: &[String] = if is_outdated(machine, &spec.revision, &spec.machine_types) { &taint } else { &[] };
-            self.operation.replace_taints(&node.name, &taint, planned).await.map_err(lifecycle_error)?;
+            let Some(node) = launched_node(machine, &nodes) else {
+                continue;
+            };
+            let planned: &[String] = if is_outdated(machine, &spec.revision, &spec.machine_types) {
+                &taint
+            } else {
+                &[]
+            };
+            self.operation
+                .replace_taints(&node.name, &taint, planned)
+                .await
+                .map_err(lifecycle_error)?;
         }
         Ok(())
     }
 
-    /// Detaches up to `limit` surplus or outdated machines. Returns the IDs of those that need a replacement, or `None` if it
-    /// detached none.
-    async fn detach_next(&self, groups: Vec<&Group>, limit: usize) -> Result<Option<Vec<String>>, Diagnostics> {
+    /// Detaches up to `limit` surplus or outdated machines. Returns the IDs of those that need a
+    /// replacement, or `None` if it detached none.
+    async fn detach_next(
+        &self,
+        groups: Vec<&Group>,
+        limit: usize,
+    ) -> Result<Option<Vec<String>>, Diagnostics> {
         let mut remaining = limit;
         let mut replaced = Vec::new();
         for spec in &self.specs {
-            let Some(group) = groups.iter().find(|group| group.zone == spec.machine.zone) else { continue };
-            let (outdated, current): (Vec<&GroupMachine>, Vec<&GroupMachine>) =
-                group.machines.iter().partition(|machine| is_outdated(machine, &spec.revision, &spec.machine_types));
+            let Some(group) = groups.iter().find(|group| group.zone == spec.machine.zone) else {
+                continue;
+            };
+            let (outdated, current): (Vec<&GroupMachine>, Vec<&GroupMachine>) = group
+                .machines
+                .iter()
+                .partition(|machine| is_outdated(machine, &spec.revision, &spec.machine_types));
             let (count, replacement) = match surplus(group, spec.size.max) {
                 0 => (outdated.len(), Replacement::Launch),
                 surplus => (surplus, Replacement::None),
@@ -83,7 +126,12 @@ impl PoolGroups<'_> {
             if replacement == Replacement::Launch && group.size != spec.size {
                 self.apply(spec).await?;
             }
-            let ids: Vec<String> = outdated.iter().chain(&current).take(count.min(remaining)).map(|it| it.id.clone()).collect();
+            let ids: Vec<String> = outdated
+                .iter()
+                .chain(&current)
+                .take(count.min(remaining))
+                .map(|it| it.id.clone())
+                .collect();
             if !ids.is_empty() {
                 self.detach(group, &ids, replacement).await?;
                 remaining -= ids.len();
@@ -98,63 +146,126 @@ impl PoolGroups<'_> {
     /// Drains and deletes all nodes of a group that is no longer planned, `batch` at a time.
     pub(crate) async fn empty(&self, group: &Group, batch: usize) -> Result<(), Diagnostics> {
         let summary = format!("Cannot delete pool `{}` in `{}`", group.pool, group.zone);
-        self.run.cloud().close_group(group).await.map_err(|error| diagnostics::apply_error(&summary, &error))?;
+        self.run
+            .cloud()
+            .close_group(group)
+            .await
+            .map_err(|error| diagnostics::apply_error(&summary, &error))?;
         let mut wait = Wait::new(self, "Deleting the nodes of a pool");
         loop {
             let groups = self.run.groups().await?;
-            let Some(group) = groups.groups.iter().find(|other| other.id == group.id) else { return Ok(()) };
-            for machine in groups.detached.iter().filter(|machine| machine.pool == group.pool) {
+            let Some(group) = groups.groups.iter().find(|other| other.id == group.id) else {
+                return Ok(());
+            };
+            for machine in groups
+                .detached
+                .iter()
+                .filter(|machine| machine.pool == group.pool)
+            {
                 self.delete_node(machine).await?;
             }
             if group.machines.is_empty() && group.detaching == 0 {
                 return Ok(());
             }
-            let in_service = group.machines.iter().filter(|machine| machine.is_in_service);
-            let ids: Vec<String> = in_service.take(batch).map(|machine| machine.id.clone()).collect();
+            let in_service = group
+                .machines
+                .iter()
+                .filter(|machine| machine.is_in_service);
+            let ids: Vec<String> = in_service
+                .take(batch)
+                .map(|machine| machine.id.clone())
+                .collect();
             if group.detaching == 0 && !ids.is_empty() {
                 self.detach(group, &ids, Replacement::None).await?;
             }
-            wait.pause(format!("pool `{}`: instances left in `{}`: {}", group.pool, group.zone, group.machines.len())).await?;
+            wait.pause(format!(
+                "pool `{}`: instances left in `{}`: {}",
+                group.pool,
+                group.zone,
+                group.machines.len()
+            ))
+            .await?;
         }
     }
 
     /// Drains a detached machine, terminates it, and deletes its Kubernetes node.
     pub(crate) async fn delete_node(&self, machine: &GroupMachine) -> Result<(), Diagnostics> {
-        tracing::info!(pool = machine.pool, instance = machine.id, "draining the node to delete it");
-        let nodes = self.operation.list_kubernetes_nodes().await.map_err(lifecycle_error)?;
+        tracing::info!(
+            pool = machine.pool,
+            instance = machine.id,
+            "draining the node to delete it"
+        );
+        let nodes = self
+            .operation
+            .list_kubernetes_nodes()
+            .await
+            .map_err(lifecycle_error)?;
         let mut drained = None;
         if let Some(node) = launched_node(machine, &nodes)
-            && let Drained::Empty { uid } | Drained::Dead { uid, .. } =
-                self.operation.drain(&node.name).await.map_err(lifecycle_error)?
+            && let Drained::Empty { uid } | Drained::Dead { uid, .. } = self
+                .operation
+                .drain(&node.name)
+                .await
+                .map_err(lifecycle_error)?
         {
             drained = Some((&node.name, uid));
         }
-        let terminated = self.run.cloud().terminate_machines(std::slice::from_ref(&machine.id)).await;
-        let summary = format!("Cannot delete instance `{}` of pool `{}`", machine.id, machine.pool);
+        let terminated = self
+            .run
+            .cloud()
+            .terminate_machines(std::slice::from_ref(&machine.id))
+            .await;
+        let summary = format!(
+            "Cannot delete instance `{}` of pool `{}`",
+            machine.id, machine.pool
+        );
         terminated.map_err(|error| diagnostics::apply_error(&summary, &error))?;
         match drained {
-            Some((name, uid)) => self.operation.delete_kubernetes_node(name, &uid).await.map_err(lifecycle_error),
+            Some((name, uid)) => self
+                .operation
+                .delete_kubernetes_node(name, &uid)
+                .await
+                .map_err(lifecycle_error),
             None => Ok(()),
         }
     }
 }
 
-/// Fails if a pool got fewer new nodes than it has detached. The cluster autoscaler shrinks a group whose instances do not launch
-/// or register (`DeleteInstances` in `cloudprovider/aws/auto_scaling_groups.go` in kubernetes/autoscaler), and then the group
-/// looks complete.
-fn check_replacements(pool: &str, replaced: &[String], before: &Groups, after: &Groups) -> Result<(), Diagnostics> {
+/// Fails if a pool got fewer new nodes than it has detached. The cluster autoscaler shrinks a group
+/// whose instances do not launch or register (`DeleteInstances` in
+/// `cloudprovider/aws/auto_scaling_groups.go` in kubernetes/autoscaler), and then the group looks
+/// complete.
+fn check_replacements(
+    pool: &str,
+    replaced: &[String],
+    before: &Groups,
+    after: &Groups,
+) -> Result<(), Diagnostics> {
     let ids = |groups: &Groups| -> BTreeSet<String> {
-        groups.of_pool(pool).flat_map(|group| &group.machines).map(|machine| machine.id.clone()).collect()
+        groups
+            .of_pool(pool)
+            .flat_map(|group| &group.machines)
+            .map(|machine| machine.id.clone())
+            .collect()
     };
     let launched = ids(after).difference(&ids(before)).count();
-    if launched >= after.detached.iter().filter(|machine| replaced.contains(&machine.id)).count() {
+    if launched
+        >= after
+            .detached
+            .iter()
+            .filter(|machine| replaced.contains(&machine.id))
+            .count()
+    {
         return Ok(());
     }
-    Err(Diagnostic::error(format!("Pool `{pool}` shrank before its new nodes were ready"))
-        .detail(
-            "The old nodes still run. The cluster autoscaler shrinks a group whose instances do not launch or do not register. Check its log and \
-             the activity history of the pool's groups. Fix the cause first, because the next apply drains the nodes that this one \
-             has detached.",
-        )
-        .into())
+    Err(Diagnostic::error(format!(
+        "Pool `{pool}` shrank before its new nodes were ready"
+    ))
+    .detail(
+        "The old nodes still run. The cluster autoscaler shrinks a group whose instances do \
+         not launch or do not register. Check its log and the activity history of the pool's \
+         groups. Fix the cause first, because the next apply drains the nodes that this one \
+         has detached.",
+    )
+    .into())
 }

@@ -15,7 +15,8 @@ use crate::cluster::execute::errors::lifecycle_error;
 use crate::cluster::spec::groups::is_outdated;
 use crate::diagnostics;
 
-/// After this many failed launches in a row, the apply stops. A single one can be bad luck, or older than the apply.
+/// After this many failed launches in a row, the apply stops. A single one can be bad luck, or
+/// older than the apply.
 const MAX_FAILED_LAUNCHES: usize = 3;
 
 const FIRST_PAUSE: Duration = Duration::from_millis(300);
@@ -31,7 +32,12 @@ pub(crate) struct Wait<'a> {
 
 impl<'a> Wait<'a> {
     pub(crate) fn new(groups: &'a PoolGroups<'a>, step: &'static str) -> Self {
-        Self { groups, step, started: Instant::now(), status: String::new() }
+        Self {
+            groups,
+            step,
+            started: Instant::now(),
+            status: String::new(),
+        }
     }
 
     /// Sleeps until the next check. `status` is the reason.
@@ -41,7 +47,11 @@ impl<'a> Wait<'a> {
         let pause = (elapsed / 10).clamp(FIRST_PAUSE, LONGEST_PAUSE);
         // In time, so that this error is shown and not that of the whole apply.
         if Instant::now() + pause * 2 >= operation.deadline {
-            return Err(lifecycle_error(lifecycle::Error::Timeout { step: self.step, elapsed, status }));
+            return Err(lifecycle_error(lifecycle::Error::Timeout {
+                step: self.step,
+                elapsed,
+                status,
+            }));
         }
         if status != self.status {
             (operation.progress)(&format!("{}: {status}", self.step));
@@ -53,15 +63,19 @@ impl<'a> Wait<'a> {
 }
 
 impl PoolGroups<'_> {
-    /// Waits until each planned group of a pool has all its nodes, and they are ready. Each check starts anew, because nodes can
-    /// be interrupted at any time. Outdated nodes that are not ready are detached, so that others replace them. Returns the
-    /// groups of the last check.
+    /// Waits until each planned group of a pool has all its nodes, and they are ready. Each check
+    /// starts anew, because nodes can be interrupted at any time. Outdated nodes that are not ready
+    /// are detached, so that others replace them. Returns the groups of the last check.
     pub(crate) async fn wait_for_nodes(&self, pool: &str) -> Result<Groups, Diagnostics> {
         let mut wait = Wait::new(self, "Waiting for the nodes of a pool");
         let mut failures: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
         loop {
             let groups = self.run.groups().await?;
-            let nodes = self.operation.list_kubernetes_nodes().await.map_err(lifecycle_error)?;
+            let nodes = self
+                .operation
+                .list_kubernetes_nodes()
+                .await
+                .map_err(lifecycle_error)?;
             let mut problems = Vec::new();
             for spec in &self.specs {
                 let zone = &spec.machine.zone;
@@ -71,14 +85,22 @@ impl PoolGroups<'_> {
                 };
                 let desired = group.desired.max(spec.size.min) as usize;
                 if group.machines.len() < desired {
-                    if let Some(cause) = self.check_launches(group, failures.entry(zone.clone()).or_default()).await? {
+                    if let Some(cause) = self
+                        .check_launches(group, failures.entry(zone.clone()).or_default())
+                        .await?
+                    {
                         // First, so that the error at the deadline has it.
                         problems.insert(0, cause);
                     }
-                    problems.push(format!("{} of {desired} instances run in `{zone}`", group.machines.len()));
+                    problems.push(format!(
+                        "{} of {desired} instances run in `{zone}`",
+                        group.machines.len()
+                    ));
                 }
                 if group.detaching > 0 {
-                    problems.push(format!("an instance in `{zone}` is leaving the ingress load balancer"));
+                    problems.push(format!(
+                        "an instance in `{zone}` is leaving the ingress load balancer"
+                    ));
                 }
                 problems.extend(self.check_nodes(spec, group, &nodes).await?);
             }
@@ -86,11 +108,13 @@ impl PoolGroups<'_> {
                 return Ok(groups);
             }
             problems.truncate(3);
-            wait.pause(format!("pool `{pool}`: {}", problems.join("; "))).await?;
+            wait.pause(format!("pool `{pool}`: {}", problems.join("; ")))
+                .await?;
         }
     }
 
-    /// Returns a sentence for each node that is not ready, and detaches the outdated ones among them.
+    /// Returns a sentence for each node that is not ready, and detaches the outdated ones among
+    /// them.
     async fn check_nodes(
         &self,
         spec: &GroupSpec,
@@ -100,25 +124,50 @@ impl PoolGroups<'_> {
         let problem = |machine: &GroupMachine| match launched_node(machine, nodes) {
             _ if !machine.is_in_service => Some("is starting"),
             None => Some("is not registered"),
-            Some(node) if !node.ready && self.readiness == NodeReadiness::Ready => Some("is not ready"),
+            Some(node) if !node.ready && self.readiness == NodeReadiness::Ready => {
+                Some("is not ready")
+            }
             Some(node) if node.uninitialized => Some("waits for the cloud controller manager"),
             Some(_) => None,
         };
-        let unready: Vec<(&GroupMachine, &str)> = group.machines.iter().filter_map(|it| Some((it, problem(it)?))).collect();
-        let broken = unready.iter().filter(|(it, _)| it.is_in_service && is_outdated(it, &spec.revision, &spec.machine_types));
+        let unready: Vec<(&GroupMachine, &str)> = group
+            .machines
+            .iter()
+            .filter_map(|it| Some((it, problem(it)?)))
+            .collect();
+        let broken = unready.iter().filter(|(it, _)| {
+            it.is_in_service && is_outdated(it, &spec.revision, &spec.machine_types)
+        });
         let broken: Vec<String> = broken.map(|(machine, _)| machine.id.clone()).collect();
         if !broken.is_empty() {
             self.detach(group, &broken, Replacement::Launch).await?;
         }
-        Ok(unready.iter().map(|(machine, problem)| format!("`{}` {problem}", machine.id)).collect())
+        Ok(unready
+            .iter()
+            .map(|(machine, problem)| format!("`{}` {problem}", machine.id))
+            .collect())
     }
 
-    /// Fails if a group keeps failing to launch instances. `failures` are the IDs of its attempts since the last success.
-    /// Temporary failures do not count: it returns their cause.
-    async fn check_launches(&self, group: &Group, failures: &mut BTreeSet<String>) -> Result<Option<String>, Diagnostics> {
-        let summary = format!("Cannot launch the nodes of pool `{}` in `{}`", group.pool, group.zone);
-        let failed = |error: &clouds::Error| Diagnostics::from(diagnostics::apply_error(&summary, error));
-        let Some(failure) = self.run.cloud().launch_failure(group).await.map_err(|error| failed(&error))? else {
+    /// Fails if a group keeps failing to launch instances. `failures` are the IDs of its attempts
+    /// since the last success. Temporary failures do not count: it returns their cause.
+    async fn check_launches(
+        &self,
+        group: &Group,
+        failures: &mut BTreeSet<String>,
+    ) -> Result<Option<String>, Diagnostics> {
+        let summary = format!(
+            "Cannot launch the nodes of pool `{}` in `{}`",
+            group.pool, group.zone
+        );
+        let failed =
+            |error: &clouds::Error| Diagnostics::from(diagnostics::apply_error(&summary, error));
+        let Some(failure) = self
+            .run
+            .cloud()
+            .launch_failure(group)
+            .await
+            .map_err(|error| failed(&error))?
+        else {
             failures.clear();
             return Ok(None);
         };
@@ -128,6 +177,10 @@ impl PoolGroups<'_> {
         if failures.insert(failure.id) {
             tracing::warn!(group = group.id, error = %failure.error, "cannot launch an instance");
         }
-        if failures.len() >= MAX_FAILED_LAUNCHES { Err(failed(&failure.error)) } else { Ok(None) }
+        if failures.len() >= MAX_FAILED_LAUNCHES {
+            Err(failed(&failure.error))
+        } else {
+            Ok(None)
+        }
     }
 }

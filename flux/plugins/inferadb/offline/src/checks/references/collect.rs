@@ -19,7 +19,10 @@ pub(super) struct Reference {
 
 /// Returns the references that must name an existing object.
 pub(super) fn collect(object: &Object) -> Vec<Reference> {
-    let mut collector = Collector { object, references: Vec::new() };
+    let mut collector = Collector {
+        object,
+        references: Vec::new(),
+    };
     match (object.group(), object.kind()) {
         (group, _) if group.ends_with("toolkit.fluxcd.io") => collector.add_flux_references(),
         (FLUX_GENERATOR_GROUP, "ArtifactGenerator") => collector.add_generator_sources(),
@@ -27,9 +30,13 @@ pub(super) fn collect(object: &Object) -> Vec<Reference> {
         ("gateway.networking.k8s.io", kind) if kind.ends_with("Route") => collector.add_gateways(),
         ("", "PersistentVolumeClaim") => collector.add_storage_class("spec.storageClassName"),
         ("apps", "StatefulSet") => {
-            let claims = object.0["spec"]["volumeClaimTemplates"].as_array().map_or(0, Vec::len);
+            let claims = object.0["spec"]["volumeClaimTemplates"]
+                .as_array()
+                .map_or(0, Vec::len);
             for index in 0..claims {
-                collector.add_storage_class(&format!("spec.volumeClaimTemplates.{index}.spec.storageClassName"));
+                collector.add_storage_class(&format!(
+                    "spec.volumeClaimTemplates.{index}.spec.storageClassName"
+                ));
             }
         }
         _ => {}
@@ -40,7 +47,8 @@ pub(super) fn collect(object: &Object) -> Vec<Reference> {
     collector.references
 }
 
-/// Returns the other namespaces that a Flux object refers to, with their fields. `sourceRef` and `chartRef` are in [`collect`].
+/// Returns the other namespaces that a Flux object refers to, with their fields. `sourceRef` and
+/// `chartRef` are in [`collect`].
 pub(super) fn other_namespaces(object: &Object) -> Vec<(&str, Vec<PathSegment>)> {
     let field = match (object.group(), object.kind()) {
         ("notification.toolkit.fluxcd.io", "Alert") => "spec.eventSources",
@@ -49,17 +57,25 @@ pub(super) fn other_namespaces(object: &Object) -> Vec<(&str, Vec<PathSegment>)>
         _ => return Vec::new(),
     };
     let paths = match value_at(&object.0, &parse_path(field)).as_array() {
-        Some(items) => (0..items.len()).map(|index| parse_path(&format!("{field}.{index}.namespace"))).collect(),
+        Some(items) => (0..items.len())
+            .map(|index| parse_path(&format!("{field}.{index}.namespace")))
+            .collect(),
         None => vec![parse_path(&format!("{field}.namespace"))],
     };
-    let namespaces = paths.into_iter().filter_map(|path| Some((value_at(&object.0, &path).as_str()?, path)));
-    namespaces.filter(|(namespace, _)| !["", object.namespace()].contains(namespace)).collect()
+    let namespaces = paths
+        .into_iter()
+        .filter_map(|path| Some((value_at(&object.0, &path).as_str()?, path)));
+    namespaces
+        .filter(|(namespace, _)| !["", object.namespace()].contains(namespace))
+        .collect()
 }
 
 fn pod_spec_path(object: &Object) -> Option<&'static str> {
     match (object.group(), object.kind()) {
         ("", "Pod") => Some("spec"),
-        ("apps", "Deployment" | "StatefulSet" | "DaemonSet" | "ReplicaSet") | ("batch", "Job") => Some("spec.template.spec"),
+        ("apps", "Deployment" | "StatefulSet" | "DaemonSet" | "ReplicaSet") | ("batch", "Job") => {
+            Some("spec.template.spec")
+        }
         ("batch", "CronJob") => Some("spec.jobTemplate.spec.template.spec"),
         _ => None,
     }
@@ -95,33 +111,71 @@ impl<'o> Collector<'o> {
 
     fn add_storage_class(&mut self, path: &str) {
         let kind = ("storage.k8s.io", "StorageClass");
-        self.add(ReferenceType::StorageClass, kind, "", self.at(path), parse_path(path));
+        self.add(
+            ReferenceType::StorageClass,
+            kind,
+            "",
+            self.at(path),
+            parse_path(path),
+        );
     }
 
     fn add_service_account(&mut self, path: &str) {
         let kind = ("", "ServiceAccount");
-        self.add(ReferenceType::ServiceAccount, kind, self.object.namespace(), self.at(path), parse_path(path));
+        self.add(
+            ReferenceType::ServiceAccount,
+            kind,
+            self.object.namespace(),
+            self.at(path),
+            parse_path(path),
+        );
     }
 
     fn add_issuer(&mut self) {
         let reference = self.at("spec.issuerRef");
         let kind = reference["kind"].as_str().unwrap_or("Issuer");
         let group = reference["group"].as_str().unwrap_or("cert-manager.io");
-        let namespace = if kind == "ClusterIssuer" { "" } else { self.object.namespace() };
+        let namespace = if kind == "ClusterIssuer" {
+            ""
+        } else {
+            self.object.namespace()
+        };
         // External issuers belong to other controllers.
         if group == "cert-manager.io" {
             let path = parse_path("spec.issuerRef.name");
-            self.add(ReferenceType::Issuer, (group, kind), namespace, &reference["name"], path);
+            self.add(
+                ReferenceType::Issuer,
+                (group, kind),
+                namespace,
+                &reference["name"],
+                path,
+            );
         }
     }
 
     fn add_gateways(&mut self) {
-        for (index, parent) in self.at("spec.parentRefs").as_array().into_iter().flatten().enumerate() {
-            let group = parent["group"].as_str().unwrap_or("gateway.networking.k8s.io");
+        for (index, parent) in self
+            .at("spec.parentRefs")
+            .as_array()
+            .into_iter()
+            .flatten()
+            .enumerate()
+        {
+            let group = parent["group"]
+                .as_str()
+                .unwrap_or("gateway.networking.k8s.io");
             let kind = parent["kind"].as_str().unwrap_or("Gateway");
-            let namespace = parent["namespace"].as_str().unwrap_or(self.object.namespace());
+            let namespace = parent["namespace"]
+                .as_str()
+                .unwrap_or(self.object.namespace());
             let path = parse_path(&format!("spec.parentRefs.{index}.name"));
-            self.add(ReferenceType::Gateway, (group, kind), namespace, &parent["name"], path);
+            self.add(
+                ReferenceType::Gateway,
+                (group, kind),
+                namespace,
+                &parent["name"],
+                path,
+            );
         }
     }
 
@@ -132,15 +186,39 @@ impl<'o> Collector<'o> {
             let items = self.at(path).as_array().into_iter().flatten().enumerate();
             for (index, item) in items.filter(|(_, item)| item["optional"] != true) {
                 let kind = item["kind"].as_str().unwrap_or_default();
-                let reference_type = if kind == "Secret" { ReferenceType::Secret } else { ReferenceType::ConfigMap };
-                self.add(reference_type, ("", kind), own_namespace, &item["name"], parse_path(&format!("{path}.{index}.name")));
+                let reference_type = if kind == "Secret" {
+                    ReferenceType::Secret
+                } else {
+                    ReferenceType::ConfigMap
+                };
+                self.add(
+                    reference_type,
+                    ("", kind),
+                    own_namespace,
+                    &item["name"],
+                    parse_path(&format!("{path}.{index}.name")),
+                );
             }
         }
-        for (index, check) in self.at("spec.healthChecks").as_array().into_iter().flatten().enumerate() {
+        for (index, check) in self
+            .at("spec.healthChecks")
+            .as_array()
+            .into_iter()
+            .flatten()
+            .enumerate()
+        {
             let text = |key: &str| check[key].as_str().unwrap_or_default();
-            let group = text("apiVersion").split_once('/').map_or("", |(group, _)| group);
+            let group = text("apiVersion")
+                .split_once('/')
+                .map_or("", |(group, _)| group);
             let path = parse_path(&format!("spec.healthChecks.{index}.name"));
-            self.add(ReferenceType::HealthCheck, (group, text("kind")), text("namespace"), &check["name"], path);
+            self.add(
+                ReferenceType::HealthCheck,
+                (group, text("kind")),
+                text("namespace"),
+                &check["name"],
+                path,
+            );
         }
         // With `kubeConfig`, the account is in the other cluster.
         if !self.at("spec.kubeConfig").is_object() {
@@ -148,42 +226,101 @@ impl<'o> Collector<'o> {
         }
         // These fields are at different depths, depending on the kind.
         let mut secrets: Vec<(Vec<PathSegment>, &Value)> = Vec::new();
-        visit_values(self.at("spec"), &mut parse_path("spec"), &mut |path, value| {
-            let is_chart_value = path.get(1) == Some(&PathSegment::Key("values".to_owned()));
-            if let Some(PathSegment::Key(key)) = path.last()
-                && !is_chart_value
-                && matches!(key.as_str(), "secretRef" | "certSecretRef" | "proxySecretRef")
-            {
-                secrets.push(([path, &[PathSegment::Key("name".to_owned())]].concat(), &value["name"]));
-            }
-        });
+        visit_values(
+            self.at("spec"),
+            &mut parse_path("spec"),
+            &mut |path, value| {
+                let is_chart_value = path.get(1) == Some(&PathSegment::Key("values".to_owned()));
+                if let Some(PathSegment::Key(key)) = path.last()
+                    && !is_chart_value
+                    && matches!(
+                        key.as_str(),
+                        "secretRef" | "certSecretRef" | "proxySecretRef"
+                    )
+                {
+                    secrets.push((
+                        [path, &[PathSegment::Key("name".to_owned())]].concat(),
+                        &value["name"],
+                    ));
+                }
+            },
+        );
         for (path, name) in secrets {
-            self.add(ReferenceType::Secret, ("", "Secret"), own_namespace, name, path);
+            self.add(
+                ReferenceType::Secret,
+                ("", "Secret"),
+                own_namespace,
+                name,
+                path,
+            );
         }
     }
 
     fn add_generator_sources(&mut self) {
-        for (index, source) in self.at("spec.sources").as_array().into_iter().flatten().enumerate() {
-            let kind = (FLUX_SOURCE_GROUP, source["kind"].as_str().unwrap_or_default());
-            let namespace = source["namespace"].as_str().unwrap_or(self.object.namespace());
-            self.add(ReferenceType::Source, kind, namespace, &source["name"], parse_path(&format!("spec.sources.{index}.name")));
+        for (index, source) in self
+            .at("spec.sources")
+            .as_array()
+            .into_iter()
+            .flatten()
+            .enumerate()
+        {
+            let kind = (
+                FLUX_SOURCE_GROUP,
+                source["kind"].as_str().unwrap_or_default(),
+            );
+            let namespace = source["namespace"]
+                .as_str()
+                .unwrap_or(self.object.namespace());
+            self.add(
+                ReferenceType::Source,
+                kind,
+                namespace,
+                &source["name"],
+                parse_path(&format!("spec.sources.{index}.name")),
+            );
         }
     }
 
     fn add_flux_sources(&mut self) {
-        for (index, include) in self.at("spec.include").as_array().into_iter().flatten().enumerate() {
+        for (index, include) in self
+            .at("spec.include")
+            .as_array()
+            .into_iter()
+            .flatten()
+            .enumerate()
+        {
             let kind = (FLUX_SOURCE_GROUP, "GitRepository");
             let path = parse_path(&format!("spec.include.{index}.repository.name"));
-            self.add(ReferenceType::Source, kind, self.object.namespace(), &include["repository"]["name"], path);
+            self.add(
+                ReferenceType::Source,
+                kind,
+                self.object.namespace(),
+                &include["repository"]["name"],
+                path,
+            );
         }
-        let is_automation = self.object.is("image.toolkit.fluxcd.io", "ImageUpdateAutomation");
-        for path in ["spec.sourceRef", "spec.chart.spec.sourceRef", "spec.chartRef"] {
+        let is_automation = self
+            .object
+            .is("image.toolkit.fluxcd.io", "ImageUpdateAutomation");
+        for path in [
+            "spec.sourceRef",
+            "spec.chart.spec.sourceRef",
+            "spec.chartRef",
+        ] {
             let reference = self.at(path);
             if reference.is_object() && !is_automation || reference["kind"] == "GitRepository" {
-                let namespace = reference["namespace"].as_str().unwrap_or(self.object.namespace());
+                let namespace = reference["namespace"]
+                    .as_str()
+                    .unwrap_or(self.object.namespace());
                 let kind = reference["kind"].as_str().unwrap_or_default();
                 let path = parse_path(&format!("{path}.name"));
-                self.add(ReferenceType::Source, (FLUX_SOURCE_GROUP, kind), namespace, &reference["name"], path);
+                self.add(
+                    ReferenceType::Source,
+                    (FLUX_SOURCE_GROUP, kind),
+                    namespace,
+                    &reference["name"],
+                    path,
+                );
             }
         }
     }
@@ -194,15 +331,29 @@ impl<'o> Collector<'o> {
         self.add_service_account(&format!("{path}.serviceAccountName"));
         let priority_class = parse_path(&format!("{path}.priorityClassName"));
         let kind = ("scheduling.k8s.io", "PriorityClass");
-        self.add(ReferenceType::PriorityClass, kind, "", &pod["priorityClassName"], priority_class);
+        self.add(
+            ReferenceType::PriorityClass,
+            kind,
+            "",
+            &pod["priorityClassName"],
+            priority_class,
+        );
         let mut references: Vec<(ReferenceType, &str, Vec<PathSegment>, &Value)> = Vec::new();
         visit_values(pod, &mut parse_path(path), &mut |path, value| {
-            let Some(PathSegment::Key(key)) = path.last() else { return };
+            let Some(PathSegment::Key(key)) = path.last() else {
+                return;
+            };
             let (reference_type, kind, field) = match key.as_str() {
-                "secret" if value["secretName"].is_string() => (ReferenceType::Secret, "Secret", "secretName"),
+                "secret" if value["secretName"].is_string() => {
+                    (ReferenceType::Secret, "Secret", "secretName")
+                }
                 // In a projected volume, `secret` has a `name`.
-                "secretRef" | "secretKeyRef" | "secret" => (ReferenceType::Secret, "Secret", "name"),
-                "configMapRef" | "configMapKeyRef" | "configMap" => (ReferenceType::ConfigMap, "ConfigMap", "name"),
+                "secretRef" | "secretKeyRef" | "secret" => {
+                    (ReferenceType::Secret, "Secret", "name")
+                }
+                "configMapRef" | "configMapKeyRef" | "configMap" => {
+                    (ReferenceType::ConfigMap, "ConfigMap", "name")
+                }
                 _ => return,
             };
             if value["optional"] != true {
@@ -210,7 +361,12 @@ impl<'o> Collector<'o> {
                 references.push((reference_type, kind, path, &value[field]));
             }
         });
-        for (index, item) in pod["imagePullSecrets"].as_array().into_iter().flatten().enumerate() {
+        for (index, item) in pod["imagePullSecrets"]
+            .as_array()
+            .into_iter()
+            .flatten()
+            .enumerate()
+        {
             let path = parse_path(&format!("{path}.imagePullSecrets.{index}.name"));
             references.push((ReferenceType::Secret, "Secret", path, &item["name"]));
         }

@@ -24,14 +24,32 @@ impl ExistingObjects {
                 existing.add(FLUX_SOURCE_GROUP, kind, namespace, name);
             }
         }
-        let roots = cluster.kustomizations.iter().filter(|applier| applier.parent.is_none()).map(|root| &root.object);
+        let roots = cluster
+            .kustomizations
+            .iter()
+            .filter(|applier| applier.parent.is_none())
+            .map(|root| &root.object);
         for root in roots.clone() {
             // Created with the root Kustomization, by Flux Operator or `flux bootstrap`.
-            let ObjectId { group, kind, namespace, name } = source_id(root);
+            let ObjectId {
+                group,
+                kind,
+                namespace,
+                name,
+            } = source_id(root);
             existing.add(&group, &kind, &namespace, &name);
         }
-        for object in subjects(cluster).map(|subject| subject.object).chain(roots).chain(&context.external.objects) {
-            existing.add(object.group(), object.kind(), object.namespace(), object.name());
+        for object in subjects(cluster)
+            .map(|subject| subject.object)
+            .chain(roots)
+            .chain(&context.external.objects)
+        {
+            existing.add(
+                object.group(),
+                object.kind(),
+                object.namespace(),
+                object.name(),
+            );
             existing.created.add(object);
             if object.is("", "PersistentVolume") {
                 // A claim can bind to it without a StorageClass of that name.
@@ -39,7 +57,9 @@ impl ExistingObjects {
                     "storage.k8s.io",
                     "StorageClass",
                     "",
-                    object.0["spec"]["storageClassName"].as_str().unwrap_or_default(),
+                    object.0["spec"]["storageClassName"]
+                        .as_str()
+                        .unwrap_or_default(),
                 );
             }
         }
@@ -50,14 +70,34 @@ impl ExistingObjects {
     }
 
     fn add(&mut self, group: &str, kind: &str, namespace: &str, name: &str) {
-        self.objects.insert((group.to_owned(), kind.to_owned(), namespace.to_owned(), name.to_owned()));
+        self.objects.insert((
+            group.to_owned(),
+            kind.to_owned(),
+            namespace.to_owned(),
+            name.to_owned(),
+        ));
     }
 
     pub(super) fn contains(&self, reference: &Reference) -> bool {
-        let Reference { group, kind, namespace, name, .. } = reference;
-        let is_in = |namespace: &str| self.objects.contains(&(group.clone(), kind.clone(), namespace.to_owned(), name.clone()));
-        let is_in_every_namespace =
-            matches!((kind.as_str(), name.as_str()), ("ServiceAccount", "default") | ("ConfigMap", "kube-root-ca.crt"));
+        let Reference {
+            group,
+            kind,
+            namespace,
+            name,
+            ..
+        } = reference;
+        let is_in = |namespace: &str| {
+            self.objects.contains(&(
+                group.clone(),
+                kind.clone(),
+                namespace.to_owned(),
+                name.clone(),
+            ))
+        };
+        let is_in_every_namespace = matches!(
+            (kind.as_str(), name.as_str()),
+            ("ServiceAccount", "default") | ("ConfigMap", "kube-root-ca.crt")
+        );
         is_in(namespace)
             || (group.is_empty() && (is_in_every_namespace || self.created.contains(kind, namespace, name)))
             // Clients ignore the namespace of a cluster-scoped object.

@@ -45,9 +45,18 @@ impl ReferenceType {
 pub(super) type MissingReferences<'c> = Vec<(ReferenceType, Violation<'c>)>;
 
 /// Returns the references of one type whose object does not exist.
-pub(super) fn find_missing<'c>(checker: &Checker<'c>, reference_type: ReferenceType) -> Vec<Violation<'c>> {
-    let missing = checker.missing_references.get_or_init(|| find_all_missing(checker));
-    missing.iter().filter(|(one, _)| *one == reference_type).map(|(_, violation)| violation.clone()).collect()
+pub(super) fn find_missing<'c>(
+    checker: &Checker<'c>,
+    reference_type: ReferenceType,
+) -> Vec<Violation<'c>> {
+    let missing = checker
+        .missing_references
+        .get_or_init(|| find_all_missing(checker));
+    missing
+        .iter()
+        .filter(|(one, _)| *one == reference_type)
+        .map(|(_, violation)| violation.clone())
+        .collect()
 }
 
 fn find_all_missing<'c>(checker: &Checker<'c>) -> MissingReferences<'c> {
@@ -55,17 +64,26 @@ fn find_all_missing<'c>(checker: &Checker<'c>) -> MissingReferences<'c> {
     for cluster in checker.context.clusters {
         let existing = ExistingObjects::of(cluster, checker.context);
         for subject in subjects(cluster) {
-            for (namespace, path) in
-                other_namespaces(subject.object).into_iter().filter(|_| cluster.flux.forbids_other_namespaces)
+            for (namespace, path) in other_namespaces(subject.object)
+                .into_iter()
+                .filter(|_| cluster.flux.forbids_other_namespaces)
             {
                 let message = format!(
-                    "refers to the namespace `{namespace}`, and this cluster forbids such references. Use an object in the same namespace."
+                    "refers to the namespace `{namespace}`, and this cluster forbids such \
+                     references. Use an object in the same namespace."
                 );
-                missing.push((ReferenceType::Source, checker.violation(subject, &path, message)));
+                missing.push((
+                    ReferenceType::Source,
+                    checker.violation(subject, &path, message),
+                ));
             }
-            for reference in collect(subject.object).into_iter().filter(|reference| !reference.name.is_empty()) {
+            for reference in collect(subject.object)
+                .into_iter()
+                .filter(|reference| !reference.name.is_empty())
+            {
                 missing.extend(
-                    check(checker, subject, &reference, &existing).map(|violation| (reference.reference_type, violation)),
+                    check(checker, subject, &reference, &existing)
+                        .map(|violation| (reference.reference_type, violation)),
                 );
             }
         }
@@ -79,14 +97,32 @@ fn check<'c>(
     reference: &Reference,
     existing: &ExistingObjects,
 ) -> Option<Violation<'c>> {
-    let Subject { cluster, object, .. } = subject;
-    let Reference { reference_type, kind, namespace, name, path, .. } = reference;
-    let id = if namespace.is_empty() { name.clone() } else { format!("{namespace}/{name}") };
+    let Subject {
+        cluster, object, ..
+    } = subject;
+    let Reference {
+        reference_type,
+        kind,
+        namespace,
+        name,
+        path,
+        ..
+    } = reference;
+    let id = if namespace.is_empty() {
+        name.clone()
+    } else {
+        format!("{namespace}/{name}")
+    };
     let is_source = *reference_type == ReferenceType::Source;
     // A Kustomization with such a source fails to build.
-    if is_source && cluster.flux.forbids_other_namespaces && namespace != object.namespace() && !object.is_flux_kustomization() {
+    if is_source
+        && cluster.flux.forbids_other_namespaces
+        && namespace != object.namespace()
+        && !object.is_flux_kustomization()
+    {
         let message = format!(
-            "{kind} `{id}` is in another namespace, and this cluster forbids such references. Use a source in the same namespace."
+            "{kind} `{id}` is in another namespace, and this cluster forbids such references. \
+             Use a source in the same namespace."
         );
         return Some(checker.violation(subject, path, message));
     }
@@ -97,26 +133,53 @@ fn check<'c>(
         return None;
     }
     if name.contains(PLACEHOLDER)
-        && cluster.appliers().flat_map(Applier::gaps).any(|gap| matches!(gap, Error::UnknownSecret { .. }))
+        && cluster
+            .appliers()
+            .flat_map(Applier::gaps)
+            .any(|gap| matches!(gap, Error::UnknownSecret { .. }))
     {
-        checker.not_checked(reference_type.rule(), cluster, object, format!("only the cluster knows the name of a {kind}"));
+        checker.not_checked(
+            reference_type.rule(),
+            cluster,
+            object,
+            format!("only the cluster knows the name of a {kind}"),
+        );
         return None;
     }
     let message = format!(
-        "{kind} `{id}` does not exist. Correct the name. If the object is created outside this repository, pass its manifest with `--vars FILE`."
+        "{kind} `{id}` does not exist. Correct the name. If the object is created outside this \
+         repository, pass its manifest with `--vars FILE`."
     );
-    Some(checker.violation(subject, path, message).unless(unknown_origin(cluster, is_source.then_some(object)).as_deref()))
+    Some(
+        checker
+            .violation(subject, path, message)
+            .unless(unknown_origin(cluster, is_source.then_some(object)).as_deref()),
+    )
 }
 
-/// Whether the build of a Kustomization has reported that the object is missing, or was given the variables that it would have.
+/// Whether the build of a Kustomization has reported that the object is missing, or was given the
+/// variables that it would have.
 fn is_settled_by_build(checker: &Checker<'_>, subject: Subject<'_>, reference: &Reference) -> bool {
-    let Some(applier) = subject.cluster.kustomizations.iter().find(|applier| applier.object.id() == subject.object.id()) else {
+    let Some(applier) = subject
+        .cluster
+        .kustomizations
+        .iter()
+        .find(|applier| applier.object.id() == subject.object.id())
+    else {
         return false;
     };
-    let is_for_variables = reference.path.starts_with(&parse_path("spec.postBuild.substituteFrom"));
+    let is_for_variables = reference
+        .path
+        .starts_with(&parse_path("spec.postBuild.substituteFrom"));
     match &applier.outcome {
         Ok(built) => {
-            is_for_variables && checker.context.external.variables.iter().any(|(name, _)| built.used_variables.contains(name))
+            is_for_variables
+                && checker
+                    .context
+                    .external
+                    .variables
+                    .iter()
+                    .any(|(name, _)| built.used_variables.contains(name))
         }
         Err(Error::NoSource(_)) => reference.reference_type == ReferenceType::Source,
         Err(Error::NoVariables { name, .. }) => is_for_variables && *name == reference.name,

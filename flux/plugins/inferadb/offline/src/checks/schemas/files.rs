@@ -13,7 +13,13 @@ use crate::error::{Error, Result};
 use crate::object::Object;
 
 /// The placeholders of a location.
-const PLACEHOLDERS: [&str; 5] = ["Group", "ResourceKind", "ResourceAPIVersion", "KindSuffix", "StrictSuffix"];
+const PLACEHOLDERS: [&str; 5] = [
+    "Group",
+    "ResourceKind",
+    "ResourceAPIVersion",
+    "KindSuffix",
+    "StrictSuffix",
+];
 /// Represents any kind.
 const ANY_KIND: &str = "<kind>";
 
@@ -24,14 +30,22 @@ pub(crate) struct JsonSchemas {
 }
 
 impl JsonSchemas {
-    /// Uses the schemas at `--schema-location`, and then those in folders with a subfolder for each group.
+    /// Uses the schemas at `--schema-location`, and then those in folders with a subfolder for each
+    /// group.
     pub(crate) fn new(locations: &[String], folders: &[PathBuf]) -> Result<Self> {
         for location in locations {
-            check_location(location).map_err(|why| Error::Usage(format!("invalid `--schema-location {location}`: {why}")))?;
+            check_location(location).map_err(|why| {
+                Error::Usage(format!("invalid `--schema-location {location}`: {why}"))
+            })?;
         }
         let file = "{{.Group}}/{{.ResourceKind}}_{{.ResourceAPIVersion}}.json";
-        let folders = folders.iter().map(|folder| folder.join(file).display().to_string());
-        Ok(JsonSchemas { locations: locations.iter().cloned().chain(folders).collect(), parsed: RefCell::default() })
+        let folders = folders
+            .iter()
+            .map(|folder| folder.join(file).display().to_string());
+        Ok(JsonSchemas {
+            locations: locations.iter().cloned().chain(folders).collect(),
+            parsed: RefCell::default(),
+        })
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -41,14 +55,20 @@ impl JsonSchemas {
     /// Returns the schema of an object's kind and API version.
     pub(super) fn find(&self, object: &Object) -> Result<Option<Rc<Validator>>> {
         for location in &self.locations {
-            let Some(path) = resolve(location, object, object.kind()).map(PathBuf::from) else { continue };
+            let Some(path) = resolve(location, object, object.kind()).map(PathBuf::from) else {
+                continue;
+            };
             if let Some(schema) = self.parsed.borrow().get(&path) {
                 match schema {
                     Some(schema) => return Ok(Some(Rc::clone(schema))),
                     None => continue,
                 }
             }
-            let schema = if path.is_file() { Some(Rc::new(read_schema(&path)?)) } else { None };
+            let schema = if path.is_file() {
+                Some(Rc::new(read_schema(&path)?))
+            } else {
+                None
+            };
             self.parsed.borrow_mut().insert(path, schema.clone());
             if schema.is_some() {
                 return Ok(schema);
@@ -59,43 +79,71 @@ impl JsonSchemas {
 
     /// Returns a kind with a similar name in the same group and version, in lower case.
     pub(super) fn find_similar_kind(&self, object: &Object) -> Option<String> {
-        let has_group = |location: &&String| location.contains(".Group") || location.contains(".KindSuffix");
-        self.locations.iter().filter(has_group).find_map(|location| {
-            let path = resolve(location, object, ANY_KIND)?;
-            let (folder, file) = path.rsplit_once('/').unwrap_or((".", &path));
-            let (prefix, suffix) = file.split_once(ANY_KIND)?;
-            let mut names: Vec<String> =
-                std::fs::read_dir(folder).ok()?.filter_map(|entry| entry.ok()?.file_name().into_string().ok()).collect();
-            names.sort();
-            let kinds = names.iter().filter_map(|name| name.strip_prefix(prefix)?.strip_suffix(suffix));
-            kinds.into_iter().find(|known| is_misspelled(object.kind(), known)).map(str::to_owned)
-        })
+        let has_group =
+            |location: &&String| location.contains(".Group") || location.contains(".KindSuffix");
+        self.locations
+            .iter()
+            .filter(has_group)
+            .find_map(|location| {
+                let path = resolve(location, object, ANY_KIND)?;
+                let (folder, file) = path.rsplit_once('/').unwrap_or((".", &path));
+                let (prefix, suffix) = file.split_once(ANY_KIND)?;
+                let mut names: Vec<String> = std::fs::read_dir(folder)
+                    .ok()?
+                    .filter_map(|entry| entry.ok()?.file_name().into_string().ok())
+                    .collect();
+                names.sort();
+                let kinds = names
+                    .iter()
+                    .filter_map(|name| name.strip_prefix(prefix)?.strip_suffix(suffix));
+                kinds
+                    .into_iter()
+                    .find(|known| is_misspelled(object.kind(), known))
+                    .map(str::to_owned)
+            })
     }
 }
 
 fn check_location(location: &str) -> std::result::Result<(), String> {
     if location.contains("://") {
-        return Err("URLs are not supported. Use a local path, or `flux inferadb schemas`.".to_owned());
+        return Err(
+            "URLs are not supported. Use a local path, or `flux inferadb schemas`.".to_owned(),
+        );
     }
     let Some((fixed, _)) = location.split_once("{{") else {
-        return Err(
-            "the path has no placeholder for the kind. Use `DIR/{{.Group}}/{{.ResourceKind}}_{{.ResourceAPIVersion}}.json`."
-                .to_owned(),
-        );
+        return Err("the path has no placeholder for the kind. Use \
+             `DIR/{{.Group}}/{{.ResourceKind}}_{{.ResourceAPIVersion}}.json`."
+            .to_owned());
     };
     let sample = Object(json!({"apiVersion": "v1", "kind": "Pod"}));
     if resolve(location, &sample, "pod").is_none_or(|path| path.contains("{{")) {
-        let placeholders: Vec<String> = PLACEHOLDERS.iter().map(|name| format!("`{{{{.{name}}}}}`")).collect();
-        return Err(format!("unknown placeholder. Use {}.", placeholders.join(", ")));
+        let placeholders: Vec<String> = PLACEHOLDERS
+            .iter()
+            .map(|name| format!("`{{{{.{name}}}}}`"))
+            .collect();
+        return Err(format!(
+            "unknown placeholder. Use {}.",
+            placeholders.join(", ")
+        ));
     }
-    let folder = fixed.rsplit_once('/').map_or(".", |(folder, _)| if folder.is_empty() { "/" } else { folder });
-    if Path::new(folder).is_dir() { Ok(()) } else { Err(format!("folder `{folder}` does not exist")) }
+    let folder = fixed.rsplit_once('/').map_or(
+        ".",
+        |(folder, _)| if folder.is_empty() { "/" } else { folder },
+    );
+    if Path::new(folder).is_dir() {
+        Ok(())
+    } else {
+        Err(format!("folder `{folder}` does not exist"))
+    }
 }
 
-/// Replaces the placeholders of a location as kubeconform does; the group of core kinds is `core`. Returns nothing if a group or
-/// kind would change the folder.
+/// Replaces the placeholders of a location as kubeconform does; the group of core kinds is `core`.
+/// Returns nothing if a group or kind would change the folder.
 fn resolve(location: &str, object: &Object, kind: &str) -> Option<String> {
-    let (group, version) = object.api_version().rsplit_once('/').unwrap_or(("core", object.api_version()));
+    let (group, version) = object
+        .api_version()
+        .rsplit_once('/')
+        .unwrap_or(("core", object.api_version()));
     let kind = kind.to_ascii_lowercase();
     let suffix = match object.group().split('.').next().unwrap_or_default() {
         "" => format!("-{version}"),
@@ -105,13 +153,18 @@ fn resolve(location: &str, object: &Object, kind: &str) -> Option<String> {
     let is_file_name = |value: &&str| !value.contains(['/', '\\', '\0']) && !value.contains("..");
     values.iter().all(is_file_name).then(|| {
         let location = location.replace("{{ ", "{{").replace(" }}", "}}");
-        let replace = |text: String, (name, value): (&str, &str)| text.replace(&format!("{{{{.{name}}}}}"), value);
+        let replace = |text: String, (name, value): (&str, &str)| {
+            text.replace(&format!("{{{{.{name}}}}}"), value)
+        };
         PLACEHOLDERS.into_iter().zip(values).fold(location, replace)
     })
 }
 
 fn read_schema(path: &Path) -> Result<Validator> {
-    let text = std::fs::read_to_string(path).map_err(|source| Error::Read { path: path.to_owned(), source })?;
+    let text = std::fs::read_to_string(path).map_err(|source| Error::Read {
+        path: path.to_owned(),
+        source,
+    })?;
     parse_schema(&text, &path.display().to_string())
 }
 

@@ -1,8 +1,9 @@
-//! Checks the fields of Flux's own kinds against `flux_fields.txt`, so that typos are found without a download.
+//! Checks the fields of Flux's own kinds against `flux_fields.txt`, so that typos are found without
+//! a download.
 //!
-//! The table is YAML, and has the `spec` of each kind. A field with `!` is required. Its type is a mapping of fields,
-//! `{KEY: TYPE}` for any keys, `[TYPE]`, `string`, `integer`, `boolean`, `duration`, `any`, `one of VALUES`, or
-//! `matches PATTERN`.
+//! The table is YAML, and has the `spec` of each kind. A field with `!` is required. Its type is a
+//! mapping of fields, `{KEY: TYPE}` for any keys, `[TYPE]`, `string`, `integer`, `boolean`,
+//! `duration`, `any`, `one of VALUES`, or `matches PATTERN`.
 
 use std::sync::LazyLock;
 
@@ -37,9 +38,13 @@ const METADATA: [&str; 15] = [
 
 /// The API version, the kind and the type of `spec`.
 static KINDS: LazyLock<Vec<(String, String, Value)>> = LazyLock::new(|| {
-    let Ok(Value::Object(table)) = yaml::parse_one(TABLE).map(|node| node.to_json()) else { return Vec::new() };
-    let kind =
-        |(key, spec): (String, Value)| key.split_once(' ').map(|(version, kind)| (version.to_owned(), kind.to_owned(), spec));
+    let Ok(Value::Object(table)) = yaml::parse_one(TABLE).map(|node| node.to_json()) else {
+        return Vec::new();
+    };
+    let kind = |(key, spec): (String, Value)| {
+        key.split_once(' ')
+            .map(|(version, kind)| (version.to_owned(), kind.to_owned(), spec))
+    };
     table.into_iter().filter_map(kind).collect()
 });
 
@@ -57,22 +62,54 @@ pub(super) fn check(object: &Object) -> Option<Vec<Mismatch>> {
     if !group.contains("flux") {
         return None;
     }
-    let wrong = |field: &str, message: String| Some(vec![Mismatch { path: parse_path(field), message, is_unknown: true }]);
+    let wrong = |field: &str, message: String| {
+        Some(vec![Mismatch {
+            path: parse_path(field),
+            message,
+            is_unknown: true,
+        }])
+    };
     let group_of = |version: &'static str| version.split('/').next().unwrap_or_default();
     // Flux's groups only contain its kinds, and its kinds are in no group with a similar name.
-    let is_near =
-        |version: &'static str| strsim::osa_distance(group_of(version), group) <= 2 || group.ends_with("toolkit.fluxcd.io");
-    let Some((version, _, spec)) = KINDS.iter().find(|(version, kind, _)| kind == object.kind() && is_near(version)) else {
-        let kinds = KINDS.iter().filter(|(version, ..)| group_of(version) == group).map(|(_, kind, _)| kind.as_str());
+    let is_near = |version: &'static str| {
+        strsim::osa_distance(group_of(version), group) <= 2 || group.ends_with("toolkit.fluxcd.io")
+    };
+    let Some((version, _, spec)) = KINDS
+        .iter()
+        .find(|(version, kind, _)| kind == object.kind() && is_near(version))
+    else {
+        let kinds = KINDS
+            .iter()
+            .filter(|(version, ..)| group_of(version) == group)
+            .map(|(_, kind, _)| kind.as_str());
         let similar = most_similar(object.kind(), kinds)?;
-        return wrong("kind", format!("unknown kind `{}` in {group}. Did you mean `{similar}`?", object.kind()));
+        return wrong(
+            "kind",
+            format!(
+                "unknown kind `{}` in {group}. Did you mean `{similar}`?",
+                object.kind()
+            ),
+        );
     };
     if version != object.api_version() {
-        return wrong("apiVersion", format!("Flux has no {} in `{}`. Use `{version}`.", object.kind(), object.api_version()));
+        return wrong(
+            "apiVersion",
+            format!(
+                "Flux has no {} in `{}`. Use `{version}`.",
+                object.kind(),
+                object.api_version()
+            ),
+        );
     }
-    let metadata: Map<String, Value> = METADATA.iter().map(|field| ((*field).to_owned(), json!("any"))).collect();
+    let metadata: Map<String, Value> = METADATA
+        .iter()
+        .map(|field| ((*field).to_owned(), json!("any")))
+        .collect();
     let root = json!({"apiVersion": "any", "kind": "any", "metadata": metadata, "spec": spec, "status": "any"});
-    let mut walk = Walk { path: Vec::new(), mismatches: Vec::new() };
+    let mut walk = Walk {
+        path: Vec::new(),
+        mismatches: Vec::new(),
+    };
     walk.check(&object.0, &root);
     Some(walk.mismatches)
 }
@@ -91,12 +128,16 @@ impl Walk {
             (Value::Object(_), _) => self.report("must be a mapping", false),
             (Value::Array(_), Value::Array(items)) => {
                 for (index, item) in items.iter().enumerate() {
-                    self.at(PathSegment::Index(index), |walk| walk.check(item, &expected[0]));
+                    self.at(PathSegment::Index(index), |walk| {
+                        walk.check(item, &expected[0])
+                    });
                 }
             }
             (Value::Array(_), _) => self.report("must be a list", false),
             _ => {
-                if let Some(requirement) = unmet_requirement(value, expected.as_str().unwrap_or_default()) {
+                if let Some(requirement) =
+                    unmet_requirement(value, expected.as_str().unwrap_or_default())
+                {
                     self.report(&requirement, false);
                 }
             }
@@ -106,12 +147,18 @@ impl Walk {
     fn check_fields(&mut self, values: &Map<String, Value>, fields: &Map<String, Value>) {
         let mut suggested = Vec::new();
         for (key, value) in values {
-            let expected = fields.get(key).or_else(|| fields.get(&format!("{key}!"))).or_else(|| fields.get(ANY_KEY));
+            let expected = fields
+                .get(key)
+                .or_else(|| fields.get(&format!("{key}!")))
+                .or_else(|| fields.get(ANY_KEY));
             self.at(PathSegment::Key(key.clone()), |walk| {
                 if let Some(expected) = expected {
                     return walk.check(value, expected);
                 }
-                let unused = fields.keys().map(|field| field.trim_end_matches('!')).filter(|field| !values.contains_key(*field));
+                let unused = fields
+                    .keys()
+                    .map(|field| field.trim_end_matches('!'))
+                    .filter(|field| !values.contains_key(*field));
                 let similar = most_similar(key, unused);
                 suggested.extend(similar);
                 let advice = similar.map_or_else(
@@ -122,8 +169,12 @@ impl Walk {
             });
         }
         let required = fields.keys().filter_map(|field| field.strip_suffix('!'));
-        for field in required.filter(|field| values.get(*field).is_none_or(Value::is_null) && !suggested.contains(field)) {
-            self.at(PathSegment::Key(field.to_owned()), |walk| walk.report("is required. Add it.", false));
+        for field in required.filter(|field| {
+            values.get(*field).is_none_or(Value::is_null) && !suggested.contains(field)
+        }) {
+            self.at(PathSegment::Key(field.to_owned()), |walk| {
+                walk.report("is required. Add it.", false)
+            });
         }
     }
 
@@ -135,23 +186,43 @@ impl Walk {
 
     fn report(&mut self, problem: &str, is_unknown: bool) {
         let message = format!("{} {problem}", field_name(&self.path));
-        self.mismatches.push(Mismatch { path: self.path.clone(), message, is_unknown });
+        self.mismatches.push(Mismatch {
+            path: self.path.clone(),
+            message,
+            is_unknown,
+        });
     }
 }
 
 /// Describes the type that a value should have, unless it has it.
 fn unmet_requirement(value: &Value, expected: &str) -> Option<String> {
-    let matches = |pattern: &str| value.as_str().is_some_and(|text| re2::matches(pattern, text) != Some(false));
+    let matches = |pattern: &str| {
+        value
+            .as_str()
+            .is_some_and(|text| re2::matches(pattern, text) != Some(false))
+    };
     let (is_met, requirement) = if let Some(options) = expected.strip_prefix("one of ") {
-        (options.split(' ').any(|option| value == option), format!("must be one of `{}`", options.replace(' ', "`, `")))
+        (
+            options.split(' ').any(|option| value == option),
+            format!("must be one of `{}`", options.replace(' ', "`, `")),
+        )
     } else if let Some(pattern) = expected.strip_prefix("matches ") {
         (matches(pattern), format!("must match `{pattern}`"))
     } else {
         match expected {
-            "string" => (value.is_string(), "must be a string. Quote the value.".to_owned()),
+            "string" => (
+                value.is_string(),
+                "must be a string. Quote the value.".to_owned(),
+            ),
             "integer" => (value.is_i64(), "must be an integer".to_owned()),
-            "boolean" => (value.is_boolean(), "must be `true` or `false`, without quotes".to_owned()),
-            "duration" => (matches(DURATION), "must be a duration, such as `30s`, `10m` or `24h`".to_owned()),
+            "boolean" => (
+                value.is_boolean(),
+                "must be `true` or `false`, without quotes".to_owned(),
+            ),
+            "duration" => (
+                matches(DURATION),
+                "must be a duration, such as `30s`, `10m` or `24h`".to_owned(),
+            ),
             _ => return None,
         }
     };
@@ -159,8 +230,13 @@ fn unmet_requirement(value: &Value, expected: &str) -> Option<String> {
 }
 
 fn most_similar<'k>(name: &str, known: impl Iterator<Item = &'k str>) -> Option<&'k str> {
-    let distance = |known: &str| strsim::osa_distance(&name.to_ascii_lowercase(), &known.to_ascii_lowercase());
-    known.map(|known| (distance(known), known)).min().filter(|(distance, _)| *distance <= 2).map(|(_, known)| known)
+    let distance =
+        |known: &str| strsim::osa_distance(&name.to_ascii_lowercase(), &known.to_ascii_lowercase());
+    known
+        .map(|known| (distance(known), known))
+        .min()
+        .filter(|(distance, _)| *distance <= 2)
+        .map(|(_, known)| known)
 }
 
 #[cfg(test)]
@@ -174,13 +250,23 @@ mod with_schemas {
         match schema["type"].as_str() {
             _ if schema["x-kubernetes-preserve-unknown-fields"] == true => "any".to_owned(),
             Some("object") if schema["additionalProperties"].is_object() => {
-                format!("{{{ANY_KEY}: {}}}", type_of(&schema["additionalProperties"]))
+                format!(
+                    "{{{ANY_KEY}: {}}}",
+                    type_of(&schema["additionalProperties"])
+                )
             }
             Some("object") => format!("{{{}}}", fields_of(schema).join(", ")),
             Some("array") => format!("[{}]", type_of(&schema["items"])),
             Some("string") => match (schema["enum"].as_array(), schema["pattern"].as_str()) {
                 (Some(values), _) => {
-                    format!("one of {}", values.iter().map(|value| value.as_str().unwrap()).collect::<Vec<_>>().join(" "))
+                    format!(
+                        "one of {}",
+                        values
+                            .iter()
+                            .map(|value| value.as_str().unwrap())
+                            .collect::<Vec<_>>()
+                            .join(" ")
+                    )
                 }
                 (None, Some(DURATION)) => "duration".to_owned(),
                 (None, Some(pattern)) => format!("'matches {}'", pattern.replace('\'', "''")),
@@ -193,39 +279,90 @@ mod with_schemas {
 
     fn fields_of(schema: &Value) -> Vec<String> {
         let field = |(name, field): (&String, &Value)| {
-            let is_required =
-                schema["required"].as_array().is_some_and(|all| all.contains(&json!(name))) && field["default"].is_null();
-            format!("{name}{}: {}", if is_required { "!" } else { "" }, type_of(field))
+            let is_required = schema["required"]
+                .as_array()
+                .is_some_and(|all| all.contains(&json!(name)))
+                && field["default"].is_null();
+            format!(
+                "{name}{}: {}",
+                if is_required { "!" } else { "" },
+                type_of(field)
+            )
         };
-        schema["properties"].as_object().into_iter().flatten().map(field).collect()
+        schema["properties"]
+            .as_object()
+            .into_iter()
+            .flatten()
+            .map(field)
+            .collect()
     }
 
     /// To update the table, run this test with `UPDATE_DOCS=1`.
     #[test]
     #[ignore = "needs schemas"]
     fn the_table_has_the_fields_of_the_definitions() {
-        let list = |folder: std::path::PathBuf| std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
+        let list = |folder: std::path::PathBuf| {
+            std::fs::read_dir(folder)
+                .unwrap()
+                .map(|entry| entry.unwrap().path())
+        };
         let groups = list(test_support::schemas().join("crd-manifests"));
-        let mut files: Vec<_> =
-            groups.filter(|group| group.file_name().unwrap().to_string_lossy().contains("fluxcd")).flat_map(list).collect();
+        let mut files: Vec<_> = groups
+            .filter(|group| {
+                group
+                    .file_name()
+                    .unwrap()
+                    .to_string_lossy()
+                    .contains("fluxcd")
+            })
+            .flat_map(list)
+            .collect();
         files.sort();
         let mut table =
-            "# The fields of Flux's kinds. flux_fields.rs describes the format, and has the test that writes this file.\n"
+            "# The fields of Flux's kinds. flux_fields.rs describes the format, and has the test \
+             that writes this file.\n"
                 .to_owned();
         for file in files {
-            let spec = yaml::parse_one(&std::fs::read_to_string(file).unwrap()).unwrap().to_json()["spec"].take();
+            let spec = yaml::parse_one(&std::fs::read_to_string(file).unwrap())
+                .unwrap()
+                .to_json()["spec"]
+                .take();
             let group = spec["group"].as_str().unwrap();
             let kind = spec["names"]["kind"].as_str().unwrap();
             // Only Flux Operator writes reports.
-            for version in spec["versions"].as_array().unwrap().iter().filter(|_| kind != "FluxReport") {
+            for version in spec["versions"]
+                .as_array()
+                .unwrap()
+                .iter()
+                .filter(|_| kind != "FluxReport")
+            {
                 let fields = fields_of(&version["schema"]["openAPIV3Schema"]["properties"]["spec"]);
-                writeln!(table, "{group}/{} {kind}:\n  {}", version["name"].as_str().unwrap(), fields.join("\n  ")).unwrap();
+                writeln!(
+                    table,
+                    "{group}/{} {kind}:\n  {}",
+                    version["name"].as_str().unwrap(),
+                    fields.join("\n  ")
+                )
+                .unwrap();
             }
         }
         if std::env::var_os("UPDATE_DOCS").is_some() {
-            return std::fs::write(concat!(env!("CARGO_MANIFEST_DIR"), "/src/checks/schemas/flux_fields.txt"), table).unwrap();
+            return std::fs::write(
+                concat!(
+                    env!("CARGO_MANIFEST_DIR"),
+                    "/src/checks/schemas/flux_fields.txt"
+                ),
+                table,
+            )
+            .unwrap();
         }
         assert_eq!(TABLE, table, "set UPDATE_DOCS=1 to update flux_fields.txt");
-        assert_eq!(KINDS.len(), table.lines().filter(|line| !line.starts_with([' ', '#'])).count());
+        assert_eq!(
+            KINDS.len(),
+            table
+                .lines()
+                .filter(|line| !line.starts_with([' ', '#']))
+                .count()
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! Messages about objects that do not match a schema. They never contain values, which may be secret.
+//! Messages about objects that do not match a schema. They never contain values, which may be
+//! secret.
 
 use jsonschema::error::ValidationErrorKind;
 use jsonschema::{ValidationError, Validator};
@@ -22,8 +23,16 @@ fn describe(error: &ValidationError<'_>) -> String {
         && let Some(options) = options.as_array()
         && options.len() > 3
     {
-        let mut listed: Vec<String> = options.iter().take(MAX_LISTED_VALUES).map(Value::to_string).collect();
-        if let Some(more) = options.len().checked_sub(MAX_LISTED_VALUES).filter(|more| *more > 0) {
+        let mut listed: Vec<String> = options
+            .iter()
+            .take(MAX_LISTED_VALUES)
+            .map(Value::to_string)
+            .collect();
+        if let Some(more) = options
+            .len()
+            .checked_sub(MAX_LISTED_VALUES)
+            .filter(|more| *more > 0)
+        {
             listed.push(format!("{more} more"));
         }
         let last = listed.pop().unwrap_or_default();
@@ -34,11 +43,23 @@ fn describe(error: &ValidationError<'_>) -> String {
 
 /// Formats the path of a field for the start of a message.
 pub(super) fn field_name(path: &[PathSegment]) -> String {
-    if path.is_empty() { "the object".to_owned() } else { format!("`{}`", format_path(path)) }
+    if path.is_empty() {
+        "the object".to_owned()
+    } else {
+        format!("`{}`", format_path(path))
+    }
 }
 
 /// Parses a JSON pointer. Numbers are indices of lists, as no mapping in a manifest has such keys.
 pub(in crate::checks) fn parse_pointer(pointer: &str) -> Vec<PathSegment> {
-    let parts = pointer.split('/').skip(1).map(|part| part.replace("~1", "/").replace("~0", "~"));
-    parts.map(|part| part.parse().map_or_else(|_| PathSegment::Key(part.clone()), PathSegment::Index)).collect()
+    let parts = pointer
+        .split('/')
+        .skip(1)
+        .map(|part| part.replace("~1", "/").replace("~0", "~"));
+    parts
+        .map(|part| {
+            part.parse()
+                .map_or_else(|_| PathSegment::Key(part.clone()), PathSegment::Index)
+        })
+        .collect()
 }

@@ -1,4 +1,5 @@
-//! Checks labels and annotations. Schemas of custom resources allow any value for them, but the API server only accepts strings.
+//! Checks labels and annotations. Schemas of custom resources allow any value for them, but the API
+//! server only accepts strings.
 
 use serde_json::Value;
 
@@ -9,16 +10,25 @@ const FIELDS: [&str; 2] = ["annotations", "labels"];
 
 /// Whether a JSON pointer leads to a field that is checked here.
 pub(super) fn is_checked_here(pointer: &str) -> bool {
-    FIELDS.iter().any(|field| pointer.starts_with(&format!("/metadata/{field}")))
+    FIELDS
+        .iter()
+        .any(|field| pointer.starts_with(&format!("/metadata/{field}")))
 }
 
 pub(super) fn check<'c>(checker: &Checker<'c>, subject: Subject<'c>) -> Vec<Violation<'c>> {
     let mut violations = Vec::new();
     for field in FIELDS {
         let value = &subject.object.0["metadata"][field];
-        let path = [PathSegment::Key("metadata".to_owned()), PathSegment::Key(field.to_owned())];
+        let path = [
+            PathSegment::Key("metadata".to_owned()),
+            PathSegment::Key(field.to_owned()),
+        ];
         if !value.is_null() && !value.is_object() {
-            violations.push(checker.violation(subject, &path, format!("`metadata.{field}` must be a mapping")));
+            violations.push(checker.violation(
+                subject,
+                &path,
+                format!("`metadata.{field}` must be a mapping"),
+            ));
         }
         for (key, value) in value.as_object().into_iter().flatten() {
             let value_type = match value {
@@ -31,7 +41,9 @@ pub(super) fn check<'c>(checker: &Checker<'c>, subject: Subject<'c>) -> Vec<Viol
             };
             let path = [&path[..], &[PathSegment::Key(key.clone())]].concat();
             let message = format!(
-                "`{key}` in `metadata.{field}` must be a string, but is {value_type}. Quote the value. If it comes from a variable, quote the value of the variable twice, as in `NAME: '\"VALUE\"'`."
+                "`{key}` in `metadata.{field}` must be a string, but is {value_type}. Quote the \
+                 value. If it comes from a variable, quote the value of the variable twice, as in \
+                 `NAME: '\"VALUE\"'`."
             );
             violations.push(checker.violation(subject, &path, message));
         }

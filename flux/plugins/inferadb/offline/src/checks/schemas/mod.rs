@@ -1,5 +1,5 @@
-//! Rules `schema`, `crd-rule` and `schema-missing`. If the CustomResourceDefinition of an object is available, it is used instead
-//! of a JSON schema, as the API server uses it too.
+//! Rules `schema`, `crd-rule` and `schema-missing`. If the CustomResourceDefinition of an object is
+//! available, it is used instead of a JSON schema, as the API server uses it too.
 
 mod files;
 mod flux_fields;
@@ -66,13 +66,20 @@ pub(super) fn find_missing_schemas<'c>(checker: &Checker<'c>) -> Vec<Violation<'
 }
 
 fn check<'c>(checker: &Checker<'c>) -> Results<'c> {
-    let mut pass = Pass { checker, results: Results::default(), valid_custom_resources: Vec::new() };
+    let mut pass = Pass {
+        checker,
+        results: Results::default(),
+        valid_custom_resources: Vec::new(),
+    };
     for (cluster, schemas) in checker.context.clusters.iter().zip(checker.context.schemas) {
         let objects = subjects(cluster).map(|subject| subject.object);
-        let definitions: Vec<&Object> =
-            objects.filter(|object| object.is("apiextensions.k8s.io", "CustomResourceDefinition")).collect();
+        let definitions: Vec<&Object> = objects
+            .filter(|object| object.is("apiextensions.k8s.io", "CustomResourceDefinition"))
+            .collect();
         for subject in subjects(cluster) {
-            pass.results.invalid_objects.extend(metadata::check(checker, subject));
+            pass.results
+                .invalid_objects
+                .extend(metadata::check(checker, subject));
             pass.check_object(subject, schemas, &definitions);
         }
     }
@@ -96,7 +103,12 @@ struct CustomResource<'c> {
 
 impl<'c> Pass<'_, 'c> {
     /// Checks an object. `definitions` are the CustomResourceDefinitions that its cluster applies.
-    fn check_object(&mut self, subject: Subject<'c>, schemas: &ClusterSchemas, definitions: &[&Object]) {
+    fn check_object(
+        &mut self,
+        subject: Subject<'c>,
+        schemas: &ClusterSchemas,
+        definitions: &[&Object],
+    ) {
         let object = subject.object;
         match schemas.crds.find(definitions, object) {
             Ok(Some(Definition::Version(version))) => {
@@ -107,17 +119,31 @@ impl<'c> Pass<'_, 'c> {
                 }
                 if tolerated::is_unknown(&object, true) {
                     if version.schema.has_rules() {
-                        self.not_checked("crd-rule", subject, "only the cluster knows some of its values");
+                        self.not_checked(
+                            "crd-rule",
+                            subject,
+                            "only the cluster knows some of its values",
+                        );
                     }
                 } else {
-                    self.valid_custom_resources.push(CustomResource { subject, version, object });
+                    self.valid_custom_resources.push(CustomResource {
+                        subject,
+                        version,
+                        object,
+                    });
                 }
             }
             // The rule `deprecated-api` reports these.
-            Ok(Some(Definition::OtherVersions(_))) if api_versions::is_removed(self.checker, subject.cluster, object) => {}
+            Ok(Some(Definition::OtherVersions(_)))
+                if api_versions::is_removed(self.checker, subject.cluster, object) => {}
             Ok(Some(Definition::OtherVersions(served))) => {
-                let message = format!("`apiVersion`: the CustomResourceDefinition only serves {}", served.join(", "));
-                let violation = self.checker.violation(subject, &parse_path("apiVersion"), message);
+                let message = format!(
+                    "`apiVersion`: the CustomResourceDefinition only serves {}",
+                    served.join(", ")
+                );
+                let violation = self
+                    .checker
+                    .violation(subject, &parse_path("apiVersion"), message);
                 // The cluster may have another version of the definition.
                 let is_own = definitions.iter().any(|definition| {
                     let spec = &definition.0["spec"];
@@ -126,7 +152,14 @@ impl<'c> Pass<'_, 'c> {
                 if is_own {
                     return self.results.invalid_objects.push(violation);
                 }
-                self.not_checked("schema", subject, format!("the available definition does not serve {}", object.api_version()));
+                self.not_checked(
+                    "schema",
+                    subject,
+                    format!(
+                        "the available definition does not serve {}",
+                        object.api_version()
+                    ),
+                );
                 // The rule `deprecated-api` reports old ones.
                 if !api_versions::is_old(object) && !self.check_flux_fields(subject) {
                     self.results.invalid_objects.push(violation.strict());
@@ -138,50 +171,90 @@ impl<'c> Pass<'_, 'c> {
     }
 
     fn report(&mut self, subject: Subject<'c>, path: &[PathSegment], message: String) {
-        self.results.invalid_objects.push(self.checker.violation(subject, path, message));
+        self.results
+            .invalid_objects
+            .push(self.checker.violation(subject, path, message));
     }
 
     fn not_checked(&self, rule: &'static str, subject: Subject<'c>, reason: impl Into<String>) {
-        self.checker.not_checked(rule, subject.cluster, subject.object, reason);
+        self.checker
+            .not_checked(rule, subject.cluster, subject.object, reason);
     }
 
     /// Whether a value that does not match may be valid in the cluster.
     fn tolerates(&self, subject: Subject<'c>, pointer: &str) -> bool {
         let is_strict = self.checker.context.rules.is_strict;
-        if subject.object.0.pointer(pointer).is_some_and(|value| value.is_string() && tolerated::is_unknown(value, is_strict)) {
-            self.not_checked("schema", subject, format!("only the cluster knows {}", field_name(&parse_pointer(pointer))));
+        if subject
+            .object
+            .0
+            .pointer(pointer)
+            .is_some_and(|value| value.is_string() && tolerated::is_unknown(value, is_strict))
+        {
+            self.not_checked(
+                "schema",
+                subject,
+                format!(
+                    "only the cluster knows {}",
+                    field_name(&parse_pointer(pointer))
+                ),
+            );
             return true;
         }
         tolerated::is_tolerated(subject.object, pointer)
     }
 
-    /// Compares an object with our own table of Flux's kinds. Returns whether the table has an answer.
+    /// Compares an object with our own table of Flux's kinds. Returns whether the table has an
+    /// answer.
     fn check_flux_fields(&mut self, subject: Subject<'c>) -> bool {
-        let Some(mismatches) = flux_fields::check(subject.object).filter(|_| !api_versions::is_old(subject.object)) else {
+        let Some(mismatches) =
+            flux_fields::check(subject.object).filter(|_| !api_versions::is_old(subject.object))
+        else {
             return false;
         };
-        for flux_fields::Mismatch { path, message, is_unknown } in mismatches {
+        for flux_fields::Mismatch {
+            path,
+            message,
+            is_unknown,
+        } in mismatches
+        {
             let pointer = format!("/{}", format_path(&path).replace('.', "/"));
             let is_tolerated = !is_unknown && self.tolerates(subject, &pointer);
             let is_newer = subject.cluster.flux.minor() > NEWEST;
-            let doubt = is_newer.then_some("The cluster has a newer Flux than this plugin knows, which may accept it.");
+            let doubt = is_newer.then_some(
+                "The cluster has a newer Flux than this plugin knows, which may accept it.",
+            );
             self.results
                 .invalid_objects
-                .extend((!is_tolerated).then(|| self.checker.violation(subject, &path, message).unless(doubt)));
+                .extend((!is_tolerated).then(|| {
+                    self.checker
+                        .violation(subject, &path, message)
+                        .unless(doubt)
+                }));
         }
         true
     }
 
     fn report_missing_schema(&mut self, subject: Subject<'c>, message: String) {
-        self.results.missing_schemas.push(self.checker.violation(subject, &[], message));
+        self.results
+            .missing_schemas
+            .push(self.checker.violation(subject, &[], message));
     }
 
-    fn matches_definition(&mut self, subject: Subject<'c>, version: &Version, object: &Value) -> bool {
+    fn matches_definition(
+        &mut self,
+        subject: Subject<'c>,
+        version: &Version,
+        object: &Value,
+    ) -> bool {
         let duplicates = crd::find_duplicate_items(&version.schema, object);
-        let is_valid = self.matches_schema(subject, &version.validator.validator, object) && duplicates.is_empty();
+        let is_valid = self.matches_schema(subject, &version.validator.validator, object)
+            && duplicates.is_empty();
         self.add_unsupported_rules(subject, version.validator.take_unsupported());
         for (path, keys) in duplicates {
-            let message = format!("{}: duplicate item. A previous item has the same `{keys}`.", field_name(&path));
+            let message = format!(
+                "{}: duplicate item. A previous item has the same `{keys}`.",
+                field_name(&path)
+            );
             self.report(subject, &path, message);
         }
         is_valid
@@ -189,7 +262,9 @@ impl<'c> Pass<'_, 'c> {
 
     fn matches_schema(&mut self, subject: Subject<'c>, schema: &Validator, object: &Value) -> bool {
         let mut errors = messages::schema_errors(schema, object);
-        errors.retain(|(pointer, _)| !metadata::is_checked_here(pointer) && !self.tolerates(subject, pointer));
+        errors.retain(|(pointer, _)| {
+            !metadata::is_checked_here(pointer) && !self.tolerates(subject, pointer)
+        });
         for (pointer, message) in &errors {
             let path = parse_pointer(pointer);
             self.report(subject, &path, format!("{}: {message}", field_name(&path)));
@@ -197,35 +272,62 @@ impl<'c> Pass<'_, 'c> {
         errors.is_empty()
     }
 
-    fn check_json_schema(&mut self, subject: Subject<'c>, schemas: &ClusterSchemas, definitions: &[&Object]) {
+    fn check_json_schema(
+        &mut self,
+        subject: Subject<'c>,
+        schemas: &ClusterSchemas,
+        definitions: &[&Object],
+    ) {
         let object = subject.object;
         let context = self.checker.context;
-        if let Some(kind) = schemas.crds.suggest_kind(definitions, object, differs_in_case) {
+        if let Some(kind) = schemas
+            .crds
+            .suggest_kind(definitions, object, differs_in_case)
+        {
             return self.report_misspelled_kind(subject, &kind);
         }
         match schemas.json.find(object) {
             // Files of schemas have lower-case names, but the API server distinguishes case.
             Ok(Some(_)) if is_lower_case_built_in(object) => {
-                let message = format!("`kind`: unknown kind `{}`. Built-in kinds start with a capital letter.", object.kind());
+                let message = format!(
+                    "`kind`: unknown kind `{}`. Built-in kinds start with a capital letter.",
+                    object.kind()
+                );
                 self.report(subject, &parse_path("kind"), message);
             }
             Ok(Some(schema)) => _ = self.matches_schema(subject, &schema, &object.0),
             // `--require-schemas` asks for the CEL rules too, which the table lacks.
             Ok(None) if self.check_flux_fields(subject) && !context.require_schemas => {}
             Ok(None) if schemas.is_empty() => {
-                self.not_checked("schema", subject, "there are no schemas. Run `flux inferadb schemas`.");
+                self.not_checked(
+                    "schema",
+                    subject,
+                    "there are no schemas. Run `flux inferadb schemas`.",
+                );
             }
             Ok(None) => {
                 let similar = schemas.json.find_similar_kind(object);
-                if let Some(kind) = similar.or_else(|| schemas.crds.suggest_kind(definitions, object, is_misspelled)) {
+                if let Some(kind) = similar.or_else(|| {
+                    schemas
+                        .crds
+                        .suggest_kind(definitions, object, is_misspelled)
+                }) {
                     return self.report_misspelled_kind(subject, &kind);
                 }
                 let kind = format!("{} {}", object.api_version(), object.kind());
                 self.not_checked("schema", subject, format!("there is no schema for {kind}"));
-                *self.results.kinds_without_schema.entry(kind.clone()).or_default() += 1;
-                if context.rules.requires_schemas(context.require_schemas) && !context.has_missing_downloads {
+                *self
+                    .results
+                    .kinds_without_schema
+                    .entry(kind.clone())
+                    .or_default() += 1;
+                if context.rules.requires_schemas(context.require_schemas)
+                    && !context.has_missing_downloads
+                {
                     let message = format!(
-                        "no schema for {kind}. Add its CRD to `schemas.crds` in `.flux-inferadb.yaml` and run `flux inferadb schemas`, or use `--crd-location`."
+                        "no schema for {kind}. Add its CRD to `schemas.crds` in \
+                         `.flux-inferadb.yaml` and run `flux inferadb schemas`, or use \
+                         `--crd-location`."
                     );
                     self.report_missing_schema(subject, message);
                 }
@@ -237,7 +339,8 @@ impl<'c> Pass<'_, 'c> {
     fn report_misspelled_kind(&mut self, subject: Subject<'c>, similar: &str) {
         let object = subject.object;
         let message = format!(
-            "`kind`: unknown kind `{}` in {}. Did you mean `{similar}`? If not, add its schema with `--schema-location`.",
+            "`kind`: unknown kind `{}` in {}. Did you mean `{similar}`? If not, add its schema \
+             with `--schema-location`.",
             object.kind(),
             object.api_version()
         );
@@ -246,11 +349,18 @@ impl<'c> Pass<'_, 'c> {
 
     fn evaluate_crd_rules(&mut self) {
         let resources = std::mem::take(&mut self.valid_custom_resources);
-        let pairs: Vec<(&crd::Schema, &Value)> = resources.iter().map(|one| (&one.version.schema, &one.object)).collect();
+        let pairs: Vec<(&crd::Schema, &Value)> = resources
+            .iter()
+            .map(|one| (&one.version.schema, &one.object))
+            .collect();
         for (resource, result) in resources.iter().zip(crd::evaluate_rules(&pairs)) {
             for (path, message) in result.violations {
                 let message = format!("{}: {message}", field_name(&path));
-                self.results.broken_crd_rules.push(self.checker.violation(resource.subject, &path, message));
+                self.results.broken_crd_rules.push(self.checker.violation(
+                    resource.subject,
+                    &path,
+                    message,
+                ));
             }
             self.add_unsupported_rules(resource.subject, result.unsupported);
         }
@@ -261,11 +371,22 @@ impl<'c> Pass<'_, 'c> {
         let kind = format!("{} {}", subject.object.api_version(), subject.object.kind());
         for rule in rules {
             if self.checker.context.require_schemas {
-                let message = format!("`flux inferadb` cannot evaluate a validation in the CustomResourceDefinition: {rule}");
+                let message = format!(
+                    "`flux inferadb` cannot evaluate a validation in the \
+                     CustomResourceDefinition: {rule}"
+                );
                 self.report_missing_schema(subject, message);
             }
-            self.not_checked("crd-rule", subject, format!("`flux inferadb` cannot evaluate {rule}"));
-            self.results.unsupported_crd_rules.entry(kind.clone()).or_default().insert(rule);
+            self.not_checked(
+                "crd-rule",
+                subject,
+                format!("`flux inferadb` cannot evaluate {rule}"),
+            );
+            self.results
+                .unsupported_crd_rules
+                .entry(kind.clone())
+                .or_default()
+                .insert(rule);
         }
     }
 }
@@ -279,8 +400,12 @@ fn differs_in_case(kind: &str, known: &str) -> bool {
     kind != known && kind.eq_ignore_ascii_case(known)
 }
 
-/// Whether the kind of a built-in API group starts with a lower-case letter, which no built-in kind does.
+/// Whether the kind of a built-in API group starts with a lower-case letter, which no built-in kind
+/// does.
 fn is_lower_case_built_in(object: &Object) -> bool {
     let is_built_in = !object.group().contains('.') || object.group().ends_with(".k8s.io");
-    is_built_in && object.kind().starts_with(|first: char| first.is_ascii_lowercase())
+    is_built_in
+        && object
+            .kind()
+            .starts_with(|first: char| first.is_ascii_lowercase())
 }

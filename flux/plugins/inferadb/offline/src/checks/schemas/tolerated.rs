@@ -6,19 +6,25 @@ use crate::object::Object;
 use crate::placeholder::PLACEHOLDER;
 
 /// Flux Operator adds its kinds to the definitions of Alerts and Receivers.
-const KINDS_OF_FLUX_OPERATOR: [&str; 3] = ["FluxInstance", "ResourceSet", "ResourceSetInputProvider"];
+const KINDS_OF_FLUX_OPERATOR: [&str; 3] =
+    ["FluxInstance", "ResourceSet", "ResourceSetInputProvider"];
 
 /// Whether the value at a JSON pointer is valid in the cluster.
 pub(super) fn is_tolerated(object: &Object, pointer: &str) -> bool {
-    let Some(value) = object.0.pointer(pointer) else { return false };
+    let Some(value) = object.0.pointer(pointer) else {
+        return false;
+    };
     let parent = pointer.rsplit('/').nth(1).unwrap_or_default();
     // Kubernetes reads a number as a quantity.
     (value.is_number() && matches!(parent, "limits" | "requests"))
         || (object.group() == "notification.toolkit.fluxcd.io"
-            && value.as_str().is_some_and(|kind| KINDS_OF_FLUX_OPERATOR.contains(&kind)))
+            && value
+                .as_str()
+                .is_some_and(|kind| KINDS_OF_FLUX_OPERATOR.contains(&kind)))
 }
 
-/// Whether a value contains something that only the cluster knows. Some clusters substitute variables after Flux.
+/// Whether a value contains something that only the cluster knows. Some clusters substitute
+/// variables after Flux.
 pub(super) fn is_unknown(value: &Value, is_strict: bool) -> bool {
     match value {
         Value::String(text) => text.contains(PLACEHOLDER) || (!is_strict && text.contains("${")),

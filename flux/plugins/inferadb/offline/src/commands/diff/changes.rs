@@ -13,16 +13,19 @@ pub(super) struct Change {
     pub(super) cause: Option<String>,
     /// A unified diff. Empty for objects that are no longer applied.
     pub(super) diff: String,
-    /// The fields that change, with their masked values. Equal for the same change in clusters whose objects differ elsewhere.
+    /// The fields that change, with their masked values. Equal for the same change in clusters
+    /// whose objects differ elsewhere.
     pub(super) fields: String,
 }
 
-/// Kinds of changes, in the order in which they are printed. Some name the previous applier of the object.
+/// Kinds of changes, in the order in which they are printed. Some name the previous applier of the
+/// object.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum ChangeKind {
     /// Flux deletes the object, and the data that it holds.
     DeletedWithData,
-    /// Another Kustomization applies the object, but only after the previous one has deleted it with its data.
+    /// Another Kustomization applies the object, but only after the previous one has deleted it
+    /// with its data.
     MovedWithDataLoss(String),
     /// Kubernetes deletes the claims of the pods that a StatefulSet loses.
     ScaledDownWithDataLoss,
@@ -30,20 +33,24 @@ pub(super) enum ChangeKind {
     DeletedAtRisk,
     /// Flux uninstalls the Helm release, and installs it again.
     Reinstalled,
-    /// Another Kustomization applies the object, but only after the previous one has deleted it, which may delete data.
+    /// Another Kustomization applies the object, but only after the previous one has deleted it,
+    /// which may delete data.
     MovedAfterDeletion(String),
-    /// Another Kustomization applies the object. The previous one may delete it first, and its data with it.
+    /// Another Kustomization applies the object. The previous one may delete it first, and its data
+    /// with it.
     MovedAtRisk(String),
     Deleted,
     /// Flux deletes the object, which holds no data, and creates it again.
     Recreated,
     /// The API server refuses the update.
     Rejected,
-    /// Another Kustomization applies the object, but the previous one stays in the cluster and applies it too.
+    /// Another Kustomization applies the object, but the previous one stays in the cluster and
+    /// applies it too.
     Conflicting(String),
     /// The object is no longer applied, but stays in the cluster.
     Orphaned,
-    /// The Kustomization was removed from the repository, but stays in the cluster and still applies the object.
+    /// The Kustomization was removed from the repository, but stays in the cluster and still
+    /// applies the object.
     OrphanedWithApplier,
     /// Another Kustomization applies the object.
     Moved(String),
@@ -57,7 +64,9 @@ impl ChangeKind {
             ChangeKind::DeletedWithData => "deleted with its data",
             ChangeKind::MovedWithDataLoss(_) => "moved with data loss",
             ChangeKind::DeletedAtRisk => "deleted, may lose data",
-            ChangeKind::MovedAfterDeletion(_) | ChangeKind::MovedAtRisk(_) => "moved, may lose data",
+            ChangeKind::MovedAfterDeletion(_) | ChangeKind::MovedAtRisk(_) => {
+                "moved, may lose data"
+            }
             ChangeKind::ScaledDownWithDataLoss => "scaled down with data loss",
             ChangeKind::Reinstalled => "reinstalled, may lose data",
             ChangeKind::Deleted => "deleted",
@@ -81,8 +90,13 @@ impl ChangeKind {
 }
 
 impl Change {
-    /// Names the appliers of the object and says what they do. `format_name` formats their names, and `format_text` the cause.
-    pub(super) fn details(&self, format_name: impl Fn(&str) -> String, format_text: impl Fn(&str) -> String) -> String {
+    /// Names the appliers of the object and says what they do. `format_name` formats their names,
+    /// and `format_text` the cause.
+    pub(super) fn details(
+        &self,
+        format_name: impl Fn(&str) -> String,
+        format_text: impl Fn(&str) -> String,
+    ) -> String {
         let applier = format_name(&self.applier);
         let details = match &self.kind {
             ChangeKind::DeletedWithData
@@ -101,14 +115,23 @@ impl Change {
             }
             ChangeKind::MovedAtRisk(from) => {
                 let from = format_name(from);
-                format!("from {from} to {applier}; {from} may delete it before {applier} applies it")
+                format!(
+                    "from {from} to {applier}; {from} may delete it before {applier} applies it"
+                )
             }
             ChangeKind::Conflicting(from) => {
-                format!("by {applier} and by {}, which is removed from Git but keeps running in the cluster", format_name(from))
+                format!(
+                    "by {applier} and by {}, which is removed from Git but keeps running in the \
+                     cluster",
+                    format_name(from)
+                )
             }
             ChangeKind::Orphaned => format!("{applier} does not prune it"),
             ChangeKind::OrphanedWithApplier => {
-                format!("{applier} is removed from Git, but keeps running in the cluster and applying this object")
+                format!(
+                    "{applier} is removed from Git, but keeps running in the cluster and \
+                     applying this object"
+                )
             }
         };
         match &self.cause {
@@ -199,7 +222,11 @@ pub(super) struct Report {
 impl Report {
     /// Whether the effect of each changed file is known.
     pub(super) fn is_complete(&self) -> bool {
-        self.not_compared.is_empty() && self.clusters.iter().all(|cluster| cluster.not_compared.is_empty())
+        self.not_compared.is_empty()
+            && self
+                .clusters
+                .iter()
+                .all(|cluster| cluster.not_compared.is_empty())
     }
 
     pub(super) fn changed_clusters(&self) -> impl Iterator<Item = &ClusterChanges> {
@@ -208,8 +235,17 @@ impl Report {
 
     /// Returns the verdict if no cluster changes. Only a report that is empty says "No changes".
     pub(super) fn all_clear(&self) -> Option<String> {
-        let what = if self.notes.is_empty() { "No changes" } else { "No objects change" };
-        let clusters = if self.has_all_clusters { "any cluster" } else { "the selected clusters" };
-        (self.is_complete() && self.changed_clusters().next().is_none()).then(|| format!("{what} in {clusters}."))
+        let what = if self.notes.is_empty() {
+            "No changes"
+        } else {
+            "No objects change"
+        };
+        let clusters = if self.has_all_clusters {
+            "any cluster"
+        } else {
+            "the selected clusters"
+        };
+        (self.is_complete() && self.changed_clusters().next().is_none())
+            .then(|| format!("{what} in {clusters}."))
     }
 }

@@ -14,11 +14,23 @@ type Images = BTreeMap<String, BTreeSet<String>>;
 pub(super) fn image_changes(before: &Side<'_>, after: &Side<'_>) -> Vec<ImageChange> {
     let old = images_of(before);
     let new = images_of(after);
-    let join = |versions: &BTreeSet<String>| versions.iter().map(String::as_str).collect::<Vec<_>>().join(", ");
-    let in_both = old.iter().filter_map(|(name, old)| Some((name, old, new.get(name)?)));
+    let join = |versions: &BTreeSet<String>| {
+        versions
+            .iter()
+            .map(String::as_str)
+            .collect::<Vec<_>>()
+            .join(", ")
+    };
+    let in_both = old
+        .iter()
+        .filter_map(|(name, old)| Some((name, old, new.get(name)?)));
     in_both
         .filter(|(_, old, new)| old != new)
-        .map(|(name, old, new)| ImageChange { name: name.clone(), old: join(old), new: join(new) })
+        .map(|(name, old, new)| ImageChange {
+            name: name.clone(),
+            old: join(old),
+            new: join(new),
+        })
         .collect()
 }
 
@@ -34,10 +46,21 @@ fn collect_images(value: &Value, images: &mut Images) {
     match value {
         Value::Object(map) => {
             for (key, item) in map {
-                if matches!(key.as_str(), "containers" | "initContainers" | "ephemeralContainers") {
-                    for image in item.as_array().into_iter().flatten().filter_map(|container| container["image"].as_str()) {
+                if matches!(
+                    key.as_str(),
+                    "containers" | "initContainers" | "ephemeralContainers"
+                ) {
+                    for image in item
+                        .as_array()
+                        .into_iter()
+                        .flatten()
+                        .filter_map(|container| container["image"].as_str())
+                    {
                         let (name, version) = split_image(image);
-                        images.entry(name.to_owned()).or_default().insert(version.to_owned());
+                        images
+                            .entry(name.to_owned())
+                            .or_default()
+                            .insert(version.to_owned());
                     }
                 }
                 collect_images(item, images);
@@ -53,7 +76,10 @@ fn split_image(image: &str) -> (&str, &str) {
     let end = image.find('@').unwrap_or(image.len());
     let path = image[..end].rfind('/').map_or(0, |slash| slash + 1);
     let separator = image[path..end].find(':').map_or(end, |colon| path + colon);
-    (&image[..separator], image[separator..].trim_start_matches([':', '@']))
+    (
+        &image[..separator],
+        image[separator..].trim_start_matches([':', '@']),
+    )
 }
 
 #[cfg(test)]
@@ -66,7 +92,11 @@ mod tests {
             ("nginx", "nginx", ""),
             ("nginx:1.2", "nginx", "1.2"),
             ("registry:5000/a/b", "registry:5000/a/b", ""),
-            ("registry:5000/a/b:1@sha256:00", "registry:5000/a/b", "1@sha256:00"),
+            (
+                "registry:5000/a/b:1@sha256:00",
+                "registry:5000/a/b",
+                "1@sha256:00",
+            ),
             ("a/b@sha256:00", "a/b", "sha256:00"),
         ] {
             assert_eq!(split_image(image), (name, version), "{image}");

@@ -6,13 +6,20 @@ use crate::decoys::MASK;
 use crate::object::Object;
 use crate::sops;
 
-/// An object, with its decoy: the same object with other values for secrets. What differs in the decoy comes from a secret.
+/// An object, with its decoy: the same object with other values for secrets. What differs in the
+/// decoy comes from a secret.
 type WithDecoy<'o> = (&'o Object, Option<&'o Value>);
 
-/// Masks both sides of an object. Masks of values that changed differ, so that the diff shows the change. A missing side is null.
-pub(super) fn mask_secrets(old: Option<WithDecoy<'_>>, new: Option<WithDecoy<'_>>) -> (Value, Value) {
+/// Masks both sides of an object. Masks of values that changed differ, so that the diff shows the
+/// change. A missing side is null.
+pub(super) fn mask_secrets(
+    old: Option<WithDecoy<'_>>,
+    new: Option<WithDecoy<'_>>,
+) -> (Value, Value) {
     let mask = |side: Option<WithDecoy<'_>>, label: &str, other: Option<WithDecoy<'_>>| {
-        let Some((object, decoy)) = side else { return Value::Null };
+        let Some((object, decoy)) = side else {
+            return Value::Null;
+        };
         let other = other.map(|(object, _)| &object.0);
         let mut value = object.0.clone();
         if let Some(decoy) = decoy {
@@ -38,7 +45,12 @@ fn mask_differences(value: &mut Value, decoy: &Value, other: Option<&Value>, lab
             if map.len() == decoy.len() && map.keys().all(|key| decoy.contains_key(key)) =>
         {
             for (key, item) in map {
-                mask_differences(item, &decoy[key], other.map(|other| &other[key.as_str()]), label);
+                mask_differences(
+                    item,
+                    &decoy[key],
+                    other.map(|other| &other[key.as_str()]),
+                    label,
+                );
             }
         }
         (Value::Array(items), Value::Array(decoy)) if items.len() == decoy.len() => {
@@ -85,7 +97,11 @@ fn mask_all(value: &mut Value, other: Option<&Value>, label: &str) {
         Value::Null => {}
         item => {
             let has_changed = other.is_some_and(|other| !other.is_null() && other != item);
-            *item = if has_changed { json!(format!("{MASK} ({label})")) } else { json!(MASK) };
+            *item = if has_changed {
+                json!(format!("{MASK} ({label})"))
+            } else {
+                json!(MASK)
+            };
         }
     }
 }
@@ -96,7 +112,9 @@ mod tests {
 
     #[test]
     fn masks_secrets_but_shows_that_they_changed() {
-        let secret = |value: &str| Object(json!({"apiVersion": "v1", "kind": "Secret", "data": {"a": value, "b": "same"}}));
+        let secret = |value: &str| {
+            Object(json!({"apiVersion": "v1", "kind": "Secret", "data": {"a": value, "b": "same"}}))
+        };
         let old = secret("one");
         let new = secret("two");
         let (old, new) = mask_secrets(Some((&old, None)), Some((&new, None)));
@@ -106,10 +124,15 @@ mod tests {
 
     #[test]
     fn masks_secrets_in_other_objects() {
-        let object = Object(json!({"kind": "Thing", "spec": {"url": "db://root@x", "port": 5, "n": [1, "s3cret"]}}));
+        let object = Object(
+            json!({"kind": "Thing", "spec": {"url": "db://root@x", "port": 5, "n": [1, "s3cret"]}}),
+        );
         let decoy = json!({"kind": "Thing", "spec": {"url": "db://zqrootqz@x", "port": 5, "n": [1, "zqs3cretqz"]}});
         let (_, new) = mask_secrets(None, Some((&object, Some(&decoy))));
-        assert_eq!(new["spec"], json!({"url": "***", "port": 5, "n": [1, "***"]}));
+        assert_eq!(
+            new["spec"],
+            json!({"url": "***", "port": 5, "n": [1, "***"]})
+        );
     }
 
     #[test]

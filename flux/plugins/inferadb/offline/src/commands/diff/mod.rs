@@ -1,7 +1,8 @@
 //! `diff`: shows what a change does to each cluster.
 //!
-//! `compare` finds the changes between the two sides of a cluster, with `deletions` and `rejections` for what Flux and the API
-//! server make of them. `inputs` accounts for each changed file whose effect they do not show. `formats` prints the result.
+//! `compare` finds the changes between the two sides of a cluster, with `deletions` and
+//! `rejections` for what Flux and the API server make of them. `inputs` accounts for each changed
+//! file whose effect they do not show. `formats` prints the result.
 
 mod changes;
 mod compare;
@@ -42,8 +43,13 @@ use side::{Revision, Side};
 
 pub(super) fn run(args: &DiffArgs) -> Result<Status> {
     let builder = FleetBuilder::new(&args.render)?;
-    let releases =
-        releases::renderer(&args.releases, SchemaFolder::of_user(&builder.repository), &builder, RenderReleases::Never, true)?;
+    let releases = releases::renderer(
+        &args.releases,
+        SchemaFolder::of_user(&builder.repository),
+        &builder,
+        RenderReleases::Never,
+        true,
+    )?;
     let old_tree = read_revision(&builder.repository, &args.old)?;
     let new_tree = match &args.new {
         Some(revision) => read_revision(&builder.repository, revision)?,
@@ -56,13 +62,23 @@ pub(super) fn run(args: &DiffArgs) -> Result<Status> {
     }
     new_clusters.extend(still_synced(&old_clusters, &new_clusters, &new_tree));
     let (old_clusters, new_clusters) = select(old_clusters, new_clusters, &args.clusters)?;
-    let is_selection = !args.clusters.is_empty() || !args.render.repository.cluster_folders.is_empty();
-    let has_all_clusters = !is_selection || (has_all(&old_tree, &old_clusters) && has_all(&new_tree, &new_clusters));
+    let is_selection =
+        !args.clusters.is_empty() || !args.render.repository.cluster_folders.is_empty();
+    let has_all_clusters =
+        !is_selection || (has_all(&old_tree, &old_clusters) && has_all(&new_tree, &new_clusters));
     let rules = Rules {
         ignored: IgnoredMetadata::new(&args.strip),
         data: DataKinds::read(&old_tree, &new_tree)?,
-        rejections: Rejections::new(&new_tree, SchemaFolder::of_user(&builder.repository), args.releases.kube_version.as_deref()),
-        detail: if args.connections { Detail::EachConnection } else { Detail::Summary },
+        rejections: Rejections::new(
+            &new_tree,
+            SchemaFolder::of_user(&builder.repository),
+            args.releases.kube_version.as_deref(),
+        ),
+        detail: if args.connections {
+            Detail::EachConnection
+        } else {
+            Detail::Summary
+        },
     };
     // A cluster may exist on one side only.
     let build = |tree: &Tree, clusters: &[UnbuiltCluster]| -> Result<Option<BuiltFleet<()>>> {
@@ -74,13 +90,17 @@ pub(super) fn run(args: &DiffArgs) -> Result<Status> {
     warn_about_unused_options(old.as_ref(), new.as_ref());
     let clusters = |fleet: Option<BuiltFleet<()>>| {
         let mut clusters = fleet.map(|fleet| fleet.clusters).unwrap_or_default();
-        clusters.iter_mut().for_each(Cluster::remove_meaningless_namespaces);
+        clusters
+            .iter_mut()
+            .for_each(Cluster::remove_meaningless_namespaces);
         clusters
     };
     let old = clusters(old);
     let new = clusters(new);
     if old.iter().chain(&new).all(Cluster::is_empty) {
-        return Err(Error::Usage("there is nothing to compare: all clusters are empty in both revisions".to_owned()));
+        return Err(Error::Usage(
+            "there is nothing to compare: all clusters are empty in both revisions".to_owned(),
+        ));
     }
     let old = Revision::new(old_tree, old);
     let new = Revision::new(new_tree, new);
@@ -90,12 +110,26 @@ pub(super) fn run(args: &DiffArgs) -> Result<Status> {
         let before = Side::new(&old, before);
         let mut after = Side::new(&new, after);
         after.remove_pruned_root(&before);
-        let comparison = Comparison { before, after, rules: &rules };
+        let comparison = Comparison {
+            before,
+            after,
+            rules: &rules,
+        };
         clusters.push(comparison.run(name, &mut inputs));
     }
-    let mut report = Report { clusters, has_all_clusters, not_compared: Vec::new(), notes: Vec::new() };
+    let mut report = Report {
+        clusters,
+        has_all_clusters,
+        not_compared: Vec::new(),
+        notes: Vec::new(),
+    };
     inputs.finish(&mut report);
-    inputs::add_submodules(&builder.repository, (&args.old, args.new.as_deref()), &new, &mut report)?;
+    inputs::add_submodules(
+        &builder.repository,
+        (&args.old, args.new.as_deref()),
+        &new,
+        &mut report,
+    )?;
     print(&formats::format(&report, args.output));
     print_skipped(&new.clusters);
     print_reasons(&report, &new.clusters);
@@ -108,31 +142,58 @@ pub(super) fn run(args: &DiffArgs) -> Result<Status> {
     })
 }
 
-/// Returns the clusters that the new revision no longer defines, but whose folder exists. Flux keeps applying what is left there.
-fn still_synced(old: &[UnbuiltCluster], new: &[UnbuiltCluster], tree: &Tree) -> Vec<UnbuiltCluster> {
-    let is_defined = |old: &UnbuiltCluster| new.iter().any(|new| new.folder == old.folder || new.name == old.name);
-    old.iter().filter(|old| !is_defined(old) && old.error().is_none() && tree.has_folder(&old.folder)).cloned().collect()
+/// Returns the clusters that the new revision no longer defines, but whose folder exists. Flux
+/// keeps applying what is left there.
+fn still_synced(
+    old: &[UnbuiltCluster],
+    new: &[UnbuiltCluster],
+    tree: &Tree,
+) -> Vec<UnbuiltCluster> {
+    let is_defined = |old: &UnbuiltCluster| {
+        new.iter()
+            .any(|new| new.folder == old.folder || new.name == old.name)
+    };
+    old.iter()
+        .filter(|old| !is_defined(old) && old.error().is_none() && tree.has_folder(&old.folder))
+        .cloned()
+        .collect()
 }
 
 /// Whether a tree has no clusters but these.
 fn has_all(tree: &Tree, selected: &[UnbuiltCluster]) -> bool {
-    clusters::find(tree, &[]).iter().all(|cluster| selected.iter().any(|one| one.folder == cluster.folder))
+    clusters::find(tree, &[])
+        .iter()
+        .all(|cluster| selected.iter().any(|one| one.folder == cluster.folder))
 }
 
-/// Prints why something is not compared, once for all clusters. `print_skipped` has printed the reasons of the `new` clusters.
+/// Prints why something is not compared, once for all clusters. `print_skipped` has printed the
+/// reasons of the `new` clusters.
 fn print_reasons(report: &Report, new: &[Cluster]) {
     let mut errors: BTreeMap<(&str, &str), Vec<&str>> = BTreeMap::new();
-    let mut notes: BTreeSet<&str> = report.not_compared.iter().map(|one| one.reason.as_str()).collect();
+    let mut notes: BTreeSet<&str> = report
+        .not_compared
+        .iter()
+        .map(|one| one.reason.as_str())
+        .collect();
     for cluster in &report.clusters {
         for one in &cluster.not_compared {
             match &one.failure {
-                Some(failure) => errors.entry((failure.side, &failure.error)).or_default().push(&cluster.name),
+                Some(failure) => errors
+                    .entry((failure.side, &failure.error))
+                    .or_default()
+                    .push(&cluster.name),
                 None => _ = notes.insert(&one.reason),
             }
         }
     }
     for applier in new.iter().flat_map(Cluster::appliers) {
-        for error in applier.outcome.as_ref().err().into_iter().chain(applier.gaps()) {
+        for error in applier
+            .outcome
+            .as_ref()
+            .err()
+            .into_iter()
+            .chain(applier.gaps())
+        {
             notes.remove(error.to_string().as_str());
         }
     }
@@ -140,7 +201,10 @@ fn print_reasons(report: &Report, new: &[Cluster]) {
         print_note(&escape_line(note));
     }
     for ((side, error), clusters) in errors {
-        print_error(&escape_line(&format!("{}: in {side}: {error}", clusters.join(", "))));
+        print_error(&escape_line(&format!(
+            "{}: in {side}: {error}",
+            clusters.join(", ")
+        )));
     }
 }
 
@@ -157,7 +221,8 @@ fn warn_about_unused_options(old: Option<&BuiltFleet<()>>, new: Option<&BuiltFle
     }
 }
 
-/// Selects clusters by name or folder. A new cluster can change the names of others, so a folder is selected on both sides.
+/// Selects clusters by name or folder. A new cluster can change the names of others, so a folder is
+/// selected on both sides.
 fn select(
     mut old: Vec<UnbuiltCluster>,
     mut new: Vec<UnbuiltCluster>,
@@ -168,10 +233,17 @@ fn select(
     }
     let mut folders = BTreeSet::new();
     for selector in selectors {
-        let selected = old.iter().chain(&new).filter(|cluster| cluster.is_selected_by(selector));
+        let selected = old
+            .iter()
+            .chain(&new)
+            .filter(|cluster| cluster.is_selected_by(selector));
         let selected: Vec<String> = selected.map(|cluster| cluster.folder.clone()).collect();
         if selected.is_empty() {
-            let known: BTreeSet<&str> = old.iter().chain(&new).map(|cluster| cluster.name.as_str()).collect();
+            let known: BTreeSet<&str> = old
+                .iter()
+                .chain(&new)
+                .map(|cluster| cluster.name.as_str())
+                .collect();
             return Err(Error::UnknownCluster {
                 name: selector.clone(),
                 known: known.into_iter().collect::<Vec<_>>().join(", "),
@@ -185,16 +257,34 @@ fn select(
 }
 
 /// Pairs each cluster with the one in the same folder, or else with the one that has its name.
-fn pair_clusters<'c>(old: &'c [Cluster], new: &'c [Cluster]) -> Vec<(&'c str, Option<&'c Cluster>, Option<&'c Cluster>)> {
+fn pair_clusters<'c>(
+    old: &'c [Cluster],
+    new: &'c [Cluster],
+) -> Vec<(&'c str, Option<&'c Cluster>, Option<&'c Cluster>)> {
     let has_moved = |cluster: &Cluster| !new.iter().any(|new| new.folder == cluster.folder);
     let find_old = |new: &Cluster| {
         let in_folder = old.iter().find(|old| old.folder == new.folder);
-        in_folder.or_else(|| old.iter().find(|old| old.name == new.name && has_moved(old)))
+        in_folder.or_else(|| {
+            old.iter()
+                .find(|old| old.name == new.name && has_moved(old))
+        })
     };
-    let pairs: Vec<(Option<&Cluster>, &Cluster)> = new.iter().map(|new| (find_old(new), new)).collect();
-    let is_deleted = |old: &&Cluster| !pairs.iter().any(|(paired, _)| paired.is_some_and(|paired| paired.folder == old.folder));
-    let deleted = old.iter().filter(is_deleted).map(|old| (old.name.as_str(), Some(old), None));
-    let mut all: Vec<_> = pairs.iter().map(|(old, new)| (new.name.as_str(), *old, Some(*new))).chain(deleted).collect();
+    let pairs: Vec<(Option<&Cluster>, &Cluster)> =
+        new.iter().map(|new| (find_old(new), new)).collect();
+    let is_deleted = |old: &&Cluster| {
+        !pairs
+            .iter()
+            .any(|(paired, _)| paired.is_some_and(|paired| paired.folder == old.folder))
+    };
+    let deleted = old
+        .iter()
+        .filter(is_deleted)
+        .map(|old| (old.name.as_str(), Some(old), None));
+    let mut all: Vec<_> = pairs
+        .iter()
+        .map(|(old, new)| (new.name.as_str(), *old, Some(*new)))
+        .chain(deleted)
+        .collect();
     all.sort_by_key(|(name, ..)| *name);
     all
 }
@@ -202,15 +292,26 @@ fn pair_clusters<'c>(old: &'c [Cluster], new: &'c [Cluster]) -> Vec<(&'c str, Op
 /// Returns the files of a revision.
 fn read_revision(repository: &Path, revision: &str) -> Result<Tree> {
     let prefix = git(repository, &["rev-parse", "--show-prefix"], Stdio::null())?;
-    let prefix = String::from_utf8_lossy(&prefix).trim_end().trim_end_matches('/').to_owned();
+    let prefix = String::from_utf8_lossy(&prefix)
+        .trim_end()
+        .trim_end_matches('/')
+        .to_owned();
     check_unambiguous(repository, revision)?;
     let commit = format!("{revision}^{{commit}}");
-    let commit = git(repository, &["rev-parse", "--verify", "--end-of-options", &commit], Stdio::null());
+    let commit = git(
+        repository,
+        &["rev-parse", "--verify", "--end-of-options", &commit],
+        Stdio::null(),
+    );
     let commit = commit.map_err(|error| match error {
         Error::Command { .. } => Error::Usage(describe_unknown_revision(revision)),
         other => other,
     })?;
-    Tree::from_commit(repository, String::from_utf8_lossy(&commit).trim_end(), &prefix)
+    Tree::from_commit(
+        repository,
+        String::from_utf8_lossy(&commit).trim_end(),
+        &prefix,
+    )
 }
 
 fn describe_unknown_revision(revision: &str) -> String {
@@ -220,7 +321,8 @@ fn describe_unknown_revision(revision: &str) -> String {
             format!("Pass two revisions as two arguments: `diff {old} {new}`.")
         }
         None => format!(
-            "If it is a remote branch, run `git fetch origin {revision}` and use `FETCH_HEAD`. To select a cluster, use `--cluster`."
+            "If it is a remote branch, run `git fetch origin {revision}` and use `FETCH_HEAD`. \
+             To select a cluster, use `--cluster`."
         ),
     };
     format!("unknown revision `{revision}`. {advice}")

@@ -20,7 +20,11 @@ pub(super) struct ObjectDiff {
     pub(super) fields: String,
 }
 
-pub(super) fn compare(old: Option<AppliedObject<'_>>, new: AppliedObject<'_>, ignored: &IgnoredMetadata) -> ObjectDiff {
+pub(super) fn compare(
+    old: Option<AppliedObject<'_>>,
+    new: AppliedObject<'_>,
+    ignored: &IgnoredMetadata,
+) -> ObjectDiff {
     let strip = |applied: AppliedObject<'_>| {
         let mut object = applied.object.clone();
         let mut decoy = applied.decoy.cloned();
@@ -35,15 +39,27 @@ pub(super) fn compare(old: Option<AppliedObject<'_>>, new: AppliedObject<'_>, ig
     if old.as_ref().is_some_and(|(old, _)| *old == new) {
         return ObjectDiff::default();
     }
-    let (old, new) = mask_secrets(old.as_ref().map(|(old, decoy)| (old, decoy.as_ref())), Some((&new, decoy.as_ref())));
+    let (old, new) = mask_secrets(
+        old.as_ref().map(|(old, decoy)| (old, decoy.as_ref())),
+        Some((&new, decoy.as_ref())),
+    );
     let mut fields = String::new();
     list_fields(&old, &new, "", &mut fields);
-    let text = |value: &Value| if value.is_null() { String::new() } else { yaml::emit(value) };
+    let text = |value: &Value| {
+        if value.is_null() {
+            String::new()
+        } else {
+            yaml::emit(value)
+        }
+    };
     let old = text(&old);
     let new = text(&new);
     ObjectDiff {
         is_changed: true,
-        unified: TextDiff::from_lines(&old, &new).unified_diff().context_radius(3).to_string(),
+        unified: TextDiff::from_lines(&old, &new)
+            .unified_diff()
+            .context_radius(3)
+            .to_string(),
         fields,
     }
 }

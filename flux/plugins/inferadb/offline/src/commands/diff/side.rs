@@ -20,16 +20,26 @@ pub(super) struct Revision {
 
 impl Revision {
     pub(super) fn new(tree: Tree, clusters: Vec<Cluster>) -> Self {
-        Revision { tree, clusters, artifacts: Artifacts::default() }
+        Revision {
+            tree,
+            clusters,
+            artifacts: Artifacts::default(),
+        }
     }
 
-    /// Returns the artifact of a source, if it comes from this revision. A folder of `--source` does not.
+    /// Returns the artifact of a source, if it comes from this revision. A folder of `--source`
+    /// does not.
     pub(super) fn artifact(&self, cluster: &Cluster, source: &str) -> Option<Arc<Artifact>> {
-        cluster.sources.artifact(source, &self.tree, &SourceOverrides::new(), &self.artifacts).ok()
+        cluster
+            .sources
+            .artifact(source, &self.tree, &SourceOverrides::new(), &self.artifacts)
+            .ok()
     }
 
     pub(super) fn copied_files(&self, cluster: &Cluster, source: &str) -> Vec<String> {
-        cluster.sources.copied_files(source, &self.tree, &self.artifacts)
+        cluster
+            .sources
+            .copied_files(source, &self.tree, &self.artifacts)
     }
 }
 
@@ -70,33 +80,59 @@ impl<'c> Side<'c> {
             objects: BTreeMap::new(),
             duplicates: Vec::new(),
             appliers: appliers().map(|applier| (applier.id(), applier)).collect(),
-            conflicts: cluster.map(Cluster::conflicting_objects).unwrap_or_default(),
+            conflicts: cluster
+                .map(Cluster::conflicting_objects)
+                .unwrap_or_default(),
         };
         for applier in appliers() {
-            let Ok(built) = &applier.outcome else { continue };
+            let Ok(built) = &applier.outcome else {
+                continue;
+            };
             let target = side.target(applier);
             for (object, decoy) in built.objects.iter().zip(&built.decoys) {
-                let key = Key { target: target.clone(), id: object.id() };
-                let replaced = side.objects.insert(key.clone(), AppliedObject { object, decoy: decoy.as_ref(), applier });
-                side.duplicates.extend(replaced.map(|replaced| (key, replaced)));
+                let key = Key {
+                    target: target.clone(),
+                    id: object.id(),
+                };
+                let replaced = side.objects.insert(
+                    key.clone(),
+                    AppliedObject {
+                        object,
+                        decoy: decoy.as_ref(),
+                        applier,
+                    },
+                );
+                side.duplicates
+                    .extend(replaced.map(|replaced| (key, replaced)));
             }
         }
         for applier in appliers().filter(|applier| applier.parent.is_none()) {
-            let root = AppliedObject { object: &applier.object, decoy: None, applier };
+            let root = AppliedObject {
+                object: &applier.object,
+                decoy: None,
+                applier,
+            };
             side.objects.entry(side.key_of(applier)).or_insert(root);
         }
         side
     }
 
-    /// Removes the root from the objects if it applied itself `before` and no longer does, so that it prunes itself. Flux
-    /// Operator protects a root that it takes over.
+    /// Removes the root from the objects if it applied itself `before` and no longer does, so that
+    /// it prunes itself. Flux Operator protects a root that it takes over.
     pub(super) fn remove_pruned_root(&mut self, before: &Side<'_>) {
-        if self.objects.values().any(|applied| FluxInstance::installed_by(applied.object).is_some()) {
+        if self
+            .objects
+            .values()
+            .any(|applied| FluxInstance::installed_by(applied.object).is_some())
+        {
             return;
         }
-        let is_applied = |one: &AppliedObject<'_>| !std::ptr::eq(one.object, &raw const one.applier.object);
+        let is_applied =
+            |one: &AppliedObject<'_>| !std::ptr::eq(one.object, &raw const one.applier.object);
         self.objects.retain(|key, new| {
-            is_applied(new) || new.applier.outcome.is_err() || !before.objects.get(key).is_some_and(is_applied)
+            is_applied(new)
+                || new.applier.outcome.is_err()
+                || !before.objects.get(key).is_some_and(is_applied)
         });
     }
 
@@ -113,33 +149,57 @@ impl<'c> Side<'c> {
 
     /// Returns the key of the applier itself.
     pub(super) fn key_of(&self, applier: &Applier) -> Key {
-        Key { target: self.parent(applier).and_then(|parent| self.target(parent)), id: applier.object.id() }
+        Key {
+            target: self.parent(applier).and_then(|parent| self.target(parent)),
+            id: applier.object.id(),
+        }
     }
 
     /// Returns the version of an object that an applier contains.
     pub(super) fn version_of(&self, key: &Key, applier: &str) -> Option<AppliedObject<'c>> {
-        let duplicates = self.duplicates.iter().filter(|(other, _)| other == key).map(|(_, applied)| applied);
-        self.objects.get(key).into_iter().chain(duplicates).find(|applied| applied.applier.id() == applier).copied()
+        let duplicates = self
+            .duplicates
+            .iter()
+            .filter(|(other, _)| other == key)
+            .map(|(_, applied)| applied);
+        self.objects
+            .get(key)
+            .into_iter()
+            .chain(duplicates)
+            .find(|applied| applied.applier.id() == applier)
+            .copied()
     }
 
-    /// Returns the IDs of all whose objects are not known: they failed, were skipped, or lack remote files that the other side
-    /// does not.
+    /// Returns the IDs of all whose objects are not known: they failed, were skipped, or lack
+    /// remote files that the other side does not.
     pub(super) fn failed_appliers(&self, other: &Side<'_>) -> BTreeSet<&str> {
         let lacks_more = |id: &str, applier: &Applier| {
-            let lacks_too = other.appliers.get(id).map(|other| other.remote_files()).unwrap_or_default();
+            let lacks_too = other
+                .appliers
+                .get(id)
+                .map(|other| other.remote_files())
+                .unwrap_or_default();
             !applier.remote_files().is_subset(&lacks_too)
         };
-        let failed = self.appliers.iter().filter(|(id, applier)| applier.outcome.is_err() || lacks_more(id, applier));
+        let failed = self
+            .appliers
+            .iter()
+            .filter(|(id, applier)| applier.outcome.is_err() || lacks_more(id, applier));
         failed.map(|(id, _)| id.as_str()).collect()
     }
 
     /// Whether Flux applies nothing, as the applier or the Kustomization of a release is suspended.
     pub(super) fn is_suspended(&self, applier: &Applier) -> bool {
-        applier.is_suspended() || (applier.is_release() && self.parent(applier).is_some_and(Applier::is_suspended))
+        applier.is_suspended()
+            || (applier.is_release() && self.parent(applier).is_some_and(Applier::is_suspended))
     }
 
     /// Returns the first of `ids` among an applier and its ancestors.
-    pub(super) fn find_in_ancestors<'i>(&self, applier: &Applier, ids: &BTreeSet<&'i str>) -> Option<&'i str> {
+    pub(super) fn find_in_ancestors<'i>(
+        &self,
+        applier: &Applier,
+        ids: &BTreeSet<&'i str>,
+    ) -> Option<&'i str> {
         let mut id = applier.id();
         // Ends even if Kustomizations create each other.
         for _ in 0..=self.appliers.len() + 1 {

@@ -26,13 +26,26 @@ fn draw_node(out: &mut String, graph: &Graph, node: &Node, branch: &str, indent:
     });
     if !node.depends_on.is_empty() {
         // Dependencies are of the same kind.
-        let names = node.depends_on.iter().map(|id| id.strip_prefix(node.kind).unwrap_or(id).trim());
+        let names = node
+            .depends_on
+            .iter()
+            .map(|id| id.strip_prefix(node.kind).unwrap_or(id).trim());
         let _ = write!(out, ", depends on {}", names.collect::<Vec<_>>().join(", "));
     }
     out.push('\n');
     let children: Vec<&Node> = graph.children(&node.id).collect();
     for (index, child) in children.iter().enumerate() {
-        let (branch, next) = if index + 1 == children.len() { ("└─ ", "   ") } else { ("├─ ", "│  ") };
-        draw_node(out, graph, child, &format!("{indent}{branch}"), &format!("{indent}{next}"));
+        let (branch, next) = if index + 1 == children.len() {
+            ("└─ ", "   ")
+        } else {
+            ("├─ ", "│  ")
+        };
+        draw_node(
+            out,
+            graph,
+            child,
+            &format!("{indent}{branch}"),
+            &format!("{indent}{next}"),
+        );
     }
 }

@@ -21,7 +21,11 @@ pub(super) struct Changes<'r> {
 
 impl<'r> Changes<'r> {
     pub(super) fn new(root: &'r Path) -> Self {
-        Changes { root, new: BTreeMap::new(), edited: BTreeMap::new() }
+        Changes {
+            root,
+            new: BTreeMap::new(),
+            edited: BTreeMap::new(),
+        }
     }
 
     pub(super) fn add(&mut self, path: String, content: Vec<u8>) {
@@ -41,11 +45,17 @@ impl<'r> Changes<'r> {
         let mut add_file = |path: &str, old: Option<&str>, new: &str| {
             let from = old.map_or_else(|| "/dev/null".to_owned(), |_| format!("a/{path}"));
             let diff = TextDiff::from_lines(old.unwrap_or_default(), new);
-            let mode = if old.is_none() { "new file mode 100644\n" } else { "" };
+            let mode = if old.is_none() {
+                "new file mode 100644\n"
+            } else {
+                ""
+            };
             let _ = write!(
                 patch,
                 "diff --git a/{path} b/{path}\n{mode}{}",
-                diff.unified_diff().context_radius(3).header(&from, &format!("b/{path}"))
+                diff.unified_diff()
+                    .context_radius(3)
+                    .header(&from, &format!("b/{path}"))
             );
         };
         for (path, content) in &self.new {
@@ -57,21 +67,32 @@ impl<'r> Changes<'r> {
         patch
     }
 
-    /// Writes everything to a temporary folder in the repository, then moves it into place. If a step fails, undoes the others.
-    /// Returns one line per change.
+    /// Writes everything to a temporary folder in the repository, then moves it into place. If a
+    /// step fails, undoes the others. Returns one line per change.
     pub(super) fn apply(&self) -> Result<Vec<String>> {
         let write_error = |path: &Path| {
             let path = path.to_owned();
             move |source| Error::Write { path, source }
         };
         let _guard = program::delay_signals();
-        let temporary = tempfile::Builder::new().prefix(".new-region-").tempdir_in(self.root).map_err(write_error(self.root))?;
-        let new = self.new.iter().map(|(path, content)| (path, content.as_slice()));
-        let edited = self.edited.iter().map(|(path, (_, content))| (path, content.as_bytes()));
+        let temporary = tempfile::Builder::new()
+            .prefix(".new-region-")
+            .tempdir_in(self.root)
+            .map_err(write_error(self.root))?;
+        let new = self
+            .new
+            .iter()
+            .map(|(path, content)| (path, content.as_slice()));
+        let edited = self
+            .edited
+            .iter()
+            .map(|(path, (_, content))| (path, content.as_bytes()));
         for (path, content) in new.chain(edited) {
             let file = path_on_disk(&temporary.path().join("new"), path)?;
             let folder = file.parent().unwrap_or(temporary.path());
-            std::fs::create_dir_all(folder).and_then(|()| std::fs::write(&file, content)).map_err(write_error(&file))?;
+            std::fs::create_dir_all(folder)
+                .and_then(|()| std::fs::write(&file, content))
+                .map_err(write_error(&file))?;
         }
         let mut moves = Moves { done: Vec::new() };
         let result = self.move_into_place(temporary.path(), &mut moves);
@@ -90,13 +111,24 @@ impl<'r> Changes<'r> {
                 return Err(RegionError::Exists(format!("`{path}`")).into());
             }
             moves.rename(&new.join(&path), &target)?;
-            let files = self.new.keys().filter(|file| file.starts_with(&format!("{path}/"))).count();
-            summary.push(if files == 0 { format!("  new      {path}") } else { format!("  new      {path}/ ({files} files)") });
+            let files = self
+                .new
+                .keys()
+                .filter(|file| file.starts_with(&format!("{path}/")))
+                .count();
+            summary.push(if files == 0 {
+                format!("  new      {path}")
+            } else {
+                format!("  new      {path}/ ({files} files)")
+            });
         }
         for (index, (path, (old, _))) in self.edited.iter().enumerate() {
             let target = path_on_disk(self.root, path)?;
             let edited = new.join(path);
-            let write_error = |source| Error::Write { path: target.clone(), source };
+            let write_error = |source| Error::Write {
+                path: target.clone(),
+                source,
+            };
             if std::fs::read(&target).map_err(write_error)? != old.as_bytes() {
                 return Err(RegionError::Changed(target).into());
             }
@@ -131,7 +163,10 @@ struct Moves {
 
 impl Moves {
     fn rename(&mut self, from: &Path, to: &Path) -> Result<()> {
-        std::fs::rename(from, to).map_err(|source| Error::Write { path: to.to_owned(), source })?;
+        std::fs::rename(from, to).map_err(|source| Error::Write {
+            path: to.to_owned(),
+            source,
+        })?;
         self.done.push((from.to_owned(), to.to_owned()));
         Ok(())
     }
@@ -159,9 +194,15 @@ mod tests {
         changes.edit("b", "old\n", "new\n".to_owned());
         let error = changes.apply().unwrap_err().to_string();
         assert!(error.contains("has changed in the meantime"), "{error}");
-        let mut files: Vec<_> = std::fs::read_dir(root.path()).unwrap().map(|entry| entry.unwrap().file_name()).collect();
+        let mut files: Vec<_> = std::fs::read_dir(root.path())
+            .unwrap()
+            .map(|entry| entry.unwrap().file_name())
+            .collect();
         files.sort();
         assert_eq!(files, ["a", "b"]);
-        assert_eq!(std::fs::read_to_string(root.path().join("a")).unwrap(), "old\n");
+        assert_eq!(
+            std::fs::read_to_string(root.path().join("a")).unwrap(),
+            "old\n"
+        );
     }
 }

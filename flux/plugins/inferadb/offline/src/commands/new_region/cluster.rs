@@ -1,4 +1,5 @@
-//! The folder of the new cluster. It is a copy of another cluster of the environment, with the settings of the new region.
+//! The folder of the new cluster. It is a copy of another cluster of the environment, with the
+//! settings of the new region.
 
 use super::changes::Changes;
 use super::cidr_blocks::CidrBlocks;
@@ -13,7 +14,8 @@ use crate::yaml::{self, Node};
 
 const MAX_BUCKET_NAME: usize = 63;
 
-/// Returns the settings of the new cluster. After an apply, Terraform's output `cluster_settings` has the same.
+/// Returns the settings of the new cluster. After an apply, Terraform's output `cluster_settings`
+/// has the same.
 pub(super) fn settings(
     tree: &Tree,
     template: &ClusterSettings,
@@ -29,8 +31,12 @@ pub(super) fn settings(
         provider_region: region.provider_region.clone(),
         aws_region: region.aws_region.clone(),
     };
-    let mut changes =
-        environment.cloud_settings(&Values::read(&environment)?.unwrap_or_default(), &region.name, &cluster, &placement)?;
+    let mut changes = environment.cloud_settings(
+        &Values::read(&environment)?.unwrap_or_default(),
+        &region.name,
+        &cluster,
+        &placement,
+    )?;
     changes.extend([
         ("CLUSTER_NAME", cluster),
         ("DATABASE_ROLE", "standby".to_owned()),
@@ -58,12 +64,19 @@ fn backup_bucket(template: &ClusterSettings, region: &Region) -> Result<String> 
     let suffix = |region: &str| format!("-{environment}-{region}-fdb-backup");
     let Some(prefix) = existing.strip_suffix(&suffix(template.require("REGION")?)) else {
         let format = "PREFIX-ENVIRONMENT-REGION-fdb-backup";
-        return Err(template.unexpected(format!("`FDB_BACKUP_BUCKET` is `{existing}`, which does not have the format {format}")));
+        return Err(template.unexpected(format!(
+            "`FDB_BACKUP_BUCKET` is `{existing}`, which does not have the format {format}"
+        )));
     };
     let bucket = format!("{prefix}{}", suffix(&region.name));
     let replica = format!("{bucket}-replica");
     if replica.len() > MAX_BUCKET_NAME {
-        return Err(RegionError::NameTooLong { name: replica, what: "the backup replica bucket", max: MAX_BUCKET_NAME }.into());
+        return Err(RegionError::NameTooLong {
+            name: replica,
+            what: "the backup replica bucket",
+            max: MAX_BUCKET_NAME,
+        }
+        .into());
     }
     Ok(bucket)
 }
@@ -76,18 +89,33 @@ fn backup_url(template: &ClusterSettings, region: &Region, bucket: &str) -> Resu
         return Ok(String::new());
     }
     let url = |host: &str, name: &str, bucket: &str, region: &str| {
-        format!("blobstore://@{host}/{environment}-{name}?bucket={bucket}&region={region}&secure_connection=1")
+        format!(
+            "blobstore://@{host}/{environment}-{name}?bucket={bucket}&region={region}&secure_connection=1"
+        )
     };
     let aws_region = template.require("AWS_REGION")?;
     let setting = |key: &str| template.get(key).unwrap_or_default();
-    let is_expected = |host: &&str| existing == url(host, setting("REGION"), setting("FDB_BACKUP_BUCKET"), aws_region);
-    let host = existing.strip_prefix("blobstore://@").and_then(|rest| rest.split_once('/')).map(|(host, _)| host);
+    let is_expected = |host: &&str| {
+        existing
+            == url(
+                host,
+                setting("REGION"),
+                setting("FDB_BACKUP_BUCKET"),
+                aws_region,
+            )
+    };
+    let host = existing
+        .strip_prefix("blobstore://@")
+        .and_then(|rest| rest.split_once('/'))
+        .map(|(host, _)| host);
     match host.filter(is_expected) {
         Some(host) if host.contains(aws_region) => {
             let host = host.replace(aws_region, &region.aws_region);
             Ok(url(&host, &region.name, bucket, &region.aws_region))
         }
-        _ => Err(template.unexpected(format!("`FDB_BACKUP_URL` is `{existing}`, which does not match the other settings"))),
+        _ => Err(template.unexpected(format!(
+            "`FDB_BACKUP_URL` is `{existing}`, which does not match the other settings"
+        ))),
     }
 }
 
@@ -111,7 +139,10 @@ pub(super) fn add_folder(
         } else {
             content
         };
-        changes.add(format!("{folder}{}", &path[template.folder.len()..]), content);
+        changes.add(
+            format!("{folder}{}", &path[template.folder.len()..]),
+            content,
+        );
     }
     Ok(())
 }
@@ -121,9 +152,14 @@ fn replace_settings(path: &str, text: &str, settings: &[(String, String)]) -> Re
     let data = parse_data(path, text)?;
     let mut lines: Vec<String> = text.lines().map(str::to_owned).collect();
     for (key, value) in settings {
-        let entry = data.entry(key).filter(|entry| entry.value.text() != Some(value));
+        let entry = data
+            .entry(key)
+            .filter(|entry| entry.value.text() != Some(value));
         if let Some(entry) = entry
-            && let Some(line) = entry.line.checked_sub(1).and_then(|index| lines.get_mut(index))
+            && let Some(line) = entry
+                .line
+                .checked_sub(1)
+                .and_then(|index| lines.get_mut(index))
         {
             let indent: String = line.chars().take_while(|c| *c == ' ').collect();
             *line = format!("{indent}{key}: {}", serde_json::Value::from(value.as_str()));
@@ -134,13 +170,25 @@ fn replace_settings(path: &str, text: &str, settings: &[(String, String)]) -> Re
         return Ok(text);
     }
     let problem = "each setting must be on a single line of its own".to_owned();
-    Err(RegionError::UnexpectedSettings { path: path.to_owned(), problem }.into())
+    Err(RegionError::UnexpectedSettings {
+        path: path.to_owned(),
+        problem,
+    }
+    .into())
 }
 
 /// Replaces the path that Flux syncs.
 fn replace_sync_path(path: &str, text: &str, old_folder: &str, new_folder: &str) -> Result<String> {
-    let unexpected = |problem: String| RegionError::UnexpectedSettings { path: path.to_owned(), problem };
-    let parse = |text: &str| yaml::parse(text).map_err(|source| Error::Yaml { path: path.to_owned(), source });
+    let unexpected = |problem: String| RegionError::UnexpectedSettings {
+        path: path.to_owned(),
+        problem,
+    };
+    let parse = |text: &str| {
+        yaml::parse(text).map_err(|source| Error::Yaml {
+            path: path.to_owned(),
+            source,
+        })
+    };
     let sync_path = |documents: &[Node]| {
         let mut paths = documents.iter().filter_map(|document| {
             let sync = document.at(&["spec", "sync"]).or(document.at(&["spec"]))?;

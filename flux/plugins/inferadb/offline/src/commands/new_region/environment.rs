@@ -1,4 +1,5 @@
-//! The environment that gets the region: which regions it supports (`regions.tf`), and which it has (`terraform.tfvars`).
+//! The environment that gets the region: which regions it supports (`regions.tf`), and which it has
+//! (`terraform.tfvars`).
 
 use std::ops::Range;
 use std::path::Path;
@@ -38,24 +39,49 @@ impl Environment {
     pub(super) fn find(root: &Path, name: &str) -> Result<Self> {
         let names = environment_names(root);
         if !names.iter().any(|known| known == name) {
-            let available = names.iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ");
-            let available = if available.is_empty() { "none".to_owned() } else { available };
-            return Err(RegionError::UnknownEnvironment { name: name.to_owned(), available }.into());
+            let available = names
+                .iter()
+                .map(|name| format!("`{name}`"))
+                .collect::<Vec<_>>()
+                .join(", ");
+            let available = if available.is_empty() {
+                "none".to_owned()
+            } else {
+                available
+            };
+            return Err(RegionError::UnknownEnvironment {
+                name: name.to_owned(),
+                available,
+            }
+            .into());
         }
         let folder = format!("{ENVIRONMENTS}/{name}");
         let mut modules = Vec::new();
         for file in files_with_extension(root, &folder, "tf")? {
             let hcl = HclFile::read(root, &format!("{folder}/{file}"))?;
-            modules.extend(hcl.blocks("module").filter_map(|block| Some((label(block)?.to_owned(), hcl.path.clone()))));
+            modules.extend(
+                hcl.blocks("module")
+                    .filter_map(|block| Some((label(block)?.to_owned(), hcl.path.clone()))),
+            );
         }
         check_not_overridden(root, &folder)?;
         let regions_file = HclFile::read(root, &format!("{folder}/regions.tf"))?;
         let values_file = HclFile::read(root, &format!("{folder}/terraform.tfvars"))?;
-        Ok(Environment { name: name.to_owned(), regions_file, values_file, modules })
+        Ok(Environment {
+            name: name.to_owned(),
+            regions_file,
+            values_file,
+            modules,
+        })
     }
 
     /// Adds what the environment needs for a region on another cloud than AWS.
-    pub(super) fn add_cloud(&self, tree: &Tree, provider: Provider, changes: &mut Changes<'_>) -> Result<()> {
+    pub(super) fn add_cloud(
+        &self,
+        tree: &Tree,
+        provider: Provider,
+        changes: &mut Changes<'_>,
+    ) -> Result<()> {
         let folder = format!("{ENVIRONMENTS}/{}", self.name);
         if provider != Provider::Aws && !tree.has_file(&format!("{folder}/clouds.tf")) {
             return Err(RegionError::OnlyAws(self.name.clone()).into());
@@ -81,8 +107,16 @@ impl Environment {
         }
         let existing = self.regions()?;
         if existing.len() > 1 && !existing.iter().any(|one| one.name == region) {
-            let regions = existing.iter().map(|one| format!("`{}`", one.name)).collect::<Vec<_>>().join(" and ");
-            return Err(RegionError::TooManyRegions { environment: self.name.clone(), regions }.into());
+            let regions = existing
+                .iter()
+                .map(|one| format!("`{}`", one.name))
+                .collect::<Vec<_>>()
+                .join(" and ");
+            return Err(RegionError::TooManyRegions {
+                environment: self.name.clone(),
+                regions,
+            }
+            .into());
         }
         Ok(())
     }
@@ -93,12 +127,19 @@ impl Environment {
             return Some(format!("module `{name}` in `{path}`"));
         }
         let regions = self.regions().ok()?;
-        regions.iter().any(|region| region.name == name).then(|| format!("region `{name}` in `{}`", self.values_file.path))
+        regions
+            .iter()
+            .any(|region| region.name == name)
+            .then(|| format!("region `{name}` in `{}`", self.values_file.path))
     }
 
     /// Returns the role of a new region in the environment's DNS failover.
     fn failover_role(&self) -> Result<&'static str> {
-        Ok(if self.regions()?.is_empty() { "PRIMARY" } else { "SECONDARY" })
+        Ok(if self.regions()?.is_empty() {
+            "PRIMARY"
+        } else {
+            "SECONDARY"
+        })
     }
 
     /// Returns whether the regions can have Tailscale's subnet routers.
@@ -108,21 +149,35 @@ impl Environment {
 
     fn regions(&self) -> Result<Vec<RegionEntry<'_>>> {
         let file = &self.values_file;
-        let Some(regions) = file.object("regions") else { return Err(file.missing("object `regions`")) };
+        let Some(regions) = file.object("regions") else {
+            return Err(file.missing("object `regions`"));
+        };
         regions
             .iter()
             .map(|(key, value)| {
-                let Some(name) = key_name(key) else { return Err(file.missing("literal names in `regions`")) };
-                let Some(object) = value.expr().as_object() else { return Err(file.missing(format!("object `regions.{name}`"))) };
+                let Some(name) = key_name(key) else {
+                    return Err(file.missing("literal names in `regions`"));
+                };
+                let Some(object) = value.expr().as_object() else {
+                    return Err(file.missing(format!("object `regions.{name}`")));
+                };
                 let failover = string_entry(object, "failover");
-                Ok(RegionEntry { name, failover, key: file.span_of(key)?, value: file.span_of(object)? })
+                Ok(RegionEntry {
+                    name,
+                    failover,
+                    key: file.span_of(key)?,
+                    value: file.span_of(object)?,
+                })
             })
             .collect()
     }
 
     /// Returns the list of modules in `known_regions`.
     fn known_regions(&self) -> Option<&Array> {
-        let locals = self.regions_file.blocks("locals").find_map(|block| block.body.get_attribute("known_regions"))?;
+        let locals = self
+            .regions_file
+            .blocks("locals")
+            .find_map(|block| block.body.get_attribute("known_regions"))?;
         match &locals.value {
             Expression::ForExpr(each) => each.intro.collection_expr.as_array(),
             _ => None,
@@ -130,17 +185,35 @@ impl Environment {
     }
 
     /// Adds the region to `regions.tf`, and to `terraform.tfvars`, which every apply reads.
-    pub(super) fn add_region(&self, region: &Region, cidr_blocks: &CidrBlocks, changes: &mut Changes<'_>) -> Result<()> {
-        changes.edit(&self.regions_file.path, &self.regions_file.text, self.regions_file_with(region)?);
-        changes.edit(&self.values_file.path, &self.values_file.text, self.values_file_with(region, cidr_blocks)?);
+    pub(super) fn add_region(
+        &self,
+        region: &Region,
+        cidr_blocks: &CidrBlocks,
+        changes: &mut Changes<'_>,
+    ) -> Result<()> {
+        changes.edit(
+            &self.regions_file.path,
+            &self.regions_file.text,
+            self.regions_file_with(region)?,
+        );
+        changes.edit(
+            &self.values_file.path,
+            &self.values_file.text,
+            self.values_file_with(region, cidr_blocks)?,
+        );
         Ok(())
     }
 
     fn regions_file_with(&self, region: &Region) -> Result<String> {
         let file = &self.regions_file;
-        let Some(known_regions) = self.known_regions() else { return Err(file.missing("list of regions in `known_regions`")) };
+        let Some(known_regions) = self.known_regions() else {
+            return Err(file.missing("list of regions in `known_regions`"));
+        };
         let name = &region.name;
-        let module = format!("module \"{name}\" {{\n  source = \"../../regions/{name}/{}\"\n}}", region.provider);
+        let module = format!(
+            "module \"{name}\" {{\n  source = \"../../regions/{name}/{}\"\n}}",
+            region.provider
+        );
         let mut edits = Vec::new();
         if let Some(last) = file.blocks("module").last() {
             let end = file.span_of(last)?.end;
@@ -149,44 +222,73 @@ impl Environment {
             let start = file.span_of(locals)?.start;
             edits.push((start..start, format!("{module}\n\n")));
         }
-        let items: Vec<_> = known_regions.iter().map(|item| file.span_of(item)).collect::<Result<_>>()?;
+        let items: Vec<_> = known_regions
+            .iter()
+            .map(|item| file.span_of(item))
+            .collect::<Result<_>>()?;
         let output = format!("module.{name}.region");
         edits.push(match items.as_slice() {
             [] => (file.span_of(known_regions)?, format!("[{output}]")),
             [only] => (only.end..only.end, format!(", {output}")),
             // Uses the same separator, which may contain a line break.
-            [.., previous, last] => (last.end..last.end, format!("{}{output}", &file.text[previous.end..last.start])),
+            [.., previous, last] => (
+                last.end..last.end,
+                format!("{}{output}", &file.text[previous.end..last.start]),
+            ),
         });
         let text = replace_ranges(&file.text, edits);
         HclFile::parse(&file.path, text.clone())?;
         Ok(text)
     }
 
-    /// Returns `terraform.tfvars` with another entry in `regions`. Comments and the other entries stay.
+    /// Returns `terraform.tfvars` with another entry in `regions`. Comments and the other entries
+    /// stay.
     fn values_file_with(&self, region: &Region, cidr_blocks: &CidrBlocks) -> Result<String> {
         let file = &self.values_file;
-        let Some(regions) = file.object("regions") else { return Err(file.missing("object `regions`")) };
+        let Some(regions) = file.object("regions") else {
+            return Err(file.missing("object `regions`"));
+        };
         let existing = self.regions()?;
         let name = &region.name;
         let role = self.failover_role()?;
         // `terraform fmt` aligns entries of one line each.
-        let has_long_entry = existing.iter().any(|entry| file.text[entry.value.clone()].contains('\n'));
-        let longest = existing.iter().map(|entry| entry.name.len()).fold(name.len(), usize::max);
+        let has_long_entry = existing
+            .iter()
+            .any(|entry| file.text[entry.value.clone()].contains('\n'));
+        let longest = existing
+            .iter()
+            .map(|entry| entry.name.len())
+            .fold(name.len(), usize::max);
         let width = if has_long_entry { 0 } else { longest };
         let mut edits = Vec::new();
         for entry in &existing {
             let value = &file.text[entry.value.clone()];
             // A single region needs no failover role.
-            let value = if entry.failover.is_some() { value.to_owned() } else { with_primary_role(value) };
-            edits.push((entry.key.start..entry.value.end, format!("{:<width$} = {value}", entry.name)));
+            let value = if entry.failover.is_some() {
+                value.to_owned()
+            } else {
+                with_primary_role(value)
+            };
+            edits.push((
+                entry.key.start..entry.value.end,
+                format!("{:<width$} = {value}", entry.name),
+            ));
         }
-        let CidrBlocks { network, pods, services } = cidr_blocks;
+        let CidrBlocks {
+            network,
+            pods,
+            services,
+        } = cidr_blocks;
         let value = format!(
-            "{{ cidr_block = \"{network}\", pod_cidr = \"{pods}\", service_cidr = \"{services}\", failover = \"{role}\" }}"
+            "{{ cidr_block = \"{network}\", pod_cidr = \"{pods}\", service_cidr = \
+             \"{services}\", failover = \"{role}\" }}"
         );
         let closing_brace = file.span_of(regions)?.end - 1;
         let end = file.text[..closing_brace].trim_end().len();
-        edits.push((end..closing_brace, format!("\n  {name:<width$} = {value}\n")));
+        edits.push((
+            end..closing_brace,
+            format!("\n  {name:<width$} = {value}\n"),
+        ));
         let text = replace_ranges(&file.text, edits);
         HclFile::parse(&file.path, text.clone())?;
         Ok(text)
@@ -203,8 +305,12 @@ fn check_not_overridden(root: &Path, folder: &str) -> Result<()> {
             HclFile::read(root, &path)?.body.has_attribute("regions")
         } else if file.ends_with(".auto.tfvars.json") || file == "terraform.tfvars.json" {
             let on_disk = path_on_disk(root, &path)?;
-            let text = std::fs::read(&on_disk).map_err(|source| Error::Read { path: on_disk, source })?;
-            serde_json::from_slice::<serde_json::Value>(&text).is_ok_and(|values| values.get("regions").is_some())
+            let text = std::fs::read(&on_disk).map_err(|source| Error::Read {
+                path: on_disk,
+                source,
+            })?;
+            serde_json::from_slice::<serde_json::Value>(&text)
+                .is_ok_and(|values| values.get("regions").is_some())
         } else {
             false
         };

@@ -1,7 +1,7 @@
 //! `new-region`: adds a region to an environment, and prints the steps that remain.
 //!
-//! Each module below creates one part of the region: `region` the Terraform module, `environment` its values, `cluster` the
-//! cluster's folder. `changes` writes them all at once.
+//! Each module below creates one part of the region: `region` the Terraform module, `environment`
+//! its values, `cluster` the cluster's folder. `changes` writes them all at once.
 
 mod changes;
 mod cidr_blocks;
@@ -56,7 +56,8 @@ pub(super) fn run(args: &NewRegionArgs) -> Result<Status> {
     }
     let summary = changes.apply()?;
     print(&format!(
-        "Added region {name} to {}: {} ({}), backups copied to {}, network {}, pods {}, services {}\n{}\n{}",
+        "Added region {name} to {}: {} ({}), backups copied to {}, network {}, pods {}, services \
+         {}\n{}\n{}",
         environment.name,
         region.provider_region,
         region.zones.join(", "),
@@ -71,10 +72,19 @@ pub(super) fn run(args: &NewRegionArgs) -> Result<Status> {
 }
 
 /// Returns an error that lists everything that already exists.
-fn check_is_new(root: &Path, name: &str, environment: &Environment, cluster_folder: &str) -> Result<()> {
+fn check_is_new(
+    root: &Path,
+    name: &str,
+    environment: &Environment,
+    cluster_folder: &str,
+) -> Result<()> {
     let mut existing: Vec<String> = environment.find_name(name).into_iter().collect();
     if root.join(cluster_folder).symlink_metadata().is_ok() {
         existing.push(format!("`{cluster_folder}`"));
     }
-    if existing.is_empty() { Ok(()) } else { Err(RegionError::Exists(existing.join(", ")).into()) }
+    if existing.is_empty() {
+        Ok(())
+    } else {
+        Err(RegionError::Exists(existing.join(", ")).into())
+    }
 }

@@ -26,32 +26,46 @@ fn steps(environment: &Environment, region: &Region) -> Vec<Step> {
     let name = &region.name;
     let provider_region = &region.provider_region;
     let mut steps = Vec::new();
-    let mut add = |instruction: String, commands: Vec<String>| steps.push(Step { instruction, commands });
+    let mut add = |instruction: String, commands: Vec<String>| {
+        steps.push(Step {
+            instruction,
+            commands,
+        })
+    };
     if region.provider == "aws" {
         add(
             format!(
-                "Check that your AWS account has the zones {}. If not, change `zones` in terraform/regions/{name}/aws/variables.tf.",
+                "Check that your AWS account has the zones {}. If not, change `zones` in \
+                 terraform/regions/{name}/aws/variables.tf.",
                 region.zones.join(", ")
             ),
             vec![format!(
-                "aws ec2 describe-availability-zones --region {provider_region} --query 'AvailabilityZones[].ZoneName'"
+                "aws ec2 describe-availability-zones --region {provider_region} --query \
+                 'AvailabilityZones[].ZoneName'"
             )],
         );
     } else {
         add(
-            "Prepare the cloud's account as docs/choosing-clouds.md describes, and add it to the environment.".to_owned(),
+            "Prepare the cloud's account as docs/choosing-clouds.md describes, and add it to the \
+             environment."
+                .to_owned(),
             vec![format!("flux inferadb init {}", environment.name)],
         );
     }
     if environment.has_tailscale() {
         add(
-            "Add the region's network, pod and DNS addresses to the tailnet's policy: docs/tailnet-policy.md".to_owned(),
+            "Add the region's network, pod and DNS addresses to the tailnet's policy: \
+             docs/tailnet-policy.md"
+                .to_owned(),
             Vec::new(),
         );
     }
     add(
         "Commit and push the files. Then create the region, with its secrets and Flux.".to_owned(),
-        vec![format!("flux inferadb bootstrap {} {name}", environment.name)],
+        vec![format!(
+            "flux inferadb bootstrap {} {name}",
+            environment.name
+        )],
     );
     steps
 }

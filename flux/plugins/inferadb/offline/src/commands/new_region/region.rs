@@ -41,20 +41,39 @@ pub(super) fn check_name(name: &str) -> Result<()> {
         && !name.ends_with('-')
         // As the first key of an object, `for` starts a loop in Terraform.
         && name != "for";
-    if is_valid { Ok(()) } else { Err(RegionError::InvalidName(name.to_owned()).into()) }
+    if is_valid {
+        Ok(())
+    } else {
+        Err(RegionError::InvalidName(name.to_owned()).into())
+    }
 }
 
 impl Region {
     /// Reads the module of the region if it exists, or else creates it from the template.
-    pub(super) fn new(args: &NewRegionArgs, root: &Path, tree: &Tree, template: &ClusterSettings) -> Result<Self> {
+    pub(super) fn new(
+        args: &NewRegionArgs,
+        root: &Path,
+        tree: &Tree,
+        template: &ClusterSettings,
+    ) -> Result<Self> {
         let name = args.name.as_str();
         let provider = args.provider.as_str();
         if !tree.has_folder(&format!("{TEMPLATE}/{provider}")) {
-            return Err(RegionError::NoTemplate { provider, available: subfolders(tree, TEMPLATE) }.into());
+            return Err(RegionError::NoTemplate {
+                provider,
+                available: subfolders(tree, TEMPLATE),
+            }
+            .into());
         }
         for (option, is_unused) in [
-            ("aws-region", args.provider == Provider::Aws && args.aws_region.is_some()),
-            ("zones", args.provider == Provider::DigitalOcean && !args.zones.is_empty()),
+            (
+                "aws-region",
+                args.provider == Provider::Aws && args.aws_region.is_some(),
+            ),
+            (
+                "zones",
+                args.provider == Provider::DigitalOcean && !args.zones.is_empty(),
+            ),
         ] {
             if is_unused {
                 return Err(RegionError::UnusedOption { option, provider }.into());
@@ -62,13 +81,20 @@ impl Region {
         }
         let folder = format!("{REGIONS}/{name}/{provider}");
         let region = if root.join(&folder).symlink_metadata().is_ok() {
-            Self::read(args, &HclFile::read(root, &format!("{folder}/variables.tf"))?)?
+            Self::read(
+                args,
+                &HclFile::read(root, &format!("{folder}/variables.tf"))?,
+            )?
         } else {
             Self::from_template(args, root, tree, &folder)?
         };
         let existing = template.require("AWS_REGION")?.to_owned();
         if partition(&existing) != partition(&region.aws_region) {
-            return Err(RegionError::OtherPartition { region: region.aws_region, existing }.into());
+            return Err(RegionError::OtherPartition {
+                region: region.aws_region,
+                existing,
+            }
+            .into());
         }
         Ok(region)
     }
@@ -77,40 +103,86 @@ impl Region {
     fn read(args: &NewRegionArgs, variables: &HclFile) -> Result<Self> {
         let string = |name: &str| {
             let value = variables.default_of(name).and_then(Expression::as_str);
-            value.map(str::to_owned).ok_or_else(|| variables.missing(format!("string as the default of `{name}`")))
+            value
+                .map(str::to_owned)
+                .ok_or_else(|| variables.missing(format!("string as the default of `{name}`")))
         };
         let zones = variables.default_of("zones").and_then(Expression::as_array);
-        let zones: Option<Vec<String>> =
-            zones.and_then(|zones| zones.iter().map(|zone| Some(zone.as_str()?.to_owned())).collect());
+        let zones: Option<Vec<String>> = zones.and_then(|zones| {
+            zones
+                .iter()
+                .map(|zone| Some(zone.as_str()?.to_owned()))
+                .collect()
+        });
         let provider_region = string("provider_region")?;
         let replica_region = string("backup_replica_region")?;
-        let zones = if args.provider == Provider::DigitalOcean { Some(vec![provider_region.clone()]) } else { zones };
+        let zones = if args.provider == Provider::DigitalOcean {
+            Some(vec![provider_region.clone()])
+        } else {
+            zones
+        };
         let zones = zones.ok_or_else(|| variables.missing("list as the default of `zones`"))?;
-        let aws_region = if args.provider == Provider::Aws { provider_region.clone() } else { string("aws_region")? };
+        let aws_region = if args.provider == Provider::Aws {
+            provider_region.clone()
+        } else {
+            string("aws_region")?
+        };
         let zones_option = (!args.zones.is_empty()).then(|| args.zones.join(","));
         for (option, value, existing) in [
-            ("provider-region", args.provider_region.clone(), provider_region.clone()),
+            (
+                "provider-region",
+                args.provider_region.clone(),
+                provider_region.clone(),
+            ),
             ("aws-region", args.aws_region.clone(), aws_region.clone()),
-            ("backup-replica-region", args.backup_replica_region.clone(), replica_region.clone()),
+            (
+                "backup-replica-region",
+                args.backup_replica_region.clone(),
+                replica_region.clone(),
+            ),
             ("zones", zones_option, zones.join(",")),
         ] {
             if let Some(value) = value.filter(|value| *value != existing) {
-                return Err(RegionError::RegionDiffers { option, value, path: variables.path.clone(), existing }.into());
+                return Err(RegionError::RegionDiffers {
+                    option,
+                    value,
+                    path: variables.path.clone(),
+                    existing,
+                }
+                .into());
             }
         }
         let name = args.name.clone();
         let provider = args.provider.as_str();
-        Ok(Region { name, provider, provider_region, zones, aws_region, replica_region, new_files: Vec::new() })
+        Ok(Region {
+            name,
+            provider,
+            provider_region,
+            zones,
+            aws_region,
+            replica_region,
+            new_files: Vec::new(),
+        })
     }
 
     fn from_template(args: &NewRegionArgs, root: &Path, tree: &Tree, folder: &str) -> Result<Self> {
         let name = args.name.as_str();
         let provider = args.provider.as_str();
-        let provider_region = choose_region(name, args.provider, "provider-region", args.provider_region.as_deref())?;
+        let provider_region = choose_region(
+            name,
+            args.provider,
+            "provider-region",
+            args.provider_region.as_deref(),
+        )?;
         let zones = choose_zones(args.provider, &args.zones, &provider_region)?;
         let aws_region = match args.provider {
             Provider::Aws => provider_region.clone(),
-            _ => choose_region(name, Provider::Aws, "aws-region", args.aws_region.as_deref())?,
+            _ => choose_region(
+                name,
+                Provider::Aws,
+                "aws-region",
+                args.aws_region.as_deref(),
+            )?,
         };
         let replica_region = match &args.backup_replica_region {
             Some(region) => check_region(Provider::Aws, "backup-replica-region", region)?,
@@ -126,7 +198,17 @@ impl Region {
             ("backup_replica_region", quote(&replica_region)),
         ];
         if args.provider != Provider::DigitalOcean {
-            defaults.push(("zones", format!("[{}]", zones.iter().map(|zone| quote(zone)).collect::<Vec<_>>().join(", "))));
+            defaults.push((
+                "zones",
+                format!(
+                    "[{}]",
+                    zones
+                        .iter()
+                        .map(|zone| quote(zone))
+                        .collect::<Vec<_>>()
+                        .join(", ")
+                ),
+            ));
         }
         if args.provider != Provider::Aws {
             defaults.push(("aws_region", quote(&aws_region)));
@@ -135,11 +217,22 @@ impl Region {
         let mut new_files = Vec::new();
         for path in tree.files_below(&template) {
             let text = tree.text(path)?;
-            let text =
-                if path.ends_with("/variables.tf") { set_defaults(&HclFile::parse(path, text)?, &defaults)? } else { text };
+            let text = if path.ends_with("/variables.tf") {
+                set_defaults(&HclFile::parse(path, text)?, &defaults)?
+            } else {
+                text
+            };
             new_files.push((format!("{folder}{}", &path[template.len()..]), text));
         }
-        Ok(Region { name: name.to_owned(), provider, provider_region, zones, aws_region, replica_region, new_files })
+        Ok(Region {
+            name: name.to_owned(),
+            provider,
+            provider_region,
+            zones,
+            aws_region,
+            replica_region,
+            new_files,
+        })
     }
 
     /// Adds the files of a new module.
@@ -154,7 +247,10 @@ impl Region {
 fn set_defaults(variables: &HclFile, defaults: &[(&str, String)]) -> Result<String> {
     let mut edits = Vec::new();
     for (name, value) in defaults {
-        let Some(default) = variables.default_of(name).filter(|default| default.is_null()) else {
+        let Some(default) = variables
+            .default_of(name)
+            .filter(|default| default.is_null())
+        else {
             return Err(variables.missing(format!("variable `{name}` with the default `null`")));
         };
         edits.push((variables.span_of(default)?, value.clone()));
@@ -167,17 +263,27 @@ fn set_defaults(variables: &HclFile, defaults: &[(&str, String)]) -> Result<Stri
 /// Lists the names of the folders in a folder.
 fn subfolders(tree: &Tree, parent: &str) -> String {
     let paths = tree.files_below(parent);
-    let names = paths.iter().filter_map(|path| path[parent.len()..].trim_start_matches('/').split_once('/'));
+    let names = paths
+        .iter()
+        .filter_map(|path| path[parent.len()..].trim_start_matches('/').split_once('/'));
     let names: BTreeSet<&str> = names.map(|(name, _)| name).collect();
-    names.iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ")
+    names
+        .iter()
+        .map(|name| format!("`{name}`"))
+        .collect::<Vec<_>>()
+        .join(", ")
 }
 
 /// Returns the AWS partition of a region. Each partition needs its own account.
 fn partition(region: &str) -> &str {
-    ["cn-", "us-gov-", "eusc-"].into_iter().find(|prefix| region.starts_with(prefix)).unwrap_or("aws")
+    ["cn-", "us-gov-", "eusc-"]
+        .into_iter()
+        .find(|prefix| region.starts_with(prefix))
+        .unwrap_or("aws")
 }
 
-/// Returns a region for copies of backups: a known one, or one that another module uses in the same area.
+/// Returns a region for copies of backups: a known one, or one that another module uses in the same
+/// area.
 fn find_nearby_region(root: &Path, tree: &Tree, region: &str) -> Result<String> {
     if let Some(known) = KNOWN_REGIONS.iter().find(|known| known.aws == region) {
         return Ok(known.replica_region.to_owned());
@@ -188,7 +294,9 @@ fn find_nearby_region(root: &Path, tree: &Tree, region: &str) -> Result<String> 
             continue;
         }
         let variables = HclFile::read(root, path)?;
-        if let Some(other) = variables.default_of("provider_region").and_then(Expression::as_str)
+        if let Some(other) = variables
+            .default_of("provider_region")
+            .and_then(Expression::as_str)
             && other != region
             && area(other) == area(region)
             && partition(other) == partition(region)
@@ -196,7 +304,10 @@ fn find_nearby_region(root: &Path, tree: &Tree, region: &str) -> Result<String> 
             return Ok(other.to_owned());
         }
     }
-    Err(RegionError::NoReplicaRegion { region: region.to_owned() }.into())
+    Err(RegionError::NoReplicaRegion {
+        region: region.to_owned(),
+    }
+    .into())
 }
 
 #[cfg(test)]
@@ -208,7 +319,20 @@ mod tests {
         for valid in ["lon1", "a", "eu-west-2", &"n".repeat(24)] {
             assert!(check_name(valid).is_ok(), "{valid}");
         }
-        for invalid in ["", "Lon1", "lon_1", "-lon", "lon-", "1lon", "lön1", "a.b", "../a", "a/b", "for", &"n".repeat(25)] {
+        for invalid in [
+            "",
+            "Lon1",
+            "lon_1",
+            "-lon",
+            "lon-",
+            "1lon",
+            "lön1",
+            "a.b",
+            "../a",
+            "a/b",
+            "for",
+            &"n".repeat(25),
+        ] {
             assert!(check_name(invalid).is_err(), "{invalid}");
         }
     }

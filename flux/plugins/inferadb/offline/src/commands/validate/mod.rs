@@ -19,22 +19,45 @@ use crate::unreached;
 pub(super) fn run(args: &ValidateArgs) -> Result<Status> {
     if args.rules {
         let strict = |rule: &Rule| if rule.is_strict { " [strict]" } else { "" };
-        print(&RULES.iter().map(|rule| format!("{:<16} {}{}\n", rule.id, rule.requirement, strict(rule))).collect::<String>());
+        print(
+            &RULES
+                .iter()
+                .map(|rule| format!("{:<16} {}{}\n", rule.id, rule.requirement, strict(rule)))
+                .collect::<String>(),
+        );
         return Ok(Status::Success);
     }
     let builder = FleetBuilder::new(&args.render)?;
-    let tree = Tree::from_folder(&builder.repository)?.with_contents(&builder.external_values.secret_files);
+    let tree = Tree::from_folder(&builder.repository)?
+        .with_contents(&builder.external_values.secret_files);
     let rules = RuleSelection::new(args.strict, &args.skip_rule, &tree)?;
-    let releases =
-        releases::renderer(&args.releases, SchemaFolder::of_user(&builder.repository), &builder, RenderReleases::Never, false)?;
+    let releases = releases::renderer(
+        &args.releases,
+        SchemaFolder::of_user(&builder.repository),
+        &builder,
+        RenderReleases::Never,
+        false,
+    )?;
     let mut clusters = builder.build(&tree, &args.clusters, releases.as_ref())?;
-    clusters.iter_mut().for_each(Cluster::remove_meaningless_namespaces);
+    clusters
+        .iter_mut()
+        .for_each(Cluster::remove_meaningless_namespaces);
     let settings = Settings::read(&tree, args.releases.kube_version.as_deref())?;
-    let schemas = schemas::find(args, SchemaFolder::of_user(&builder.repository).as_ref(), &settings, &clusters)?;
-    let is_built = |one: &UnbuiltCluster| clusters.iter().any(|cluster| cluster.folder == one.folder);
-    let is_selection = !args.clusters.is_empty() || !args.render.repository.cluster_folders.is_empty();
-    let has_all_clusters =
-        !is_selection || (clusters::find(&tree, &[]).iter().chain(&builder.find_clusters(&tree))).all(is_built);
+    let schemas = schemas::find(
+        args,
+        SchemaFolder::of_user(&builder.repository).as_ref(),
+        &settings,
+        &clusters,
+    )?;
+    let is_built =
+        |one: &UnbuiltCluster| clusters.iter().any(|cluster| cluster.folder == one.folder);
+    let is_selection =
+        !args.clusters.is_empty() || !args.render.repository.cluster_folders.is_empty();
+    let has_all_clusters = !is_selection
+        || (clusters::find(&tree, &[])
+            .iter()
+            .chain(&builder.find_clusters(&tree)))
+        .all(is_built);
     let report = checks::run(&Context {
         rules: &rules,
         clusters: &clusters,
@@ -47,7 +70,11 @@ pub(super) fn run(args: &ValidateArgs) -> Result<Status> {
         settings: &settings,
         external: &builder.external_values.with_settings(&tree)?,
         source_overrides: &builder.source_overrides()?,
-        unreached: &if has_all_clusters { unreached::find(&tree, &clusters) } else { Vec::new() },
+        unreached: &if has_all_clusters {
+            unreached::find(&tree, &clusters)
+        } else {
+            Vec::new()
+        },
     });
     print(&match args.output {
         ValidateOutput::Text => report::text(&report, args.waived, has_colors()),
@@ -61,9 +88,20 @@ pub(super) fn run(args: &ValidateArgs) -> Result<Status> {
     print_skipped(&clusters);
     report::warnings(&report).for_each(|warning| print_warning(&warning));
     let turned_off = rules.turned_off(&args.skip_rule);
-    print_message(&escape_line(&report::summary(&report, schemas.missing.as_deref(), &turned_off)));
-    if let Some(missing) = schemas.missing.filter(|_| rules.requires_schemas(args.require_schemas)) {
+    print_message(&escape_line(&report::summary(
+        &report,
+        schemas.missing.as_deref(),
+        &turned_off,
+    )));
+    if let Some(missing) = schemas
+        .missing
+        .filter(|_| rules.requires_schemas(args.require_schemas))
+    {
         return Err(Error::Usage(format!("validation is incomplete: {missing}")));
     }
-    Ok(if report.findings.is_empty() { Status::Success } else { Status::Findings })
+    Ok(if report.findings.is_empty() {
+        Status::Success
+    } else {
+        Status::Findings
+    })
 }

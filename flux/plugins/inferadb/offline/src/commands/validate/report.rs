@@ -11,11 +11,23 @@ use crate::output;
 
 /// Formats one finding per line, as compilers do.
 pub(super) fn text(report: &Report, with_waived: bool, has_colors: bool) -> String {
-    let (bold, reset) = if has_colors { ("\x1b[1m", "\x1b[0m") } else { ("", "") };
+    let (bold, reset) = if has_colors {
+        ("\x1b[1m", "\x1b[0m")
+    } else {
+        ("", "")
+    };
     let mut out = String::new();
     for finding in &report.findings {
-        let location = escape_line(&format!("{}:{}", finding.location.file, finding.location.line));
-        let message = escape_line(&format!("{}: {}{}", finding.object, finding.message, clusters(finding)));
+        let location = escape_line(&format!(
+            "{}:{}",
+            finding.location.file, finding.location.line
+        ));
+        let message = escape_line(&format!(
+            "{}: {}{}",
+            finding.object,
+            finding.message,
+            clusters(finding)
+        ));
         let _ = writeln!(out, "{bold}{location}{reset}: {}: {message}", finding.rule);
     }
     if with_waived {
@@ -27,16 +39,40 @@ pub(super) fn text(report: &Report, with_waived: bool, has_colors: bool) -> Stri
 /// Formats each warning as one line.
 pub(super) fn warnings(report: &Report) -> impl Iterator<Item = String> {
     report.warnings.iter().map(|warning| {
-        let Finding { location, rule, object, message, .. } = warning;
-        escape_line(&format!("{}:{}: {rule}: {object}: {message}{}", location.file, location.line, clusters(warning)))
+        let Finding {
+            location,
+            rule,
+            object,
+            message,
+            ..
+        } = warning;
+        escape_line(&format!(
+            "{}:{}: {rule}: {object}: {message}{}",
+            location.file,
+            location.line,
+            clusters(warning)
+        ))
     })
 }
 
 /// Formats one line for each object and rule that could not check it.
 pub(super) fn not_checked(report: &Report) -> String {
     let mut out = String::new();
-    for NotChecked { object, rule, reason, clusters } in &report.not_checked {
-        let _ = writeln!(out, "{}", escape_line(&format!("not checked: {rule}: {object}: {reason} [{}]", clusters.join(", "))));
+    for NotChecked {
+        object,
+        rule,
+        reason,
+        clusters,
+    } in &report.not_checked
+    {
+        let _ = writeln!(
+            out,
+            "{}",
+            escape_line(&format!(
+                "not checked: {rule}: {object}: {reason} [{}]",
+                clusters.join(", ")
+            ))
+        );
     }
     out
 }
@@ -45,26 +81,48 @@ pub(super) fn not_checked(report: &Report) -> String {
 fn format_waived(out: &mut String, findings: &[Finding]) {
     let has_same_waiver = |one: &Finding, other: &Finding| {
         (&one.location.file, one.rule, &one.object, &one.clusters)
-            == (&other.location.file, other.rule, &other.object, &other.clusters)
+            == (
+                &other.location.file,
+                other.rule,
+                &other.object,
+                &other.clusters,
+            )
     };
     for group in findings.chunk_by(has_same_waiver) {
         let Some(first) = group.first() else { continue };
-        let count = if group.len() == 1 { String::new() } else { format!(" {} findings", group.len()) };
+        let count = if group.len() == 1 {
+            String::new()
+        } else {
+            format!(" {} findings", group.len())
+        };
         let reason = first.waiver.as_deref().unwrap_or_default();
         let location = &first.location;
         let rule = first.rule;
         let object = &first.object;
-        let line = format!("{}:{}: {rule}: {object}: waived{count}: {reason}{}", location.file, location.line, clusters(first));
+        let line = format!(
+            "{}:{}: {rule}: {object}: waived{count}: {reason}{}",
+            location.file,
+            location.line,
+            clusters(first)
+        );
         let _ = writeln!(out, "{}", escape_line(&line));
     }
 }
 
 fn clusters(finding: &Finding) -> String {
-    if finding.clusters.is_empty() { String::new() } else { format!(" [{}]", finding.clusters.join(", ")) }
+    if finding.clusters.is_empty() {
+        String::new()
+    } else {
+        format!(" [{}]", finding.clusters.join(", "))
+    }
 }
 
 /// Summarizes the report in one line, with everything that was not checked.
-pub(super) fn summary(report: &Report, missing_schemas: Option<&str>, turned_off: &[&str]) -> String {
+pub(super) fn summary(
+    report: &Report,
+    missing_schemas: Option<&str>,
+    turned_off: &[&str],
+) -> String {
     let mut out = format!(
         "{} checked: {}, {} waived",
         output::count(report.objects, "object"),
@@ -82,39 +140,75 @@ pub(super) fn summary(report: &Report, missing_schemas: Option<&str>, turned_off
     }
     if !report.kinds_without_schema.is_empty() {
         let objects = report.kinds_without_schema.values().sum();
-        let _ = write!(out, "; no schema for {}: {}", output::count(objects, "object"), keys(&report.kinds_without_schema));
+        let _ = write!(
+            out,
+            "; no schema for {}: {}",
+            output::count(objects, "object"),
+            keys(&report.kinds_without_schema)
+        );
     }
     if !report.unsupported_crd_rules.is_empty() {
-        let rules = report.unsupported_crd_rules.values().map(BTreeSet::len).sum();
-        let _ = write!(out, "; {} not supported: {}", output::count(rules, "CRD rule"), keys(&report.unsupported_crd_rules));
+        let rules = report
+            .unsupported_crd_rules
+            .values()
+            .map(BTreeSet::len)
+            .sum();
+        let _ = write!(
+            out,
+            "; {} not supported: {}",
+            output::count(rules, "CRD rule"),
+            keys(&report.unsupported_crd_rules)
+        );
     }
     if !report.unavailable_charts.is_empty() {
         let _ = write!(
             out,
-            "; charts not available: {}; add them with `flux inferadb schemas` or `--chart-location`",
+            "; charts not available: {}; add them with `flux inferadb schemas` or \
+             `--chart-location`",
             keys(&report.unavailable_charts)
         );
     }
     if !report.has_all_clusters {
         out.push_str("; rules that need all clusters not checked");
     }
-    let partly: BTreeSet<(&String, &String)> =
-        report.not_checked.iter().flat_map(|one| one.clusters.iter().map(move |cluster| (cluster, &one.object))).collect();
+    let partly: BTreeSet<(&String, &String)> = report
+        .not_checked
+        .iter()
+        .flat_map(|one| {
+            one.clusters
+                .iter()
+                .map(move |cluster| (cluster, &one.object))
+        })
+        .collect();
     if !partly.is_empty() {
-        let _ = write!(out, "; {} not fully checked, see `--not-checked`", output::count(partly.len(), "object"));
+        let _ = write!(
+            out,
+            "; {} not fully checked, see `--not-checked`",
+            output::count(partly.len(), "object")
+        );
     }
     out
 }
 
 fn keys<V>(map: &BTreeMap<String, V>) -> String {
-    map.keys().map(String::as_str).collect::<Vec<_>>().join(", ")
+    map.keys()
+        .map(String::as_str)
+        .collect::<Vec<_>>()
+        .join(", ")
 }
 
 pub(super) fn json(report: &Report) -> String {
     let findings = |findings: &[Finding]| findings.iter().map(finding_json).collect::<Vec<_>>();
-    let not_checked = report.not_checked.iter().map(|NotChecked { object, rule, reason, clusters }| {
-        json!({"rule": rule, "object": object, "reason": reason, "clusters": clusters})
-    });
+    let not_checked = report.not_checked.iter().map(
+        |NotChecked {
+             object,
+             rule,
+             reason,
+             clusters,
+         }| {
+            json!({"rule": rule, "object": object, "reason": reason, "clusters": clusters})
+        },
+    );
     let report = json!({
         "findings": findings(&report.findings),
         "waived": findings(&report.waived),
@@ -160,7 +254,9 @@ pub(super) fn sarif(report: &Report) -> String {
         }
         result
     });
-    let rules = RULES.iter().map(|rule| json!({"id": rule.id, "shortDescription": {"text": rule.requirement}}));
+    let rules = RULES
+        .iter()
+        .map(|rule| json!({"id": rule.id, "shortDescription": {"text": rule.requirement}}));
     let report = json!({
         "$schema": "https://json.schemastore.org/sarif-2.1.0.json",
         "version": "2.1.0",
@@ -177,19 +273,24 @@ pub(super) fn sarif(report: &Report) -> String {
 }
 
 fn level(finding: &Finding) -> &'static str {
-    if finding.is_warning { "warning" } else { "error" }
+    if finding.is_warning {
+        "warning"
+    } else {
+        "error"
+    }
 }
 
 /// Encodes a path as a URI reference.
 fn uri(path: &str) -> String {
-    path.bytes().fold(String::with_capacity(path.len()), |mut out, byte| {
-        if byte.is_ascii_alphanumeric() || b"-._~/".contains(&byte) {
-            out.push(char::from(byte));
-        } else {
-            let _ = write!(out, "%{byte:02X}");
-        }
-        out
-    })
+    path.bytes()
+        .fold(String::with_capacity(path.len()), |mut out, byte| {
+            if byte.is_ascii_alphanumeric() || b"-._~/".contains(&byte) {
+                out.push(char::from(byte));
+            } else {
+                let _ = write!(out, "%{byte:02X}");
+            }
+            out
+        })
 }
 
 /// Formats workflow commands, which GitHub Actions shows as annotations.
@@ -198,7 +299,12 @@ pub(super) fn github(report: &Report) -> String {
     let property = |text: &str| data(text).replace(':', "%3A").replace(',', "%2C");
     let mut out = String::new();
     for finding in report.findings.iter().chain(&report.warnings) {
-        let message = format!("{}: {}{}", finding.object, finding.message, clusters(finding));
+        let message = format!(
+            "{}: {}{}",
+            finding.object,
+            finding.message,
+            clusters(finding)
+        );
         let _ = writeln!(
             out,
             "::{} file={},line={},title={}::{}",

@@ -1,4 +1,5 @@
-//! Finds the schemas of each cluster: those in the options, and then those in the folder of schemas.
+//! Finds the schemas of each cluster: those in the options, and then those in the folder of
+//! schemas.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -29,8 +30,14 @@ pub(super) fn find(
     let mut missing = BTreeSet::new();
     for cluster in clusters {
         let pins = pins_of(cluster, settings);
-        missing.extend(pins.iter().filter(|pin| downloaded.is_some_and(|folder| !folder.has(pin))).map(Pin::title));
-        let locations = folder.map(|folder| folder.locations(&pins)).unwrap_or_default();
+        missing.extend(
+            pins.iter()
+                .filter(|pin| downloaded.is_some_and(|folder| !folder.has(pin)))
+                .map(Pin::title),
+        );
+        let locations = folder
+            .map(|folder| folder.locations(&pins))
+            .unwrap_or_default();
         if !read.contains_key(&locations) {
             let json = JsonSchemas::new(&args.schema_location, &locations.json_schemas)?;
             let crds = Definitions::read(&[&args.crd_location[..], &locations.crds].concat())?;
@@ -39,11 +46,17 @@ pub(super) fn find(
         schemas.extend(read.get(&locations).cloned());
     }
     let missing = if !missing.is_empty() {
-        Some(format!("the schemas of {} are not downloaded", Vec::from_iter(missing).join(", ")))
+        Some(format!(
+            "the schemas of {} are not downloaded",
+            Vec::from_iter(missing).join(", ")
+        ))
     } else if schemas.iter().all(|schemas| schemas.is_empty()) {
         Some("schemas not checked, as none are available".to_owned())
     } else {
         None
     };
-    Ok(FleetSchemas { clusters: schemas, missing: missing.map(|what| format!("{what}; run `flux inferadb schemas`")) })
+    Ok(FleetSchemas {
+        clusters: schemas,
+        missing: missing.map(|what| format!("{what}; run `flux inferadb schemas`")),
+    })
 }

@@ -15,31 +15,46 @@ pub(super) fn call(name: &str, arguments: &[Value]) -> Option<Result<Value>> {
         ("len", [List(items)]) => Ok(length(items.len())),
         ("len", [Map(map)]) => Ok(length(map.len())),
         ("len", [Text(text)]) => Ok(length(text.len())),
-        ("index", [value, keys @ ..]) if *value != Value::Nil => {
-            keys.iter().try_fold(value.clone(), |value, key| index(&value, key)).and_then(known)
-        }
+        ("index", [value, keys @ ..]) if *value != Value::Nil => keys
+            .iter()
+            .try_fold(value.clone(), |value, key| index(&value, key))
+            .and_then(known),
         // Go accepts a missing map in some places only.
         ("get" | "hasKey" | "values" | "pick" | "omit", [Value::Nil, ..]) => {
             unsupported(format!("`{plain}` of `nil` is not supported"))
         }
-        ("get", [Map(map), Text(key)]) => known(map.get(key).cloned().unwrap_or_else(|| Value::text(""))),
+        ("get", [Map(map), Text(key)]) => {
+            known(map.get(key).cloned().unwrap_or_else(|| Value::text("")))
+        }
         ("hasKey", [Map(map), Text(key)]) => Ok(Bool(map.contains_key(key))),
-        ("dig", [keys @ .., default, map @ Map(_)]) if !keys.is_empty() && keys.iter().all(is_text) => dig(map, keys, default),
+        ("dig", [keys @ .., default, map @ Map(_)])
+            if !keys.is_empty() && keys.iter().all(is_text) =>
+        {
+            dig(map, keys, default)
+        }
         ("keys", maps) if maps.iter().all(|map| matches!(map, Map(_))) => {
             Ok(Value::list(entries(maps).map(|(key, _)| Value::text(key))))
         }
         ("values", [Map(map)]) => Ok(Value::list(map.values().cloned())),
-        ("pick", [map @ Map(_), keys @ ..]) if keys.iter().all(is_text) => {
-            Ok(Value::map(entries(std::slice::from_ref(map)).filter(|(key, _)| keys.contains(&Value::text(*key))).map(owned)))
+        ("pick", [map @ Map(_), keys @ ..]) if keys.iter().all(is_text) => Ok(Value::map(
+            entries(std::slice::from_ref(map))
+                .filter(|(key, _)| keys.contains(&Value::text(*key)))
+                .map(owned),
+        )),
+        ("omit", [map @ Map(_), keys @ ..]) if keys.iter().all(is_text) => Ok(Value::map(
+            entries(std::slice::from_ref(map))
+                .filter(|(key, _)| !keys.contains(&Value::text(*key)))
+                .map(owned),
+        )),
+        ("append" | "push", [List(items), item]) => {
+            Ok(Value::list(items.iter().chain([item]).cloned()))
         }
-        ("omit", [map @ Map(_), keys @ ..]) if keys.iter().all(is_text) => {
-            Ok(Value::map(entries(std::slice::from_ref(map)).filter(|(key, _)| !keys.contains(&Value::text(*key))).map(owned)))
+        ("prepend", [List(items), item]) => {
+            Ok(Value::list([item].into_iter().chain(items.iter()).cloned()))
         }
-        ("append" | "push", [List(items), item]) => Ok(Value::list(items.iter().chain([item]).cloned())),
-        ("prepend", [List(items), item]) => Ok(Value::list([item].into_iter().chain(items.iter()).cloned())),
-        ("concat", lists) if lists.iter().all(|list| matches!(list, List(_))) => {
-            Ok(Value::list(lists.iter().flat_map(|list| items(list).iter().cloned())))
-        }
+        ("concat", lists) if lists.iter().all(|list| matches!(list, List(_))) => Ok(Value::list(
+            lists.iter().flat_map(|list| items(list).iter().cloned()),
+        )),
         ("first", [List(items)]) => Ok(items.first().cloned().unwrap_or(Value::Nil)),
         ("last", [List(items)]) => Ok(items.last().cloned().unwrap_or(Value::Nil)),
         // Go has two kinds of empty lists, which JSON distinguishes.
@@ -50,14 +65,22 @@ pub(super) fn call(name: &str, arguments: &[Value]) -> Option<Result<Value>> {
         ("initial", [List(items)]) => Ok(Value::list(items.iter().take(items.len() - 1).cloned())),
         ("reverse", [List(items)]) => Ok(Value::list(items.iter().rev().cloned())),
         ("uniq", [List(items)]) => Ok(Value::list(unique(items))),
-        ("without", [List(items), omitted @ ..]) => Ok(Value::list(items.iter().filter(|item| !omitted.contains(item)).cloned())),
+        ("without", [List(items), omitted @ ..]) => Ok(Value::list(
+            items.iter().filter(|item| !omitted.contains(item)).cloned(),
+        )),
         ("has", [_, Value::Nil]) => Ok(Bool(false)),
         ("has", [item, List(items)]) => Ok(Bool(items.contains(item))),
         ("compact", [List(items)]) => {
-            let set = items.iter().filter_map(|item| item.is_true().map(|is_set| is_set.then(|| item.clone())).transpose());
+            let set = items.iter().filter_map(|item| {
+                item.is_true()
+                    .map(|is_set| is_set.then(|| item.clone()))
+                    .transpose()
+            });
             set.collect::<Result<Vec<Value>>>().map(Value::list)
         }
-        ("toStrings", [value]) => texts(value).map(|texts| Value::list(texts.into_iter().map(Text))),
+        ("toStrings", [value]) => {
+            texts(value).map(|texts| Value::list(texts.into_iter().map(Text)))
+        }
         ("join", [Text(separator), value]) => texts(value).map(|texts| Text(texts.join(separator))),
         ("sortAlpha", [Value::Nil]) => Ok(Value::list([Value::text("<nil>")])),
         ("sortAlpha", [value]) => texts(value).map(|mut texts| {
@@ -67,9 +90,10 @@ pub(super) fn call(name: &str, arguments: &[Value]) -> Option<Result<Value>> {
         ("until", [Int(count @ 0..=100_000)]) => Ok(Value::list((0..*count).map(Int))),
         ("until", [Int(count @ -100_000..0)]) => Ok(Value::list((count + 1..=0).rev().map(Int))),
         (
-            "dig" | "len" | "index" | "get" | "hasKey" | "keys" | "values" | "pick" | "omit" | "append" | "push" | "prepend"
-            | "concat" | "first" | "last" | "rest" | "initial" | "reverse" | "uniq" | "without" | "has" | "compact" | "toStrings"
-            | "join" | "sortAlpha" | "until",
+            "dig" | "len" | "index" | "get" | "hasKey" | "keys" | "values" | "pick" | "omit"
+            | "append" | "push" | "prepend" | "concat" | "first" | "last" | "rest" | "initial"
+            | "reverse" | "uniq" | "without" | "has" | "compact" | "toStrings" | "join"
+            | "sortAlpha" | "until",
             _,
         ) => wrong_arguments(name, arguments),
         _ => return None,
@@ -78,7 +102,9 @@ pub(super) fn call(name: &str, arguments: &[Value]) -> Option<Result<Value>> {
 
 /// Returns `first` for `mustFirst`.
 fn without_must(name: &str) -> String {
-    let Some(rest) = name.strip_prefix("must") else { return name.to_owned() };
+    let Some(rest) = name.strip_prefix("must") else {
+        return name.to_owned();
+    };
     let mut letters = rest.chars();
     let first = letters.next().map(|first| first.to_ascii_lowercase());
     first.into_iter().chain(letters).collect()
@@ -91,7 +117,9 @@ fn dig(map: &Value, keys: &[Value], default: &Value) -> Result<Value> {
         let (Value::Map(map), Value::Text(key)) = (value, key) else {
             return invalid(format!("`dig` expects a map, not {}", value.type_name()));
         };
-        let Some(next) = map.get(key) else { return known(default.clone()) };
+        let Some(next) = map.get(key) else {
+            return known(default.clone());
+        };
         value = next;
     }
     known(value.clone())
@@ -121,7 +149,10 @@ fn items(value: &Value) -> &[Value] {
 
 fn entries(maps: &[Value]) -> impl Iterator<Item = (&str, &Value)> {
     maps.iter().flat_map(|map| match map {
-        Value::Map(map) => map.iter().map(|(key, value)| (key.as_str(), value)).collect::<Vec<_>>(),
+        Value::Map(map) => map
+            .iter()
+            .map(|(key, value)| (key.as_str(), value))
+            .collect::<Vec<_>>(),
         _ => Vec::new(),
     })
 }
@@ -132,22 +163,34 @@ fn owned((key, value): (&str, &Value)) -> (String, Value) {
 
 fn dict(arguments: &[Value]) -> Result<Value> {
     let entries = arguments.chunks(2).map(|entry| {
-        let key = entry.first().map_or_else(|| Ok(String::new()), Value::print)?;
-        Ok((key, entry.get(1).cloned().unwrap_or_else(|| Value::text(""))))
+        let key = entry
+            .first()
+            .map_or_else(|| Ok(String::new()), Value::print)?;
+        Ok((
+            key,
+            entry.get(1).cloned().unwrap_or_else(|| Value::text("")),
+        ))
     });
-    entries.collect::<Result<_>>().map(|map| Value::Map(Rc::new(map)))
+    entries
+        .collect::<Result<_>>()
+        .map(|map| Value::Map(Rc::new(map)))
 }
 
 fn index(value: &Value, key: &Value) -> Result<Value> {
     match (value, key) {
         (Value::Map(map), Value::Text(key)) => Ok(map.get(key).cloned().unwrap_or(Value::Nil)),
         (Value::List(items), Value::Int(position) | Value::Int64(position)) => {
-            match usize::try_from(*position).ok().and_then(|position| items.get(position)) {
+            match usize::try_from(*position)
+                .ok()
+                .and_then(|position| items.get(position))
+            {
                 Some(item) => Ok(item.clone()),
                 None => invalid(format!("a list has no item {position}")),
             }
         }
-        (Value::Text(_), Value::Int(_) | Value::Int64(_)) => unsupported("`index` of a text is not supported"),
+        (Value::Text(_), Value::Int(_) | Value::Int64(_)) => {
+            unsupported("`index` of a text is not supported")
+        }
         _ => wrong_arguments("index", &[value.clone(), key.clone()]),
     }
 }
@@ -166,7 +209,11 @@ fn unique(items: &[Value]) -> Vec<Value> {
 fn texts(value: &Value) -> Result<Vec<String>> {
     match value {
         Value::Nil => Ok(Vec::new()),
-        Value::List(items) => items.iter().filter(|item| **item != Value::Nil).map(Value::print).collect(),
+        Value::List(items) => items
+            .iter()
+            .filter(|item| **item != Value::Nil)
+            .map(Value::print)
+            .collect(),
         other => other.print().map(|text| vec![text]),
     }
 }

@@ -28,14 +28,22 @@ pub(super) fn call(name: &str, arguments: &[Value]) -> Option<Result<Value>> {
             with_regex(pattern, |regex| Value::Bool(regex.is_match(text)))
         }
         ("regexFind" | "mustRegexFind", [Text(pattern), Text(text)]) => {
-            with_regex(pattern, |regex| Value::text(regex.find(text).map_or("", |matched| matched.as_str())))
+            with_regex(pattern, |regex| {
+                Value::text(regex.find(text).map_or("", |matched| matched.as_str()))
+            })
         }
-        ("regexReplaceAll" | "mustRegexReplaceAll", [Text(pattern), Text(text), Text(replacement)]) => {
-            with_regex(pattern, |regex| Value::text(regex.replace_all(text, replacement.as_str())))
-        }
-        ("regexReplaceAllLiteral" | "mustRegexReplaceAllLiteral", [Text(pattern), Text(text), Text(replacement)]) => {
-            with_regex(pattern, |regex| Value::text(regex.replace_all(text, regex::NoExpand(replacement))))
-        }
+        (
+            "regexReplaceAll" | "mustRegexReplaceAll",
+            [Text(pattern), Text(text), Text(replacement)],
+        ) => with_regex(pattern, |regex| {
+            Value::text(regex.replace_all(text, replacement.as_str()))
+        }),
+        (
+            "regexReplaceAllLiteral" | "mustRegexReplaceAllLiteral",
+            [Text(pattern), Text(text), Text(replacement)],
+        ) => with_regex(pattern, |regex| {
+            Value::text(regex.replace_all(text, regex::NoExpand(replacement)))
+        }),
         (
             "b64enc"
             | "b64dec"
@@ -61,7 +69,9 @@ fn with_regex(pattern: &str, apply: impl FnOnce(&regex::Regex) -> Value) -> Resu
     match re2::compile(pattern) {
         // The translated pattern has no named groups.
         Some(regex) if !pattern.contains("(?P<") && !pattern.contains("(?<") => Ok(apply(&regex)),
-        _ => unsupported(format!("the regular expression `{pattern}` is not supported")),
+        _ => unsupported(format!(
+            "the regular expression `{pattern}` is not supported"
+        )),
     }
 }
 
@@ -71,7 +81,10 @@ fn floats(value: Value) -> Value {
         #[expect(clippy::cast_precision_loss, reason = "Go loses the same digits")]
         Value::Int64(number) => Value::Float(number as f64),
         Value::List(items) => Value::list(items.iter().cloned().map(floats)),
-        Value::Map(map) => Value::map(map.iter().map(|(key, item)| (key.clone(), floats(item.clone())))),
+        Value::Map(map) => Value::map(
+            map.iter()
+                .map(|(key, item)| (key.clone(), floats(item.clone()))),
+        ),
         other => other,
     }
 }

@@ -7,21 +7,30 @@ use crate::yaml;
 
 pub(super) fn call(name: &str, arguments: &[Value]) -> Option<Result<Value>> {
     let result = match (name, arguments) {
-        ("quote", values) => join(values.iter().filter(|value| **value != Value::Nil), |value| Ok(quote(&value.print()?))),
-        ("squote", values) => {
-            join(values.iter().filter(|value| **value != Value::Nil), |value| Ok(format!("'{}'", value.print()?)))
-        }
-        ("cat", values) => join(values.iter().filter(|value| **value != Value::Nil), Value::print),
+        ("quote", values) => join(
+            values.iter().filter(|value| **value != Value::Nil),
+            |value| Ok(quote(&value.print()?)),
+        ),
+        ("squote", values) => join(
+            values.iter().filter(|value| **value != Value::Nil),
+            |value| Ok(format!("'{}'", value.print()?)),
+        ),
+        ("cat", values) => join(
+            values.iter().filter(|value| **value != Value::Nil),
+            Value::print,
+        ),
         ("toString", [value]) => value.print(),
         ("print", values) => print(values),
         ("printf", [Value::Text(format), values @ ..]) => printf(format, values),
         ("toYaml" | "mustToYaml", [value]) => value.to_json().map(|value| yaml::emit(&value)),
         ("toJson" | "mustToJson", [value]) => to_json(value, false).map(|json| escape_html(&json)),
         ("toRawJson" | "mustToRawJson", [value]) => to_json(value, false),
-        ("toPrettyJson" | "mustToPrettyJson", [value]) => to_json(value, true).map(|json| escape_html(&json)),
+        ("toPrettyJson" | "mustToPrettyJson", [value]) => {
+            to_json(value, true).map(|json| escape_html(&json))
+        }
         (
-            "toString" | "printf" | "toYaml" | "mustToYaml" | "toJson" | "mustToJson" | "toRawJson" | "mustToRawJson"
-            | "toPrettyJson" | "mustToPrettyJson",
+            "toString" | "printf" | "toYaml" | "mustToYaml" | "toJson" | "mustToJson" | "toRawJson"
+            | "mustToRawJson" | "toPrettyJson" | "mustToPrettyJson",
             _,
         ) => return Some(wrong_arguments(name, arguments)),
         _ => return None,
@@ -29,8 +38,14 @@ pub(super) fn call(name: &str, arguments: &[Value]) -> Option<Result<Value>> {
     Some(result.map(Value::Text))
 }
 
-fn join<'v>(values: impl Iterator<Item = &'v Value>, format: impl Fn(&Value) -> Result<String>) -> Result<String> {
-    Ok(values.map(format).collect::<Result<Vec<String>>>()?.join(" "))
+fn join<'v>(
+    values: impl Iterator<Item = &'v Value>,
+    format: impl Fn(&Value) -> Result<String>,
+) -> Result<String> {
+    Ok(values
+        .map(format)
+        .collect::<Result<Vec<String>>>()?
+        .join(" "))
 }
 
 /// Adds spaces between values of which neither is a text, like `fmt.Sprint`.
@@ -56,7 +71,10 @@ fn printf(format: &str, values: &[Value]) -> Result<String> {
     while let Some((before, after)) = rest.split_once('%') {
         out.push_str(before);
         let flags = after.len() - after.trim_start_matches(['-', '0']).len();
-        let digits = after[flags..].len() - after[flags..].trim_start_matches(|letter: char| letter.is_ascii_digit()).len();
+        let digits = after[flags..].len()
+            - after[flags..]
+                .trim_start_matches(|letter: char| letter.is_ascii_digit())
+                .len();
         let width = after[flags..flags + digits].parse().unwrap_or(0);
         let flags = &after[..flags];
         let verb = after[flags.len() + digits..].chars().next();
@@ -77,7 +95,11 @@ fn printf(format: &str, values: &[Value]) -> Result<String> {
             (Some('v'), Some(value))
             | (Some('d'), Some(value @ (Value::Int(_) | Value::Int64(_))))
             | (Some('t'), Some(value @ Value::Bool(_))) => value.print()?,
-            _ => return unsupported(format!("`printf` with the format `{format}` and these values is not supported")),
+            _ => {
+                return unsupported(format!(
+                    "`printf` with the format `{format}` and these values is not supported"
+                ));
+            }
         };
         if width > MAX_TEXT {
             return too_large();
@@ -85,9 +107,15 @@ fn printf(format: &str, values: &[Value]) -> Result<String> {
         let padding = width.saturating_sub(text.chars().count());
         match flags {
             "" => out.extend(std::iter::repeat_n(' ', padding)),
-            "0" if verb == Some('d') && !text.starts_with('-') => out.extend(std::iter::repeat_n('0', padding)),
+            "0" if verb == Some('d') && !text.starts_with('-') => {
+                out.extend(std::iter::repeat_n('0', padding))
+            }
             "-" => {}
-            _ => return unsupported(format!("`printf` with the format `{format}` is not supported")),
+            _ => {
+                return unsupported(format!(
+                    "`printf` with the format `{format}` is not supported"
+                ));
+            }
         }
         out.push_str(&text);
         if flags == "-" {
@@ -103,10 +131,16 @@ fn printf(format: &str, values: &[Value]) -> Result<String> {
 
 fn to_json(value: &Value, is_pretty: bool) -> Result<String> {
     let value = value.to_json()?;
-    Ok(if is_pretty { format!("{value:#}") } else { value.to_string() })
+    Ok(if is_pretty {
+        format!("{value:#}")
+    } else {
+        value.to_string()
+    })
 }
 
 /// Escapes the characters that Go's encoder escapes for HTML. In JSON, they only occur in strings.
 fn escape_html(json: &str) -> String {
-    json.replace('&', "\\u0026").replace('<', "\\u003c").replace('>', "\\u003e")
+    json.replace('&', "\\u0026")
+        .replace('<', "\\u003c")
+        .replace('>', "\\u003e")
 }

@@ -11,24 +11,39 @@ pub(super) fn call(name: &str, arguments: &[Value]) -> Option<Result<Value>> {
         // A decisive argument has ended the call already.
         ("and" | "or", [.., last]) => Ok(last.clone()),
         ("not", [value]) => value.is_true().map(|value| Value::Bool(!value)),
-        ("eq", [first, others @ ..]) if !others.is_empty() => equals_any(first, others).map(Value::Bool),
-        ("ne", [one, other]) => equals_any(one, std::slice::from_ref(other)).map(|equal| Value::Bool(!equal)),
+        ("eq", [first, others @ ..]) if !others.is_empty() => {
+            equals_any(first, others).map(Value::Bool)
+        }
+        ("ne", [one, other]) => {
+            equals_any(one, std::slice::from_ref(other)).map(|equal| Value::Bool(!equal))
+        }
         ("lt", [one, other]) => compare(one, other).map(|order| Value::Bool(order.is_lt())),
         ("le", [one, other]) => compare(one, other).map(|order| Value::Bool(order.is_le())),
         ("gt", [one, other]) => compare(one, other).map(|order| Value::Bool(order.is_gt())),
         ("ge", [one, other]) => compare(one, other).map(|order| Value::Bool(order.is_ge())),
         ("default", [default]) => Ok(default.clone()),
-        ("default", [default, value, ..]) => value.is_true().map(|is_set| if is_set { value.clone() } else { default.clone() }),
+        ("default", [default, value, ..]) => value.is_true().map(|is_set| {
+            if is_set {
+                value.clone()
+            } else {
+                default.clone()
+            }
+        }),
         ("empty", [value]) => value.is_true().map(|value| Value::Bool(!value)),
         ("coalesce", values) => first_set(values).map(|value| value.cloned().unwrap_or(Value::Nil)),
         ("any", values) => first_set(values).map(|value| Value::Bool(value.is_some())),
-        ("all", values) => values.iter().try_fold(true, |all, value| Ok(value.is_true()? && all)).map(Value::Bool),
-        ("ternary", [yes, no, Value::Bool(condition)]) => Ok(if *condition { yes.clone() } else { no.clone() }),
+        ("all", values) => values
+            .iter()
+            .try_fold(true, |all, value| Ok(value.is_true()? && all))
+            .map(Value::Bool),
+        ("ternary", [yes, no, Value::Bool(condition)]) => {
+            Ok(if *condition { yes.clone() } else { no.clone() })
+        }
         ("deepEqual", [one, other]) => Ok(Value::Bool(one == other)),
         ("fail", [Value::Text(message)]) => invalid(message.clone()),
         (
-            "and" | "or" | "not" | "eq" | "ne" | "lt" | "le" | "gt" | "ge" | "default" | "empty" | "ternary" | "deepEqual"
-            | "fail",
+            "and" | "or" | "not" | "eq" | "ne" | "lt" | "le" | "gt" | "ge" | "default" | "empty"
+            | "ternary" | "deepEqual" | "fail",
             _,
         ) => wrong_arguments(name, arguments),
         _ => return None,
@@ -48,7 +63,9 @@ fn first_set(values: &[Value]) -> Result<Option<&Value>> {
 fn equals_any(first: &Value, others: &[Value]) -> Result<bool> {
     for other in others {
         let equal = match (first, other) {
-            (Value::Int(one) | Value::Int64(one), Value::Int(other) | Value::Int64(other)) => one == other,
+            (Value::Int(one) | Value::Int64(one), Value::Int(other) | Value::Int64(other)) => {
+                one == other
+            }
             (Value::Nil, other) | (other, Value::Nil) => *other == Value::Nil,
             (Value::List(_) | Value::Map(_), _) | (_, Value::List(_) | Value::Map(_)) => {
                 return invalid("`eq` and `ne` cannot compare lists and maps");
@@ -65,7 +82,9 @@ fn equals_any(first: &Value, others: &[Value]) -> Result<bool> {
 
 fn compare(one: &Value, other: &Value) -> Result<Ordering> {
     match (one, other) {
-        (Value::Int(one) | Value::Int64(one), Value::Int(other) | Value::Int64(other)) => Ok(one.cmp(other)),
+        (Value::Int(one) | Value::Int64(one), Value::Int(other) | Value::Int64(other)) => {
+            Ok(one.cmp(other))
+        }
         (Value::Float(one), Value::Float(other)) => Ok(one.total_cmp(other)),
         (Value::Text(one), Value::Text(other)) => Ok(one.cmp(other)),
         (one, other) => incomparable(one, other),
@@ -73,5 +92,9 @@ fn compare(one: &Value, other: &Value) -> Result<Ordering> {
 }
 
 fn incomparable<T>(one: &Value, other: &Value) -> Result<T> {
-    invalid(format!("a {} cannot be compared with a {}", one.type_name(), other.type_name()))
+    invalid(format!(
+        "a {} cannot be compared with a {}",
+        one.type_name(),
+        other.type_name()
+    ))
 }

@@ -1,6 +1,8 @@
-//! The functions that templates can call. Each file has some of them and returns nothing for the names of others.
+//! The functions that templates can call. Each file has some of them and returns nothing for the
+//! names of others.
 //!
-//! The patterns of the arguments are the types that Go accepts. `Value::Int` is Go's `int`, which differs from `int64`.
+//! The patterns of the arguments are the types that Go accepts. `Value::Int` is Go's `int`, which
+//! differs from `int64`.
 
 mod collections;
 mod encoding;
@@ -80,11 +82,21 @@ const UNSUPPORTED: &[&str] = &[
 /// Calls a function.
 pub(super) fn call(name: &str, arguments: &[Value]) -> Result<Value> {
     // These can use a map without looking at all of its values.
-    let is_lazy = matches!(name, "dig" | "get" | "hasKey" | "index" | "keys" | "omit" | "pick" | "list" | "tuple" | "dict");
+    let is_lazy = matches!(
+        name,
+        "dig" | "get" | "hasKey" | "index" | "keys" | "omit" | "pick" | "list" | "tuple" | "dict"
+    );
     if !is_lazy && let Some(description) = arguments.iter().find_map(find_unknown) {
         return unknown(description);
     }
-    for functions in [logic::call, text::call, format::call, collections::call, numbers::call, encoding::call] {
+    for functions in [
+        logic::call,
+        text::call,
+        format::call,
+        collections::call,
+        numbers::call,
+        encoding::call,
+    ] {
         if let Some(result) = functions(name, arguments) {
             return result;
         }
@@ -98,7 +110,10 @@ pub(super) fn call(name: &str, arguments: &[Value]) -> Result<Value> {
 /// The error for arguments of the wrong number or type.
 fn wrong_arguments(name: &str, arguments: &[Value]) -> Result<Value> {
     let types: Vec<&str> = arguments.iter().map(Value::type_name).collect();
-    invalid(format!("`{name}` does not accept the arguments ({})", types.join(", ")))
+    invalid(format!(
+        "`{name}` does not accept the arguments ({})",
+        types.join(", ")
+    ))
 }
 
 fn find_unknown(value: &Value) -> Option<&str> {
@@ -110,8 +125,8 @@ fn find_unknown(value: &Value) -> Option<&str> {
     }
 }
 
-/// Returns the size of a value: the number of its parts and, for texts, of kilobytes. Stops counting at a limit, as a small
-/// number of shared lists can stand for a huge value.
+/// Returns the size of a value: the number of its parts and, for texts, of kilobytes. Stops
+/// counting at a limit, as a small number of shared lists can stand for a huge value.
 pub(super) fn size(value: &Value, limit: usize) -> usize {
     let sum = |values: &mut dyn Iterator<Item = &Value>| {
         let mut total = 1;

@@ -36,14 +36,22 @@ pub(super) fn call(name: &str, arguments: &[Value]) -> Option<Result<Value>> {
         ("trim", [Text(value)]) => text(value.trim()),
         ("upper", [Text(value)]) => text(&value.to_uppercase()),
         ("lower", [Text(value)]) => text(&value.to_lowercase()),
-        ("trimAll" | "trimall", [Text(cut), Text(value)]) => text(value.trim_matches(|letter| cut.contains(letter))),
-        ("trimSuffix", [Text(suffix), Text(value)]) => text(value.strip_suffix(suffix.as_str()).unwrap_or(value)),
-        ("trimPrefix", [Text(prefix), Text(value)]) => text(value.strip_prefix(prefix.as_str()).unwrap_or(value)),
+        ("trimAll" | "trimall", [Text(cut), Text(value)]) => {
+            text(value.trim_matches(|letter| cut.contains(letter)))
+        }
+        ("trimSuffix", [Text(suffix), Text(value)]) => {
+            text(value.strip_suffix(suffix.as_str()).unwrap_or(value))
+        }
+        ("trimPrefix", [Text(prefix), Text(value)]) => {
+            text(value.strip_prefix(prefix.as_str()).unwrap_or(value))
+        }
         ("contains", [Text(part), Text(value)]) => Ok(Bool(value.contains(part.as_str()))),
         ("hasPrefix", [Text(prefix), Text(value)]) => Ok(Bool(value.starts_with(prefix.as_str()))),
         ("hasSuffix", [Text(suffix), Text(value)]) => Ok(Bool(value.ends_with(suffix.as_str()))),
         ("replace", [Text(old), Text(new), Text(value)]) => {
-            limited(value.len().saturating_mul(new.len() + 1), || value.replace(old, new))
+            limited(value.len().saturating_mul(new.len() + 1), || {
+                value.replace(old, new)
+            })
         }
         ("repeat", [Int(count), Text(value)]) => {
             let count = usize::try_from(*count).unwrap_or_default();
@@ -62,37 +70,61 @@ pub(super) fn call(name: &str, arguments: &[Value]) -> Option<Result<Value>> {
             (usize::try_from(*start).unwrap_or_default(), end)
         }),
         ("indent", [Int(spaces), Text(value)]) => indent(*spaces, value).map(Text),
-        ("nindent", [Int(spaces), Text(value)]) => indent(*spaces, value).map(|value| Text(format!("\n{value}"))),
+        ("nindent", [Int(spaces), Text(value)]) => {
+            indent(*spaces, value).map(|value| Text(format!("\n{value}")))
+        }
         ("slugify", [Text(value)]) => slugify(value).map(Text),
-        ("split", [Text(separator), Text(value)]) => Ok(Value::map(
-            split(value, separator).enumerate().map(|(position, part)| (format!("_{position}"), Value::text(part))),
-        )),
-        ("splitList", [Text(separator), Text(value)]) => Ok(Value::list(split(value, separator).map(Value::text))),
+        ("split", [Text(separator), Text(value)]) => {
+            Ok(Value::map(split(value, separator).enumerate().map(
+                |(position, part)| (format!("_{position}"), Value::text(part)),
+            )))
+        }
+        ("splitList", [Text(separator), Text(value)]) => {
+            Ok(Value::list(split(value, separator).map(Value::text)))
+        }
         _ => wrong_arguments(name, arguments),
     })
 }
 
 fn limited(length: usize, create: impl FnOnce() -> String) -> Result<Value> {
-    if length > MAX_TEXT { too_large() } else { Ok(Value::Text(create())) }
+    if length > MAX_TEXT {
+        too_large()
+    } else {
+        Ok(Value::Text(create()))
+    }
 }
 
 /// Returns a part of a text. `range` gets the length and returns the positions in bytes.
 fn substring(text: &str, range: impl FnOnce(usize) -> (usize, usize)) -> Result<Value> {
     let (start, end) = range(text.len());
-    text.get(start..end).map_or_else(|| unsupported("it cuts a text at an invalid position"), |part| Ok(Value::text(part)))
+    text.get(start..end).map_or_else(
+        || unsupported("it cuts a text at an invalid position"),
+        |part| Ok(Value::text(part)),
+    )
 }
 
 /// Go splits a text into its letters if the separator is empty.
 fn split<'t>(text: &'t str, separator: &'t str) -> Box<dyn Iterator<Item = &'t str> + 't> {
     if separator.is_empty() {
-        return Box::new(text.char_indices().map(|(at, letter)| &text[at..at + letter.len_utf8()]));
+        return Box::new(
+            text.char_indices()
+                .map(|(at, letter)| &text[at..at + letter.len_utf8()]),
+        );
     }
     Box::new(text.split(separator))
 }
 
 fn indent(spaces: i64, text: &str) -> Result<String> {
-    let Ok(spaces) = usize::try_from(spaces) else { return invalid("an indentation cannot be negative") };
-    if text.matches('\n').count().saturating_add(1).saturating_mul(spaces) > MAX_TEXT {
+    let Ok(spaces) = usize::try_from(spaces) else {
+        return invalid("an indentation cannot be negative");
+    };
+    if text
+        .matches('\n')
+        .count()
+        .saturating_add(1)
+        .saturating_mul(spaces)
+        > MAX_TEXT
+    {
         return too_large();
     }
     let pad = " ".repeat(spaces);

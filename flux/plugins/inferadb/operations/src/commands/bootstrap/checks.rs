@@ -1,4 +1,5 @@
-//! Everything that can be checked before anything costs money. Each phase that runs adds its own checks.
+//! Everything that can be checked before anything costs money. Each phase that runs adds its own
+//! checks.
 
 use inferadb_offline::output::print_warning;
 use inferadb_offline::{find_on_path, remote};
@@ -26,10 +27,27 @@ pub(super) struct Checked {
 
 pub(super) async fn run(run: &Run<'_>) -> Result<Checked> {
     let deployment = run.deployment;
-    let is_drill = |cluster: &&&Cluster| !deployment.environment.regions().contains_key(&cluster.region);
-    if let Some(cluster) = run.clusters.iter().find(is_drill).filter(|_| run.includes(Phase::Infrastructure)) {
-        return Err(Error::new(format!("`{}` is not in `regions` of {}", cluster.region, deployment.name()))
-            .next(format!("Add it to `{}/terraform.tfvars`.", deployment.environment.terraform_folder())));
+    let is_drill = |cluster: &&&Cluster| {
+        !deployment
+            .environment
+            .regions()
+            .contains_key(&cluster.region)
+    };
+    if let Some(cluster) = run
+        .clusters
+        .iter()
+        .find(is_drill)
+        .filter(|_| run.includes(Phase::Infrastructure))
+    {
+        return Err(Error::new(format!(
+            "`{}` is not in `regions` of {}",
+            cluster.region,
+            deployment.name()
+        ))
+        .next(format!(
+            "Add it to `{}/terraform.tfvars`.",
+            deployment.environment.terraform_folder()
+        )));
     }
     tools(run).await?;
     controller_token(run)?;
@@ -50,17 +68,31 @@ pub(super) async fn run(run: &Run<'_>) -> Result<Checked> {
         accounts.push(account);
     }
     // DigitalOcean has no quota of vCPUs.
-    let has_checked_quotas = run.includes(Phase::Infrastructure) && accounts.iter().all(|account| !account.quotas.is_empty());
-    let account = accounts.into_iter().next().ok_or_else(|| Error::new("no cluster is selected"))?;
+    let has_checked_quotas = run.includes(Phase::Infrastructure)
+        && accounts.iter().all(|account| !account.quotas.is_empty());
+    let account = accounts
+        .into_iter()
+        .next()
+        .ok_or_else(|| Error::new("no cluster is selected"))?;
     step.finish(if deployment.is_on_docker() {
         "Docker is running".to_owned()
     } else {
-        format!("AWS account {}{}", account.id, if has_checked_quotas { ", with enough vCPUs" } else { "" })
+        format!(
+            "AWS account {}{}",
+            account.id,
+            if has_checked_quotas {
+                ", with enough vCPUs"
+            } else {
+                ""
+            }
+        )
     });
 
-    if let (Some(domain), Some(zone), true) =
-        (deployment.values.text("domain"), &account.zone, run.includes(Phase::Infrastructure))
-    {
+    if let (Some(domain), Some(zone), true) = (
+        deployment.values.text("domain"),
+        &account.zone,
+        run.includes(Phase::Infrastructure),
+    ) {
         delegation::check(run, domain, zone).await?;
     }
     let git = git::check(run, !without_flux.is_empty()).await?;
@@ -75,7 +107,13 @@ pub(super) async fn run(run: &Run<'_>) -> Result<Checked> {
             result => result?,
         }
     }
-    Ok(Checked { account, git, has_images, secrets: secrets::prepare(run).await?, without_flux })
+    Ok(Checked {
+        account,
+        git,
+        has_images,
+        secrets: secrets::prepare(run).await?,
+        without_flux,
+    })
 }
 
 async fn tools(run: &Run<'_>) -> Result<()> {
@@ -87,17 +125,39 @@ async fn tools(run: &Run<'_>) -> Result<()> {
     for (program, is_needed, next) in [
         ("git", true, "Install Git: https://git-scm.com/downloads"),
         ("helm", needs_flux, HELM),
-        ("docker", needs_flux && is_on_docker, "Install the Docker CLI: https://docs.docker.com/get-started/get-docker/"),
-        ("flux", needs_flux && is_on_docker, "Install the Flux CLI: https://fluxcd.io/flux/installation/"),
+        (
+            "docker",
+            needs_flux && is_on_docker,
+            "Install the Docker CLI: https://docs.docker.com/get-started/get-docker/",
+        ),
+        (
+            "flux",
+            needs_flux && is_on_docker,
+            "Install the Flux CLI: https://fluxcd.io/flux/installation/",
+        ),
     ] {
         if is_needed && find_on_path(program).is_none() {
             return Err(Error::new(format!("cannot find `{program}`")).next(next));
         }
     }
     if needs_flux {
-        let version = Program::new("helm").args(["version", "--short"]).output().await?;
-        let version = version.expose().trim().trim_start_matches('v').split('+').next().unwrap_or_default();
-        if version.split('.').next().and_then(|major| major.parse::<u32>().ok()).is_none_or(|major| major < 4) {
+        let version = Program::new("helm")
+            .args(["version", "--short"])
+            .output()
+            .await?;
+        let version = version
+            .expose()
+            .trim()
+            .trim_start_matches('v')
+            .split('+')
+            .next()
+            .unwrap_or_default();
+        if version
+            .split('.')
+            .next()
+            .and_then(|major| major.parse::<u32>().ok())
+            .is_none_or(|major| major < 4)
+        {
             return Err(Error::new(format!("Helm {version} is too old")).next(HELM));
         }
         found = format!("{found} and Helm {version}");
@@ -110,37 +170,70 @@ async fn tools(run: &Run<'_>) -> Result<()> {
 /// Terraform would only report it after the user has delegated the DNS zone.
 fn controller_token(run: &Run<'_>) -> Result<()> {
     const VARIABLE: &str = "TF_VAR_digitalocean_controller_token";
-    let is_needed = run.deployment.clusters()?.iter().any(|cluster| cluster.provider_type == "digitalocean");
-    if is_needed && run.includes(Phase::Infrastructure) && std::env::var_os(VARIABLE).is_none_or(|token| token.is_empty()) {
-        return Err(Error::new("the controllers on DigitalOcean need their own token")
-            .next(format!("Set `{VARIABLE}`, as docs/choosing-clouds.md describes.")));
+    let is_needed = run
+        .deployment
+        .clusters()?
+        .iter()
+        .any(|cluster| cluster.provider_type == "digitalocean");
+    if is_needed
+        && run.includes(Phase::Infrastructure)
+        && std::env::var_os(VARIABLE).is_none_or(|token| token.is_empty())
+    {
+        return Err(
+            Error::new("the controllers on DigitalOcean need their own token").next(format!(
+                "Set `{VARIABLE}`, as docs/choosing-clouds.md describes."
+            )),
+        );
     }
     Ok(())
 }
 
 fn quotas(cluster: &Cluster, account: &Account) -> Result<()> {
-    let Some(quota) = account.quotas.iter().find(|quota| quota.used.saturating_add(quota.needed) > quota.limit) else {
+    let Some(quota) = account
+        .quotas
+        .iter()
+        .find(|quota| quota.used.saturating_add(quota.needed) > quota.limit)
+    else {
         return Ok(());
     };
     let region = &cluster.provider_region;
     let page = match &cluster.gcp_project {
-        Some(project) => format!("https://console.cloud.google.com/iam-admin/quotas?project={project}"),
-        None => format!("https://{region}.console.aws.amazon.com/servicequotas/home/services/ec2/quotas"),
+        Some(project) => {
+            format!("https://console.cloud.google.com/iam-admin/quotas?project={project}")
+        }
+        None => format!(
+            "https://{region}.console.aws.amazon.com/servicequotas/home/services/ec2/quotas"
+        ),
     };
     Err(Error::new(format!(
         "{} needs {} vCPUs, but the account uses {} of {} in {region}",
         cluster.name, quota.needed, quota.used, quota.limit
     ))
-    .next(format!("Increase the quota \"{}\" to at least {}: {page}", quota.name, quota.used.saturating_add(quota.needed))))
+    .next(format!(
+        "Increase the quota \"{}\" to at least {}: {page}",
+        quota.name,
+        quota.used.saturating_add(quota.needed)
+    )))
 }
 
-/// Whether Flux is installed and can read the repository. A cluster that is not complete yet does not answer, and has no Flux.
+/// Whether Flux is installed and can read the repository. A cluster that is not complete yet does
+/// not answer, and has no Flux.
 async fn has_flux(run: &Run<'_>, cluster: &Cluster) -> Result<bool> {
-    let Ok(kubernetes) = Kubernetes::connect(&run.deployment.provider, cluster).await else { return Ok(false) };
-    let Ok(Some(instance)) = kubernetes.get(kinds::FLUX_INSTANCE, Some(flux::NAMESPACE), "flux").await else { return Ok(false) };
+    let Ok(kubernetes) = Kubernetes::connect(&run.deployment.provider, cluster).await else {
+        return Ok(false);
+    };
+    let Ok(Some(instance)) = kubernetes
+        .get(kinds::FLUX_INSTANCE, Some(flux::NAMESPACE), "flux")
+        .await
+    else {
+        return Ok(false);
+    };
     flux::check_synced_path(run, cluster, &instance)?;
     let has_token = match instance.text("/spec/sync/pullSecret") {
-        Some(name) => kubernetes.get(kinds::SECRET, Some(flux::NAMESPACE), name).await?.is_some(),
+        Some(name) => kubernetes
+            .get(kinds::SECRET, Some(flux::NAMESPACE), name)
+            .await?
+            .is_some(),
         None => true,
     };
     Ok(has_token && flux::has_same_url(&instance, &flux::instance(cluster).await?))
@@ -151,21 +244,38 @@ async fn images(run: &Run<'_>) -> Result<()> {
     let step = Step::start("Checking the images");
     for image in deployment.environment.images(&deployment.values)? {
         let reference = format!("{}:{}", image.name, image.tag);
-        let Some(found) = blocking(move || Ok(remote::public_image(&image.name, &image.tag)?)).await? else {
-            return Err(Error::new(format!("the image {reference} does not exist or is not public")).next(format!(
-                "Push it as docs/images.md describes, or run `flux inferadb init {} --image-tag {}=TAG`.",
+        let Some(found) =
+            blocking(move || Ok(remote::public_image(&image.name, &image.tag)?)).await?
+        else {
+            return Err(Error::new(format!(
+                "the image {reference} does not exist or is not public"
+            ))
+            .next(format!(
+                "Push it as docs/images.md describes, or run `flux inferadb init {} --image-tag \
+                 {}=TAG`.",
                 deployment.name(),
                 image.service
             )));
         };
-        // Docker builds for the user's own processor. It is no error, because AWS has machine types with ARM too.
-        if !(deployment.is_on_docker() || found.architectures.is_empty() || found.architectures.iter().any(|it| it == "amd64")) {
+        // Docker builds for the user's own processor. It is no error, because AWS has machine types
+        // with ARM too.
+        if !(deployment.is_on_docker()
+            || found.architectures.is_empty()
+            || found.architectures.iter().any(|it| it == "amd64"))
+        {
             step.print(&format!(
-                "! {reference} is only built for {}. The default machine types need `docker build --platform linux/amd64`.",
+                "! {reference} is only built for {}. The default machine types need `docker \
+                 build --platform linux/amd64`.",
                 found.architectures.join(" and ")
             ));
         }
     }
-    step.finish(format!("Images in {}", deployment.values.text("image_repository").unwrap_or_default()));
+    step.finish(format!(
+        "Images in {}",
+        deployment
+            .values
+            .text("image_repository")
+            .unwrap_or_default()
+    ));
     Ok(())
 }

@@ -1,4 +1,5 @@
-//! The phase `flux`: installs flux-operator, and applies the cluster's `FluxInstance`, which syncs everything else.
+//! The phase `flux`: installs flux-operator, and applies the cluster's `FluxInstance`, which syncs
+//! everything else.
 
 use std::io::Write as _;
 use std::path::Path;
@@ -24,7 +25,9 @@ const OPERATOR: &str = "flux-operator";
 const TIMEOUT: Duration = Duration::from_mins(15);
 
 async fn read_object(path: &Path) -> Result<Object> {
-    let text = tokio::fs::read_to_string(path).await.map_err(|error| Error::file("read", path, error))?;
+    let text = tokio::fs::read_to_string(path)
+        .await
+        .map_err(|error| Error::file("read", path, error))?;
     serde_saphyr::from_str(&text).map_err(|error| Error::file("read", path, error))
 }
 
@@ -33,75 +36,126 @@ pub(super) async fn instance(cluster: &Cluster) -> Result<Object> {
     read_object(&cluster.folder.join("flux-system/flux-instance.yaml")).await
 }
 
-/// Returns the age key that the user wants to give to the cluster. It is not `SOPS_AGE_KEY_FILE`, which names the user's own
-/// keys.
+/// Returns the age key that the user wants to give to the cluster. It is not `SOPS_AGE_KEY_FILE`,
+/// which names the user's own keys.
 pub(super) async fn age_key(run: &Run<'_>) -> Result<Option<Secret>> {
-    let Some(path) = &run.args.age_key_file else { return Ok(None) };
+    let Some(path) = &run.args.age_key_file else {
+        return Ok(None);
+    };
     let key = tokio::fs::read_to_string(path).await;
-    Ok(Some(key.map_err(|error| Error::file("read", path, error).next("Correct `--age-key-file`."))?.into()))
+    Ok(Some(
+        key.map_err(|error| Error::file("read", path, error).next("Correct `--age-key-file`."))?
+            .into(),
+    ))
 }
 
-/// Fails if the Flux of a cluster syncs another folder. Changing that would prune what the cluster runs.
+/// Fails if the Flux of a cluster syncs another folder. Changing that would prune what the cluster
+/// runs.
 pub(super) fn check_synced_path(run: &Run<'_>, cluster: &Cluster, running: &Object) -> Result<()> {
     let synced = running.text("/spec/sync/path").unwrap_or_default();
-    if running.0["spec"]["sync"].is_null() || run.deployment.fleet.root.join(synced) == cluster.folder {
+    if running.0["spec"]["sync"].is_null()
+        || run.deployment.fleet.root.join(synced) == cluster.folder
+    {
         return Ok(());
     }
-    Err(Error::new(format!("Flux in {} syncs `{synced}`, which is not the folder of that cluster", cluster.name))
-        .next("Nothing was changed. Check the cluster's name in its `cluster-settings.yaml`."))
+    Err(Error::new(format!(
+        "Flux in {} syncs `{synced}`, which is not the folder of that cluster",
+        cluster.name
+    ))
+    .next("Nothing was changed. Check the cluster's name in its `cluster-settings.yaml`."))
 }
 
-/// Whether Flux reads the repository that the working tree names. Otherwise, it may never see the commit that changed the URL.
+/// Whether Flux reads the repository that the working tree names. Otherwise, it may never see the
+/// commit that changed the URL.
 pub(super) fn has_same_url(running: &Object, instance: &Object) -> bool {
     running.text("/spec/sync/url") == instance.text("/spec/sync/url")
 }
 
-pub(super) async fn install(run: &Run<'_>, cluster: &Cluster, kubernetes: &Kubernetes, git: &Git) -> Result<()> {
+pub(super) async fn install(
+    run: &Run<'_>,
+    cluster: &Cluster,
+    kubernetes: &Kubernetes,
+    git: &Git,
+) -> Result<()> {
     let step = Step::start(format!("Installing Flux in {}", cluster.name));
     let instance = instance(cluster).await?;
     let get = async |kind, name| kubernetes.get(kind, Some(NAMESPACE), name).await;
-    let running = wait_until(&step, TIMEOUT, async || get(kinds::FLUX_INSTANCE, "flux").await.map(Poll::Done)).await?;
+    let running = wait_until(&step, TIMEOUT, async || {
+        get(kinds::FLUX_INSTANCE, "flux").await.map(Poll::Done)
+    })
+    .await?;
     if let Some(running) = &running {
         check_synced_path(run, cluster, running)?;
     }
     let running = running.filter(|running| has_same_url(running, &instance));
-    if let (Some(url), Some(tag), true) =
-        (instance.text("/spec/sync/url"), instance.text("/spec/sync/ref"), cluster.is_on_docker())
-    {
+    if let (Some(url), Some(tag), true) = (
+        instance.text("/spec/sync/url"),
+        instance.text("/spec/sync/ref"),
+        cluster.is_on_docker(),
+    ) {
         step.update("pushing the working tree");
         dev_registry::push(run.deployment, cluster, url, tag).await?;
     }
     // Once Flux manages the operator, this checkout may be older than what runs.
     let operator = get(kinds::DEPLOYMENT, OPERATOR).await?;
-    if operator.as_ref().and_then(|operator| operator.label("helm.toolkit.fluxcd.io/name")).is_none() {
+    if operator
+        .as_ref()
+        .and_then(|operator| operator.label("helm.toolkit.fluxcd.io/name"))
+        .is_none()
+    {
         step.update(OPERATOR);
         install_operator(run, cluster, kubernetes, operator).await?;
     }
 
     // Existing Secrets only change if this phase was requested by itself.
     let replaces = run.args.only.is_some();
-    // Flux needs this Secret even if nothing is encrypted. Files may be encrypted for the key that it has.
+    // Flux needs this Secret even if nothing is encrypted. Files may be encrypted for the key that
+    // it has.
     let age = get(kinds::SECRET, "sops-age").await?;
     match (age_key(run).await?, age) {
-        (Some(key), age) if replaces || age.as_ref().is_none_or(|age| age.secret_value("age.agekey").is_none()) => {
+        (Some(key), age)
+            if replaces
+                || age
+                    .as_ref()
+                    .is_none_or(|age| age.secret_value("age.agekey").is_none()) =>
+        {
             apply_secret(kubernetes, "sops-age", &[("age.agekey", key.expose())]).await?;
         }
         (None, None) => apply_secret(kubernetes, "sops-age", &[]).await?,
         _ => {}
     }
-    if let (Some(name), Some((username, token))) = (instance.text("/spec/sync/pullSecret"), &git.credentials)
+    if let (Some(name), Some((username, token))) =
+        (instance.text("/spec/sync/pullSecret"), &git.credentials)
         && (running.is_none() || replaces || get(kinds::SECRET, name).await?.is_none())
     {
-        apply_secret(kubernetes, name, &[("username", username), ("password", token.expose())]).await?;
+        apply_secret(
+            kubernetes,
+            name,
+            &[("username", username), ("password", token.expose())],
+        )
+        .await?;
     }
     apply_address(run, cluster, kubernetes).await?;
 
     // Both objects are part of the synced folder, so Flux manages them from then on.
-    if running.as_ref().is_none_or(|running| running.label("kustomize.toolkit.fluxcd.io/name").is_none()) {
-        kubernetes.apply(kinds::CONFIG_MAP, &read_object(&cluster.folder.join("cluster-settings.yaml")).await?).await?;
+    if running
+        .as_ref()
+        .is_none_or(|running| running.label("kustomize.toolkit.fluxcd.io/name").is_none())
+    {
+        kubernetes
+            .apply(
+                kinds::CONFIG_MAP,
+                &read_object(&cluster.folder.join("cluster-settings.yaml")).await?,
+            )
+            .await?;
         let apply = async || match kubernetes.apply(kinds::FLUX_INSTANCE, &instance).await {
-            Err(error) if error.status() == Status::Failure && error.problem().contains("answered 404") => {
-                Ok(Poll::Pending("the kind FluxInstance is not served yet".to_owned()))
+            Err(error)
+                if error.status() == Status::Failure
+                    && error.problem().contains("answered 404") =>
+            {
+                Ok(Poll::Pending(
+                    "the kind FluxInstance is not served yet".to_owned(),
+                ))
             }
             result => result.map(|_| Poll::Done(())),
         };
@@ -109,29 +163,59 @@ pub(super) async fn install(run: &Run<'_>, cluster: &Cluster, kubernetes: &Kuber
     }
     let is_ready = async || {
         let running = get(kinds::FLUX_INSTANCE, "flux").await?;
-        Ok(match running.as_ref().map(|running| (running.is_ready(), running.condition("Ready"))) {
-            Some((true, _)) => Poll::Done(()),
-            Some((false, Some(ready))) => Poll::Pending(ready.message.to_owned()),
-            _ => Poll::Pending(format!("{OPERATOR} has not started yet")),
-        })
+        Ok(
+            match running
+                .as_ref()
+                .map(|running| (running.is_ready(), running.condition("Ready")))
+            {
+                Some((true, _)) => Poll::Done(()),
+                Some((false, Some(ready))) => Poll::Pending(ready.message.to_owned()),
+                _ => Poll::Pending(format!("{OPERATOR} has not started yet")),
+            },
+        )
     };
-    wait_until(&step, TIMEOUT, is_ready).await.map_err(|error| error.next(super::readiness::next_step(cluster)))?;
-    step.finish(format!("Flux {} runs in {}", instance.text("/spec/distribution/version").unwrap_or_default(), cluster.name));
+    wait_until(&step, TIMEOUT, is_ready)
+        .await
+        .map_err(|error| error.next(super::readiness::next_step(cluster)))?;
+    step.finish(format!(
+        "Flux {} runs in {}",
+        instance
+            .text("/spec/distribution/version")
+            .unwrap_or_default(),
+        cluster.name
+    ));
     Ok(())
 }
 
 /// Installs the release of the `HelmRelease` in Git, which Flux then adopts.
-async fn install_operator(run: &Run<'_>, cluster: &Cluster, kubernetes: &Kubernetes, existing: Option<Object>) -> Result<()> {
+async fn install_operator(
+    run: &Run<'_>,
+    cluster: &Cluster,
+    kubernetes: &Kubernetes,
+    existing: Option<Object>,
+) -> Result<()> {
     let deployment = run.deployment;
-    // Helm cannot adopt a Deployment from the operator's plain manifests, because its selector differs.
-    if existing.is_some_and(|operator| operator.label("app.kubernetes.io/managed-by") != Some("Helm")) {
-        kubernetes.delete(kinds::DEPLOYMENT, Some(NAMESPACE), OPERATOR).await?;
+    // Helm cannot adopt a Deployment from the operator's plain manifests, because its selector
+    // differs.
+    if existing
+        .is_some_and(|operator| operator.label("app.kubernetes.io/managed-by") != Some("Helm"))
+    {
+        kubernetes
+            .delete(kinds::DEPLOYMENT, Some(NAMESPACE), OPERATOR)
+            .await?;
     }
     // A killed Helm leaves its release pending, and refuses to touch it again.
     for release in kubernetes.list(kinds::SECRET, Some(NAMESPACE)).await? {
-        let is_pending = release.label("status").is_some_and(|status| status.starts_with("pending-"));
-        if is_pending && release.label("owner") == Some("helm") && release.label("name") == Some(OPERATOR) {
-            kubernetes.delete(kinds::SECRET, Some(NAMESPACE), release.name()).await?;
+        let is_pending = release
+            .label("status")
+            .is_some_and(|status| status.starts_with("pending-"));
+        if is_pending
+            && release.label("owner") == Some("helm")
+            && release.label("name") == Some(OPERATOR)
+        {
+            kubernetes
+                .delete(kinds::SECRET, Some(NAMESPACE), release.name())
+                .await?;
         }
     }
     let base = deployment.fleet.root.join("flux/infrastructure/base");
@@ -139,28 +223,59 @@ async fn install_operator(run: &Run<'_>, cluster: &Cluster, kubernetes: &Kuberne
     let release = read_object(&base.join("controllers/flux-operator/helmrelease.yaml")).await?;
 
     let folder = deployment.workspace.path();
-    let mut kubeconfig = tempfile::NamedTempFile::new_in(folder).map_err(|error| Error::file("write", folder, error))?;
+    let mut kubeconfig = tempfile::NamedTempFile::new_in(folder)
+        .map_err(|error| Error::file("write", folder, error))?;
     let credentials = deployment.provider.kubeconfig(cluster).await?;
-    kubeconfig.write_all(credentials.expose().as_bytes()).map_err(|error| Error::file("write", folder, error))?;
+    kubeconfig
+        .write_all(credentials.expose().as_bytes())
+        .map_err(|error| Error::file("write", folder, error))?;
     let mut helm = Program::new("helm")
-        .args(["upgrade", "--install", release.text("/spec/releaseName").unwrap_or(OPERATOR)])
-        .args(["--version", source.text("/spec/ref/tag").unwrap_or_default(), "--namespace", NAMESPACE, "--create-namespace"])
-        .args(["--values", "-", "--take-ownership", "--server-side=true", "--force-conflicts", "--kubeconfig"])
+        .args([
+            "upgrade",
+            "--install",
+            release.text("/spec/releaseName").unwrap_or(OPERATOR),
+        ])
+        .args([
+            "--version",
+            source.text("/spec/ref/tag").unwrap_or_default(),
+            "--namespace",
+            NAMESPACE,
+            "--create-namespace",
+        ])
+        .args([
+            "--values",
+            "-",
+            "--take-ownership",
+            "--server-side=true",
+            "--force-conflicts",
+            "--kubeconfig",
+        ])
         .arg(kubeconfig.path())
         .args(["--", source.text("/spec/url").unwrap_or_default()]);
     // These would send Helm to another cluster.
     let variables = std::env::vars_os().map(|(name, _)| name);
-    for variable in variables.filter(|name| name == "HELM_DRIVER" || name.to_string_lossy().starts_with("HELM_KUBE")) {
+    for variable in variables
+        .filter(|name| name == "HELM_DRIVER" || name.to_string_lossy().starts_with("HELM_KUBE"))
+    {
         helm = helm.env(variable, "");
     }
-    helm.input(release.0["spec"]["values"].to_string().into()).timeout(TIMEOUT).output().await.map(drop)
+    helm.input(release.0["spec"]["values"].to_string().into())
+        .timeout(TIMEOUT)
+        .output()
+        .await
+        .map(drop)
 }
 
 async fn apply_secret(kubernetes: &Kubernetes, name: &str, values: &[(&str, &str)]) -> Result<()> {
-    let data: Json = values.iter().map(|(key, value)| (*key, STANDARD.encode(value))).collect();
-    let secret =
-        json!({ "apiVersion": "v1", "kind": "Secret", "metadata": { "name": name, "namespace": NAMESPACE }, "data": data });
-    kubernetes.apply(kinds::SECRET, &Object(secret)).await.map(drop)
+    let data: Json = values
+        .iter()
+        .map(|(key, value)| (*key, STANDARD.encode(value)))
+        .collect();
+    let secret = json!({ "apiVersion": "v1", "kind": "Secret", "metadata": { "name": name, "namespace": NAMESPACE }, "data": data });
+    kubernetes
+        .apply(kinds::SECRET, &Object(secret))
+        .await
+        .map(drop)
 }
 
 /// Without a domain, the public name is that of the load balancer. Only Terraform knows it.
@@ -175,10 +290,14 @@ async fn apply_address(run: &Run<'_>, cluster: &Cluster, kubernetes: &Kubernetes
     }
     let address = terraform.output("cluster_address").await?;
     let data = address.get(&cluster.region).ok_or_else(|| {
-        Error::new(format!("Terraform has no address for {}", cluster.name)).next("Run the command without `--only`.")
+        Error::new(format!("Terraform has no address for {}", cluster.name))
+            .next("Run the command without `--only`.")
     })?;
-    let metadata =
-        json!({ "name": "cluster-address", "namespace": NAMESPACE, "labels": { "reconcile.fluxcd.io/watch": "Enabled" } });
-    let config_map = json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": data });
-    kubernetes.apply(kinds::CONFIG_MAP, &Object(config_map)).await.map(drop)
+    let metadata = json!({ "name": "cluster-address", "namespace": NAMESPACE, "labels": { "reconcile.fluxcd.io/watch": "Enabled" } });
+    let config_map =
+        json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": data });
+    kubernetes
+        .apply(kinds::CONFIG_MAP, &Object(config_map))
+        .await
+        .map(drop)
 }

@@ -1,6 +1,7 @@
 //! The phases `account` and `infrastructure`: one Terraform root module each.
 //!
-//! `account` creates the bucket for both states. Until it exists, Terraform runs in a copy of the configuration without backends.
+//! `account` creates the bucket for both states. Until it exists, Terraform runs in a copy of the
+//! configuration without backends.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -51,16 +52,22 @@ pub(super) async fn plan(run: &Run<'_>, account: &Account) -> Result<Plans> {
     let environment = &deployment.environment;
     let step = Step::start("Planning");
     let folder = environment.account_folder();
-    let state = folder.as_ref().map(|folder| workspace.in_copy(folder).join("terraform.tfstate"));
+    let state = folder
+        .as_ref()
+        .map(|folder| workspace.in_copy(folder).join("terraform.tfstate"));
     let is_new = match &state {
         Some(state) => !account.has_bucket || tokio::fs::try_exists(state).await.unwrap_or(true),
         None => false,
     };
     if is_new && !run.includes(Phase::Account) && run.includes(Phase::Infrastructure) {
-        return Err(Error::new("the state bucket is not complete").next("Run the command without `--only`."));
+        return Err(Error::new("the state bucket is not complete")
+            .next("Run the command without `--only`."));
     }
 
-    let mut plans = Plans { account: None, infrastructure: InfrastructurePlan::Skipped };
+    let mut plans = Plans {
+        account: None,
+        infrastructure: InfrastructurePlan::Skipped,
+    };
     if let Some(folder) = folder.filter(|_| run.includes(Phase::Account)) {
         let terraform = if is_new {
             workspace.copy_without_backends().await?;
@@ -70,13 +77,21 @@ pub(super) async fn plan(run: &Run<'_>, account: &Account) -> Result<Plans> {
         };
         step.update(&folder);
         terraform.init(&deployment.provider, true).await?;
-        let plan = terraform.recover_and_plan(account.adoption(), &step).await?;
-        plans.account = Some(AccountPlan { plan, terraform, local_state: state.filter(|_| is_new) });
+        let plan = terraform
+            .recover_and_plan(account.adoption(), &step)
+            .await?;
+        plans.account = Some(AccountPlan {
+            plan,
+            terraform,
+            local_state: state.filter(|_| is_new),
+        });
     }
     if run.includes(Phase::Infrastructure) {
         let folder = environment.terraform_folder();
         step.update(&folder);
-        plans.infrastructure = if deployment.values.text("domain").is_some() && account.zone.is_none() {
+        plans.infrastructure = if deployment.values.text("domain").is_some()
+            && account.zone.is_none()
+        {
             InfrastructurePlan::NeedsZone
         } else if is_new {
             let copy = deployment.terraform(workspace.in_copy(&folder), "preview");
@@ -86,9 +101,16 @@ pub(super) async fn plan(run: &Run<'_>, account: &Account) -> Result<Plans> {
         };
     }
     drop(step);
-    let all = plans.account.iter().map(|account| &account.plan).chain(plans.infrastructure.plan());
+    let all = plans
+        .account
+        .iter()
+        .map(|account| &account.plan)
+        .chain(plans.infrastructure.plan());
     // The others are about options that this command sets.
-    for (_, warning) in all.flat_map(|plan| &plan.warnings).filter(|(address, _)| address.is_some()) {
+    for (_, warning) in all
+        .flat_map(|plan| &plan.warnings)
+        .filter(|(address, _)| address.is_some())
+    {
         print_warning(warning);
     }
     Ok(plans)
@@ -98,13 +120,24 @@ pub(super) async fn plan(run: &Run<'_>, account: &Account) -> Result<Plans> {
 async fn plan_regions(run: &Run<'_>, terraform: &Terraform, step: &Step) -> Result<Plan> {
     let deployment = run.deployment;
     terraform.init(&deployment.provider, true).await?;
-    let adoption = Adoption { account: deployment.values.text("account").unwrap_or_default(), zone: None };
+    let adoption = Adoption {
+        account: deployment.values.text("account").unwrap_or_default(),
+        zone: None,
+    };
     let plan = terraform.recover_and_plan(adoption, step).await?;
-    let Some(region) = &run.args.region else { return Ok(plan) };
+    let Some(region) = &run.args.region else {
+        return Ok(plan);
+    };
     // Each module of a region has its name as the key: `module.stack["nyc1"]`.
     let module = |address: &str| address.splitn(3, '.').take(2).collect::<Vec<_>>().join(".");
-    let modules: BTreeSet<String> = plan.changes.iter().map(|change| module(&change.address)).collect();
-    let selected = modules.iter().filter(|module| !module.contains('"') || module.ends_with(&format!("[\"{region}\"]")));
+    let modules: BTreeSet<String> = plan
+        .changes
+        .iter()
+        .map(|change| module(&change.address))
+        .collect();
+    let selected = modules
+        .iter()
+        .filter(|module| !module.contains('"') || module.ends_with(&format!("[\"{region}\"]")));
     let mut targets: Vec<String> = selected.map(|module| format!("-target={module}")).collect();
     if targets.len() == modules.len() {
         return Ok(plan);
@@ -114,9 +147,19 @@ async fn plan_regions(run: &Run<'_>, terraform: &Terraform, step: &Step) -> Resu
     terraform.plan(&targets).await
 }
 
-pub(super) async fn apply_account(run: &Run<'_>, AccountPlan { plan, terraform, local_state }: AccountPlan) -> Result<()> {
+pub(super) async fn apply_account(
+    run: &Run<'_>,
+    AccountPlan {
+        plan,
+        terraform,
+        local_state,
+    }: AccountPlan,
+) -> Result<()> {
     let deployment = run.deployment;
-    let bucket = deployment.environment.state_bucket(&deployment.values).unwrap_or_default();
+    let bucket = deployment
+        .environment
+        .state_bucket(&deployment.values)
+        .unwrap_or_default();
     let step = Step::start("Preparing the account");
     if !plan.is_empty() {
         terraform.apply(&plan, &step).await?;
@@ -134,13 +177,22 @@ pub(super) async fn apply_account(run: &Run<'_>, AccountPlan { plan, terraform, 
 
 pub(super) async fn apply(run: &Run<'_>, planned: InfrastructurePlan) -> Result<()> {
     let deployment = run.deployment;
-    if let (InfrastructurePlan::NeedsZone, Some(domain)) = (&planned, deployment.values.text("domain")) {
+    if let (InfrastructurePlan::NeedsZone, Some(domain)) =
+        (&planned, deployment.values.text("domain"))
+    {
         let zone = deployment.account(run.first_cluster()?).await?.zone;
-        let zone = zone
-            .ok_or_else(|| Error::new(format!("the zone {domain} does not exist")).next("Run the command without `--only`."))?;
+        let zone = zone.ok_or_else(|| {
+            Error::new(format!("the zone {domain} does not exist"))
+                .next("Run the command without `--only`.")
+        })?;
         delegation::wait(run, domain, &zone).await?;
     }
-    let names = run.clusters.iter().map(|cluster| cluster.name.as_str()).collect::<Vec<_>>().join(" and ");
+    let names = run
+        .clusters
+        .iter()
+        .map(|cluster| cluster.name.as_str())
+        .collect::<Vec<_>>()
+        .join(" and ");
     let terraform = deployment.infrastructure();
     let step = Step::start(format!("Applying {names}"));
     let plan = if let InfrastructurePlan::Ready(plan) = planned {
@@ -148,9 +200,17 @@ pub(super) async fn apply(run: &Run<'_>, planned: InfrastructurePlan) -> Result<
     } else {
         let plan = plan_regions(run, &terraform, &step).await?;
         // The user has approved a new environment, and nothing else.
-        if let Some(change) = plan.changes.iter().find(|change| change.action() != "create") {
-            return Err(Error::new(format!("the plan would now {} `{}`", change.action(), change.address))
-                .next("Run the command again to see the new plan."));
+        if let Some(change) = plan
+            .changes
+            .iter()
+            .find(|change| change.action() != "create")
+        {
+            return Err(Error::new(format!(
+                "the plan would now {} `{}`",
+                change.action(),
+                change.address
+            ))
+            .next("Run the command again to see the new plan."));
         }
         plan
     };
@@ -158,7 +218,10 @@ pub(super) async fn apply(run: &Run<'_>, planned: InfrastructurePlan) -> Result<
         step.finish(format!("The infrastructure of {names} is up to date"));
     } else {
         terraform.apply(&plan, &step).await?;
-        step.finish(format!("Applied {} of {names}", count(plan.changes.len(), "resource")));
+        step.finish(format!(
+            "Applied {} of {names}",
+            count(plan.changes.len(), "resource")
+        ));
     }
     Ok(())
 }

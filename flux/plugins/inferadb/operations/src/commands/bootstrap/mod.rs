@@ -1,7 +1,8 @@
 //! `flux inferadb bootstrap`.
 //!
-//! `checks` and `infrastructure::plan` change nothing in the cloud. After the question, the phases run in the order of [`Phase`].
-//! Each looks at what exists before it acts, so there is no progress to store, and a second run changes nothing.
+//! `checks` and `infrastructure::plan` change nothing in the cloud. After the question, the phases
+//! run in the order of [`Phase`]. Each looks at what exists before it acts, so there is no progress
+//! to store, and a second run changes nothing.
 
 mod checks;
 mod delegation;
@@ -35,14 +36,16 @@ const SMOKE_TIMEOUT: Duration = Duration::from_mins(10);
 
 /// Create an environment, from an empty account to a cluster that serves InferaDB.
 ///
-/// First checks the tools, credentials, quotas, Git token, images and DNS delegation. Then shows the plan with its monthly cost,
-/// and asks. If the command is interrupted, run it again: it resumes. It never overwrites a secret.
+/// First checks the tools, credentials, quotas, Git token, images and DNS delegation. Then shows
+/// the plan with its monthly cost, and asks. If the command is interrupted, run it again: it
+/// resumes. It never overwrites a secret.
 ///
-/// It asks for the secrets that it cannot generate, or reads them from variables: `GIT_PASSWORD` for Flux' read-only token,
-/// `GIT_USERNAME`, and `INFERADB_SECRET_KEY_PROPERTY` for the secret store. `TF_BIN` selects Terraform or OpenTofu.
+/// It asks for the secrets that it cannot generate, or reads them from variables: `GIT_PASSWORD`
+/// for Flux' read-only token, `GIT_USERNAME`, and `INFERADB_SECRET_KEY_PROPERTY` for the secret
+/// store. `TF_BIN` selects Terraform or OpenTofu.
 ///
-/// Exit codes: 0 for success, 1 if the smoke test fails, 2 if a check or a phase fails or you cancel, 3 if it cannot reach a
-/// server.
+/// Exit codes: 0 for success, 1 if the smoke test fails, 2 if a check or a phase fails or you
+/// cancel, 3 if it cannot reach a server.
 #[derive(Args, Debug, Default)]
 #[command(after_long_help = "Examples:
   # Create the trial
@@ -81,7 +84,8 @@ pub struct BootstrapArgs {
     /// DNS server with which to check the delegation [default: the first in /etc/resolv.conf]
     #[arg(long, value_name = "ADDRESS:PORT")]
     resolver: Option<SocketAddr>,
-    /// Age key with which Flux decrypts files. With `--only flux`, it replaces the key that the cluster has
+    /// Age key with which Flux decrypts files. With `--only flux`, it replaces the key that the
+    /// cluster has
     #[arg(long, value_name = "FILE")]
     age_key_file: Option<PathBuf>,
     #[command(flatten)]
@@ -118,12 +122,15 @@ struct Run<'a> {
 
 impl Run<'_> {
     fn includes(&self, phase: Phase) -> bool {
-        self.args.only.is_none_or(|only| only == phase) && self.args.until.is_none_or(|last| phase <= last)
+        self.args.only.is_none_or(|only| only == phase)
+            && self.args.until.is_none_or(|last| phase <= last)
     }
 
     fn first_cluster(&self) -> Result<&Cluster> {
         let name = self.deployment.name();
-        self.clusters.first().copied().ok_or_else(|| Error::new(format!("{name} has no regions")).next("Add one to `regions`."))
+        self.clusters.first().copied().ok_or_else(|| {
+            Error::new(format!("{name} has no regions")).next("Add one to `regions`.")
+        })
     }
 }
 
@@ -133,7 +140,11 @@ pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
         Some(region) => vec![deployment.cluster(region)?],
         None => deployment.clusters()?,
     };
-    let run = Run { args, deployment: &deployment, clusters };
+    let run = Run {
+        args,
+        deployment: &deployment,
+        clusters,
+    };
     let checked = Box::pin(checks::run(&run)).await?;
     let plans = Box::pin(infrastructure::plan(&run, &checked.account)).await?;
     let summary = Summary::new(&run, &checked, &plans)?;
@@ -168,31 +179,52 @@ pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
         }
         // A standby serves no requests.
         if run.includes(Phase::Smoke) && !cluster.is_standby() && checked.has_images {
-            outcome.smoke.push(Box::pin(smoke_test(&run, cluster)).await?);
+            outcome
+                .smoke
+                .push(Box::pin(smoke_test(&run, cluster)).await?);
         }
     }
     args.output.print(&outcome)?;
-    let Some(failure) = outcome.smoke.iter().find_map(smoke::Outcome::failure) else { return Ok(Status::Success) };
+    let Some(failure) = outcome.smoke.iter().find_map(smoke::Outcome::failure) else {
+        return Ok(Status::Success);
+    };
     print_error(failure.problem());
     Ok(Status::Findings)
 }
 
 /// Does what `--only flux` does, unless Flux already applies the repository.
-pub(crate) async fn install_flux(deployment: &Deployment, cluster: &Cluster, timeout: Duration) -> Result<()> {
+pub(crate) async fn install_flux(
+    deployment: &Deployment,
+    cluster: &Cluster,
+    timeout: Duration,
+) -> Result<()> {
     let kubernetes = Kubernetes::connect(&deployment.provider, cluster).await?;
-    if kubernetes.get(kinds::KUSTOMIZATION, Some(flux::NAMESPACE), "database").await?.is_some() {
+    if kubernetes
+        .get(kinds::KUSTOMIZATION, Some(flux::NAMESPACE), "database")
+        .await?
+        .is_some()
+    {
         return Ok(());
     }
-    let args =
-        BootstrapArgs { environment: cluster.environment.clone(), only: Some(Phase::Flux), timeout, ..BootstrapArgs::default() };
-    let run = Run { args: &args, deployment, clusters: vec![cluster] };
+    let args = BootstrapArgs {
+        environment: cluster.environment.clone(),
+        only: Some(Phase::Flux),
+        timeout,
+        ..BootstrapArgs::default()
+    };
+    let run = Run {
+        args: &args,
+        deployment,
+        clusters: vec![cluster],
+    };
     let checked = Box::pin(checks::run(&run)).await?;
     Box::pin(flux::install(&run, cluster, &kubernetes, &checked.git)).await
 }
 
 async fn approve(summary: &Summary, is_approved: bool) -> Result<()> {
     if is_approved && !summary.deletions().is_empty() {
-        return Err(Error::new("the plan deletes or replaces resources").next("Nothing was changed. Run it without `--yes`."));
+        return Err(Error::new("the plan deletes or replaces resources")
+            .next("Nothing was changed. Run it without `--yes`."));
     }
     prompt::confirm("Apply this plan?", is_approved).await
 }
@@ -200,8 +232,12 @@ async fn approve(summary: &Summary, is_approved: bool) -> Result<()> {
 /// Repeats the test until it passes, and returns the last result.
 async fn smoke_test(run: &Run<'_>, cluster: &Cluster) -> Result<smoke::Outcome> {
     let mut options = run.args.target.clone();
-    if let Some(port) = run.deployment.environment.variable("regions")[&cluster.region]["ports"]["443"].as_u64() {
-        options.connect_to = options.connect_to.or_else(|| format!("127.0.0.1:{port}").parse().ok());
+    if let Some(port) =
+        run.deployment.environment.variable("regions")[&cluster.region]["ports"]["443"].as_u64()
+    {
+        options.connect_to = options
+            .connect_to
+            .or_else(|| format!("127.0.0.1:{port}").parse().ok());
     }
     let target = Target::of(cluster, &options).await?;
     smoke::run_until_it_passes(&target, SMOKE_TIMEOUT.min(run.args.timeout)).await

@@ -1,4 +1,5 @@
-//! The phase `secrets`. Values are collected before the question, and only stored for keys that do not exist.
+//! The phase `secrets`. Values are collected before the question, and only stored for keys that do
+//! not exist.
 
 use super::{Phase, Run};
 use crate::error::{Error, Result};
@@ -39,11 +40,25 @@ pub(super) async fn prepare(run: &Run<'_>) -> Result<Secrets> {
         if need == Need::Unused {
             continue;
         }
-        let asked = if entry.key == "control" && deployment.values.text("domain").is_none() { &[] } else { entry.asked };
+        let asked = if entry.key == "control" && deployment.values.text("domain").is_none() {
+            &[]
+        } else {
+            entry.asked
+        };
         if let Some(stored) = store.get(entry.key).await? {
-            if let Some(missing) = entry.generated.iter().chain(asked).find(|property| !stored.contains_key(**property)) {
-                return Err(Error::new(format!("the secret `{}` has no `{missing}`", store.name(entry.key)))
-                    .next("Add it in AWS Secrets Manager. This command never changes an existing secret."));
+            if let Some(missing) = entry
+                .generated
+                .iter()
+                .chain(asked)
+                .find(|property| !stored.contains_key(**property))
+            {
+                return Err(Error::new(format!(
+                    "the secret `{}` has no `{missing}`",
+                    store.name(entry.key)
+                ))
+                .next(
+                    "Add it in AWS Secrets Manager. This command never changes an existing secret.",
+                ));
             }
             secrets.existing.push(entry.key);
         } else if run.includes(Phase::Secrets)
@@ -57,10 +72,14 @@ pub(super) async fn prepare(run: &Run<'_>) -> Result<Secrets> {
             secrets.left_out.push(entry.key);
         }
     }
-    Ok(Secrets { store: Some(store), ..secrets })
+    Ok(Secrets {
+        store: Some(store),
+        ..secrets
+    })
 }
 
-/// Fails if a cluster has a master key that the store has lost. external-secrets would overwrite that last copy with a new one.
+/// Fails if a cluster has a master key that the store has lost. external-secrets would overwrite
+/// that last copy with a new one.
 async fn check_no_master_key(run: &Run<'_>, store: &SecretStore) -> Result<()> {
     const SECRET: &str = "control-master-key";
     let deployment = run.deployment;
@@ -70,17 +89,27 @@ async fn check_no_master_key(run: &Run<'_>, store: &SecretStore) -> Result<()> {
             continue;
         }
         let read = async {
-            Kubernetes::connect(&deployment.provider, cluster).await?.get(kinds::SECRET, Some("inferadb"), SECRET).await
+            Kubernetes::connect(&deployment.provider, cluster)
+                .await?
+                .get(kinds::SECRET, Some("inferadb"), SECRET)
+                .await
         };
-        let unknown =
-            |error: Error| error.context(format!("`{name}` does not exist, and {} may have its master key", cluster.name));
+        let unknown = |error: Error| {
+            error.context(format!(
+                "`{name}` does not exist, and {} may have its master key",
+                cluster.name
+            ))
+        };
         if read.await.map_err(unknown)?.is_some() {
             return Err(Error::new(format!(
                 "`{name}` does not exist in {}, but {} uses its master key",
                 store.region(),
                 cluster.name
             ))
-            .next("Nothing was changed. Restore the secret as docs/troubleshooting.md describes: the database needs that key."));
+            .next(
+                "Nothing was changed. Restore the secret as docs/troubleshooting.md describes: \
+                 the database needs that key.",
+            ));
         }
     }
     Ok(())
@@ -91,50 +120,88 @@ fn need(run: &Run<'_>, key: &str) -> Result<Need> {
     let values = &run.deployment.values;
     let (need, is_used) = match key {
         // DigitalOcean has no routers, but the region of a drill may.
-        "tailscale-router" if run.deployment.clusters()?.iter().all(|cluster| cluster.provider_type == "digitalocean") => {
+        "tailscale-router"
+            if run
+                .deployment
+                .clusters()?
+                .iter()
+                .all(|cluster| cluster.provider_type == "digitalocean") =>
+        {
             (Need::Optional, values.has_tailscale(environment))
         }
         "tailscale-router" => (Need::Required, values.has_tailscale(environment)),
-        "fdb-dr" if run.deployment.clusters()?.into_iter().any(Cluster::is_standby) => (Need::Required, true),
+        "fdb-dr"
+            if run
+                .deployment
+                .clusters()?
+                .into_iter()
+                .any(Cluster::is_standby) =>
+        {
+            (Need::Required, true)
+        }
         // For the region of a drill.
         "fdb-dr" => (Need::Optional, values.has_tailscale(environment)),
         "tailscale" => (Need::Optional, environment.declares("tailscale")),
         "etcd-snapshots" => (Need::Optional, environment.declares("etcd_snapshots")),
-        "slack" | "pagerduty" | "heartbeat" | "tailnet" => (Need::Optional, environment.name() == "production"),
+        "slack" | "pagerduty" | "heartbeat" | "tailnet" => {
+            (Need::Optional, environment.name() == "production")
+        }
         _ => (Need::Required, true),
     };
     Ok(if is_used { need } else { Need::Unused })
 }
 
 /// Returns the value of a new key, or `None` if the user leaves out an optional one.
-async fn collect(run: &Run<'_>, store: &SecretStore, entry: &Entry, asked: &[&str], need: Need) -> Result<Option<Properties>> {
+async fn collect(
+    run: &Run<'_>,
+    store: &SecretStore,
+    entry: &Entry,
+    asked: &[&str],
+    need: Need,
+) -> Result<Option<Properties>> {
     let environment = &run.deployment.environment;
     let values = &run.deployment.values;
     if entry.key == "etcd-snapshots" {
         let properties = |bucket| {
-            [("bucket", bucket), ("region", store.region())].map(|(name, value)| (name.to_owned(), value.to_owned().into()))
+            [("bucket", bucket), ("region", store.region())]
+                .map(|(name, value)| (name.to_owned(), value.to_owned().into()))
         };
-        return Ok(values.text("etcd_snapshot_bucket").map(|bucket| properties(bucket).into()));
+        return Ok(values
+            .text("etcd_snapshot_bucket")
+            .map(|bucket| properties(bucket).into()));
     }
-    let is_wanted = need == Need::Required || !(run.args.yes || (entry.key == "tailscale" && !values.has_tailscale(environment)));
+    let is_wanted = need == Need::Required
+        || !(run.args.yes || (entry.key == "tailscale" && !values.has_tailscale(environment)));
     let mut properties = catalog::generate(entry.key)?;
     for (index, property) in asked.iter().enumerate() {
-        let variable = format!("INFERADB_SECRET_{}_{property}", entry.key).replace('-', "_").to_uppercase();
+        let variable = format!("INFERADB_SECRET_{}_{property}", entry.key)
+            .replace('-', "_")
+            .to_uppercase();
         let can_skip = need == Need::Optional && index == 0;
-        let value = match std::env::var(&variable).ok().filter(|value| !value.is_empty()) {
+        let value = match std::env::var(&variable)
+            .ok()
+            .filter(|value| !value.is_empty())
+        {
             Some(value) => Some(value.into()),
             None if can_skip && !is_wanted => None,
             None => {
                 let hint = if can_skip { " (optional)" } else { "" };
-                prompt::ask_secret(&format!("`{property}` for the {}{hint}:", entry.description)).await?
+                prompt::ask_secret(&format!(
+                    "`{property}` for the {}{hint}:",
+                    entry.description
+                ))
+                .await?
             }
         };
         match value {
             Some(value) => properties.insert((*property).to_owned(), value),
             None if can_skip => return Ok(None),
             None => {
-                return Err(Error::new(format!("the new secret `{}` needs `{property}`", store.name(entry.key)))
-                    .next(format!("Set `{variable}`.")));
+                return Err(Error::new(format!(
+                    "the new secret `{}` needs `{property}`",
+                    store.name(entry.key)
+                ))
+                .next(format!("Set `{variable}`.")));
             }
         };
     }
@@ -147,7 +214,9 @@ impl Secrets {
     }
 
     pub(super) async fn store(&self) -> Result<()> {
-        let Some(store) = &self.store else { return Ok(()) };
+        let Some(store) = &self.store else {
+            return Ok(());
+        };
         let step = Step::start("Storing the secrets");
         let mut created = Vec::new();
         for (key, properties) in &self.new {
@@ -156,7 +225,8 @@ impl Secrets {
                 created.push(*key);
             }
         }
-        // Also the existing ones: a run may have ended here, or the environment may have a new region.
+        // Also the existing ones: a run may have ended here, or the environment may have a new
+        // region.
         for key in self.existing.iter().copied().chain(self.new_keys()) {
             store.replicate(key).await?;
         }

@@ -54,49 +54,84 @@ impl Summary {
         let changes = |phase, plan: Option<&Plan>| {
             let changes = plan.into_iter().flat_map(|plan| &plan.changes);
             changes
-                .map(|it| ResourceChange { phase, action: it.action().to_owned(), address: it.address.clone() })
+                .map(|it| ResourceChange {
+                    phase,
+                    action: it.action().to_owned(),
+                    address: it.address.clone(),
+                })
                 .collect::<Vec<_>>()
         };
-        let mut all = changes("account", plans.account.as_ref().map(|account| &account.plan));
+        let mut all = changes(
+            "account",
+            plans.account.as_ref().map(|account| &account.plan),
+        );
         all.extend(changes("infrastructure", plans.infrastructure.plan()));
         let is_billed = !deployment.is_on_docker() && run.includes(Phase::Infrastructure);
-        let estimate = is_billed.then(|| deployment.environment.estimate(&deployment.values)).transpose()?;
-        let items = estimate.iter().flat_map(|estimate| &estimate.items).filter(|item| item.monthly() > 0.0);
+        let estimate = is_billed
+            .then(|| deployment.environment.estimate(&deployment.values))
+            .transpose()?;
+        let items = estimate
+            .iter()
+            .flat_map(|estimate| &estimate.items)
+            .filter(|item| item.monthly() > 0.0);
         Ok(Self {
             environment: deployment.name().to_owned(),
             account: deployment.values.text("account").map(str::to_owned),
             place: deployment.place(&run.clusters),
-            clusters: run.clusters.iter().map(|cluster| cluster.name.clone()).collect(),
+            clusters: run
+                .clusters
+                .iter()
+                .map(|cluster| cluster.name.clone())
+                .collect(),
             changes: all,
             awaits_zone: matches!(plans.infrastructure, InfrastructurePlan::NeedsZone),
             new_secrets: checked.secrets.new_keys(),
             installs_flux: checked.without_flux.clone(),
             monthly_costs: items
-                .map(|it| Cost { item: it.name.replace('`', ""), quantity: it.quantity, dollars: it.monthly() })
+                .map(|it| Cost {
+                    item: it.name.replace('`', ""),
+                    quantity: it.quantity,
+                    dollars: it.monthly(),
+                })
                 .collect(),
-            unpriced_machine_types: estimate.map(|estimate| estimate.unpriced).unwrap_or_default(),
-            monthly_limit: deployment.environment.size(&deployment.values).monthly_limit,
+            unpriced_machine_types: estimate
+                .map(|estimate| estimate.unpriced)
+                .unwrap_or_default(),
+            monthly_limit: deployment
+                .environment
+                .size(&deployment.values)
+                .monthly_limit,
         })
     }
 
     pub(super) fn has_changes(&self) -> bool {
-        !(self.changes.is_empty() && self.new_secrets.is_empty() && self.installs_flux.is_empty()) || self.awaits_zone
+        !(self.changes.is_empty() && self.new_secrets.is_empty() && self.installs_flux.is_empty())
+            || self.awaits_zone
     }
 
     pub(super) fn deletions(&self) -> Vec<&str> {
-        let deletions = self.changes.iter().filter(|change| matches!(change.action.as_str(), "delete" | "replace"));
+        let deletions = self
+            .changes
+            .iter()
+            .filter(|change| matches!(change.action.as_str(), "delete" | "replace"));
         deletions.map(|change| change.address.as_str()).collect()
     }
 
     fn add_resources(&self, phase: &str, table: &mut Table) {
         let mut actions = BTreeMap::<&str, Vec<&str>>::new();
         for change in self.changes.iter().filter(|change| change.phase == phase) {
-            actions.entry(&change.action).or_default().push(&change.address);
+            actions
+                .entry(&change.action)
+                .or_default()
+                .push(&change.address);
         }
         let label = format!("  {phase}");
         for (action, addresses) in actions {
             if action == "create" {
-                table.row(&[&label, &format!("create {}", count(addresses.len(), "resource"))]);
+                table.row(&[
+                    &label,
+                    &format!("create {}", count(addresses.len(), "resource")),
+                ]);
                 continue;
             }
             for address in addresses {
@@ -116,31 +151,61 @@ impl Report for Summary {
         let mut table = Table::default();
         self.add_resources("account", &mut table);
         if !self.new_secrets.is_empty() {
-            table.row(&["  secrets", &format!("create {}", self.new_secrets.join(", "))]);
+            table.row(&[
+                "  secrets",
+                &format!("create {}", self.new_secrets.join(", ")),
+            ]);
         }
         self.add_resources("infrastructure", &mut table);
         if self.awaits_zone {
-            table.row(&["  infrastructure", "create everything, once you have delegated the new DNS zone"]);
+            table.row(&[
+                "  infrastructure",
+                "create everything, once you have delegated the new DNS zone",
+            ]);
         }
         if !self.installs_flux.is_empty() {
-            table.row(&["  flux", &format!("install in {}", self.installs_flux.join(" and "))]);
+            table.row(&[
+                "  flux",
+                &format!("install in {}", self.installs_flux.join(" and ")),
+            ]);
         }
         let mut text = format!("Plan for {clusters} {place}:\n{}", table.text());
         if !self.monthly_costs.is_empty() {
             let total: f64 = self.monthly_costs.iter().map(|cost| cost.dollars).sum();
-            let _ = writeln!(text, "\nAt list prices, {} costs about ${total} a month:", self.environment);
+            let _ = writeln!(
+                text,
+                "\nAt list prices, {} costs about ${total} a month:",
+                self.environment
+            );
             // The total includes the small items, which only JSON lists.
-            let (large, small): (Vec<&Cost>, Vec<&Cost>) =
-                self.monthly_costs.iter().partition(|cost| cost.dollars >= total / 50.0);
-            let lines = large.iter().map(|Cost { item, quantity, dollars }| (*dollars, format!("{quantity:.0} × {item}")));
-            let rest = (small.iter().map(|cost| cost.dollars).sum(), "everything else".to_owned());
+            let (large, small): (Vec<&Cost>, Vec<&Cost>) = self
+                .monthly_costs
+                .iter()
+                .partition(|cost| cost.dollars >= total / 50.0);
+            let lines = large.iter().map(
+                |Cost {
+                     item,
+                     quantity,
+                     dollars,
+                 }| (*dollars, format!("{quantity:.0} × {item}")),
+            );
+            let rest = (
+                small.iter().map(|cost| cost.dollars).sum(),
+                "everything else".to_owned(),
+            );
             for (dollars, item) in lines.chain((!small.is_empty()).then_some(rest)) {
                 let _ = writeln!(text, "  {:>6}  {item}", format!("${dollars}"));
             }
-            text.extend(self.monthly_limit.and_then(|limit| budget_warning(&self.environment, total, limit)));
+            text.extend(
+                self.monthly_limit
+                    .and_then(|limit| budget_warning(&self.environment, total, limit)),
+            );
         }
         for name in &self.unpriced_machine_types {
-            let _ = writeln!(text, "This excludes the nodes of type {name}. Add its price to terraform/prices.yaml.");
+            let _ = writeln!(
+                text,
+                "This excludes the nodes of type {name}. Add its price to terraform/prices.yaml."
+            );
         }
         text
     }
@@ -150,8 +215,8 @@ impl Report for Summary {
 fn budget_warning(environment: &str, total: f64, limit: f64) -> Option<String> {
     (total > limit * 0.8).then(|| {
         format!(
-            "The budget of ${limit} alerts at 80%. Raise `monthly_limit` in terraform.tfvars above {}, and run \
-             `flux inferadb init {environment}`.\n",
+            "The budget of ${limit} alerts at 80%. Raise `monthly_limit` in terraform.tfvars \
+             above {}, and run `flux inferadb init {environment}`.\n",
             (total * 1.25).ceil()
         )
     })
@@ -166,7 +231,10 @@ pub(super) struct Outcome {
 
 impl Outcome {
     pub(super) fn new(plan: Summary) -> Self {
-        Self { plan, smoke: Vec::new() }
+        Self {
+            plan,
+            smoke: Vec::new(),
+        }
     }
 }
 
@@ -183,6 +251,10 @@ mod tests {
     #[test]
     fn warns_if_the_expected_costs_would_trigger_the_budget() {
         assert_eq!(budget_warning("staging", 879.0, 1100.0), None);
-        assert!(budget_warning("staging", 900.0, 1100.0).unwrap().contains("above 1125,"));
+        assert!(
+            budget_warning("staging", 900.0, 1100.0)
+                .unwrap()
+                .contains("above 1125,")
+        );
     }
 }

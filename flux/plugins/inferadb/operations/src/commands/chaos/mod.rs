@@ -21,10 +21,11 @@ const MAX_DURATION: Duration = Duration::from_mins(30);
 
 /// Inject one fault into the active cluster, and measure the recovery.
 ///
-/// It refuses to start unless the database is healthy and the smoke test passes. The cluster itself ends the fault after its
-/// duration, so that also happens if this command is killed.
+/// It refuses to start unless the database is healthy and the smoke test passes. The cluster itself
+/// ends the fault after its duration, so that also happens if this command is killed.
 ///
-/// Exit codes: 0 if the cluster recovers, 1 if not, 2 if a check fails or you cancel, 3 if it cannot reach a server.
+/// Exit codes: 0 if the cluster recovers, 1 if not, 2 if a check fails or you cancel, 3 if it
+/// cannot reach a server.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   flux inferadb chaos kill-process staging-nyc1 --class log
@@ -77,7 +78,9 @@ struct ExperimentArgs {
 }
 
 fn parse_duration(text: &str) -> std::result::Result<Duration, String> {
-    let duration = duration::parse(text).ok().filter(|duration| (Duration::from_secs(1)..=MAX_DURATION).contains(duration));
+    let duration = duration::parse(text)
+        .ok()
+        .filter(|duration| (Duration::from_secs(1)..=MAX_DURATION).contains(duration));
     duration.ok_or_else(|| format!("use a duration from `1s` to `{}`", short(MAX_DURATION)))
 }
 
@@ -89,7 +92,10 @@ pub(crate) async fn run(ChaosArgs { experiment }: &ChaosArgs) -> Result<Status> 
     let fleet = Fleet::open(&args.common.repository)?;
     let cluster = fleet.cluster(&args.cluster)?;
     if cluster.environment == "production" && !args.allow_production {
-        return Err(Error::new(format!("{} is a cluster of production", cluster.name)).next("Pass `--allow-production`."));
+        return Err(
+            Error::new(format!("{} is a cluster of production", cluster.name))
+                .next("Pass `--allow-production`."),
+        );
     }
     let region = Region::connect(cluster).await?;
     let target = Target::of(cluster, &args.target).await?;
@@ -99,8 +105,11 @@ pub(crate) async fn run(ChaosArgs { experiment }: &ChaosArgs) -> Result<Status> 
     let watch = Watch::prepare(&region, &target, args.common.timeout).await?;
     let fault = match experiment {
         Experiment::Partition(_) | Experiment::DisconnectTailscale(_) if !watch.has_standby => {
-            return Err(Error::new(format!("no standby replicates {}, so this fault would change nothing", cluster.name))
-                .next("Choose another fault, or a cluster with a standby."));
+            return Err(Error::new(format!(
+                "no standby replicates {}, so this fault would change nothing",
+                cluster.name
+            ))
+            .next("Choose another fault, or a cluster with a standby."));
         }
         Experiment::Partition(_) => Fault::Partition,
         Experiment::DisconnectTailscale(_) => Fault::Tailscale,
@@ -110,7 +119,10 @@ pub(crate) async fn run(ChaosArgs { experiment }: &ChaosArgs) -> Result<Status> 
     smoke::check(&target).await?;
     let plan = Plan {
         title: format!("Inject a fault into {}.", cluster.name),
-        steps: vec![fault.describe(args.duration), "Watch commits and the smoke test until the database is healthy".to_owned()],
+        steps: vec![
+            fault.describe(args.duration),
+            "Watch commits and the smoke test until the database is healthy".to_owned(),
+        ],
         warnings: vec!["Requests can fail, and alerts can fire.".to_owned()],
     };
     if !args.common.approve(&plan).await? {
@@ -118,5 +130,9 @@ pub(crate) async fn run(ChaosArgs { experiment }: &ChaosArgs) -> Result<Status> 
     }
     let outcome = Box::pin(watch.run(&fault, args.duration)).await?;
     args.common.output.print(&outcome)?;
-    Ok(if outcome.problem.is_none() { Status::Success } else { Status::Findings })
+    Ok(if outcome.problem.is_none() {
+        Status::Success
+    } else {
+        Status::Findings
+    })
 }

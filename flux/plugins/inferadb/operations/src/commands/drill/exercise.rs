@@ -26,12 +26,16 @@ impl Exercise<'_> {
         self.return_home().await?;
         let home = self.home;
         let away = Region::connect(self.away).await?;
-        let step = Step::start(format!("Waiting for the database and the gateway of {}", away.name()));
+        let step = Step::start(format!(
+            "Waiting for the database and the gateway of {}",
+            away.name()
+        ));
         let there = wait_until(&step, self.timeout, async || {
             away.state().await?;
-            Ok(Target::of(self.away, self.endpoint)
-                .await
-                .map_or_else(|error| Poll::Pending(error.problem().to_owned()), Poll::Done))
+            Ok(Target::of(self.away, self.endpoint).await.map_or_else(
+                |error| Poll::Pending(error.problem().to_owned()),
+                Poll::Done,
+            ))
         });
         let there = there.await?;
         let here = Target::of(&home.cluster, self.endpoint).await?;
@@ -43,8 +47,13 @@ impl Exercise<'_> {
         step.finish(away.link().compare(self.timeout).await?);
 
         let started = Instant::now();
-        let promotion = Failover::prepare(self.environment, &away, vec![home], Method::Drill).await?.run(self.timeout).await?;
-        let lag = promotion.ok_or_else(|| Error::new(format!("{} was already active", away.name())))?.lag;
+        let promotion = Failover::prepare(self.environment, &away, vec![home], Method::Drill)
+            .await?
+            .run(self.timeout)
+            .await?;
+        let lag = promotion
+            .ok_or_else(|| Error::new(format!("{} was already active", away.name())))?
+            .lag;
         self.await_service(&there).await?;
         let duration = started.elapsed();
         data.check(&there).await?;
@@ -75,7 +84,9 @@ impl Exercise<'_> {
         match &state.operation {
             None if is_active && !state.is_locked => return Ok(()),
             Some(Operation::EndOfDrill) => return home.database().finish_operation().await,
-            Some(operation @ (Operation::Restore(_) | Operation::Restored)) => return Err(home.busy(operation)),
+            Some(operation @ (Operation::Restore(_) | Operation::Restored)) => {
+                return Err(home.busy(operation));
+            }
             None | Some(Operation::Failover { .. } | Operation::Failback { .. }) => {}
         }
         let away = Region::connect(self.away).await?;
@@ -84,24 +95,44 @@ impl Exercise<'_> {
             if is_active && away.database().replication().await? == Replication::Complete {
                 return home.database().unlock().await;
             }
-            Failover::prepare(self.environment, &away, vec![home], Method::Drill).await?.run(self.timeout).await?;
+            Failover::prepare(self.environment, &away, vec![home], Method::Drill)
+                .await?
+                .run(self.timeout)
+                .await?;
             self.replicate(&away, home).await?;
         }
         let switch = Failover::prepare(self.environment, home, vec![&away], Method::Best).await?;
         if switch.possible_loss().is_some() {
-            return Err(Error::new(format!("cannot switch back to {} without loss", home.name()))
-                .next("Follow docs/runbooks/replication.md."));
+            return Err(Error::new(format!(
+                "cannot switch back to {} without loss",
+                home.name()
+            ))
+            .next("Follow docs/runbooks/replication.md."));
         }
         switch.run(self.timeout).await.map(drop)
     }
 
     async fn replicate(&self, active: &Region, standby: &Region) -> Result<()> {
-        standby.pin(Role::Standby, &self.environment.dns_address(&active.cluster.region)?).await?;
-        let was_interrupted = matches!(standby.state().await?.operation, Some(Operation::Failover { .. }));
-        Failback::prepare(active, standby, was_interrupted, self.timeout).await?.run(self.timeout).await
+        standby
+            .pin(
+                Role::Standby,
+                &self.environment.dns_address(&active.cluster.region)?,
+            )
+            .await?;
+        let was_interrupted = matches!(
+            standby.state().await?.operation,
+            Some(Operation::Failover { .. })
+        );
+        Failback::prepare(active, standby, was_interrupted, self.timeout)
+            .await?
+            .run(self.timeout)
+            .await
     }
 
     async fn await_service(&self, target: &Target) -> Result<()> {
-        smoke::run_until_it_passes(target, self.timeout).await?.failure().map_or(Ok(()), Err)
+        smoke::run_until_it_passes(target, self.timeout)
+            .await?
+            .failure()
+            .map_or(Ok(()), Err)
     }
 }

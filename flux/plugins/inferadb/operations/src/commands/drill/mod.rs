@@ -1,4 +1,5 @@
-//! `flux inferadb drill`. `infrastructure` adds and removes the region, and `exercise` moves the database there and back.
+//! `flux inferadb drill`. `infrastructure` adds and removes the region, and `exercise` moves the
+//! database there and back.
 
 mod exercise;
 mod infrastructure;
@@ -28,12 +29,13 @@ const RTO: Duration = Duration::from_mins(15);
 
 /// Try a failover in staging, with a temporary region.
 ///
-/// Adds the region of `drill.tfvars`, replicates to it, promotes it, and checks data through the public name. Then moves the data
-/// back and deletes the region, also after a failure. It only applies plans that change nothing else, and writes nothing to Git.
-/// If it is interrupted, run it again in the same checkout, or pass `--clean-up`. Flux reads the repository with `GIT_PASSWORD`.
+/// Adds the region of `drill.tfvars`, replicates to it, promotes it, and checks data through the
+/// public name. Then moves the data back and deletes the region, also after a failure. It only
+/// applies plans that change nothing else, and writes nothing to Git. If it is interrupted, run it
+/// again in the same checkout, or pass `--clean-up`. Flux reads the repository with `GIT_PASSWORD`.
 ///
-/// Exit codes: 0 for success, 1 if it misses an objective, 2 if a check or a step fails or you cancel, 3 if it cannot reach a
-/// server.
+/// Exit codes: 0 for success, 1 if it misses an objective, 2 if a check or a step fails or you
+/// cancel, 3 if it cannot reach a server.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   GIT_PASSWORD=$TOKEN flux inferadb drill
@@ -66,15 +68,27 @@ pub(crate) async fn run(args: &DrillArgs) -> Result<Status> {
     let home = Region::connect(home).await?;
     let environment = &deployment.environment;
     let timeout = args.common.timeout;
-    let exercise = Exercise { environment, home: &home, away, endpoint: &args.target, timeout };
+    let exercise = Exercise {
+        environment,
+        home: &home,
+        away,
+        endpoint: &args.target,
+        timeout,
+    };
     if !args.clean_up && !infrastructure.is_ours().await {
         infrastructure.check_unchanged().await?;
         bootstrap::require_git_token()?;
         // The way back saves staging's data there.
-        home.backups().names(&Bucket::of(&home.cluster, &home.cluster)?).await?;
+        home.backups()
+            .names(&Bucket::of(&home.cluster, &home.cluster)?)
+            .await?;
         smoke::check(&Target::of(&home.cluster, &args.target).await?).await?;
     }
-    if !args.common.approve(&plan(&home.cluster.region, &away.region, args.clean_up)).await? {
+    if !args
+        .common
+        .approve(&plan(&home.cluster.region, &away.region, args.clean_up))
+        .await?
+    {
         return Ok(Status::Success);
     }
 
@@ -83,10 +97,19 @@ pub(crate) async fn run(args: &DrillArgs) -> Result<Status> {
         bootstrap::install_flux(&deployment, away, timeout).await?;
         Box::pin(exercise.run()).await
     };
-    let result = if args.clean_up { Ok(None) } else { Box::pin(attempt).await.map(Some) };
-    let outcome = result.inspect_err(|error| print_error(&error.to_string())).map(|measured| {
-        measured.map(|(lag, duration)| Outcome { rpo_seconds: lag.as_secs_f64(), rto_seconds: duration.as_secs() })
-    });
+    let result = if args.clean_up {
+        Ok(None)
+    } else {
+        Box::pin(attempt).await.map(Some)
+    };
+    let outcome = result
+        .inspect_err(|error| print_error(&error.to_string()))
+        .map(|measured| {
+            measured.map(|(lag, duration)| Outcome {
+                rpo_seconds: lag.as_secs_f64(),
+                rto_seconds: duration.as_secs(),
+            })
+        });
     // The region stays while it can have the only current data.
     let clean_up = async {
         if infrastructure.exists().await? {
@@ -97,25 +120,49 @@ pub(crate) async fn run(args: &DrillArgs) -> Result<Status> {
         infrastructure.delete().await
     };
     clean_up.await.map_err(|error| {
-        Error::new(format!("{} still exists, and is billed: {error}", away.region))
-            .next("Then run `flux inferadb drill --clean-up`.")
+        Error::new(format!(
+            "{} still exists, and is billed: {error}",
+            away.region
+        ))
+        .next("Then run `flux inferadb drill --clean-up`.")
     })?;
-    let outcome = outcome.map_err(|error| error.context("the drill has failed").next("Its region is deleted."))?;
-    let Some(outcome) = outcome else { return Ok(Status::Success) };
+    let outcome = outcome.map_err(|error| {
+        error
+            .context("the drill has failed")
+            .next("Its region is deleted.")
+    })?;
+    let Some(outcome) = outcome else {
+        return Ok(Status::Success);
+    };
     args.common.output.print(&outcome)?;
     let is_met = outcome.rpo_seconds <= RPO.as_secs_f64() && outcome.rto_seconds <= RTO.as_secs();
-    Ok(if is_met { Status::Success } else { Status::Findings })
+    Ok(if is_met {
+        Status::Success
+    } else {
+        Status::Findings
+    })
 }
 
 /// Returns staging's own cluster, and that of the drill.
 fn regions(deployment: &Deployment) -> Result<(&Cluster, &Cluster)> {
     let &[home] = deployment.clusters()?.as_slice() else {
-        return Err(Error::new("staging has several permanent regions, whose replication a drill would end")
-            .next("Try them with `flux inferadb failover staging --to REGION --promote` instead."));
+        return Err(Error::new(
+            "staging has several permanent regions, whose replication a drill would end",
+        )
+        .next("Try them with `flux inferadb failover staging --to REGION --promote` instead."));
     };
-    match deployment.environment.drill_regions()?.keys().collect::<Vec<_>>().as_slice() {
+    match deployment
+        .environment
+        .drill_regions()?
+        .keys()
+        .collect::<Vec<_>>()
+        .as_slice()
+    {
         [away] if **away != home.region => Ok((home, deployment.cluster(away)?)),
-        _ => Err(Error::new("`drill.tfvars` does not name one temporary region").next("Correct `drill_regions` in it.")),
+        _ => Err(
+            Error::new("`drill.tfvars` does not name one temporary region")
+                .next("Correct `drill_regions` in it."),
+        ),
     }
 }
 
@@ -125,10 +172,20 @@ fn plan(home: &str, away: &str, only_cleans_up: bool) -> Plan {
         format!("Replicate {home}, and compare the data"),
         format!("Promote {away}, and check data through the public name"),
     ];
-    let end = [format!("Move the data back to {home}"), format!("Delete {away}")];
+    let end = [
+        format!("Move the data back to {home}"),
+        format!("Delete {away}"),
+    ];
     Plan {
-        title: format!("{} a drill in staging.", if only_cleans_up { "End" } else { "Run" }),
-        steps: exercise.into_iter().filter(|_| !only_cleans_up).chain(end).collect(),
+        title: format!(
+            "{} a drill in staging.",
+            if only_cleans_up { "End" } else { "Run" }
+        ),
+        steps: exercise
+            .into_iter()
+            .filter(|_| !only_cleans_up)
+            .chain(end)
+            .collect(),
         warnings: vec!["Requests to staging fail for some minutes during each move.".to_owned()],
     }
 }
@@ -137,7 +194,11 @@ impl Report for Outcome {
     fn text(&self) -> String {
         let mut table = Table::new(&["", "MEASURED", "OBJECTIVE"]);
         table.row(&["RPO", &format!("{:.1}s", self.rpo_seconds), &short(RPO)]);
-        table.row(&["RTO", &short(Duration::from_secs(self.rto_seconds)), &short(RTO)]);
+        table.row(&[
+            "RTO",
+            &short(Duration::from_secs(self.rto_seconds)),
+            &short(RTO),
+        ]);
         format!("\n{}", table.text())
     }
 }

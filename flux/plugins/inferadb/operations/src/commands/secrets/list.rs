@@ -19,10 +19,11 @@ use crate::secret_store::SecretStore;
 
 /// List the secrets of each environment, with their age and their consumers.
 ///
-/// The age comes from the cloud's store, and the consumers from the running clusters. The command reads no values. Dev has no
-/// store: its cluster generates its own secrets.
+/// The age comes from the cloud's store, and the consumers from the running clusters. The command
+/// reads no values. Dev has no store: its cluster generates its own secrets.
 ///
-/// Exit codes: 0 for success, 1 if a store or cluster cannot be read or a key is missing, 2 if the command fails.
+/// Exit codes: 0 for success, 1 if a store or cluster cannot be read or a key is missing, 2 if the
+/// command fails.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # List the secrets of all environments
@@ -63,23 +64,35 @@ struct Entry {
 pub(super) async fn run(args: &ListArgs) -> Result<Status> {
     let fleet = Fleet::open(&args.repository)?;
     let clusters = fleet.select(args.environment.as_deref())?;
-    let with_store = clusters.iter().filter(|cluster| args.environment.is_some() || !cluster.is_on_docker());
-    let environments: BTreeSet<&str> = with_store.map(|cluster| cluster.environment.as_str()).collect();
+    let with_store = clusters
+        .iter()
+        .filter(|cluster| args.environment.is_some() || !cluster.is_on_docker());
+    let environments: BTreeSet<&str> = with_store
+        .map(|cluster| cluster.environment.as_str())
+        .collect();
     let provider = Provider::locate()?;
     let step = Step::start("Reading the stores and the clusters");
     let mut list = List::default();
-    for part in join_all(environments.into_iter().map(|environment| read(&provider, &fleet, environment))).await {
+    for part in join_all(
+        environments
+            .into_iter()
+            .map(|environment| read(&provider, &fleet, environment)),
+    )
+    .await
+    {
         let part = part?;
         list.secrets.extend(part.secrets);
         list.errors.extend(part.errors);
     }
     drop(step);
     args.output.print(&list)?;
-    Ok(if list.errors.is_empty() && list.secrets.iter().all(|entry| entry.is_stored) {
-        Status::Success
-    } else {
-        Status::Findings
-    })
+    Ok(
+        if list.errors.is_empty() && list.secrets.iter().all(|entry| entry.is_stored) {
+            Status::Success
+        } else {
+            Status::Findings
+        },
+    )
 }
 
 async fn read(provider: &Provider, fleet: &Fleet, environment: &str) -> Result<List> {
@@ -91,14 +104,30 @@ async fn read(provider: &Provider, fleet: &Fleet, environment: &str) -> Result<L
         Ok(stored) => stored,
         Err(error) => {
             let error = error.context(format!("cannot read the store of `{environment}`"));
-            return Ok(List { secrets: Vec::new(), errors: vec![error.to_string()] });
+            return Ok(List {
+                secrets: Vec::new(),
+                errors: vec![error.to_string()],
+            });
         }
     };
     let mut entries: BTreeMap<String, Entry> = stored
         .into_iter()
-        .map(|stored| (stored.key, Entry { is_stored: true, changed: stored.changed.map(format_time), ..Entry::default() }))
+        .map(|stored| {
+            (
+                stored.key,
+                Entry {
+                    is_stored: true,
+                    changed: stored.changed.map(format_time),
+                    ..Entry::default()
+                },
+            )
+        })
         .collect();
-    for site in sites.iter().filter_map(|site| site.as_ref().map_err(|error| errors.push(error.to_string())).ok()) {
+    for site in sites.iter().filter_map(|site| {
+        site.as_ref()
+            .map_err(|error| errors.push(error.to_string()))
+            .ok()
+    }) {
         for key in site.inventory.keys() {
             let entry = entries.entry(key.to_owned()).or_default();
             let consumers = site.inventory.consumers(key, |_| true);
@@ -106,24 +135,48 @@ async fn read(provider: &Provider, fleet: &Fleet, environment: &str) -> Result<L
             entry.workloads.extend(consumers.workloads());
         }
     }
-    let secrets = entries.into_iter().map(|(key, entry)| Entry { environment: environment.to_owned(), key, ..entry });
-    Ok(List { secrets: secrets.collect(), errors })
+    let secrets = entries.into_iter().map(|(key, entry)| Entry {
+        environment: environment.to_owned(),
+        key,
+        ..entry
+    });
+    Ok(List {
+        secrets: secrets.collect(),
+        errors,
+    })
 }
 
 impl Report for List {
     fn text(&self) -> String {
         let mut table = Table::new(&["ENVIRONMENT", "KEY", "AGE", "CONSUMERS"]);
         for entry in &self.secrets {
-            let age = entry.changed.as_deref().and_then(parse_time).map(|changed| short(since(changed)));
-            let age = age.unwrap_or_else(|| if entry.is_stored { "-" } else { "missing" }.to_owned());
+            let age = entry
+                .changed
+                .as_deref()
+                .and_then(parse_time)
+                .map(|changed| short(since(changed)));
+            let age =
+                age.unwrap_or_else(|| if entry.is_stored { "-" } else { "missing" }.to_owned());
             // Controllers such as Flux read some Secrets through the API.
-            let secrets = entry.copies.iter().filter(|_| entry.workloads.is_empty()).map(|secret| format!("Secret {secret}"));
+            let secrets = entry
+                .copies
+                .iter()
+                .filter(|_| entry.workloads.is_empty())
+                .map(|secret| format!("Secret {secret}"));
             let mut consumers = entry.workloads.iter().cloned().chain(secrets);
-            table.row(&[&entry.environment, &entry.key, &age, &consumers.next().unwrap_or_else(|| "-".to_owned())]);
+            table.row(&[
+                &entry.environment,
+                &entry.key,
+                &age,
+                &consumers.next().unwrap_or_else(|| "-".to_owned()),
+            ]);
             consumers.for_each(|consumer| table.row(&["", "", "", &consumer]));
         }
-        let mut text =
-            if self.secrets.is_empty() { "Found no secrets with these credentials.\n".to_owned() } else { table.text() };
+        let mut text = if self.secrets.is_empty() {
+            "Found no secrets with these credentials.\n".to_owned()
+        } else {
+            table.text()
+        };
         for error in &self.errors {
             let _ = writeln!(text, "✗ {error}");
         }

@@ -28,13 +28,15 @@ const SMOKE_PAUSE: Duration = Duration::from_secs(15);
 
 /// Replace a secret in the store, and in all clusters of an environment.
 ///
-/// Checks that it can reach every cluster, shows what will restart, and asks. Then stores the new version, waits for
-/// external-secrets, restarts the consumers one after another, and runs `smoke`. Standby regions go first. The CA of the database
-/// goes through three such phases, so that old and new pods trust each other. Control's master key cannot be rotated.
+/// Checks that it can reach every cluster, shows what will restart, and asks. Then stores the new
+/// version, waits for external-secrets, restarts the consumers one after another, and runs `smoke`.
+/// Standby regions go first. The CA of the database goes through three such phases, so that old and
+/// new pods trust each other. Control's master key cannot be rotated.
 ///
 /// If the command is interrupted, run it again.
 ///
-/// Exit codes: 0 for success, 1 if the smoke test fails, 2 if the command fails or refuses, 3 if it cannot reach a cluster.
+/// Exit codes: 0 for success, 1 if the smoke test fails, 2 if the command fails or refuses, 3 if it
+/// cannot reach a cluster.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Generate a new signing key for the engine
@@ -79,15 +81,27 @@ struct Rotated<'a> {
 
 impl Report for Rotated<'_> {
     fn text(&self) -> String {
-        let verb = if self.is_complete { "Rotated" } else { "Did not finish rotating" };
-        format!("{verb} {} of `{}` in {}.\n", self.properties.join(" and "), self.key, self.environment)
+        let verb = if self.is_complete {
+            "Rotated"
+        } else {
+            "Did not finish rotating"
+        };
+        format!(
+            "{verb} {} of `{}` in {}.\n",
+            self.properties.join(" and "),
+            self.key,
+            self.environment
+        )
     }
 }
 
 pub(super) async fn run(args: &RotateArgs) -> Result<Status> {
     let entry = change::entry(&args.key)?;
     let fleet = Fleet::open(&args.repository)?;
-    let environment = args.environment.as_deref().ok_or_else(|| Error::new("no environment was chosen").next("Pass `--env`."))?;
+    let environment = args
+        .environment
+        .as_deref()
+        .ok_or_else(|| Error::new("no environment was chosen").next("Pass `--env`."))?;
     let mut clusters = fleet.environment(environment)?;
     clusters.sort_by_key(|cluster| !cluster.is_standby());
     let values = change::new_values(entry, args.values.as_deref()).await?;
@@ -95,25 +109,49 @@ pub(super) async fn run(args: &RotateArgs) -> Result<Status> {
     let store = SecretStore::new(&provider, &fleet, environment)?;
 
     let step = Step::start(format!("Reading {environment}"));
-    if let Some((cluster, account)) = clusters.iter().find_map(|cluster| Some((cluster, cluster.setting("ACCOUNT_ID")?))) {
+    if let Some((cluster, account)) = clusters
+        .iter()
+        .find_map(|cluster| Some((cluster, cluster.setting("ACCOUNT_ID")?)))
+    {
         Account::check_credentials(&provider, cluster, Some(account)).await?;
     }
     let (stored, sites) = tokio::join!(store.get(entry.key), Site::read_all(&provider, &clusters));
     let mut sites: Vec<Site<'_>> = sites.into_iter().collect::<Result<_>>()?;
     let stored = stored?.filter(|_| !sites.is_empty()).ok_or_else(|| {
-        Error::new(format!("found no cluster of `{environment}` with the secret `{}`", store.name(entry.key)))
-            .next(format!("Check that your credentials are for its account, or run `flux inferadb bootstrap {environment}`."))
+        Error::new(format!(
+            "found no cluster of `{environment}` with the secret `{}`",
+            store.name(entry.key)
+        ))
+        .next(format!(
+            "Check that your credentials are for its account, or run `flux inferadb \
+             bootstrap {environment}`."
+        ))
     })?;
     let (properties, versions, result): (Vec<String>, _, _) = if let Some(values) = values {
-        (values.keys().cloned().collect(), vec![(None, stored.into_iter().chain(values).collect())], None)
+        (
+            values.keys().cloned().collect(),
+            vec![(None, stored.into_iter().chain(values).collect())],
+            None,
+        )
     } else {
         let rotation = Rotation::plan(&stored)?;
         // An interrupted restart can be why the database is not healthy.
         for site in sites.iter().filter(|_| !rotation.is_resumed) {
             site.check_database().await?;
         }
-        let phases = rotation.phases.into_iter().map(|(phase, version)| (Some(phase), version));
-        (entry.generated.iter().map(|name| (*name).to_owned()).collect(), phases.collect(), Some(rotation.result))
+        let phases = rotation
+            .phases
+            .into_iter()
+            .map(|(phase, version)| (Some(phase), version));
+        (
+            entry
+                .generated
+                .iter()
+                .map(|name| (*name).to_owned())
+                .collect(),
+            phases.collect(),
+            Some(rotation.result),
+        )
     };
     let mut targets = Vec::new();
     for site in sites.iter().filter(|site| !site.cluster.is_standby()) {
@@ -121,27 +159,45 @@ pub(super) async fn run(args: &RotateArgs) -> Result<Status> {
     }
     drop(step);
 
-    let rollout = Rollout { args, provider: &provider, store: &store, properties: &properties };
+    let rollout = Rollout {
+        args,
+        provider: &provider,
+        store: &store,
+        properties: &properties,
+    };
     rollout.describe(&sites, versions.first().and_then(|(phase, _)| *phase));
-    confirm(&format!("Rotate `{}` in {environment}?", entry.key), args.yes).await?;
+    confirm(
+        &format!("Rotate `{}` in {environment}?", entry.key),
+        args.yes,
+    )
+    .await?;
     let mut outcomes = Vec::new();
     for (phase, version) in &versions {
         if let Some(phase) = phase {
             print_message(&format!("Phase {phase} of {PHASES}"));
         }
-        let next = format!("Run `flux inferadb status {environment}` to see why, and then this command again.");
-        outcomes = Box::pin(rollout.run(&mut sites, &targets, version)).await.map_err(|error| error.next(next))?;
+        let next = format!(
+            "Run `flux inferadb status {environment}` to see why, and then this command again."
+        );
+        outcomes = Box::pin(rollout.run(&mut sites, &targets, version))
+            .await
+            .map_err(|error| error.next(next))?;
         if outcomes.iter().any(|outcome| outcome.failure().is_some()) {
             break;
         }
     }
     let failure = outcomes.iter().find_map(Outcome::failure);
     match (&failure, result) {
-        (Some(failure), _) => print_error(&format!("the clusters use the new version, but {failure}")),
+        (Some(failure), _) => {
+            print_error(&format!("the clusters use the new version, but {failure}"))
+        }
         (None, Some(result)) => store.put(entry.key, &result).await?,
         (None, None) => {}
     }
-    let clusters = sites.iter().map(|site| site.cluster.name.as_str()).collect();
+    let clusters = sites
+        .iter()
+        .map(|site| site.cluster.name.as_str())
+        .collect();
     args.output.print(&Rotated {
         environment,
         key: entry.key,
@@ -150,7 +206,11 @@ pub(super) async fn run(args: &RotateArgs) -> Result<Status> {
         is_complete: failure.is_none(),
         smoke: outcomes,
     })?;
-    Ok(if failure.is_none() { Status::Success } else { Status::Findings })
+    Ok(if failure.is_none() {
+        Status::Success
+    } else {
+        Status::Findings
+    })
 }
 
 /// The steps for each version of a key.
@@ -163,28 +223,54 @@ struct Rollout<'a> {
 
 impl Rollout<'_> {
     fn consumers<'s>(&self, site: &'s Site<'_>) -> Consumers<'s> {
-        site.inventory.consumers(&self.args.key, |property| self.properties.iter().any(|changed| changed == property))
+        site.inventory.consumers(&self.args.key, |property| {
+            self.properties.iter().any(|changed| changed == property)
+        })
     }
 
     fn describe(&self, sites: &[Site<'_>], first_phase: Option<usize>) {
         let name = self.store.name(&self.args.key);
-        print_message(&format!("This replaces {} of {name} in {}.", self.properties.join(" and "), self.store.region()));
+        print_message(&format!(
+            "This replaces {} of {name} in {}.",
+            self.properties.join(" and "),
+            self.store.region()
+        ));
         match first_phase {
-            Some(1) => print_message(&format!("It takes {PHASES} phases. Each restarts these workloads.")),
-            Some(phase) => print_message(&format!("It resumes at phase {phase} of {PHASES}. Each restarts these workloads.")),
+            Some(1) => print_message(&format!(
+                "It takes {PHASES} phases. Each restarts these workloads."
+            )),
+            Some(phase) => print_message(&format!(
+                "It resumes at phase {phase} of {PHASES}. Each restarts these workloads."
+            )),
             None => {}
         }
         for site in sites {
             let consumers = self.consumers(site);
             print_message(&format!("\n{} ({})", site.cluster.name, site.cluster.id()));
-            let lines: Vec<String> =
-                consumers.secrets().iter().map(|secret| format!("Secret {secret}")).chain(consumers.workloads()).collect();
-            print_message(&format!("  {}", if lines.is_empty() { "nothing reads it".to_owned() } else { lines.join("\n  ") }));
+            let lines: Vec<String> = consumers
+                .secrets()
+                .iter()
+                .map(|secret| format!("Secret {secret}"))
+                .chain(consumers.workloads())
+                .collect();
+            print_message(&format!(
+                "  {}",
+                if lines.is_empty() {
+                    "nothing reads it".to_owned()
+                } else {
+                    lines.join("\n  ")
+                }
+            ));
         }
         print_message("");
     }
 
-    async fn run(&self, sites: &mut [Site<'_>], targets: &[Target], version: &Properties) -> Result<Vec<Outcome>> {
+    async fn run(
+        &self,
+        sites: &mut [Site<'_>],
+        targets: &[Target],
+        version: &Properties,
+    ) -> Result<Vec<Outcome>> {
         let name = self.store.name(&self.args.key);
         let step = Step::start(format!("Storing {name}"));
         self.store.put(&self.args.key, version).await?;
@@ -192,7 +278,9 @@ impl Rollout<'_> {
         for site in sites {
             site.reconnect(self.provider).await?;
             let consumers = self.consumers(site);
-            site.deliver(&consumers, version, self.args.timeout).await.map_err(|error| error.context(&site.cluster.name))?;
+            site.deliver(&consumers, version, self.args.timeout)
+                .await
+                .map_err(|error| error.context(&site.cluster.name))?;
             site.restart(&consumers, self.args.timeout).await?;
         }
         let mut outcomes = Vec::new();

@@ -25,10 +25,14 @@ impl Archive {
     /// Starts an archive whose files are in the folder `root`.
     pub(super) fn create(path: &Path, root: &str) -> Result<Self> {
         if path.symlink_metadata().is_ok() {
-            return Err(Error::new(format!("`{}` exists", path.display())).next("Delete it, or choose another `--file`."));
+            return Err(Error::new(format!("`{}` exists", path.display()))
+                .next("Delete it, or choose another `--file`."));
         }
         let failed = |error| Error::file("write", path, error);
-        let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
+        let folder = path
+            .parent()
+            .filter(|folder| !folder.as_os_str().is_empty())
+            .unwrap_or(Path::new("."));
         let temporary = tempfile::tempdir_in(folder).map_err(failed)?;
         let file = NamedTempFile::new_in(&temporary).map_err(failed)?;
         let (files, mut received) = mpsc::channel::<(String, String)>(8);
@@ -39,12 +43,22 @@ impl Archive {
                 let mut header = tar::Header::new_gnu();
                 header.set_size(text.len() as u64);
                 header.set_mode(0o600);
-                header.set_mtime(OffsetDateTime::now_utc().unix_timestamp().try_into().unwrap_or_default());
+                header.set_mtime(
+                    OffsetDateTime::now_utc()
+                        .unix_timestamp()
+                        .try_into()
+                        .unwrap_or_default(),
+                );
                 tar.append_data(&mut header, root.join(name), text.as_bytes())?;
             }
             tar.into_inner()?.finish()
         });
-        Ok(Self { path: path.to_owned(), files, writer, temporary })
+        Ok(Self {
+            path: path.to_owned(),
+            files,
+            writer,
+            temporary,
+        })
     }
 
     /// Adds a file. If writing has failed, `finish` says why.
@@ -53,10 +67,19 @@ impl Archive {
     }
 
     pub(super) async fn finish(self) -> Result<()> {
-        let Self { path, files, writer, temporary } = self;
+        let Self {
+            path,
+            files,
+            writer,
+            temporary,
+        } = self;
         drop(files);
-        let file = writer.await.unwrap_or_else(|error| Err(io::Error::other(error)));
-        let written = file.and_then(|file| Ok(file.persist(&path)?)).and_then(|_| temporary.close());
+        let file = writer
+            .await
+            .unwrap_or_else(|error| Err(io::Error::other(error)));
+        let written = file
+            .and_then(|file| Ok(file.persist(&path)?))
+            .and_then(|_| temporary.close());
         written.map_err(|error| Error::file("write", &path, error))
     }
 }

@@ -47,7 +47,10 @@ const KINDS: &[Kind] = &[
 /// Fields that are copies of an object, or free-form input in which a secret can have any name.
 const OMITTED: &[(&str, &str)] = &[
     ("/metadata", "managedFields"),
-    ("/metadata/annotations", "kubectl.kubernetes.io/last-applied-configuration"),
+    (
+        "/metadata/annotations",
+        "kubectl.kubernetes.io/last-applied-configuration",
+    ),
     ("/spec", "values"),
     ("/spec/postBuild", "substitute"),
     ("/spec/provider", "fake"),
@@ -66,13 +69,27 @@ pub(super) struct Collector<'a> {
 }
 
 impl<'a> Collector<'a> {
-    pub(super) fn new(api: &'a Kubernetes, redactor: &'a Redactor, archive: Archive, deadline: Instant) -> Self {
-        Self { api, redactor, archive, deadline, objects: 0, logs: 0, missing: Vec::new() }
+    pub(super) fn new(
+        api: &'a Kubernetes,
+        redactor: &'a Redactor,
+        archive: Archive,
+        deadline: Instant,
+    ) -> Self {
+        Self {
+            api,
+            redactor,
+            archive,
+            deadline,
+            objects: 0,
+            logs: 0,
+            missing: Vec::new(),
+        }
     }
 
     pub(super) async fn add_json(&self, name: &str, mut value: Value) -> Result<()> {
         self.redactor.json(&mut value);
-        let text = serde_json::to_string_pretty(&value).map_err(|error| Error::new(format!("cannot write JSON: {error}")))?;
+        let text = serde_json::to_string_pretty(&value)
+            .map_err(|error| Error::new(format!("cannot write JSON: {error}")))?;
         self.archive.add(name.to_owned(), text + "\n").await;
         Ok(())
     }
@@ -102,23 +119,48 @@ impl<'a> Collector<'a> {
 
     async fn add_list(&mut self, kind: Kind, objects: &[Object]) -> Result<()> {
         self.objects += objects.len();
-        self.add_json(&format!("objects/{}.json", kind.plural), objects.iter().map(|object| shareable(kind, object)).collect())
-            .await
+        self.add_json(
+            &format!("objects/{}.json", kind.plural),
+            objects
+                .iter()
+                .map(|object| shareable(kind, object))
+                .collect(),
+        )
+        .await
     }
 
     async fn add_events(&self, events: &[Object]) {
         let line = |event: &Object| {
-            let time = ["/series/lastObservedTime", "/lastTimestamp", "/eventTime", "/metadata/creationTimestamp"];
-            let time = time.into_iter().find_map(|pointer| event.time(pointer)).map(format_time).unwrap_or_default();
-            let [level, kind, name, reason, message] =
-                ["/type", "/involvedObject/kind", "/involvedObject/name", "/reason", "/message"]
-                    .map(|pointer| self.redactor.text(event.text(pointer).unwrap_or_default()));
+            let time = [
+                "/series/lastObservedTime",
+                "/lastTimestamp",
+                "/eventTime",
+                "/metadata/creationTimestamp",
+            ];
+            let time = time
+                .into_iter()
+                .find_map(|pointer| event.time(pointer))
+                .map(format_time)
+                .unwrap_or_default();
+            let [level, kind, name, reason, message] = [
+                "/type",
+                "/involvedObject/kind",
+                "/involvedObject/name",
+                "/reason",
+                "/message",
+            ]
+            .map(|pointer| self.redactor.text(event.text(pointer).unwrap_or_default()));
             let namespace = event.namespace().unwrap_or_default();
-            format!("{time} {level} {kind} {namespace}/{name} {reason}: {}\n", one_line(&message, usize::MAX))
+            format!(
+                "{time} {level} {kind} {namespace}/{name} {reason}: {}\n",
+                one_line(&message, usize::MAX)
+            )
         };
         let mut lines: Vec<String> = events.iter().map(line).collect();
         lines.sort();
-        self.archive.add("events.txt".to_owned(), lines.concat()).await;
+        self.archive
+            .add("events.txt".to_owned(), lines.concat())
+            .await;
     }
 
     pub(super) async fn add_logs(&mut self, pods: &[Object], lines: u32) {
@@ -126,15 +168,27 @@ impl<'a> Collector<'a> {
         let deadline = self.deadline;
         let read = async |(name, path): (String, String)| {
             // Without timestamps, which would split a secret of several lines.
-            let log = before(deadline, api.read(&format!("{path}&tailLines={lines}&limitBytes={MAX_LOG_BYTES}"))).await;
+            let log = before(
+                deadline,
+                api.read(&format!(
+                    "{path}&tailLines={lines}&limitBytes={MAX_LOG_BYTES}"
+                )),
+            )
+            .await;
             (name, log)
         };
-        let mut logs = stream::iter(pods.iter().flat_map(log_paths)).map(read).buffer_unordered(CONCURRENT_REQUESTS);
+        let mut logs = stream::iter(pods.iter().flat_map(log_paths))
+            .map(read)
+            .buffer_unordered(CONCURRENT_REQUESTS);
         while let Some((name, log)) = logs.next().await {
             match log {
                 Ok(Some(log)) => {
                     // The limit can cut a secret, which then would not be found.
-                    let whole = if log.len() < MAX_LOG_BYTES { &log } else { log.rsplit_once('\n').unwrap_or_default().0 };
+                    let whole = if log.len() < MAX_LOG_BYTES {
+                        &log
+                    } else {
+                        log.rsplit_once('\n').unwrap_or_default().0
+                    };
                     self.archive.add(name, self.redactor.text(whole)).await;
                     self.logs += 1;
                 }
@@ -146,22 +200,36 @@ impl<'a> Collector<'a> {
     }
 
     fn miss(&mut self, part: &str, error: &Error) {
-        self.missing.push(format!("{part}: {}", self.redactor.text(error.problem())));
+        self.missing
+            .push(format!("{part}: {}", self.redactor.text(error.problem())));
     }
 
     /// Writes the archive. Returns the numbers of objects and logs, and what is missing.
     pub(super) async fn finish(mut self) -> Result<(usize, usize, Vec<String>)> {
         self.missing.sort();
-        self.archive.add("missing.txt".to_owned(), self.missing.iter().map(|line| format!("{line}\n")).collect()).await;
+        self.archive
+            .add(
+                "missing.txt".to_owned(),
+                self.missing
+                    .iter()
+                    .map(|line| format!("{line}\n"))
+                    .collect(),
+            )
+            .await;
         self.archive.finish().await?;
         Ok((self.objects, self.logs, self.missing))
     }
 }
 
 fn shareable(kind: Kind, object: &Object) -> Value {
-    let is_settings = kind == kinds::CONFIG_MAP && object.qualified_name() == "flux-system/cluster-settings";
+    let is_settings =
+        kind == kinds::CONFIG_MAP && object.qualified_name() == "flux-system/cluster-settings";
     if [kinds::SECRET, kinds::CONFIG_MAP].contains(&kind) && !is_settings {
-        let keys: Vec<&String> = object.0["data"].as_object().into_iter().flat_map(|data| data.keys()).collect();
+        let keys: Vec<&String> = object.0["data"]
+            .as_object()
+            .into_iter()
+            .flat_map(|data| data.keys())
+            .collect();
         let created = object.text("/metadata/creationTimestamp");
         return json!({ "namespace": object.namespace(), "name": object.name(), "created": created, "keys": keys });
     }
@@ -176,14 +244,24 @@ fn shareable(kind: Kind, object: &Object) -> Value {
 
 /// Returns the file name and the request for each log of a pod.
 fn log_paths(pod: &Object) -> Vec<(String, String)> {
-    let containers = pod.items("/status/initContainerStatuses").iter().chain(pod.items("/status/containerStatuses"));
+    let containers = pod
+        .items("/status/initContainerStatuses")
+        .iter()
+        .chain(pod.items("/status/containerStatuses"));
     let mut logs = Vec::new();
     for container in containers {
         let name = container["name"].as_str().unwrap_or_default();
         let file = format!("logs/{}/{name}", pod.qualified_name());
-        let path = format!("{}/{}/log?container={name}", kinds::POD.path(pod.namespace()), pod.name());
+        let path = format!(
+            "{}/{}/log?container={name}",
+            kinds::POD.path(pod.namespace()),
+            pod.name()
+        );
         if container["lastState"]["terminated"].is_object() {
-            logs.push((format!("{file}.previous.log"), format!("{path}&previous=true")));
+            logs.push((
+                format!("{file}.previous.log"),
+                format!("{path}&previous=true"),
+            ));
         }
         if !container["state"]["waiting"].is_object() {
             logs.push((format!("{file}.log"), path));

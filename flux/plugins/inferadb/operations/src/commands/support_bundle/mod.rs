@@ -28,11 +28,13 @@ const STATUS_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Collect the state, events and logs of a cluster in one archive, without secrets.
 ///
-/// Of Secrets and ConfigMaps, the archive has only names and keys. Everywhere else, the command replaces the values of the
-/// cluster's Secrets, and text that looks like a password, key or token. Logs can still contain names and addresses of users.
-/// What cannot be read is listed in `missing.txt`. The command changes nothing in the cluster.
+/// Of Secrets and ConfigMaps, the archive has only names and keys. Everywhere else, the command
+/// replaces the values of the cluster's Secrets, and text that looks like a password, key or token.
+/// Logs can still contain names and addresses of users. What cannot be read is listed in
+/// `missing.txt`. The command changes nothing in the cluster.
 ///
-/// Exit codes: 0 for success, 1 if the archive is incomplete, 2 if the command fails, 3 if it cannot reach the cluster.
+/// Exit codes: 0 for success, 1 if the archive is incomplete, 2 if the command fails, 3 if it
+/// cannot reach the cluster.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Write support-prod-nyc1-TIME.tar.gz
@@ -69,14 +71,23 @@ struct Bundle {
 
 impl Report for Bundle {
     fn text(&self) -> String {
-        let Self { file, objects, logs, missing } = self;
+        let Self {
+            file,
+            objects,
+            logs,
+            missing,
+        } = self;
         let missing = match missing.len() {
             0 => String::new(),
-            number => format!("Could not read {}: see missing.txt in the archive.\n", count(number, "part")),
+            number => format!(
+                "Could not read {}: see missing.txt in the archive.\n",
+                count(number, "part")
+            ),
         };
         let contents = format!("{} and {}", count(*objects, "object"), count(*logs, "log"));
         format!(
-            "Wrote {file}, with {contents}.\n{missing}Secrets are removed, but logs can name users. Look before you share it.\n"
+            "Wrote {file}, with {contents}.\n{missing}Secrets are removed, but logs can name \
+             users. Look before you share it.\n"
         )
     }
 }
@@ -85,8 +96,15 @@ pub(crate) async fn run(args: &SupportBundleArgs) -> Result<Status> {
     let fleet = Fleet::open(&args.repository)?;
     let cluster = fleet.cluster(&args.cluster)?;
     let provider = Provider::locate()?;
-    let name = format!("support-{}-{}", cluster.name, format_time(OffsetDateTime::now_utc()).replace(['-', ':'], ""));
-    let file = args.file.clone().unwrap_or_else(|| format!("{name}.tar.gz").into());
+    let name = format!(
+        "support-{}-{}",
+        cluster.name,
+        format_time(OffsetDateTime::now_utc()).replace(['-', ':'], "")
+    );
+    let file = args
+        .file
+        .clone()
+        .unwrap_or_else(|| format!("{name}.tar.gz").into());
     let archive = Archive::create(&file, &name)?;
 
     let step = Step::start(format!("Collecting from {}", cluster.name));
@@ -97,12 +115,20 @@ pub(crate) async fn run(args: &SupportBundleArgs) -> Result<Status> {
         let secrets = read_secrets(&api).await?;
         Ok((api, secrets))
     };
-    let (api, secrets) =
-        before(deadline, connect).await.map_err(|error| error.context(format!("cannot read `{}`", cluster.name)))?;
+    let (api, secrets) = before(deadline, connect)
+        .await
+        .map_err(|error| error.context(format!("cannot read `{}`", cluster.name)))?;
     let redactor = Redactor::new(&secrets)?;
     let mut collector = Collector::new(&api, &redactor, archive, deadline);
-    let status = Monitor::new(&fleet.root, &provider, cluster).check(STATUS_TIMEOUT.min(args.timeout / 2)).await;
-    collector.add_json("status.json", serde_json::to_value(status).unwrap_or_default()).await?;
+    let status = Monitor::new(&fleet.root, &provider, cluster)
+        .check(STATUS_TIMEOUT.min(args.timeout / 2))
+        .await;
+    collector
+        .add_json(
+            "status.json",
+            serde_json::to_value(status).unwrap_or_default(),
+        )
+        .await?;
     step.update("objects and events");
     let pods = collector.add_objects(&secrets).await?;
     step.update(format!("logs of {}", count(pods.len(), "pod")));
@@ -110,7 +136,16 @@ pub(crate) async fn run(args: &SupportBundleArgs) -> Result<Status> {
     let (objects, logs, missing) = collector.finish().await?;
     drop(step);
 
-    let status = if missing.is_empty() { Status::Success } else { Status::Findings };
-    args.output.print(&Bundle { file: file.display().to_string(), objects, logs, missing })?;
+    let status = if missing.is_empty() {
+        Status::Success
+    } else {
+        Status::Findings
+    };
+    args.output.print(&Bundle {
+        file: file.display().to_string(),
+        objects,
+        logs,
+        missing,
+    })?;
     Ok(status)
 }

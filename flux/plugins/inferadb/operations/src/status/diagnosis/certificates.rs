@@ -11,7 +11,8 @@ use crate::status::snapshot::Snapshot;
 
 /// How long cert-manager may try a renewal before it is a problem.
 const RENEWAL_GRACE: Duration = Duration::hours(1);
-/// Only a person renews the database's CA, and it must outlast the 90 days of the certificates that it signs.
+/// Only a person renews the database's CA, and it must outlast the 90 days of the certificates that
+/// it signs.
 const CA_NOTICE: Duration = Duration::days(90);
 
 struct Expiry {
@@ -23,16 +24,29 @@ struct Expiry {
 }
 
 pub(super) fn diagnose(snapshot: &Snapshot, status: &mut ClusterStatus) {
-    let managed = snapshot.objects(kinds::CERTIFICATE).iter().filter_map(|certificate| {
-        Some(Expiry {
-            subject: subject(kinds::CERTIFICATE, certificate),
-            time: certificate.time("/status/notAfter")?,
-            overdue: certificate.time("/status/renewalTime").map(|time| time.saturating_add(RENEWAL_GRACE)),
-            advice: "cert-manager has not renewed it",
-        })
-    });
-    let pem = snapshot.database_ca.iter().flatten().find_map(|secret| secret.secret_value("tls.crt")).unwrap_or_default();
-    let ca = certificates::from_pem(&pem).iter().filter_map(|certificate| certificates::expiry(certificate)).min();
+    let managed = snapshot
+        .objects(kinds::CERTIFICATE)
+        .iter()
+        .filter_map(|certificate| {
+            Some(Expiry {
+                subject: subject(kinds::CERTIFICATE, certificate),
+                time: certificate.time("/status/notAfter")?,
+                overdue: certificate
+                    .time("/status/renewalTime")
+                    .map(|time| time.saturating_add(RENEWAL_GRACE)),
+                advice: "cert-manager has not renewed it",
+            })
+        });
+    let pem = snapshot
+        .database_ca
+        .iter()
+        .flatten()
+        .find_map(|secret| secret.secret_value("tls.crt"))
+        .unwrap_or_default();
+    let ca = certificates::from_pem(&pem)
+        .iter()
+        .filter_map(|certificate| certificates::expiry(certificate))
+        .min();
     let ca = ca.map(|time| Expiry {
         subject: "CA of the database".to_owned(),
         time,
@@ -41,13 +55,28 @@ pub(super) fn diagnose(snapshot: &Snapshot, status: &mut ClusterStatus) {
     });
     let expiries = managed.chain(ca).collect::<Vec<_>>();
     let now = OffsetDateTime::now_utc();
-    for Expiry { subject, time, overdue, advice } in &expiries {
+    for Expiry {
+        subject,
+        time,
+        overdue,
+        advice,
+    } in &expiries
+    {
         if *time <= now {
-            status.error(subject, format!("expired {} ago. {advice}", short(since(*time))));
+            status.error(
+                subject,
+                format!("expired {} ago. {advice}", short(since(*time))),
+            );
         } else if overdue.is_some_and(|overdue| overdue <= now) {
-            status.warning(subject, format!("expires in {}. {advice}", short(until(*time))));
+            status.warning(
+                subject,
+                format!("expires in {}. {advice}", short(until(*time))),
+            );
         }
     }
     let first = expiries.into_iter().min_by_key(|expiry| expiry.time);
-    status.certificate = first.map(|first| Certificate { name: first.subject, expires: format_time(first.time) });
+    status.certificate = first.map(|first| Certificate {
+        name: first.subject,
+        expires: format_time(first.time),
+    });
 }

@@ -22,30 +22,61 @@ const INPUTS: &[Kind] = &[
 pub(super) fn diagnose_inputs(snapshot: &Snapshot, status: &mut ClusterStatus) {
     for kind in INPUTS {
         // Flux does not reconcile a HelmRepository of the type `oci`, so it has no status.
-        for object in snapshot.objects(*kind).iter().filter(|object| object.text("/spec/type") != Some("oci")) {
+        for object in snapshot
+            .objects(*kind)
+            .iter()
+            .filter(|object| object.text("/spec/type") != Some("oci"))
+        {
             diagnose(*kind, object, status);
         }
     }
-    if snapshot.list(kinds::KUSTOMIZATION).is_some_and(<[Object]>::is_empty) {
-        status.error("Flux", format!("it applies nothing. Run `flux inferadb bootstrap {}`", status.environment));
+    if snapshot
+        .list(kinds::KUSTOMIZATION)
+        .is_some_and(<[Object]>::is_empty)
+    {
+        status.error(
+            "Flux",
+            format!(
+                "it applies nothing. Run `flux inferadb bootstrap {}`",
+                status.environment
+            ),
+        );
     }
 }
 
 /// Diagnoses what fails because a workload does.
 pub(super) fn diagnose_appliers(snapshot: &Snapshot, status: &mut ClusterStatus) {
-    for canary in snapshot.objects(kinds::CANARY).iter().filter(|canary| canary.text("/status/phase") == Some("Failed")) {
-        let message = canary.condition("Promoted").map(|promoted| promoted.message).unwrap_or_default();
-        status.error(subject(kinds::CANARY, canary), format!("rolled back: {message}"));
+    for canary in snapshot
+        .objects(kinds::CANARY)
+        .iter()
+        .filter(|canary| canary.text("/status/phase") == Some("Failed"))
+    {
+        let message = canary
+            .condition("Promoted")
+            .map(|promoted| promoted.message)
+            .unwrap_or_default();
+        status.error(
+            subject(kinds::CANARY, canary),
+            format!("rolled back: {message}"),
+        );
     }
     for kind in [kinds::HELM_RELEASE, kinds::KUSTOMIZATION] {
-        let waits = |object: &&Object| object.condition("Ready").is_some_and(|ready| ready.reason == "DependencyNotReady");
-        let (waiting, others): (Vec<&Object>, Vec<&Object>) = snapshot.objects(kind).iter().partition(waits);
+        let waits = |object: &&Object| {
+            object
+                .condition("Ready")
+                .is_some_and(|ready| ready.reason == "DependencyNotReady")
+        };
+        let (waiting, others): (Vec<&Object>, Vec<&Object>) =
+            snapshot.objects(kind).iter().partition(waits);
         for object in others {
             diagnose(kind, object, status);
         }
         if !waiting.is_empty() {
             let names: Vec<&str> = waiting.iter().map(|object| object.name()).collect();
-            status.warning(format!("{} {}", kind.name, names.join(", ")), "waiting for dependencies");
+            status.warning(
+                format!("{} {}", kind.name, names.join(", ")),
+                "waiting for dependencies",
+            );
         }
     }
 }

@@ -1,4 +1,5 @@
-//! FoundationDB, its backup and its replication. The limits are those of the alerts in `flux/database`.
+//! FoundationDB, its backup and its replication. The limits are those of the alerts in
+//! `flux/database`.
 
 use std::time::Duration;
 
@@ -15,25 +16,53 @@ const MAX_REPLICATION_LAG: Duration = Duration::from_mins(1);
 const MIN_FREE_DISK: f64 = 0.2;
 
 pub(super) fn diagnose(cluster: &Cluster, snapshot: &Snapshot, status: &mut ClusterStatus) {
-    let role = snapshot.settings.iter().flatten().find_map(|settings| settings.text("/data/DATABASE_ROLE"));
+    let role = snapshot
+        .settings
+        .iter()
+        .flatten()
+        .find_map(|settings| settings.text("/data/DATABASE_ROLE"));
     if let (Some(role), Some(wanted)) = (role, cluster.setting("DATABASE_ROLE"))
         && role != wanted
     {
-        status.warning("Database", format!("its role is {role}, but {wanted} in this checkout"));
+        status.warning(
+            "Database",
+            format!("its role is {role}, but {wanted} in this checkout"),
+        );
     }
     if snapshot.settings.iter().flatten().any(is_pinned) {
-        status.warning("Database", "its settings ignore Git until a failover or a drill is finished");
+        status.warning(
+            "Database",
+            "its settings ignore Git until a failover or a drill is finished",
+        );
     }
-    let mut database = Database { role: role.map(str::to_owned), ..Database::default() };
+    let mut database = Database {
+        role: role.map(str::to_owned),
+        ..Database::default()
+    };
     match &snapshot.database {
-        Ok(sample) if since(sample.time) <= MAX_SAMPLE_AGE => read(cluster, sample, &mut database, status),
-        Ok(sample) => {
-            status.error("Database", format!("its state is unknown: the last status is {} old", short(since(sample.time))));
+        Ok(sample) if since(sample.time) <= MAX_SAMPLE_AGE => {
+            read(cluster, sample, &mut database, status)
         }
-        Err(_) if snapshot.list(kinds::FOUNDATIONDB_CLUSTER).is_some_and(<[_]>::is_empty) => {
+        Ok(sample) => {
+            status.error(
+                "Database",
+                format!(
+                    "its state is unknown: the last status is {} old",
+                    short(since(sample.time))
+                ),
+            );
+        }
+        Err(_)
+            if snapshot
+                .list(kinds::FOUNDATIONDB_CLUSTER)
+                .is_some_and(<[_]>::is_empty) =>
+        {
             return status.error("Database", "Flux has not created it yet");
         }
-        Err(error) => status.error("Database", format!("its state is unknown: {}", error.problem())),
+        Err(error) => status.error(
+            "Database",
+            format!("its state is unknown: {}", error.problem()),
+        ),
     }
     status.database = Some(database);
 }
@@ -43,40 +72,77 @@ fn read(cluster: &Cluster, sample: &Sample, database: &mut Database, status: &mu
         database.health = DatabaseHealth::Unavailable;
         return status.error("Database", "unavailable: it does not answer `fdbcli`");
     }
-    database.health = if sample.is_healthy() { DatabaseHealth::Healthy } else { DatabaseHealth::Degraded };
+    database.health = if sample.is_healthy() {
+        DatabaseHealth::Healthy
+    } else {
+        DatabaseHealth::Degraded
+    };
     if !sample.is_healthy() {
         status.error("Database", "some data has fewer replicas than configured");
     }
-    if let Some(free) = sample.number("fdb_least_free_disk_ratio").filter(|free| *free < MIN_FREE_DISK) {
-        status.error("Database", format!("a volume is {:.0}% full. Raise FDB_VOLUME_SIZE", (1.0 - free) * 100.0));
+    if let Some(free) = sample
+        .number("fdb_least_free_disk_ratio")
+        .filter(|free| *free < MIN_FREE_DISK)
+    {
+        status.error(
+            "Database",
+            format!(
+                "a volume is {:.0}% full. Raise FDB_VOLUME_SIZE",
+                (1.0 - free) * 100.0
+            ),
+        );
     }
 
     let is_standby = database.role.as_deref() == Some("standby");
     if !is_standby && sample.is("fdb_database_locked") {
-        status.error("Database", "locked: a failover or a restore is not finished");
+        status.error(
+            "Database",
+            "locked: a failover or a restore is not finished",
+        );
     }
 
-    let age = sample.duration("fdb_backup_lag_seconds").map(|lag| lag.saturating_add(since(sample.time)));
+    let age = sample
+        .duration("fdb_backup_lag_seconds")
+        .map(|lag| lag.saturating_add(since(sample.time)));
     database.backup_age_seconds = age.map(|age| age.as_secs());
     match age {
         _ if cluster.setting("FDB_BACKUP_URL").is_none() => {}
         _ if !sample.is("fdb_backup_workers") => status.error("Backup", "no agent runs"),
         _ if is_standby => {}
         _ if !sample.is("fdb_backup_running") => status.error("Backup", "stopped"),
-        Some(age) if age > MAX_BACKUP_LAG => status.error("Backup", format!("the latest restorable point is {} old", short(age))),
+        Some(age) if age > MAX_BACKUP_LAG => status.error(
+            "Backup",
+            format!("the latest restorable point is {} old", short(age)),
+        ),
         Some(_) => {}
-        None => status.warning("Backup", "its first snapshot is not complete, so nothing can be restored"),
+        None => status.warning(
+            "Backup",
+            "its first snapshot is not complete, so nothing can be restored",
+        ),
     }
 
     let has_copy = sample.is("fdb_dr_complete_copy");
-    let lag = sample.duration(if is_standby && has_copy { "fdb_heartbeat_age_seconds" } else { "fdb_dr_lag_seconds" });
+    let lag = sample.duration(if is_standby && has_copy {
+        "fdb_heartbeat_age_seconds"
+    } else {
+        "fdb_dr_lag_seconds"
+    });
     database.replication_lag_seconds = lag.map(|lag| lag.as_secs());
     if let Some(lag) = lag.filter(|lag| *lag > MAX_REPLICATION_LAG) {
-        status.error("Replication", format!("the standby is {} behind", short(lag)));
+        status.error(
+            "Replication",
+            format!("the standby is {} behind", short(lag)),
+        );
     }
     if is_standby && !has_copy {
-        status.error("Replication", "this standby has no complete copy, or its agents have stopped");
+        status.error(
+            "Replication",
+            "this standby has no complete copy, or its agents have stopped",
+        );
     } else if is_standby && lag.is_none() {
-        status.error("Replication", "the copy has no heartbeat, so its age is unknown");
+        status.error(
+            "Replication",
+            "the copy has no heartbeat, so its age is unknown",
+        );
     }
 }

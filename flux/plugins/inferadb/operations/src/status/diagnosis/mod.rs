@@ -1,5 +1,5 @@
-//! Turns a snapshot into figures and problems. The modules run in the order in which failures spread, so that the first
-//! problem of a cluster is most likely the cause of the others.
+//! Turns a snapshot into figures and problems. The modules run in the order in which failures
+//! spread, so that the first problem of a cluster is most likely the cause of the others.
 
 mod certificates;
 mod controllers;
@@ -17,7 +17,12 @@ use crate::kubernetes::{Kind, Object};
 use crate::provider::Health;
 pub(super) use nodes::report_machines;
 
-pub(super) fn diagnose(cluster: &Cluster, snapshot: &Snapshot, health: &Result<Health>, status: &mut ClusterStatus) {
+pub(super) fn diagnose(
+    cluster: &Cluster,
+    snapshot: &Snapshot,
+    health: &Result<Health>,
+    status: &mut ClusterStatus,
+) {
     nodes::diagnose(snapshot, health, status);
     report_gaps(snapshot, status);
     controllers::diagnose_inputs(snapshot, status);
@@ -28,7 +33,13 @@ pub(super) fn diagnose(cluster: &Cluster, snapshot: &Snapshot, health: &Result<H
     match &snapshot.monitoring {
         Ok(Some(monitoring)) => monitoring.report(status),
         Ok(None) => {}
-        Err(error) => status.warning("Alerts", format!("unknown: cannot read Prometheus: {}", without_request(error))),
+        Err(error) => status.warning(
+            "Alerts",
+            format!(
+                "unknown: cannot read Prometheus: {}",
+                without_request(error)
+            ),
+        ),
     }
 }
 
@@ -36,15 +47,24 @@ fn report_gaps(snapshot: &Snapshot, status: &mut ClusterStatus) {
     let mut kinds_by_cause: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for (kind, error) in snapshot.gaps() {
         // The request's path would make each cause unique.
-        kinds_by_cause.entry(without_request(error)).or_default().push(kind);
+        kinds_by_cause
+            .entry(without_request(error))
+            .or_default()
+            .push(kind);
     }
     for (cause, kinds) in kinds_by_cause {
-        status.error("Kubernetes API", format!("{cause}. Not checked: {}", kinds.join(", ")));
+        status.error(
+            "Kubernetes API",
+            format!("{cause}. Not checked: {}", kinds.join(", ")),
+        );
     }
 }
 
 fn without_request(error: &Error) -> &str {
-    error.problem().split_once(" answered ").map_or(error.problem(), |(_, answer)| answer)
+    error
+        .problem()
+        .split_once(" answered ")
+        .map_or(error.problem(), |(_, answer)| answer)
 }
 
 fn subject(kind: Kind, object: &Object) -> String {

@@ -10,7 +10,12 @@ use crate::status::snapshot::Snapshot;
 
 /// The node's name in Terraform.
 const NAME_LABEL: &str = "inferadb.com/node";
-const PRESSURES: &[&str] = &["DiskPressure", "MemoryPressure", "PIDPressure", "NetworkUnavailable"];
+const PRESSURES: &[&str] = &[
+    "DiskPressure",
+    "MemoryPressure",
+    "PIDPressure",
+    "NetworkUnavailable",
+];
 
 pub(super) fn diagnose(snapshot: &Snapshot, health: &Result<Health>, status: &mut ClusterStatus) {
     match &snapshot.readiness {
@@ -19,18 +24,42 @@ pub(super) fn diagnose(snapshot: &Snapshot, health: &Result<Health>, status: &mu
     }
     match health {
         Ok(health) => report_machines(health, status),
-        Err(error) => status.warning("etcd", format!("its members were not checked: {}", error.problem())),
+        Err(error) => status.warning(
+            "etcd",
+            format!("its members were not checked: {}", error.problem()),
+        ),
     }
-    let Some(nodes) = snapshot.list(kinds::NODE) else { return };
-    status.nodes = Some(Ratio { ready: nodes.iter().filter(|node| node.is_ready()).count(), total: nodes.len() });
+    let Some(nodes) = snapshot.list(kinds::NODE) else {
+        return;
+    };
+    status.nodes = Some(Ratio {
+        ready: nodes.iter().filter(|node| node.is_ready()).count(),
+        total: nodes.len(),
+    });
     let versions = |read: fn(&Object) -> Option<&str>| {
-        Vec::from_iter(nodes.iter().filter_map(read).map(str::to_owned).collect::<BTreeSet<_>>())
+        Vec::from_iter(
+            nodes
+                .iter()
+                .filter_map(read)
+                .map(str::to_owned)
+                .collect::<BTreeSet<_>>(),
+        )
     };
     status.kubernetes_versions = versions(|node| node.text("/status/nodeInfo/kubeletVersion"));
-    status.talos_versions = versions(|node| node.text("/status/nodeInfo/osImage")?.strip_prefix("Talos (")?.strip_suffix(')'));
-    for (name, versions) in [("Talos", status.talos_versions.clone()), ("Kubernetes", status.kubernetes_versions.clone())] {
+    status.talos_versions = versions(|node| {
+        node.text("/status/nodeInfo/osImage")?
+            .strip_prefix("Talos (")?
+            .strip_suffix(')')
+    });
+    for (name, versions) in [
+        ("Talos", status.talos_versions.clone()),
+        ("Kubernetes", status.kubernetes_versions.clone()),
+    ] {
         if versions.len() > 1 {
-            status.warning("Nodes", format!("they run {name} {}", versions.join(" and ")));
+            status.warning(
+                "Nodes",
+                format!("they run {name} {}", versions.join(" and ")),
+            );
         }
     }
     for node in nodes {
@@ -39,26 +68,45 @@ pub(super) fn diagnose(snapshot: &Snapshot, health: &Result<Health>, status: &mu
 }
 
 fn diagnose_api(checks: &str, health: &Result<Health>, status: &mut ClusterStatus) {
-    let failed: Vec<&str> = checks.lines().filter_map(|line| line.strip_prefix("[-]")?.split(' ').next()).collect();
+    let failed: Vec<&str> = checks
+        .lines()
+        .filter_map(|line| line.strip_prefix("[-]")?.split(' ').next())
+        .collect();
     if !failed.is_empty() {
-        status.error("Kubernetes API", format!("these checks of /readyz fail: {}", failed.join(", ")));
+        status.error(
+            "Kubernetes API",
+            format!("these checks of /readyz fail: {}", failed.join(", ")),
+        );
     }
-    let members = health.as_ref().ok().and_then(Health::etcd_members).map(|(ready, total)| Ratio { ready, total });
-    status.etcd = Some(Etcd { has_quorum: checks.contains("[+]etcd ok"), members });
+    let members = health
+        .as_ref()
+        .ok()
+        .and_then(Health::etcd_members)
+        .map(|(ready, total)| Ratio { ready, total });
+    status.etcd = Some(Etcd {
+        has_quorum: checks.contains("[+]etcd ok"),
+        members,
+    });
 }
 
 /// Reports what the cloud and Talos know, and Kubernetes does not.
 pub(in crate::status) fn report_machines(health: &Health, status: &mut ClusterStatus) {
     if let Some(cause) = health.problem("EtcdHealthy") {
         // etcd works, so this machine only cannot reach the Talos API.
-        if health.etcd_members().is_none() && status.etcd.as_ref().is_some_and(|etcd| etcd.has_quorum) {
+        if health.etcd_members().is_none()
+            && status.etcd.as_ref().is_some_and(|etcd| etcd.has_quorum)
+        {
             status.warning("etcd", cause);
         } else {
             status.error("etcd", cause);
         }
     }
     // Nodes that Kubernetes knows are reported one by one.
-    let is_about_instances = |cause: &&str| ["is stopped", "is not registered", "pool `"].iter().any(|text| cause.contains(text));
+    let is_about_instances = |cause: &&str| {
+        ["is stopped", "is not registered", "pool `"]
+            .iter()
+            .any(|text| cause.contains(text))
+    };
     if let Some(cause) = health.problem("NodesReady").filter(is_about_instances) {
         status.error("Instances", cause);
     }
@@ -73,11 +121,16 @@ fn diagnose_node(node: &Object, status: &mut ClusterStatus) {
         _ => format!("Node {}", node.name()),
     };
     if !node.is_ready() {
-        let message = node.condition("Ready").map_or("it has not reported yet", |ready| ready.message);
+        let message = node
+            .condition("Ready")
+            .map_or("it has not reported yet", |ready| ready.message);
         status.error(&subject, format!("not ready: {message}"));
     }
     for pressure in PRESSURES {
-        if let Some(condition) = node.condition(pressure).filter(|condition| condition.status == Some(true)) {
+        if let Some(condition) = node
+            .condition(pressure)
+            .filter(|condition| condition.status == Some(true))
+        {
             status.error(&subject, format!("{pressure}: {}", condition.message));
         }
     }

@@ -1,4 +1,5 @@
-//! `drill`. Terraform is real, but its regions are `terraform_data`, and sfo1 runs with Flux from the start.
+//! `drill`. Terraform is real, but its regions are `terraform_data`, and sfo1 runs with Flux from
+//! the start.
 
 use super::world::{ONE_SERVER, World, printed};
 
@@ -7,19 +8,35 @@ const ROOT: &str = "terraform/environments/staging";
 fn prepare(world: &World) {
     let workspace = &world.fork.workspace;
     workspace.write("provider/version", env!("CARGO_PKG_VERSION"));
-    workspace.shell(&format!("rm -r terraform/accounts && cd {ROOT} && ls *.tf | grep -v -e variables -e drill | xargs rm"));
-    workspace
-        .write(&format!("{ROOT}/regions.tf"), "resource \"terraform_data\" \"cluster\" {\n  for_each = local.region_values\n}\n");
+    workspace.shell(&format!(
+        "rm -r terraform/accounts && cd {ROOT} && ls *.tf | grep -v -e variables -e drill | \
+         xargs rm"
+    ));
+    workspace.write(
+        &format!("{ROOT}/regions.tf"),
+        "resource \"terraform_data\" \"cluster\" {\n  for_each = local.region_values\n}\n",
+    );
     // The validations refer to what is deleted.
-    workspace.shell(&format!("sed -i '/^  validation {{/,/^  }}/d' {ROOT}/variables.tf"));
-    let values = "--account 123456789012 --domain staging.example.com --email ops@example.com --image-repository ghcr.io/example";
+    workspace.shell(&format!(
+        "sed -i '/^  validation {{/,/^  }}/d' {ROOT}/variables.tf"
+    ));
+    let values = "--account 123456789012 --domain staging.example.com --email ops@example.com \
+                  --image-repository ghcr.io/example";
     world
-        .run(&format!("init staging {values} --git-url https://git.example/fork --allowed-client-cidrs 203.0.113.0/24"))
+        .run(&format!(
+            "init staging {values} --git-url https://git.example/fork --allowed-client-cidrs \
+             203.0.113.0/24"
+        ))
         .exits(0);
-    workspace.shell(&format!("cd {ROOT} && terraform init && terraform apply -auto-approve"));
+    workspace.shell(&format!(
+        "cd {ROOT} && terraform init && terraform apply -auto-approve"
+    ));
     // `init` has named buckets that do not exist yet.
     world.run("drill --dry-run").says("cannot read the bucket");
-    workspace.shell("for region in nyc1 sfo1; do mkdir $region/s3/idb-123456789012-staging-$region-fdb-backup; done");
+    workspace.shell(
+        "for region in nyc1 sfo1; do mkdir \
+         $region/s3/idb-123456789012-staging-$region-fdb-backup; done",
+    );
 }
 
 fn assert_is_as_before(world: &World) {
@@ -27,9 +44,23 @@ fn assert_is_as_before(world: &World) {
     world.await_commits();
     assert!(world.lost_in(nyc1).is_empty());
     assert!(nyc1.cluster.is_active("apps") && !nyc1.cluster.is_pinned());
-    assert_eq!(world.fork.workspace.shell(&format!("cd {ROOT} && terraform state list")), r#"terraform_data.cluster["nyc1"]"#);
+    assert_eq!(
+        world
+            .fork
+            .workspace
+            .shell(&format!("cd {ROOT} && terraform state list")),
+        r#"terraform_data.cluster["nyc1"]"#
+    );
     assert_eq!(world.fork.log(), "Fork");
-    assert!(!printed(&nyc1.pod("fdb-status").unwrap().exec("foundationdb", &["fdbbackup", "cleanup"])).contains("DR"));
+    assert!(
+        !printed(
+            &nyc1
+                .pod("fdb-status")
+                .unwrap()
+                .exec("foundationdb", &["fdbbackup", "cleanup"])
+        )
+        .contains("DR")
+    );
     // The pods have the committed settings.
     world.fork.workspace.shell("git checkout flux");
     world.run("backup now staging-nyc1").exits(0);
@@ -38,10 +69,15 @@ fn assert_is_as_before(world: &World) {
 #[test]
 #[ignore = "needs FoundationDB"]
 fn a_drill_measures_a_promotion_and_leaves_nothing() {
-    let Some(world) = World::start("staging", &[ONE_SERVER; 2]) else { return };
+    let Some(world) = World::start("staging", &[ONE_SERVER; 2]) else {
+        return;
+    };
     prepare(world);
     world.run("drill --dry-run").exits(0);
-    let run = world.run("drill --yes").says("staging-sfo1 serves what a client wrote").says("RPO");
+    let run = world
+        .run("drill --yes")
+        .says("staging-sfo1 serves what a client wrote")
+        .says("RPO");
     // A busy machine can miss the objectives.
     assert!(run.code <= 1);
     assert_is_as_before(world);
@@ -50,14 +86,19 @@ fn a_drill_measures_a_promotion_and_leaves_nothing() {
 #[test]
 #[ignore = "needs FoundationDB"]
 fn a_killed_drill_moves_the_data_back_before_it_deletes_the_region() {
-    let Some(world) = World::start("staging", &[ONE_SERVER; 2]) else { return };
+    let Some(world) = World::start("staging", &[ONE_SERVER; 2]) else {
+        return;
+    };
     prepare(world);
     while !world.regions[1].cluster.is_active("apps") {
         assert!(world.run_one_step("drill --yes").is_none());
     }
     world.await_commits();
     world.fork.workspace.shell("rm -r .inferadb");
-    world.run("drill --yes").exits(2).says("another drill has created sfo1");
+    world
+        .run("drill --yes")
+        .exits(2)
+        .says("another drill has created sfo1");
     world.run_with_kills("drill --clean-up --yes").exits(0);
     assert_is_as_before(world);
 }

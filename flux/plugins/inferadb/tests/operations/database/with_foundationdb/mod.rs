@@ -1,4 +1,5 @@
-//! The commands and the pods of `flux/database` on real FoundationDB servers. `world` says what is real.
+//! The commands and the pods of `flux/database` on real FoundationDB servers. `world` says what is
+//! real.
 
 mod chaos;
 mod drill;

@@ -11,38 +11,77 @@ fn choose_time(world: &World) -> String {
     world.run("backup now prod-nyc1").exits(0);
     server.restart("foundationdb");
     world.await_commits();
-    let time = world.run("backup now prod-nyc1 --output json").exits(0).json()["time"].as_str().unwrap().to_owned();
+    let time = world
+        .run("backup now prod-nyc1 --output json")
+        .exits(0)
+        .json()["time"]
+        .as_str()
+        .unwrap()
+        .to_owned();
     world.await_commits();
     time
 }
 
-/// Checks that of the first `count` commits, a database has none after the time, and all until two seconds before it.
+/// Checks that of the first `count` commits, a database has none after the time, and all until two
+/// seconds before it.
 fn assert_data_as_of(world: &World, region: &Region, time: &str, count: usize) {
     let time = OffsetDateTime::parse(time, &Rfc3339).unwrap();
     let keys = keys(region);
     let commits = world.commits();
-    let (kept, removed) = commits[..count].split_at(commits.iter().take_while(|commit| keys.contains(&commit.key)).count());
-    println!("RESULT restored {} of {count} commits, until {:.2} before the time", kept.len(), time - removed[0].acknowledged);
-    assert!(removed.iter().all(|commit| !keys.contains(&commit.key)), "the data must be that of one moment");
-    assert!(kept.last().unwrap().sent <= time && removed[0].acknowledged > time - Duration::seconds(2));
+    let (kept, removed) = commits[..count].split_at(
+        commits
+            .iter()
+            .take_while(|commit| keys.contains(&commit.key))
+            .count(),
+    );
+    println!(
+        "RESULT restored {} of {count} commits, until {:.2} before the time",
+        kept.len(),
+        time - removed[0].acknowledged
+    );
+    assert!(
+        removed.iter().all(|commit| !keys.contains(&commit.key)),
+        "the data must be that of one moment"
+    );
+    assert!(
+        kept.last().unwrap().sent <= time && removed[0].acknowledged > time - Duration::seconds(2)
+    );
 }
 
 #[test]
 #[ignore = "needs FoundationDB"]
 fn a_restore_has_the_data_of_its_time_and_can_be_undone() {
-    let Some(world) = World::start("production", &[ONE_SERVER]) else { return };
+    let Some(world) = World::start("production", &[ONE_SERVER]) else {
+        return;
+    };
     let nyc1 = &world.regions[0];
     let time = choose_time(world);
-    world.run(&format!("restore prod-nyc1 --to {time} --dry-run")).exits(0);
+    world
+        .run(&format!("restore prod-nyc1 --to {time} --dry-run"))
+        .exits(0);
     let count = world.commits().len();
     let before = keys(nyc1);
-    let run = world.record("restore", &format!("restore prod-nyc1 --to {time} --yes")).exits(0);
+    let run = world
+        .record("restore", &format!("restore prod-nyc1 --to {time} --yes"))
+        .exits(0);
     assert_data_as_of(world, nyc1, &time, count);
-    let undo = format!("{} --yes", run.stdout.rsplit_once("`flux inferadb ").unwrap().1.split_once('`').unwrap().0);
+    let undo = format!(
+        "{} --yes",
+        run.stdout
+            .rsplit_once("`flux inferadb ")
+            .unwrap()
+            .1
+            .split_once('`')
+            .unwrap()
+            .0
+    );
 
     // An abort before the first deletion lets the clients return, and a later one does not.
     assert!((0..3).all(|_| world.run_one_step(&undo).is_none()));
-    world.run("restore prod-nyc1 --abort --yes").exits(0).says("The data is unchanged");
+    world
+        .run("restore prod-nyc1 --abort --yes")
+        .exits(0)
+        .says("The data is unchanged");
     world.await_commits();
     while !keys(nyc1).is_empty() {
         assert!(world.run_one_step(&undo).is_none());
@@ -50,53 +89,104 @@ fn a_restore_has_the_data_of_its_time_and_can_be_undone() {
     let agents = nyc1.pod("fdb-backup-agent").unwrap();
     agents.signal("STOP", Some("foundationdb"));
     assert!(world.run_one_step(&undo).is_none());
-    world.run(&format!("restore prod-nyc1 --to {time} --yes")).exits(2).says("another restore");
-    world.run("restore prod-nyc1 --abort --yes").exits(0).says("The data is incomplete");
+    world
+        .run(&format!("restore prod-nyc1 --to {time} --yes"))
+        .exits(2)
+        .says("another restore");
+    world
+        .run("restore prod-nyc1 --abort --yes")
+        .exits(0)
+        .says("The data is incomplete");
     agents.signal("CONT", None);
     let count = world.commits().len();
     while nyc1.cluster.are_clients_disconnected() {
         assert!(world.run_one_step(&undo).is_none());
     }
-    world.run("restore prod-nyc1 --abort --yes").exits(2).says("is already restored");
+    world
+        .run("restore prod-nyc1 --abort --yes")
+        .exits(2)
+        .says("is already restored");
     world.await_commits();
     world.run(&undo).exits(0);
     let commits = world.commits();
     let after = keys(nyc1);
     assert!(after.is_superset(&before));
-    assert!(commits[count..].iter().all(|commit| after.contains(&commit.key)), "a resumed restore must keep new commits");
+    assert!(
+        commits[count..]
+            .iter()
+            .all(|commit| after.contains(&commit.key)),
+        "a resumed restore must keep new commits"
+    );
 
-    let backups = || world.run("backup list prod-nyc1 --output json").exits(0).json()["backups"].as_array().unwrap().len();
+    let backups = || {
+        world
+            .run("backup list prod-nyc1 --output json")
+            .exits(0)
+            .json()["backups"]
+            .as_array()
+            .unwrap()
+            .len()
+    };
     nyc1.run_job("fdb-backup-expiry");
     assert_eq!(backups(), 3);
-    assert!(nyc1.run_job("fdb-restore-test").contains("compared keys are equal"));
+    assert!(
+        nyc1.run_job("fdb-restore-test")
+            .contains("compared keys are equal")
+    );
     // As if they had all started long ago.
     world.fork.workspace.shell(
         r#"for path in nyc1/s3/*/data/* nyc1/s3/*/backups/*; do cp -a $path "$(echo $path | sed 's/nyc1-20/nyc1-19/')"; done"#,
     );
     nyc1.run_job("fdb-backup-expiry");
-    assert_eq!(backups(), 4, "the newest of the old ones covers the start of the retention period");
+    assert_eq!(
+        backups(),
+        4,
+        "the newest of the old ones covers the start of the retention period"
+    );
 }
 
 #[test]
 #[ignore = "needs FoundationDB"]
 fn a_new_cluster_restores_the_replica_of_a_lost_region() {
-    let Some(world) = World::start("production", &[ONE_SERVER; 2]) else { return };
+    let Some(world) = World::start("production", &[ONE_SERVER; 2]) else {
+        return;
+    };
     let nyc1 = &world.regions[0];
     let sfo1 = &world.regions[1];
     let time = choose_time(world);
     nyc1.lose_power();
     let count = world.commits().len();
-    world.fork.workspace.shell("cp -a nyc1/s3/test-production-nyc1-fdb-backup sfo1/s3/test-production-nyc1-fdb-backup-replica");
-    world.record("replica", "backup list prod-sfo1 --from nyc1").exits(0);
-    wait_until("the new cluster has a backup near version 0", || sfo1.is("fdb_backup_running"));
-    world.run_with_kills(&format!("restore prod-sfo1 --from nyc1 --to {time} --yes")).exits(0);
+    world.fork.workspace.shell(
+        "cp -a nyc1/s3/test-production-nyc1-fdb-backup \
+         sfo1/s3/test-production-nyc1-fdb-backup-replica",
+    );
+    world
+        .record("replica", "backup list prod-sfo1 --from nyc1")
+        .exits(0);
+    wait_until("the new cluster has a backup near version 0", || {
+        sfo1.is("fdb_backup_running")
+    });
+    world
+        .run_with_kills(&format!("restore prod-sfo1 --from nyc1 --to {time} --yes"))
+        .exits(0);
     assert_data_as_of(world, sfo1, &time, count);
     record_status("restored", sfo1);
 
-    world.run("failover production --to sfo1 --yes --max-loss 1h").exits(0).says("The standby has restored data");
+    world
+        .run("failover production --to sfo1 --yes --max-loss 1h")
+        .exits(0)
+        .says("The standby has restored data");
     assert!(sfo1.fdbcli("getversion").trim().parse::<u64>().unwrap() > OLD_VERSION);
-    assert!(sfo1.run_job("fdb-restore-test").contains("compared keys are equal"));
-    let files: u32 = world.fork.workspace.shell("find sfo1/s3/test-production-sfo1-fdb-backup -type f | wc -l").parse().unwrap();
+    assert!(
+        sfo1.run_job("fdb-restore-test")
+            .contains("compared keys are equal")
+    );
+    let files: u32 = world
+        .fork
+        .workspace
+        .shell("find sfo1/s3/test-production-sfo1-fdb-backup -type f | wc -l")
+        .parse()
+        .unwrap();
     println!("RESULT after a jump of one year, the new bucket has {files} files");
     assert!(files < 1000);
 }

@@ -1,4 +1,5 @@
-//! A healthy cluster `prod-nyc1`: a real API server, whose objects have the status that their controllers would give them.
+//! A healthy cluster `prod-nyc1`: a real API server, whose objects have the status that their
+//! controllers would give them.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -19,9 +20,14 @@ use crate::workspace::{ADMIN_TOKEN, Workspace};
 pub(super) const NAME: &str = "prod-nyc1";
 /// The metrics of a healthy database with a backup and a standby.
 pub(super) const HEALTHY_DATABASE: &str = "fdb_database_available=1 fdb_data_healthy=1 fdb_least_free_disk_ratio=0.9 \
-    fdb_backup_workers=20 fdb_backup_running=1 fdb_backup_lag_seconds=660.5 fdb_dr_lag_seconds=2.1 fdb_dr_complete_copy=0";
+     fdb_backup_workers=20 fdb_backup_running=1 fdb_backup_lag_seconds=660.5 \
+     fdb_dr_lag_seconds=2.1 fdb_dr_complete_copy=0";
 
-const DEFINITION: Kind = Kind::new("apiextensions.k8s.io/v1", "CustomResourceDefinition", "customresourcedefinitions");
+const DEFINITION: Kind = Kind::new(
+    "apiextensions.k8s.io/v1",
+    "CustomResourceDefinition",
+    "customresourcedefinitions",
+);
 const CUSTOM_KINDS: &[Kind] = &[
     kinds::GIT_REPOSITORY,
     kinds::KUSTOMIZATION,
@@ -34,7 +40,8 @@ const CUSTOM_KINDS: &[Kind] = &[
 
 pub(super) struct Cluster {
     pub(super) workspace: Workspace,
-    /// By `NAMESPACE/POD/CONTAINER`, with `.previous` for the last run. The log of `fdb-status` is only its metrics.
+    /// By `NAMESPACE/POD/CONTAINER`, with `.previous` for the last run. The log of `fdb-status` is
+    /// only its metrics.
     logs: Arc<Mutex<BTreeMap<String, String>>>,
     api: Kubernetes,
     runtime: Runtime,
@@ -47,13 +54,26 @@ impl Cluster {
         let workspace = Workspace::new();
         let folder = tempfile::tempdir().unwrap();
         let runtime = Runtime::new().unwrap();
-        let tokens = workspace.write("tokens.csv", &format!("{ADMIN_TOKEN},admin,admin,system:masters\n"));
-        let options = [("token-auth-file", tokens.to_str().unwrap()), ("disable-admission-plugins", "ServiceAccount")];
+        let tokens = workspace.write(
+            "tokens.csv",
+            &format!("{ADMIN_TOKEN},admin,admin,system:masters\n"),
+        );
+        let options = [
+            ("token-auth-file", tokens.to_str().unwrap()),
+            ("disable-admission-plugins", "ServiceAccount"),
+        ];
         let mut server = ApiServer::start(folder, &options);
         workspace.add_cluster(NAME, &[]);
         let kubeconfig = workspace.add_credentials(NAME, &server.url(), &server.certificates());
-        let api = runtime.block_on(Kubernetes::from_kubeconfig(&kubeconfig.into())).unwrap();
-        server.wait("is ready", |_| runtime.block_on(api.read("/readyz")).map(drop).map_err(|error| error.to_string()));
+        let api = runtime
+            .block_on(Kubernetes::from_kubeconfig(&kubeconfig.into()))
+            .unwrap();
+        server.wait("is ready", |_| {
+            runtime
+                .block_on(api.read("/readyz"))
+                .map(drop)
+                .map_err(|error| error.to_string())
+        });
 
         let logs: Arc<Mutex<BTreeMap<String, String>>> = Arc::default();
         let shared = Arc::clone(&logs);
@@ -62,12 +82,30 @@ impl Cluster {
             let log = shared
                 .lock()
                 .unwrap()
-                .get(&format!("{path}{}", if query.contains("previous=true") { ".previous" } else { "" }))?
+                .get(&format!(
+                    "{path}{}",
+                    if query.contains("previous=true") {
+                        ".previous"
+                    } else {
+                        ""
+                    }
+                ))?
                 .clone();
             let now = OffsetDateTime::now_utc().unix_timestamp();
-            Some(if path.contains("fdb-status") { format!("a warning\nfdb_status_timestamp_seconds={now} {log}\n") } else { log })
+            Some(if path.contains("fdb-status") {
+                format!("a warning\nfdb_status_timestamp_seconds={now} {log}\n")
+            } else {
+                log
+            })
         });
-        let cluster = Self { workspace, logs, api, runtime, kubelet, server: Mutex::new(server) };
+        let cluster = Self {
+            workspace,
+            logs,
+            api,
+            runtime,
+            kubelet,
+            server: Mutex::new(server),
+        };
         cluster.install_definitions();
         cluster.add_baseline();
         cluster
@@ -76,20 +114,40 @@ impl Cluster {
     fn install_definitions(&self) {
         for kind in CUSTOM_KINDS {
             let group = kind.api_version.split('/').next().unwrap();
-            let file = test_support::schemas().join(format!("crd-manifests/{group}/{}.yaml", kind.plural));
-            let definition: Value = serde_saphyr::from_str(&fs::read_to_string(file).unwrap()).unwrap();
+            let file =
+                test_support::schemas().join(format!("crd-manifests/{group}/{}.yaml", kind.plural));
+            let definition: Value =
+                serde_saphyr::from_str(&fs::read_to_string(file).unwrap()).unwrap();
             self.runtime
-                .block_on(self.api.write("POST".parse().unwrap(), &DEFINITION.path(None), "application/json", &definition))
+                .block_on(self.api.write(
+                    "POST".parse().unwrap(),
+                    &DEFINITION.path(None),
+                    "application/json",
+                    &definition,
+                ))
                 .unwrap();
         }
         for kind in CUSTOM_KINDS {
-            let is_served = || self.runtime.block_on(self.api.read(&kind.path(None))).ok().flatten().is_some();
-            wait_until("a CRD is served", || is_served().then_some(()).ok_or(kind.name.to_owned()));
+            let is_served = || {
+                self.runtime
+                    .block_on(self.api.read(&kind.path(None)))
+                    .ok()
+                    .flatten()
+                    .is_some()
+            };
+            wait_until("a CRD is served", || {
+                is_served().then_some(()).ok_or(kind.name.to_owned())
+            });
         }
     }
 
     fn add_baseline(&self) {
-        for namespace in ["flux-system", "inferadb", "cert-manager", "envoy-gateway-system"] {
+        for namespace in [
+            "flux-system",
+            "inferadb",
+            "cert-manager",
+            "envoy-gateway-system",
+        ] {
             self.put(kinds::NAMESPACE, namespace, json!({}));
         }
         for (name, instance) in [("general-0", "i-0a"), ("general-1", "i-0b")] {
@@ -101,8 +159,13 @@ impl Cluster {
             });
             self.put(kinds::NODE, instance, json!({ "metadata": { "labels": { "inferadb.com/node": name } }, "status": status }));
         }
-        self.put(kinds::CONFIG_MAP, "flux-system/cluster-settings", json!({ "data": { "DATABASE_ROLE": "active" } }));
-        self.workspace.shell("git init -qb main && git remote add origin .");
+        self.put(
+            kinds::CONFIG_MAP,
+            "flux-system/cluster-settings",
+            json!({ "data": { "DATABASE_ROLE": "active" } }),
+        );
+        self.workspace
+            .shell("git init -qb main && git remote add origin .");
         let revision = format!("refs/heads/main@sha1:{}", self.commit());
         let spec = json!({ "interval": "1m", "url": "https://example.com/deploy.git", "ref": { "name": "refs/heads/main" } });
         self.put(
@@ -111,24 +174,43 @@ impl Cluster {
             json!({ "spec": spec, "status": flux_ready(true, "Succeeded", "") }),
         );
         for name in ["database", "apps"] {
-            let spec =
-                json!({ "interval": "1m", "prune": true, "sourceRef": { "kind": "GitRepository", "name": "flux-system" } });
+            let spec = json!({ "interval": "1m", "prune": true, "sourceRef": { "kind": "GitRepository", "name": "flux-system" } });
             let mut status = flux_ready(true, "Succeeded", "");
             status["lastAppliedRevision"] = json!(revision);
-            self.put(kinds::KUSTOMIZATION, &format!("flux-system/{name}"), json!({ "spec": spec, "status": status }));
+            self.put(
+                kinds::KUSTOMIZATION,
+                &format!("flux-system/{name}"),
+                json!({ "spec": spec, "status": status }),
+            );
         }
         let mut status = ready(true, "Ready", "");
         status["notAfter"] = json!(in_hours(61 * 24 + 1));
         let spec = json!({ "secretName": "public-tls", "issuerRef": { "name": "letsencrypt" } });
-        self.put(kinds::CERTIFICATE, "envoy-gateway-system/public", json!({ "spec": spec, "status": status }));
-        self.put(kinds::FOUNDATIONDB_CLUSTER, "inferadb/inferadb-fdb", json!({ "spec": { "version": "7.3.79" } }));
-        self.add_pod("fdb-status", "foundationdb", "i-0a", &json!({ "app.kubernetes.io/name": "fdb-status" }));
+        self.put(
+            kinds::CERTIFICATE,
+            "envoy-gateway-system/public",
+            json!({ "spec": spec, "status": status }),
+        );
+        self.put(
+            kinds::FOUNDATIONDB_CLUSTER,
+            "inferadb/inferadb-fdb",
+            json!({ "spec": { "version": "7.3.79" } }),
+        );
+        self.add_pod(
+            "fdb-status",
+            "foundationdb",
+            "i-0a",
+            &json!({ "app.kubernetes.io/name": "fdb-status" }),
+        );
         self.set_database(HEALTHY_DATABASE);
     }
 
     /// Adds a commit to the branch that Flux follows.
     pub(super) fn commit(&self) -> String {
-        self.workspace.shell("git -c user.name=a -c user.email=a@example.com commit -qm a --allow-empty && git rev-parse HEAD")
+        self.workspace.shell(
+            "git -c user.name=a -c user.email=a@example.com commit -qm a --allow-empty && git \
+             rev-parse HEAD",
+        )
     }
 
     /// Creates or changes the object `NAMESPACE/NAME`, and then its status.
@@ -136,8 +218,11 @@ impl Cluster {
         let (namespace, short_name) = split(name);
         let status = object.as_object_mut().unwrap().remove("status");
         (object["apiVersion"], object["kind"]) = (json!(kind.api_version), json!(kind.name));
-        (object["metadata"]["name"], object["metadata"]["namespace"]) = (json!(short_name), json!(namespace));
-        self.runtime.block_on(self.api.apply(kind, &Object(object))).unwrap();
+        (object["metadata"]["name"], object["metadata"]["namespace"]) =
+            (json!(short_name), json!(namespace));
+        self.runtime
+            .block_on(self.api.apply(kind, &Object(object)))
+            .unwrap();
         if let Some(status) = status {
             self.set_status(kind, name, &status);
         }
@@ -146,14 +231,26 @@ impl Cluster {
     /// Merges fields into a status.
     pub(super) fn set_status(&self, kind: Kind, name: &str, status: &Value) {
         let (namespace, name) = split(name);
-        let path = format!("{}/{name}/status?fieldValidation=Strict", kind.path(namespace));
+        let path = format!(
+            "{}/{name}/status?fieldValidation=Strict",
+            kind.path(namespace)
+        );
         let patch = json!({ "status": status });
-        self.runtime.block_on(self.api.write("PATCH".parse().unwrap(), &path, "application/merge-patch+json", &patch)).unwrap();
+        self.runtime
+            .block_on(self.api.write(
+                "PATCH".parse().unwrap(),
+                &path,
+                "application/merge-patch+json",
+                &patch,
+            ))
+            .unwrap();
     }
 
     pub(super) fn get(&self, kind: Kind, name: &str) -> Option<Object> {
         let (namespace, name) = split(name);
-        self.runtime.block_on(self.api.get(kind, namespace, name)).unwrap()
+        self.runtime
+            .block_on(self.api.get(kind, namespace, name))
+            .unwrap()
     }
 
     pub(super) fn list(&self, kind: Kind) -> Vec<Object> {
@@ -161,23 +258,34 @@ impl Cluster {
     }
 
     pub(super) fn secret_value(&self, name: &str, key: &str) -> String {
-        String::from_utf8(self.get(kinds::SECRET, name).unwrap().secret_value(key).unwrap().to_vec()).unwrap()
+        String::from_utf8(
+            self.get(kinds::SECRET, name)
+                .unwrap()
+                .secret_value(key)
+                .unwrap()
+                .to_vec(),
+        )
+        .unwrap()
     }
 
     pub(super) fn delete(&self, kind: Kind, name: &str) {
         let (namespace, name) = split(name);
-        self.runtime.block_on(self.api.delete(kind, namespace, name)).unwrap();
+        self.runtime
+            .block_on(self.api.delete(kind, namespace, name))
+            .unwrap();
     }
 
     pub(super) fn put_secret(&self, name: &str, data: &[(&str, &str)]) {
-        let data: Value = data.iter().map(|(key, value)| (*key, STANDARD.encode(value))).collect();
+        let data: Value = data
+            .iter()
+            .map(|(key, value)| (*key, STANDARD.encode(value)))
+            .collect();
         self.put(kinds::SECRET, name, json!({ "data": data }));
     }
 
     /// Adds a ready pod to the namespace `inferadb`.
     pub(super) fn add_pod(&self, name: &str, container: &str, node: &str, labels: &Value) {
-        let spec =
-            json!({ "nodeName": node, "terminationGracePeriodSeconds": 0, "containers": [{ "name": container, "image": "a" }] });
+        let spec = json!({ "nodeName": node, "terminationGracePeriodSeconds": 0, "containers": [{ "name": container, "image": "a" }] });
         let status = json!({
             "phase": "Running", "startTime": in_hours(-1), "conditions": [{ "type": "Ready", "status": "True" }],
             "containerStatuses": [{ "name": container, "ready": true, "state": { "running": {} } }],
@@ -192,14 +300,20 @@ impl Cluster {
     /// Adds a Deployment to the namespace `inferadb`, with additional fields for its container.
     pub(super) fn add_deployment(&self, name: &str, mut container: Value, volumes: &Value) {
         (container["name"], container["image"]) = (json!("a"), json!("a"));
-        let template =
-            json!({ "metadata": { "labels": { "app": name } }, "spec": { "containers": [container], "volumes": volumes } });
+        let template = json!({ "metadata": { "labels": { "app": name } }, "spec": { "containers": [container], "volumes": volumes } });
         let spec = json!({ "replicas": 2, "selector": { "matchLabels": { "app": name } }, "template": template });
-        self.put(kinds::DEPLOYMENT, &format!("inferadb/{name}"), json!({ "spec": spec, "status": rolled_out(1, 2) }));
+        self.put(
+            kinds::DEPLOYMENT,
+            &format!("inferadb/{name}"),
+            json!({ "spec": spec, "status": rolled_out(1, 2) }),
+        );
     }
 
     pub(super) fn set_log(&self, container: &str, text: &str) {
-        self.logs.lock().unwrap().insert(container.to_owned(), text.to_owned());
+        self.logs
+            .lock()
+            .unwrap()
+            .insert(container.to_owned(), text.to_owned());
     }
 
     pub(super) fn set_database(&self, metrics: &str) {
@@ -209,15 +323,23 @@ impl Cluster {
     /// Runs `test` while etcd is frozen.
     pub(super) fn without_etcd<T>(&self, test: impl FnOnce() -> T) -> T {
         let data = self.server.lock().unwrap().folder().join("etcd");
-        let command = format!("{}\0--data-dir\0{}\0", test_support::program("etcd").display(), data.display());
+        let command = format!(
+            "{}\0--data-dir\0{}\0",
+            test_support::program("etcd").display(),
+            data.display()
+        );
         let mut processes = fs::read_dir("/proc").unwrap().flatten();
-        let etcd = processes
-            .find(|process| fs::read(process.path().join("cmdline")).is_ok_and(|line| line.starts_with(command.as_bytes())));
+        let etcd = processes.find(|process| {
+            fs::read(process.path().join("cmdline"))
+                .is_ok_and(|line| line.starts_with(command.as_bytes()))
+        });
         let id = etcd.unwrap().file_name().into_string().unwrap();
         self.workspace.shell(&format!("kill -STOP {id}"));
         // The API server repeats the last result of this check for a second.
         let has_noticed = || self.runtime.block_on(self.api.read("/readyz")).is_err();
-        wait_until("the API server misses etcd", || has_noticed().then_some(()).ok_or("it is ready".to_owned()));
+        wait_until("the API server misses etcd", || {
+            has_noticed().then_some(()).ok_or("it is ready".to_owned())
+        });
         let result = test();
         self.workspace.shell(&format!("kill -CONT {id}"));
         result
@@ -225,7 +347,8 @@ impl Cluster {
 }
 
 fn split(name: &str) -> (Option<&str>, &str) {
-    name.split_once('/').map_or((None, name), |(namespace, name)| (Some(namespace), name))
+    name.split_once('/')
+        .map_or((None, name), |(namespace, name)| (Some(namespace), name))
 }
 
 pub(super) fn in_hours(hours: i64) -> String {

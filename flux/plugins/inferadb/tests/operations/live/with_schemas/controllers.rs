@@ -1,4 +1,5 @@
-//! Plays external-secrets, cert-manager, Flagger, the database's operator and the controller of Deployments.
+//! Plays external-secrets, cert-manager, Flagger, the database's operator and the controller of
+//! Deployments.
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
@@ -11,7 +12,11 @@ use serde_json::{Value, json};
 use super::cluster::{Cluster, in_hours, ready, rolled_out};
 
 /// The pods of the database, with their nodes.
-const DATABASE_PODS: [(&str, &str); 3] = [("fdb-storage-1", "i-0a"), ("fdb-log-1", "i-0a"), ("fdb-storage-2", "i-0b")];
+const DATABASE_PODS: [(&str, &str); 3] = [
+    ("fdb-storage-1", "i-0a"),
+    ("fdb-log-1", "i-0a"),
+    ("fdb-storage-2", "i-0b"),
+];
 const END_OF_CERTIFICATE: &str = "-----END CERTIFICATE-----\n";
 
 /// What a process has read from its Secret when it started.
@@ -69,18 +74,43 @@ impl Controllers<'_> {
         self.issue_certificates();
         self.release_canaries(history);
         for (pod, node) in DATABASE_PODS {
-            if self.cluster.get(kinds::POD, &format!("inferadb/{pod}")).is_none() {
+            if self
+                .cluster
+                .get(kinds::POD, &format!("inferadb/{pod}"))
+                .is_none()
+            {
                 self.start(history, pod, Some("fdb-server-tls"));
-                self.cluster.add_pod(pod, "foundationdb", node, &json!({ "foundationdb.org/fdb-cluster-name": "inferadb-fdb" }));
+                self.cluster.add_pod(
+                    pod,
+                    "foundationdb",
+                    node,
+                    &json!({ "foundationdb.org/fdb-cluster-name": "inferadb-fdb" }),
+                );
             }
         }
-        let is_outdated = |it: &&Object| it.number("/status/observedGeneration") != it.number("/metadata/generation");
-        for deployment in self.cluster.list(kinds::DEPLOYMENT).iter().filter(is_outdated) {
+        let is_outdated = |it: &&Object| {
+            it.number("/status/observedGeneration") != it.number("/metadata/generation")
+        };
+        for deployment in self
+            .cluster
+            .list(kinds::DEPLOYMENT)
+            .iter()
+            .filter(is_outdated)
+        {
             let volumes = deployment.items("/spec/template/spec/volumes");
-            self.start(history, deployment.name(), volumes.iter().find_map(|volume| volume["secret"]["secretName"].as_str()));
-            let status =
-                rolled_out(deployment.number("/metadata/generation").unwrap(), deployment.number("/spec/replicas").unwrap());
-            self.cluster.set_status(kinds::DEPLOYMENT, &deployment.qualified_name(), &status);
+            self.start(
+                history,
+                deployment.name(),
+                volumes
+                    .iter()
+                    .find_map(|volume| volume["secret"]["secretName"].as_str()),
+            );
+            let status = rolled_out(
+                deployment.number("/metadata/generation").unwrap(),
+                deployment.number("/spec/replicas").unwrap(),
+            );
+            self.cluster
+                .set_status(kinds::DEPLOYMENT, &deployment.qualified_name(), &status);
         }
     }
 
@@ -89,43 +119,82 @@ impl Controllers<'_> {
         for external_secret in self.cluster.list(kinds::EXTERNAL_SECRET) {
             let name = external_secret.qualified_name();
             let request = &external_secret.0["metadata"]["annotations"]["force-sync"];
-            if history.synchronized.insert(name.clone(), request.clone()).as_ref() == Some(request) {
+            if history
+                .synchronized
+                .insert(name.clone(), request.clone())
+                .as_ref()
+                == Some(request)
+            {
                 continue;
             }
             let value = |entry: &Value| {
-                let stored = self.cluster.workspace.read(&format!("provider/store/{}", entry["remoteRef"]["key"].as_str()?));
-                Some(serde_json::from_str::<Value>(&stored).ok()?[entry["remoteRef"]["property"].as_str()?].as_str()?.to_owned())
+                let stored = self.cluster.workspace.read(&format!(
+                    "provider/store/{}",
+                    entry["remoteRef"]["key"].as_str()?
+                ));
+                Some(
+                    serde_json::from_str::<Value>(&stored).ok()?
+                        [entry["remoteRef"]["property"].as_str()?]
+                    .as_str()?
+                    .to_owned(),
+                )
             };
             let entries = external_secret.items("/spec/data").iter();
-            let data: Vec<(&str, String)> = entries.filter_map(|entry| entry["secretKey"].as_str().zip(value(entry))).collect();
-            self.cluster.put_secret(&name, &data.iter().map(|(key, value)| (*key, value.as_str())).collect::<Vec<_>>());
+            let data: Vec<(&str, String)> = entries
+                .filter_map(|entry| entry["secretKey"].as_str().zip(value(entry)))
+                .collect();
+            self.cluster.put_secret(
+                &name,
+                &data
+                    .iter()
+                    .map(|(key, value)| (*key, value.as_str()))
+                    .collect::<Vec<_>>(),
+            );
         }
     }
 
-    /// As cert-manager's CA issuer: the first certificate signs, the root goes into `ca.crt`, and the rest follows the leaf.
+    /// As cert-manager's CA issuer: the first certificate signs, the root goes into `ca.crt`, and
+    /// the rest follows the leaf.
     fn issue_certificates(&self) {
         for certificate in self.cluster.list(kinds::CERTIFICATE) {
-            let is_due = certificate.condition("Issuing").is_some() || certificate.condition("Ready").is_none();
+            let is_due = certificate.condition("Issuing").is_some()
+                || certificate.condition("Ready").is_none();
             if !is_due || certificate.text("/spec/issuerRef/name") != Some("foundationdb") {
                 continue;
             }
-            let [chain, key] = ["tls.crt", "tls.key"].map(|key| self.cluster.secret_value("cert-manager/foundationdb-ca", key));
+            let [chain, key] = ["tls.crt", "tls.key"].map(|key| {
+                self.cluster
+                    .secret_value("cert-manager/foundationdb-ca", key)
+            });
             let chain: Vec<&str> = chain.split_inclusive(END_OF_CERTIFICATE).collect();
             let (root, intermediates) = chain.split_last().unwrap();
-            let issuer = Issuer::from_ca_cert_pem(chain[0], KeyPair::from_pem(&key).unwrap()).unwrap();
+            let issuer =
+                Issuer::from_ca_cert_pem(chain[0], KeyPair::from_pem(&key).unwrap()).unwrap();
             let mut leaf = CertificateParams::default();
             leaf.use_authority_key_identifier_extension = true;
-            let leaf = leaf.signed_by(&KeyPair::generate().unwrap(), &issuer).unwrap().pem() + &intermediates.concat();
+            let leaf = leaf
+                .signed_by(&KeyPair::generate().unwrap(), &issuer)
+                .unwrap()
+                .pem()
+                + &intermediates.concat();
             let secret = format!("inferadb/{}", certificate.text("/spec/secretName").unwrap());
-            self.cluster.put_secret(&secret, &[("tls.crt", &leaf), ("ca.crt", root)]);
-            self.cluster.set_status(kinds::CERTIFICATE, &certificate.qualified_name(), &ready(true, "Ready", ""));
+            self.cluster
+                .put_secret(&secret, &[("tls.crt", &leaf), ("ca.crt", root)]);
+            self.cluster.set_status(
+                kinds::CERTIFICATE,
+                &certificate.qualified_name(),
+                &ready(true, "Ready", ""),
+            );
         }
     }
 
     /// Takes two rounds, so that the primary is behind for a while.
     fn release_canaries(&self, history: &mut History) {
         for canary in self.cluster.list(kinds::CANARY) {
-            let secret = format!("{}-identity", canary.qualified_name().replace("inferadb-", ""));
+            let secret = format!(
+                "{}-identity",
+                canary.qualified_name().replace("inferadb-", "")
+            );
             let key = self.cluster.secret_value(&secret, "tls.key");
             let is_changed = canary.text("/status/trackedConfigs/key") != Some(&key);
             let phase = match canary.text("/status/phase") {
@@ -135,20 +204,34 @@ impl Controllers<'_> {
                 Some(_) => continue,
             };
             if phase == "Succeeded" {
-                self.cluster.put_secret(&format!("{secret}-primary"), &[("tls.key", &key)]);
-                self.start(history, &format!("{}-primary", canary.name()), Some("fdb-client-tls"));
+                self.cluster
+                    .put_secret(&format!("{secret}-primary"), &[("tls.key", &key)]);
+                self.start(
+                    history,
+                    &format!("{}-primary", canary.name()),
+                    Some("fdb-client-tls"),
+                );
             }
             let status = json!({ "phase": phase, "trackedConfigs": { "key": key }, "lastTransitionTime": in_hours(0) });
-            self.cluster.set_status(kinds::CANARY, &canary.qualified_name(), &status);
+            self.cluster
+                .set_status(kinds::CANARY, &canary.qualified_name(), &status);
         }
     }
 
     fn start(&self, history: &mut History, name: &str, secret: Option<&str>) {
         history.restarts.push(name.to_owned());
         let Some(secret) = secret else { return };
-        let [chain, trusted] = ["tls.crt", "ca.crt"].map(|key| self.cluster.secret_value(&format!("inferadb/{secret}"), key));
+        let [chain, trusted] = ["tls.crt", "ca.crt"].map(|key| {
+            self.cluster
+                .secret_value(&format!("inferadb/{secret}"), key)
+        });
         let identity = Identity { chain, trusted };
-        history.peers.extend(history.running.values().map(|peer| (identity.clone(), peer.clone())));
+        history.peers.extend(
+            history
+                .running
+                .values()
+                .map(|peer| (identity.clone(), peer.clone())),
+        );
         history.running.insert(name.to_owned(), identity);
     }
 }
@@ -156,7 +239,11 @@ impl Controllers<'_> {
 /// Returns the objects in a file of the GitOps tree.
 pub(super) fn manifests(path: &str) -> Vec<Object> {
     let text = std::fs::read_to_string(test_support::repository().join("flux").join(path)).unwrap();
-    let text =
-        text.replace("${SECRET_STORE}", "prod").replace("${FDB_REDUNDANCY_MODE}", "double").replace("${FDB_VOLUME_SIZE}", "8Gi");
-    text.split("\n---\n").map(|document| Object(serde_saphyr::from_str(document).unwrap())).collect()
+    let text = text
+        .replace("${SECRET_STORE}", "prod")
+        .replace("${FDB_REDUNDANCY_MODE}", "double")
+        .replace("${FDB_VOLUME_SIZE}", "8Gi");
+    text.split("\n---\n")
+        .map(|document| Object(serde_saphyr::from_str(document).unwrap()))
+        .collect()
 }

@@ -12,8 +12,14 @@ const ENGINE_POD: &str = "inferadb/inferadb-engine-1";
 /// Checks that the fault is the only problem, or the first one.
 #[track_caller]
 fn assert_reported(cluster: &Cluster, lines: &str) {
-    let run = cluster.workspace.run("status --exit-code --timeout 2m").exits(i32::from(lines.starts_with('✗')));
-    assert_eq!(run.stdout.split_once("\n\n").unwrap_or_default().1, format!("{NAME}\n  {lines}\n"));
+    let run = cluster
+        .workspace
+        .run("status --exit-code --timeout 2m")
+        .exits(i32::from(lines.starts_with('✗')));
+    assert_eq!(
+        run.stdout.split_once("\n\n").unwrap_or_default().1,
+        format!("{NAME}\n  {lines}\n")
+    );
 }
 
 /// Changes a status, checks the report, and restores the status.
@@ -22,7 +28,16 @@ fn inject(cluster: &Cluster, kind: Kind, name: &str, fault: &Value, lines: &str)
     let healthy = cluster.get(kind, name).unwrap().0["status"].take();
     cluster.set_status(kind, name, fault);
     assert_reported(cluster, lines);
-    cluster.set_status(kind, name, &fault.as_object().unwrap().keys().map(|key| (key, healthy[key].clone())).collect());
+    cluster.set_status(
+        kind,
+        name,
+        &fault
+            .as_object()
+            .unwrap()
+            .keys()
+            .map(|key| (key, healthy[key].clone()))
+            .collect(),
+    );
 }
 
 fn unready_container(mut container: Value) -> Value {
@@ -31,81 +46,202 @@ fn unready_container(mut container: Value) -> Value {
 }
 
 fn faults_of_nodes(cluster: &Cluster) {
-    let lost =
-        json!({ "conditions": [{ "type": "Ready", "status": "Unknown", "message": "Kubelet stopped posting node status." }] });
-    inject(cluster, kinds::NODE, "i-0b", &lost, "✗ Node general-1 (i-0b): not ready: Kubelet stopped posting node status.");
+    let lost = json!({ "conditions": [{ "type": "Ready", "status": "Unknown", "message": "Kubelet stopped posting node status." }] });
+    inject(
+        cluster,
+        kinds::NODE,
+        "i-0b",
+        &lost,
+        "✗ Node general-1 (i-0b): not ready: Kubelet stopped posting node status.",
+    );
     let upgraded = json!({ "nodeInfo": { "osImage": "Talos (v1.14.2)" } });
-    inject(cluster, kinds::NODE, "i-0b", &upgraded, "! Nodes: they run Talos v1.14.1 and v1.14.2");
-    cluster.workspace.set_condition(NAME, "EtcdHealthy", "False", "2 of 3 members are healthy.");
+    inject(
+        cluster,
+        kinds::NODE,
+        "i-0b",
+        &upgraded,
+        "! Nodes: they run Talos v1.14.1 and v1.14.2",
+    );
+    cluster
+        .workspace
+        .set_condition(NAME, "EtcdHealthy", "False", "2 of 3 members are healthy.");
     assert_reported(cluster, "✗ etcd: 2 of 3 members are healthy.");
-    cluster.workspace.set_condition(NAME, "EtcdHealthy", "True", "3 of 3 members are healthy.");
+    cluster
+        .workspace
+        .set_condition(NAME, "EtcdHealthy", "True", "3 of 3 members are healthy.");
 }
 
 fn faults_of_workloads(cluster: &Cluster) {
-    let pod =
-        |fault: Value, cause: &str| inject(cluster, kinds::POD, ENGINE_POD, &fault, &format!("✗ Pod {ENGINE_POD}: {cause}"));
+    let pod = |fault: Value, cause: &str| {
+        inject(
+            cluster,
+            kinds::POD,
+            ENGINE_POD,
+            &fault,
+            &format!("✗ Pod {ENGINE_POD}: {cause}"),
+        )
+    };
     let waiting = json!({ "waiting": { "reason": "ImagePullBackOff", "message": "Back-off pulling image \"engine:v9\"" } });
-    pod(unready_container(json!({ "state": waiting })), "ImagePullBackOff: Back-off pulling image \"engine:v9\"");
+    pod(
+        unready_container(json!({ "state": waiting })),
+        "ImagePullBackOff: Back-off pulling image \"engine:v9\"",
+    );
     let crash = json!({
         "state": { "waiting": { "reason": "CrashLoopBackOff" } }, "restartCount": 7,
         "lastState": { "terminated": { "exitCode": 137, "reason": "OOMKilled" } },
     });
-    pod(unready_container(crash), "CrashLoopBackOff: container engine exits with code 137 (OOMKilled), 7 restarts");
-    pod(unready_container(json!({ "state": { "running": {} } })), "container engine fails its readiness probe");
-    let full =
-        json!([{ "type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": "2 Insufficient cpu." }]);
-    pod(json!({ "conditions": full }), "Unschedulable: 2 Insufficient cpu.");
+    pod(
+        unready_container(crash),
+        "CrashLoopBackOff: container engine exits with code 137 (OOMKilled), 7 restarts",
+    );
+    pod(
+        unready_container(json!({ "state": { "running": {} } })),
+        "container engine fails its readiness probe",
+    );
+    let full = json!([{ "type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": "2 Insufficient cpu." }]);
+    pod(
+        json!({ "conditions": full }),
+        "Unschedulable: 2 Insufficient cpu.",
+    );
 
-    let refused =
-        json!({ "conditions": [{ "type": "ReplicaFailure", "status": "True", "message": "denied by allowed-registries" }] });
-    inject(cluster, kinds::DEPLOYMENT, "inferadb/engine", &refused, "✗ Deployment inferadb/engine: denied by allowed-registries");
+    let refused = json!({ "conditions": [{ "type": "ReplicaFailure", "status": "True", "message": "denied by allowed-registries" }] });
+    inject(
+        cluster,
+        kinds::DEPLOYMENT,
+        "inferadb/engine",
+        &refused,
+        "✗ Deployment inferadb/engine: denied by allowed-registries",
+    );
     let no_pods = json!({ "readyReplicas": 0, "availableReplicas": 0 });
-    inject(cluster, kinds::DEPLOYMENT, "inferadb/engine", &no_pods, "✗ Deployment inferadb/engine: 0 of 2 pods are ready");
+    inject(
+        cluster,
+        kinds::DEPLOYMENT,
+        "inferadb/engine",
+        &no_pods,
+        "✗ Deployment inferadb/engine: 0 of 2 pods are ready",
+    );
 }
 
 fn faults_of_controllers(cluster: &Cluster) {
-    let missing = ready(false, "SecretSyncedError", "could not get secret data from provider");
-    cluster.put(kinds::EXTERNAL_SECRET, "inferadb/engine-identity", json!({ "spec": {}, "status": missing }));
-    assert_reported(cluster, "✗ ExternalSecret inferadb/engine-identity: could not get secret data from provider");
+    let missing = ready(
+        false,
+        "SecretSyncedError",
+        "could not get secret data from provider",
+    );
+    cluster.put(
+        kinds::EXTERNAL_SECRET,
+        "inferadb/engine-identity",
+        json!({ "spec": {}, "status": missing }),
+    );
+    assert_reported(
+        cluster,
+        "✗ ExternalSecret inferadb/engine-identity: could not get secret data from provider",
+    );
     cluster.delete(kinds::EXTERNAL_SECRET, "inferadb/engine-identity");
 
-    cluster.put_secret("flux-system/flux-system", &[("password", "planted-git-value")]);
-    let refused = flux_ready(false, "GitOperationFailed", "cannot clone https://a:b@example.com with planted-git-value");
-    let line = "✗ GitRepository flux-system/flux-system: cannot clone https://[redacted]@example.com with [redacted]";
-    inject(cluster, kinds::GIT_REPOSITORY, "flux-system/flux-system", &refused, line);
+    cluster.put_secret(
+        "flux-system/flux-system",
+        &[("password", "planted-git-value")],
+    );
+    let refused = flux_ready(
+        false,
+        "GitOperationFailed",
+        "cannot clone https://a:b@example.com with planted-git-value",
+    );
+    let line = "✗ GitRepository flux-system/flux-system: cannot clone \
+                https://[redacted]@example.com with [redacted]";
+    inject(
+        cluster,
+        kinds::GIT_REPOSITORY,
+        "flux-system/flux-system",
+        &refused,
+        line,
+    );
 
-    cluster.set_status(kinds::KUSTOMIZATION, "flux-system/apps", &flux_ready(false, "DependencyNotReady", "not ready"));
-    let broken = flux_ready(false, "BuildFailed", "kustomize build failed:\nno such file");
+    cluster.set_status(
+        kinds::KUSTOMIZATION,
+        "flux-system/apps",
+        &flux_ready(false, "DependencyNotReady", "not ready"),
+    );
+    let broken = flux_ready(
+        false,
+        "BuildFailed",
+        "kustomize build failed:\nno such file",
+    );
     let lines = "✗ Kustomization flux-system/database: kustomize build failed: no such file\n  ! Kustomization apps: waiting for dependencies";
-    inject(cluster, kinds::KUSTOMIZATION, "flux-system/database", &broken, lines);
-    cluster.set_status(kinds::KUSTOMIZATION, "flux-system/apps", &flux_ready(true, "Succeeded", ""));
+    inject(
+        cluster,
+        kinds::KUSTOMIZATION,
+        "flux-system/database",
+        &broken,
+        lines,
+    );
+    cluster.set_status(
+        kinds::KUSTOMIZATION,
+        "flux-system/apps",
+        &flux_ready(true, "Succeeded", ""),
+    );
 
-    let certificate = |fault: Value, line: &str| inject(cluster, kinds::CERTIFICATE, "envoy-gateway-system/public", &fault, line);
+    let certificate = |fault: Value, line: &str| {
+        inject(
+            cluster,
+            kinds::CERTIFICATE,
+            "envoy-gateway-system/public",
+            &fault,
+            line,
+        )
+    };
     certificate(
         json!({ "notAfter": in_hours(-5) }),
-        "✗ Certificate envoy-gateway-system/public: expired 5h ago. cert-manager has not renewed it",
+        "✗ Certificate envoy-gateway-system/public: expired 5h ago. cert-manager has not renewed \
+         it",
     );
     certificate(
         json!({ "renewalTime": in_hours(-2) }),
-        "! Certificate envoy-gateway-system/public: expires in 61d. cert-manager has not renewed it",
+        "! Certificate envoy-gateway-system/public: expires in 61d. cert-manager has not renewed \
+         it",
     );
 }
 
 fn faults_of_the_database(cluster: &Cluster) {
     for (metric, line) in [
-        ("fdb_database_available=0", "✗ Database: unavailable: it does not answer `fdbcli`"),
-        ("fdb_data_healthy=0", "✗ Database: some data has fewer replicas than configured"),
-        ("fdb_least_free_disk_ratio=0.07", "✗ Database: a volume is 93% full. Raise FDB_VOLUME_SIZE"),
-        ("fdb_database_locked=1", "✗ Database: locked: a failover or a restore is not finished"),
+        (
+            "fdb_database_available=0",
+            "✗ Database: unavailable: it does not answer `fdbcli`",
+        ),
+        (
+            "fdb_data_healthy=0",
+            "✗ Database: some data has fewer replicas than configured",
+        ),
+        (
+            "fdb_least_free_disk_ratio=0.07",
+            "✗ Database: a volume is 93% full. Raise FDB_VOLUME_SIZE",
+        ),
+        (
+            "fdb_database_locked=1",
+            "✗ Database: locked: a failover or a restore is not finished",
+        ),
         ("fdb_backup_running=0", "✗ Backup: stopped"),
-        ("fdb_backup_lag_seconds=18000", "✗ Backup: the latest restorable point is 5h old"),
-        ("fdb_dr_lag_seconds=300", "✗ Replication: the standby is 5m behind"),
+        (
+            "fdb_backup_lag_seconds=18000",
+            "✗ Backup: the latest restorable point is 5h old",
+        ),
+        (
+            "fdb_dr_lag_seconds=300",
+            "✗ Replication: the standby is 5m behind",
+        ),
     ] {
         cluster.set_database(&format!("{HEALTHY_DATABASE} {metric}"));
         assert_reported(cluster, line);
     }
-    cluster.set_database(&format!("{HEALTHY_DATABASE} fdb_status_timestamp_seconds=1"));
-    cluster.workspace.run("status").says("active, unknown").says("✗ Database: its state is unknown: the last status is");
+    cluster.set_database(&format!(
+        "{HEALTHY_DATABASE} fdb_status_timestamp_seconds=1"
+    ));
+    cluster
+        .workspace
+        .run("status")
+        .says("active, unknown")
+        .says("✗ Database: its state is unknown: the last status is");
     cluster.set_database(HEALTHY_DATABASE);
 }
 
@@ -113,9 +249,16 @@ fn faults_of_monitoring(cluster: &Cluster) {
     let service = Kind::new("v1", "Service", "services");
     let name = "monitoring/prometheus-operated";
     cluster.put(kinds::NAMESPACE, "monitoring", json!({}));
-    cluster.put(service, name, json!({ "spec": { "clusterIP": "None", "ports": [{ "name": "http-web", "port": 9090 }] } }));
+    cluster.put(
+        service,
+        name,
+        json!({ "spec": { "clusterIP": "None", "ports": [{ "name": "http-web", "port": 9090 }] } }),
+    );
     cluster.put(Kind::new("v1", "Endpoints", "endpoints"), name, json!({}));
-    cluster.workspace.run("status --timeout 2m").says("! Alerts: unknown: cannot read Prometheus: 503: no endpoints available");
+    cluster
+        .workspace
+        .run("status --timeout 2m")
+        .says("! Alerts: unknown: cannot read Prometheus: 503: no endpoints available");
     cluster.delete(service, name);
 }
 
@@ -132,7 +275,14 @@ CLUSTER    STATE    NODES  ETCD  TALOS    KUBERNETES  REVISION         DATABASE 
 prod-nyc1  healthy  2/2    3/3   v1.14.1  v1.36.2     {applied} current  active, healthy  2s   11m     61d
 "
     );
-    assert_eq!(cluster.workspace.run("status prod --exit-code --timeout 2m").exits(0).stdout, healthy);
+    assert_eq!(
+        cluster
+            .workspace
+            .run("status prod --exit-code --timeout 2m")
+            .exits(0)
+            .stdout,
+        healthy
+    );
 
     faults_of_nodes(&cluster);
     faults_of_workloads(&cluster);
@@ -142,23 +292,46 @@ prod-nyc1  healthy  2/2    3/3   v1.14.1  v1.36.2     {applied} current  active,
     assert_eq!(cluster.workspace.run("status --timeout 2m").stdout, healthy);
 
     let latest = [cluster.commit(), cluster.commit()][1].clone();
-    assert_reported(&cluster, &format!("! Revision: Flux has applied {applied}, which is 2 commits behind {latest:.7}"));
+    assert_reported(
+        &cluster,
+        &format!("! Revision: Flux has applied {applied}, which is 2 commits behind {latest:.7}"),
+    );
     let json = cluster.workspace.run("status -o json").json();
     assert_eq!(
-        (&json["clusters"][0]["state"], &json["clusters"][0]["revision"]["commitsBehind"]),
+        (
+            &json["clusters"][0]["state"],
+            &json["clusters"][0]["revision"]["commitsBehind"]
+        ),
         (&json!("warning"), &json!(2))
     );
 
     // Without a public issuer, `smoke` gets the name and the CA from the cluster.
     let services = Services::start("lb.example.net", "nyc1");
-    cluster.workspace.add_cluster(NAME, &[("TLS_ISSUER", "cluster-ca")]);
+    cluster
+        .workspace
+        .add_cluster(NAME, &[("TLS_ISSUER", "cluster-ca")]);
     let smoke = format!("smoke {NAME} --connect-to 127.0.0.1:{}", services.port());
-    cluster.workspace.run(&smoke).exits(2).says("the gateway has no certificate yet");
-    cluster.put_secret("envoy-gateway-system/public-tls", &[("ca.crt", services.ca_certificate())]);
-    cluster.workspace.run(&smoke).exits(1).says(&format!("not valid for name \"{PUBLIC_NAME}\""));
+    cluster
+        .workspace
+        .run(&smoke)
+        .exits(2)
+        .says("the gateway has no certificate yet");
+    cluster.put_secret(
+        "envoy-gateway-system/public-tls",
+        &[("ca.crt", services.ca_certificate())],
+    );
+    cluster
+        .workspace
+        .run(&smoke)
+        .exits(1)
+        .says(&format!("not valid for name \"{PUBLIC_NAME}\""));
     let address = json!({ "data": { "DNS_RECORD": "lb", "DNS_ZONE": "example.net" } });
     cluster.put(kinds::CONFIG_MAP, "flux-system/cluster-address", address);
-    cluster.workspace.run(&smoke).exits(0).says("trusted by the cluster's issuer");
+    cluster
+        .workspace
+        .run(&smoke)
+        .exits(0)
+        .says("trusted by the cluster's issuer");
 
     // The API server answers, and then hangs in every request for objects.
     let frozen = cluster.without_etcd(|| cluster.workspace.run("status --timeout 10s"));

@@ -24,16 +24,36 @@ fn unpack(cluster: &Cluster, file: &str) -> BTreeMap<String, String> {
         entry.read_to_string(&mut text).unwrap();
         (path.split_once('/').unwrap().1.to_owned(), text)
     };
-    archive.entries().unwrap().map(Result::unwrap).map(read).collect()
+    archive
+        .entries()
+        .unwrap()
+        .map(Result::unwrap)
+        .map(read)
+        .collect()
 }
 
 fn plant(cluster: &Cluster) {
     let key = "-----BEGIN PRIVATE KEY-----\nplanted0KeyLine0AAAA\n-----END PRIVATE KEY-----\n";
-    cluster.put_secret("inferadb/control-email", &[("host", "planted \"mail\" & more"), ("tls.key", key)]);
-    cluster.put_secret("flux-system/slack", &[("a", "planted-in-another-namespace\n")]);
-    let copy = json!({ "kubectl.kubernetes.io/last-applied-configuration": "planted-earlier-value" });
-    cluster.put(kinds::SECRET, "inferadb/applied", json!({ "metadata": { "annotations": copy }, "stringData": { "a": "abc" } }));
-    cluster.put(kinds::CONFIG_MAP, "inferadb/mistake", json!({ "data": { "anything": "planted-in-a-config-map" } }));
+    cluster.put_secret(
+        "inferadb/control-email",
+        &[("host", "planted \"mail\" & more"), ("tls.key", key)],
+    );
+    cluster.put_secret(
+        "flux-system/slack",
+        &[("a", "planted-in-another-namespace\n")],
+    );
+    let copy =
+        json!({ "kubectl.kubernetes.io/last-applied-configuration": "planted-earlier-value" });
+    cluster.put(
+        kinds::SECRET,
+        "inferadb/applied",
+        json!({ "metadata": { "annotations": copy }, "stringData": { "a": "abc" } }),
+    );
+    cluster.put(
+        kinds::CONFIG_MAP,
+        "inferadb/mistake",
+        json!({ "data": { "anything": "planted-in-a-config-map" } }),
+    );
     let container = json!({
         "env": [{ "name": "SMTP_PASSWORD", "value": "planted-variable" }, { "name": "HOST", "value": "planted \"mail\" & more" }],
         "args": ["--token", "planted-argument", "--url=https://me:planted-userinfo@example.com"],
@@ -52,17 +72,27 @@ fn plant(cluster: &Cluster) {
 
     cluster.add_pod("control-1", "control", "i-0a", &json!({}));
     let restarted = json!([{ "name": "control", "state": { "running": {} }, "lastState": { "terminated": { "exitCode": 1 } } }]);
-    cluster.set_status(kinds::POD, "inferadb/control-1", &json!({ "containerStatuses": restarted }));
+    cluster.set_status(
+        kinds::POD,
+        "inferadb/control-1",
+        &json!({ "containerStatuses": restarted }),
+    );
     let log = [
         "listening on 9090".to_owned(),
         json!({ "config": "planted \"mail\" & more", "session_id": "planted-session" }).to_string(),
         "GET /?h=planted%20%22mail%22%20%26%20more".to_owned(),
         "authorization: Bearer planted-bearer".to_owned(),
-        format!("encoded {}", STANDARD.encode("planted-in-another-namespace")),
+        format!(
+            "encoded {}",
+            STANDARD.encode("planted-in-another-namespace")
+        ),
         "bad line planted0KeyLine0AAAA".to_owned(),
     ];
     cluster.set_log("inferadb/control-1/control", &log.join("\n"));
-    cluster.set_log("inferadb/control-1/control.previous", &format!("panic\n{}", key.replace("Line", "Other")));
+    cluster.set_log(
+        "inferadb/control-1/control.previous",
+        &format!("panic\n{}", key.replace("Line", "Other")),
+    );
 }
 
 #[test]
@@ -70,17 +100,36 @@ fn plant(cluster: &Cluster) {
 fn has_states_events_and_logs_but_no_secret() {
     let cluster = Cluster::start();
     plant(&cluster);
-    let run = cluster.workspace.run(&format!("support-bundle {NAME} --file a.tar.gz")).exits(0).hides(&[PLANTED]);
+    let run = cluster
+        .workspace
+        .run(&format!("support-bundle {NAME} --file a.tar.gz"))
+        .exits(0)
+        .hides(&[PLANTED]);
     run.says("Wrote a.tar.gz, with ").says(" and 3 logs.");
     let files = unpack(&cluster, "a.tar.gz");
-    for (name, text) in files.iter().chain([(&"arguments".to_owned(), &cluster.workspace.read("provider/calls"))]) {
-        assert!(!text.contains(PLANTED) && !text.contains(&STANDARD.encode(PLANTED)[..8]), "{name}: {text}");
+    for (name, text) in files.iter().chain([(
+        &"arguments".to_owned(),
+        &cluster.workspace.read("provider/calls"),
+    )]) {
+        assert!(
+            !text.contains(PLANTED) && !text.contains(&STANDARD.encode(PLANTED)[..8]),
+            "{name}: {text}"
+        );
     }
     for (name, text) in [
         ("status.json", "bad: [redacted]"),
-        ("events.txt", "Warning Pod inferadb/control-1 Failed: cannot use [redacted]\n"),
-        ("logs/inferadb/control-1/control.log", "listening on 9090\n{\"config\":\"[redacted]\""),
-        ("logs/inferadb/control-1/control.previous.log", "panic\n[redacted]"),
+        (
+            "events.txt",
+            "Warning Pod inferadb/control-1 Failed: cannot use [redacted]\n",
+        ),
+        (
+            "logs/inferadb/control-1/control.log",
+            "listening on 9090\n{\"config\":\"[redacted]\"",
+        ),
+        (
+            "logs/inferadb/control-1/control.previous.log",
+            "panic\n[redacted]",
+        ),
         ("objects/secrets.json", "\"tls.key\""),
         ("objects/configmaps.json", "\"DATABASE_ROLE\": \"active\""),
         ("objects/deployments.json", "\"SMTP_PASSWORD\""),
@@ -88,15 +137,32 @@ fn has_states_events_and_logs_but_no_secret() {
     ] {
         assert!(files[name].contains(text), "{name}: {}", files[name]);
     }
-    cluster.workspace.run(&format!("support-bundle {NAME} --file a.tar.gz")).exits(2).says("`a.tar.gz` exists");
+    cluster
+        .workspace
+        .run(&format!("support-bundle {NAME} --file a.tar.gz"))
+        .exits(2)
+        .says("`a.tar.gz` exists");
 
     // A log that cannot be read is named.
     cluster.add_pod("silent", "a", "i-0b", &json!({}));
-    let json = cluster.workspace.run(&format!("support-bundle {NAME} --output json")).exits(1).json();
-    assert!(unpack(&cluster, json["file"].as_str().unwrap())["missing.txt"].starts_with("logs/inferadb/silent/a.log: "));
+    let json = cluster
+        .workspace
+        .run(&format!("support-bundle {NAME} --output json"))
+        .exits(1)
+        .json();
+    assert!(
+        unpack(&cluster, json["file"].as_str().unwrap())["missing.txt"]
+            .starts_with("logs/inferadb/silent/a.log: ")
+    );
 
     // Without the Secrets, nothing is written.
     let before = cluster.workspace.shell("ls -A");
-    cluster.without_etcd(|| cluster.workspace.run(&format!("support-bundle {NAME} --timeout 2s --file b"))).exits(3);
+    cluster
+        .without_etcd(|| {
+            cluster
+                .workspace
+                .run(&format!("support-bundle {NAME} --timeout 2s --file b"))
+        })
+        .exits(3);
     assert_eq!(cluster.workspace.shell("ls -A"), before);
 }

@@ -1,5 +1,5 @@
-//! The rule of `diff`: if one file of a fleet changes, and with it an input or the result of Flux, the report is not silent. Set
-//! `SEED` to generate other fleets.
+//! The rule of `diff`: if one file of a fleet changes, and with it an input or the result of Flux,
+//! the report is not silent. Set `SEED` to generate other fleets.
 
 mod generate;
 
@@ -20,7 +20,12 @@ fn accounts_for_each_file_of_a_fleet() {
     let files = generate::fleet(&mut random, &repo);
     let diff = || repo.run(&["diff", "HEAD", "--exit-code", "--output", "markdown"]);
     let unchanged = diff();
-    assert!(unchanged.code == 0 && unchanged.out.contains("No changes"), "{}{}", unchanged.out, unchanged.err);
+    assert!(
+        unchanged.code == 0 && unchanged.out.contains("No changes"),
+        "{}{}",
+        unchanged.out,
+        unchanged.err
+    );
     for (path, effect) in files {
         let text = std::fs::read_to_string(repo.path().join(&path)).unwrap();
         repo.write(&path, &text.replace(VALUE, "after"));
@@ -47,7 +52,11 @@ fn accounts_for_each_file_of_a_fleet() {
             _ => {}
         }
         if mutation != "none" {
-            assert_eq!(diff().out.contains("No changes"), effect == Effect::Unrelated, "{path}, {mutation}, seed {seed}");
+            assert_eq!(
+                diff().out.contains("No changes"),
+                effect == Effect::Unrelated,
+                "{path}, {mutation}, seed {seed}"
+            );
         }
         repo.write(&path, &text);
     }
@@ -67,10 +76,18 @@ fn reports_whatever_changes_the_result_of_flux() {
         ask("flux-oracle", &cases.iter().map(job).collect::<Vec<_>>())
     };
     let before = flux();
-    let listed = std::process::Command::new("git").arg("ls-files").current_dir(repo.path()).output().unwrap().stdout;
+    let listed = std::process::Command::new("git")
+        .arg("ls-files")
+        .current_dir(repo.path())
+        .output()
+        .unwrap()
+        .stdout;
     let listed = String::from_utf8(listed).unwrap();
     for case in &cases {
-        let files: Vec<&str> = listed.lines().filter(|file| file.starts_with(&format!("{}/", case.name))).collect();
+        let files: Vec<&str> = listed
+            .lines()
+            .filter(|file| file.starts_with(&format!("{}/", case.name)))
+            .collect();
         let file = random.choose(&files);
         let text = std::fs::read_to_string(repo.path().join(file)).unwrap();
         let mut lines: Vec<String> = text.lines().map(|line| format!("{line}\n")).collect();
@@ -82,15 +99,29 @@ fn reports_whatever_changes_the_result_of_flux() {
         }
         repo.write(file, &lines.concat());
     }
-    let report: Value = serde_json::from_str(&repo.run(&["diff", "HEAD", "--output", "json"]).out).unwrap();
+    let report: Value =
+        serde_json::from_str(&repo.run(&["diff", "HEAD", "--output", "json"]).out).unwrap();
     let list = |name: &str| report["clusters"][0][name].as_array().unwrap().iter();
-    let appliers = list("objects").map(|one| &one["details"]).chain(list("notCompared").map(|one| &one["subject"]));
+    let appliers = list("objects")
+        .map(|one| &one["details"])
+        .chain(list("notCompared").map(|one| &one["subject"]));
     // Cases can contain the same objects, which notes are about.
-    let words: Vec<&str> = appliers.chain(list("notes")).flat_map(|text| text.as_str().unwrap().split([' ', ',', ';'])).collect();
+    let words: Vec<&str> = appliers
+        .chain(list("notes"))
+        .flat_map(|text| text.as_str().unwrap().split([' ', ',', ';']))
+        .collect();
     let mut different = 0;
-    for ((case, old), new) in cases.iter().zip(before).zip(flux()).filter(|((_, old), new)| old["objects"] != new["objects"]) {
+    for ((case, old), new) in cases
+        .iter()
+        .zip(before)
+        .zip(flux())
+        .filter(|((_, old), new)| old["objects"] != new["objects"])
+    {
         let id = format!("flux-system/{}", case.name);
-        assert!(words.contains(&id.as_str()), "{id}, seed {seed}:\n{old}\n{new}");
+        assert!(
+            words.contains(&id.as_str()),
+            "{id}, seed {seed}:\n{old}\n{new}"
+        );
         different += 1;
     }
     assert!(different >= 5, "only {different} results differ");

@@ -23,29 +23,54 @@ pub(crate) struct Cluster {
 impl Cluster {
     fn parse(build: &Value) -> Self {
         let kustomizations = || items(&build["kustomizations"]);
-        let mut objects: Vec<Value> = kustomizations().flat_map(|one| items(&one["objects"])).cloned().collect();
-        let namespaces = objects.iter().filter(|object| object["kind"] == "Namespace");
-        let own_namespaces = namespaces.map(|namespace| text(&namespace["metadata"]["name"]).to_owned()).collect();
+        let mut objects: Vec<Value> = kustomizations()
+            .flat_map(|one| items(&one["objects"]))
+            .cloned()
+            .collect();
+        let namespaces = objects
+            .iter()
+            .filter(|object| object["kind"] == "Namespace");
+        let own_namespaces = namespaces
+            .map(|namespace| text(&namespace["metadata"]["name"]).to_owned())
+            .collect();
 
-        let (rendered, not_rendered): (Vec<_>, Vec<_>) =
-            kustomizations().flat_map(|one| items(&one["releases"])).partition(|release| release["objects"].is_array());
-        objects.extend(rendered.iter().flat_map(|release| items(&release["objects"])).cloned());
+        let (rendered, not_rendered): (Vec<_>, Vec<_>) = kustomizations()
+            .flat_map(|one| items(&one["releases"]))
+            .partition(|release| release["objects"].is_array());
+        objects.extend(
+            rendered
+                .iter()
+                .flat_map(|release| items(&release["objects"]))
+                .cloned(),
+        );
 
-        let mut cluster = Cluster { name: text(&build["name"]).to_owned(), objects, own_namespaces, pods: Vec::new() };
-        let releases: Vec<_> =
-            not_rendered.iter().map(|one| cluster.object("HelmRelease", text(&one["namespace"]), text(&one["name"]))).collect();
+        let mut cluster = Cluster {
+            name: text(&build["name"]).to_owned(),
+            objects,
+            own_namespaces,
+            pods: Vec::new(),
+        };
+        let releases: Vec<_> = not_rendered
+            .iter()
+            .map(|one| cluster.object("HelmRelease", text(&one["namespace"]), text(&one["name"])))
+            .collect();
         cluster.pods = workloads::find(&cluster, &releases);
         cluster
     }
 
     pub(crate) fn of_kind(&self, kind: &str) -> Vec<&Value> {
-        self.objects.iter().filter(|object| object["kind"] == kind).collect()
+        self.objects
+            .iter()
+            .filter(|object| object["kind"] == kind)
+            .collect()
     }
 
     /// The namespace is empty for a cluster-scoped object.
     pub(crate) fn object(&self, kind: &str, namespace: &str, name: &str) -> &Value {
-        let is_match =
-            |object: &&Value| text(&object["metadata"]["namespace"]) == namespace && object["metadata"]["name"] == name;
+        let is_match = |object: &&Value| {
+            text(&object["metadata"]["namespace"]) == namespace
+                && object["metadata"]["name"] == name
+        };
         let found = self.of_kind(kind).into_iter().find(is_match);
         found.unwrap_or_else(|| panic!("{} has no {kind} {namespace}/{name}", self.name))
     }
@@ -57,8 +82,12 @@ impl Cluster {
     /// Returns the CIDR blocks that policies name. Each is an endpoint of its own.
     pub(crate) fn cidr_blocks(&self) -> BTreeSet<&str> {
         let policies = self.objects.iter().filter(|object| is_policy(object));
-        let values = policies.flat_map(|policy| values_of(policy, &["cidr", "except", "fromCIDR", "toCIDR"]));
-        values.flat_map(|value| items(value).chain([value])).filter_map(Value::as_str).collect()
+        let values = policies
+            .flat_map(|policy| values_of(policy, &["cidr", "except", "fromCIDR", "toCIDR"]));
+        values
+            .flat_map(|value| items(value).chain([value]))
+            .filter_map(Value::as_str)
+            .collect()
     }
 }
 
@@ -67,16 +96,30 @@ fn is_policy(object: &Value) -> bool {
 }
 
 pub(crate) fn policies(cluster: &Cluster) -> Vec<Value> {
-    cluster.objects.iter().filter(|object| is_policy(object)).cloned().collect()
+    cluster
+        .objects
+        .iter()
+        .filter(|object| is_policy(object))
+        .cloned()
+        .collect()
 }
 
 /// Returns the values of all fields with one of the names, at any depth.
 pub(crate) fn values_of<'v>(value: &'v Value, names: &[&str]) -> Vec<&'v Value> {
     match value {
-        Value::Array(list) => list.iter().flat_map(|item| values_of(item, names)).collect(),
+        Value::Array(list) => list
+            .iter()
+            .flat_map(|item| values_of(item, names))
+            .collect(),
         Value::Object(fields) => fields
             .iter()
-            .flat_map(|(name, field)| if names.contains(&name.as_str()) { vec![field] } else { values_of(field, names) })
+            .flat_map(|(name, field)| {
+                if names.contains(&name.as_str()) {
+                    vec![field]
+                } else {
+                    values_of(field, names)
+                }
+            })
             .collect(),
         _ => Vec::new(),
     }
@@ -84,7 +127,12 @@ pub(crate) fn values_of<'v>(value: &'v Value, names: &[&str]) -> Vec<&'v Value> 
 
 pub(crate) fn all() -> &'static [Cluster] {
     static CLUSTERS: OnceLock<Vec<Cluster>> = OnceLock::new();
-    CLUSTERS.get_or_init(|| build_on_every_cloud(&["--releases", "auto"]).iter().map(Cluster::parse).collect())
+    CLUSTERS.get_or_init(|| {
+        build_on_every_cloud(&["--releases", "auto"])
+            .iter()
+            .map(Cluster::parse)
+            .collect()
+    })
 }
 
 pub(crate) fn named(name: &str) -> &'static Cluster {

@@ -1,8 +1,8 @@
-//! Evaluates the network policies of all clusters with Cilium's policy engine, and compares the result with
-//! docs/network-access.md.
+//! Evaluates the network policies of all clusters with Cilium's policy engine, and compares the
+//! result with docs/network-access.md.
 //!
-//! `workloads` and `operators` find the pods, `table` reads the page, and `essentials` has the connections that a cluster cannot
-//! be repaired without.
+//! `workloads` and `operators` find the pods, `table` reads the page, and `essentials` has the
+//! connections that a cluster cannot be repaired without.
 
 mod cluster;
 mod essentials;
@@ -34,24 +34,37 @@ fn text(value: &Value) -> &str {
 fn policies_allow_exactly_what_the_table_lists() {
     let table = &Table::read();
     let differences: Vec<String> = std::thread::scope(|scope| {
-        let compare = |cluster| scope.spawn(move || table.compare(cluster, &cluster::policies(cluster)));
+        let compare =
+            |cluster| scope.spawn(move || table.compare(cluster, &cluster::policies(cluster)));
         let threads: Vec<_> = cluster::all().iter().map(compare).collect();
-        threads.into_iter().flat_map(|thread| thread.join().unwrap()).collect()
+        threads
+            .into_iter()
+            .flat_map(|thread| thread.join().unwrap())
+            .collect()
     });
-    assert!(differences.is_empty(), "Correct the policies or docs/network-access.md:\n{}", differences.join("\n"));
+    assert!(
+        differences.is_empty(),
+        "Correct the policies or docs/network-access.md:\n{}",
+        differences.join("\n")
+    );
 }
 
 #[test]
 #[ignore = "needs kustomize, helm, charts and network-oracle"]
 fn the_table_names_only_workloads_that_exist() {
-    assert_eq!(Table::read().unused_names(cluster::all()), Vec::<String>::new());
+    assert_eq!(
+        Table::read().unused_names(cluster::all()),
+        Vec::<String>::new()
+    );
 }
 
 #[test]
 #[ignore = "needs kustomize, helm, charts and network-oracle"]
 fn the_page_lists_the_workloads_of_charts_that_are_not_rendered() {
     let stand_ins = cluster::all().iter().flat_map(|cluster| &cluster.pods);
-    let actual: BTreeSet<_> = stand_ins.filter_map(|pod| Some((pod.stands_in_for.clone()?, pod.id()))).collect();
+    let actual: BTreeSet<_> = stand_ins
+        .filter_map(|pod| Some((pod.stands_in_for.clone()?, pod.id())))
+        .collect();
     assert_eq!(table::not_checked(), actual);
 }
 
@@ -64,21 +77,46 @@ fn no_policy_can_open_the_metadata_service() {
             "apiVersion": "cilium.io/v2", "kind": "CiliumClusterwideNetworkPolicy", "metadata": {"name": "allow-everything"},
             "spec": {"endpointSelector": {}, "egress": [{"toEntities": ["all"]}, {"toCIDR": [METADATA_SERVICE]}]},
         }));
-        let (on_host, pods): (Vec<_>, Vec<_>) = cluster.pods.iter().partition(|pod| pod.uses_host_network);
-        assert!(on_host.iter().all(|pod| pod.namespace == "kube-system"), "{}", cluster.name);
-        let targets = [(METADATA_SERVICE, 80), (METADATA_SERVICE, 443), ("world", 80)];
-        let connections: Vec<_> =
-            pods.iter().flat_map(|pod| targets.map(|(to, port)| Connection::new(&pod.id(), to, Port::Tcp(port)))).collect();
+        let (on_host, pods): (Vec<_>, Vec<_>) =
+            cluster.pods.iter().partition(|pod| pod.uses_host_network);
+        assert!(
+            on_host.iter().all(|pod| pod.namespace == "kube-system"),
+            "{}",
+            cluster.name
+        );
+        let targets = [
+            (METADATA_SERVICE, 80),
+            (METADATA_SERVICE, 443),
+            ("world", 80),
+        ];
+        let connections: Vec<_> = pods
+            .iter()
+            .flat_map(|pod| {
+                targets.map(|(to, port)| Connection::new(&pod.id(), to, Port::Tcp(port)))
+            })
+            .collect();
         let denied = oracle::denied(cluster, &policies, &connections);
         for connection in &connections {
-            assert_eq!(denied.contains(&connection), connection.to == METADATA_SERVICE, "{}: {connection}", cluster.name);
+            assert_eq!(
+                denied.contains(&connection),
+                connection.to == METADATA_SERVICE,
+                "{}: {connection}",
+                cluster.name
+            );
         }
     }
 }
 
-fn change_policy(cluster: &Cluster, namespace: &str, name: &str, change: impl Fn(&mut Value)) -> Vec<Value> {
+fn change_policy(
+    cluster: &Cluster,
+    namespace: &str,
+    name: &str,
+    change: impl Fn(&mut Value),
+) -> Vec<Value> {
     let mut policies = cluster::policies(cluster);
-    let is_match = |policy: &&mut Value| policy["metadata"]["namespace"] == namespace && policy["metadata"]["name"] == name;
+    let is_match = |policy: &&mut Value| {
+        policy["metadata"]["namespace"] == namespace && policy["metadata"]["name"] == name
+    };
     change(policies.iter_mut().find(is_match).unwrap());
     policies
 }
@@ -89,16 +127,29 @@ fn a_removed_rule_and_a_widened_rule_are_noticed() {
     let table = Table::read();
     let cluster = cluster::named("dev-local");
 
-    let removed = change_policy(cluster, "envoy-gateway-system", "valkey", |policy| policy["spec"]["ingress"] = json!([]));
-    let expected =
-        "dev-local: denied, but in the table: envoy-gateway-system/envoy-ratelimit -> envoy-gateway-system/valkey: 6379";
+    let removed = change_policy(cluster, "envoy-gateway-system", "valkey", |policy| {
+        policy["spec"]["ingress"] = json!([])
+    });
+    let expected = "dev-local: denied, but in the table: envoy-gateway-system/envoy-ratelimit -> \
+                    envoy-gateway-system/valkey: 6379";
     assert_eq!(table.compare(cluster, &removed), [expected]);
 
     let widened = change_policy(cluster, "cert-manager", "allow-webhook", |policy| {
-        policy["spec"]["ingress"][0]["fromEntities"].as_array_mut().unwrap().push(json!("world"));
+        policy["spec"]["ingress"][0]["fromEntities"]
+            .as_array_mut()
+            .unwrap()
+            .push(json!("world"));
     });
-    let line = |from| format!("dev-local: allowed, but not in the table: {from} -> cert-manager/cert-manager-webhook: 10250");
-    assert_eq!(table.compare(cluster, &widened), ["10.5.255.250/32", METADATA_SERVICE, "world"].map(line));
+    let line = |from| {
+        format!(
+            "dev-local: allowed, but not in the table: {from} -> \
+             cert-manager/cert-manager-webhook: 10250"
+        )
+    };
+    assert_eq!(
+        table.compare(cluster, &widened),
+        ["10.5.255.250/32", METADATA_SERVICE, "world"].map(line)
+    );
 }
 
 /// Otherwise, the results of network-oracle would not apply to our clusters.

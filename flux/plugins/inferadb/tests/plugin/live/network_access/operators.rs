@@ -1,4 +1,5 @@
-//! The pods that operators create from custom resources. Each function names the source of its labels and ports.
+//! The pods that operators create from custom resources. Each function names the source of its
+//! labels and ports.
 
 use serde_json::{Value, json};
 
@@ -14,12 +15,20 @@ pub(crate) fn pods(cluster: &Cluster) -> Vec<Pod> {
         let spec = &object["spec"];
         match text(&object["kind"]) {
             "Canary" => pods.push(primary(cluster, namespace, spec)),
-            "ConfigMap" if name == "envoy-gateway-config" => pods.extend(rate_limiter(namespace, object)),
+            "ConfigMap" if name == "envoy-gateway-config" => {
+                pods.extend(rate_limiter(namespace, object))
+            }
             "Connector" => pods.push(connector(cluster, name, spec)),
-            "FluxInstance" => pods.extend(items(&spec["components"]).map(|name| flux_controller(namespace, text(name)))),
+            "FluxInstance" => pods.extend(
+                items(&spec["components"]).map(|name| flux_controller(namespace, text(name))),
+            ),
             "FoundationDBCluster" => pods.push(foundationdb(namespace, name, spec)),
             "Gateway" => pods.push(envoy_proxy(namespace, name)),
-            "Service" => pods.extend(tailscale_proxy(namespace, name, &object["metadata"]["annotations"])),
+            "Service" => pods.extend(tailscale_proxy(
+                namespace,
+                name,
+                &object["metadata"]["annotations"],
+            )),
             _ => {}
         }
     }
@@ -56,11 +65,16 @@ fn foundationdb(namespace: &str, name: &str, spec: &Value) -> Pod {
         classes == ["general"] && spec["labels"].is_null(),
         "{name}: only one pod template and the default labels are supported"
     );
-    Pod::new(namespace, name, &spec["processes"]["general"]["podTemplate"])
-        .with_labels(&json!({"foundationdb.org/fdb-cluster-name": name}))
+    Pod::new(
+        namespace,
+        name,
+        &spec["processes"]["general"]["podTemplate"],
+    )
+    .with_labels(&json!({"foundationdb.org/fdb-cluster-name": name}))
 }
 
-/// envoyproxy/gateway, internal/infrastructure/kubernetes/proxy. All our Gateways are in the controller's namespace.
+/// envoyproxy/gateway, internal/infrastructure/kubernetes/proxy. All our Gateways are in the
+/// controller's namespace.
 fn envoy_proxy(namespace: &str, gateway: &str) -> Pod {
     Pod::new(namespace, &format!("envoy-{gateway}"), &Value::Null)
         .with_labels(&json!({
@@ -77,7 +91,8 @@ fn envoy_proxy(namespace: &str, gateway: &str) -> Pod {
 
 /// envoyproxy/gateway, internal/infrastructure/kubernetes/ratelimit
 fn rate_limiter(namespace: &str, config_map: &Value) -> Option<Pod> {
-    let config: Value = serde_saphyr::from_str(text(&config_map["data"]["envoy-gateway.yaml"])).unwrap();
+    let config: Value =
+        serde_saphyr::from_str(text(&config_map["data"]["envoy-gateway.yaml"])).unwrap();
     config.get("rateLimit")?;
     let labels = json!({
         "app.kubernetes.io/component": "ratelimit",
@@ -85,14 +100,22 @@ fn rate_limiter(namespace: &str, config_map: &Value) -> Option<Pod> {
         "app.kubernetes.io/name": "envoy-ratelimit",
     });
     let pod = Pod::new(namespace, "envoy-ratelimit", &Value::Null).with_labels(&labels);
-    Some(pod.with_ports(&json!({"grpc": 8081, "metrics": 19001})).with_probe(8080))
+    Some(
+        pod.with_ports(&json!({"grpc": 8081, "metrics": 19001}))
+            .with_probe(8080),
+    )
 }
 
-/// fluxcd/flagger, pkg/canary/util.go. The release's `selectorLabels` says which label gets the suffix.
+/// fluxcd/flagger, pkg/canary/util.go. The release's `selectorLabels` says which label gets the
+/// suffix.
 fn primary(cluster: &Cluster, namespace: &str, spec: &Value) -> Pod {
-    let label = text(&cluster.object("HelmRelease", "flagger-system", "flagger")["spec"]["values"]["selectorLabels"]);
+    let label = text(
+        &cluster.object("HelmRelease", "flagger-system", "flagger")["spec"]["values"]["selectorLabels"],
+    );
     let target = &spec["targetRef"];
-    let mut pod = from_workload(cluster.object(text(&target["kind"]), namespace, text(&target["name"]))).unwrap();
+    let mut pod =
+        from_workload(cluster.object(text(&target["kind"]), namespace, text(&target["name"])))
+            .unwrap();
     pod.name.push_str("-primary");
     pod.labels[label] = format!("{}-primary", pod.labels[label].as_str().unwrap()).into();
     pod
@@ -100,7 +123,9 @@ fn primary(cluster: &Cluster, namespace: &str, spec: &Value) -> Pod {
 
 /// tailscale/tailscale, cmd/k8s-operator/connector.go and sts.go
 fn connector(cluster: &Cluster, name: &str, spec: &Value) -> Pod {
-    let class = spec["proxyClass"].as_str().map_or(&Value::Null, |class| cluster.object("ProxyClass", "", class));
+    let class = spec["proxyClass"].as_str().map_or(&Value::Null, |class| {
+        cluster.object("ProxyClass", "", class)
+    });
     Pod::new("tailscale", &format!("connector-{name}"), &Value::Null)
         .with_labels(&class["spec"]["statefulSet"]["pod"]["labels"])
         .with_labels(&json!({
@@ -112,11 +137,15 @@ fn connector(cluster: &Cluster, name: &str, spec: &Value) -> Pod {
 
 /// tailscale/tailscale, cmd/k8s-operator/svc.go
 fn tailscale_proxy(namespace: &str, name: &str, annotations: &Value) -> Option<Pod> {
-    annotations.get("tailscale.com/expose").or_else(|| annotations.get("tailscale.com/tailnet-fqdn"))?;
-    Some(Pod::new("tailscale", &format!("proxy-{name}"), &Value::Null).with_labels(&json!({
-        "tailscale.com/managed": "true",
-        "tailscale.com/parent-resource": name,
-        "tailscale.com/parent-resource-ns": namespace,
-        "tailscale.com/parent-resource-type": "svc",
-    })))
+    annotations
+        .get("tailscale.com/expose")
+        .or_else(|| annotations.get("tailscale.com/tailnet-fqdn"))?;
+    Some(
+        Pod::new("tailscale", &format!("proxy-{name}"), &Value::Null).with_labels(&json!({
+            "tailscale.com/managed": "true",
+            "tailscale.com/parent-resource": name,
+            "tailscale.com/parent-resource-ns": namespace,
+            "tailscale.com/parent-resource-type": "svc",
+        })),
+    )
 }

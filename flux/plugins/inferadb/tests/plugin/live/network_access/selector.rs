@@ -5,7 +5,11 @@ use serde_json::Value;
 use super::{items, text};
 
 pub(crate) fn has_labels(labels: &Value, required: &Value) -> bool {
-    required.as_object().into_iter().flatten().all(|(key, value)| labels[key] == *value)
+    required
+        .as_object()
+        .into_iter()
+        .flatten()
+        .all(|(key, value)| labels[key] == *value)
 }
 
 pub(crate) fn matches(selector: &Value, labels: &Value) -> bool {

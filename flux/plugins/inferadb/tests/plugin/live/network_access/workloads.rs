@@ -9,7 +9,14 @@ use super::cluster::{Cluster, values_of};
 use super::{items, operators, text};
 
 /// Namespaces that Kubernetes and flux-operator create, and one that somebody creates by hand.
-const OTHER_NAMESPACES: [&str; 6] = ["default", "flux-system", "kube-node-lease", "kube-public", "kube-system", "unknown"];
+const OTHER_NAMESPACES: [&str; 6] = [
+    "default",
+    "flux-system",
+    "kube-node-lease",
+    "kube-public",
+    "kube-system",
+    "unknown",
+];
 
 #[derive(Clone)]
 pub(crate) struct Pod {
@@ -31,14 +38,21 @@ impl Pod {
     pub(crate) fn new(namespace: &str, name: &str, template: &Value) -> Self {
         let spec = &template["spec"];
         let containers = || items(&spec["containers"]).chain(items(&spec["initContainers"]));
-        let probes = containers().flat_map(|one| values_of(one, &["livenessProbe", "readinessProbe", "startupProbe"]));
+        let probes = containers()
+            .flat_map(|one| values_of(one, &["livenessProbe", "readinessProbe", "startupProbe"]));
         Pod {
             namespace: namespace.to_owned(),
             name: name.to_owned(),
             labels: template["metadata"]["labels"].clone(),
             service_account: text(&spec["serviceAccountName"]).to_owned(),
-            ports: items(&spec["containers"]).flat_map(|container| items(&container["ports"])).cloned().collect(),
-            probe_ports: probes.flat_map(|probe| values_of(probe, &["port"])).cloned().collect(),
+            ports: items(&spec["containers"])
+                .flat_map(|container| items(&container["ports"]))
+                .cloned()
+                .collect(),
+            probe_ports: probes
+                .flat_map(|probe| values_of(probe, &["port"]))
+                .cloned()
+                .collect(),
             uses_host_network: spec["hostNetwork"] == true,
             stands_in_for: None,
         }
@@ -54,7 +68,8 @@ impl Pod {
     /// Adds TCP ports, from a map of names to numbers.
     pub(crate) fn with_ports(mut self, ports: &Value) -> Self {
         let ports = ports.as_object().into_iter().flatten();
-        self.ports.extend(ports.map(|(name, number)| json!({"name": name, "containerPort": number})));
+        self.ports
+            .extend(ports.map(|(name, number)| json!({"name": name, "containerPort": number})));
         self
     }
 
@@ -69,8 +84,11 @@ impl Pod {
 
     /// Returns the number of a port that is given by name or by number.
     pub(crate) fn port(&self, port: &Value) -> Option<u16> {
-        let named = || self.ports.iter().find(|one| one["name"] == *port)?["containerPort"].as_u64();
-        port.as_u64().or_else(named).map(|number| u16::try_from(number).unwrap())
+        let named =
+            || self.ports.iter().find(|one| one["name"] == *port)?["containerPort"].as_u64();
+        port.as_u64()
+            .or_else(named)
+            .map(|number| u16::try_from(number).unwrap())
     }
 }
 
@@ -80,38 +98,62 @@ pub(crate) fn find(cluster: &Cluster, not_rendered: &[&Value]) -> Vec<Pod> {
     pods.extend(operators::pods(cluster));
 
     // A pod without labels shows what a namespace allows by default.
-    let namespaces = cluster.of_kind("Namespace").into_iter().map(|namespace| text(&namespace["metadata"]["name"]));
+    let namespaces = cluster
+        .of_kind("Namespace")
+        .into_iter()
+        .map(|namespace| text(&namespace["metadata"]["name"]));
     let namespaces: BTreeSet<&str> = namespaces.chain(OTHER_NAMESPACES).collect();
-    pods.extend(namespaces.iter().map(|namespace| Pod::new(namespace, "other", &Value::Null)));
+    pods.extend(
+        namespaces
+            .iter()
+            .map(|namespace| Pod::new(namespace, "other", &Value::Null)),
+    );
     pods
 }
 
 pub(crate) fn from_workload(object: &Value) -> Option<Pod> {
     let template = match text(&object["kind"]) {
         "Pod" => object,
-        "DaemonSet" | "Deployment" | "Job" | "ReplicaSet" | "StatefulSet" => &object["spec"]["template"],
+        "DaemonSet" | "Deployment" | "Job" | "ReplicaSet" | "StatefulSet" => {
+            &object["spec"]["template"]
+        }
         "CronJob" => &object["spec"]["jobTemplate"]["spec"]["template"],
         _ => return None,
     };
-    Some(Pod::new(text(&object["metadata"]["namespace"]), text(&object["metadata"]["name"]), template))
+    Some(Pod::new(
+        text(&object["metadata"]["namespace"]),
+        text(&object["metadata"]["name"]),
+        template,
+    ))
 }
 
 fn stand_ins(release: &Value) -> Vec<Pod> {
     let file = "flux/plugins/inferadb/tests/plugin/live/network_access/stand_ins.yaml";
-    let all: Value = serde_saphyr::from_str(&std::fs::read_to_string(repository().join(file)).unwrap()).unwrap();
+    let all: Value =
+        serde_saphyr::from_str(&std::fs::read_to_string(repository().join(file)).unwrap()).unwrap();
     let namespace = text(&release["metadata"]["namespace"]);
     let name = text(&release["metadata"]["name"]);
     let Some(workloads) = all[name].as_object() else {
         panic!(
-            "The chart of HelmRelease {name} is not rendered. Add it to acceptance-tests/tools/charts, or its workloads to {file}."
+            "The chart of HelmRelease {name} is not rendered. Add it to \
+             acceptance-tests/tools/charts, or its workloads to {file}."
         );
     };
-    let is_enabled =
-        |pod: &Value| pod["if"].as_str().is_none_or(|path| release["spec"]["values"].pointer(path) == Some(&json!(true)));
+    let is_enabled = |pod: &Value| {
+        pod["if"]
+            .as_str()
+            .is_none_or(|path| release["spec"]["values"].pointer(path) == Some(&json!(true)))
+    };
     let stand_in = |(workload, pod): (&String, &Value)| Pod {
         stands_in_for: Some(name.to_owned()),
         uses_host_network: release["spec"]["values"]["hostNetwork"] == true,
-        ..Pod::new(namespace, workload, &Value::Null).with_labels(&pod["labels"]).with_ports(&pod["ports"])
+        ..Pod::new(namespace, workload, &Value::Null)
+            .with_labels(&pod["labels"])
+            .with_ports(&pod["ports"])
     };
-    workloads.iter().filter(|(_, pod)| is_enabled(pod)).map(stand_in).collect()
+    workloads
+        .iter()
+        .filter(|(_, pod)| is_enabled(pod))
+        .map(stand_in)
+        .collect()
 }

@@ -1,17 +1,29 @@
-//! Generates namespaces, workloads and policies from few names, so that they often match each other.
+//! Generates namespaces, workloads and policies from few names, so that they often match each
+//! other.
 
 use serde_json::{Value, json};
 use test_support::random::Random;
 
 pub(crate) const NAMESPACES: [&str; 3] = ["a", "b", "c"];
 pub(crate) const SERVICE_ACCOUNT: &str = "io.cilium.k8s.policy.serviceaccount";
-/// The name of each peer outside of the cluster, and an address that is in none of the smaller blocks.
-pub(crate) const ADDRESSES: [(&str, &str); 4] =
-    [("internet", "203.0.113.1"), ("10.0.0.0/8", "10.9.0.1"), ("10.1.0.0/16", "10.1.9.1"), ("10.1.2.0/24", "10.1.2.1")];
+/// The name of each peer outside of the cluster, and an address that is in none of the smaller
+/// blocks.
+pub(crate) const ADDRESSES: [(&str, &str); 4] = [
+    ("internet", "203.0.113.1"),
+    ("10.0.0.0/8", "10.9.0.1"),
+    ("10.1.0.0/16", "10.1.9.1"),
+    ("10.1.2.0/24", "10.1.2.1"),
+];
 /// Each contains the next.
 const BLOCKS: [&str; 4] = ["0.0.0.0/0", "10.0.0.0/8", "10.1.0.0/16", "10.1.2.0/24"];
 /// Cilium ignores the last one.
-const POD_KEYS: [&str; 5] = ["app", "app", "tier", "app.kubernetes.io/name", "kubernetes.io/role"];
+const POD_KEYS: [&str; 5] = [
+    "app",
+    "app",
+    "tier",
+    "app.kubernetes.io/name",
+    "kubernetes.io/role",
+];
 const VALUES: [&str; 2] = ["x", "y"];
 
 #[derive(Clone)]
@@ -33,7 +45,12 @@ impl State {
                 "spec": {"template": {"metadata": {"labels": pod["labels"]}, "spec": spec}},
             })
         });
-        self.objects.iter().cloned().chain(deployments).map(|object| format!("---\n{object}\n")).collect()
+        self.objects
+            .iter()
+            .cloned()
+            .chain(deployments)
+            .map(|object| format!("---\n{object}\n"))
+            .collect()
     }
 }
 
@@ -42,7 +59,11 @@ pub(crate) fn change(random: &mut Random) -> [State; 2] {
     let before = state(random);
     let other = state(random);
     let mut after = before.clone();
-    let pairs = after.objects.iter_mut().zip(other.objects).chain(after.pods.iter_mut().zip(other.pods));
+    let pairs = after
+        .objects
+        .iter_mut()
+        .zip(other.objects)
+        .chain(after.pods.iter_mut().zip(other.pods));
     for (object, replacement) in pairs {
         if random.below(3) == 0 {
             *object = replacement;
@@ -56,17 +77,29 @@ pub(crate) fn change(random: &mut Random) -> [State; 2] {
 }
 
 fn state(random: &mut Random) -> State {
-    let namespace =
-        |name| json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": labels(random, &["team"])}});
+    let namespace = |name| json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": labels(random, &["team"])}});
     let mut objects = NAMESPACES.map(namespace).to_vec();
     // Makes each block a peer of its own.
     let spec = json!({"endpointSelector": {"matchLabels": {"app": "blocks"}}, "egress": [{"toCIDR": BLOCKS}]});
     objects.push(json!({"apiVersion": "cilium.io/v2", "kind": "CiliumNetworkPolicy", "metadata": {"name": "blocks", "namespace": "a"}, "spec": spec}));
-    objects.extend((0..6).map(|index| if random.below(3) == 0 { Value::Null } else { policy(random, index) }));
-    State { objects, pods: (0..5).map(|index| pod(random, index)).collect() }
+    objects.extend((0..6).map(|index| {
+        if random.below(3) == 0 {
+            Value::Null
+        } else {
+            policy(random, index)
+        }
+    }));
+    State {
+        objects,
+        pods: (0..5).map(|index| pod(random, index)).collect(),
+    }
 }
 
-fn some(random: &mut Random, counts: &[usize], mut item: impl FnMut(&mut Random) -> Value) -> Value {
+fn some(
+    random: &mut Random,
+    counts: &[usize],
+    mut item: impl FnMut(&mut Random) -> Value,
+) -> Value {
     (0..random.choose(counts)).map(|_| item(random)).collect()
 }
 
@@ -96,8 +129,12 @@ fn selector(random: &mut Random, keys: &[&str], prefixes: &[&str]) -> Value {
     for _ in 0..random.choose(&[0, 1, 1, 2]) {
         let name = random.choose(keys);
         let key = format!("{}{name}", random.choose(prefixes));
-        let values: &[&str] =
-            if name.ends_with("metadata.name") || name.ends_with("pod.namespace") { &NAMESPACES } else { &VALUES };
+        let values: &[&str] = if name.ends_with("metadata.name") || name.ends_with("pod.namespace")
+        {
+            &NAMESPACES
+        } else {
+            &VALUES
+        };
         // All pods have a service account, but that of a stand-in is not known.
         match random.below(if name == SERVICE_ACCOUNT { 5 } else { 7 }) {
             0..=2 => {
@@ -122,12 +159,17 @@ fn selector(random: &mut Random, keys: &[&str], prefixes: &[&str]) -> Value {
 
 fn block(random: &mut Random) -> Value {
     let index = random.below(BLOCKS.len());
-    let except: Vec<&str> = BLOCKS.into_iter().skip(index + 1).filter(|_| random.below(3) == 0).collect();
+    let except: Vec<&str> = BLOCKS
+        .into_iter()
+        .skip(index + 1)
+        .filter(|_| random.below(3) == 0)
+        .collect();
     json!({"cidr": BLOCKS[index], "except": except})
 }
 
 fn policy(random: &mut Random, index: usize) -> Value {
-    let mut policy = json!({"apiVersion": "cilium.io/v2", "metadata": {"name": format!("p{index}")}});
+    let mut policy =
+        json!({"apiVersion": "cilium.io/v2", "metadata": {"name": format!("p{index}")}});
     let kind = random.choose(&[
         "NetworkPolicy",
         "NetworkPolicy",
@@ -143,8 +185,13 @@ fn policy(random: &mut Random, index: usize) -> Value {
         policy["apiVersion"] = json!("networking.k8s.io/v1");
         policy["spec"] = kubernetes_spec(random);
     } else {
-        for key in random.choose::<&[&str]>(&[&["spec"], &["spec"], &["specs"], &["spec", "specs"]]) {
-            policy[*key] = if *key == "spec" { cilium_spec(random) } else { some(random, &[1, 2], cilium_spec) };
+        for key in random.choose::<&[&str]>(&[&["spec"], &["spec"], &["specs"], &["spec", "specs"]])
+        {
+            policy[*key] = if *key == "spec" {
+                cilium_spec(random)
+            } else {
+                some(random, &[1, 2], cilium_spec)
+            };
         }
     }
     policy
@@ -194,7 +241,11 @@ fn cilium_selector(random: &mut Random) -> Value {
         "io.cilium.k8s.namespace.labels.team",
         "io.cilium.k8s.namespace.labels.kubernetes.io/metadata.name",
     ];
-    selector(random, &[POD_KEYS.as_slice(), own.as_slice()].concat(), &["", "k8s:", "any:"])
+    selector(
+        random,
+        &[POD_KEYS.as_slice(), own.as_slice()].concat(),
+        &["", "k8s:", "any:"],
+    )
 }
 
 fn cilium_spec(random: &mut Random) -> Value {
@@ -221,14 +272,31 @@ fn cilium_spec(random: &mut Random) -> Value {
 
 fn cilium_rule(random: &mut Random, prefix: &str) -> Value {
     const COUNTS: [usize; 6] = [0, 1, 1, 1, 2, 2];
-    let entities = ["all", "cluster", "world", "host", "remote-node", "kube-apiserver", "none"];
+    let entities = [
+        "all",
+        "cluster",
+        "world",
+        "host",
+        "remote-node",
+        "kube-apiserver",
+        "none",
+    ];
     let reserved = ["reserved:host", "reserved:world", "reserved:remote-node"];
     let peers = match random.below(10) {
         0 => None,
         1..=3 => Some(("Endpoints", some(random, &COUNTS, cilium_selector))),
-        4 => Some(("Endpoints", json!([{"matchLabels": {random.choose(&reserved): ""}}]))),
-        5..=7 => Some(("Entities", some(random, &COUNTS, |random| json!(random.choose(&entities))))),
-        8 => Some(("CIDR", some(random, &COUNTS, |random| json!(random.choose(&BLOCKS))))),
+        4 => Some((
+            "Endpoints",
+            json!([{"matchLabels": {random.choose(&reserved): ""}}]),
+        )),
+        5..=7 => Some((
+            "Entities",
+            some(random, &COUNTS, |random| json!(random.choose(&entities))),
+        )),
+        8 => Some((
+            "CIDR",
+            some(random, &COUNTS, |random| json!(random.choose(&BLOCKS))),
+        )),
         _ => Some(("CIDRSet", some(random, &COUNTS, block))),
     };
     let mut rule = json!({});
@@ -236,7 +304,11 @@ fn cilium_rule(random: &mut Random, prefix: &str) -> Value {
         rule[format!("{prefix}{field}")] = peers;
     }
     if random.below(3) > 0 {
-        rule["toPorts"] = some(random, &COUNTS, |random| json!({"ports": some(random, &COUNTS, cilium_port)}));
+        rule["toPorts"] = some(
+            random,
+            &COUNTS,
+            |random| json!({"ports": some(random, &COUNTS, cilium_port)}),
+        );
     }
     rule
 }

@@ -14,9 +14,11 @@ pub(crate) struct Cluster {
 impl Cluster {
     /// Returns the Pod Security configuration of the cluster's environment.
     pub(crate) fn pod_security(&self) -> Value {
+        let settings = self.objects.iter().find(|one| {
+            one["kind"] == "ConfigMap" && one["metadata"]["name"] == "cluster-settings"
+        });
         let settings =
-            self.objects.iter().find(|one| one["kind"] == "ConfigMap" && one["metadata"]["name"] == "cluster-settings");
-        let settings = settings.unwrap_or_else(|| panic!("{} has no ConfigMap cluster-settings", self.name));
+            settings.unwrap_or_else(|| panic!("{} has no ConfigMap cluster-settings", self.name));
         pod_security::admission_configuration(settings["data"]["ENVIRONMENT"].as_str().unwrap())
     }
 }
@@ -25,9 +27,17 @@ impl Cluster {
 pub(crate) fn all() -> Vec<Cluster> {
     let built = build_on_every_cloud(&["--releases", "never"]);
     let list = |value: &Value| value.as_array().unwrap().clone();
-    let objects = |cluster: &Value| list(&cluster["kustomizations"]).iter().flat_map(|one| list(&one["objects"])).collect();
+    let objects = |cluster: &Value| {
+        list(&cluster["kustomizations"])
+            .iter()
+            .flat_map(|one| list(&one["objects"]))
+            .collect()
+    };
     built
         .iter()
-        .map(|cluster| Cluster { name: cluster["name"].as_str().unwrap().to_owned(), objects: objects(cluster) })
+        .map(|cluster| Cluster {
+            name: cluster["name"].as_str().unwrap().to_owned(),
+            objects: objects(cluster),
+        })
         .collect()
 }

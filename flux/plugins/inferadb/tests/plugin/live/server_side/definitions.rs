@@ -1,4 +1,5 @@
-//! Installs CustomResourceDefinitions once for all API servers, since this takes longer than all tests.
+//! Installs CustomResourceDefinitions once for all API servers, since this takes longer than all
+//! tests.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -12,8 +13,13 @@ use super::server::ApiServer;
 
 /// Returns the preferred version of a component in `versions.yaml`.
 pub(crate) fn preferred(component: &str) -> String {
-    let versions: Value = serde_saphyr::from_str(&fs::read_to_string(repository().join("versions.yaml")).unwrap()).unwrap();
-    versions[component]["preferred"].as_str().unwrap().to_owned()
+    let versions: Value =
+        serde_saphyr::from_str(&fs::read_to_string(repository().join("versions.yaml")).unwrap())
+            .unwrap();
+    versions[component]["preferred"]
+        .as_str()
+        .unwrap()
+        .to_owned()
 }
 
 /// The data of an etcd that contains the definitions.
@@ -28,18 +34,25 @@ impl Definitions {
 
     /// Installs the definitions, unless an earlier test has installed the same ones.
     pub(crate) fn installed() -> Self {
-        let envoy_gateway = charts().join(format!("gateway-helm-{}/charts/crds/crds/generated", preferred("envoy_gateway")));
+        let envoy_gateway = charts().join(format!(
+            "gateway-helm-{}/charts/crds/crds/generated",
+            preferred("envoy_gateway")
+        ));
         let folders = [schemas().join("crd-manifests"), envoy_gateway];
         let data = Path::new(env!("CARGO_TARGET_TMPDIR")).join("etcd-with-definitions");
-        cached(&data, &[&folders[..], &["etcd", "kube-apiserver"].map(program)].concat(), |etcd| {
-            let admission = json!({"apiVersion": "apiserver.config.k8s.io/v1", "kind": "AdmissionConfiguration"});
-            let server = ApiServer::start(&admission, &Definitions::none());
-            for folder in &folders {
-                server.apply_folder(folder);
-            }
-            wait_until_served(&server.api);
-            copy(&server.stop().path().join("etcd"), etcd);
-        });
+        cached(
+            &data,
+            &[&folders[..], &["etcd", "kube-apiserver"].map(program)].concat(),
+            |etcd| {
+                let admission = json!({"apiVersion": "apiserver.config.k8s.io/v1", "kind": "AdmissionConfiguration"});
+                let server = ApiServer::start(&admission, &Definitions::none());
+                for folder in &folders {
+                    server.apply_folder(folder);
+                }
+                wait_until_served(&server.api);
+                copy(&server.stop().path().join("etcd"), etcd);
+            },
+        );
         Definitions { etcd: Some(data) }
     }
 
@@ -55,18 +68,40 @@ impl Definitions {
 pub(crate) fn wait_until_served(api: &Api) {
     wait_until("all definitions are served", || {
         let response = api.get("/apis/apiextensions.k8s.io/v1/customresourcedefinitions");
-        let definitions = response.body["items"].as_array().ok_or_else(|| response.message())?;
-        definitions.iter().filter(|one| !is_served(api, one)).map(|one| one["metadata"]["name"].to_string()).try_for_each(Err)
+        let definitions = response.body["items"]
+            .as_array()
+            .ok_or_else(|| response.message())?;
+        definitions
+            .iter()
+            .filter(|one| !is_served(api, one))
+            .map(|one| one["metadata"]["name"].to_string())
+            .try_for_each(Err)
     });
 }
 
 fn is_served(api: &Api, definition: &Value) -> bool {
     let is_true = |one: &Value| one["type"] == "Established" && one["status"] == "True";
-    let established = definition["status"]["conditions"].as_array().is_some_and(|all| all.iter().any(is_true));
+    let established = definition["status"]["conditions"]
+        .as_array()
+        .is_some_and(|all| all.iter().any(is_true));
     let spec = &definition["spec"];
-    let versions = spec["versions"].as_array().into_iter().flatten().filter(|version| version["served"] == true);
-    let mut versions = versions.filter_map(|version| Some(format!("{}/{}", spec["group"].as_str()?, version["name"].as_str()?)));
-    established && versions.all(|version| api.resource(&version, spec["names"]["kind"].as_str().unwrap_or_default()).is_some())
+    let versions = spec["versions"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .filter(|version| version["served"] == true);
+    let mut versions = versions.filter_map(|version| {
+        Some(format!(
+            "{}/{}",
+            spec["group"].as_str()?,
+            version["name"].as_str()?
+        ))
+    });
+    established
+        && versions.all(|version| {
+            api.resource(&version, spec["names"]["kind"].as_str().unwrap_or_default())
+                .is_some()
+        })
 }
 
 fn copy(from: &Path, to: &Path) {

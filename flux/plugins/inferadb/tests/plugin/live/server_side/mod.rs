@@ -1,6 +1,7 @@
-//! Applies all objects of all clusters to a real API server, in a server-side dry run. The server has the same
-//! CustomResourceDefinitions and admission settings as our clusters. It also gets a pod for each pod template, since Pod Security
-//! only rejects pods. There are no controllers, nodes and webhooks.
+//! Applies all objects of all clusters to a real API server, in a server-side dry run. The server
+//! has the same CustomResourceDefinitions and admission settings as our clusters. It also gets a
+//! pod for each pod template, since Pod Security only rejects pods. There are no controllers, nodes
+//! and webhooks.
 
 mod api;
 mod cluster;

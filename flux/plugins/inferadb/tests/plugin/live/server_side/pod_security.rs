@@ -6,18 +6,38 @@ use test_support::repository;
 /// Returns the defaults of Talos with the patches of an environment in `terraform/environments`.
 pub(crate) fn admission_configuration(environment: &str) -> Value {
     let mut configuration = talos_defaults();
-    let main = repository().join("terraform/environments").join(environment).join("main.tf");
-    let main = std::fs::read_to_string(&main).unwrap_or_else(|error| panic!("{}: {error}", main.display()));
+    let main = repository()
+        .join("terraform/environments")
+        .join(environment)
+        .join("main.tf");
+    let main = std::fs::read_to_string(&main)
+        .unwrap_or_else(|error| panic!("{}: {error}", main.display()));
     let main = main.replace("local.region_values[", "var.regions[");
-    let main = main.replace("${local.environment}", environment).replace("${var.regions[each.key].talos_patches}", "since-v1.14");
-    let patches: Vec<&str> = main.lines().filter_map(|line| line.trim().strip_prefix("file(\"${local.patches}/")).collect();
-    assert!(!patches.is_empty(), "{environment}: no patches in its main.tf");
+    let main = main
+        .replace("${local.environment}", environment)
+        .replace("${var.regions[each.key].talos_patches}", "since-v1.14");
+    let patches: Vec<&str> = main
+        .lines()
+        .filter_map(|line| line.trim().strip_prefix("file(\"${local.patches}/"))
+        .collect();
+    assert!(
+        !patches.is_empty(),
+        "{environment}: no patches in its main.tf"
+    );
     for patch in patches {
-        let file = repository().join("terraform/talos/patches").join(patch.trim_end_matches("\"),"));
-        let text = std::fs::read_to_string(&file).unwrap_or_else(|error| panic!("{}: {error}", file.display()));
+        let file = repository()
+            .join("terraform/talos/patches")
+            .join(patch.trim_end_matches("\"),"));
+        let text = std::fs::read_to_string(&file)
+            .unwrap_or_else(|error| panic!("{}: {error}", file.display()));
         for document in serde_saphyr::from_multiple::<Value>(&text).unwrap() {
             if document["kind"] == "KubeAdmissionControlConfig" {
-                assert_eq!(document["name"], "PodSecurity", "{}: unexpected plugin", file.display());
+                assert_eq!(
+                    document["name"],
+                    "PodSecurity",
+                    "{}: unexpected plugin",
+                    file.display()
+                );
                 merge(&mut configuration, &document["configuration"]);
             }
         }
@@ -53,8 +73,12 @@ fn merge(into: &mut Value, patch: &Value) {
         }
         (Value::Array(into), Value::Array(patch)) => into.extend(patch.iter().cloned()),
         (into, patch) => {
-            let same = into.is_null() || std::mem::discriminant(&*into) == std::mem::discriminant(patch);
-            assert!(same, "a patch cannot change the type of a value: {patch} over {into}");
+            let same =
+                into.is_null() || std::mem::discriminant(&*into) == std::mem::discriminant(patch);
+            assert!(
+                same,
+                "a patch cannot change the type of a value: {patch} over {into}"
+            );
             *into = patch.clone();
         }
     }

@@ -4,7 +4,10 @@ use serde_json::{Value, json};
 
 /// Returns a pod for an object with a pod template.
 pub(crate) fn pod(object: &Value) -> Option<Value> {
-    let group = object["apiVersion"].as_str()?.split_once('/').map_or("", |(group, _)| group);
+    let group = object["apiVersion"]
+        .as_str()?
+        .split_once('/')
+        .map_or("", |(group, _)| group);
     let template = match (group, object["kind"].as_str()?) {
         ("apps", "Deployment" | "StatefulSet" | "DaemonSet" | "ReplicaSet")
         | ("batch", "Job")
@@ -23,10 +26,13 @@ pub(crate) fn pod(object: &Value) -> Option<Value> {
     }
     let mut spec = template["spec"].clone();
     // Pods of a StatefulSet have a volume for each claim template.
-    for claim in object["spec"]["volumeClaimTemplates"].as_array().into_iter().flatten() {
+    for claim in object["spec"]["volumeClaimTemplates"]
+        .as_array()
+        .into_iter()
+        .flatten()
+    {
         let name = claim["metadata"]["name"].as_str()?;
-        let volume =
-            json!({"name": name, "persistentVolumeClaim": {"claimName": format!("{name}-{}-0", owner["name"].as_str()?)}});
+        let volume = json!({"name": name, "persistentVolumeClaim": {"claimName": format!("{name}-{}-0", owner["name"].as_str()?)}});
         if spec["volumes"].is_null() {
             spec["volumes"] = json!([]);
         }

@@ -27,13 +27,26 @@ impl ApiServer {
         let socket = path("socket");
         definitions.copy_to(&path("etcd"));
         fs::write(path("admission.json"), admission.to_string()).unwrap();
-        fs::write(path("tokens.csv"), format!("{token},admin,admin,system:masters\n")).unwrap();
+        fs::write(
+            path("tokens.csv"),
+            format!("{token},admin,admin,system:masters\n"),
+        )
+        .unwrap();
         let text = |name: &str| path(name).to_str().unwrap().to_owned();
-        let options = [("admission-control-config-file", text("admission.json")), ("token-auth-file", text("tokens.csv"))];
-        let options = options.each_ref().map(|(option, value)| (*option, value.as_str()));
+        let options = [
+            ("admission-control-config-file", text("admission.json")),
+            ("token-auth-file", text("tokens.csv")),
+        ];
+        let options = options
+            .each_ref()
+            .map(|(option, value)| (*option, value.as_str()));
         let mut server = test_support::api_server::ApiServer::start(folder, &options);
 
-        fs::write(server.folder().join("kubeconfig"), kubeconfig(&server.url(), &token).to_string()).unwrap();
+        fs::write(
+            server.folder().join("kubeconfig"),
+            kubeconfig(&server.url(), &token).to_string(),
+        )
+        .unwrap();
         // The proxy authenticates requests.
         let mut proxy = kubectl(server.folder());
         proxy.arg("proxy").arg("--unix-socket").arg(&socket);
@@ -47,8 +60,17 @@ impl ApiServer {
     /// Applies all manifests of a folder.
     pub(crate) fn apply_folder(&self, folder: &Path) {
         let mut kubectl = kubectl(self.server.folder());
-        let output = kubectl.args(["apply", "--server-side", "--recursive", "-f"]).arg(folder).output().unwrap();
-        assert!(output.status.success(), "{}: {}", folder.display(), String::from_utf8_lossy(&output.stderr));
+        let output = kubectl
+            .args(["apply", "--server-side", "--recursive", "-f"])
+            .arg(folder)
+            .output()
+            .unwrap();
+        assert!(
+            output.status.success(),
+            "{}: {}",
+            folder.display(),
+            String::from_utf8_lossy(&output.stderr)
+        );
     }
 
     /// Stops the server, and returns the folder with its data.
@@ -70,8 +92,13 @@ fn kubectl(folder: &Path) -> Command {
 
 fn token() -> String {
     let mut bytes = [0; 16];
-    File::open("/dev/urandom").unwrap().read_exact(&mut bytes).unwrap();
-    bytes.iter().fold(String::new(), |token, byte| format!("{token}{byte:02x}"))
+    File::open("/dev/urandom")
+        .unwrap()
+        .read_exact(&mut bytes)
+        .unwrap();
+    bytes
+        .iter()
+        .fold(String::new(), |token, byte| format!("{token}{byte:02x}"))
 }
 
 fn kubeconfig(server: &str, token: &str) -> Value {

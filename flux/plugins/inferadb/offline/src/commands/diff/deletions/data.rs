@@ -25,7 +25,8 @@ const CERTAIN: [&str; 14] = [
     "ObjectBucketClaim.objectbucket.io",
 ];
 
-/// Kinds whose data goes or stays depending on their settings, their operator's or their cloud's. `*` is any kind of a group.
+/// Kinds whose data goes or stays depending on their settings, their operator's or their cloud's.
+/// `*` is any kind of a group.
 const POSSIBLE: [&str; 48] = [
     "*.apps.foundationdb.org",
     "Database.postgresql.cnpg.io",
@@ -81,8 +82,8 @@ const POSSIBLE: [&str; 48] = [
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum DataLoss {
     None,
-    /// Depends on other objects: Kubernetes keeps the claims of a StatefulSet by default, and a Helm release can contain
-    /// anything.
+    /// Depends on other objects: Kubernetes keeps the claims of a StatefulSet by default, and a
+    /// Helm release can contain anything.
     Possible,
     Certain,
 }
@@ -91,9 +92,12 @@ pub(super) enum DataLoss {
 pub(in crate::commands::diff) struct DataKinds(Vec<String>);
 
 impl DataKinds {
-    /// Reads the settings of both revisions, so that a change cannot hide its own warning. Only the new ones must be valid.
+    /// Reads the settings of both revisions, so that a change cannot hide its own warning. Only the
+    /// new ones must be valid.
     pub(in crate::commands::diff) fn read(old: &Tree, new: &Tree) -> Result<Self> {
-        Ok(DataKinds([read_kinds(old).unwrap_or_default(), read_kinds(new)?].concat()))
+        Ok(DataKinds(
+            [read_kinds(old).unwrap_or_default(), read_kinds(new)?].concat(),
+        ))
     }
 
     pub(super) fn loss(&self, object: &Object) -> DataLoss {
@@ -103,9 +107,13 @@ impl DataKinds {
         };
         let spec = &object.0["spec"];
         match (object.group(), object.kind()) {
-            _ if CERTAIN.into_iter().any(is) || self.0.iter().any(|name| is(name)) => DataLoss::Certain,
+            _ if CERTAIN.into_iter().any(is) || self.0.iter().any(|name| is(name)) => {
+                DataLoss::Certain
+            }
             ("apps", "StatefulSet") if deletes_claims(object, "whenDeleted") => DataLoss::Certain,
-            (FLUX_KUSTOMIZE_GROUP, "Kustomization") if prunes_when_deleted(spec) => DataLoss::Possible,
+            (FLUX_KUSTOMIZE_GROUP, "Kustomization") if prunes_when_deleted(spec) => {
+                DataLoss::Possible
+            }
             ("apps", "StatefulSet") | (FLUX_OPERATOR_GROUP, "ResourceSet") => DataLoss::Possible,
             _ if object.is_helm_release() && spec["suspend"] != true => DataLoss::Possible,
             _ if POSSIBLE.into_iter().any(is) => DataLoss::Possible,
@@ -115,25 +123,34 @@ impl DataKinds {
 }
 
 fn read_kinds(tree: &Tree) -> Result<Vec<String>> {
-    const EXPECTED: &str = "`data-kinds` must be a list of `KIND.GROUP`, such as `[Database.example.com]`";
+    const EXPECTED: &str =
+        "`data-kinds` must be a list of `KIND.GROUP`, such as `[Database.example.com]`";
     let settings = settings_file::read(tree)?;
-    let Some(list) = settings.at(&["data-kinds"]) else { return Ok(Vec::new()) };
+    let Some(list) = settings.at(&["data-kinds"]) else {
+        return Ok(Vec::new());
+    };
     if !matches!(list.kind, Kind::List(_) | Kind::Null) {
         return Err(settings_file::invalid(list.line, EXPECTED));
     }
     let is_name = |name: &&str| !name.split('.').any(str::is_empty) && !name.contains(['/', ' ']);
-    let names =
-        list.items().iter().map(|item| item.text().filter(is_name).ok_or_else(|| settings_file::invalid(item.line, EXPECTED)));
+    let names = list.items().iter().map(|item| {
+        item.text()
+            .filter(is_name)
+            .ok_or_else(|| settings_file::invalid(item.line, EXPECTED))
+    });
     names.map(|name| name.map(str::to_owned)).collect()
 }
 
 /// Whether an update removes pods of a StatefulSet together with their claims.
 pub(super) fn loses_claims(old: &Object, new: &Object) -> bool {
     let replicas = |object: &Object| object.0["spec"]["replicas"].as_u64().unwrap_or(1);
-    new.is("apps", "StatefulSet") && deletes_claims(new, "whenScaled") && replicas(new) < replicas(old)
+    new.is("apps", "StatefulSet")
+        && deletes_claims(new, "whenScaled")
+        && replicas(new) < replicas(old)
 }
 
 fn deletes_claims(set: &Object, when: &str) -> bool {
     let spec = &set.0["spec"];
-    spec["persistentVolumeClaimRetentionPolicy"][when] == "Delete" && spec["volumeClaimTemplates"][0].is_object()
+    spec["persistentVolumeClaimRetentionPolicy"][when] == "Delete"
+        && spec["volumeClaimTemplates"][0].is_object()
 }

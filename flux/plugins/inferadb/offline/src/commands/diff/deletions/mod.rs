@@ -1,7 +1,8 @@
 //! Predicts what Flux deletes, and which data goes with it.
 //!
-//! Flux deletes an object that is no longer applied (`pruning`), the objects of a Helm release that it installs again
-//! (`reinstalls`), and an object whose update is rejected, with `force`. A deleted object takes others with it (`contents`).
+//! Flux deletes an object that is no longer applied (`pruning`), the objects of a Helm release that
+//! it installs again (`reinstalls`), and an object whose update is rejected, with `force`. A
+//! deleted object takes others with it (`contents`).
 
 mod contents;
 mod data;
@@ -47,68 +48,118 @@ impl Deletions<'_> {
         })
     }
 
-    /// For an object that has another applier now. Flux labels an object with its Kustomization, and a Kustomization only prunes
-    /// objects with its own label. So the object survives if the new one applies it first.
+    /// For an object that has another applier now. Flux labels an object with its Kustomization,
+    /// and a Kustomization only prunes objects with its own label. So the object survives if the
+    /// new one applies it first.
     pub(super) fn of_move(&self, old: AppliedObject<'_>, new: AppliedObject<'_>) -> Verdict {
         let from = old.applier.id();
         let loss = self.data.loss(old.object);
         Verdict::from(match fate(old, self.before, self.after) {
             Fate::OrphanedWithApplier => ChangeKind::Conflicting(from),
             Fate::Deleted
-                if reinstalls::is_same_release(old.applier, new.applier) && !self.after.appliers.contains_key(&from) =>
+                if reinstalls::is_same_release(old.applier, new.applier)
+                    && !self.after.appliers.contains_key(&from) =>
             {
                 return self.recreation(old, format!("deleting {from} uninstalls the release"));
             }
-            Fate::Deleted if loss != DataLoss::None => match pruning::reconciled_first(old.applier, new.applier, self.after) {
-                Some(first) if first != from => ChangeKind::Moved(from),
-                Some(_) if loss == DataLoss::Certain => ChangeKind::MovedWithDataLoss(from),
-                Some(_) => ChangeKind::MovedAfterDeletion(from),
-                None => ChangeKind::MovedAtRisk(from),
-            },
+            Fate::Deleted if loss != DataLoss::None => {
+                match pruning::reconciled_first(old.applier, new.applier, self.after) {
+                    Some(first) if first != from => ChangeKind::Moved(from),
+                    Some(_) if loss == DataLoss::Certain => ChangeKind::MovedWithDataLoss(from),
+                    Some(_) => ChangeKind::MovedAfterDeletion(from),
+                    None => ChangeKind::MovedAtRisk(from),
+                }
+            }
             _ => ChangeKind::Moved(from),
         })
     }
 
     /// For an object whose update the API server rejects.
-    pub(super) fn of_rejection(&self, old: AppliedObject<'_>, new: AppliedObject<'_>, rejection: &str) -> Verdict {
+    pub(super) fn of_rejection(
+        &self,
+        old: AppliedObject<'_>,
+        new: AppliedObject<'_>,
+        rejection: &str,
+    ) -> Verdict {
         if is_forced(old, new) {
-            return self.recreation(old, format!("{rejection}, so force deletes the object and creates it again"));
+            return self.recreation(
+                old,
+                format!("{rejection}, so force deletes the object and creates it again"),
+            );
         }
-        let consequence =
-            if new.applier.is_release() { "the upgrade fails" } else { "Flux stops applying its other objects too" };
-        Verdict { kind: ChangeKind::Rejected, cause: Some(format!("{rejection}, so {consequence}")) }
+        let consequence = if new.applier.is_release() {
+            "the upgrade fails"
+        } else {
+            "Flux stops applying its other objects too"
+        };
+        Verdict {
+            kind: ChangeKind::Rejected,
+            cause: Some(format!("{rejection}, so {consequence}")),
+        }
     }
 
     /// For an update that the API server accepts. Returns nothing if it deletes nothing.
-    pub(super) fn of_update(&self, old: AppliedObject<'_>, new: AppliedObject<'_>) -> Option<Verdict> {
+    pub(super) fn of_update(
+        &self,
+        old: AppliedObject<'_>,
+        new: AppliedObject<'_>,
+    ) -> Option<Verdict> {
         if new.object.is_helm_release() {
-            let cause = reinstalls::changed_target((self.before, old.object), (self.after, new.object))?;
+            let cause =
+                reinstalls::changed_target((self.before, old.object), (self.after, new.object))?;
             let cause = format!("Flux uninstalls the release, because its {cause} changes");
-            return Some(Verdict { kind: ChangeKind::Reinstalled, cause: Some(cause) });
+            return Some(Verdict {
+                kind: ChangeKind::Reinstalled,
+                cause: Some(cause),
+            });
         }
-        if new.applier.is_release() && old.object != new.object && reinstalls::is_replaced_hook(new.object, "upgrade") {
-            return Some(self.recreation(old, "Helm replaces this hook in each upgrade".to_owned()));
+        if new.applier.is_release()
+            && old.object != new.object
+            && reinstalls::is_replaced_hook(new.object, "upgrade")
+        {
+            return Some(
+                self.recreation(old, "Helm replaces this hook in each upgrade".to_owned()),
+            );
         }
         data::loses_claims(old.object, new.object).then(|| Verdict {
             kind: ChangeKind::ScaledDownWithDataLoss,
-            cause: Some("whenScaled is Delete, so Kubernetes deletes the claims of the removed pods".to_owned()),
+            cause: Some(
+                "whenScaled is Delete, so Kubernetes deletes the claims of the removed pods"
+                    .to_owned(),
+            ),
         })
     }
 
     /// Adds what follows from other verdicts.
     pub(super) fn add_consequences(&self, verdicts: &mut Verdicts) {
-        let rejected = verdicts.iter().filter(|(_, verdict)| verdict.kind == ChangeKind::Rejected);
+        let rejected = verdicts
+            .iter()
+            .filter(|(_, verdict)| verdict.kind == ChangeKind::Rejected);
         let appliers = rejected.filter_map(|(key, _)| Some(self.after.objects.get(key)?.applier));
         let releases = appliers.filter(|applier| reinstalls::uninstalls_after_failure(applier));
-        for key in releases.map(|release| self.after.key_of(release)).collect::<Vec<_>>() {
-            let cause = "the API server rejects the upgrade, and the remediation strategy is uninstall".to_owned();
-            verdicts.insert(key, Verdict { kind: ChangeKind::Reinstalled, cause: Some(cause) });
+        for key in releases
+            .map(|release| self.after.key_of(release))
+            .collect::<Vec<_>>()
+        {
+            let cause =
+                "the API server rejects the upgrade, and the remediation strategy is uninstall"
+                    .to_owned();
+            verdicts.insert(
+                key,
+                Verdict {
+                    kind: ChangeKind::Reinstalled,
+                    cause: Some(cause),
+                },
+            );
         }
         contents::add(self, verdicts);
     }
 
     fn recreation(&self, old: AppliedObject<'_>, cause: String) -> Verdict {
-        Verdict { kind: self.deletion(old, ChangeKind::Recreated), cause: Some(cause) }
+        Verdict {
+            kind: self.deletion(old, ChangeKind::Recreated),
+            cause: Some(cause),
+        }
     }
 
     fn deletion(&self, old: AppliedObject<'_>, without_data: ChangeKind) -> ChangeKind {
@@ -126,23 +177,30 @@ pub(super) fn is_updated(old: AppliedObject<'_>, new: AppliedObject<'_>) -> bool
         return hook_events(new.object).is_none();
     }
     let is_ignored = |one: AppliedObject<'_>| {
-        one.object.has_flux_setting("ssa", "ignore") || one.object.has_flux_setting("reconcile", "disabled")
+        one.object.has_flux_setting("ssa", "ignore")
+            || one.object.has_flux_setting("reconcile", "disabled")
     };
     !is_ignored(old) && !is_ignored(new) && !new.object.has_flux_setting("ssa", "ifnotpresent")
 }
 
-/// Whether an object is deleted and created again if its update is rejected (`shouldForceApply` in `fluxcd/pkg/ssa`). The setting
-/// of the existing object counts too, and disabling pruning does not prevent it. Helm's `force` only replaces, which is rejected
-/// in the same way.
+/// Whether an object is deleted and created again if its update is rejected (`shouldForceApply` in
+/// `fluxcd/pkg/ssa`). The setting of the existing object counts too, and disabling pruning does not
+/// prevent it. Helm's `force` only replaces, which is rejected in the same way.
 fn is_forced(old: AppliedObject<'_>, new: AppliedObject<'_>) -> bool {
     const OPERATOR: &str = "fluxcd.controlplane.io/force";
-    let is_enabled = |value: Option<&str>| value.is_some_and(|value| value.eq_ignore_ascii_case("enabled"));
+    let is_enabled =
+        |value: Option<&str>| value.is_some_and(|value| value.eq_ignore_ascii_case("enabled"));
     let objects = [old.object, new.object];
     if new.applier.is_resource_set() {
         is_enabled(new.applier.object.annotation(OPERATOR))
-            || objects.iter().any(|object| is_enabled(object.annotation(OPERATOR)) || is_enabled(object.label(OPERATOR)))
+            || objects.iter().any(|object| {
+                is_enabled(object.annotation(OPERATOR)) || is_enabled(object.label(OPERATOR))
+            })
     } else {
         !new.applier.is_release()
-            && (new.applier.spec()["force"] == true || objects.iter().any(|object| object.has_flux_setting("force", "enabled")))
+            && (new.applier.spec()["force"] == true
+                || objects
+                    .iter()
+                    .any(|object| object.has_flux_setting("force", "enabled")))
     }
 }

@@ -16,7 +16,10 @@ pub(super) fn format(report: &Report) -> String {
 }
 
 fn cluster(cluster: &ClusterChanges) -> Value {
-    let images = cluster.images.iter().map(|image| json!({"name": image.name, "old": image.old, "new": image.new}));
+    let images = cluster
+        .images
+        .iter()
+        .map(|image| json!({"name": image.name, "old": image.old, "new": image.new}));
     let connections = cluster.network.changes.iter();
     let connections =
         connections.map(|one| json!({"effect": one.effect.label(), "from": one.from, "to": one.to, "ports": one.ports}));

@@ -1,4 +1,5 @@
-//! Formats changes as a comment for a pull request. Each change is printed once, below the names of all clusters that have it.
+//! Formats changes as a comment for a pull request. Each change is printed once, below the names of
+//! all clusters that have it.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -35,17 +36,28 @@ struct Entries<'r> {
 }
 
 impl<'r> Entries<'r> {
-    fn add(&mut self, cluster: &'r str, rank: Rank, identity: String, text: impl FnOnce() -> String) {
+    fn add(
+        &mut self,
+        cluster: &'r str,
+        rank: Rank,
+        identity: String,
+        text: impl FnOnce() -> String,
+    ) {
         let position = *self.positions.entry(identity).or_insert(self.all.len());
         match self.all.get_mut(position) {
             Some(entry) if entry.clusters.last() == Some(&cluster) => {}
             Some(entry) => entry.clusters.push(cluster),
-            None => self.all.push(Entry { rank, text: text(), clusters: vec![cluster] }),
+            None => self.all.push(Entry {
+                rank,
+                text: text(),
+                clusters: vec![cluster],
+            }),
         }
     }
 
     fn add_cluster(&mut self, cluster: &'r ClusterChanges) {
-        let mut add_line = |rank: Rank, line: String| self.add(&cluster.name, rank, line.clone(), || line);
+        let mut add_line =
+            |rank: Rank, line: String| self.add(&cluster.name, rank, line.clone(), || line);
         for one in &cluster.not_compared {
             add_line(Rank::Warning, not_compared_line(one));
         }
@@ -59,39 +71,81 @@ impl<'r> Entries<'r> {
             let from = code(&change.from);
             let to = code(&change.to);
             let ports = escape_markdown(&change.ports);
-            add_line(Rank::Summary, format!("- **{}** {from} → {to}: {ports}\n", change.effect.label()));
+            add_line(
+                Rank::Summary,
+                format!("- **{}** {from} → {to}: {ports}\n", change.effect.label()),
+            );
         }
         for note in &cluster.network.notes {
-            add_line(Rank::Summary, format!("- network: {}\n", escape_markdown(note)));
+            add_line(
+                Rank::Summary,
+                format!("- network: {}\n", escape_markdown(note)),
+            );
         }
         for image in &cluster.images {
-            add_line(Rank::Summary, format!("- image {}: {} → {}\n", code(&image.name), code(&image.old), code(&image.new)));
+            add_line(
+                Rank::Summary,
+                format!(
+                    "- image {}: {} → {}\n",
+                    code(&image.name),
+                    code(&image.old),
+                    code(&image.new)
+                ),
+            );
         }
-        for change in cluster.objects.iter().filter(|change| !change.diff.is_empty()) {
-            let identity = format!("{:?} {:?} {} {}", change.kind, change.key, change.applier, change.fields);
-            self.add(&cluster.name, Rank::Diff, identity, || collapsible_diff(change));
+        for change in cluster
+            .objects
+            .iter()
+            .filter(|change| !change.diff.is_empty())
+        {
+            let identity = format!(
+                "{:?} {:?} {} {}",
+                change.kind, change.key, change.applier, change.fields
+            );
+            self.add(&cluster.name, Rank::Diff, identity, || {
+                collapsible_diff(change)
+            });
         }
     }
 }
 
 pub(super) fn format(report: &Report) -> String {
     let mut out = String::from("### Changes to the clusters\n");
-    out.push_str(&report.all_clear().map_or_else(|| summary(report), |verdict| format!("\n{verdict}\n")));
+    out.push_str(
+        &report
+            .all_clear()
+            .map_or_else(|| summary(report), |verdict| format!("\n{verdict}\n")),
+    );
     let mut entries = Entries::default();
-    report.changed_clusters().for_each(|cluster| entries.add_cluster(cluster));
+    report
+        .changed_clusters()
+        .for_each(|cluster| entries.add_cluster(cluster));
     let mut entries = entries.all;
-    let outside = |one: &NotCompared| Entry { rank: Rank::Warning, text: not_compared_line(one), clusters: Vec::new() };
+    let outside = |one: &NotCompared| Entry {
+        rank: Rank::Warning,
+        text: not_compared_line(one),
+        clusters: Vec::new(),
+    };
     entries.extend(report.not_compared.iter().map(outside));
     entries.sort_by_key(|entry| entry.rank);
-    let notes = report.notes.iter().map(|note| format!("\nNote: {}: {}\n", note.text, shorten(&note.items, code)));
+    let notes = report
+        .notes
+        .iter()
+        .map(|note| format!("\nNote: {}: {}\n", note.text, shorten(&note.items, code)));
     let notes: String = notes.collect();
     // In the order of their first entries, so that data loss comes first.
     let mut sections: Vec<(&[&str], String)> = Vec::new();
     let mut length = out.len() + notes.len();
     let mut omitted = 0;
     for entry in &entries {
-        let section = sections.iter_mut().find(|(clusters, _)| *clusters == entry.clusters);
-        let text = if section.is_some() { entry.text.clone() } else { heading(&entry.clusters) + &entry.text };
+        let section = sections
+            .iter_mut()
+            .find(|(clusters, _)| *clusters == entry.clusters);
+        let text = if section.is_some() {
+            entry.text.clone()
+        } else {
+            heading(&entry.clusters) + &entry.text
+        };
         if length + text.len() > MAX_LENGTH {
             omitted += 1;
             continue;
@@ -102,15 +156,27 @@ pub(super) fn format(report: &Report) -> String {
             None => sections.push((&entry.clusters, text)),
         }
     }
-    out.extend(sections.iter().map(|(_, section)| section.replace("\n\n\n<details>", "\n\n<details>")));
+    out.extend(
+        sections
+            .iter()
+            .map(|(_, section)| section.replace("\n\n\n<details>", "\n\n<details>")),
+    );
     if omitted > 0 {
-        let _ = writeln!(out, "\n{omitted} more changes are too long for this comment. To see them, run `flux inferadb diff`.");
+        let _ = writeln!(
+            out,
+            "\n{omitted} more changes are too long for this comment. To see them, run `flux \
+             inferadb diff`."
+        );
     }
     out + &notes
 }
 
 fn heading(clusters: &[&str]) -> String {
-    let names = if clusters.is_empty() { "Outside of the clusters".to_owned() } else { escape_markdown(&clusters.join(", ")) };
+    let names = if clusters.is_empty() {
+        "Outside of the clusters".to_owned()
+    } else {
+        escape_markdown(&clusters.join(", "))
+    };
     format!("\n#### {names}\n\n")
 }
 
@@ -127,11 +193,18 @@ fn summary(report: &Report) -> String {
     }
     let mut out = String::new();
     if !rows.is_empty() {
-        out.push_str("\n| cluster | created | changed | moved | deleted | orphaned | not compared |\n| --- | --- | --- | --- | --- | --- | --- |\n");
+        out.push_str(
+            "\n| cluster | created | changed | moved | deleted | orphaned | not compared |\n\
+             | --- | --- | --- | --- | --- | --- | --- |\n",
+        );
     }
     for (counts, names) in rows {
-        let _ =
-            writeln!(out, "| {} | {} |", escape_markdown(&names.join(", ")), counts.map(|count| count.to_string()).join(" | "));
+        let _ = writeln!(
+            out,
+            "| {} | {} |",
+            escape_markdown(&names.join(", ")),
+            counts.map(|count| count.to_string()).join(" | ")
+        );
     }
     out
 }
@@ -145,7 +218,9 @@ fn count(cluster: &ClusterChanges) -> [usize; 6] {
     for change in &cluster.objects {
         match change.kind {
             ChangeKind::Created => created += 1,
-            ChangeKind::Updated | ChangeKind::Rejected | ChangeKind::ScaledDownWithDataLoss => changed += 1,
+            ChangeKind::Updated | ChangeKind::Rejected | ChangeKind::ScaledDownWithDataLoss => {
+                changed += 1
+            }
             ChangeKind::Moved(_)
             | ChangeKind::MovedWithDataLoss(_)
             | ChangeKind::MovedAfterDeletion(_)
@@ -159,12 +234,27 @@ fn count(cluster: &ClusterChanges) -> [usize; 6] {
             ChangeKind::Orphaned | ChangeKind::OrphanedWithApplier => orphaned += 1,
         }
     }
-    [created, changed, moved, deleted, orphaned, cluster.not_compared.iter().map(|one| one.objects.max(1)).sum()]
+    [
+        created,
+        changed,
+        moved,
+        deleted,
+        orphaned,
+        cluster
+            .not_compared
+            .iter()
+            .map(|one| one.objects.max(1))
+            .sum(),
+    ]
 }
 
 fn not_compared_line(one: &NotCompared) -> String {
-    let mut line =
-        format!("- :x: {} {}: {}\n", code(&one.subject), escape_markdown(&one.describe()), escape_markdown(&one.reason));
+    let mut line = format!(
+        "- :x: {} {}: {}\n",
+        code(&one.subject),
+        escape_markdown(&one.describe()),
+        escape_markdown(&one.reason)
+    );
     if !one.inputs.is_empty() {
         let _ = writeln!(line, "  - changed: {}", shorten(&one.inputs, code));
     }
@@ -181,14 +271,25 @@ fn change_line(change: &Change) -> Option<(Rank, String)> {
         _ if change.diff.is_empty() => (Rank::Summary, label.to_owned()),
         _ => return None,
     };
-    Some((rank, format!("- {label}: {} ({})\n", code(&change.key.id.to_string()), change.details(code, escape_markdown))))
+    Some((
+        rank,
+        format!(
+            "- {label}: {} ({})\n",
+            code(&change.key.id.to_string()),
+            change.details(code, escape_markdown)
+        ),
+    ))
 }
 
 fn collapsible_diff(change: &Change) -> String {
     let id = escape_html(&change.key.id.to_string());
     let summary = match change_line(change) {
         Some(_) => id,
-        None => format!("{}: {id} ({})", change.kind.label(), change.details(escape_html, escape_html)),
+        None => format!(
+            "{}: {id} ({})",
+            change.kind.label(),
+            change.details(escape_html, escape_html)
+        ),
     };
     let diff = escape_lines(&change.diff);
     let fence = code_fence(&diff);
@@ -219,10 +320,28 @@ fn code(text: &str) -> String {
 /// Escapes text for HTML inside of Markdown.
 fn escape_html(text: &str) -> String {
     let is_special = |c: char| matches!(c, '&' | '<' | '>' | '"' | '*' | '`');
-    escape_line(text).chars().map(|c| if is_special(c) { format!("&#{};", u32::from(c)) } else { c.to_string() }).collect()
+    escape_line(text)
+        .chars()
+        .map(|c| {
+            if is_special(c) {
+                format!("&#{};", u32::from(c))
+            } else {
+                c.to_string()
+            }
+        })
+        .collect()
 }
 
 fn escape_markdown(text: &str) -> String {
     let is_special = |c: char| "\\`*_[]<>|~&#".contains(c);
-    escape_line(text).chars().map(|c| if is_special(c) { format!("\\{c}") } else { c.to_string() }).collect()
+    escape_line(text)
+        .chars()
+        .map(|c| {
+            if is_special(c) {
+                format!("\\{c}")
+            } else {
+                c.to_string()
+            }
+        })
+        .collect()
 }

@@ -20,7 +20,11 @@ pub(super) fn format(report: &Report, output: DiffOutput) -> String {
 }
 
 fn shorten<T: AsRef<str>>(items: &[String], format: impl Fn(&str) -> T) -> String {
-    let shown: Vec<String> = items.iter().take(MAX_ITEMS).map(|item| format(item).as_ref().to_owned()).collect();
+    let shown: Vec<String> = items
+        .iter()
+        .take(MAX_ITEMS)
+        .map(|item| format(item).as_ref().to_owned())
+        .collect();
     match items.len() - shown.len() {
         0 => shown.join(", "),
         more => format!("{} and {more} more", shown.join(", ")),

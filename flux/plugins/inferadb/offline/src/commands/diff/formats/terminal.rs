@@ -15,7 +15,11 @@ const RESET: &str = "\x1b[0m";
 
 pub(super) fn format(report: &Report, has_colors: bool) -> String {
     let paint = |color: &str, text: &str| {
-        if has_colors && !color.is_empty() { format!("{color}{text}{RESET}") } else { text.to_owned() }
+        if has_colors && !color.is_empty() {
+            format!("{color}{text}{RESET}")
+        } else {
+            text.to_owned()
+        }
     };
     let write_change = |out: &mut String, change: &Change| {
         let (color, heading) = heading(change);
@@ -30,15 +34,32 @@ pub(super) fn format(report: &Report, has_colors: bool) -> String {
         }
     };
     let write_not_compared = |out: &mut String, one: &NotCompared| {
-        let _ = writeln!(out, "  {}", paint(RED, &escape_line(&format!("! {} {}", one.subject, one.describe()))));
+        let _ = writeln!(
+            out,
+            "  {}",
+            paint(
+                RED,
+                &escape_line(&format!("! {} {}", one.subject, one.describe()))
+            )
+        );
         if !one.inputs.is_empty() {
             let _ = writeln!(out, "      changed: {}", shorten(&one.inputs, escape_line));
         }
     };
-    let mut out = report.all_clear().map(|verdict| verdict + "\n").unwrap_or_default();
+    let mut out = report
+        .all_clear()
+        .map(|verdict| verdict + "\n")
+        .unwrap_or_default();
     for cluster in report.changed_clusters() {
-        let _ = writeln!(out, "{}", paint(BOLD, &escape_line(&format!("cluster {}", cluster.name))));
-        let (deletions, others): (Vec<&Change>, Vec<&Change>) = cluster.objects.iter().partition(|change| change.kind.deletes());
+        let _ = writeln!(
+            out,
+            "{}",
+            paint(BOLD, &escape_line(&format!("cluster {}", cluster.name)))
+        );
+        let (deletions, others): (Vec<&Change>, Vec<&Change>) = cluster
+            .objects
+            .iter()
+            .partition(|change| change.kind.deletes());
         for change in deletions {
             write_change(&mut out, change);
         }
@@ -52,15 +73,32 @@ pub(super) fn format(report: &Report, has_colors: bool) -> String {
             write_change(&mut out, change);
         }
         for change in &cluster.network.changes {
-            let color = if change.effect == Effect::Opens { YELLOW } else { RED };
-            let text = format!("{:6}  {} → {}  {}", change.effect.label(), change.from, change.to, change.ports);
+            let color = if change.effect == Effect::Opens {
+                YELLOW
+            } else {
+                RED
+            };
+            let text = format!(
+                "{:6}  {} → {}  {}",
+                change.effect.label(),
+                change.from,
+                change.to,
+                change.ports
+            );
             let _ = writeln!(out, "  {}", paint(color, &escape_line(&text)));
         }
         for note in &cluster.network.notes {
             let _ = writeln!(out, "  network: {}", escape_line(note));
         }
         for image in &cluster.images {
-            let _ = writeln!(out, "  {}", escape_line(&format!("image {}: {} → {}", image.name, image.old, image.new)));
+            let _ = writeln!(
+                out,
+                "  {}",
+                escape_line(&format!(
+                    "image {}: {} → {}",
+                    image.name, image.old, image.new
+                ))
+            );
         }
     }
     if !report.not_compared.is_empty() {
@@ -70,7 +108,12 @@ pub(super) fn format(report: &Report, has_colors: bool) -> String {
         write_not_compared(&mut out, one);
     }
     for note in &report.notes {
-        let _ = writeln!(out, "note: {}: {}", note.text, shorten(&note.items, escape_line));
+        let _ = writeln!(
+            out,
+            "note: {}: {}",
+            note.text,
+            shorten(&note.items, escape_line)
+        );
     }
     out
 }
@@ -79,7 +122,11 @@ pub(super) fn format(report: &Report, has_colors: bool) -> String {
 fn escape_diff_line(line: &str) -> String {
     let text = line.trim_start();
     let escape = if text.starts_with("::") { "\\" } else { "" };
-    format!("{}{escape}{}", &line[..line.len() - text.len()], escape_line(text))
+    format!(
+        "{}{escape}{}",
+        &line[..line.len() - text.len()],
+        escape_line(text)
+    )
 }
 
 fn heading(change: &Change) -> (&'static str, String) {
@@ -91,7 +138,9 @@ fn heading(change: &Change) -> (&'static str, String) {
         | ChangeKind::Reinstalled
         | ChangeKind::Recreated => ('-', RED),
         ChangeKind::Rejected => ('!', YELLOW),
-        ChangeKind::MovedWithDataLoss(_) | ChangeKind::MovedAfterDeletion(_) | ChangeKind::MovedAtRisk(_) => ('>', RED),
+        ChangeKind::MovedWithDataLoss(_)
+        | ChangeKind::MovedAfterDeletion(_)
+        | ChangeKind::MovedAtRisk(_) => ('>', RED),
         ChangeKind::Conflicting(_) => ('!', RED),
         ChangeKind::Orphaned | ChangeKind::OrphanedWithApplier => ('-', YELLOW),
         ChangeKind::Moved(_) => ('>', YELLOW),
@@ -99,6 +148,17 @@ fn heading(change: &Change) -> (&'static str, String) {
         ChangeKind::Updated => ('~', YELLOW),
     };
     let label = change.kind.label();
-    let label = if change.kind.may_lose_data() { label.to_uppercase() } else { label.to_owned() };
-    (color, format!("{symbol} {label}: {} ({})", change.key.id, change.details(str::to_owned, str::to_owned)))
+    let label = if change.kind.may_lose_data() {
+        label.to_uppercase()
+    } else {
+        label.to_owned()
+    };
+    (
+        color,
+        format!(
+            "{symbol} {label}: {} ({})",
+            change.key.id,
+            change.details(str::to_owned, str::to_owned)
+        ),
+    )
 }

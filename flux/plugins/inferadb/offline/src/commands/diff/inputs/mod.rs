@@ -1,4 +1,5 @@
-//! Accounts for each file that differs between the revisions, so that silence means that nothing Flux reads has changed.
+//! Accounts for each file that differs between the revisions, so that silence means that nothing
+//! Flux reads has changed.
 //!
 //! | the file is read by | the report |
 //! | --- | --- |
@@ -38,56 +39,113 @@ type Pair<'p, 'c> = [Option<&'p Reader<'c>>; 2];
 
 impl<'r> Inputs<'r> {
     pub(super) fn new(old: &'r Revision, new: &'r Revision) -> Self {
-        let files: BTreeSet<&str> = [old, new].into_iter().flat_map(|revision| revision.tree.files_below("")).collect();
+        let files: BTreeSet<&str> = [old, new]
+            .into_iter()
+            .flat_map(|revision| revision.tree.files_below(""))
+            .collect();
         let is_changed = |file: &&str| old.tree.bytes(file).ok() != new.tree.bytes(file).ok();
-        let changed = files.into_iter().filter(is_changed).map(str::to_owned).collect();
-        Inputs { revisions: [old, new], changed, read: BTreeSet::new(), releases: BTreeSet::new() }
+        let changed = files
+            .into_iter()
+            .filter(is_changed)
+            .map(str::to_owned)
+            .collect();
+        Inputs {
+            revisions: [old, new],
+            changed,
+            read: BTreeSet::new(),
+            releases: BTreeSet::new(),
+        }
     }
 
     /// Adds the readers of a cluster whose inputs change with an unknown effect.
-    pub(super) fn account(&mut self, before: &Side<'_>, after: &Side<'_>, changes: &mut ClusterChanges) {
+    pub(super) fn account(
+        &mut self,
+        before: &Side<'_>,
+        after: &Side<'_>,
+        changes: &mut ClusterChanges,
+    ) {
         if self.changed.is_empty() {
             return;
         }
         let old = readers::find(before);
         let new = readers::find(after);
-        self.read.extend(old.values().chain(new.values()).flat_map(|reader| reader.files.keys().cloned()));
+        self.read.extend(
+            old.values()
+                .chain(new.values())
+                .flat_map(|reader| reader.files.keys().cloned()),
+        );
         for title in old.keys().chain(new.keys()).collect::<BTreeSet<_>>() {
             let pair = [old.get(title), new.get(title)];
-            let Some(reader) = pair.into_iter().flatten().max_by_key(|reader| reader.unknown) else { continue };
+            let Some(reader) = pair
+                .into_iter()
+                .flatten()
+                .max_by_key(|reader| reader.unknown)
+            else {
+                continue;
+            };
             let settings = match pair {
-                [Some(old), Some(new)] => settings::changed((before, old.object), (after, new.object)),
-                _ if changes.objects.iter().any(|change| change.key.id == reader.object.id()) => vec!["its spec".to_owned()],
+                [Some(old), Some(new)] => {
+                    settings::changed((before, old.object), (after, new.object))
+                }
+                _ if changes
+                    .objects
+                    .iter()
+                    .any(|change| change.key.id == reader.object.id()) =>
+                {
+                    vec!["its spec".to_owned()]
+                }
                 // It is not applied, or belongs to something that is reported itself.
                 _ => continue,
             };
             let (problem, reason, inputs) = match reader.unknown {
                 Unknown::Everything if reader.object.is_helm_release() => {
-                    if !settings.is_empty() && !changes.not_compared.iter().any(|one| one.subject == *title) {
+                    if !settings.is_empty()
+                        && !changes.not_compared.iter().any(|one| one.subject == *title)
+                    {
                         self.releases.insert(namespaced_name(reader.object));
                     }
-                    ("is not rendered", reader.reason.as_str(), self.changed_files(pair, Role::Resource))
+                    (
+                        "is not rendered",
+                        reader.reason.as_str(),
+                        self.changed_files(pair, Role::Resource),
+                    )
                 }
-                Unknown::Everything => {
-                    ("is not rendered", reader.reason.as_str(), [self.changed_files(pair, Role::Resource), settings].concat())
-                }
+                Unknown::Everything => (
+                    "is not rendered",
+                    reader.reason.as_str(),
+                    [self.changed_files(pair, Role::Resource), settings].concat(),
+                ),
                 Unknown::RemoteObjects => (
                     "has remote objects",
                     reader.reason.as_str(),
                     [self.changed_files(pair, Role::Instruction), settings].concat(),
                 ),
-                Unknown::Upgrades => {
-                    ("depends on the state of the cluster", reader.reason.as_str(), self.changed_files(pair, Role::Resource))
+                Unknown::Upgrades => (
+                    "depends on the state of the cluster",
+                    reader.reason.as_str(),
+                    self.changed_files(pair, Role::Resource),
+                ),
+                Unknown::Variables | Unknown::Nothing => {
+                    match self.replaced_variables(pair, reader.unknown) {
+                        files if files.is_empty() => {
+                            ("has encrypted files", ENCRYPTED, self.opaque_changes(pair))
+                        }
+                        files => ("has unknown variables", reader.reason.as_str(), files),
+                    }
                 }
-                Unknown::Variables | Unknown::Nothing => match self.replaced_variables(pair, reader.unknown) {
-                    files if files.is_empty() => ("has encrypted files", ENCRYPTED, self.opaque_changes(pair)),
-                    files => ("has unknown variables", reader.reason.as_str(), files),
-                },
             };
-            match changes.not_compared.iter_mut().find(|one| one.subject == *title) {
+            match changes
+                .not_compared
+                .iter_mut()
+                .find(|one| one.subject == *title)
+            {
                 Some(failure) => failure.inputs = inputs,
                 None if inputs.is_empty() => {}
-                None => changes.not_compared.push(not_compared(title.clone(), problem, reason, inputs)),
+                None => {
+                    changes
+                        .not_compared
+                        .push(not_compared(title.clone(), problem, reason, inputs))
+                }
             }
         }
     }
@@ -95,11 +153,17 @@ impl<'r> Inputs<'r> {
     /// Returns the files with at least this role that change, or that only one revision reads.
     fn changed_files(&self, pair: Pair<'_, '_>, role: Role) -> Vec<String> {
         let is_changed = |file: &String| match pair {
-            [Some(old), Some(new)] if old.files.contains_key(file) != new.files.contains_key(file) => true,
+            [Some(old), Some(new)]
+                if old.files.contains_key(file) != new.files.contains_key(file) =>
+            {
+                true
+            }
             _ => self.changed.contains(file),
         };
         let files = pair.into_iter().flatten().flat_map(|reader| &reader.files);
-        let files = files.filter(|(file, own)| **own >= role && is_changed(file)).map(|(file, _)| file.clone());
+        let files = files
+            .filter(|(file, own)| **own >= role && is_changed(file))
+            .map(|(file, _)| file.clone());
         files.collect::<BTreeSet<_>>().into_iter().collect()
     }
 
@@ -108,25 +172,41 @@ impl<'r> Inputs<'r> {
         Some([old?, new?])
     }
 
-    /// Returns the files in which one variable replaces another. If both are unknown, they have the same placeholder.
+    /// Returns the files in which one variable replaces another. If both are unknown, they have the
+    /// same placeholder.
     fn replaced_variables(&self, pair: Pair<'_, '_>, unknown: Unknown) -> Vec<String> {
         let is_replaced = |texts: [String; 2]| {
-            let [old, new] = texts.each_ref().map(|text| text.split("${").skip(1).filter_map(|rest| rest.split('}').next()));
+            let [old, new] = texts.each_ref().map(|text| {
+                text.split("${")
+                    .skip(1)
+                    .filter_map(|rest| rest.split('}').next())
+            });
             let old: Vec<&str> = old.collect();
             let new: Vec<&str> = new.collect();
-            let (shorter, longer) = if old.len() <= new.len() { (old, new) } else { (new, old) };
+            let (shorter, longer) = if old.len() <= new.len() {
+                (old, new)
+            } else {
+                (new, old)
+            };
             let mut longer = longer.into_iter();
-            !shorter.into_iter().all(|expression| longer.any(|other| other == expression))
+            !shorter
+                .into_iter()
+                .all(|expression| longer.any(|other| other == expression))
         };
         let mut files = self.changed_files(pair, Role::Resource);
-        files.retain(|file| unknown == Unknown::Variables && self.texts(file).is_some_and(is_replaced));
+        files.retain(|file| {
+            unknown == Unknown::Variables && self.texts(file).is_some_and(is_replaced)
+        });
         files
     }
 
-    /// Returns the encrypted files that change although no object does, such as those with other keys.
+    /// Returns the encrypted files that change although no object does, such as those with other
+    /// keys.
     fn opaque_changes(&self, pair: Pair<'_, '_>) -> Vec<String> {
         let [old, new] = pair.map(|reader| Some(reader?.applier?.objects()));
-        let is_encrypted = |texts: [String; 2]| texts[0] != texts[1] && texts.iter().any(|text| text.contains(sops::CIPHERTEXT));
+        let is_encrypted = |texts: [String; 2]| {
+            texts[0] != texts[1] && texts.iter().any(|text| text.contains(sops::CIPHERTEXT))
+        };
         let mut files = self.changed_files(pair, Role::Resource);
         files.retain(|file| old == new && self.texts(file).is_some_and(is_encrypted));
         files
@@ -134,55 +214,113 @@ impl<'r> Inputs<'r> {
 
     /// Accounts for the remaining files, once all clusters are compared.
     pub(super) fn finish(mut self, report: &mut Report) {
-        let is_read = |file: &&String| self.read.contains(*file) || file.rsplit('/').next() == Some(".sourceignore");
-        let (read, mut unread): (Vec<&String>, Vec<&String>) = self.changed.iter().partition(is_read);
-        let mut note =
-            |text: &'static str, items: Vec<String>| report.notes.extend((!items.is_empty()).then_some(Note { text, items }));
+        let is_read = |file: &&String| {
+            self.read.contains(*file) || file.rsplit('/').next() == Some(".sourceignore")
+        };
+        let (read, mut unread): (Vec<&String>, Vec<&String>) =
+            self.changed.iter().partition(is_read);
+        let mut note = |text: &'static str, items: Vec<String>| {
+            report
+                .notes
+                .extend((!items.is_empty()).then_some(Note { text, items }))
+        };
         let releases = std::mem::take(&mut self.releases);
-        note("these Helm releases change, but are not rendered (`--releases`)", releases.into_iter().collect());
+        note(
+            "these Helm releases change, but are not rendered (`--releases`)",
+            releases.into_iter().collect(),
+        );
         // Otherwise, another cluster may read them.
         if report.has_all_clusters && !self.changed.is_empty() {
             report.not_compared.extend(self.unreached());
-            unread.retain(|file| !report.not_compared.iter().any(|one| one.inputs.contains(file)));
-            unread.retain(|file| self.revisions.iter().any(|revision| is_for_kubernetes(revision, file)));
-            note("no cluster includes these changed files", unread.into_iter().cloned().collect());
+            unread.retain(|file| {
+                !report
+                    .not_compared
+                    .iter()
+                    .any(|one| one.inputs.contains(file))
+            });
+            unread.retain(|file| {
+                self.revisions
+                    .iter()
+                    .any(|revision| is_for_kubernetes(revision, file))
+            });
+            note(
+                "no cluster includes these changed files",
+                unread.into_iter().cloned().collect(),
+            );
         }
         if report.clusters.iter().all(ClusterChanges::is_empty) {
-            note("these files change without an effect on the objects", read.into_iter().cloned().collect());
+            note(
+                "these files change without an effect on the objects",
+                read.into_iter().cloned().collect(),
+            );
         }
     }
 
-    /// Returns the Kustomizations that no cluster includes, and whose files change. People may apply them by hand.
+    /// Returns the Kustomizations that no cluster includes, and whose files change. People may
+    /// apply them by hand.
     fn unreached(&self) -> Vec<NotCompared> {
         let mut changed: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
         for revision in self.revisions {
-            let Some(cluster) = revision.clusters.first() else { continue };
+            let Some(cluster) = revision.clusters.first() else {
+                continue;
+            };
             let side = Side::new(revision, None);
             let all = unreached::find(&revision.tree, &revision.clusters);
-            for one in all.into_iter().filter(|one| !self.read.contains(&one.location.file)) {
-                let title = format!("Kustomization {} ({})", namespaced_name(&one.object), one.location.file);
-                let files = readers::files_of_unbuilt(&side, cluster, &one.object).into_keys().chain([one.location.file]);
-                changed.entry(title).or_default().extend(files.filter(|file| self.changed.contains(file)));
+            for one in all
+                .into_iter()
+                .filter(|one| !self.read.contains(&one.location.file))
+            {
+                let title = format!(
+                    "Kustomization {} ({})",
+                    namespaced_name(&one.object),
+                    one.location.file
+                );
+                let files = readers::files_of_unbuilt(&side, cluster, &one.object)
+                    .into_keys()
+                    .chain([one.location.file]);
+                changed
+                    .entry(title)
+                    .or_default()
+                    .extend(files.filter(|file| self.changed.contains(file)));
             }
         }
         let changed = changed.into_iter().filter(|(_, files)| !files.is_empty());
         changed
-            .map(|(title, files)| not_compared(title, "is not included by any cluster", unreached::ADVICE, Vec::from_iter(files)))
+            .map(|(title, files)| {
+                not_compared(
+                    title,
+                    "is not included by any cluster",
+                    unreached::ADVICE,
+                    Vec::from_iter(files),
+                )
+            })
             .collect()
     }
 }
 
-const ENCRYPTED: &str = "Only the cluster can decrypt SOPS files. Check that it still has one of their keys.";
+const ENCRYPTED: &str =
+    "Only the cluster can decrypt SOPS files. Check that it still has one of their keys.";
 
 fn not_compared(subject: String, problem: &str, reason: &str, inputs: Vec<String>) -> NotCompared {
-    NotCompared { subject, problem: problem.to_owned(), reason: reason.to_owned(), failure: None, objects: 0, inputs }
+    NotCompared {
+        subject,
+        problem: problem.to_owned(),
+        reason: reason.to_owned(),
+        failure: None,
+        objects: 0,
+        inputs,
+    }
 }
 
-/// Whether a file defines a cluster, contains objects, or belongs to a chart or a `kustomization.yaml`.
+/// Whether a file defines a cluster, contains objects, or belongs to a chart or a
+/// `kustomization.yaml`.
 fn is_for_kubernetes(Revision { tree, clusters, .. }: &Revision, file: &str) -> bool {
     let has_objects = || {
         let is_manifest = matches!(file.rsplit_once('.'), Some((_, "yaml" | "yml" | "json")));
-        is_manifest && tree.text(file).is_ok_and(|text| text.contains("apiVersion") && text.contains("kind"))
+        is_manifest
+            && tree
+                .text(file)
+                .is_ok_and(|text| text.contains("apiVersion") && text.contains("kind"))
     };
     tree.has_file(file)
         && (is_kustomization_file(file)
@@ -192,11 +330,14 @@ fn is_for_kubernetes(Revision { tree, clusters, .. }: &Revision, file: &str) -> 
 }
 
 fn is_part_of_folder(tree: &Tree, file: &str) -> bool {
-    let mut folders = std::iter::successors(Some(parent_of(file)), |folder| (!folder.is_empty()).then(|| parent_of(folder)));
+    let mut folders = std::iter::successors(Some(parent_of(file)), |folder| {
+        (!folder.is_empty()).then(|| parent_of(folder))
+    });
     folders.any(|folder| {
         let has = |name: &str| join(folder, name).is_some_and(|path| tree.has_file(&path));
         has("Chart.yaml")
             || (crate::render::KUSTOMIZATION_FILE_NAMES.into_iter().any(has)
-                && referenced_files::of_kustomization(tree, &json!({"path": folder})).contains_key(file))
+                && referenced_files::of_kustomization(tree, &json!({"path": folder}))
+                    .contains_key(file))
     })
 }

@@ -1,5 +1,6 @@
-//! The immutable fields of Kubernetes' own kinds, from the functions `Validate…Update` in `pkg/apis/*/validation` of Kubernetes
-//! 1.36. The test `immutable_fields` compares them with a real API server.
+//! The immutable fields of Kubernetes' own kinds, from the functions `Validate…Update` in
+//! `pkg/apis/*/validation` of Kubernetes 1.36. The test `immutable_fields` compares them with a
+//! real API server.
 
 use serde_json::{Value, json};
 
@@ -12,29 +13,104 @@ const IMMUTABLE: [(&str, &[&str], &[&str]); 19] = [
     (
         "",
         &["PersistentVolumeClaim"],
-        &["spec.accessModes", "spec.selector", "spec.volumeMode=Filesystem", "spec.dataSource", "spec.dataSourceRef"],
+        &[
+            "spec.accessModes",
+            "spec.selector",
+            "spec.volumeMode=Filesystem",
+            "spec.dataSource",
+            "spec.dataSourceRef",
+        ],
     ),
     (
         "",
         &["PersistentVolume"],
-        &["spec.volumeMode=Filesystem", "spec.csi", "spec.nfs", "spec.hostPath", "spec.local", "spec.iscsi", "spec.fc"],
+        &[
+            "spec.volumeMode=Filesystem",
+            "spec.csi",
+            "spec.nfs",
+            "spec.hostPath",
+            "spec.local",
+            "spec.iscsi",
+            "spec.fc",
+        ],
     ),
     ("", &["ResourceQuota"], &["spec.scopes"]),
-    ("apps", &["Deployment", "DaemonSet", "ReplicaSet", "StatefulSet"], &["spec.selector"]),
-    ("apps", &["StatefulSet"], &["spec.serviceName", "spec.podManagementPolicy=OrderedReady", "spec.volumeClaimTemplates"]),
-    ("batch", &["Job"], &["spec.selector", "spec.completionMode=NonIndexed", "spec.podFailurePolicy", "spec.successPolicy"]),
-    ("batch", &["Job"], &["spec.backoffLimitPerIndex", "spec.managedBy"]),
-    ("rbac.authorization.k8s.io", &["RoleBinding", "ClusterRoleBinding"], &["roleRef.kind", "roleRef.name"]),
-    ("storage.k8s.io", &["StorageClass"], &["provisioner", "parameters", "reclaimPolicy=Delete", "volumeBindingMode=Immediate"]),
-    ("storage.k8s.io", &["CSIDriver"], &["spec.attachRequired=true", "spec.volumeLifecycleModes=[\"Persistent\"]"]),
-    ("storage.k8s.io", &["VolumeAttributesClass"], &["driverName", "parameters"]),
-    ("scheduling.k8s.io", &["PriorityClass"], &["value=0", "preemptionPolicy=PreemptLowerPriority"]),
+    (
+        "apps",
+        &["Deployment", "DaemonSet", "ReplicaSet", "StatefulSet"],
+        &["spec.selector"],
+    ),
+    (
+        "apps",
+        &["StatefulSet"],
+        &[
+            "spec.serviceName",
+            "spec.podManagementPolicy=OrderedReady",
+            "spec.volumeClaimTemplates",
+        ],
+    ),
+    (
+        "batch",
+        &["Job"],
+        &[
+            "spec.selector",
+            "spec.completionMode=NonIndexed",
+            "spec.podFailurePolicy",
+            "spec.successPolicy",
+        ],
+    ),
+    (
+        "batch",
+        &["Job"],
+        &["spec.backoffLimitPerIndex", "spec.managedBy"],
+    ),
+    (
+        "rbac.authorization.k8s.io",
+        &["RoleBinding", "ClusterRoleBinding"],
+        &["roleRef.kind", "roleRef.name"],
+    ),
+    (
+        "storage.k8s.io",
+        &["StorageClass"],
+        &[
+            "provisioner",
+            "parameters",
+            "reclaimPolicy=Delete",
+            "volumeBindingMode=Immediate",
+        ],
+    ),
+    (
+        "storage.k8s.io",
+        &["CSIDriver"],
+        &[
+            "spec.attachRequired=true",
+            "spec.volumeLifecycleModes=[\"Persistent\"]",
+        ],
+    ),
+    (
+        "storage.k8s.io",
+        &["VolumeAttributesClass"],
+        &["driverName", "parameters"],
+    ),
+    (
+        "scheduling.k8s.io",
+        &["PriorityClass"],
+        &["value=0", "preemptionPolicy=PreemptLowerPriority"],
+    ),
     ("networking.k8s.io", &["IngressClass"], &["spec.controller"]),
     ("networking.k8s.io", &["IPAddress"], &["spec.parentRef"]),
     ("node.k8s.io", &["RuntimeClass"], &["handler"]),
     ("discovery.k8s.io", &["EndpointSlice"], &["addressType"]),
-    ("resource.k8s.io", &["ResourceClaim", "ResourceClaimTemplate"], &["spec"]),
-    ("apiextensions.k8s.io", &["CustomResourceDefinition"], &["spec.scope", "spec.names.kind"]),
+    (
+        "resource.k8s.io",
+        &["ResourceClaim", "ResourceClaimTemplate"],
+        &["spec"],
+    ),
+    (
+        "apiextensions.k8s.io",
+        &["CustomResourceDefinition"],
+        &["spec.scope", "spec.names.kind"],
+    ),
 ];
 
 /// Defaults that manifests often state in some revisions only, wherever the field is.
@@ -52,11 +128,17 @@ const DEFAULTS: [(&str, &str); 8] = [
 /// Says which fields of an update are rejected.
 pub(super) fn find(old: &Object, new: &Object) -> Vec<String> {
     let update = Update { old, new };
-    let rows = IMMUTABLE.iter().filter(|(group, kinds, _)| *group == new.group() && kinds.contains(&new.kind()));
-    let fields = rows.flat_map(|(.., fields)| fields.iter().copied()).chain(update.conditional_fields());
+    let rows = IMMUTABLE
+        .iter()
+        .filter(|(group, kinds, _)| *group == new.group() && kinds.contains(&new.kind()));
+    let fields = rows
+        .flat_map(|(.., fields)| fields.iter().copied())
+        .chain(update.conditional_fields());
     let fields = fields.map(|field| field.split_once('=').unwrap_or((field, "null")));
     let changed = fields.filter(|(path, default)| update.changes(path, default));
-    let mut reasons: Vec<String> = changed.map(|(path, _)| format!("{path} is immutable")).collect();
+    let mut reasons: Vec<String> = changed
+        .map(|(path, _)| format!("{path} is immutable"))
+        .collect();
     reasons.extend(update.special_case().map(str::to_owned));
     reasons
 }
@@ -74,7 +156,9 @@ impl Update<'_> {
 
     fn changes(&self, path: &str, default: &str) -> bool {
         let default = serde_json::from_str(default).unwrap_or_else(|_| json!(default));
-        let [old, new] = self.values(path).map(|value| normalize(value).unwrap_or_else(|| default.clone()));
+        let [old, new] = self
+            .values(path)
+            .map(|value| normalize(value).unwrap_or_else(|| default.clone()));
         old != new
     }
 
@@ -84,26 +168,48 @@ impl Update<'_> {
         let new = &self.new.0["spec"];
         let is_set = |value: &Value| normalize(value).is_some();
         let conditions: &[(&'static str, bool)] = match (self.new.group(), self.new.kind()) {
-            ("", "ConfigMap" | "Secret") if self.old.0["immutable"] == true => {
-                &[("immutable", true), ("data", true), ("binaryData", true), ("stringData", true)]
-            }
-            // The cluster assigns these if the manifest does not, and the new value may be the assigned one.
-            ("", "PersistentVolumeClaim") => {
-                &[("spec.storageClassName", old["storageClassName"].is_string()), ("spec.volumeName", is_set(&old["volumeName"]))]
-            }
+            ("", "ConfigMap" | "Secret") if self.old.0["immutable"] == true => &[
+                ("immutable", true),
+                ("data", true),
+                ("binaryData", true),
+                ("stringData", true),
+            ],
+            // The cluster assigns these if the manifest does not, and the new value may be the
+            // assigned one.
+            ("", "PersistentVolumeClaim") => &[
+                ("spec.storageClassName", old["storageClassName"].is_string()),
+                ("spec.volumeName", is_set(&old["volumeName"])),
+            ],
             ("", "PersistentVolume") => &[("spec.nodeAffinity", is_set(&old["nodeAffinity"]))],
             ("", "Service") if old["type"] != "ExternalName" && new["type"] != "ExternalName" => &[
-                ("spec.clusterIP", new["clusterIP"] == "None" || (is_set(&old["clusterIP"]) && is_set(&new["clusterIP"]))),
-                ("spec.ipFamilies.0", is_set(&old["ipFamilies"]) && is_set(&new["ipFamilies"])),
-                ("spec.loadBalancerClass", old["type"] == "LoadBalancer" && new["type"] == "LoadBalancer"),
+                (
+                    "spec.clusterIP",
+                    new["clusterIP"] == "None"
+                        || (is_set(&old["clusterIP"]) && is_set(&new["clusterIP"])),
+                ),
+                (
+                    "spec.ipFamilies.0",
+                    is_set(&old["ipFamilies"]) && is_set(&new["ipFamilies"]),
+                ),
+                (
+                    "spec.loadBalancerClass",
+                    old["type"] == "LoadBalancer" && new["type"] == "LoadBalancer",
+                ),
             ],
             ("batch", "Job") => &[
                 ("spec.template", old["suspend"] != true),
-                ("spec.completions=1", new["completionMode"] != "Indexed" || new["completions"] != new["parallelism"]),
+                (
+                    "spec.completions=1",
+                    new["completionMode"] != "Indexed" || new["completions"] != new["parallelism"],
+                ),
             ],
             _ => &[],
         };
-        conditions.iter().filter(|(_, is_immutable)| *is_immutable).map(|(field, _)| *field).collect()
+        conditions
+            .iter()
+            .filter(|(_, is_immutable)| *is_immutable)
+            .map(|(field, _)| *field)
+            .collect()
     }
 
     fn special_case(&self) -> Option<&'static str> {
@@ -113,13 +219,27 @@ impl Update<'_> {
                 (new? < old?).then_some("spec.resources.requests.storage cannot shrink")
             }
             ("", "Pod") => {
-                let mutable =
-                    ["image", "activeDeadlineSeconds", "terminationGracePeriodSeconds", "tolerations", "schedulingGates"];
-                self.changes_besides("spec", &mutable).then_some("spec is immutable, except for images and tolerations")
+                let mutable = [
+                    "image",
+                    "activeDeadlineSeconds",
+                    "terminationGracePeriodSeconds",
+                    "tolerations",
+                    "schedulingGates",
+                ];
+                self.changes_besides("spec", &mutable)
+                    .then_some("spec is immutable, except for images and tolerations")
             }
             ("batch", "Job") if self.old.0["spec"]["suspend"] == true => {
-                let mutable = ["metadata", "nodeAffinity", "nodeSelector", "tolerations", "schedulingGates", "resources"];
-                self.changes_besides("spec.template", &mutable).then_some("spec.template is immutable")
+                let mutable = [
+                    "metadata",
+                    "nodeAffinity",
+                    "nodeSelector",
+                    "tolerations",
+                    "schedulingGates",
+                    "resources",
+                ];
+                self.changes_besides("spec.template", &mutable)
+                    .then_some("spec.template is immutable")
             }
             _ => None,
         }
@@ -142,11 +262,24 @@ fn without(value: &Value, left_out: &[&str]) -> Option<Value> {
         Value::Null => None,
         Value::String(text) if text.is_empty() => None,
         Value::Array(items) if items.is_empty() => None,
-        Value::Array(items) => Some(items.iter().map(|item| without(item, left_out).unwrap_or_default()).collect()),
+        Value::Array(items) => Some(
+            items
+                .iter()
+                .map(|item| without(item, left_out).unwrap_or_default())
+                .collect(),
+        ),
         Value::Object(map) => {
-            let is_default = |key: &str, value: &Value| DEFAULTS.iter().any(|(name, default)| *name == key && value == default);
-            let kept = map.iter().filter(|(key, value)| !left_out.contains(&key.as_str()) && !is_default(key, value));
-            let field = |(key, value): (&String, &Value)| match quantity(value).filter(|_| key == "storage") {
+            let is_default = |key: &str, value: &Value| {
+                DEFAULTS
+                    .iter()
+                    .any(|(name, default)| *name == key && value == default)
+            };
+            let kept = map.iter().filter(|(key, value)| {
+                !left_out.contains(&key.as_str()) && !is_default(key, value)
+            });
+            let field = |(key, value): (&String, &Value)| match quantity(value)
+                .filter(|_| key == "storage")
+            {
                 Some(bytes) => Some((key.clone(), json!(bytes))),
                 None => Some((key.clone(), without(value, left_out)?)),
             };
@@ -159,9 +292,17 @@ fn without(value: &Value, left_out: &[&str]) -> Option<Value> {
 
 /// Parses a size such as `10Gi`.
 fn quantity(value: &Value) -> Option<f64> {
-    let Some(text) = value.as_str() else { return value.as_f64() };
-    let (text, base) = text.strip_suffix('i').map_or((text, 1000_f64), |text| (text, 1024.0));
-    let mut units = [&['k', 'K'][..], &['M'], &['G'], &['T'], &['P'], &['E']].into_iter().zip(1..);
-    let (number, power) = units.find_map(|(unit, power)| Some((text.strip_suffix(unit)?, power))).unwrap_or((text, 0));
+    let Some(text) = value.as_str() else {
+        return value.as_f64();
+    };
+    let (text, base) = text
+        .strip_suffix('i')
+        .map_or((text, 1000_f64), |text| (text, 1024.0));
+    let mut units = [&['k', 'K'][..], &['M'], &['G'], &['T'], &['P'], &['E']]
+        .into_iter()
+        .zip(1..);
+    let (number, power) = units
+        .find_map(|(unit, power)| Some((text.strip_suffix(unit)?, power)))
+        .unwrap_or((text, 0));
     Some(number.parse::<f64>().ok()? * base.powi(power))
 }

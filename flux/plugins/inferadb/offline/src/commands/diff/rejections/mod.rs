@@ -1,5 +1,6 @@
-//! Predicts which updates the API server rejects: those of immutable fields in Kubernetes' own kinds (`built_in`), and those that
-//! break a transition rule of a CustomResourceDefinition, such as `self == oldSelf`.
+//! Predicts which updates the API server rejects: those of immutable fields in Kubernetes' own
+//! kinds (`built_in`), and those that break a transition rule of a CustomResourceDefinition, such
+//! as `self == oldSelf`.
 
 mod built_in;
 
@@ -23,32 +24,69 @@ pub(super) struct Rejections {
 }
 
 impl Rejections {
-    pub(super) fn new(tree: &Tree, folder: Option<SchemaFolder>, kube_version: Option<&str>) -> Self {
+    pub(super) fn new(
+        tree: &Tree,
+        folder: Option<SchemaFolder>,
+        kube_version: Option<&str>,
+    ) -> Self {
         let settings = Settings::read(tree, kube_version).unwrap_or_default();
-        Rejections { settings, folder, definitions: RefCell::default() }
+        Rejections {
+            settings,
+            folder,
+            definitions: RefCell::default(),
+        }
     }
 
     /// Says why an update is rejected, without values.
-    pub(super) fn find(&self, after: &Side<'_>, old: AppliedObject<'_>, new: AppliedObject<'_>) -> Option<String> {
+    pub(super) fn find(
+        &self,
+        after: &Side<'_>,
+        old: AppliedObject<'_>,
+        new: AppliedObject<'_>,
+    ) -> Option<String> {
         if old.object == new.object || !is_updated(old, new) {
             return None;
         }
         let mut reasons = built_in::find(old.object, new.object);
-        reasons.extend(self.broken_rules(after, old.object, new.object).unwrap_or_default());
+        reasons.extend(
+            self.broken_rules(after, old.object, new.object)
+                .unwrap_or_default(),
+        );
         (!reasons.is_empty()).then(|| reasons.join(" and "))
     }
 
     fn broken_rules(&self, after: &Side<'_>, old: &Object, new: &Object) -> Option<Vec<String>> {
-        // The groups of custom resources contain a dot. Between versions, a webhook may convert the object.
-        let cluster = after.cluster.filter(|_| new.group().contains('.') && old.api_version() == new.api_version())?;
-        let locations = self.folder.as_ref().map(|folder| folder.locations(&pins_of(cluster, &self.settings)));
+        // The groups of custom resources contain a dot. Between versions, a webhook may convert the
+        // object.
+        let cluster = after
+            .cluster
+            .filter(|_| new.group().contains('.') && old.api_version() == new.api_version())?;
+        let locations = self
+            .folder
+            .as_ref()
+            .map(|folder| folder.locations(&pins_of(cluster, &self.settings)));
         let mut all = self.definitions.borrow_mut();
-        let read = |locations: &Locations| Definitions::read(&locations.crds).or_else(|_| Definitions::read(&[])).ok();
-        let definitions = all.entry(locations.unwrap_or_default()).or_insert_with_key(read).as_ref()?;
+        let read = |locations: &Locations| {
+            Definitions::read(&locations.crds)
+                .or_else(|_| Definitions::read(&[]))
+                .ok()
+        };
+        let definitions = all
+            .entry(locations.unwrap_or_default())
+            .or_insert_with_key(read)
+            .as_ref()?;
         let objects = after.objects.values().map(|applied| applied.object);
-        let in_cluster: Vec<&Object> = objects.filter(|object| object.kind() == "CustomResourceDefinition").collect();
-        let Definition::Version(version) = definitions.find(&in_cluster, new).ok()?? else { return None };
-        let evaluation = crd::evaluate_update(&version.schema, &version.with_defaults(&old.0), &version.with_defaults(&new.0));
+        let in_cluster: Vec<&Object> = objects
+            .filter(|object| object.kind() == "CustomResourceDefinition")
+            .collect();
+        let Definition::Version(version) = definitions.find(&in_cluster, new).ok()?? else {
+            return None;
+        };
+        let evaluation = crd::evaluate_update(
+            &version.schema,
+            &version.with_defaults(&old.0),
+            &version.with_defaults(&new.0),
+        );
         let describe = |(path, message): &(Vec<_>, String)| match format_path(path).as_str() {
             "" => format!("the update breaks the rule \"{message}\""),
             path => format!("{path} breaks the rule \"{message}\""),

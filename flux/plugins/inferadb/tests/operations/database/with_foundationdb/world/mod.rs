@@ -1,8 +1,8 @@
 //! Two regions on one machine.
 //!
-//! Real: FoundationDB with mutual TLS, our scripts with the commands, variables and volumes of their manifests, a DNS server, an
-//! S3 server, the AWS CLI and Git. Played: the Kubernetes API, the kubelet, Flux, the operator, Cilium, Tailscale, STS, Route 53
-//! and InferaDB's services.
+//! Real: FoundationDB with mutual TLS, our scripts with the commands, variables and volumes of
+//! their manifests, a DNS server, an S3 server, the AWS CLI and Git. Played: the Kubernetes API,
+//! the kubelet, Flux, the operator, Cilium, Tailscale, STS, Route 53 and InferaDB's services.
 
 mod network;
 mod pod;
@@ -24,8 +24,13 @@ use crate::workspace::Run;
 pub(super) use region::{Layout, Region, printed};
 pub(super) use writer::{Commit, keys};
 
-pub(super) const ONE_SERVER: Layout = Layout { mode: "single", nodes: 1, classes: &["unset"] };
-/// The version of a database that is one year old. The other region's is new, so a copy makes its version jump.
+pub(super) const ONE_SERVER: Layout = Layout {
+    mode: "single",
+    nodes: 1,
+    classes: &["unset"],
+};
+/// The version of a database that is one year old. The other region's is new, so a copy makes its
+/// version jump.
 pub(super) const OLD_VERSION: u64 = 365 * 86_400 * 1_000_000;
 
 pub(super) struct World {
@@ -53,7 +58,10 @@ struct Plugin {
 pub(super) fn wait_until(event: &str, has_happened: impl Fn() -> bool) -> Duration {
     let started = Instant::now();
     while !has_happened() {
-        assert!(started.elapsed() < Duration::from_mins(6), "timed out waiting until {event}");
+        assert!(
+            started.elapsed() < Duration::from_mins(6),
+            "timed out waiting until {event}"
+        );
         std::thread::sleep(Duration::from_millis(500));
     }
     println!("{event} after {:.1?}", started.elapsed());
@@ -61,21 +69,47 @@ pub(super) fn wait_until(event: &str, has_happened: impl Fn() -> bool) -> Durati
 }
 
 impl World {
-    /// Starts a region for each layout. Returns `None` in the outer process, once the test has passed in the inner one.
+    /// Starts a region for each layout. Returns `None` in the outer process, once the test has
+    /// passed in the inner one.
     pub(super) fn start(environment: &str, layouts: &[Layout]) -> Option<&'static Self> {
         network::isolate().then_some(())?;
-        printed(&Command::new("ip").args(["link", "set", "lo", "up"]).output().unwrap());
+        printed(
+            &Command::new("ip")
+                .args(["link", "set", "lo", "up"])
+                .output()
+                .unwrap(),
+        );
         let fork = Fork::new(environment);
         network::start(&fork.workspace, fork.services.port());
-        network::issue_certificates(&fork.workspace, "foundationdb", &["fdb-server", "fdb-tools", "fdb-client", "fdb-dr"]);
+        network::issue_certificates(
+            &fork.workspace,
+            "foundationdb",
+            &["fdb-server", "fdb-tools", "fdb-client", "fdb-dr"],
+        );
         let regions = REGIONS.into_iter().zip(&fork.clusters).zip(layouts);
-        let regions =
-            regions.map(|((name, cluster), layout)| Region::new(&fork.workspace, name, Arc::clone(cluster), *layout)).collect();
+        let regions = regions
+            .map(|((name, cluster), layout)| {
+                Region::new(&fork.workspace, name, Arc::clone(cluster), *layout)
+            })
+            .collect();
         let (is_cut, are_services_down, commits, plugin) = Default::default();
-        let world = &*Box::leak(Box::new(Self { fork, regions, is_cut, are_services_down, commits, plugin }));
+        let world = &*Box::leak(Box::new(Self {
+            fork,
+            regions,
+            is_cut,
+            are_services_down,
+            commits,
+            plugin,
+        }));
         let report = std::panic::take_hook();
         std::panic::set_hook(Box::new(move |panic| {
-            println!("{}", world.fork.workspace.shell("tail -n 6 */*.log */pods/*/*.log | cut -c -300"));
+            println!(
+                "{}",
+                world
+                    .fork
+                    .workspace
+                    .shell("tail -n 6 */*.log */pods/*/*.log | cut -c -300")
+            );
             report(panic);
             std::process::exit(1);
         }));
@@ -114,31 +148,44 @@ impl World {
             network::set_link(!self.is_cut.load(Ordering::SeqCst) && !has_fault("tailscale"));
             if has_fault("inferadb") != has_zone_fault {
                 has_zone_fault = !has_zone_fault;
-                let pods = if has_zone_fault { first.select("inferadb.com/chaos=1") } else { first.servers() };
+                let pods = if has_zone_fault {
+                    first.select("inferadb.com/chaos=1")
+                } else {
+                    first.servers()
+                };
                 for pod in pods {
                     pod.signal(if has_zone_fault { "STOP" } else { "CONT" }, None);
                 }
             }
-            let deadline =
-                first.cluster.list("/apis/batch/", None).first().and_then(|job| job["spec"]["activeDeadlineSeconds"].as_u64());
+            let deadline = first
+                .cluster
+                .list("/apis/batch/", None)
+                .first()
+                .and_then(|job| job["spec"]["activeDeadlineSeconds"].as_u64());
             job_started = deadline.map(|_| job_started.unwrap_or_else(Instant::now));
-            if job_started.zip(deadline).is_some_and(|(started, deadline)| started.elapsed().as_secs() >= deadline) {
-                first
-                    .cluster
-                    .objects
-                    .lock()
-                    .unwrap()
-                    .retain(|_, it| it["kind"] != "Job" && it["metadata"]["ownerReferences"].is_null());
+            if job_started
+                .zip(deadline)
+                .is_some_and(|(started, deadline)| started.elapsed().as_secs() >= deadline)
+            {
+                first.cluster.objects.lock().unwrap().retain(|_, it| {
+                    it["kind"] != "Job" && it["metadata"]["ownerReferences"].is_null()
+                });
             }
 
-            let is_healthy =
-                |index: &usize| self.regions[*index].cluster.is_active("apps") && self.regions[*index].gate() == "open";
-            let healthy = [serving].into_iter().chain(0..self.regions.len()).find(is_healthy);
+            let is_healthy = |index: &usize| {
+                self.regions[*index].cluster.is_active("apps")
+                    && self.regions[*index].gate() == "open"
+            };
+            let healthy = [serving]
+                .into_iter()
+                .chain(0..self.regions.len())
+                .find(is_healthy);
             serving = healthy.unwrap_or(serving);
             self.fork.services.answer_as(REGIONS[serving]);
-            self.fork
-                .services
-                .inject((healthy.is_none() || self.are_services_down.load(Ordering::SeqCst)).then_some(Fault::EngineDown));
+            self.fork.services.inject(
+                (healthy.is_none() || self.are_services_down.load(Ordering::SeqCst))
+                    .then_some(Fault::EngineDown),
+            );
         }
     }
 
@@ -148,20 +195,34 @@ impl World {
 
     pub(super) fn await_commits(&self) {
         let before = self.commits().len();
-        wait_until("the writer has 20 more commits", || self.commits().len() > before + 20);
+        wait_until("the writer has 20 more commits", || {
+            self.commits().len() > before + 20
+        });
     }
 
     /// Returns the acknowledged commits that a database does not have.
     pub(super) fn lost_in(&self, region: &Region) -> Vec<Commit> {
         let commits = self.commits();
         let keys = keys(region);
-        println!("{} has {} keys, for {} acknowledged commits", region.cluster.name, keys.len(), commits.len());
-        commits.into_iter().filter(|commit| !keys.contains(&commit.key)).collect()
+        println!(
+            "{} has {} keys, for {} acknowledged commits",
+            region.cluster.name,
+            keys.len(),
+            commits.len()
+        );
+        commits
+            .into_iter()
+            .filter(|commit| !keys.contains(&commit.key))
+            .collect()
     }
 
     /// Returns the longest time between two commits, from the commit with this index.
     pub(super) fn longest_pause(&self, first: usize) -> time::Duration {
-        self.commits()[first - 1..].windows(2).map(|pair| pair[1].acknowledged - pair[0].acknowledged).max().unwrap()
+        self.commits()[first - 1..]
+            .windows(2)
+            .map(|pair| pair[1].acknowledged - pair[0].acknowledged)
+            .max()
+            .unwrap()
     }
 
     pub(super) fn run(&self, arguments: &str) -> Run {
@@ -174,32 +235,56 @@ impl World {
     /// Like `run`. With `RECORD=1`, it saves what the programs have printed.
     pub(super) fn record(&self, name: &str, arguments: &str) -> Run {
         let run = self.run(arguments);
-        let reachable = self.fork.clusters.each_ref().map(|cluster| cluster.is_reachable());
+        let reachable = self
+            .fork
+            .clusters
+            .each_ref()
+            .map(|cluster| cluster.is_reachable());
         let Plugin { calls, changes, .. } = &*self.plugin.lock().unwrap();
         save(
             name,
-            &format!("{:#}", json!({ "arguments": arguments, "reachable": reachable, "changes": changes, "calls": calls })),
+            &format!(
+                "{:#}",
+                json!({ "arguments": arguments, "reachable": reachable, "changes": changes, "calls": calls })
+            ),
         );
         run
     }
 
-    /// Runs a command, and kills it after its first change that it was not killed after before. Returns `None` if it did.
+    /// Runs a command, and kills it after its first change that it was not killed after before.
+    /// Returns `None` if it did.
     pub(super) fn run_one_step(&self, arguments: &str) -> Option<Run> {
-        let child = self.fork.command(arguments).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+        let child = self
+            .fork
+            .command(arguments)
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped())
+            .spawn()
+            .unwrap();
         self.plugin.lock().unwrap().victim = Some(child.id());
         let output = child.wait_with_output().unwrap();
         self.plugin.lock().unwrap().victim = None;
-        let [stdout, stderr] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
+        let [stdout, stderr] =
+            [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
         let code = output.status.code()?;
         println!("$ {arguments}\n{stderr}{stdout}");
-        Some(Run { code, stdout, stderr })
+        Some(Run {
+            code,
+            stdout,
+            stderr,
+        })
     }
 
     /// Kills a command after each of its changes, and returns the run that finishes.
     pub(super) fn run_with_kills(&self, arguments: &str) -> Run {
         *self.plugin.lock().unwrap() = Plugin::default();
-        let (kills, run) = (0..100).find_map(|kills| Some((kills, self.run_one_step(arguments)?))).unwrap();
-        println!("RESULT `{arguments}` has ended with {} after {kills} kills", run.code);
+        let (kills, run) = (0..100)
+            .find_map(|kills| Some((kills, self.run_one_step(arguments)?)))
+            .unwrap();
+        println!(
+            "RESULT `{arguments}` has ended with {} after {kills} kills",
+            run.code
+        );
         assert!(kills > 0);
         run
     }
@@ -220,16 +305,25 @@ fn save(name: &str, text: &str) {
 
 impl Backend for World {
     fn exec(&self, cluster: &str, name: &str, container: &str, command: &[String]) -> Value {
-        let region = self.regions.iter().find(|region| region.cluster.name == cluster).unwrap();
-        let Some(pod) = region.pod(name) else { return json!({ "code": 137, "stdout": "", "stderr": "" }) };
+        let region = self
+            .regions
+            .iter()
+            .find(|region| region.cluster.name == cluster)
+            .unwrap();
+        let Some(pod) = region.pod(name) else {
+            return json!({ "code": 137, "stdout": "", "stderr": "" });
+        };
         // The pods share their process IDs, so the real `pkill` would hit all servers.
         if command[2] == "pkill" {
             pod.restart(container);
             return json!({ "code": 0, "stdout": "", "stderr": "" });
         }
-        let arguments = ["timeout", "--foreground"].into_iter().chain(command[1..].iter().map(String::as_str));
+        let arguments = ["timeout", "--foreground"]
+            .into_iter()
+            .chain(command[1..].iter().map(String::as_str));
         let output = pod.exec(container, &arguments.collect::<Vec<_>>());
-        let [stdout, stderr] = [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes));
+        let [stdout, stderr] =
+            [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes));
         let call = format!("{cluster}/{name}/{container}: {}", command[2..].join(" "));
         let result = json!({ "call": call, "code": output.status.code().unwrap_or(137), "stdout": stdout, "stderr": stderr });
         if !output.status.success() {
@@ -243,10 +337,17 @@ impl Backend for World {
         let mut plugin = self.plugin.lock().unwrap();
         plugin.changes.push(change.clone());
         // Times differ between runs, also in the encoded progress of a failover.
-        let step = change.split("eyJGYWlsb3Zlci").next().unwrap().replace(|c: char| c.is_ascii_digit(), "");
+        let step = change
+            .split("eyJGYWlsb3Zlci")
+            .next()
+            .unwrap()
+            .replace(|c: char| c.is_ascii_digit(), "");
         if let Some(victim) = plugin.victim.filter(|_| plugin.killed_after.insert(step)) {
             println!("killed after {change:.250}");
-            Command::new("kill").args(["-s", "KILL", &victim.to_string()]).output().unwrap();
+            Command::new("kill")
+                .args(["-s", "KILL", &victim.to_string()])
+                .output()
+                .unwrap();
         }
     }
 }

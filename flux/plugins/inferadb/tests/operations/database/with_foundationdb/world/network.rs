@@ -1,4 +1,5 @@
-//! A network namespace for each region. The test's own namespace is the internet, and routes between them as the tailnet does.
+//! A network namespace for each region. The test's own namespace is the internet, and routes
+//! between them as the tailnet does.
 
 use std::net::{Shutdown, TcpListener, TcpStream};
 use std::process::Command;
@@ -10,16 +11,31 @@ use crate::workspace::Workspace;
 pub(super) const GATEWAY: &str = "10.0.0.1";
 const ISOLATED: &str = "INFERADB_TEST_IS_ISOLATED";
 
-/// Runs the calling test again in new namespaces, so that no route, mount or process outlives it. Returns true in there.
+/// Runs the calling test again in new namespaces, so that no route, mount or process outlives it.
+/// Returns true in there.
 pub(super) fn isolate() -> bool {
     if std::env::var_os(ISOLATED).is_some() {
         return true;
     }
     let mut unshare = Command::new("unshare");
-    unshare.args(["--map-root-user", "--net", "--mount", "--pid", "--mount-proc", "--kill-child"]);
-    unshare.arg(std::env::current_exe().unwrap()).args(["--exact", "--include-ignored", "--nocapture"]);
+    unshare.args([
+        "--map-root-user",
+        "--net",
+        "--mount",
+        "--pid",
+        "--mount-proc",
+        "--kill-child",
+    ]);
+    unshare.arg(std::env::current_exe().unwrap()).args([
+        "--exact",
+        "--include-ignored",
+        "--nocapture",
+    ]);
     let folder = tempfile::tempdir().unwrap();
-    unshare.arg(std::thread::current().name().unwrap()).env(ISOLATED, "1").env("TMPDIR", folder.path());
+    unshare
+        .arg(std::thread::current().name().unwrap())
+        .env(ISOLATED, "1")
+        .env("TMPDIR", folder.path());
     assert!(unshare.status().unwrap().success());
     false
 }
@@ -32,8 +48,13 @@ pub(super) fn start(workspace: &Workspace, port: u16) {
     std::thread::spawn(move || {
         for client in listener.incoming().flatten() {
             let server = TcpStream::connect(("127.0.0.1", port)).unwrap();
-            for (mut from, mut to) in [(client.try_clone().unwrap(), server.try_clone().unwrap()), (server, client)] {
-                std::thread::spawn(move || std::io::copy(&mut from, &mut to).and_then(|_| to.shutdown(Shutdown::Write)));
+            for (mut from, mut to) in [
+                (client.try_clone().unwrap(), server.try_clone().unwrap()),
+                (server, client),
+            ] {
+                std::thread::spawn(move || {
+                    std::io::copy(&mut from, &mut to).and_then(|_| to.shutdown(Shutdown::Write))
+                });
             }
         }
     });
@@ -52,7 +73,11 @@ pub(super) fn add_region(workspace: &Workspace, name: &str, pods: &str, dns: &st
 
 /// Connects or separates the regions. Packets are dropped, not refused.
 pub(super) fn set_link(is_up: bool) {
-    std::fs::write("/proc/sys/net/ipv4/ip_forward", if is_up { "1" } else { "0" }).unwrap();
+    std::fs::write(
+        "/proc/sys/net/ipv4/ip_forward",
+        if is_up { "1" } else { "0" },
+    )
+    .unwrap();
 }
 
 /// Writes a folder like cert-manager's Secret for each common name, all from one new CA.
@@ -64,8 +89,13 @@ pub(super) fn issue_certificates(workspace: &Workspace, authority: &str, names: 
     for name in names {
         let key = KeyPair::generate().unwrap();
         let mut certificate = CertificateParams::new([(*name).to_owned()]).unwrap();
-        certificate.distinguished_name.push(DnType::CommonName, *name);
-        workspace.write(&format!("secrets/{name}-tls/tls.crt"), &certificate.signed_by(&key, &ca).unwrap().pem());
+        certificate
+            .distinguished_name
+            .push(DnType::CommonName, *name);
+        workspace.write(
+            &format!("secrets/{name}-tls/tls.crt"),
+            &certificate.signed_by(&key, &ca).unwrap().pem(),
+        );
         workspace.write(&format!("secrets/{name}-tls/tls.key"), &key.serialize_pem());
         workspace.write(&format!("secrets/{name}-tls/ca.crt"), &ca.pem());
     }

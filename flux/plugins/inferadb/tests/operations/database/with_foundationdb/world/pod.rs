@@ -1,4 +1,5 @@
-//! Runs the containers of a manifest with their commands, variables and volumes. The image is this machine's file system.
+//! Runs the containers of a manifest with their commands, variables and volumes. The image is this
+//! machine's file system.
 
 use std::fs::{self, File};
 use std::os::unix::process::CommandExt as _;
@@ -41,16 +42,27 @@ impl Pod {
         let folder = node.folder.join("pods").join(name);
         let _ = fs::remove_dir_all(&folder);
         fs::create_dir_all(&folder).unwrap();
-        Self { node: node.clone(), folder, spec, groups: Mutex::default() }
+        Self {
+            node: node.clone(),
+            folder,
+            spec,
+            groups: Mutex::default(),
+        }
     }
 
     fn container(&self, name: &str) -> &Value {
-        items(&self.spec["containers"]).chain(items(&self.spec["initContainers"])).find(|it| it["name"] == name).unwrap()
+        items(&self.spec["containers"])
+            .chain(items(&self.spec["initContainers"]))
+            .find(|it| it["name"] == name)
+            .unwrap()
     }
 
     /// Returns a container's command without tini, which would leave the process group.
     pub(super) fn entry_point(&self, container: &str) -> Vec<&str> {
-        items(&self.container(container)["command"]).map(text).skip_while(|word| ["tini", "-g", "--"].contains(word)).collect()
+        items(&self.container(container)["command"])
+            .map(text)
+            .skip_while(|word| ["tini", "-g", "--"].contains(word))
+            .collect()
     }
 
     pub(super) fn command(&self, container: &str, arguments: &[&str]) -> Command {
@@ -60,30 +72,57 @@ impl Pod {
             .arg(format!("--net=/run/netns/{}", self.node.network))
             .args(["bwrap", "--dev", "/dev", "--bind", "/proc", "/proc"]);
         let own = ["dev", "etc", "proc", "run", "tmp", "var"];
-        let settings = ["alternatives", "ld.so.cache", "passwd", "services", "ssl"].map(|name| PathBuf::from("/etc").join(name));
-        let folders = fs::read_dir("/").unwrap().flatten().map(|entry| entry.path()).filter(|path| path.is_dir());
-        for path in folders.filter(|path| !own.iter().any(|name| path.ends_with(name))).chain(settings) {
+        let settings = ["alternatives", "ld.so.cache", "passwd", "services", "ssl"]
+            .map(|name| PathBuf::from("/etc").join(name));
+        let folders = fs::read_dir("/")
+            .unwrap()
+            .flatten()
+            .map(|entry| entry.path())
+            .filter(|path| path.is_dir());
+        for path in folders
+            .filter(|path| !own.iter().any(|name| path.ends_with(name)))
+            .chain(settings)
+        {
             command.arg("--ro-bind-try").args([&path, &path]);
         }
         for name in ["resolv.conf", "nsswitch.conf", "amazon.crt"] {
-            command.arg("--ro-bind").arg(self.node.folder.join(name)).arg(format!("/etc/{name}"));
+            command
+                .arg("--ro-bind")
+                .arg(self.node.folder.join(name))
+                .arg(format!("/etc/{name}"));
         }
         for mount in items(&container["volumeMounts"]) {
             let mut source = self.volume(text(&mount["name"]));
             source.extend(mount["subPath"].as_str());
             command
-                .arg(if mount["readOnly"] == true { "--ro-bind" } else { "--bind" })
+                .arg(if mount["readOnly"] == true {
+                    "--ro-bind"
+                } else {
+                    "--bind"
+                })
                 .arg(source)
                 .arg(text(&mount["mountPath"]));
         }
-        command.args(["--remount-ro", "/", "--chdir", "/"]).args(arguments).stdin(Stdio::null()).process_group(0);
-        command.env_clear().env("PATH", std::env::var_os("PATH").unwrap()).envs(self.node.variables.clone());
-        command.envs(items(&container["env"]).map(|variable| (text(&variable["name"]), text(&variable["value"]))));
+        command
+            .args(["--remount-ro", "/", "--chdir", "/"])
+            .args(arguments)
+            .stdin(Stdio::null())
+            .process_group(0);
+        command
+            .env_clear()
+            .env("PATH", std::env::var_os("PATH").unwrap())
+            .envs(self.node.variables.clone());
+        command.envs(
+            items(&container["env"])
+                .map(|variable| (text(&variable["name"]), text(&variable["value"]))),
+        );
         command
     }
 
     fn volume(&self, name: &str) -> PathBuf {
-        let volume = items(&self.spec["volumes"]).find(|volume| volume["name"] == name).unwrap();
+        let volume = items(&self.spec["volumes"])
+            .find(|volume| volume["name"] == name)
+            .unwrap();
         let path = match volume["secret"]["secretName"].as_str() {
             Some(secret) => self.node.folder.join("../secrets").join(secret),
             None if name == "scripts" => repository().join("flux/database/scripts"),
@@ -95,10 +134,21 @@ impl Pod {
     }
 
     pub(crate) fn start(&self, container: &str) {
-        let log = File::options().create(true).append(true).open(self.folder.join(format!("{container}.log"))).unwrap();
+        let log = File::options()
+            .create(true)
+            .append(true)
+            .open(self.folder.join(format!("{container}.log")))
+            .unwrap();
         let mut command = self.command(container, &self.entry_point(container));
-        let mut child = command.stdout(log.try_clone().unwrap()).stderr(log).spawn().unwrap();
-        self.groups.lock().unwrap().push((container.to_owned(), child.id()));
+        let mut child = command
+            .stdout(log.try_clone().unwrap())
+            .stderr(log)
+            .spawn()
+            .unwrap();
+        self.groups
+            .lock()
+            .unwrap()
+            .push((container.to_owned(), child.id()));
         std::thread::spawn(move || child.wait());
     }
 
@@ -110,11 +160,19 @@ impl Pod {
     }
 
     pub(crate) fn exec(&self, container: &str, arguments: &[&str]) -> Output {
-        let child = self.command(container, arguments).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+        let child = self
+            .command(container, arguments)
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped())
+            .spawn()
+            .unwrap();
         let id = child.id();
         self.groups.lock().unwrap().push((String::new(), id));
         let output = child.wait_with_output().unwrap();
-        self.groups.lock().unwrap().retain(|(_, other)| *other != id);
+        self.groups
+            .lock()
+            .unwrap()
+            .retain(|(_, other)| *other != id);
         output
     }
 
@@ -124,7 +182,10 @@ impl Pod {
             let is_selected = container.is_none_or(|container| container == name);
             if is_selected {
                 // The program `kill` takes a small group ID for a signal.
-                Command::new("bash").args(["-c", &format!("kill -s {signal} -- -{id}")]).output().unwrap();
+                Command::new("bash")
+                    .args(["-c", &format!("kill -s {signal} -- -{id}")])
+                    .output()
+                    .unwrap();
             }
             !is_selected || signal != "KILL"
         });
@@ -132,6 +193,9 @@ impl Pod {
 
     /// Returns a file of a volume, or a container's log.
     pub(crate) fn read(&self, path: &str) -> String {
-        fs::read_to_string(self.folder.join(path)).unwrap_or_default().trim().to_owned()
+        fs::read_to_string(self.folder.join(path))
+            .unwrap_or_default()
+            .trim()
+            .to_owned()
     }
 }

@@ -33,8 +33,14 @@ pub(crate) struct Region {
 }
 
 impl Region {
-    /// Creates the network with its DNS server, the buckets, and the servers' pods. No pod runs yet.
-    pub(super) fn new(workspace: &Workspace, name: &'static str, cluster: Arc<Cluster>, layout: Layout) -> Self {
+    /// Creates the network with its DNS server, the buckets, and the servers' pods. No pod runs
+    /// yet.
+    pub(super) fn new(
+        workspace: &Workspace,
+        name: &'static str,
+        cluster: Arc<Cluster>,
+        layout: Layout,
+    ) -> Self {
         let settings = cluster.settings();
         let pods = settings["POD_CIDR"].trim_end_matches(".0/16");
         let s3 = format!("s3.{}.amazonaws.com", settings["PROVIDER_REGION"]);
@@ -44,40 +50,87 @@ impl Region {
         network::issue_certificates(workspace, "Amazon", &[&s3]);
         let write = |file: &str, text: &str| workspace.write(&format!("{name}/{file}"), text);
         let amazon = workspace.read(&format!("secrets/{s3}-tls/ca.crt"));
-        let credentials = json!({ "accounts": { format!("@{s3}"): { "api_key": "key", "secret": "secret" } } });
-        write("backup-credentials/credentials.json", &credentials.to_string());
-        write("backup-credentials/ca.crt", &(workspace.read("secrets/fdb-tools-tls/ca.crt") + &amazon));
+        let credentials =
+            json!({ "accounts": { format!("@{s3}"): { "api_key": "key", "secret": "secret" } } });
+        write(
+            "backup-credentials/credentials.json",
+            &credentials.to_string(),
+        );
+        write(
+            "backup-credentials/ca.crt",
+            &(workspace.read("secrets/fdb-tools-tls/ca.crt") + &amazon),
+        );
         write("amazon.crt", &amazon);
-        write("resolv.conf", &format!("nameserver {dns}\nsearch {DOMAIN}\n"));
+        write(
+            "resolv.conf",
+            &format!("nameserver {dns}\nsearch {DOMAIN}\n"),
+        );
         write("nsswitch.conf", "hosts: files dns\n");
         // kustomize only takes relative paths.
-        let tree = format!("{}..{}/flux/database", "../".repeat(workspace.path(name).iter().count()), repository().display());
+        let tree = format!(
+            "{}..{}/flux/database",
+            "../".repeat(workspace.path(name).iter().count()),
+            repository().display()
+        );
         let mode = layout.mode.replace("single", "double");
         write(
             "kustomization.yaml",
-            &format!("resources: [{tree}/staging, {tree}/roles/standby/agents]\ncomponents: [{tree}/modes/{mode}]"),
+            &format!(
+                "resources: [{tree}/staging, {tree}/roles/standby/agents]\ncomponents: \
+                 [{tree}/modes/{mode}]"
+            ),
         );
-        let manifests = workspace.shell(&format!("'{}' build {name}", program("kustomize").display()));
-        let variables = [("AWS_ACCESS_KEY_ID", "key"), ("AWS_SECRET_ACCESS_KEY", "secret"), ("AWS_CA_BUNDLE", "/etc/amazon.crt")];
-        let variables = variables.map(|(name, value)| (name, value.to_owned())).into_iter();
-        let variables = variables.chain([("AWS_ENDPOINT_URL", format!("https://{s3}"))]).collect();
-        let node = Node { network: name, folder: workspace.path(name), variables };
-        let region = Self { cluster, node, manifests, pods: Mutex::default() };
+        let manifests = workspace.shell(&format!(
+            "'{}' build {name}",
+            program("kustomize").display()
+        ));
+        let variables = [
+            ("AWS_ACCESS_KEY_ID", "key"),
+            ("AWS_SECRET_ACCESS_KEY", "secret"),
+            ("AWS_CA_BUNDLE", "/etc/amazon.crt"),
+        ];
+        let variables = variables
+            .map(|(name, value)| (name, value.to_owned()))
+            .into_iter();
+        let variables = variables
+            .chain([("AWS_ENDPOINT_URL", format!("https://{s3}"))])
+            .collect();
+        let node = Node {
+            network: name,
+            folder: workspace.path(name),
+            variables,
+        };
+        let region = Self {
+            cluster,
+            node,
+            manifests,
+            pods: Mutex::default(),
+        };
 
         let public = format!("{}.{}", settings["DNS_RECORD"], settings["DNS_ZONE"]);
-        let mut hosts = format!("{GATEWAY} {public}\n{s3_address} {s3}\n{pods}.1 fdb-status.{DOMAIN}\n");
+        let mut hosts =
+            format!("{GATEWAY} {public}\n{s3_address} {s3}\n{pods}.1 fdb-status.{DOMAIN}\n");
         let mut coordinators = Vec::new();
-        for (number, (class, node)) in
-            (64..).zip(layout.classes.iter().flat_map(|class| (0..layout.nodes).map(move |it| (class, it))))
-        {
+        for (number, (class, node)) in (64..).zip(
+            layout
+                .classes
+                .iter()
+                .flat_map(|class| (0..layout.nodes).map(move |it| (class, it))),
+        ) {
             let id = format!("{class}-{}{node}", &pods[3..6]);
             let address = format!("{pods}.{number}");
             writeln!(hosts, "{address} {id}.inferadb-fdb.{DOMAIN}").unwrap();
-            coordinators.extend((*class == layout.classes[0]).then(|| format!("{id}.inferadb-fdb.{DOMAIN}:4500:tls")));
+            coordinators.extend(
+                (*class == layout.classes[0])
+                    .then(|| format!("{id}.inferadb-fdb.{DOMAIN}:4500:tls")),
+            );
             region.add_server(&id, class, node, &address);
         }
         write("hosts", &hosts);
-        write("fdb-cluster-file/cluster-file", &format!("inferadb_fdb:{name}@{}", coordinators.join(",")));
+        write(
+            "fdb-cluster-file/cluster-file",
+            &format!("inferadb_fdb:{name}@{}", coordinators.join(",")),
+        );
         workspace.shell(&format!(
             "mkdir -p {name}/s3/{bucket}
              ip netns exec {name} dnsmasq -d -C /dev/null --no-resolv --no-hosts -H $PWD/{name}/hosts --local=/#/ >{name}/dns.log 2>&1 &
@@ -92,10 +145,23 @@ impl Region {
 
     /// Returns an object as Flux would apply it now.
     pub(crate) fn object(&self, kind: &str, name: &str) -> Value {
-        let is_wanted =
-            |text: &&str| text.contains(&format!("\nkind: {kind}\n")) && text.contains(&format!("\n  name: {name}\n"));
-        let text = self.manifests.split("\n---\n").find(is_wanted).unwrap().to_owned();
-        let text = self.cluster.settings().iter().fold(text, |text, (key, value)| text.replace(&format!("${{{key}}}"), value));
+        let is_wanted = |text: &&str| {
+            text.contains(&format!("\nkind: {kind}\n"))
+                && text.contains(&format!("\n  name: {name}\n"))
+        };
+        let text = self
+            .manifests
+            .split("\n---\n")
+            .find(is_wanted)
+            .unwrap()
+            .to_owned();
+        let text = self
+            .cluster
+            .settings()
+            .iter()
+            .fold(text, |text, (key, value)| {
+                text.replace(&format!("${{{key}}}"), value)
+            });
         serde_saphyr::from_str(&text).unwrap()
     }
 
@@ -105,20 +171,32 @@ impl Region {
         let zone = format!("zone-{}", node % 3);
         let general = &database["processes"]["general"];
         let own = format!(
-            "fdbserver --cluster-file=/data/fdb.cluster --seed-cluster-file=/seed/cluster-file --datadir=/data --logdir=/data \
-             --public-address={address}:4500:tls --class={class} --locality-zoneid=node-{node} --locality-machineid=node-{node} \
-             --tls-verify-peers={}",
+            "fdbserver --cluster-file=/data/fdb.cluster --seed-cluster-file=/seed/cluster-file \
+             --datadir=/data --logdir=/data --public-address={address}:4500:tls --class={class} \
+             --locality-zoneid=node-{node} --locality-machineid=node-{node} --tls-verify-peers={}",
             text(&database["mainContainer"]["peerVerificationRules"])
         );
-        let custom = items(&general["customParameters"]).map(|parameter| format!("--{}", text(parameter)));
-        let custom = custom.map(|parameter| parameter.replace("$NODE_LABEL_TOPOLOGY_KUBERNETES_IO_ZONE", &zone));
+        let custom =
+            items(&general["customParameters"]).map(|parameter| format!("--{}", text(parameter)));
+        let custom = custom
+            .map(|parameter| parameter.replace("$NODE_LABEL_TOPOLOGY_KUBERNETES_IO_ZONE", &zone));
         let mut spec = general["podTemplate"]["spec"].clone();
-        spec["containers"][0]["command"] = own.split(' ').map(str::to_owned).chain(custom).collect();
+        spec["containers"][0]["command"] =
+            own.split(' ').map(str::to_owned).chain(custom).collect();
         for (name, path) in [("data", "/data"), ("fdb-cluster-file", "/seed")] {
-            spec["volumes"].as_array_mut().unwrap().push(json!({ "name": name }));
-            spec["containers"][0]["volumeMounts"].as_array_mut().unwrap().push(json!({ "name": name, "mountPath": path }));
+            spec["volumes"]
+                .as_array_mut()
+                .unwrap()
+                .push(json!({ "name": name }));
+            spec["containers"][0]["volumeMounts"]
+                .as_array_mut()
+                .unwrap()
+                .push(json!({ "name": name, "mountPath": path }));
         }
-        self.pods.lock().unwrap().insert(id.to_owned(), Arc::new(Pod::new(&self.node, id, spec)));
+        self.pods
+            .lock()
+            .unwrap()
+            .insert(id.to_owned(), Arc::new(Pod::new(&self.node, id, spec)));
         let labels = json!({
             "foundationdb.org/fdb-cluster-name": "inferadb-fdb", "foundationdb.org/fdb-process-class": class,
             "foundationdb.org/fdb-process-group-id": id, "zone": zone,
@@ -127,12 +205,19 @@ impl Region {
         pod["spec"] = json!({ "nodeName": format!("node-{node}") });
         self.cluster.put(&format!("{PODS}/{id}"), &pod);
         let metadata = json!({ "name": format!("node-{node}"), "labels": { "topology.kubernetes.io/zone": zone } });
-        self.cluster.put(&format!("/api/v1/nodes/node-{node}"), &json!({ "metadata": metadata }));
+        self.cluster.put(
+            &format!("/api/v1/nodes/node-{node}"),
+            &json!({ "metadata": metadata }),
+        );
     }
 
     /// Returns the pods with a label.
     pub(crate) fn select(&self, selector: &str) -> Vec<Arc<Pod>> {
-        self.cluster.list(PODS, Some(selector)).iter().filter_map(|pod| self.pod(text(&pod["metadata"]["name"]))).collect()
+        self.cluster
+            .list(PODS, Some(selector))
+            .iter()
+            .filter_map(|pod| self.pod(text(&pod["metadata"]["name"])))
+            .collect()
     }
 
     pub(crate) fn servers(&self) -> Vec<Arc<Pod>> {
@@ -146,14 +231,21 @@ impl Region {
     /// Replaces the pod of a Deployment, and starts some of its containers.
     pub(super) fn deploy(&self, name: &str, containers: &[&str]) {
         self.delete(name);
-        let pod = Pod::new(&self.node, name, self.object("Deployment", name)["spec"]["template"]["spec"].take());
+        let pod = Pod::new(
+            &self.node,
+            name,
+            self.object("Deployment", name)["spec"]["template"]["spec"].take(),
+        );
         if name == "dr-agent" {
             printed(&pod.exec("hosts", &pod.entry_point("hosts")));
         }
         for container in containers {
             pod.start(container);
         }
-        self.pods.lock().unwrap().insert(name.to_owned(), Arc::new(pod));
+        self.pods
+            .lock()
+            .unwrap()
+            .insert(name.to_owned(), Arc::new(pod));
     }
 
     pub(super) fn delete(&self, name: &str) {
@@ -164,8 +256,11 @@ impl Region {
 
     /// Runs a `CronJob` once, and returns its log.
     pub(crate) fn run_job(&self, name: &str) -> String {
-        let pod =
-            Pod::new(&self.node, name, self.object("CronJob", name)["spec"]["jobTemplate"]["spec"]["template"]["spec"].take());
+        let pod = Pod::new(
+            &self.node,
+            name,
+            self.object("CronJob", name)["spec"]["jobTemplate"]["spec"]["template"]["spec"].take(),
+        );
         printed(&pod.exec("foundationdb", &pod.entry_point("foundationdb")))
     }
 
@@ -180,7 +275,9 @@ impl Region {
 
     /// Starts the servers, and after `prepare` the other pods.
     pub(crate) fn boot(&self, prepare: impl FnOnce()) {
-        self.servers().iter().for_each(|pod| pod.start("foundationdb"));
+        self.servers()
+            .iter()
+            .for_each(|pod| pod.start("foundationdb"));
         self.deploy("fdb-status", &[]);
         prepare();
         self.deploy("fdb-status", &["foundationdb", "heartbeat", "http"]);
@@ -192,12 +289,19 @@ impl Region {
     /// Kills everything but the disks.
     pub(crate) fn lose_power(&self) {
         self.cluster.set_reachable(false);
-        self.pods.lock().unwrap().values().for_each(|pod| pod.signal("KILL", None));
+        self.pods
+            .lock()
+            .unwrap()
+            .values()
+            .for_each(|pod| pod.signal("KILL", None));
         self.delete("region-gate");
     }
 
     pub(crate) fn try_fdbcli(&self, commands: &str) -> Output {
-        self.pod("fdb-status").unwrap().exec("foundationdb", &["fdbcli", "--timeout", "180", "--exec", commands])
+        self.pod("fdb-status").unwrap().exec(
+            "foundationdb",
+            &["fdbcli", "--timeout", "180", "--exec", commands],
+        )
     }
 
     pub(crate) fn fdbcli(&self, commands: &str) -> String {
@@ -205,14 +309,21 @@ impl Region {
     }
 
     pub(crate) fn gate(&self) -> String {
-        self.pod("region-gate").map(|pod| pod.read("public/state")).unwrap_or_default()
+        self.pod("region-gate")
+            .map(|pod| pod.read("public/state"))
+            .unwrap_or_default()
     }
 
     /// Returns what the exporter last published.
     pub(crate) fn metrics(&self) -> BTreeMap<String, f64> {
         let text = self.pod("fdb-status").unwrap().read("public/metrics");
-        let samples = text.lines().filter(|line| !line.starts_with('#')).filter_map(|line| line.split_once(' '));
-        samples.map(|(name, value)| (name.to_owned(), value.parse().unwrap())).collect()
+        let samples = text
+            .lines()
+            .filter(|line| !line.starts_with('#'))
+            .filter_map(|line| line.split_once(' '));
+        samples
+            .map(|(name, value)| (name.to_owned(), value.parse().unwrap()))
+            .collect()
     }
 
     pub(crate) fn is(&self, metric: &str) -> bool {
@@ -223,6 +334,10 @@ impl Region {
 #[track_caller]
 pub(crate) fn printed(output: &Output) -> String {
     let text = String::from_utf8_lossy(&output.stdout).into_owned();
-    assert!(output.status.success(), "{text}{}", String::from_utf8_lossy(&output.stderr));
+    assert!(
+        output.status.success(),
+        "{text}{}",
+        String::from_utf8_lossy(&output.stderr)
+    );
     text
 }

@@ -24,9 +24,11 @@ fn service(name: &str, mut spec: Value) -> Value {
 
 /// Waits until a policy refuses an object. The server loads policies in the background.
 fn wait_until_refused(api: &Api, object: &Value, reason: &str) {
-    wait_until("the policy refuses the object", || match api.create(object) {
-        Err(message) if message.contains(reason) => Ok(()),
-        other => Err(format!("{other:?}")),
+    wait_until("the policy refuses the object", || {
+        match api.create(object) {
+            Err(message) if message.contains(reason) => Ok(()),
+            other => Err(format!("{other:?}")),
+        }
     });
 }
 
@@ -36,38 +38,79 @@ fn assert_pod_policies(api: &Api) {
     let system = "kube-system";
     let no_labels = json!({});
     let host_network = json!({"hostNetwork": true});
-    wait_until_refused(api, &pod(privileged, &no_labels, host_network.clone()), "cannot use the host network");
+    wait_until_refused(
+        api,
+        &pod(privileged, &no_labels, host_network.clone()),
+        "cannot use the host network",
+    );
     api.create(&pod(system, &no_labels, host_network)).unwrap();
     api.create(&pod(privileged, &no_labels, json!({}))).unwrap();
 
     let required = json!({"inferadb.com/iam-role": "required"});
-    wait_until_refused(api, &pod(privileged, &required, json!({})), "needs an IAM role");
-    wait_until_refused(api, &pod(privileged, &required, json!({"automountServiceAccountToken": false})), "needs an IAM role");
-    // The volume that the webhook adds (aws/amazon-eks-pod-identity-webhook, pkg/handler/handler.go).
-    api.create(&pod(privileged, &required, json!({"volumes": [{"name": "aws-iam-token", "emptyDir": {}}]}))).unwrap();
+    wait_until_refused(
+        api,
+        &pod(privileged, &required, json!({})),
+        "needs an IAM role",
+    );
+    wait_until_refused(
+        api,
+        &pod(
+            privileged,
+            &required,
+            json!({"automountServiceAccountToken": false}),
+        ),
+        "needs an IAM role",
+    );
+    // The volume that the webhook adds (aws/amazon-eks-pod-identity-webhook,
+    // pkg/handler/handler.go).
+    api.create(&pod(
+        privileged,
+        &required,
+        json!({"volumes": [{"name": "aws-iam-token", "emptyDir": {}}]}),
+    ))
+    .unwrap();
 }
 
 fn assert_service_policy(api: &Api) {
     let balancer = json!({"type": "LoadBalancer"});
-    let annotations = |service: &Value| api.admit(service).unwrap()["metadata"]["annotations"].take();
+    let annotations =
+        |service: &Value| api.admit(service).unwrap()["metadata"]["annotations"].take();
     wait_until("the policy changes Services", || {
         let actual = annotations(&service("new", balancer.clone()));
-        if actual == json!({TYPE: "nlb"}) { Ok(()) } else { Err(actual.to_string()) }
+        if actual == json!({TYPE: "nlb"}) {
+            Ok(())
+        } else {
+            Err(actual.to_string())
+        }
     });
     let annotated = |own: Value| {
         let mut service = service("new", balancer.clone());
         service["metadata"]["annotations"] = own;
         annotations(&service)
     };
-    assert_eq!(annotated(json!({"team": "a"})), json!({"team": "a", TYPE: "nlb"}));
-    assert_eq!(annotated(json!({TYPE: "external"})), json!({TYPE: "external"}));
+    assert_eq!(
+        annotated(json!({"team": "a"})),
+        json!({"team": "a", TYPE: "nlb"})
+    );
+    assert_eq!(
+        annotated(json!({TYPE: "external"})),
+        json!({TYPE: "external"})
+    );
     assert!(annotations(&service("new", json!({}))).is_null());
-    assert!(annotations(&service("new", json!({"type": "LoadBalancer", "loadBalancerClass": "tailscale"}))).is_null());
+    assert!(
+        annotations(&service(
+            "new",
+            json!({"type": "LoadBalancer", "loadBalancerClass": "tailscale"})
+        ))
+        .is_null()
+    );
 
     // Flux applies Services again, without the annotation.
     let type_after_apply = |name: &str, spec: &Value| {
         api.apply(&service(name, spec.clone()), "").unwrap();
-        api.get(&format!("/api/v1/namespaces/default/services/{name}")).body["metadata"]["annotations"][TYPE].take()
+        api.get(&format!("/api/v1/namespaces/default/services/{name}"))
+            .body["metadata"]["annotations"][TYPE]
+            .take()
     };
     assert!(type_after_apply("changed", &json!({})).is_null());
     assert_eq!(type_after_apply("changed", &balancer), "nlb");
@@ -85,14 +128,31 @@ fn assert_volumes_grow(api: &Api, database: &Value) {
     claim["spec"]["accessModes"] = json!(["ReadWriteOnce"]);
     wait_until("the policy enlarges new claims", || {
         let actual = size(api.admit(&claim)?);
-        if actual == claim["metadata"]["annotations"][VOLUME_SIZE] { Ok(()) } else { Err(actual.to_string()) }
+        if actual == claim["metadata"]["annotations"][VOLUME_SIZE] {
+            Ok(())
+        } else {
+            Err(actual.to_string())
+        }
     });
     api.apply(&claim, "").unwrap();
     let path = "/api/v1/namespaces/inferadb/persistentvolumeclaims/log";
-    api.patch(&format!("{path}/status"), &json!({"status": {"phase": "Bound"}})).unwrap();
-    for (annotation, expected) in [(json!("1Ti"), "1Ti"), (json!("900Gi"), "1Ti"), (Value::Null, "1Ti"), (json!("2Ti"), "2Ti")] {
+    api.patch(
+        &format!("{path}/status"),
+        &json!({"status": {"phase": "Bound"}}),
+    )
+    .unwrap();
+    for (annotation, expected) in [
+        (json!("1Ti"), "1Ti"),
+        (json!("900Gi"), "1Ti"),
+        (Value::Null, "1Ti"),
+        (json!("2Ti"), "2Ti"),
+    ] {
         let patch = json!({"metadata": {"annotations": {VOLUME_SIZE: annotation}}});
-        assert_eq!(size(api.patch(path, &patch).unwrap()), expected, "{annotation}");
+        assert_eq!(
+            size(api.patch(path, &patch).unwrap()),
+            expected,
+            "{annotation}"
+        );
     }
 }
 
@@ -105,13 +165,23 @@ fn assert_database_keeps_its_layout(api: &Api, database: &Value) {
     };
     let annotation = "/spec/processes/general/volumeClaimTemplate/metadata/annotations/inferadb.com~1volume-size";
     for (pointer, value, reason) in [
-        ("/spec/processes/general/volumeClaimTemplate/spec/resources/requests/storage", "1Ti", "replaces every process"),
-        ("/spec/databaseConfiguration/redundancy_mode", "triple", "cannot change"),
+        (
+            "/spec/processes/general/volumeClaimTemplate/spec/resources/requests/storage",
+            "1Ti",
+            "replaces every process",
+        ),
+        (
+            "/spec/databaseConfiguration/redundancy_mode",
+            "triple",
+            "cannot change",
+        ),
         (annotation, "128GB", "not a quantity"),
     ] {
-        wait_until("the policy refuses the change", || match change(pointer, value) {
-            Err(message) if message.contains(reason) => Ok(()),
-            other => Err(format!("{other:?}")),
+        wait_until("the policy refuses the change", || {
+            match change(pointer, value) {
+                Err(message) if message.contains(reason) => Ok(()),
+                other => Err(format!("{other:?}")),
+            }
         });
     }
     change(annotation, "1Ti").unwrap();
@@ -121,16 +191,32 @@ fn assert_database_keeps_its_layout(api: &Api, database: &Value) {
 #[ignore = "needs kustomize, charts, schemas, etcd, kube-apiserver and kubectl"]
 fn admission_policies_refuse_and_change_objects() {
     let definitions = Definitions::installed();
-    let cluster = cluster::all().into_iter().find(|cluster| cluster.name == "prod-nyc1").unwrap();
+    let cluster = cluster::all()
+        .into_iter()
+        .find(|cluster| cluster.name == "prod-nyc1")
+        .unwrap();
     let server = ApiServer::start(&cluster.pod_security(), &definitions);
     DryRun::prepare(&server.api, &cluster.objects);
-    server.api.apply(&service("classic", json!({"type": "LoadBalancer"})), "").unwrap();
-    for policy in cluster.objects.iter().filter(|object| object["kind"].as_str().unwrap().contains("AdmissionPolicy")) {
+    server
+        .api
+        .apply(&service("classic", json!({"type": "LoadBalancer"})), "")
+        .unwrap();
+    for policy in cluster
+        .objects
+        .iter()
+        .filter(|object| object["kind"].as_str().unwrap().contains("AdmissionPolicy"))
+    {
         server.api.apply(policy, "").unwrap();
     }
     assert_pod_policies(&server.api);
     assert_service_policy(&server.api);
-    let of_kind = |kind: &str| cluster.objects.iter().find(|object| object["kind"] == kind).unwrap();
+    let of_kind = |kind: &str| {
+        cluster
+            .objects
+            .iter()
+            .find(|object| object["kind"] == kind)
+            .unwrap()
+    };
     server.api.apply(of_kind("StorageClass"), "").unwrap();
     assert_volumes_grow(&server.api, of_kind("FoundationDBCluster"));
     assert_database_keeps_its_layout(&server.api, of_kind("FoundationDBCluster"));

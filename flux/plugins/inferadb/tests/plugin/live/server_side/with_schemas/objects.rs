@@ -13,9 +13,16 @@ fn an_api_server_accepts_all_objects_and_pods() {
     let mut rejected = Vec::new();
     for cluster in &clusters {
         let server = ApiServer::start(&cluster.pod_security(), &definitions);
-        assert_eq!(server.api.get("/version").body["gitVersion"], format!("v{}", preferred("kubernetes")));
+        assert_eq!(
+            server.api.get("/version").body["gitVersion"],
+            format!("v{}", preferred("kubernetes"))
+        );
         let dry_run = DryRun::prepare(&server.api, &cluster.objects);
-        let pods: Vec<_> = cluster.objects.iter().filter_map(pod_templates::pod).collect();
+        let pods: Vec<_> = cluster
+            .objects
+            .iter()
+            .filter_map(pod_templates::pod)
+            .collect();
         let objects = dry_run.apply(&cluster.objects);
         let created = dry_run.create(&pods);
         println!(
@@ -26,8 +33,22 @@ fn an_api_server_accepts_all_objects_and_pods() {
             pods.len() - created.len(),
             pods.len(),
         );
-        assert!(cluster.objects.len() > 20 && !pods.is_empty(), "{}: too few objects", cluster.name);
-        rejected.extend(objects.iter().chain(&created).map(|rejection| format!("{}: {rejection}", cluster.name)));
+        assert!(
+            cluster.objects.len() > 20 && !pods.is_empty(),
+            "{}: too few objects",
+            cluster.name
+        );
+        rejected.extend(
+            objects
+                .iter()
+                .chain(&created)
+                .map(|rejection| format!("{}: {rejection}", cluster.name)),
+        );
     }
-    assert!(rejected.is_empty(), "{} rejected:\n{}", rejected.len(), rejected.join("\n"));
+    assert!(
+        rejected.is_empty(),
+        "{} rejected:\n{}",
+        rejected.len(),
+        rejected.join("\n")
+    );
 }
