@@ -1,245 +1,149 @@
-//! Which tests belong to which tier. A test declares that by a part of its name, such as `slow`
-//! (CONTRIBUTING.md).
+//! The suites, their tiers, and the suite that each Rust test belongs to.
 
-use std::time::Duration;
+use anyhow::Result;
+use xshell::Shell;
 
-/// Tests that run together.
+use super::checks;
+use super::needs::BASIC_TOOLS;
+use super::nextest::Test;
+use crate::cargo::Build;
+use crate::lint;
+
+/// The first command that runs a suite.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Tier {
+    /// `make test`
+    Test,
+    /// `.ci/run`
+    Ci,
+    /// `make test-all`
+    All,
+}
+
 pub(super) struct Suite {
     pub(super) name: &'static str,
-    pub(super) runner: Runner,
-    /// Tools in addition to [`FLUX_TOOLS`] and [`TOOLS`].
-    pub(super) tools: &'static [&'static str],
-    /// How long it takes on two cores once its tools are there.
-    pub(super) duration: Duration,
+    pub(super) tier: Tier,
+    pub(super) description: &'static str,
+    pub(super) content: Content,
 }
 
-pub(super) enum Runner {
-    /// Rust tests. In the filter, `{slow}` matches the tests with this part in their name. A test
-    /// belongs to the first suite that matches it.
-    Nextest(&'static str),
-    FluxLive,
-    Go(GoTests),
+pub(super) enum Content {
+    /// Those that [`suite_of`] assigns to it.
+    RustTests,
+    Check { needs: &'static [&'static str], run: fn(&Shell) -> Result<()> },
 }
 
-/// The tests in a folder of `acceptance-tests/tools`.
-#[derive(Clone, Copy)]
-pub(super) struct GoTests {
-    pub(super) folder: &'static str,
-    pub(super) program: &'static str,
-    /// A regular expression for the tests to leave out.
-    pub(super) skip: &'static str,
-}
-
-const POLICY_TESTS: GoTests = GoTests {
-    folder: "kyverno",
-    program: "flux-policies",
-    skip: "",
-};
-const OBSERVABILITY_TESTS: GoTests = GoTests {
-    folder: "observability",
-    program: "flux-observability",
-    skip: "",
-};
-/// Those that need no other program than promtool.
-const ALERT_TESTS: GoTests = GoTests {
-    skip: "^Test(CommandsOfRunbooks|Emitters|Incidents|Routes|RulesOfSLOs)",
-    ..OBSERVABILITY_TESTS
-};
-
-/// Tests with this part in their name are in no suite.
-pub(super) const WITH_FOUNDATIONDB: &str = "with_foundationdb";
-
-/// What the suites of the GitOps tree use.
-pub(super) const FLUX_TOOLS: &[&str] = &["cargo-nextest", "kustomize", "helm", "charts", "kubectl"];
-/// What the others use in addition.
-pub(super) const TOOLS: &[&str] = &[
-    "cilium",
-    "flux-oracle",
-    "crd-oracle",
-    "google-discovery",
-    "machinery",
-    "terraform-docs",
-    "tofu",
+/// They run in this order.
+pub(super) const SUITES: &[Suite] = &[
+Suite { name: "main", tier: Tier::Test, description: "unit, protocol, model and plugin tests, and the main scenarios", content: Content::RustTests },
+Suite { name: "flux-offline", tier: Tier::Test, description: "the rules for flux/ that need no schemas", content: Content::Check { needs: &[], run: checks::flux_without_schemas } },
+Suite { name: "lint", tier: Tier::Ci, description: "the linters of `make lint`", content: Content::Check { needs: &[], run: |sh| lint::run(sh, "") } },
+Suite { name: "doc-tests", tier: Tier::Ci, description: "the examples in Rust documentation", content: Content::Check { needs: &[], run: checks::documentation_tests } },
+Suite { name: "flux-schemas", tier: Tier::Ci, description: "flux/ against other projects' schemas", content: Content::Check { needs: &["schemas"], run: checks::flux_with_schemas } },
+Suite { name: "other-tools", tier: Tier::Ci, description: "tests that need schemas, kubectl, GnuPG or similar tools", content: Content::RustTests },
+Suite { name: "aws", tier: Tier::Ci, description: "what is specific to AWS", content: Content::RustTests },
+Suite { name: "gcp", tier: Tier::Ci, description: "what is specific to Google Cloud", content: Content::RustTests },
+Suite { name: "model-traces", tier: Tier::Ci, description: "the model checker's traces, through the real provider", content: Content::RustTests },
+Suite { name: "docker", tier: Tier::Ci, description: "clusters on a Docker engine", content: Content::RustTests },
+Suite { name: "opentofu", tier: Tier::Ci, description: "what can differ under OpenTofu", content: Content::RustTests },
+Suite { name: "api-server", tier: Tier::Ci, description: "flux/, drains and the plugin on a real Kubernetes API server", content: Content::RustTests },
+Suite { name: "bootstrap", tier: Tier::Ci, description: "a complete `bootstrap` with real Flux", content: Content::RustTests },
+Suite { name: "flux-alerts", tier: Tier::Ci, description: "every alert, with promtool", content: Content::Check { needs: &["flux-observability", "kubectl"], run: checks::alerts } },
+Suite { name: "flux-network", tier: Tier::All, description: "the network policies, with Cilium's engine", content: Content::RustTests },
+Suite { name: "flux-policies", tier: Tier::All, description: "the admission policies, with Kyverno", content: Content::Check { needs: &["flux-policies"], run: checks::policies } },
+Suite { name: "flux-observability", tier: Tier::All, description: "incidents, with Prometheus and Alertmanager", content: Content::Check { needs: &["flux-observability", "amtool", "blackbox_exporter", "etcd", "kubectl", "node_exporter", "prometheus", "pushgateway", "sloth"], run: checks::observability } },
+Suite { name: "flux-live", tier: Tier::All, description: "each kind of cluster, with Flux' controllers", content: Content::Check { needs: &["flux-live", "schemas"], run: checks::flux_live } },
+Suite { name: "cloud-clients", tier: Tier::All, description: "the simulators, with the clouds' own Go clients", content: Content::RustTests },
+Suite { name: "slow", tier: Tier::All, description: "every kill point, whole environments and rarer scenarios", content: Content::RustTests },
 ];
 
-const fn suite(
-    name: &'static str,
-    runner: Runner,
-    minutes: u64,
-    tools: &'static [&'static str],
-) -> Suite {
-    Suite {
-        name,
-        runner,
-        tools,
-        duration: Duration::from_mins(minutes),
+/// The suite for each need, the most expensive need first.
+const SUITE_BY_NEED: [(&str, &str); 8] = [
+    ("cloud-clients", "cloud-clients"),
+    ("network-oracle", "flux-network"),
+    ("flux-live", "bootstrap"),
+    ("kube-apiserver", "api-server"),
+    ("docker", "docker"),
+    ("tofu", "opentofu"),
+    ("aws", "aws"),
+    ("gcp", "gcp"),
+];
+
+/// The crates that only [`Build::Full`] has, with the suite of their tests.
+const SDK_CRATES: [(&str, &str); 2] = [("clouds-aws", "aws"), ("clouds-gcp", "gcp")];
+
+/// Returns the name of a test's suite. Only the tests of `make test-database` have none.
+pub(super) fn suite_of(test: &Test) -> Option<&'static str> {
+    let by_crate = SDK_CRATES.iter().find(|(name, _)| *name == test.package);
+    let by_need = SUITE_BY_NEED.iter().find(|(need, _)| test.needs(need));
+    let is_basic = |need: &String| BASIC_TOOLS.contains(&need.as_str());
+    if test.needs("foundationdb") {
+        None
+    } else if test.name.contains("model_traces::") {
+        Some("model-traces")
+    } else if test.declaration.is_slow {
+        Some("slow")
+    } else if let Some((_, suite)) = by_crate.or(by_need) {
+        Some(suite)
+    } else if test.declaration.needs.iter().all(is_basic) {
+        Some("main")
+    } else {
+        Some("other-tools")
     }
 }
-
-const CONTROL_PLANE: &[&str] = &[
-    "etcd",
-    "kube-apiserver",
-    "kube-controller-manager",
-    "kube-scheduler",
-    "source-controller",
-    "kustomize-controller",
-    "kwok",
-    "flux-live",
-];
-
-const OBSERVABILITY: &[&str] = &[
-    "prometheus",
-    "promtool",
-    "amtool",
-    "sloth",
-    "etcd",
-    "blackbox_exporter",
-    "node_exporter",
-    "pushgateway",
-    "flux-observability",
-];
-
-/// How many of the first [`SUITES`] `make test` runs.
-pub(super) const IN_MAKE_TEST: usize = 2;
-
-/// `make test-all` runs all of them in this order.
-pub(super) const SUITES: &[Suite] = &[
-    suite(
-        "main",
-        Runner::Nextest("all() - {live} - {cloud_clients} - {slow} - ({opentofu} - {smoke})"),
-        20,
-        &[],
-    ),
-    suite(
-        "flux-alerts",
-        Runner::Go(ALERT_TESTS),
-        1,
-        &["promtool", "flux-observability"],
-    ),
-    suite(
-        "flux-full",
-        Runner::Nextest("{live} & {server_side}"),
-        2,
-        &["etcd", "kube-apiserver"],
-    ),
-    suite(
-        "bootstrap",
-        Runner::Nextest("{live} & {bootstrap}"),
-        10,
-        CONTROL_PLANE,
-    ),
-    suite(
-        "drain",
-        Runner::Nextest("{live} - package(flux-inferadb)"),
-        1,
-        &["etcd", "kube-apiserver"],
-    ),
-    suite("flux-live", Runner::FluxLive, 20, CONTROL_PLANE),
-    suite(
-        "flux-operations",
-        Runner::Nextest("{live} & binary(operations)"),
-        2,
-        &["etcd", "kube-apiserver"],
-    ),
-    suite(
-        "flux-network",
-        Runner::Nextest("{live} & package(flux-inferadb)"),
-        1,
-        &["network-oracle"],
-    ),
-    suite(
-        "flux-policies",
-        Runner::Go(POLICY_TESTS),
-        2,
-        &["etcd", "kube-apiserver", "kyverno", "flux-policies"],
-    ),
-    suite("load-tests", Runner::Nextest("{load_tests}"), 1, &[]),
-    suite(
-        "flux-observability",
-        Runner::Go(OBSERVABILITY_TESTS),
-        6,
-        OBSERVABILITY,
-    ),
-    suite(
-        "cloud-clients",
-        Runner::Nextest("{cloud_clients}"),
-        1,
-        &["cloud-clients"],
-    ),
-    suite("opentofu", Runner::Nextest("{opentofu} - {slow}"), 17, &[]),
-    suite(
-        "environments",
-        Runner::Nextest("{with_hashicorp_aws}"),
-        15,
-        &[],
-    ),
-    suite("slow", Runner::Nextest("all()"), 120, &[]),
-];
 
 impl Suite {
-    /// Whether it tests only the GitOps tree, and so needs no other crate than the plugin.
-    pub(super) fn is_for_flux(&self) -> bool {
-        self.name.starts_with("flux-")
+    /// Returns the smallest build for this suite. `tests` are those of [`Build::WithoutSdks`].
+    pub(super) fn build(&self, tests: &[&Test]) -> Build {
+        let has_sdk_crate = SDK_CRATES.iter().any(|(_, suite)| *suite == self.name);
+        let needs_sdk = |test: &&Test| test.needs("aws") || test.needs("gcp");
+        if has_sdk_crate || self.name == "slow" || tests.iter().any(needs_sdk) {
+            Build::Full
+        } else {
+            Build::WithoutSdks
+        }
     }
-
-    /// Returns nextest's filter for the tests of this suite, if it has Rust tests.
-    pub(super) fn filter(&self) -> Option<String> {
-        let own = format!("{} - {}", self.own_filter()?, with_part(WITH_FOUNDATIONDB));
-        let earlier = SUITES
-            .iter()
-            .take_while(|suite| suite.name != self.name)
-            .filter_map(Self::own_filter);
-        Some(earlier.fold(own, |filter, earlier| format!("{filter} - {earlier}")))
-    }
-
-    fn own_filter(&self) -> Option<String> {
-        let Runner::Nextest(filter) = self.runner else {
-            return None;
-        };
-        let expand = |(index, piece): (usize, &str)| {
-            if index % 2 == 1 {
-                with_part(piece)
-            } else {
-                piece.to_owned()
-            }
-        };
-        Some(format!(
-            "({})",
-            filter
-                .split(['{', '}'])
-                .enumerate()
-                .map(expand)
-                .collect::<String>()
-        ))
-    }
-}
-
-/// Returns a filter for the tests with a module or function of this name.
-pub(super) fn with_part(name: &str) -> String {
-    format!("test(/(^|::){name}(::|$)/)")
 }
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
     use super::*;
+    use crate::test::needs::Declaration;
 
     #[test]
-    fn every_test_is_in_exactly_one_suite() {
-        let filters: Vec<String> = SUITES.iter().filter_map(Suite::own_filter).collect();
-        let (last, earlier) = filters.split_last().unwrap();
-        assert_eq!(last, "(all())");
-        assert_eq!(
-            SUITES.last().unwrap().filter().unwrap(),
-            format!(
-                "(all()) - {} - {}",
-                with_part(WITH_FOUNDATIONDB),
-                earlier.join(" - ")
-            )
-        );
-        assert!(
-            filters[0].contains("- test(/(^|::)slow(::|$)/) -"),
-            "{}",
-            filters[0]
-        );
+    fn the_most_expensive_need_decides_the_suite() {
+        for (text, suite) in [
+            ("needs terraform, helm", Some("main")),
+            ("needs terraform, gpg", Some("other-tools")),
+            ("needs terraform, gcp", Some("gcp")),
+            ("needs aws, flux-live", Some("bootstrap")),
+            ("slow, needs terraform", Some("slow")),
+            ("slow, needs foundationdb", None),
+        ] {
+            let declaration = Declaration::parse(text, |_| true).unwrap();
+            assert_eq!(suite_of(&Test { declaration, ..Test::default() }), suite, "{text}");
+        }
+    }
+
+    #[test]
+    fn every_suite_that_gets_tests_exists() {
+        let by_table = SUITE_BY_NEED.iter().chain(&SDK_CRATES).map(|(_, suite)| *suite);
+        let assigned = by_table.chain(["main", "model-traces", "other-tools", "slow"]);
+        let existing = SUITES.iter().filter(|suite| matches!(suite.content, Content::RustTests));
+        assert_eq!(assigned.collect::<BTreeSet<_>>(), existing.map(|suite| suite.name).collect());
+    }
+
+    #[test]
+    fn the_workflows_run_every_suite_of_their_tiers() {
+        for (workflow, tiers) in [("validate", Tier::Test..=Tier::Ci), ("nightly", Tier::All..=Tier::All)] {
+            let path = format!(".github/workflows/{workflow}.yaml");
+            let text = std::fs::read_to_string(test_support::repository().join(&path)).unwrap();
+            let lists = text.lines().filter_map(|line| line.split_once("--suite=")?.1.split(' ').next());
+            let listed: BTreeSet<&str> = lists.flat_map(|list| list.split(',')).collect();
+            let suites = SUITES.iter().filter(|suite| tiers.contains(&suite.tier));
+            assert_eq!(listed, suites.map(|suite| suite.name).collect(), "{path}");
+        }
     }
 }

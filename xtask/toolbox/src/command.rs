@@ -4,7 +4,7 @@ use anyhow::{Result, ensure};
 use xshell::Cmd;
 
 /// Returns the standard output. If the program fails, the error has all of its output.
-pub(crate) fn run_quietly(command: Cmd<'_>) -> Result<String> {
+pub fn run_quietly(command: Cmd<'_>) -> Result<String> {
     let name = command.to_string();
     let output = command.ignore_status().output()?;
     let [stdout, stderr] =

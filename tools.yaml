@@ -1,0 +1,404 @@
+# The programs and files that the quickstart and the tests use. `cargo xtask tools NAME` puts one into .build, from the
+# first of these sources that has it:
+#
+#   installed  a program on PATH. `arguments` print its version. `accepts` defaults to the minor version of `version`
+#   release    the maker's file. It must match `sha256` for the platform, or else the maker's `checksums` file beside it
+#   conda      a package of conda-forge, which may be older than `version`
+#   go         a package of a Go module in acceptance-tests, whose go.sum has the checksums
+#   recipe     files that xtask/toolbox derives from Go modules
+#
+# Add a `sha256` only for a file that you have downloaded.
+
+# ── What `make test` uses
+
+terraform:
+  version: 1.11.4
+  installed: { arguments: [version], accepts: ">=1.11" }
+  release:
+    url: https://releases.hashicorp.com/terraform/{version}/terraform_{version}_{os}_{arch}.zip
+    checksums: "terraform_{version}_SHA256SUMS"
+  conda:
+    package: terraform==1.11.2
+    sha256: { linux_amd64: 7c671f95d7dda7e554aae1584a190df4500755b1002455700ae50082e8ebb553 }
+
+cargo-nextest:
+  version: 0.9.132
+  installed: { arguments: [--version], accepts: ">=0.9.100" }
+  release:
+    url: https://github.com/nextest-rs/nextest/releases/download/cargo-nextest-{version}/cargo-nextest-{version}-{platform}.tar.gz
+    checksums: "cargo-nextest-{version}-{platform}.sha256"
+    names:
+      linux_amd64: x86_64-unknown-linux-musl
+      linux_arm64: aarch64-unknown-linux-gnu
+      darwin_amd64: universal-apple-darwin
+      darwin_arm64: universal-apple-darwin
+  conda:
+    package: cargo-nextest==0.9.132
+    sha256: { linux_amd64: a77214b86490ccf69d3f3fe90cdd25fb537d9b55a717b9ba86cc1b7ade0e45a1 }
+
+kustomize:
+  version: 5.8.1
+  installed: { arguments: [version] }
+  release:
+    url: https://github.com/kubernetes-sigs/kustomize/releases/download/kustomize%2Fv{version}/kustomize_v{version}_{os}_{arch}.tar.gz
+    checksums: "checksums.txt"
+  conda:
+    package: kustomize==5.8.1
+    sha256: { linux_amd64: be2209a7226f840c39efa6a794706dbabcea5638fa4c31c658b513a95d3c8856 }
+
+helm:
+  version: 4.2.4
+  installed: { arguments: [version] }
+  release:
+    url: https://get.helm.sh/helm-v{version}-{os}-{arch}.tar.gz
+    checksums: "{file}.sha256sum"
+  conda:
+    package: kubernetes-helm==4.2.0
+    sha256: { linux_amd64: 3ffe57d53a8e727ac8c896efad0c2cd334bda2aa9d79332a0b63beccbbff693b }
+
+jq:
+  version: 1.8.1
+  installed: { arguments: [--version], accepts: ">=1.6" }
+  release:
+    url: https://github.com/jqlang/jq/releases/download/jq-{version}/jq-{os}-{arch}
+    checksums: "sha256sum.txt"
+    names: { darwin: macos }
+  conda:
+    package: jq==1.8.1
+    sha256: { linux_amd64: ab26cb11ad0d10f5c6637d925b044c74a3eacb5825686d3720313b3cb6d40cef }
+
+go:
+  version: 1.26.8
+  toolchain: go1.27.3 # Go downloads it for a module that needs a newer version
+  installed: { arguments: [version], accepts: ">=1.26" }
+  release:
+    url: https://dl.google.com/go/go{version}.{os}-{arch}.tar.gz
+    checksums: "{file}.sha256"
+  conda: { package: "go-nocgo=1.26" }
+
+flux-oracle:
+  go: { module: oracles/flux, package: . }
+
+charts:
+  recipe: charts
+
+cilium:
+  needs: [helm]
+  recipe: cilium
+
+machinery:
+  recipe: machinery
+
+# Installs the packages of conda-forge.
+micromamba:
+  version: 2.3.3
+  installed: { arguments: [--version], accepts: ">=2" }
+  release:
+    url: https://github.com/mamba-org/micromamba-releases/releases/download/{version}-0/micromamba-{platform}
+    checksums: "{file}.sha256"
+    names: { linux_amd64: linux-64, linux_arm64: linux-aarch64, darwin_amd64: osx-64, darwin_arm64: osx-arm64 }
+
+# ── Linters and generators
+
+actionlint:
+  version: 1.7.12
+  installed: { arguments: [--version] }
+  release:
+    url: https://github.com/rhysd/actionlint/releases/download/v{version}/actionlint_{version}_{os}_{arch}.tar.gz
+    checksums: "actionlint_{version}_checksums.txt"
+  conda:
+    package: actionlint==1.7.12
+    sha256: { linux_amd64: 1fff5ee0d83045ef90104ca83f52b4c44feb4ab2036fc7903fe9733f50721209 }
+
+cargo-deny:
+  version: 0.19.0
+  installed: { arguments: [--version] }
+  release:
+    url: https://github.com/EmbarkStudios/cargo-deny/releases/download/{version}/cargo-deny-{version}-{arch}-{os}.tar.gz
+    checksums: "{file}.sha256"
+    names: { amd64: x86_64, arm64: aarch64, darwin: apple-darwin, linux: unknown-linux-musl }
+  conda:
+    package: cargo-deny==0.19.0
+    sha256: { linux_amd64: 2fde7b941f0dbffabd1bbf73bd28bc7f68b122b3aa096fb8da26feca76000ce8 }
+
+# The makers of these two publish no checksums.
+lychee:
+  version: 0.23.0
+  installed: { arguments: [--version] }
+  conda:
+    package: lychee==0.23.0
+    sha256: { linux_amd64: 0b1bc4b4a8fde5bf474f5b63c64fe356b3f47034f1d485fedd630b2d17de8fb5 }
+
+shellcheck:
+  version: 0.11.0
+  installed: { arguments: [--version] }
+  conda:
+    package: shellcheck==0.11.0
+    sha256: { linux_amd64: 09335c4ce927c3c47ffbe4f13c18b21cc0bf7b661dba8f7caba699f9e9f26bf3 }
+
+tflint:
+  version: 0.62.1
+  installed: { arguments: [--version] }
+  release:
+    url: https://github.com/terraform-linters/tflint/releases/download/v{version}/tflint_{os}_{arch}.zip
+    checksums: "checksums.txt"
+  conda:
+    package: tflint==0.62.1
+    sha256: { linux_amd64: c1dbd6945e6025bfc939ba4cfc9e211d51a9dcce5f69597169b7812b63aa2d6e }
+
+vale:
+  version: 3.13.1
+  installed: { arguments: [--version] }
+  release:
+    url: https://github.com/vale-cli/vale/releases/download/v{version}/vale_{version}_{os}_{arch}.tar.gz
+    checksums: "vale_{version}_checksums.txt"
+    names: { amd64: 64-bit, darwin: macOS, linux: Linux }
+  conda:
+    package: vale==3.13.1
+    sha256: { linux_amd64: f049a7f0232170e04ff2155d0dcd8a8d5397819c1f857efb5e1a8c7500789770 }
+
+terraform-docs:
+  version: 0.21.0
+  installed: { arguments: [--version] }
+  release:
+    url: https://github.com/terraform-docs/terraform-docs/releases/download/v{version}/terraform-docs-v{version}-{os}-{arch}.tar.gz
+    checksums: "terraform-docs-v{version}.sha256sum"
+  go: { module: tools/terraform-docs, package: github.com/terraform-docs/terraform-docs }
+
+tfplugindocs:
+  version: 0.25.0
+  installed: { arguments: [--version] }
+  release:
+    url: https://github.com/hashicorp/terraform-plugin-docs/releases/download/v{version}/tfplugindocs_{version}_{os}_{arch}.zip
+    checksums: "tfplugindocs_{version}_SHA256SUMS"
+  go: { module: tools/tfplugindocs, package: github.com/hashicorp/terraform-plugin-docs/cmd/tfplugindocs }
+
+# ── OpenTofu and the other clouds
+
+tofu:
+  version: 1.12.6
+  installed: { arguments: [version] }
+  release:
+    url: https://github.com/opentofu/opentofu/releases/download/v{version}/tofu_{version}_{os}_{arch}.tar.gz
+    checksums: "tofu_{version}_SHA256SUMS"
+  go: { module: tools/tofu, package: github.com/opentofu/opentofu/cmd/tofu }
+
+terraform-provider-aws:
+  version: 6.46.0
+  release:
+    url: https://releases.hashicorp.com/terraform-provider-aws/{version}/terraform-provider-aws_{version}_{os}_{arch}.zip
+    checksums: "terraform-provider-aws_{version}_SHA256SUMS"
+  conda:
+    package: terraform-provider-aws==6.46.0
+    sha256: { linux_amd64: 63a69da2df254f8d5c4ce76162ad9b1f56f065877875d35cf95828fa5e6af7a7 }
+
+terraform-provider-google:
+  version: 7.33.0
+  release:
+    url: https://releases.hashicorp.com/terraform-provider-google/{version}/terraform-provider-google_{version}_{os}_{arch}.zip
+    checksums: "terraform-provider-google_{version}_SHA256SUMS"
+  conda:
+    package: terraform-provider-google==7.33.0
+    sha256: { linux_amd64: d24a275c1af2fceca4ec73173a7dd86726eb3bf6303c2ba982dc18bb0b80bd35 }
+
+terraform-provider-kubernetes:
+  version: 3.1.0
+  release:
+    url: https://releases.hashicorp.com/terraform-provider-kubernetes/{version}/terraform-provider-kubernetes_{version}_{os}_{arch}.zip
+    checksums: "terraform-provider-kubernetes_{version}_SHA256SUMS"
+  conda:
+    package: terraform-provider-kubernetes==3.1.0
+    sha256: { linux_amd64: 5e1b98053e45a7c97ac5dbde1236309f6c07d01ecdae23a714491f76f4269b93 }
+
+python3:
+  installed: { arguments: [-c, "import ensurepip, sys; print(sys.version)"], accepts: ">=3.10" }
+  conda: { package: "python=3.12" }
+
+aws-cli:
+  programs: [aws]
+  installed: { arguments: [--version], accepts: ">=1.30" }
+  conda: { package: "awscli=2.36" }
+
+google-discovery:
+  recipe: google-discovery
+
+cloud-clients:
+  go: { module: oracles/cloud-clients, package: ., tests: true }
+
+# The tests copy it into an empty image, so it must be built for Linux without C libraries.
+versitygw:
+  version: 1.8.0
+  go: { module: tools/versitygw, package: github.com/versity/versitygw/cmd/versitygw }
+
+# ── What scripts and runbooks call
+
+gpg:
+  programs: [gpg, gpgconf]
+  installed: { arguments: [--version], accepts: ">=2.2" }
+  conda: { package: "gnupg=2.5" }
+
+node:
+  programs: [node, npm, npx]
+  installed: { arguments: [--version], accepts: ">=20" }
+  conda: { package: "nodejs=22" }
+
+openssl:
+  installed: { arguments: [version], accepts: ">=3" }
+  conda: { package: "openssl=3" }
+
+unzip:
+  installed: { arguments: [-v], accepts: ">=6" }
+  conda: { package: "unzip=6.0" }
+
+# ── Kubernetes and its controllers
+
+kubectl:
+  version: 1.36.8
+  installed: { arguments: [version, --client], accepts: ">=1.30" }
+  release:
+    url: https://dl.k8s.io/v{version}/bin/{os}/{arch}/kubectl
+    checksums: "{file}.sha256"
+  conda:
+    package: kubernetes-client==1.34.3
+    sha256: { linux_amd64: 1d64241b9bc5bd6513094543b98e19ce80918b9df392cee6e001aebaafadcc8e }
+  go: { module: tools/kubernetes, package: k8s.io/kubernetes/cmd/kubectl }
+
+kube-apiserver:
+  version: 1.36.8
+  installed: { arguments: [--version] }
+  release:
+    url: https://dl.k8s.io/v{version}/bin/{os}/{arch}/kube-apiserver
+    checksums: "{file}.sha256"
+  go: { module: tools/kubernetes, package: k8s.io/kubernetes/cmd/kube-apiserver }
+
+kube-controller-manager:
+  version: 1.36.8
+  installed: { arguments: [--version] }
+  release:
+    url: https://dl.k8s.io/v{version}/bin/{os}/{arch}/kube-controller-manager
+    checksums: "{file}.sha256"
+  go: { module: tools/kubernetes, package: k8s.io/kubernetes/cmd/kube-controller-manager }
+
+kube-scheduler:
+  version: 1.36.8
+  installed: { arguments: [--version] }
+  release:
+    url: https://dl.k8s.io/v{version}/bin/{os}/{arch}/kube-scheduler
+    checksums: "{file}.sha256"
+  go: { module: tools/kubernetes, package: k8s.io/kubernetes/cmd/kube-scheduler }
+
+etcd:
+  version: 3.6.8
+  installed: { arguments: [--version] }
+  release:
+    url: https://github.com/etcd-io/etcd/releases/download/v{version}/etcd-v{version}-{os}-{arch}.tar.gz
+    checksums: "SHA256SUMS"
+  go: { module: tools/kubernetes, package: go.etcd.io/etcd/server/v3 }
+
+source-controller:
+  version: 1.9.5
+  go: { module: live/flux, package: github.com/fluxcd/source-controller }
+
+kustomize-controller:
+  version: 1.9.5
+  go: { module: live/flux, package: github.com/fluxcd/kustomize-controller }
+
+kwok:
+  version: 0.8.0
+  installed: { arguments: [--version] }
+  go: { module: live/flux, package: sigs.k8s.io/kwok/cmd/kwok }
+
+flux-live:
+  needs: [etcd, kube-apiserver, kube-controller-manager, kube-scheduler, kubectl, source-controller, kustomize-controller, kwok]
+  go: { module: live/flux, package: ., tests: true }
+
+kyverno:
+  version: 1.19.1
+  installed: { arguments: [version] }
+  release:
+    url: https://github.com/kyverno/kyverno/releases/download/v{version}/kyverno-cli_v{version}_{os}_{arch}.tar.gz
+    checksums: "checksums.txt"
+    names: { amd64: x86_64 }
+  go: { module: live/kyverno, package: github.com/kyverno/kyverno/cmd/cli/kubectl-kyverno }
+
+flux-policies:
+  needs: [etcd, kube-apiserver, kubectl, kyverno]
+  go: { module: live/kyverno, package: ., tests: true }
+
+crd-oracle:
+  go: { module: oracles/crd, package: . }
+
+network-oracle:
+  go: { module: oracles/network, package: . }
+
+# ── Observability
+
+prometheus:
+  version: 3.14.0
+  installed: { arguments: [--version] }
+  release:
+    url: https://github.com/prometheus/prometheus/releases/download/v{version}/prometheus-{version}.{os}-{arch}.tar.gz
+    checksums: "sha256sums.txt"
+  go: { module: live/observability, package: github.com/prometheus/prometheus/cmd/prometheus }
+
+promtool:
+  version: 3.14.0
+  installed: { arguments: [--version] }
+  release:
+    url: https://github.com/prometheus/prometheus/releases/download/v{version}/prometheus-{version}.{os}-{arch}.tar.gz
+    checksums: "sha256sums.txt"
+  go: { module: live/observability, package: github.com/prometheus/prometheus/cmd/promtool }
+
+amtool:
+  version: 0.34.0
+  installed: { arguments: [--version] }
+  release:
+    url: https://github.com/prometheus/alertmanager/releases/download/v{version}/alertmanager-{version}.{os}-{arch}.tar.gz
+    checksums: "sha256sums.txt"
+  go: { module: live/observability, package: github.com/prometheus/alertmanager/cmd/amtool }
+
+blackbox_exporter:
+  version: 0.28.0
+  installed: { arguments: [--version] }
+  release:
+    url: https://github.com/prometheus/blackbox_exporter/releases/download/v{version}/blackbox_exporter-{version}.{os}-{arch}.tar.gz
+    checksums: "sha256sums.txt"
+  go: { module: live/observability, package: github.com/prometheus/blackbox_exporter }
+
+node_exporter:
+  version: 1.12.1
+  installed: { arguments: [--version] }
+  release:
+    url: https://github.com/prometheus/node_exporter/releases/download/v{version}/node_exporter-{version}.{os}-{arch}.tar.gz
+    checksums: "sha256sums.txt"
+  go: { module: live/observability, package: github.com/prometheus/node_exporter }
+
+pushgateway:
+  version: 1.11.3
+  installed: { arguments: [--version] }
+  release:
+    url: https://github.com/prometheus/pushgateway/releases/download/v{version}/pushgateway-{version}.{os}-{arch}.tar.gz
+    checksums: "sha256sums.txt"
+  go: { module: live/observability, package: github.com/prometheus/pushgateway }
+
+# A release would write its version into the generated rules.
+sloth:
+  version: 0.16.0
+  go: { module: tools/sloth, package: github.com/slok/sloth/cmd/sloth }
+
+flux-observability:
+  needs: [promtool]
+  go: { module: live/observability, package: ., tests: true }
+
+# ── What benchmarks compare with
+
+flate:
+  version: 0.6.5
+  go: { module: tools/flate, package: github.com/home-operations/flate/cmd/flate }
+
+terraform-provider-time:
+  version: 0.14.2
+  release:
+    url: https://releases.hashicorp.com/terraform-provider-time/{version}/terraform-provider-time_{version}_{os}_{arch}.zip
+    checksums: "terraform-provider-time_{version}_SHA256SUMS"
+  go: { module: tools/provider-time, package: github.com/hashicorp/terraform-provider-time }

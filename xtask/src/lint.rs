@@ -1,0 +1,113 @@
+//! `make lint` and `make fmt`.
+
+use anyhow::{Context as _, Result};
+use toolbox::Toolbox;
+use xshell::{Shell, cmd};
+
+use crate::cargo::Build;
+use crate::report::Report;
+use crate::workspace::files;
+use crate::{docs, preflight};
+
+type Check = fn(&Shell) -> Result<()>;
+
+/// The name, the tools and the function of each linter.
+const LINTERS: &[(&str, &[&str], Check)] = &[
+    ("rustfmt", &[], rustfmt),
+    ("terraform fmt and tflint", &["terraform", "tflint"], terraform),
+    ("actionlint", &["actionlint", "shellcheck"], workflows),
+    ("shellcheck", &["shellcheck"], shell),
+    ("Vale", &["vale"], words),
+    ("links", &["lychee"], links),
+    ("cargo-deny", &["cargo-deny"], dependencies),
+    ("clippy", &[], clippy),
+    ("provider documentation", docs::TOOLS, docs::check),
+];
+
+/// Runs the linters whose names contain `pattern`.
+pub(crate) fn run(sh: &Shell, pattern: &str) -> Result<()> {
+    let toolbox = Toolbox::new(sh)?;
+    let _path = sh.push_env("PATH", toolbox.path()?);
+    let mut report = Report::default();
+    for (name, tools, check) in LINTERS.iter().filter(|(name, ..)| name.contains(pattern)) {
+        report.step(name, || {
+            toolbox.provide_all(tools)?;
+            check(sh)
+        });
+    }
+    report.finish()
+}
+
+pub(crate) fn format(sh: &Shell) -> Result<()> {
+    cmd!(sh, "cargo fmt --all").run()?;
+    Toolbox::new(sh)?.provide("terraform")?;
+    Ok(cmd!(sh, ".build/bin/terraform fmt -recursive examples terraform").run()?)
+}
+
+fn rustfmt(sh: &Shell) -> Result<()> {
+    let check = cmd!(sh, "cargo fmt --all --check").quiet().run();
+    check.ok().context("files are not formatted. Run `make fmt`.")
+}
+
+fn clippy(sh: &Shell) -> Result<()> {
+    let wrapper = sh.var("RUSTC_WORKSPACE_WRAPPER");
+    // CI lints while it compiles.
+    if wrapper.is_ok_and(|wrapper| wrapper.ends_with("/rustc-with-clippy")) {
+        return Build::Full.compile(sh, &["--all-targets"]);
+    }
+    preflight::memory(sh)?;
+    Ok(cmd!(sh, "cargo clippy --locked --workspace --all-targets -- --deny warnings").run()?)
+}
+
+fn terraform(sh: &Shell) -> Result<()> {
+    let format = cmd!(sh, "terraform fmt -check -diff -recursive examples terraform");
+    format.quiet().env_remove("TF_CLI_CONFIG_FILE").run()?;
+    let _folder = sh.push_dir("terraform");
+    let settings = sh.current_dir().join(".tflint.hcl");
+    let tflint = cmd!(sh, "tflint --recursive --config {settings}");
+    Ok(tflint.arg("--minimum-failure-severity=notice").quiet().run()?)
+}
+
+fn workflows(sh: &Shell) -> Result<()> {
+    Ok(cmd!(sh, "actionlint").quiet().run()?)
+}
+
+/// The terms are in `.vale/InferaDB`.
+fn words(sh: &Shell) -> Result<()> {
+    let mut patterns = vec!["*.go", "*.md", "*.py", "*.rs", "*.sh", "*.tf", "*.tmpl", "*.yaml"];
+    patterns.push(":!terraform/talos/patches/common/cilium.yaml");
+    let vale = cmd!(sh, "vale --output line").args(files(sh, &patterns)?);
+    vale.quiet().run().ok().context("Vale failed")
+}
+
+/// Checks the links to files of the repository, and to their headings.
+fn links(sh: &Shell) -> Result<()> {
+    let root = sh.current_dir();
+    // The provider's pages also appear in registries, so they link to other files by URL.
+    let own_urls = format!(
+        "^https://github.com/inferadb/deploy/blob/main/(.*) file://{}/$1",
+        root.to_string_lossy().replace(' ', "%20")
+    );
+    let lychee = cmd!(sh, "lychee --root-dir {root} --remap {own_urls}")
+        .args(["--offline", "--no-progress", "--include-fragments"])
+        .arg("--index-files=README.md,.")
+        .args(files(sh, &["*.md"])?);
+    lychee.quiet().run().ok().context("links are broken")
+}
+
+fn shell(sh: &Shell) -> Result<()> {
+    let mut scripts = files(sh, &[":!*.tftpl", ":!examples"])?;
+    scripts.retain(|path| {
+        let text = sh.read_file(path).unwrap_or_default();
+        let is_shebang = |line: &str| line.starts_with("#!") && line.ends_with("sh");
+        path.rsplit('.').next() == Some("sh") || text.lines().next().is_some_and(is_shebang)
+    });
+    let shellcheck = cmd!(sh, "shellcheck --external-sources {scripts...}");
+    shellcheck.quiet().run().ok().context("shellcheck failed")
+}
+
+/// The workflow Scan checks for advisories, which change from day to day.
+fn dependencies(sh: &Shell) -> Result<()> {
+    let deny = cmd!(sh, "cargo-deny --locked check --hide-inclusion-graph");
+    Ok(deny.args(["bans", "licenses", "sources"]).quiet().run()?)
+}

@@ -1,0 +1,63 @@
+//! The suites that nextest does not run.
+
+use std::path::Path;
+
+use anyhow::Result;
+use toolbox::run_quietly;
+use xshell::{Shell, cmd};
+
+use crate::cargo::Build;
+use crate::flux;
+use crate::workspace::built;
+
+pub(super) fn flux_without_schemas(sh: &Shell) -> Result<()> {
+    flux::validate(sh, &built(sh, "flux-inferadb"), None)
+}
+
+pub(super) fn flux_with_schemas(sh: &Shell) -> Result<()> {
+    let plugin = built(sh, "flux-inferadb");
+    flux::validate(sh, &plugin, Some(&flux::schemas(sh, &plugin)?))
+}
+
+pub(super) fn documentation_tests(sh: &Shell) -> Result<()> {
+    run_quietly(cmd!(sh, "cargo test --doc").args(Build::Full.options())).map(drop)
+}
+
+pub(super) fn flux_live(sh: &Shell) -> Result<()> {
+    let root = &sh.current_dir();
+    let definitions = flux::schemas(sh, &built(sh, "flux-inferadb"))?.join("crd-manifests");
+    let run = |repository: &Path, clusters: &str| {
+        cmd!(sh, "flux-live -repository {repository} -build {root}/.build")
+            .args(["-test.v", "-test.timeout=30m", "-clusters", clusters, "-definitions"])
+            .arg(&definitions)
+            .quiet()
+            .run()
+    };
+    if let Ok(clusters) = sh.var("CLUSTERS") {
+        return Ok(run(root, &clusters)?);
+    }
+    run(root, "dev-local trial-nyc1 prod-nyc1")?;
+    Ok(run(test_support::clouds::copy().path(), "prod-sfo1 staging-nyc1")?)
+}
+
+pub(super) fn policies(sh: &Shell) -> Result<()> {
+    go_tests(sh, "kyverno", "flux-policies", "")
+}
+
+/// Runs the tests of [`observability`] that need no other program than promtool.
+pub(super) fn alerts(sh: &Shell) -> Result<()> {
+    let skip = "^Test(CommandsOfRunbooks|Emitters|Incidents|Routes|RulesOfSLOs)";
+    go_tests(sh, "observability", "flux-observability", skip)
+}
+
+pub(super) fn observability(sh: &Shell) -> Result<()> {
+    go_tests(sh, "observability", "flux-observability", "")
+}
+
+/// Runs the tests of a folder in `acceptance-tests/live`, except those that match `skip`.
+fn go_tests(sh: &Shell, folder: &str, program: &str, skip: &str) -> Result<()> {
+    let plugin = built(sh, "flux-inferadb");
+    let _folder = sh.push_dir(format!("acceptance-tests/live/{folder}"));
+    let tests = cmd!(sh, "{program} -test.timeout=30m -test.skip={skip}");
+    Ok(tests.env("FLUX_INFERADB_CLI", plugin).quiet().run()?)
+}

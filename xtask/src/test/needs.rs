@@ -1,0 +1,122 @@
+//! What a test declares in its `#[ignore]` text, and how the runner gets it.
+
+use std::collections::BTreeSet;
+
+use anyhow::{Result, bail, ensure};
+use toolbox::{Toolbox, find};
+use xshell::Shell;
+
+use crate::flux;
+use crate::workspace::built;
+
+/// The tools that `make test` provides. Every suite has them.
+pub(super) const BASIC_TOOLS: &[&str] =
+    &["cargo-nextest", "terraform", "kustomize", "helm", "jq", "charts", "cilium", "machinery", "flux-oracle"];
+
+/// The needs that are no tools of `tools.yaml`, with the tools that they include.
+const OTHER_NEEDS: [(&str, &[&str]); 6] = [
+    ("aws", &["python3"]),
+    ("docker", &["versitygw"]),
+    ("foundationdb", &["aws-cli", "jq", "kustomize", "promtool", "terraform", "versitygw"]),
+    ("gcp", &["google-discovery"]),
+    ("root", &[]),
+    ("schemas", &[]),
+];
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Declaration {
+    pub(super) is_slow: bool,
+    pub(super) needs: BTreeSet<String>,
+}
+
+impl Declaration {
+    /// Parses `slow`, `needs A, B` or `slow, needs A, B`.
+    pub(super) fn parse(text: &str, is_tool: impl Fn(&str) -> bool) -> Result<Self> {
+        let (is_slow, list) = match text.split_once("needs ") {
+            None if text == "slow" => (true, None),
+            Some(("slow, ", list)) => (true, Some(list)),
+            Some(("", list)) => (false, Some(list)),
+            _ => bail!("`{text}` is not of the form `slow`, `needs A, B` or `slow, needs A, B`"),
+        };
+        let others = OTHER_NEEDS.map(|(name, _)| name);
+        let mut needs = BTreeSet::new();
+        for need in list.into_iter().flat_map(|list| list.split(", ")) {
+            ensure!(
+                is_tool(need) || others.contains(&need),
+                "`{need}` is unknown. Name a tool of tools.yaml, or one of {}.",
+                others.join(", ")
+            );
+            needs.insert(need.to_owned());
+        }
+        Ok(Self { is_slow, needs })
+    }
+}
+
+pub(super) fn tools_of(need: &str) -> Vec<&str> {
+    match OTHER_NEEDS.iter().find(|(name, _)| *name == need) {
+        Some((_, tools)) => tools.to_vec(),
+        None => vec![need],
+    }
+}
+
+/// Gets what is needed. The error says why this machine cannot have it.
+pub(super) fn obtain(sh: &Shell, need: &str) -> Result<()> {
+    match need {
+        "docker" if sh.var_os("INFERADB_TEST_DOCKER_HOST").is_some() => {
+            require(sh, &["docker"], "Install Docker's CLI.")?;
+        }
+        "docker" => {
+            let advice = "On Debian or Ubuntu, run `apt-get install docker.io iptables`.";
+            require(sh, &["apt-get", "dockerd", "docker", "runc", "iptables"], advice)?;
+            obtain(sh, "root")?;
+        }
+        "root" => ensure!(
+            rustix::process::geteuid().is_root(),
+            "Run these tests as root, in a VM or container."
+        ),
+        "schemas" => {
+            let folder = flux::schemas(sh, &built(sh, "flux-inferadb"))?;
+            sh.set_var("INFERADB_SCHEMA_DIR", folder);
+        }
+        "foundationdb" => require_foundationdb(sh)?,
+        _ => {}
+    }
+    Toolbox::new(sh)?.provide_all(&tools_of(need))
+}
+
+fn require_foundationdb(sh: &Shell) -> Result<()> {
+    require(
+        sh,
+        &["fdbserver", "fdbcli", "fdbbackup", "fdbrestore", "fdbdr", "backup_agent", "dr_agent"],
+        "Install the server and the clients from https://github.com/apple/foundationdb/releases, \
+         in the version of versions.yaml. Their packages put backup_agent into \
+         /usr/lib/foundationdb/backup_agent.",
+    )?;
+    require(
+        sh,
+        &["bwrap", "curl", "dig", "dnsmasq", "ip", "ncat", "unshare"],
+        "These tests need Linux. On Debian, run \
+         `apt-get install bind9-dnsutils bubblewrap curl dnsmasq-base iproute2 ncat`.",
+    )
+}
+
+fn require(sh: &Shell, programs: &[&str], advice: &str) -> Result<()> {
+    let mut missing = programs.to_vec();
+    missing.retain(|name| find(sh, name).is_none());
+    ensure!(missing.is_empty(), "PATH has no {}. {advice}", missing.join(", "));
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_declaration_that_is_not_understood_is_an_error() {
+        let parse = |text| Declaration::parse(text, |name| name == "helm");
+        assert!(parse("slow, needs helm, aws").is_ok());
+        for text in ["", "flaky", "needs ", "needs Helm", "needs helm and aws", "needs helm, slow"] {
+            assert!(parse(text).is_err(), "{text}");
+        }
+    }
+}

@@ -1,0 +1,140 @@
+//! Lists and runs Rust tests with cargo-nextest.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{BufRead as _, BufReader};
+use std::num::NonZero;
+use std::path::PathBuf;
+use std::process::{Command, Stdio};
+
+use anyhow::{Context as _, Result, ensure};
+use serde::Deserialize;
+use toolbox::{Toolbox, run_quietly};
+use xshell::{Shell, cmd};
+
+use super::needs::Declaration;
+use crate::cargo::Build;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Test {
+    pub(super) package: String,
+    /// The name of the test program.
+    pub(super) binary: String,
+    /// With its modules.
+    pub(super) name: String,
+    pub(super) declaration: Declaration,
+}
+
+impl Test {
+    /// Returns its name in nextest's events.
+    pub(super) fn id(&self) -> String {
+        format!("{}::{}${}", self.package, self.binary, self.name)
+    }
+
+    pub(super) fn needs(&self, need: &str) -> bool {
+        self.declaration.needs.contains(need)
+    }
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "kebab-case")]
+struct List {
+    rust_suites: BTreeMap<String, Binary>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "kebab-case")]
+struct Binary {
+    package_name: String,
+    binary_name: String,
+    binary_path: PathBuf,
+    testcases: BTreeMap<String, Case>,
+}
+
+#[derive(Deserialize)]
+struct Case {
+    ignored: bool,
+}
+
+#[derive(Deserialize)]
+struct Event {
+    event: String,
+    /// Events of whole test programs have none.
+    name: Option<String>,
+}
+
+/// Returns all tests of a build.
+pub(super) fn list(sh: &Shell, build: Build) -> Result<Vec<Test>> {
+    let toolbox = Toolbox::new(sh)?;
+    let list = cmd!(sh, "cargo-nextest nextest list --run-ignored=all -T json");
+    let list: List = serde_json::from_str(&run_quietly(list.args(build.options()))?)?;
+    let mut tests = Vec::new();
+    for binary in list.rust_suites.into_values() {
+        let texts = ignore_texts(sh, &binary)?;
+        for (name, case) in binary.testcases {
+            let mut declaration = Declaration::default();
+            if case.ignored {
+                let text = texts.get(&name).map_or("", String::as_str);
+                declaration = Declaration::parse(text, |tool| toolbox.has(tool))
+                    .with_context(|| format!("the `#[ignore]` of {name} is invalid"))?;
+            }
+            let package = binary.package_name.clone();
+            tests.push(Test { package, binary: binary.binary_name.clone(), name, declaration });
+        }
+    }
+    Ok(tests)
+}
+
+/// Returns the `#[ignore]` texts by test. Stable Rust prints them only while it skips the tests.
+fn ignore_texts(sh: &Shell, binary: &Binary) -> Result<BTreeMap<String, String>> {
+    let ignored = binary.testcases.iter().filter(|(_, case)| case.ignored);
+    let ignored: Vec<&String> = ignored.map(|(name, _)| name).collect();
+    // Without a name, all tests would run.
+    if ignored.is_empty() {
+        return Ok(BTreeMap::new());
+    }
+    let program = &binary.binary_path;
+    let output = run_quietly(cmd!(sh, "{program} --color=never --exact {ignored...}"))?;
+    let entries = output.lines().filter_map(|line| {
+        let (name, text) = line.strip_prefix("test ")?.split_once(" ... ignored, ")?;
+        Some((name.to_owned(), text.to_owned()))
+    });
+    Ok(entries.collect())
+}
+
+/// Runs exactly these tests, and calls `on_pass` with the ID of each as soon as it has passed.
+pub(super) fn run(
+    sh: &Shell,
+    build: Build,
+    tests: &[&Test],
+    env: &[(String, String)],
+    mut on_pass: impl FnMut(&str) -> Result<()>,
+) -> Result<()> {
+    // Most tests wait for other processes half of the time.
+    let cores = std::thread::available_parallelism().map_or(2, NonZero::get);
+    let threads = (3 * cores).min(16).to_string();
+    let filters = tests.iter().map(|Test { package, binary, name, .. }| {
+        format!("--filterset=binary(={binary}) & package(={package}) & test(={name})")
+    });
+    let command = cmd!(sh, "cargo-nextest nextest run --cargo-quiet -j {threads}")
+        .args(["--run-ignored=all", "--message-format=libtest-json-plus"])
+        .args(build.options())
+        .args(filters)
+        .env("NEXTEST_EXPERIMENTAL_LIBTEST_JSON", "1")
+        .envs(env.iter().cloned());
+    let mut child = Command::from(command).stdout(Stdio::piped()).spawn()?;
+    let events = BufReader::new(child.stdout.take().context("no pipe to nextest")?);
+
+    let mut open: BTreeSet<String> = tests.iter().map(|test| test.id()).collect();
+    for line in events.lines() {
+        if let Ok(Event { event, name: Some(id) }) = serde_json::from_str(&line?)
+            && event == "ok"
+            && open.remove(&id)
+        {
+            on_pass(&id)?;
+        }
+    }
+    let status = child.wait()?;
+    ensure!(open.is_empty(), "{} of {} tests did not pass", open.len(), tests.len());
+    ensure!(status.success(), "nextest failed");
+    Ok(())
+}

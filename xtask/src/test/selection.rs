@@ -1,0 +1,115 @@
+//! The options of `cargo xtask test`, and the tests that they select.
+
+use clap::builder::PossibleValuesParser;
+
+use super::nextest::Test;
+use super::suites::{Content, SUITES, Suite, Tier, suite_of};
+
+#[derive(clap::Args)]
+pub(crate) struct Selection {
+    /// Run only the Rust tests whose names contain one of these
+    pub(super) patterns: Vec<String>,
+    /// Run all suites, and resume an unfinished run of the same files
+    #[arg(long, group = "suites")]
+    all: bool,
+    /// Run the suites that CI adds to `make test`
+    #[arg(long, group = "suites")]
+    ci: bool,
+    /// Run the tests on real FoundationDB servers. A pattern is the start of a name, such as
+    /// `restore`
+    #[arg(long, group = "suites")]
+    pub(super) database: bool,
+    /// Run these suites
+    #[arg(long, group = "suites", value_delimiter = ',', value_parser = suite_names())]
+    suite: Vec<String>,
+    /// Run one part of each suite's Rust tests, such as `1/4`
+    #[arg(long, requires = "suite", value_parser = Shard::parse)]
+    shard: Option<Shard>,
+}
+
+fn suite_names() -> PossibleValuesParser {
+    PossibleValuesParser::new(SUITES.iter().map(|suite| suite.name))
+}
+
+#[derive(Clone, Copy)]
+struct Shard {
+    /// Starts at 0.
+    index: usize,
+    count: usize,
+}
+
+impl Shard {
+    const WHOLE: Self = Self { index: 0, count: 1 };
+
+    fn parse(text: &str) -> Result<Self, &'static str> {
+        let numbers: Result<Vec<usize>, _> = text.split('/').map(str::parse).collect();
+        match numbers.as_deref() {
+            Ok(&[number, count]) if (1..=count).contains(&number) => Ok(Self { index: number - 1, count }),
+            _ => Err("expected a part and the number of parts, such as `1/4`"),
+        }
+    }
+}
+
+impl Selection {
+    /// Returns the tier that this run completes, unless it has only some suites or tests.
+    pub(super) fn tier(&self) -> Option<Tier> {
+        if !self.patterns.is_empty() || !self.suite.is_empty() {
+            None
+        } else if self.all {
+            Some(Tier::All)
+        } else if self.ci {
+            Some(Tier::Ci)
+        } else {
+            Some(Tier::Test)
+        }
+    }
+
+    pub(super) fn suites(&self) -> impl Iterator<Item = &'static Suite> {
+        let tier = if self.ci { Tier::Ci } else { Tier::Test };
+        let selected = SUITES.iter().filter(move |suite| {
+            if self.suite.is_empty() {
+                self.all || suite.tier == tier
+            } else {
+                self.suite.iter().any(|name| name == suite.name)
+            }
+        });
+        selected.filter(|suite| self.patterns.is_empty() || matches!(suite.content, Content::RustTests))
+    }
+
+    pub(super) fn tests<'t>(&self, suite: &Suite, all: &'t [Test]) -> Vec<&'t Test> {
+        let Shard { index, count } = self.shard.unwrap_or(Shard::WHOLE);
+        let matches = |test: &Test| self.patterns.iter().any(|pattern| test.name.contains(pattern));
+        all.iter()
+            .filter(|test| suite_of(test) == Some(suite.name))
+            .filter(|test| self.patterns.is_empty() || matches(test))
+            .skip(index)
+            .step_by(count)
+            .collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser;
+
+    use super::*;
+
+    #[derive(Parser)]
+    struct Command {
+        #[command(flatten)]
+        selection: Selection,
+    }
+
+    #[test]
+    fn the_shards_have_each_test_once() {
+        let all = ["a", "b", "c"].map(|name| Test { name: name.to_owned(), ..Test::default() });
+        let names = |shard: &str| -> Option<String> {
+            let command = Command::try_parse_from(["test", "--suite=main", "--shard", shard]).ok()?;
+            let tests = command.selection.tests(&SUITES[0], &all);
+            Some(tests.iter().map(|test| test.name.as_str()).collect())
+        };
+        assert_eq!(names("1/2").unwrap(), "ac");
+        assert_eq!(names("2/2").unwrap(), "b");
+        assert_eq!(["0/2", "3/2", "1"].map(names), [None, None, None]);
+    }
+}

@@ -1,0 +1,110 @@
+//! The format of `tools.yaml`, whose first comment explains the sources.
+
+use std::collections::BTreeMap;
+use std::env::consts::{ARCH, OS};
+
+use serde::Deserialize;
+
+pub(crate) const FILE: &str = "tools.yaml";
+
+/// Tools by name.
+pub(crate) type Manifest = BTreeMap<String, Tool>;
+
+/// SHA-256 checksums in hexadecimal, by [`platform`].
+type Checksums = BTreeMap<String, String>;
+
+#[derive(Deserialize, Hash)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Tool {
+    /// Without `v`. Our own programs have none.
+    pub(crate) version: Option<String>,
+    /// What it puts into `.build/bin`, the main program first. Defaults to the name of the tool.
+    #[serde(default)]
+    pub(crate) programs: Vec<String>,
+    /// The tools that it starts.
+    #[serde(default)]
+    pub(crate) needs: Vec<String>,
+    /// Only for Go: the value of `GOTOOLCHAIN` for modules that need a newer version.
+    pub(crate) toolchain: Option<String>,
+    pub(crate) installed: Option<Installed>,
+    pub(crate) release: Option<Release>,
+    pub(crate) conda: Option<Conda>,
+    pub(crate) go: Option<GoPackage>,
+    pub(crate) recipe: Option<Recipe>,
+}
+
+#[derive(Deserialize, Hash)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Installed {
+    pub(crate) arguments: Vec<String>,
+    /// A version requirement in Cargo's syntax.
+    pub(crate) accepts: Option<String>,
+}
+
+#[derive(Deserialize, Hash)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Release {
+    /// A program, `.zip` or `.tar.gz`. Can contain `{version}`, `{os}`, `{arch}` and `{platform}`.
+    pub(crate) url: String,
+    /// The name of the checksum file. Can also contain `{file}`, the last segment of `url`.
+    pub(crate) checksums: String,
+    /// The maker's names for operating systems, architectures and platforms, by Go's names.
+    #[serde(default)]
+    pub(crate) names: BTreeMap<String, String>,
+    #[serde(default)]
+    pub(crate) sha256: Checksums,
+}
+
+#[derive(Deserialize, Hash)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Conda {
+    /// A match specification, such as `jq==1.8.1`.
+    pub(crate) package: String,
+    /// Without one, micromamba verifies the package against the channel's index.
+    #[serde(default)]
+    pub(crate) sha256: Checksums,
+}
+
+#[derive(Deserialize, Hash)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct GoPackage {
+    /// A folder in `acceptance-tests`.
+    pub(crate) module: String,
+    /// An import path, or `.` for a program of our own.
+    pub(crate) package: String,
+    /// Whether the program consists of the package's tests.
+    #[serde(default)]
+    pub(crate) tests: bool,
+}
+
+#[derive(Clone, Copy, Deserialize, Hash)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Recipe {
+    /// The Helm charts that Go modules contain.
+    Charts,
+    /// Cilium's chart as a machine config patch.
+    Cilium,
+    /// Google's discovery documents.
+    GoogleDiscovery,
+    /// Talos' machine config library, once for each supported version.
+    Machinery,
+}
+
+/// Returns Go's name for this operating system.
+pub(crate) fn os() -> &'static str {
+    if OS == "macos" { "darwin" } else { OS }
+}
+
+/// Returns Go's name for this architecture.
+pub(crate) fn arch() -> &'static str {
+    match ARCH {
+        "x86_64" => "amd64",
+        "aarch64" => "arm64",
+        other => other,
+    }
+}
+
+/// Returns a name such as `linux_amd64`.
+pub(crate) fn platform() -> String {
+    format!("{}_{}", os(), arch())
+}

@@ -1,0 +1,6 @@
+//! The places that programs come from.
+
+pub(crate) mod conda;
+pub(crate) mod go;
+pub(crate) mod installed;
+pub(crate) mod release;
