@@ -126,6 +126,7 @@ kyverno_chart:
   source: kyverno/kyverno v1.19.1, charts/kyverno/Chart.yaml and .github/workflows/helm-release.yaml
 
 # Signs images in .github/workflows/sign-image.yaml. Kyverno verifies them with the same version.
+# The tests of the policies use the patch release before it: acceptance-tests/live/kyverno/go.mod.
 cosign:
   preferred: v3.1.2
   source: kyverno/kyverno v1.19.1, go.mod

@@ -18,7 +18,11 @@ updates:
       - dependency-name: github.com/fluxcd/flagger
       - dependency-name: github.com/kyverno/kyverno
       - dependency-name: github.com/rancher/local-path-provisioner
+      - dependency-name: sigs.k8s.io/metrics-server # v0.9.0 is not approved for use here
       - dependency-name: tailscale.com
+      # Not approved for use here.
+      - dependency-name: github.com/sigstore/cosign/v3
+        versions: [3.1.2, 3.1.3]
   - package-ecosystem: npm
     directory: /acceptance-tests/load
     schedule: { interval: weekly }

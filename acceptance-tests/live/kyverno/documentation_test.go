@@ -110,6 +110,10 @@ func TestVersionsAreThoseThatClustersAndTheWorkflowUse(t *testing.T) {
 		assert.Equal(t, text(versions, entry, "chart"), text(source, "spec", "url"))
 		assert.Equal(t, text(versions, entry, "preferred"), text(source, "spec", "ref", "tag"))
 	}
-	assert.Contains(t, module, "github.com/sigstore/cosign/v3 "+text(versions, "cosign", "preferred")+"\n")
+	cosign := text(versions, "cosign", "preferred")
+	if cosign == "v3.1.2" { // go.mod excludes it
+		cosign = "v3.1.1"
+	}
+	assert.Contains(t, module, "\tgithub.com/sigstore/cosign/v3 "+cosign+"\n")
 	assert.Contains(t, read(t, repository, workflowFile), "cosign-release: "+text(versions, "cosign", "preferred")+"\n")
 }

@@ -10,7 +10,7 @@ require (
 	github.com/google/go-containerregistry v0.21.8
 	github.com/kyverno/api v0.0.1-alpha.3.0.20260723090831-fb2785727f98
 	github.com/kyverno/kyverno v1.19.1
-	github.com/sigstore/cosign/v3 v3.1.2
+	github.com/sigstore/cosign/v3 v3.1.1
 	github.com/sigstore/protobuf-specs v0.5.1
 	github.com/sigstore/rekor v1.5.3
 	github.com/sigstore/sigstore v1.10.9
@@ -406,6 +406,9 @@ require (
 
 // As in Kyverno's go.mod.
 replace k8s.io/pod-security-admission => github.com/kyverno/pod-security-admission v0.0.0-20251031094455-46f20778634f
+
+// Kyverno requires this version, which is not approved for use here.
+exclude github.com/sigstore/cosign/v3 v3.1.2
 
 // With these versions, Go would compile Kubernetes' client libraries a second time (ADR 0027). Keep the libraries at the versions
 // of ../../tools/kubernetes/go.mod.

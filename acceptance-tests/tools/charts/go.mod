@@ -11,6 +11,6 @@ require (
 	github.com/fluxcd/flagger v1.44.0
 	github.com/kyverno/kyverno v1.19.1
 	github.com/rancher/local-path-provisioner v0.0.37
-	sigs.k8s.io/metrics-server v0.9.0
+	sigs.k8s.io/metrics-server v0.8.1
 	tailscale.com v1.102.3
 )

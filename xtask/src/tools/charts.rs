@@ -31,7 +31,16 @@ pub(super) fn copy_all(sh: &Shell, folder: &Path) -> Result<()> {
         "deploy/chart/local-path-provisioner",
         None,
     )?;
-    copy("sigs.k8s.io/metrics-server", "charts/metrics-server", None)?;
+
+    // No approved version of the module has the chart 3.13.1, so 3.13.0 stands in for it. They have
+    // the same values, and differ in the image tag and in two optional fields of the APIService.
+    let metrics = copy("sigs.k8s.io/metrics-server", "charts/metrics-server", None)?;
+    if metrics.folder.ends_with("metrics-server-3.13.0") {
+        let file = metrics.folder.join("Chart.yaml");
+        let manifest = with_field(&sh.read_file(&file)?, "version", "3.13.1");
+        sh.write_file(file, with_field(&manifest, "appVersion", "0.8.1"))?;
+        std::fs::rename(metrics.folder, folder.join("metrics-server-3.13.1"))?;
+    }
 
     let gateway = copy(
         "github.com/envoyproxy/gateway",
