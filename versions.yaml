@@ -224,9 +224,9 @@ pushgateway:
 
 opencost:
   # renovate: datasource=helm depName=opencost registryUrl=https://opencost.github.io/opencost-helm-chart
-  preferred: 2.5.17
+  preferred: 2.5.14
   chart: https://opencost.github.io/opencost-helm-chart
-  source: opencost/opencost-helm-chart, tag opencost-2.5.17 with 1.120.1
+  source: opencost/opencost-helm-chart, index.yaml of the branch gh-pages, with 1.120.0. It lacks 2.5.15 to 2.5.17, which have tags
 
 prometheus_adapter:
   # renovate: datasource=docker depName=ghcr.io/prometheus-community/charts/prometheus-adapter

@@ -11,7 +11,7 @@ spec:
   chart:
     spec:
       chart: opencost
-      version: 2.5.17
+      version: 2.5.14
       sourceRef:
         kind: HelmRepository
         name: opencost
