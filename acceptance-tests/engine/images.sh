@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds the images for the tests and loads them into a Docker engine, without an image registry: `images.sh HOST FOLDER`.
-#   tests/haproxy:1      HAProxy from Debian
+#   tests/haproxy:1      HAProxy from this machine's release of Debian or Ubuntu
 #   tests/versitygw:1    Versity's S3 gateway, from `cargo xtask tools versitygw`
 #   tests/talos:VERSION  a simulated Talos node (../sandbox/src/bin/talos-node.rs)
 # INFERADB_TEST_TALOS_VERSIONS lists the versions (default: v1.13.9 v1.14.1).
@@ -18,14 +18,24 @@ import() { # NAME ROOT CHANGE...
 }
 
 haproxy() {
-    local root=$work/haproxy/root packages=$work/haproxy/packages
+    local root=$work/haproxy/root packages=$work/haproxy/packages unpacked=$work/haproxy/unpacked
+    local package libraries library
+    rm -rf "$work/haproxy"
     mkdir -p "$root/usr/sbin" "$root/usr/local/etc/haproxy" "$root/tmp" "$packages"
-    (cd "$packages" && apt-get download haproxy liblua5.3-0 libopentracing-c-wrapper0 libopentracing1 >/dev/null 2>&1)
-    for package in "$packages"/*.deb; do dpkg -x "$package" "$work/haproxy/unpacked"; done
-    cp "$work/haproxy/unpacked/usr/sbin/haproxy" "$root/usr/sbin/"
-    local own=$work/haproxy/unpacked/usr/lib/x86_64-linux-gnu library
-    for library in $(LD_LIBRARY_PATH=$own ldd "$root/usr/sbin/haproxy" | grep -oE '/[^ ]+\.so[^ ]*'); do
-        local target=${library#"$work/haproxy/unpacked"}
+    # The names of HAProxy's libraries differ between releases, so apt says which ones this machine lacks.
+    apt-get install --simulate --reinstall --no-install-recommends haproxy | awk '$1 == "Inst" { print $2 }' |
+        (cd "$packages" && xargs apt-get download -qq)
+    for package in "$packages"/*.deb; do dpkg -x "$package" "$unpacked"; done
+    cp "$unpacked/usr/sbin/haproxy" "$root/usr/sbin/"
+    local folder
+    folder=lib/$(uname -m)-linux-gnu
+    libraries=$(LD_LIBRARY_PATH=$unpacked/usr/$folder:$unpacked/$folder ldd "$root/usr/sbin/haproxy")
+    if grep 'not found' <<<"$libraries" >&2; then
+        echo "error: HAProxy needs these libraries, and its packages do not contain them" >&2
+        return 1
+    fi
+    grep -oE '/[^ ]+\.so[^ ]*' <<<"$libraries" | while read -r library; do
+        local target=${library#"$unpacked"}
         mkdir -p "$root$(dirname "$target")"
         cp -L "$library" "$root$target"
     done
