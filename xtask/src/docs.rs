@@ -23,6 +23,7 @@ const GENERATED: [&str; 4] = [
 const SCRATCH: &str = ".build/docs";
 
 pub(crate) fn run(sh: &Shell) -> Result<()> {
+    crate::generate::write(sh)?;
     tools::require(sh, &["cc", "git", "go", "terraform"])?;
     let toolbox = Toolbox::new(sh);
     toolbox.provide_all(

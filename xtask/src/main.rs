@@ -9,6 +9,7 @@
 mod docs;
 mod flux;
 mod format;
+mod generate;
 mod preflight;
 mod release;
 mod test;

@@ -18,7 +18,6 @@ mod database;
 mod database_scripts;
 mod foundation;
 mod gateway;
-mod generated;
 mod image_updates;
 mod images;
 mod isolation;
