@@ -68,7 +68,7 @@ fn adds_the_sidecar_to_labelled_workloads() {
         fs::create_dir_all(path.parent().unwrap()).unwrap();
         fs::write(path, text).unwrap();
     }
-    let mut kustomization = yaml("flux/clusters/prod-nyc1/apps.yaml");
+    let mut kustomization = yaml("flux/components/cluster/apps.yaml");
     kustomization["spec"]["path"] = json!("./apps");
     kustomization["spec"]
         .as_object_mut()
