@@ -7,16 +7,25 @@ SHELL := bash
 # Ignore the caller's CLI configuration: the tasks bring their own.
 unexport TF_CLI_CONFIG_FILE
 
-XTASK = $(if $(shell command -v cargo),cargo xtask,$(error cargo is missing from PATH. Install Rust: https://rustup.rs))
-BUILD := cargo build --locked --workspace
+# On Linux, huge pages save the compiler about a tenth of its time.
+ifneq ($(wildcard /sys/kernel/mm/transparent_hugepage),)
+export MALLOC_CONF ?= thp:always
+endif
+
+require = $(if $(shell command -v $(1)),,$(error $(1) is missing from PATH. Install $(2)))
+CHECKED_CARGO = $(call require,cargo,Rust: https://rustup.rs)$(call require,cc,a C compiler such as GCC or Clang)cargo
+XTASK = $(CHECKED_CARGO) xtask
+BUILD = $(CHECKED_CARGO) build --locked --workspace
 CLOUD := digitalocean
-# Only AWS needs its SDK, which takes most of the time and memory. It shares its build with the tests.
-ONE_CLOUD := --profile quickstart --no-default-features --features terraform-provider-inferadb/$(CLOUD)
-BUILD_FOR_CLOUD = $(if $(filter aws,$(CLOUD)),$(XTASK) preflight && $(BUILD),$(BUILD) $(ONE_CLOUD))
-BUILT_FOR_CLOUD := target/$(if $(filter aws,$(CLOUD)),debug,quickstart)
+CHECKED_CLOUD = $(or $(filter aws digitalocean gcp,$(CLOUD)),$(error `$(CLOUD)` is not supported. Set CLOUD to aws, digitalocean or gcp))
+# The AWS SDK needs much memory, and the simulator of AWS needs Python.
+PREPARE_AWS = $(XTASK) preflight && $(XTASK) tools python3
+BUILD_FOR_CLOUD = $(if $(filter aws,$(CLOUD)),$(PREPARE_AWS) &&) $(BUILD) --bin terraform-provider-inferadb \
+	--no-default-features --features terraform-provider-inferadb/$(CHECKED_CLOUD)
+BUILT := $(or $(CARGO_TARGET_DIR),target)/debug
 TOOLS := PATH="$(CURDIR)/.build/bin:$$PATH"
 # `make flux` downloads schemas and charts into .build/schemas.
-PLUGIN := $(TOOLS) INFERADB_SCHEMA_DIR=$(or $(INFERADB_SCHEMA_DIR),.build/schemas) cargo run --quiet --locked --package flux-inferadb --
+PLUGIN := $(TOOLS) INFERADB_SCHEMA_DIR=$(or $(INFERADB_SCHEMA_DIR),.build/schemas) cargo run --quiet --locked --bin flux-inferadb --
 # Options of the plugin that also render the charts of Go modules.
 RENDER := --releases auto --chart-location '.build/charts/{{.Chart}}-{{.Version}}'
 
@@ -27,37 +36,38 @@ install: ## Install the Flux plugin and the provider, from a release if there is
 	@scripts/install.sh
 
 quickstart: ## Create a cluster in a simulated cloud and destroy it again (KEEP=1 keeps it, CLOUD=aws or gcp)
-	@scripts/check-sandbox-tools.sh '$(CLOUD)'
-	@$(BUILD_FOR_CLOUD) --bin terraform-provider-inferadb --bin quickstart
-	@KEEP='$(KEEP)' $(BUILT_FOR_CLOUD)/quickstart --cloud $(CLOUD)
+	@$(BUILD_FOR_CLOUD) --bin quickstart
+	@KEEP='$(KEEP)' $(TOOLS) $(BUILT)/quickstart --cloud $(CLOUD)
 
 sandbox: ## Run the simulated clouds until Ctrl-C, for your own Terraform
-	@scripts/check-sandbox-tools.sh aws
-	@$(XTASK) preflight
+	@$(PREPARE_AWS)
 	@$(BUILD) --bin terraform-provider-inferadb --bin sandbox
-	@target/debug/sandbox
+	@$(TOOLS) $(BUILT)/sandbox
 
-check: ## Check formatting, lint and run the unit tests; needs only Rust
-	@$(XTASK) check
-
-test: ## Also test every feature through Terraform, and check terraform/ and flux/ offline
+test: xtask ## Run the unit tests, the offline checks and the main scenarios through Terraform (TEST=part of a name)
 	@$(XTASK) test $(TEST)
 
-test-all: ## Also test every kill point, OpenTofu throughout, and flux/ with real controllers
+lint: xtask ## Run the linters
+	@$(XTASK) lint
+
+test-all: xtask ## Run the linters and all suites, or resume an interrupted run
 	@$(XTASK) test --all $(TEST)
 
 test-cloud: ## Test a region's life cycle in a real account, which costs money (CLOUD=aws, gcp or digitalocean)
-	@scripts/check-sandbox-tools.sh '$(CLOUD)'
-	@$(BUILD_FOR_CLOUD) --bin terraform-provider-inferadb --bin test-cloud
-	@$(BUILT_FOR_CLOUD)/test-cloud --cloud $(CLOUD) --account '$(ACCOUNT)' --folder .test-cloud/$(CLOUD)
+	@$(BUILD_FOR_CLOUD) --bin test-cloud
+	@$(TOOLS) $(BUILT)/test-cloud --cloud $(CLOUD) --account '$(ACCOUNT)' --folder .test-cloud/$(CLOUD)
 
 test-database: ## Test backup, restore and failover on real FoundationDB servers (TEST=restore, RECORD=1)
 	@$(XTASK) test --database $(TEST)
 
-flux-full flux-live flux-network flux-observability flux-operations flux-policies:
+# `cargo xtask` would show no progress while it compiles.
+xtask:
+	@$(BUILD) --bin xtask
+
+flux-live flux-network flux-observability flux-policies:
 	@$(XTASK) test --suite $@
 
-fmt: ## Format all sources, and wrap prose and comments
+fmt: ## Format Rust and Terraform
 	@$(XTASK) fmt
 
 docs: ## Generate all pages and tables
@@ -79,7 +89,7 @@ mirror: ## Put the provider into a local mirror for `terraform init` (FROM=sourc
 # For the drill's workflow, which compiles nothing where it has credentials.
 drill-programs:
 	@$(XTASK) tools helm
-	cargo build --locked --package terraform-provider-inferadb --package flux-inferadb
+	$(BUILD) --bin terraform-provider-inferadb --bin flux-inferadb
 	@mkdir -p .build/drill
 	cp .build/bin/helm target/debug/terraform-provider-inferadb target/debug/flux-inferadb .build/drill
 

@@ -89,10 +89,10 @@ cilium:
 machinery:
   recipe: machinery
 
-# Installs the packages of conda-forge.
+# Installs the packages of conda-forge. Its users often call it through a shell function, and not from PATH.
 micromamba:
   version: 2.3.3
-  installed: { arguments: [--version], accepts: ">=2" }
+  installed: { arguments: [--version], accepts: ">=2", folders: [.local/bin, /usr/local/bin] }
   release:
     url: https://github.com/mamba-org/micromamba-releases/releases/download/{version}-0/micromamba-{platform}
     checksums: "{file}.sha256"

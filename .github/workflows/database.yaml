@@ -8,6 +8,7 @@ permissions:
   contents: read
 jobs:
   test-database:
+    if: github.repository == 'inferadb/deploy' # the runners of a private copy are too small, and cost money
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     steps:
@@ -15,12 +16,8 @@ jobs:
         with:
           persist-credentials: false
       - uses: ./.github/actions/setup
-      - uses: hashicorp/setup-terraform@dfe3c3f87815947d99a8997f908cb6525fc44e9e # v4.0.1
-        with:
-          terraform_version: 1.11.4
-          terraform_wrapper: false
       - run: xtask/scripts/install-foundationdb.sh "$RUNNER_TEMP" >>"$GITHUB_PATH"
       - run: sudo apt-get update && sudo apt-get install --yes bind9-dnsutils bubblewrap dnsmasq-base ncat
       - run: sudo --preserve-env env "PATH=$PATH" make test-database # Ubuntu restricts user namespaces
       - if: always() # the cache is saved without root
-        run: sudo chown -R "$USER" . ~/.cargo ~/.cache
+        run: sudo chown -R "$USER" "$HOME"

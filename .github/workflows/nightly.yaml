@@ -1,4 +1,4 @@
-# Runs all tests every night: every kill point, both tools throughout, and the live checks of the GitOps tree.
+# Runs the suites of `make test-all` that Validate leaves out.
 name: Nightly
 on:
   schedule:
@@ -7,19 +7,35 @@ on:
 permissions:
   contents: read
 jobs:
-  test-all:
+  test:
+    name: ${{ matrix.options }}
+    if: github.repository == 'inferadb/deploy' # the runners of a private copy are too small, and cost money
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - options: --suite=flux-network,flux-policies,flux-observability
+            cache: without-sdks
+          - options: --suite=flux-live
+            cache: without-sdks
+          - options: --suite=cloud-clients
+            cache: all-clouds
+          - options: --suite=slow --shard=1/3
+            cache: all-clouds
+          - options: --suite=slow --shard=2/3
+            cache: all-clouds
+          - options: --suite=slow --shard=3/3
+            cache: all-clouds
     runs-on: ubuntu-24.04
-    timeout-minutes: 360
+    timeout-minutes: 150
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
+      - uses: ./.github/actions/make-room
       - uses: ./.github/actions/setup
-      - uses: hashicorp/setup-terraform@dfe3c3f87815947d99a8997f908cb6525fc44e9e # v4.0.1
         with:
-          terraform_version: 1.11.4
-          terraform_wrapper: false
-      - run: cargo install --locked cargo-deny@0.19.0
-      - run: sudo --preserve-env env "PATH=$PATH" .ci/run all # the tests start their own Docker engine
+          cache: ${{ matrix.cache }}
+      - run: sudo --preserve-env env "PATH=$PATH" .ci/run ${{ matrix.options }} # the tests start their own Docker engine
       - if: always() # the cache is saved without root
-        run: sudo chown -R "$USER" . ~/.cargo ~/.cache
+        run: sudo chown -R "$USER" "$HOME"

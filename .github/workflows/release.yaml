@@ -3,17 +3,19 @@ name: Release
 on:
   push:
     tags: [v*]
+  workflow_dispatch: # a dry run, which builds for every platform and publishes nothing
 permissions:
   contents: read
 jobs:
   build:
+    if: github.repository == 'inferadb/deploy' # the runners of a private copy are too small, and cost money
     strategy:
       matrix:
         include: # musl makes the programs static, so that they also run in Alpine images such as Terraform's
           - { runner: ubuntu-24.04, target: x86_64-unknown-linux-musl }
           - { runner: ubuntu-24.04-arm, target: aarch64-unknown-linux-musl }
           - { runner: macos-15-intel, target: x86_64-apple-darwin }
-          - { runner: macos-15, target: aarch64-apple-darwin }
+          - { runner: macos-15-intel, target: aarch64-apple-darwin } # the build needs 12 GB, and the Arm runner has 7
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 120
     env:
@@ -33,6 +35,7 @@ jobs:
 
   # Build scripts and Trivy run here, without the signing key.
   packaging:
+    if: github.repository == 'inferadb/deploy'
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     steps:
@@ -52,6 +55,7 @@ jobs:
 
   publish:
     needs: [build, packaging]
+    if: github.event_name == 'push'
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     environment: release

@@ -27,5 +27,5 @@ jobs:
       - run: make scan
       - run: make images
         if: ${{ !cancelled() }}
-      - run: cargo install --locked cargo-deny@0.19.0 && cargo deny --locked check advisories
+      - run: cargo xtask tools cargo-deny && .build/bin/cargo-deny --locked check advisories
         if: ${{ !cancelled() }}

@@ -11,21 +11,39 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 jobs:
   test:
+    name: ${{ matrix.options }}
+    if: github.repository == 'inferadb/deploy' # the runners of a private copy are too small, and cost money
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - options: --suite=main,flux-offline
+            cache: without-sdks
+          - options: --suite=flux-schemas,other-tools,flux-alerts
+            cache: without-sdks
+          - options: --suite=lint,doc-tests
+            cache: all-clouds
+          - options: --suite=aws
+            cache: all-clouds
+          - options: --suite=gcp,model-traces
+            cache: all-clouds
+          - options: --suite=docker,opentofu
+            cache: all-clouds
+          - options: --suite=api-server,bootstrap
+            cache: all-clouds
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
+      - uses: ./.github/actions/make-room
       - uses: ./.github/actions/setup
-      - uses: hashicorp/setup-terraform@dfe3c3f87815947d99a8997f908cb6525fc44e9e # v4.0.1
         with:
-          terraform_version: 1.11.4
-          terraform_wrapper: false
-      - run: cargo install --locked cargo-deny@0.19.0
-      - run: sudo --preserve-env env "PATH=$PATH" .ci/run # the tests start their own Docker engine
+          cache: ${{ matrix.cache }}
+      - run: sudo --preserve-env env "PATH=$PATH" .ci/run ${{ matrix.options }} # the tests start their own Docker engine
       - if: always() # the cache is saved without root
-        run: sudo chown -R "$USER" . ~/.cargo ~/.cache
+        run: sudo chown -R "$USER" "$HOME"
 
   diff:
     if: github.event_name == 'pull_request'

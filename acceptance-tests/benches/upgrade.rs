@@ -30,7 +30,7 @@ const MAX_RATIO: f64 = 1.15;
 async fn main() -> ExitCode {
     let sandbox = Sandbox::start(SandboxConfig::default()).await.unwrap();
     let mut workspace =
-        Workspace::new(Tool::any().unwrap(), Install::Override, sandbox.env()).unwrap();
+        Workspace::new(Tool::any().await.unwrap(), Install::Override, sandbox.env()).unwrap();
     workspace.allow(Duration::from_mins(15));
     let configure = |version| {
         workspace

@@ -1,16 +1,18 @@
-//! Generates the provider's pages from its schema, `provider/templates` and `examples/`, and runs
-//! the tests that generate all other pages.
+//! Generates the provider's pages from its schema, `provider/templates` and `examples/`.
 
 use std::collections::BTreeMap;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, ensure};
+use toolbox::{Toolbox, run_quietly};
 use xshell::{Shell, cmd};
 
-use crate::tools::{self, Toolbox, run_quietly};
+use crate::cargo::Build;
 use crate::workspace::{built, files};
-use crate::{flux, format};
+
+/// What [`check`] needs on `PATH`.
+pub(crate) const TOOLS: &[&str] = &["terraform", "tfplugindocs"];
 
 /// What tfplugindocs generates in `docs`. It would delete the guides, so it writes into
 /// [`SCRATCH`].
@@ -22,18 +24,10 @@ const GENERATED: [&str; 4] = [
 ];
 const SCRATCH: &str = ".build/docs";
 
-pub(crate) fn run(sh: &Shell) -> Result<()> {
-    crate::generate::write(sh)?;
-    tools::require(sh, &["cc", "git", "go", "terraform"])?;
-    let toolbox = Toolbox::new(sh);
-    toolbox.provide_all(
-        &[
-            flux::TOOLS,
-            &["tfplugindocs", "terraform-docs", "cilium", "flux-oracle"],
-        ]
-        .concat(),
-    )?;
-    cmd!(sh, "cargo build --locked --workspace --bins").run()?;
+pub(crate) fn write(sh: &Shell) -> Result<()> {
+    let toolbox = Toolbox::new(sh)?;
+    toolbox.provide_all(TOOLS)?;
+    sh.set_var("PATH", toolbox.path()?);
     let pages = generate(sh)?;
     for path in GENERATED {
         sh.remove_path(Path::new("docs").join(path))?;
@@ -41,15 +35,7 @@ pub(crate) fn run(sh: &Shell) -> Result<()> {
     for (path, page) in pages {
         sh.write_file(Path::new("docs").join(path), page)?;
     }
-    let others = cmd!(
-        sh,
-        "cargo test --locked --workspace --tests --quiet -- --include-ignored is_up_to_date \
-         --skip slow::"
-    );
-    Ok(others
-        .env("UPDATE_DOCS", "1")
-        .env("PATH", toolbox.path()?)
-        .run()?)
+    Ok(())
 }
 
 /// Fails if a page of the built provider is out of date, or if an example is invalid.
@@ -89,6 +75,8 @@ pub(crate) fn check(sh: &Shell) -> Result<()> {
 
 /// Returns the pages by their paths in `docs`.
 fn generate(sh: &Shell) -> Result<BTreeMap<PathBuf, String>> {
+    // Every build has the same schema.
+    Build::WithoutSdks.compile(sh, &["--bin=terraform-provider-inferadb"])?;
     sh.remove_path(SCRATCH)?;
     let provider = sh.create_dir(format!("{SCRATCH}/provider"))?;
     symlink(
@@ -125,10 +113,7 @@ fn generate(sh: &Shell) -> Result<BTreeMap<PathBuf, String>> {
             &folder,
         ],
     )?;
-    Ok(read_pages(sh, Path::new(&folder))?
-        .into_iter()
-        .map(|(path, page)| (path, format::wrap_markdown(&page)))
-        .collect())
+    read_pages(sh, Path::new(&folder))
 }
 
 fn read_pages(sh: &Shell, folder: &Path) -> Result<BTreeMap<PathBuf, String>> {
@@ -159,6 +144,5 @@ fn tfplugindocs(sh: &Shell, arguments: &[&str]) -> Result<()> {
         "--provider-name=terraform-provider-inferadb".to_owned(),
         format!("--providers-schema={SCRATCH}/schema.json"),
     ];
-    let program = Toolbox::new(sh).program("tfplugindocs");
-    run_quietly(cmd!(sh, "{program} {arguments...} {options...}")).map(drop)
+    run_quietly(cmd!(sh, "tfplugindocs {arguments...} {options...}")).map(drop)
 }

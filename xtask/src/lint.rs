@@ -14,7 +14,11 @@ type Check = fn(&Shell) -> Result<()>;
 /// The name, the tools and the function of each linter.
 const LINTERS: &[(&str, &[&str], Check)] = &[
     ("rustfmt", &[], rustfmt),
-    ("terraform fmt and tflint", &["terraform", "tflint"], terraform),
+    (
+        "terraform fmt and tflint",
+        &["terraform", "tflint"],
+        terraform,
+    ),
     ("actionlint", &["actionlint", "shellcheck"], workflows),
     ("shellcheck", &["shellcheck"], shell),
     ("Vale", &["vale"], words),
@@ -46,7 +50,9 @@ pub(crate) fn format(sh: &Shell) -> Result<()> {
 
 fn rustfmt(sh: &Shell) -> Result<()> {
     let check = cmd!(sh, "cargo fmt --all --check").quiet().run();
-    check.ok().context("files are not formatted. Run `make fmt`.")
+    check
+        .ok()
+        .context("files are not formatted. Run `make fmt`.")
 }
 
 fn clippy(sh: &Shell) -> Result<()> {
@@ -56,16 +62,26 @@ fn clippy(sh: &Shell) -> Result<()> {
         return Build::Full.compile(sh, &["--all-targets"]);
     }
     preflight::memory(sh)?;
-    Ok(cmd!(sh, "cargo clippy --locked --workspace --all-targets -- --deny warnings").run()?)
+    Ok(cmd!(
+        sh,
+        "cargo clippy --locked --workspace --all-targets -- --deny warnings"
+    )
+    .run()?)
 }
 
 fn terraform(sh: &Shell) -> Result<()> {
-    let format = cmd!(sh, "terraform fmt -check -diff -recursive examples terraform");
+    let format = cmd!(
+        sh,
+        "terraform fmt -check -diff -recursive examples terraform"
+    );
     format.quiet().env_remove("TF_CLI_CONFIG_FILE").run()?;
     let _folder = sh.push_dir("terraform");
     let settings = sh.current_dir().join(".tflint.hcl");
     let tflint = cmd!(sh, "tflint --recursive --config {settings}");
-    Ok(tflint.arg("--minimum-failure-severity=notice").quiet().run()?)
+    Ok(tflint
+        .arg("--minimum-failure-severity=notice")
+        .quiet()
+        .run()?)
 }
 
 fn workflows(sh: &Shell) -> Result<()> {
@@ -74,7 +90,9 @@ fn workflows(sh: &Shell) -> Result<()> {
 
 /// The terms are in `.vale/InferaDB`.
 fn words(sh: &Shell) -> Result<()> {
-    let mut patterns = vec!["*.go", "*.md", "*.py", "*.rs", "*.sh", "*.tf", "*.tmpl", "*.yaml"];
+    let mut patterns = vec![
+        "*.go", "*.md", "*.py", "*.rs", "*.sh", "*.tf", "*.tmpl", "*.yaml",
+    ];
     patterns.push(":!terraform/talos/patches/common/cilium.yaml");
     let vale = cmd!(sh, "vale --output line").args(files(sh, &patterns)?);
     vale.quiet().run().ok().context("Vale failed")

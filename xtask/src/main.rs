@@ -6,14 +6,15 @@
     reason = "the output of the program"
 )]
 
+mod cargo;
 mod docs;
 mod flux;
-mod format;
 mod generate;
+mod lint;
 mod preflight;
 mod release;
+mod report;
 mod test;
-mod tools;
 mod versions;
 mod workspace;
 
@@ -21,25 +22,37 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use clap::Parser;
+use toolbox::Toolbox;
 use xshell::Shell;
 
 /// Developer tasks.
 #[derive(Parser)]
 #[command(bin_name = "cargo xtask")]
 enum Task {
-    /// Run the checks that need only Rust: formatting, clippy and unit tests
-    Check,
-    /// Run all checks and tests of a tier, or some tests
-    Test(test::Args),
-    /// Provide the programs and files that tests use, in .build
-    Tools(tools::Args),
-    /// Format all sources, and wrap prose and comments
+    /// Run the suites of `make test`, or other tests
+    Test(test::Selection),
+    /// Run the linters
+    Lint {
+        /// Run only those whose names contain this, such as `links`
+        #[arg(default_value = "", hide_default_value = true)]
+        pattern: String,
+    },
+    /// Put programs and files of tools.yaml into .build
+    Tools {
+        /// Their names in tools.yaml
+        #[arg(required = true)]
+        names: Vec<String>,
+        /// Compile with Go's usual optimizations into .build/bench, so that benchmarks are fair
+        #[arg(long)]
+        optimized: bool,
+    },
+    /// Format Rust and Terraform
     Fmt,
     /// Generate all pages and tables
     Docs,
     /// Build and validate all clusters in flux/
     Flux,
-    /// Check that this machine has the programs and the memory to compile the provider
+    /// Check that this machine has the memory to compile the AWS SDK
     Preflight,
     /// Change the version of a component in versions.yaml and wherever it is used
     SetVersion(versions::Args),
@@ -57,13 +70,19 @@ fn run(task: Task) -> anyhow::Result<()> {
         root.context("no parent folder has versions.yaml. Run the command inside the repository.")?,
     );
     match task {
-        Task::Check => test::check(&sh),
+        Task::Lint { pattern } => lint::run(&sh, &pattern),
         Task::Test(args) => test::run(&sh, &args),
-        Task::Tools(args) => tools::run(&sh, &args),
-        Task::Fmt => format::run(&sh),
-        Task::Docs => docs::run(&sh),
+        Task::Tools { names, optimized } => {
+            Toolbox::new(&sh)?.optimized(optimized).provide_all(&names)
+        }
+        Task::Fmt => lint::format(&sh),
+        Task::Docs => {
+            generate::write(&sh)?;
+            docs::write(&sh)?;
+            test::update_generated_files(&sh)
+        }
         Task::Flux => flux::run(&sh),
-        Task::Preflight => preflight::run(&sh),
+        Task::Preflight => preflight::memory(&sh),
         Task::SetVersion(args) => versions::run(&sh, args),
         Task::Release(args) => release::run(&sh, args),
     }

@@ -5,17 +5,11 @@ use anyhow::{Result, bail};
 use sysinfo::System;
 use xshell::Shell;
 
-use crate::tools::require;
 use crate::workspace::built;
 
 const GB: u64 = 1_000_000_000;
 /// The compiler's peak for `aws-sdk-ec2` is 7.3 GB.
 const NEEDED: u64 = 8 * GB;
-
-pub(crate) fn run(sh: &Shell) -> Result<()> {
-    require(sh, &["cc"])?;
-    memory(sh)
-}
 
 /// Fails if the AWS SDK has to be compiled and cannot fit. Warns if it fits only after other
 /// programs are closed.

@@ -97,7 +97,9 @@ impl fmt::Display for Report {
                 Outcome::NotRun(reason) => writeln!(f, "NOT RUN  {name}: {reason}")?,
             }
         }
-        self.notes.iter().try_for_each(|note| writeln!(f, "\n{note}"))
+        self.notes
+            .iter()
+            .try_for_each(|note| writeln!(f, "\n{note}"))
     }
 }
 
@@ -112,8 +114,14 @@ mod tests {
         let mut report = Report::default();
         assert_eq!(report.step::<()>("clippy", || bail!("a warning")), None);
         assert_eq!(report.step("Vale", || Ok(())), Some(()));
-        assert_eq!(report.to_string(), "── summary\nFAILED   clippy (0 s)\npassed   Vale (0 s)\n");
-        assert_eq!(report.finish().unwrap_err().to_string(), "did not pass: clippy");
+        assert_eq!(
+            report.to_string(),
+            "── summary\nFAILED   clippy (0 s)\npassed   Vale (0 s)\n"
+        );
+        assert_eq!(
+            report.finish().unwrap_err().to_string(),
+            "did not pass: clippy"
+        );
     }
 
     #[test]

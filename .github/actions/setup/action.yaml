@@ -1,21 +1,15 @@
 name: Set up
-description: Installs Go, and restores what earlier runs of the job have built. rustup installs Rust from rust-toolchain.toml.
+description: Restores what earlier runs have compiled. rustup installs Rust, and each command gets its tools from tools.yaml.
+inputs:
+  cache:
+    description: Name of the cache. Jobs that compile the same crates share one.
+    default: ${{ github.job }}
 runs:
   using: composite
   steps:
-    - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
-      with:
-        go-version: "1.26"
-        check-latest: true
-        cache: false
     - uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
-        key: ${{ github.job }}-${{ runner.os }}-${{ hashFiles('Cargo.lock', 'rust-toolchain.toml', 'acceptance-tests/tools/*/go.sum') }}
+        key: ${{ inputs.cache }}-${{ runner.os }}-${{ hashFiles('Cargo.lock', 'Cargo.toml', 'rust-toolchain.toml') }}
         path: |
-          ~/.cache/go-build
-          ~/.cargo/.crates*
-          ~/.cargo/bin/cargo-deny
           ~/.cargo/registry
-          .build/bin
-          .build/stamps
           target

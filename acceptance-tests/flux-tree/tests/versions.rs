@@ -314,13 +314,10 @@ fn manifests_use_the_preferred_versions() {
         read("flux/components/fdb-backup-credentials/pod.yaml")
             .contains(&format!("aws-cli:{}\n", preferred("aws_cli")))
     );
-    let kustomize = read("acceptance-tests/tools/kustomize/go.mod");
-    assert!(kustomize.contains(&format!(
-        "sigs.k8s.io/kustomize/kustomize/v5 v{} ",
-        preferred("kustomize")
-    )));
-    let helm = read("acceptance-tests/tools/helm/go.mod");
-    assert!(helm.contains(&format!("helm.sh/helm/v4 v{} ", preferred("helm"))));
+    let tools = yaml("tools.yaml");
+    for name in ["helm", "kustomize", "kwok", "kyverno", "terraform"] {
+        assert_eq!(tools[name]["version"], *preferred(name), "{name}");
+    }
 }
 
 #[test]

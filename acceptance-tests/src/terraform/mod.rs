@@ -16,13 +16,11 @@ pub use workspace::Workspace;
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The program is not installed.
-    #[error("`{program}` was not found: {hint}")]
-    NoTool {
-        /// The program.
-        program: String,
-        /// How to install it.
-        hint: &'static str,
-    },
+    #[error("`{0}` is missing. Run `cargo xtask tools {0}`.")]
+    NoTool(&'static str),
+    /// The program could not be downloaded, for this reason.
+    #[error("{0}")]
+    Toolbox(String),
     /// The provider is not built, or its installation cannot be written.
     #[error(transparent)]
     CliConfig(#[from] sandbox::cli_config::Error),

@@ -3,6 +3,8 @@
 use std::env;
 use std::path::{Path, PathBuf};
 
+use toolbox::Toolbox;
+
 use super::{Error, Result};
 
 /// Terraform or OpenTofu.
@@ -24,28 +26,20 @@ pub struct Tool {
 }
 
 impl Tool {
-    /// Finds a program: `$TERRAFORM` or `$TOFU`, the one that `cargo xtask tools tofu` provides, or
-    /// the one on `PATH`.
+    /// Finds a program: `$TERRAFORM` or `$TOFU`, the one in `.build/bin`, or the one on `PATH`.
     pub fn find(kind: Kind) -> Result<Self> {
-        let program = match kind {
-            Kind::Terraform => named_by("TERRAFORM").or_else(|| on_path("terraform")),
-            Kind::OpenTofu => named_by("TOFU")
-                .or_else(built_here)
-                .or_else(|| on_path("tofu")),
-        };
+        let name = kind.program();
+        let program = named_by(&name.to_uppercase())
+            .or_else(|| in_toolbox(name))
+            .or_else(|| on_path(name));
         program
             .map(|program| Self { kind, program })
-            .ok_or_else(|| Error::NoTool {
-                program: kind.program().to_owned(),
-                hint: match kind {
-                    Kind::Terraform => "see https://developer.hashicorp.com/terraform/install",
-                    Kind::OpenTofu => "run `cargo xtask tools tofu`",
-                },
-            })
+            .ok_or(Error::NoTool(name))
     }
 
-    /// Finds the program that the user prefers: `$TF_BIN`, Terraform or OpenTofu.
-    pub fn any() -> Result<Self> {
+    /// Returns the program that the user prefers: `$TF_BIN`, OpenTofu if nothing else is installed,
+    /// or Terraform. Downloads Terraform unless an installed version fits.
+    pub async fn any() -> Result<Self> {
         if let Some(program) = named_by("TF_BIN") {
             let kind = match program.file_stem().and_then(|name| name.to_str()) {
                 Some(name) if name.contains("tofu") => Kind::OpenTofu,
@@ -53,13 +47,15 @@ impl Tool {
             };
             return Ok(Self { kind, program });
         }
+        if on_path("terraform").is_none() && on_path("tofu").is_some() {
+            return Self::find(Kind::OpenTofu);
+        }
+        let provide = || Toolbox::of_repository(repository())?.provide("terraform");
+        let provided = tokio::task::spawn_blocking(provide)
+            .await
+            .unwrap_or_else(|panic| Err(panic.into()));
+        provided.map_err(|error| Error::Toolbox(format!("{error:#}")))?;
         Self::find(Kind::Terraform)
-            .or_else(|_| Self::find(Kind::OpenTofu))
-            .map_err(|_| Error::NoTool {
-                program: "terraform` or `tofu".to_owned(),
-                hint: "see https://developer.hashicorp.com/terraform/install or \
-                 https://opentofu.org/docs/intro/install/",
-            })
     }
 
     /// Returns the name for users.
@@ -110,8 +106,8 @@ fn named_by(variable: &str) -> Option<PathBuf> {
     }
 }
 
-fn built_here() -> Option<PathBuf> {
-    Some(repository().join(".build/bin/tofu")).filter(|program| program.is_file())
+fn in_toolbox(name: &str) -> Option<PathBuf> {
+    Some(repository().join(".build/bin").join(name)).filter(|program| program.is_file())
 }
 
 fn on_path(name: &str) -> Option<PathBuf> {

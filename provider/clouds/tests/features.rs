@@ -159,10 +159,24 @@ fn the_sdk_has_the_same_features_in_every_selection() {
 }
 
 #[test]
+fn all_builds_share_their_dependencies() {
+    let all = Graph::of("--workspace").features;
+    let selected = Graph::of("-p unified-features --edges no-dev").features;
+    let missing = missing_entries(&all, &selected);
+    assert!(
+        missing.is_empty(),
+        "`make test` would compile dependencies of the quickstart again. Add these lines to \
+         xtask/unified-features/Cargo.toml:\n{}",
+        missing.join("\n")
+    );
+}
+
+#[test]
 fn only_the_program_depends_on_a_cloud() {
     let others = Graph::of(
         "--workspace --exclude terraform-provider-inferadb --exclude clouds-aws --exclude \
-         clouds-digitalocean --exclude clouds-docker --exclude clouds-gcp",
+         clouds-digitalocean --exclude clouds-docker --exclude clouds-gcp \
+         --exclude unified-features",
     );
     for name in ["provider", "acceptance-tests", "sandbox", "flux-inferadb"] {
         assert!(others.contains(name), "`{name}` was not checked");

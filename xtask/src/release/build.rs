@@ -1,8 +1,8 @@
-//! Compiles the programs of a release for this machine.
+//! Compiles the programs of a release for one platform.
 
 use std::path::PathBuf;
 
-use anyhow::Result;
+use anyhow::{Context as _, Result};
 use xshell::{Shell, cmd};
 
 use super::names::{PLUGIN, PROGRAMS_FOLDER, PROVIDER};
@@ -10,8 +10,7 @@ use super::platform::Platform;
 
 #[derive(clap::Args)]
 pub(super) struct Args {
-    /// A Rust target for this machine's platform, such as `x86_64-unknown-linux-musl`. Defaults to
-    /// that of rustc
+    /// A Rust target, such as `x86_64-unknown-linux-musl`. Defaults to that of rustc
     #[arg(long)]
     target: Option<String>,
     /// Where the programs go, in a folder with the name of the platform
@@ -20,7 +19,6 @@ pub(super) struct Args {
 }
 
 pub(super) fn run(shell: &Shell, args: &Args) -> Result<()> {
-    let folder = shell.create_dir(args.programs.join(Platform::current()?.to_string()))?;
     let mut built = PathBuf::from(
         shell
             .var_os("CARGO_TARGET_DIR")
@@ -41,8 +39,13 @@ pub(super) fn run(shell: &Shell, args: &Args) -> Result<()> {
          --bin {PLUGIN}"
     )
     .run()?;
+    built.push("release");
+    // The target can be another platform than this machine's.
+    let platform = Platform::of_program(&shell.read_binary_file(built.join(PLUGIN))?)
+        .context("Releases do not support this platform. Build for amd64 or arm64.")?;
+    let folder = shell.create_dir(args.programs.join(platform.to_string()))?;
     for program in [PROVIDER, PLUGIN] {
-        shell.copy_file(built.join("release").join(program), &folder)?;
+        shell.copy_file(built.join(program), &folder)?;
     }
     println!("The programs are in {}.", folder.display());
     Ok(())

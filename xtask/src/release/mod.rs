@@ -20,7 +20,7 @@ pub(crate) struct Args {
 
 #[derive(clap::Subcommand)]
 enum Step {
-    /// Compile both programs for this machine
+    /// Compile both programs for one platform
     Build(build::Args),
     /// Create archives, checksums and manifests. The same programs always give the same bytes
     Package(package::Args),

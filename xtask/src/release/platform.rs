@@ -1,9 +1,6 @@
 //! Operating systems and processors, as Terraform and Flux name them.
 
-use std::env::consts::{ARCH, OS};
 use std::fmt;
-
-use anyhow::{Context as _, Result};
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Platform {
@@ -23,15 +20,6 @@ impl Platform {
                 .into_iter()
                 .find(|known| *known == arch)?,
         })
-    }
-
-    pub(super) fn current() -> Result<Self> {
-        let name = format!("{OS}_{ARCH}")
-            .replace("macos", "darwin")
-            .replace("x86_64", "amd64")
-            .replace("aarch64", "arm64");
-        Self::parse(&name)
-            .with_context(|| format!("Releases do not support {name}. Build on amd64 or arm64."))
     }
 
     /// Reads the platform from the header of an ELF, Mach-O or PE program.

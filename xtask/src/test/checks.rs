@@ -27,17 +27,29 @@ pub(super) fn flux_live(sh: &Shell) -> Result<()> {
     let root = &sh.current_dir();
     let definitions = flux::schemas(sh, &built(sh, "flux-inferadb"))?.join("crd-manifests");
     let run = |repository: &Path, clusters: &str| {
-        cmd!(sh, "flux-live -repository {repository} -build {root}/.build")
-            .args(["-test.v", "-test.timeout=30m", "-clusters", clusters, "-definitions"])
-            .arg(&definitions)
-            .quiet()
-            .run()
+        cmd!(
+            sh,
+            "flux-live -repository {repository} -build {root}/.build"
+        )
+        .args([
+            "-test.v",
+            "-test.timeout=30m",
+            "-clusters",
+            clusters,
+            "-definitions",
+        ])
+        .arg(&definitions)
+        .quiet()
+        .run()
     };
     if let Ok(clusters) = sh.var("CLUSTERS") {
         return Ok(run(root, &clusters)?);
     }
     run(root, "dev-local trial-nyc1 prod-nyc1")?;
-    Ok(run(test_support::clouds::copy().path(), "prod-sfo1 staging-nyc1")?)
+    Ok(run(
+        test_support::clouds::copy().path(),
+        "prod-sfo1 staging-nyc1",
+    )?)
 }
 
 pub(super) fn policies(sh: &Shell) -> Result<()> {

@@ -8,11 +8,19 @@ use crate::cargo::Build;
 
 pub(super) fn run(sh: &Shell, patterns: &[String]) -> Result<()> {
     needs::obtain(sh, "foundationdb")?;
-    let patterns = if patterns.is_empty() { &[String::new()] } else { patterns };
+    let patterns = if patterns.is_empty() {
+        &[String::new()]
+    } else {
+        patterns
+    };
     let test = cmd!(sh, "cargo test --test=operations")
         .args(Build::WithoutSdks.options())
         // One at a time, because they measure pauses.
         .args(["--", "--ignored", "--test-threads=1"])
-        .args(patterns.iter().map(|pattern| format!("with_foundationdb::{pattern}")));
+        .args(
+            patterns
+                .iter()
+                .map(|pattern| format!("with_foundationdb::{pattern}")),
+        );
     Ok(test.run()?)
 }

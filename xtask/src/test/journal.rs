@@ -87,7 +87,8 @@ mod tests {
         let resume = || Journal::resume(&sh).unwrap();
 
         resume().record("first").unwrap();
-        sh.write_file(FILE, sh.read_file(FILE).unwrap() + "cut").unwrap();
+        sh.write_file(FILE, sh.read_file(FILE).unwrap() + "cut")
+            .unwrap();
         resume().record("second").unwrap();
         assert_eq!(Vec::from_iter(resume().passed), ["first", "second"]);
 

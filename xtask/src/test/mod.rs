@@ -31,7 +31,10 @@ pub(crate) fn run(sh: &Shell, selection: &Selection) -> Result<()> {
         _ => Journal::default(),
     };
     if !journal.is_empty() {
-        println!("Resuming an earlier run. To start again, delete {}.", journal::FILE);
+        println!(
+            "Resuming an earlier run. To start again, delete {}.",
+            journal::FILE
+        );
     }
     let mut report = Report::default();
     report.catch_signals()?;
@@ -40,8 +43,20 @@ pub(crate) fn run(sh: &Shell, selection: &Selection) -> Result<()> {
         report.note(coverage(tier, &inventory));
     }
     report.finish()?;
-    ensure!(!journal.is_empty(), "no test matches. `make test-all TEST=…` looks in every suite.");
+    ensure!(
+        !journal.is_empty(),
+        "no test matches. `make test-all TEST=…` looks in every suite."
+    );
     journal.close()
+}
+
+/// Runs the tests that compare generated pages and tables, and lets them write these instead.
+pub(crate) fn update_generated_files(sh: &Shell) -> Result<()> {
+    sh.set_var("UPDATE_DOCS", "1");
+    run(
+        sh,
+        &Selection::of(&["main", "other-tools"], "is_up_to_date"),
+    )
 }
 
 /// Says how many tests a tier and those below it have, and what they leave out.

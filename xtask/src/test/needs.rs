@@ -10,14 +10,33 @@ use crate::flux;
 use crate::workspace::built;
 
 /// The tools that `make test` provides. Every suite has them.
-pub(super) const BASIC_TOOLS: &[&str] =
-    &["cargo-nextest", "terraform", "kustomize", "helm", "jq", "charts", "cilium", "machinery", "flux-oracle"];
+pub(super) const BASIC_TOOLS: &[&str] = &[
+    "cargo-nextest",
+    "terraform",
+    "kustomize",
+    "helm",
+    "jq",
+    "charts",
+    "cilium",
+    "machinery",
+    "flux-oracle",
+];
 
 /// The needs that are no tools of `tools.yaml`, with the tools that they include.
 const OTHER_NEEDS: [(&str, &[&str]); 6] = [
     ("aws", &["python3"]),
     ("docker", &["versitygw"]),
-    ("foundationdb", &["aws-cli", "jq", "kustomize", "promtool", "terraform", "versitygw"]),
+    (
+        "foundationdb",
+        &[
+            "aws-cli",
+            "jq",
+            "kustomize",
+            "promtool",
+            "terraform",
+            "versitygw",
+        ],
+    ),
     ("gcp", &["google-discovery"]),
     ("root", &[]),
     ("schemas", &[]),
@@ -67,7 +86,11 @@ pub(super) fn obtain(sh: &Shell, need: &str) -> Result<()> {
         }
         "docker" => {
             let advice = "On Debian or Ubuntu, run `apt-get install docker.io iptables`.";
-            require(sh, &["apt-get", "dockerd", "docker", "runc", "iptables"], advice)?;
+            require(
+                sh,
+                &["apt-get", "dockerd", "docker", "runc", "iptables"],
+                advice,
+            )?;
             obtain(sh, "root")?;
         }
         "root" => ensure!(
@@ -87,7 +110,15 @@ pub(super) fn obtain(sh: &Shell, need: &str) -> Result<()> {
 fn require_foundationdb(sh: &Shell) -> Result<()> {
     require(
         sh,
-        &["fdbserver", "fdbcli", "fdbbackup", "fdbrestore", "fdbdr", "backup_agent", "dr_agent"],
+        &[
+            "fdbserver",
+            "fdbcli",
+            "fdbbackup",
+            "fdbrestore",
+            "fdbdr",
+            "backup_agent",
+            "dr_agent",
+        ],
         "Install the server and the clients from https://github.com/apple/foundationdb/releases, \
          in the version of versions.yaml. Their packages put backup_agent into \
          /usr/lib/foundationdb/backup_agent.",
@@ -103,7 +134,11 @@ fn require_foundationdb(sh: &Shell) -> Result<()> {
 fn require(sh: &Shell, programs: &[&str], advice: &str) -> Result<()> {
     let mut missing = programs.to_vec();
     missing.retain(|name| find(sh, name).is_none());
-    ensure!(missing.is_empty(), "PATH has no {}. {advice}", missing.join(", "));
+    ensure!(
+        missing.is_empty(),
+        "PATH has no {}. {advice}",
+        missing.join(", ")
+    );
     Ok(())
 }
 
@@ -115,7 +150,14 @@ mod tests {
     fn a_declaration_that_is_not_understood_is_an_error() {
         let parse = |text| Declaration::parse(text, |name| name == "helm");
         assert!(parse("slow, needs helm, aws").is_ok());
-        for text in ["", "flaky", "needs ", "needs Helm", "needs helm and aws", "needs helm, slow"] {
+        for text in [
+            "",
+            "flaky",
+            "needs ",
+            "needs Helm",
+            "needs helm and aws",
+            "needs helm, slow",
+        ] {
             assert!(parse(text).is_err(), "{text}");
         }
     }

@@ -78,7 +78,12 @@ pub(super) fn list(sh: &Shell, build: Build) -> Result<Vec<Test>> {
                     .with_context(|| format!("the `#[ignore]` of {name} is invalid"))?;
             }
             let package = binary.package_name.clone();
-            tests.push(Test { package, binary: binary.binary_name.clone(), name, declaration });
+            tests.push(Test {
+                package,
+                binary: binary.binary_name.clone(),
+                name,
+                declaration,
+            });
         }
     }
     Ok(tests)
@@ -112,12 +117,21 @@ pub(super) fn run(
     // Most tests wait for other processes half of the time.
     let cores = std::thread::available_parallelism().map_or(2, NonZero::get);
     let threads = (3 * cores).min(16).to_string();
-    let filters = tests.iter().map(|Test { package, binary, name, .. }| {
-        format!("--filterset=binary(={binary}) & package(={package}) & test(={name})")
-    });
+    let is_slow = tests.iter().any(|test| test.declaration.is_slow);
+    let filters = tests.iter().map(
+        |Test {
+             package,
+             binary,
+             name,
+             ..
+         }| {
+            format!("--filterset=binary(={binary}) & package(={package}) & test(={name})")
+        },
+    );
     let command = cmd!(sh, "cargo-nextest nextest run --cargo-quiet -j {threads}")
         .args(["--run-ignored=all", "--message-format=libtest-json-plus"])
         .args(build.options())
+        .args(is_slow.then_some("--profile=slow"))
         .args(filters)
         .env("NEXTEST_EXPERIMENTAL_LIBTEST_JSON", "1")
         .envs(env.iter().cloned());
@@ -126,7 +140,10 @@ pub(super) fn run(
 
     let mut open: BTreeSet<String> = tests.iter().map(|test| test.id()).collect();
     for line in events.lines() {
-        if let Ok(Event { event, name: Some(id) }) = serde_json::from_str(&line?)
+        if let Ok(Event {
+            event,
+            name: Some(id),
+        }) = serde_json::from_str(&line?)
             && event == "ok"
             && open.remove(&id)
         {
@@ -134,7 +151,12 @@ pub(super) fn run(
         }
     }
     let status = child.wait()?;
-    ensure!(open.is_empty(), "{} of {} tests did not pass", open.len(), tests.len());
+    ensure!(
+        open.is_empty(),
+        "{} of {} tests did not pass",
+        open.len(),
+        tests.len()
+    );
     ensure!(status.success(), "nextest failed");
     Ok(())
 }

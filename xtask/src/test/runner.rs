@@ -35,13 +35,27 @@ pub(super) struct Inventory {
 
 impl Inventory {
     fn of(sh: &Shell, build: Build) -> Result<Self> {
-        Ok(Self { build, tests: nextest::list(sh, build)? })
+        Ok(Self {
+            build,
+            tests: nextest::list(sh, build)?,
+        })
     }
 }
 
 impl<'a> Runner<'a> {
-    pub(super) fn new(sh: &'a Shell, selection: &'a Selection, report: &'a mut Report, journal: &'a mut Journal) -> Self {
-        Self { sh, selection, report, journal, available: BTreeMap::new() }
+    pub(super) fn new(
+        sh: &'a Shell,
+        selection: &'a Selection,
+        report: &'a mut Report,
+        journal: &'a mut Journal,
+    ) -> Self {
+        Self {
+            sh,
+            selection,
+            report,
+            journal,
+            available: BTreeMap::new(),
+        }
     }
 
     /// Returns nothing if a build failed. The report has all results.
@@ -50,11 +64,15 @@ impl<'a> Runner<'a> {
         let mut inventory = self.report.step("build and tools", || {
             let tools = provide_in_background(sh, BASIC_TOOLS);
             Build::WithoutSdks.compile(sh, TARGETS)?;
-            tools.join().map_err(|_| anyhow!("getting the tools panicked"))??;
+            tools
+                .join()
+                .map_err(|_| anyhow!("getting the tools panicked"))??;
             Inventory::of(sh, Build::WithoutSdks)
         })?;
 
-        let needs = selection.suites().flat_map(|suite| needs_of(suite, &selection.tests(suite, &inventory.tests)));
+        let needs = selection
+            .suites()
+            .flat_map(|suite| needs_of(suite, &selection.tests(suite, &inventory.tests)));
         // Each suite asks for its tools again, and reports the errors.
         provide_in_background(sh, &needs.flat_map(needs::tools_of).collect::<Vec<_>>());
 
@@ -67,7 +85,9 @@ impl<'a> Runner<'a> {
                 })?;
             }
             match suite.content {
-                Content::RustTests => self.rust_tests(suite, build, selection.tests(suite, &inventory.tests)),
+                Content::RustTests => {
+                    self.rust_tests(suite, build, selection.tests(suite, &inventory.tests))
+                }
                 Content::Check { needs, run } => self.check(suite.name, needs, run),
             }
         }
@@ -126,7 +146,9 @@ impl<'a> Runner<'a> {
             // Both builds put their provider at the same path.
             build.compile(self.sh, &["--bins", "--quiet"])?;
             let services = Services::start(self.sh, &needs_of(suite, &tests))?;
-            nextest::run(self.sh, build, &tests, &services.env, |id| self.journal.record(id))
+            nextest::run(self.sh, build, &tests, &services.env, |id| {
+                self.journal.record(id)
+            })
         });
     }
 }
@@ -150,8 +172,6 @@ fn provide_in_background(sh: &Shell, tools: &[&str]) -> JoinHandle<Result<()>> {
 
 #[cfg(test)]
 mod tests {
-    use clap::{Args as _, FromArgMatches as _};
-
     use super::*;
     use crate::test::suites::SUITES;
 
@@ -159,8 +179,7 @@ mod tests {
     fn a_suite_that_cannot_run_fails_the_run() {
         let sh = Shell::new().unwrap();
         sh.set_var("PATH", "/nonexistent");
-        let options = Selection::augment_args(clap::Command::new("test")).get_matches_from(["test"]);
-        let selection = Selection::from_arg_matches(&options).unwrap();
+        let selection = Selection::default();
         let mut report = Report::default();
         let mut journal = Journal::default();
         let mut test = Test::default();

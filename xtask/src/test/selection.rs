@@ -5,7 +5,7 @@ use clap::builder::PossibleValuesParser;
 use super::nextest::Test;
 use super::suites::{Content, SUITES, Suite, Tier, suite_of};
 
-#[derive(clap::Args)]
+#[derive(clap::Args, Default)]
 pub(crate) struct Selection {
     /// Run only the Rust tests whose names contain one of these
     pub(super) patterns: Vec<String>,
@@ -44,13 +44,24 @@ impl Shard {
     fn parse(text: &str) -> Result<Self, &'static str> {
         let numbers: Result<Vec<usize>, _> = text.split('/').map(str::parse).collect();
         match numbers.as_deref() {
-            Ok(&[number, count]) if (1..=count).contains(&number) => Ok(Self { index: number - 1, count }),
+            Ok(&[number, count]) if (1..=count).contains(&number) => Ok(Self {
+                index: number - 1,
+                count,
+            }),
             _ => Err("expected a part and the number of parts, such as `1/4`"),
         }
     }
 }
 
 impl Selection {
+    pub(super) fn of(suites: &[&str], pattern: &str) -> Self {
+        Self {
+            suite: suites.iter().map(|name| (*name).to_owned()).collect(),
+            patterns: vec![pattern.to_owned()],
+            ..Self::default()
+        }
+    }
+
     /// Returns the tier that this run completes, unless it has only some suites or tests.
     pub(super) fn tier(&self) -> Option<Tier> {
         if !self.patterns.is_empty() || !self.suite.is_empty() {
@@ -73,12 +84,17 @@ impl Selection {
                 self.suite.iter().any(|name| name == suite.name)
             }
         });
-        selected.filter(|suite| self.patterns.is_empty() || matches!(suite.content, Content::RustTests))
+        selected
+            .filter(|suite| self.patterns.is_empty() || matches!(suite.content, Content::RustTests))
     }
 
     pub(super) fn tests<'t>(&self, suite: &Suite, all: &'t [Test]) -> Vec<&'t Test> {
         let Shard { index, count } = self.shard.unwrap_or(Shard::WHOLE);
-        let matches = |test: &Test| self.patterns.iter().any(|pattern| test.name.contains(pattern));
+        let matches = |test: &Test| {
+            self.patterns
+                .iter()
+                .any(|pattern| test.name.contains(pattern))
+        };
         all.iter()
             .filter(|test| suite_of(test) == Some(suite.name))
             .filter(|test| self.patterns.is_empty() || matches(test))
@@ -102,9 +118,13 @@ mod tests {
 
     #[test]
     fn the_shards_have_each_test_once() {
-        let all = ["a", "b", "c"].map(|name| Test { name: name.to_owned(), ..Test::default() });
+        let all = ["a", "b", "c"].map(|name| Test {
+            name: name.to_owned(),
+            ..Test::default()
+        });
         let names = |shard: &str| -> Option<String> {
-            let command = Command::try_parse_from(["test", "--suite=main", "--shard", shard]).ok()?;
+            let command =
+                Command::try_parse_from(["test", "--suite=main", "--shard", shard]).ok()?;
             let tests = command.selection.tests(&SUITES[0], &all);
             Some(tests.iter().map(|test| test.name.as_str()).collect())
         };

@@ -1,15 +1,16 @@
 //! What runs beside the Rust tests: the sandbox's Python servers, and a Docker engine with
 //! simulated nodes.
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{BufRead as _, BufReader};
 use std::process::{Child, Command, Stdio};
 
 use anyhow::{Context as _, Result, ensure};
 use tempfile::TempDir;
+use toolbox::run_quietly;
 use xshell::{Shell, cmd};
 
-use crate::tools::{Toolbox, run_quietly};
 use crate::workspace::built;
 
 const ENGINE: &str = "acceptance-tests/engine";
@@ -24,16 +25,18 @@ pub(super) struct Services<'s> {
 }
 
 impl<'s> Services<'s> {
-    /// With `docker`, starts an engine unless `INFERADB_TEST_DOCKER_HOST` names one.
-    pub(super) fn start(sh: &'s Shell, docker: bool) -> Result<Self> {
+    /// Starts what tests with these needs use. `INFERADB_TEST_DOCKER_HOST` can name an engine.
+    pub(super) fn start(sh: &'s Shell, needs: &BTreeSet<&str>) -> Result<Self> {
         let mut services = Self {
             sh,
             env: Vec::new(),
             processes: Vec::new(),
             engine: None,
         };
-        services.start_python()?;
-        if docker && sh.var_os("INFERADB_TEST_DOCKER_HOST").is_none() {
+        if needs.contains("aws") {
+            services.start_python()?;
+        }
+        if needs.contains("docker") && sh.var_os("INFERADB_TEST_DOCKER_HOST").is_none() {
             services
                 .start_docker()
                 .context("cannot start a Docker engine")?;
@@ -42,7 +45,8 @@ impl<'s> Services<'s> {
     }
 
     fn start_python(&mut self) -> Result<()> {
-        let mut servers = Command::new(built(self.sh, "python-servers"))
+        let program = built(self.sh, "python-servers");
+        let mut servers = Command::from(self.sh.cmd(program))
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()?;
@@ -64,7 +68,6 @@ impl<'s> Services<'s> {
 
     fn start_docker(&mut self) -> Result<()> {
         let sh = self.sh;
-        Toolbox::new(sh).provide("versitygw")?;
         // A short path: that of a Unix socket is limited to 108 bytes.
         let folder = self
             .engine

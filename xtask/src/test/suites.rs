@@ -30,31 +30,168 @@ pub(super) struct Suite {
 pub(super) enum Content {
     /// Those that [`suite_of`] assigns to it.
     RustTests,
-    Check { needs: &'static [&'static str], run: fn(&Shell) -> Result<()> },
+    Check {
+        needs: &'static [&'static str],
+        run: fn(&Shell) -> Result<()>,
+    },
 }
 
 /// They run in this order.
 pub(super) const SUITES: &[Suite] = &[
-Suite { name: "main", tier: Tier::Test, description: "unit, protocol, model and plugin tests, and the main scenarios", content: Content::RustTests },
-Suite { name: "flux-offline", tier: Tier::Test, description: "the rules for flux/ that need no schemas", content: Content::Check { needs: &[], run: checks::flux_without_schemas } },
-Suite { name: "lint", tier: Tier::Ci, description: "the linters of `make lint`", content: Content::Check { needs: &[], run: |sh| lint::run(sh, "") } },
-Suite { name: "doc-tests", tier: Tier::Ci, description: "the examples in Rust documentation", content: Content::Check { needs: &[], run: checks::documentation_tests } },
-Suite { name: "flux-schemas", tier: Tier::Ci, description: "flux/ against other projects' schemas", content: Content::Check { needs: &["schemas"], run: checks::flux_with_schemas } },
-Suite { name: "other-tools", tier: Tier::Ci, description: "tests that need schemas, kubectl, GnuPG or similar tools", content: Content::RustTests },
-Suite { name: "aws", tier: Tier::Ci, description: "what is specific to AWS", content: Content::RustTests },
-Suite { name: "gcp", tier: Tier::Ci, description: "what is specific to Google Cloud", content: Content::RustTests },
-Suite { name: "model-traces", tier: Tier::Ci, description: "the model checker's traces, through the real provider", content: Content::RustTests },
-Suite { name: "docker", tier: Tier::Ci, description: "clusters on a Docker engine", content: Content::RustTests },
-Suite { name: "opentofu", tier: Tier::Ci, description: "what can differ under OpenTofu", content: Content::RustTests },
-Suite { name: "api-server", tier: Tier::Ci, description: "flux/, drains and the plugin on a real Kubernetes API server", content: Content::RustTests },
-Suite { name: "bootstrap", tier: Tier::Ci, description: "a complete `bootstrap` with real Flux", content: Content::RustTests },
-Suite { name: "flux-alerts", tier: Tier::Ci, description: "every alert, with promtool", content: Content::Check { needs: &["flux-observability", "kubectl"], run: checks::alerts } },
-Suite { name: "flux-network", tier: Tier::All, description: "the network policies, with Cilium's engine", content: Content::RustTests },
-Suite { name: "flux-policies", tier: Tier::All, description: "the admission policies, with Kyverno", content: Content::Check { needs: &["flux-policies"], run: checks::policies } },
-Suite { name: "flux-observability", tier: Tier::All, description: "incidents, with Prometheus and Alertmanager", content: Content::Check { needs: &["flux-observability", "amtool", "blackbox_exporter", "etcd", "kubectl", "node_exporter", "prometheus", "pushgateway", "sloth"], run: checks::observability } },
-Suite { name: "flux-live", tier: Tier::All, description: "each kind of cluster, with Flux' controllers", content: Content::Check { needs: &["flux-live", "schemas"], run: checks::flux_live } },
-Suite { name: "cloud-clients", tier: Tier::All, description: "the simulators, with the clouds' own Go clients", content: Content::RustTests },
-Suite { name: "slow", tier: Tier::All, description: "every kill point, whole environments and rarer scenarios", content: Content::RustTests },
+    Suite {
+        name: "main",
+        tier: Tier::Test,
+        description: "unit, protocol, model and plugin tests, and the main scenarios",
+        content: Content::RustTests,
+    },
+    Suite {
+        name: "flux-offline",
+        tier: Tier::Test,
+        description: "the rules for flux/ that need no schemas",
+        content: Content::Check {
+            needs: &[],
+            run: checks::flux_without_schemas,
+        },
+    },
+    Suite {
+        name: "lint",
+        tier: Tier::Ci,
+        description: "the linters of `make lint`",
+        content: Content::Check {
+            needs: &[],
+            run: |sh| lint::run(sh, ""),
+        },
+    },
+    Suite {
+        name: "doc-tests",
+        tier: Tier::Ci,
+        description: "the examples in Rust documentation",
+        content: Content::Check {
+            needs: &[],
+            run: checks::documentation_tests,
+        },
+    },
+    Suite {
+        name: "flux-schemas",
+        tier: Tier::Ci,
+        description: "flux/ against other projects' schemas",
+        content: Content::Check {
+            needs: &["schemas"],
+            run: checks::flux_with_schemas,
+        },
+    },
+    Suite {
+        name: "other-tools",
+        tier: Tier::Ci,
+        description: "tests that need schemas, kubectl, GnuPG or similar tools",
+        content: Content::RustTests,
+    },
+    Suite {
+        name: "aws",
+        tier: Tier::Ci,
+        description: "what is specific to AWS",
+        content: Content::RustTests,
+    },
+    Suite {
+        name: "gcp",
+        tier: Tier::Ci,
+        description: "what is specific to Google Cloud",
+        content: Content::RustTests,
+    },
+    Suite {
+        name: "model-traces",
+        tier: Tier::Ci,
+        description: "the model checker's traces, through the real provider",
+        content: Content::RustTests,
+    },
+    Suite {
+        name: "docker",
+        tier: Tier::Ci,
+        description: "clusters on a Docker engine",
+        content: Content::RustTests,
+    },
+    Suite {
+        name: "opentofu",
+        tier: Tier::Ci,
+        description: "what can differ under OpenTofu",
+        content: Content::RustTests,
+    },
+    Suite {
+        name: "api-server",
+        tier: Tier::Ci,
+        description: "flux/, drains and the plugin on a real Kubernetes API server",
+        content: Content::RustTests,
+    },
+    Suite {
+        name: "bootstrap",
+        tier: Tier::Ci,
+        description: "a complete `bootstrap` with real Flux",
+        content: Content::RustTests,
+    },
+    Suite {
+        name: "flux-alerts",
+        tier: Tier::Ci,
+        description: "every alert, with promtool",
+        content: Content::Check {
+            needs: &["flux-observability", "kubectl"],
+            run: checks::alerts,
+        },
+    },
+    Suite {
+        name: "flux-network",
+        tier: Tier::All,
+        description: "the network policies, with Cilium's engine",
+        content: Content::RustTests,
+    },
+    Suite {
+        name: "flux-policies",
+        tier: Tier::All,
+        description: "the admission policies, with Kyverno",
+        content: Content::Check {
+            needs: &["flux-policies"],
+            run: checks::policies,
+        },
+    },
+    Suite {
+        name: "flux-observability",
+        tier: Tier::All,
+        description: "incidents, with Prometheus and Alertmanager",
+        content: Content::Check {
+            needs: &[
+                "flux-observability",
+                "amtool",
+                "blackbox_exporter",
+                "etcd",
+                "kubectl",
+                "node_exporter",
+                "prometheus",
+                "pushgateway",
+                "sloth",
+            ],
+            run: checks::observability,
+        },
+    },
+    Suite {
+        name: "flux-live",
+        tier: Tier::All,
+        description: "each kind of cluster, with Flux' controllers",
+        content: Content::Check {
+            needs: &["flux-live", "schemas"],
+            run: checks::flux_live,
+        },
+    },
+    Suite {
+        name: "cloud-clients",
+        tier: Tier::All,
+        description: "the simulators, with the clouds' own Go clients",
+        content: Content::RustTests,
+    },
+    Suite {
+        name: "slow",
+        tier: Tier::All,
+        description: "every kill point, whole environments and rarer scenarios",
+        content: Content::RustTests,
+    },
 ];
 
 /// The suite for each need, the most expensive need first.
@@ -123,24 +260,44 @@ mod tests {
             ("slow, needs foundationdb", None),
         ] {
             let declaration = Declaration::parse(text, |_| true).unwrap();
-            assert_eq!(suite_of(&Test { declaration, ..Test::default() }), suite, "{text}");
+            assert_eq!(
+                suite_of(&Test {
+                    declaration,
+                    ..Test::default()
+                }),
+                suite,
+                "{text}"
+            );
         }
     }
 
     #[test]
     fn every_suite_that_gets_tests_exists() {
-        let by_table = SUITE_BY_NEED.iter().chain(&SDK_CRATES).map(|(_, suite)| *suite);
+        let by_table = SUITE_BY_NEED
+            .iter()
+            .chain(&SDK_CRATES)
+            .map(|(_, suite)| *suite);
         let assigned = by_table.chain(["main", "model-traces", "other-tools", "slow"]);
-        let existing = SUITES.iter().filter(|suite| matches!(suite.content, Content::RustTests));
-        assert_eq!(assigned.collect::<BTreeSet<_>>(), existing.map(|suite| suite.name).collect());
+        let existing = SUITES
+            .iter()
+            .filter(|suite| matches!(suite.content, Content::RustTests));
+        assert_eq!(
+            assigned.collect::<BTreeSet<_>>(),
+            existing.map(|suite| suite.name).collect()
+        );
     }
 
     #[test]
     fn the_workflows_run_every_suite_of_their_tiers() {
-        for (workflow, tiers) in [("validate", Tier::Test..=Tier::Ci), ("nightly", Tier::All..=Tier::All)] {
+        for (workflow, tiers) in [
+            ("validate", Tier::Test..=Tier::Ci),
+            ("nightly", Tier::All..=Tier::All),
+        ] {
             let path = format!(".github/workflows/{workflow}.yaml");
             let text = std::fs::read_to_string(test_support::repository().join(&path)).unwrap();
-            let lists = text.lines().filter_map(|line| line.split_once("--suite=")?.1.split(' ').next());
+            let lists = text
+                .lines()
+                .filter_map(|line| line.split_once("--suite=")?.1.split(' ').next());
             let listed: BTreeSet<&str> = lists.flat_map(|list| list.split(',')).collect();
             let suites = SUITES.iter().filter(|suite| tiers.contains(&suite.tier));
             assert_eq!(listed, suites.map(|suite| suite.name).collect(), "{path}");

@@ -23,15 +23,17 @@ const CHART_VERSION: &str = "spec/chart/spec/version";
 const IMAGE_TAG: &str = "spec/values/image/tag";
 const WORKFLOWS: &str = ".github/**/*.yaml";
 const FDB_OPERATOR_RELEASE: &str = "flux/infrastructure/**/foundationdb-operator/helmrelease.yaml";
+const TOOLS: &str = "tools.yaml";
+const CONDA_PACKAGE: &str = "Update the package of conda-forge and its checksum in tools.yaml.";
 const GENERATE: &str = "Run `make docs` to update the generated files.";
 const PLUGIN_TESTS: &str =
     "Update the version that the tests in flux/plugins/inferadb/tests expect in messages.";
 
-/// The step that updates a Go module in a folder of `acceptance-tests/tools`.
+/// The step that updates a Go module in a folder of `acceptance-tests`.
 macro_rules! go_get {
     ($folder:literal, $module:literal) => {
         concat!(
-            "Run `go -C acceptance-tests/tools/",
+            "Run `go -C acceptance-tests/",
             $folder,
             " get ",
             $module,
@@ -125,22 +127,25 @@ pub(super) const COMPONENTS: &[Component] = &[
     ),
     component(
         "kustomize",
-        &[Text(
-            "flux/plugins/inferadb/offline/src/**/kustomize.rs",
-            r#"const VERSION: &str = "{version}""#,
-        )],
         &[
-            go_get!("kustomize", "sigs.k8s.io/kustomize/kustomize/v5"),
-            PLUGIN_TESTS,
+            Key(TOOLS, "kustomize/version"),
+            Text(
+                "flux/plugins/inferadb/offline/src/**/kustomize.rs",
+                r#"const VERSION: &str = "{version}""#,
+            ),
         ],
+        &[CONDA_PACKAGE, PLUGIN_TESTS],
     ),
     component(
         "helm",
-        &[Text(
-            "flux/plugins/inferadb/offline/src/helm/template.rs",
-            r#"const VERSION: &str = "{version}""#,
-        )],
-        &[go_get!("helm", "helm.sh/helm/v4"), PLUGIN_TESTS],
+        &[
+            Key(TOOLS, "helm/version"),
+            Text(
+                "flux/plugins/inferadb/offline/src/helm/template.rs",
+                r#"const VERSION: &str = "{version}""#,
+            ),
+        ],
+        &[CONDA_PACKAGE, PLUGIN_TESTS],
     ),
     component(
         "cilium",
@@ -149,8 +154,8 @@ pub(super) const COMPONENTS: &[Component] = &[
             SOURCE_TAG,
         )],
         &[
-            go_get!("charts", "github.com/cilium/cilium"),
-            go_get!("network-oracle", "github.com/cilium/cilium"),
+            go_get!("tools/charts", "github.com/cilium/cilium"),
+            go_get!("oracles/network", "github.com/cilium/cilium"),
             GENERATE,
         ],
     ),
@@ -160,7 +165,10 @@ pub(super) const COMPONENTS: &[Component] = &[
             "flux/infrastructure/base/sources/cert-manager.yaml",
             SOURCE_TAG,
         )],
-        &[go_get!("charts", "github.com/cert-manager/cert-manager")],
+        &[go_get!(
+            "tools/charts",
+            "github.com/cert-manager/cert-manager"
+        )],
     ),
     component(
         "envoy_gateway",
@@ -168,15 +176,15 @@ pub(super) const COMPONENTS: &[Component] = &[
             "flux/infrastructure/base/sources/envoy-gateway.yaml",
             SOURCE_TAG,
         )],
-        &[go_get!("charts", "github.com/envoyproxy/gateway")],
+        &[go_get!("tools/charts", "github.com/envoyproxy/gateway")],
     ),
     component("valkey", &[Image("docker.io/valkey/valkey")], &[]),
     component(
         "kyverno",
-        &[],
+        &[Key(TOOLS, "kyverno/version")],
         &[
-            go_get!("charts", "github.com/kyverno/kyverno"),
-            go_get!("kyverno", "github.com/kyverno/kyverno"),
+            go_get!("tools/charts", "github.com/kyverno/kyverno"),
+            go_get!("live/kyverno", "github.com/kyverno/kyverno"),
             "Set kyverno_chart and cosign to the versions of this release.",
         ],
     ),
@@ -191,7 +199,7 @@ pub(super) const COMPONENTS: &[Component] = &[
     component(
         "cosign",
         &[Text(WORKFLOWS, "^ *cosign-release: {version}")],
-        &[go_get!("kyverno", "github.com/sigstore/cosign/v3")],
+        &[go_get!("live/kyverno", "github.com/sigstore/cosign/v3")],
     ),
     component(
         "trivy_operator",
@@ -207,7 +215,7 @@ pub(super) const COMPONENTS: &[Component] = &[
             "flux/infrastructure/**/flagger/source.yaml",
             SOURCE_TAG,
         )],
-        &[go_get!("charts", "github.com/fluxcd/flagger")],
+        &[go_get!("tools/charts", "github.com/fluxcd/flagger")],
     ),
     component(
         "external_secrets",
@@ -235,7 +243,7 @@ pub(super) const COMPONENTS: &[Component] = &[
             SOURCE_TAG,
         )],
         &[go_get!(
-            "charts",
+            "tools/charts",
             "github.com/rancher/local-path-provisioner"
         )],
     ),
@@ -256,7 +264,7 @@ pub(super) const COMPONENTS: &[Component] = &[
             ),
             Image("docker.io/tailscale/tailscale"),
         ],
-        &[go_get!("charts", "tailscale.com")],
+        &[go_get!("tools/charts", "tailscale.com")],
     ),
     component(
         "grafana",
@@ -469,15 +477,22 @@ pub(super) const COMPONENTS: &[Component] = &[
     ),
     component(
         "terraform",
-        &[Text(WORKFLOWS, "^ *terraform_version: {version}")],
+        &[
+            Key(TOOLS, "terraform/version"),
+            Text(WORKFLOWS, "^ *terraform_version: {version}"),
+        ],
         &[],
     ),
     component(
         "opentofu",
-        &[],
-        &[go_get!("tofu", "github.com/opentofu/opentofu")],
+        &[Key(TOOLS, "tofu/version")],
+        &[go_get!("tools/tofu", "github.com/opentofu/opentofu")],
     ),
-    component("kwok", &[], &[go_get!("flux-live", "sigs.k8s.io/kwok")]),
+    component(
+        "kwok",
+        &[Key(TOOLS, "kwok/version")],
+        &[go_get!("live/flux", "sigs.k8s.io/kwok")],
+    ),
     component(
         "moto",
         &[Text(

@@ -2,7 +2,7 @@
 #![allow(clippy::panic, clippy::unwrap_used, reason = "tests")]
 
 mod checkout;
-mod links;
+mod docs_index;
 mod pins;
 mod release;
 mod renovate;

@@ -15,7 +15,7 @@ fn each_foothold_names_existing_tests() {
         .next()
         .unwrap();
     let test = Regex::new(
-        r"#\[(?:test|tokio::test|acceptance)\b.*\n(?:\s*#\[.*\n)*\s*(?:async )?fn (\w+)\(",
+        r"#\[(?:test|tokio::test|acceptance)\b[^\]]*\].*\n(?:\s*#\[.*\n)*\s*(?:async )?fn (\w+)\(",
     )
     .unwrap();
     let mut tests = Vec::new();

@@ -39,6 +39,9 @@ pub(crate) struct Installed {
     pub(crate) arguments: Vec<String>,
     /// A version requirement in Cargo's syntax.
     pub(crate) accepts: Option<String>,
+    /// Where to look after `PATH`. A relative path starts in the home directory.
+    #[serde(default)]
+    pub(crate) folders: Vec<String>,
 }
 
 #[derive(Deserialize, Hash)]

@@ -43,11 +43,13 @@ impl Toolbox {
         Self::new(&sh)
     }
 
-    /// Returns `.build/bench`, for which Go compiles with its usual optimizations.
+    /// If `optimize` is set, returns `.build/bench`, for which Go compiles with its usual optimizations.
     #[must_use]
-    pub fn optimized(mut self) -> Self {
-        self.folder.push("bench");
-        self.optimize = true;
+    pub fn optimized(mut self, optimize: bool) -> Self {
+        if optimize {
+            self.folder.push("bench");
+        }
+        self.optimize = optimize;
         self
     }
 
@@ -70,7 +72,9 @@ impl Toolbox {
 
     /// Provides several tools, and stops at the first error.
     pub fn provide_all(&self, names: &[impl AsRef<str>]) -> Result<()> {
-        names.iter().try_for_each(|name| self.provide(name.as_ref()))
+        names
+            .iter()
+            .try_for_each(|name| self.provide(name.as_ref()))
     }
 
     /// Provides a tool and those that it needs. Does nothing if they exist and their inputs have
@@ -78,7 +82,8 @@ impl Toolbox {
     pub fn provide(&self, name: &str) -> Result<()> {
         let tool = self.tool(name)?;
         self.provide_all(&tool.needs)?;
-        self.update(name, tool).with_context(|| format!("cannot get {name}"))
+        self.update(name, tool)
+            .with_context(|| format!("cannot get {name}"))
     }
 
     fn tool(&self, name: &str) -> Result<&Tool> {
@@ -166,7 +171,10 @@ impl Toolbox {
         let quote = |text: OsString| text.to_string_lossy().replace('\'', r"'\''");
         let path = quote(std::env::join_paths(installed::folders(&self.sh))?);
         let program = quote(program.into());
-        fs::write(target, format!("#!/bin/sh\nPATH='{path}' exec '{program}' \"$@\"\n"))?;
+        fs::write(
+            target,
+            format!("#!/bin/sh\nPATH='{path}' exec '{program}' \"$@\"\n"),
+        )?;
         Ok(fs::set_permissions(target, Permissions::from_mode(0o755))?)
     }
 
@@ -176,7 +184,10 @@ impl Toolbox {
         let mut failures = Vec::new();
         eprintln!("Getting {name}");
         if let Some(release) = &tool.release {
-            let version = tool.version.as_deref().context("a release needs a version")?;
+            let version = tool
+                .version
+                .as_deref()
+                .context("a release needs a version")?;
             match Download::new(&self.sh, release, version, &self.folder) {
                 // A wrong checksum can be an attack, which the next source must not hide.
                 Ok(download) => return download.unpack(&package, name),
@@ -192,14 +203,22 @@ impl Toolbox {
         if let Some(source) = &tool.go {
             eprintln!("Compiling {name} with Go");
             let output = package.join(name);
-            match self.go().and_then(|go| go.compile(source, "go.mod", &output)) {
+            match self
+                .go()
+                .and_then(|go| go.compile(source, "go.mod", &output))
+            {
                 Ok(()) => return Ok(()),
                 Err(error) => failures.push(("Go", error)),
             }
         }
         let failures: String = failures
             .iter()
-            .map(|(source, error)| format!("\n- {source}: {}", format!("{error:#}").replace('\n', "\n  ")))
+            .map(|(source, error)| {
+                format!(
+                    "\n- {source}: {}",
+                    format!("{error:#}").replace('\n', "\n  ")
+                )
+            })
             .collect();
         let alternative = match (&tool.installed, &tool.version) {
             (Some(_), Some(version)) => format!(", or put {name} {version} on PATH"),

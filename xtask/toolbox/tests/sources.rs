@@ -55,14 +55,19 @@ widget:
         let path = self.folder.path().join("bin").join(name);
         // Written by another process: a file that this one has had open may be busy when it runs.
         let write = cmd!(self.sh, "tee {path}");
-        write.stdin(format!("#!/bin/sh\n{script}\n")).read().unwrap();
+        write
+            .stdin(format!("#!/bin/sh\n{script}\n"))
+            .read()
+            .unwrap();
         std::fs::set_permissions(path, std::fs::Permissions::from_mode(0o755)).unwrap();
     }
 
     /// Provides `widget`, and returns what it prints.
     fn widget(&self) -> Result<String, String> {
         let toolbox = Toolbox::new(&self.sh).unwrap();
-        toolbox.provide("widget").map_err(|error| format!("{error:#}"))?;
+        toolbox
+            .provide("widget")
+            .map_err(|error| format!("{error:#}"))?;
         let run = cmd!(self.sh, "sh .build/bin/widget");
         Ok(run.env("PATH", toolbox.path().unwrap()).read().unwrap())
     }
@@ -81,7 +86,12 @@ fn publish(name: &str, content: &[u8], checksums: &str) -> String {
             let lines = BufReader::new(&stream).lines().map(Result::unwrap);
             let head: String = lines.take_while(|line| !line.is_empty()).collect();
             let (_, body) = files.iter().find(|(path, _)| head.contains(path)).unwrap();
-            write!(stream, "HTTP/1.1 200 OK\r\ncontent-length: {}\r\n\r\n", body.len()).unwrap();
+            write!(
+                stream,
+                "HTTP/1.1 200 OK\r\ncontent-length: {}\r\n\r\n",
+                body.len()
+            )
+            .unwrap();
             stream.write_all(body).unwrap();
         }
     });
@@ -124,7 +134,10 @@ fn a_shim_does_not_find_itself_in_the_toolbox() {
     let repository = Repository::new("url: http://127.0.0.1:1/widget");
     repository.install("widget", "echo 1.2.3 $PATH");
     let output = repository.widget().unwrap();
-    assert!(output.starts_with("1.2.3 /") && !output.contains(".build"), "{output}");
+    assert!(
+        output.starts_with("1.2.3 /") && !output.contains(".build"),
+        "{output}"
+    );
 }
 
 #[test]
@@ -147,12 +160,20 @@ fn downloads_each_kind_of_release_once() {
 fn a_wrong_checksum_is_an_error_even_if_another_source_works() {
     let other = sha256(b"other");
     let pins = ["linux_amd64", "linux_arm64", "darwin_amd64", "darwin_arm64"];
-    let pins = pins.map(|platform| format!("{platform}: {other}")).join(", ");
+    let pins = pins
+        .map(|platform| format!("{platform}: {other}"))
+        .join(", ");
     let consistent = publish("widget", RELEASED, &sha256(RELEASED));
-    for release in [publish("widget", RELEASED, &other), format!("{consistent}, sha256: {{ {pins} }}")] {
+    for release in [
+        publish("widget", RELEASED, &other),
+        format!("{consistent}, sha256: {{ {pins} }}"),
+    ] {
         let repository = Repository::new(&release);
         let error = repository.widget().unwrap_err();
-        assert!(error.contains(&format!("not {other}. Nothing was installed.")), "{error}");
+        assert!(
+            error.contains(&format!("not {other}. Nothing was installed.")),
+            "{error}"
+        );
         assert!(!repository.sh.path_exists(".build/bin/widget"));
     }
 }
@@ -176,7 +197,11 @@ fn names_each_source_that_failed() {
     let repository = Repository::new("url: http://127.0.0.1:1/widget");
     repository.sh.remove_path("bin/micromamba").unwrap();
     let error = repository.widget().unwrap_err();
-    for part in ["put widget 1.2.3 on PATH", "- the maker's release: ", "- conda-forge: cannot get micromamba"] {
+    for part in [
+        "put widget 1.2.3 on PATH",
+        "- the maker's release: ",
+        "- conda-forge: cannot get micromamba",
+    ] {
         assert!(error.contains(part), "{error}");
     }
 }

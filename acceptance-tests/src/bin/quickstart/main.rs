@@ -48,7 +48,7 @@ async fn main() -> ExitCode {
 }
 
 async fn quickstart(console: &Console, options: &Options) -> Result<()> {
-    let tool = Tool::any()?;
+    let tool = Tool::any().await?;
     console.text(format!(
         "{} will create a region with a Kubernetes cluster, scale the cluster, and destroy \
          everything again.\n{} and the nodes are simulated on this computer: you need no cloud \
@@ -187,7 +187,8 @@ impl Terraform<'_> {
         // Later commands must not scale the pool back.
         self.workspace
             .write("workers.auto.tfvars", "worker_count = 3\n")?;
-        let program = self.program();
+        // It may not be on the `PATH` of the other terminal.
+        let program = self.workspace.tool().program.display();
         self.console.heading(
             "The region is running. To explore it, run these commands in another terminal:",
         );

@@ -6,7 +6,7 @@ use crate::cloud::Cloud;
 
 const ENVIRONMENT: &str = "\
 Environment:
-  TF_BIN  Terraform or OpenTofu to run [default: terraform, or tofu if it is missing]
+  TF_BIN  Terraform or OpenTofu to run [default: terraform, or tofu if only that is installed]
   KEEP=1  Same as --keep";
 
 /// Create, scale and destroy an InferaDB region with Terraform, in a simulated cloud on this

@@ -102,7 +102,7 @@ async fn run(
     let mut interrupts = signal(SignalKind::interrupt())?;
     let interrupt = tokio::spawn(async move { interrupts.recv().await });
     let test = Test {
-        tool: Tool::any()?,
+        tool: Tool::any().await?,
         cli_config: cli_config::linked_dev_overrides(&folder)?,
         folder,
         region,

@@ -142,18 +142,14 @@ fn installs_both_programs(tool: &Path, registry: &str) {
     );
 }
 
-mod slow {
-    use super::{Path, installs_both_programs};
+#[test]
+#[ignore = "slow, needs terraform"]
+fn terraform_installs_the_release() {
+    installs_both_programs(&test_support::program("terraform"), "registry.terraform.io");
+}
 
-    #[test]
-    #[ignore = "needs Terraform, the provider and the plugin"]
-    fn terraform() {
-        installs_both_programs(Path::new("terraform"), "registry.terraform.io");
-    }
-
-    #[test]
-    #[ignore = "needs OpenTofu, the provider and the plugin"]
-    fn opentofu() {
-        installs_both_programs(&test_support::program("tofu"), "registry.opentofu.org");
-    }
+#[test]
+#[ignore = "slow, needs tofu"]
+fn opentofu_installs_the_release() {
+    installs_both_programs(&test_support::program("tofu"), "registry.opentofu.org");
 }

@@ -126,7 +126,7 @@ fn both(content: &[u8]) -> [(String, Vec<u8>); 2] {
 }
 
 #[test]
-#[ignore = "needs curl and unzip"]
+#[ignore = "needs unzip"]
 fn installs_the_release_for_the_platform_without_rust() {
     let release = Release::serve();
     for (machine, program) in [
@@ -148,7 +148,7 @@ fn installs_the_release_for_the_platform_without_rust() {
 }
 
 #[test]
-#[ignore = "needs curl and unzip"]
+#[ignore = "needs unzip"]
 fn a_damaged_release_or_an_outage_changes_nothing() {
     let release = Release::serve();
     for program in [PLUGIN, PROVIDER] {
@@ -198,7 +198,7 @@ fn a_damaged_release_or_an_outage_changes_nothing() {
 }
 
 #[test]
-#[ignore = "needs curl and unzip"]
+#[ignore = "needs unzip"]
 fn builds_the_clouds_in_use_if_there_is_no_release() {
     let release = Release::serve();
     let build = format!(
@@ -238,7 +238,7 @@ fn builds_the_clouds_in_use_if_there_is_no_release() {
 }
 
 #[test]
-#[ignore = "needs curl and unzip"]
+#[ignore = "needs unzip"]
 fn the_mirror_has_the_released_provider() {
     let release = Release::serve();
     succeeds(&mut release.command("mirror.sh", ["Linux", "x86_64"]));

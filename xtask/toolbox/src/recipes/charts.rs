@@ -5,15 +5,18 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result};
 use xshell::{Shell, cmd};
 
-use super::command::run_quietly;
-use super::go::Module;
+use crate::command::run_quietly;
+use crate::sources::go::Go;
+
+pub(super) const MODULE: &str = "tools/charts";
 
 /// Copies the charts to `folder/NAME-VERSION`. Where a project's release process completes a chart,
 /// this does the same.
-pub(super) fn copy_all(sh: &Shell, folder: &Path) -> Result<()> {
+pub(super) fn copy_all(go: &Go<'_>, folder: &Path) -> Result<()> {
+    let sh = go.sh;
     sh.create_dir(folder)?;
     let copy = |module, path, version: Option<fn(&str) -> &str>| {
-        Chart::copy(sh, module, path, version, folder)
+        Chart::copy(go, module, path, version, folder)
     };
     copy(
         "github.com/cert-manager/cert-manager",
@@ -88,13 +91,14 @@ struct Chart {
 impl Chart {
     /// `version` turns the module's version into the chart's, if `Chart.yaml` has a placeholder.
     fn copy(
-        sh: &Shell,
+        go: &Go<'_>,
         module: &str,
         path: &str,
         version: Option<fn(&str) -> &str>,
         into: &Path,
     ) -> Result<Self> {
-        let (module, release) = Module::new(sh, "charts").download(module)?;
+        let sh = go.sh;
+        let (module, release) = go.download(MODULE, module)?;
         let source = module.join(path);
         let mut manifest = sh.read_file(source.join("Chart.yaml"))?;
         if let Some(version) = version {
@@ -158,9 +162,10 @@ fn with_field(manifest: &str, name: &str, value: &str) -> String {
 }
 
 /// Renders Cilium's chart into a Talos machine config patch that installs the CNI at bootstrap.
-pub(super) fn cilium_patch(sh: &Shell, helm: &Path, kubernetes: &str) -> Result<String> {
-    let chart = Module::new(sh, "charts")
-        .download("github.com/cilium/cilium")?
+pub(super) fn cilium_patch(go: &Go<'_>, helm: &Path, kubernetes: &str) -> Result<String> {
+    let sh = go.sh;
+    let chart = go
+        .download(MODULE, "github.com/cilium/cilium")?
         .0
         .join("install/kubernetes/cilium");
     let manifest = sh.read_file(chart.join("Chart.yaml"))?;

@@ -5,9 +5,10 @@ use std::path::Path;
 
 use anyhow::Result;
 use serde_json::Value;
-use xshell::Shell;
 
-use super::go::Module;
+use crate::sources::go::Go;
+
+pub(super) const MODULE: &str = "oracles/cloud-clients";
 
 const SERVICES: [&str; 8] = [
     "cloudresourcemanager",
@@ -20,8 +21,9 @@ const SERVICES: [&str; 8] = [
     "sts",
 ];
 
-pub(super) fn copy_all(sh: &Shell, target: &Path) -> Result<()> {
-    let (module, _) = Module::new(sh, "cloud-clients").download("google.golang.org/api")?;
+pub(super) fn copy_all(go: &Go<'_>, target: &Path) -> Result<()> {
+    let sh = go.sh;
+    let (module, _) = go.download(MODULE, "google.golang.org/api")?;
     for service in SERVICES {
         let mut document = serde_json::from_str(
             &sh.read_file(module.join(format!("{service}/v1/{service}-api.json")))?,

@@ -55,12 +55,18 @@ impl Recipe {
 fn preferred_kubernetes(sh: &Shell) -> Result<String> {
     let versions: serde_json::Value = serde_saphyr::from_str(&sh.read_file("versions.yaml")?)?;
     let preferred = versions["kubernetes"]["preferred"].as_str();
-    Ok(preferred.context("versions.yaml has no preferred version of Kubernetes")?.to_owned())
+    Ok(preferred
+        .context("versions.yaml has no preferred version of Kubernetes")?
+        .to_owned())
 }
 
 /// Compiles one program for each file such as `v1.14.mod`.
 fn compile_machinery(go: &Go<'_>, folder: &Path) -> Result<()> {
-    let source = GoPackage { module: MACHINERY.to_owned(), package: ".".to_owned(), tests: false };
+    let source = GoPackage {
+        module: MACHINERY.to_owned(),
+        package: ".".to_owned(),
+        tests: false,
+    };
     let files = module_files(go.sh, MACHINERY)?;
     for name in files.iter().filter_map(|file| file.file_name()?.to_str()) {
         if let Some(version) = name.strip_suffix(".mod").filter(|stem| *stem != "go") {

@@ -24,11 +24,13 @@ pub(crate) fn install(
     // Two runs at once could unpack the same dependency over each other.
     let lock = File::create(sh.create_dir(cache)?.with_extension("lock"))?;
     lock.lock()?;
-    let create = cmd!(sh, "{micromamba} create --yes --quiet --prefix {folder} {package}")
-        .args(["--override-channels", "--channel=conda-forge"])
-        .env("MAMBA_ROOT_PREFIX", cache)
-        .env("MAMBA_REGISTER_ENVS", "false")
-        .env("MAMBA_REMOTE_CONNECT_TIMEOUT_SECS", "5")
-        .env("MAMBA_REMOTE_MAX_RETRIES", "1");
+    let create = cmd!(
+        sh,
+        "{micromamba} create --yes --quiet --prefix {folder} {package}"
+    )
+    .args(["--override-channels", "--channel=conda-forge"])
+    .env("MAMBA_ROOT_PREFIX", cache)
+    .env("MAMBA_REMOTE_CONNECT_TIMEOUT_SECS", "5")
+    .env("MAMBA_REMOTE_MAX_RETRIES", "1");
     run_quietly(create).map(drop)
 }

@@ -53,7 +53,9 @@ impl<'s> Go<'s> {
             dir: PathBuf,
             version: String,
         }
-        let download = self.command(module)?.args(["mod", "download", "-json", dependency]);
+        let download = self
+            .command(module)?
+            .args(["mod", "download", "-json", dependency]);
         let Downloaded { dir, version } = serde_json::from_str(&run_quietly(download)?)
             .with_context(|| format!("cannot read the output of `go mod download {dependency}`"))?;
         Ok((dir, version))
@@ -62,7 +64,11 @@ impl<'s> Go<'s> {
     /// Compiles a program with the requirements in `mod_file`, which is usually `go.mod`. Without
     /// inlining and with fewer garbage collections, that takes 60 % of the time.
     pub(crate) fn compile(&self, source: &GoPackage, mod_file: &str, output: &Path) -> Result<()> {
-        let GoPackage { module, package, tests } = source;
+        let GoPackage {
+            module,
+            package,
+            tests,
+        } = source;
         let requirements = self.sh.read_file(folder(module).join(mod_file))?;
         let version = required_version(&requirements, package).unwrap_or_default();
         let action: &[&str] = if *tests {
@@ -71,7 +77,11 @@ impl<'s> Go<'s> {
             // The tag leaves the SDKs of all clouds out of Prometheus. Other programs ignore it.
             &["build", "-tags=remove_all_sd"]
         };
-        let compiler = if self.optimize { "all=" } else { "all=-dwarf=false -l" };
+        let compiler = if self.optimize {
+            "all="
+        } else {
+            "all=-dwarf=false -l"
+        };
         let linker = format!("-s -w {}", version_flags(package, version));
         let compile = self
             .command(module)?
@@ -151,7 +161,8 @@ mod tests {
         let sh = Shell::new().unwrap();
         sh.change_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../.."));
         let manifest = sh.read_file(crate::manifest::FILE).unwrap();
-        for (name, tool) in serde_saphyr::from_str::<crate::manifest::Manifest>(&manifest).unwrap() {
+        for (name, tool) in serde_saphyr::from_str::<crate::manifest::Manifest>(&manifest).unwrap()
+        {
             let Some(go) = tool.go else { continue };
             let mut expected = tool.version.map(|version| format!("v{version}"));
             // Prometheus 3.14.0 is the module v0.314.0.
@@ -159,7 +170,11 @@ mod tests {
                 expected = expected.map(|version| version.replace("v3.", "v0.3"));
             }
             let go_mod = sh.read_file(folder(&go.module).join("go.mod")).unwrap();
-            assert_eq!(required_version(&go_mod, &go.package), expected.as_deref(), "{name}");
+            assert_eq!(
+                required_version(&go_mod, &go.package),
+                expected.as_deref(),
+                "{name}"
+            );
         }
     }
 }

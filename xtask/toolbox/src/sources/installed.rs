@@ -11,7 +11,11 @@ use crate::manifest::Tool;
 
 /// Returns the first program with this name on `PATH`, but none in `.build/bin`.
 pub fn find(sh: &Shell, name: &str) -> Option<PathBuf> {
-    let mut programs = folders(sh).into_iter().map(|folder| folder.join(name));
+    find_in(&folders(sh), name)
+}
+
+fn find_in(folders: &[PathBuf], name: &str) -> Option<PathBuf> {
+    let mut programs = folders.iter().map(|folder| folder.join(name));
     programs.find(|path| is_program(path))
 }
 
@@ -49,7 +53,13 @@ pub(crate) fn fitting(sh: &Shell, tool: &Tool, programs: &[&str]) -> Result<Opti
         let version = printed.ok().and_then(|text| first_version(&text));
         version.is_some_and(|version| accepted.matches(&version))
     };
-    let paths: Option<Vec<PathBuf>> = programs.iter().map(|name| find(sh, name)).collect();
+    let home = PathBuf::from(sh.var_os("HOME").unwrap_or_default());
+    let mut folders = folders(sh);
+    folders.extend(installed.folders.iter().map(|folder| home.join(folder)));
+    let paths: Option<Vec<PathBuf>> = programs
+        .iter()
+        .map(|name| find_in(&folders, name))
+        .collect();
     Ok(paths.filter(|paths| paths.first().is_some_and(fits)))
 }
 
@@ -73,7 +83,10 @@ mod tests {
     #[test]
     fn reads_the_versions_that_programs_print() {
         for (printed, expected) in [
-            (r#"version.BuildInfo{Version:"v4.2.0+local", GoVersion:"go1.26.3"}"#, "4.2.0"),
+            (
+                r#"version.BuildInfo{Version:"v4.2.0+local", GoVersion:"go1.26.3"}"#,
+                "4.2.0",
+            ),
             ("OpenTofu v1.11.5\non linux_amd64", "1.11.5"),
             ("jq-1.6", "1.6.0"),
             ("UnZip 6.00 of 20 April 2009", "6.0.0"),

@@ -44,11 +44,18 @@ impl Download {
                 .to_owned()
         };
         fetch(sh, &url, file.path())?;
-        Ok(Self { url, file, expected_sha256 })
+        Ok(Self {
+            url,
+            file,
+            expected_sha256,
+        })
     }
 
     /// Verifies the file and unpacks it. A file that is no archive becomes `folder/program`.
-    #[allow(clippy::case_sensitive_file_extension_comparisons, reason = "our own URLs")]
+    #[allow(
+        clippy::case_sensitive_file_extension_comparisons,
+        reason = "our own URLs"
+    )]
     pub(crate) fn unpack(self, folder: &Path, program: &str) -> Result<()> {
         let actual = sha256(self.file.path())?;
         ensure!(
@@ -73,7 +80,13 @@ impl Download {
 }
 
 fn expand(template: &str, release: &Release, version: &str) -> String {
-    let makers_name = |ours: &str| release.names.get(ours).map_or(ours, String::as_str).to_owned();
+    let makers_name = |ours: &str| {
+        release
+            .names
+            .get(ours)
+            .map_or(ours, String::as_str)
+            .to_owned()
+    };
     template
         .replace("{version}", version)
         .replace("{os}", &makers_name(os()))
@@ -85,15 +98,22 @@ fn fetch(sh: &Shell, url: &str, target: &Path) -> Result<()> {
     let host = url.split('/').nth(2).context("the URL has no host")?;
     let unreachable = || UNREACHABLE.lock().unwrap_or_else(PoisonError::into_inner);
     ensure!(!unreachable().contains(host), "{host} does not answer");
-    let output = cmd!(sh, "curl --fail --silent --show-error --location --output {target} {url}")
-        .args(["--proto-redir", "=https", "--connect-timeout", "5"])
-        .args(["--speed-time", "10", "--max-time", "1800"])
-        .ignore_status()
-        .output()?;
+    let output = cmd!(
+        sh,
+        "curl --fail --silent --show-error --location --output {target} {url}"
+    )
+    .args(["--proto-redir", "=https", "--connect-timeout", "5"])
+    .args(["--speed-time", "10", "--max-time", "1800"])
+    .ignore_status()
+    .output()?;
     if output.status.success() {
         return Ok(());
     }
-    if output.status.code().is_some_and(|code| NO_ANSWER.contains(&code)) {
+    if output
+        .status
+        .code()
+        .is_some_and(|code| NO_ANSWER.contains(&code))
+    {
         unreachable().insert(host.to_owned());
     }
     bail!("{url}: {}", String::from_utf8_lossy(&output.stderr).trim())
