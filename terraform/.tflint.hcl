@@ -1,4 +1,4 @@
-# tflint rules for `make test`.
+# tflint rules for `make lint`.
 plugin "terraform" {
   enabled = true
   preset  = "all"

@@ -34,7 +34,7 @@ run "has_retention_margin_and_requires_tls" {
 }
 
 run "plan_without_changes" {
-  # The assertion only detects replacements. `terraform test -verbose` prints the plan, and `make test` requires it to be empty.
+  # The assertion only detects replacements. `terraform test -verbose` prints the plan, and CI requires it to be empty.
   command = plan
   assert {
     condition     = output.role_arns["loki"] != "" && aws_s3_bucket.this["loki"].id != ""

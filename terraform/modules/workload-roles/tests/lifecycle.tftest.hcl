@@ -23,7 +23,7 @@ run "create" {
 }
 
 run "plan_without_changes" {
-  # The assertion only detects replacements. `terraform test -verbose` prints the plan, and `make test` requires it to be empty.
+  # The assertion only detects replacements. `terraform test -verbose` prints the plan, and CI requires it to be empty.
   command = plan
   assert {
     condition     = alltrue([for arn in values(output.arns) : arn != ""])
