@@ -250,7 +250,7 @@ fn check_coverage(args: &RenderArgs, tree: &Tree, clusters: &[Cluster]) -> Vec<C
 fn check_schemas(repository: &Path, fleet: Result<(Tree, Vec<Cluster>)>) -> Check {
     let fix = "flux inferadb schemas";
     let has_schemas = |folder: &SchemaFolder| {
-        folder.is_downloaded() || folder.locations(&BTreeSet::new()) != Locations::default()
+        folder.is_downloaded() || folder.locations(None, &BTreeSet::new()) != Locations::default()
     };
     let Some(folder) = SchemaFolder::of_user(repository).filter(has_schemas) else {
         return warn(
@@ -270,13 +270,12 @@ fn check_schemas(repository: &Path, fleet: Result<(Tree, Vec<Cluster>)>) -> Chec
         let settings = Settings::read(&tree, None)?;
         let pins: Vec<Pin> = clusters
             .iter()
-            .flat_map(|cluster| pins_of(cluster, &settings))
+            .flat_map(|cluster| {
+                let pins = pins_of(cluster, &settings).into_iter();
+                pins.filter(|pin| !folder.serves(cluster, pin))
+            })
             .collect();
-        Ok(pins
-            .iter()
-            .filter(|pin| !folder.has(pin))
-            .map(Pin::title)
-            .collect())
+        Ok(pins.iter().map(Pin::title).collect())
     };
     match missing() {
         Ok(missing) if missing.is_empty() => ok(format!("schemas ({})", folder.path.display())),

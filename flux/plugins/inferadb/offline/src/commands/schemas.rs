@@ -222,6 +222,7 @@ fn store_rendered(
 ) -> Result<()> {
     let mut crds = Crds::default();
     for cluster in clusters {
+        let mut of_cluster = Crds::default();
         for release in cluster
             .releases
             .iter()
@@ -233,9 +234,11 @@ fn store_rendered(
                 )));
             }
             for object in release.objects() {
-                crds.add(&object.0)?;
+                of_cluster.add(&object.0)?;
             }
         }
+        folder.put_shared(cluster, pin, &of_cluster.0)?;
+        crds.0.extend(of_cluster.0);
     }
     folder.put_rendered(pin, crds.0, is_partial)?;
     folder.put(pin, &shared.0)

@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | `pinned/KEY/`, `pinned/KEY.tgz` | the schemas and the chart of a pin. The folder appears last, and complete |
 //! | `pinned/KEY.rendered/REPOSITORY/` | the definitions in its templates. Values can put anything there, so fleets do not share them |
+//! | `pinned/KEY.rendered/RELEASES/` | the same by the hash of a cluster's releases, for other checkouts with equal releases |
 //! | `k8s/`, `crd-manifests/` | the schemas of the last fleet without their versions, for other tools |
 //!
 //! A folder without `pinned` is maintained by hand. All clusters then use its `k8s`, `crds`,
@@ -18,6 +19,7 @@ use sha2::{Digest as _, Sha256};
 use super::pins::{Origin, Pin};
 use crate::cache::{Cache, hex};
 use crate::error::{Error, Result};
+use crate::fleet::Cluster;
 use crate::installed::path_from_env;
 
 /// Contents by their [`relative_path`].
@@ -67,13 +69,22 @@ impl SchemaFolder {
             && (rendered.is_dir() || !rendered.parent().is_some_and(Path::is_dir))
     }
 
+    /// Whether the schemas of a pin are complete for a cluster, whichever checkout downloaded them.
+    pub(crate) fn serves(&self, cluster: &Cluster, pin: &Pin) -> bool {
+        self.has(pin)
+            || (self.schemas_of(pin).is_dir()
+                && self
+                    .shared_of(cluster, pin)
+                    .is_some_and(|path| path.is_dir()))
+    }
+
     pub(crate) fn charts(&self) -> PathBuf {
         self.path.join("charts")
     }
 
     /// Returns the existing folders for a cluster with these pins. Schemas of other versions are
     /// never used.
-    pub(crate) fn locations(&self, pins: &BTreeSet<Pin>) -> Locations {
+    pub(crate) fn locations(&self, cluster: Option<&Cluster>, pins: &BTreeSet<Pin>) -> Locations {
         let mut locations = Locations::default();
         if self.is_downloaded() {
             for pin in pins {
@@ -82,6 +93,10 @@ impl SchemaFolder {
                 } else {
                     &mut locations.crds
                 };
+                // A checkout's own definitions stay in use while its values are edited.
+                if !self.has(pin) {
+                    folders.extend(cluster.and_then(|cluster| self.shared_of(cluster, pin)));
+                }
                 folders.extend([self.rendered_of(pin), self.schemas_of(pin)]);
             }
         } else {
@@ -154,6 +169,12 @@ impl SchemaFolder {
         self.replace(target, &all)
     }
 
+    /// Stores the definitions that a cluster renders, for any checkout with equal releases.
+    pub(crate) fn put_shared(&self, cluster: &Cluster, pin: &Pin, files: &Files) -> Result<()> {
+        self.shared_of(cluster, pin)
+            .map_or(Ok(()), |target| self.replace(target, files))
+    }
+
     /// Replaces `k8s` and `crd-manifests` by the schemas of these pins. The first pin that has a
     /// kind provides it.
     pub(crate) fn export(&self, pins: &BTreeSet<Pin>) -> Result<()> {
@@ -208,6 +229,11 @@ impl SchemaFolder {
             .join(PINNED)
             .join(format!("{}.rendered", pin.key()))
             .join(&self.repository)
+    }
+
+    fn shared_of(&self, cluster: &Cluster, pin: &Pin) -> Option<PathBuf> {
+        let releases = hex(&Sha256::digest(pin.release_inputs(cluster)?));
+        Some(self.rendered_of(pin).with_file_name(releases))
     }
 
     pub(crate) fn archive_of(&self, pin: &Pin) -> PathBuf {

@@ -59,6 +59,23 @@ impl Pin {
             .collect();
         format!("{title}-{hash}")
     }
+
+    /// Returns all that a cluster's releases can put into the objects of this chart, or nothing if
+    /// there is no release or its values are unknown.
+    pub(super) fn release_inputs(&self, cluster: &Cluster) -> Option<String> {
+        use crate::helm::{SecretValues, compose_values};
+
+        let mut inputs = Vec::new();
+        for release in objects(cluster).filter(|object| object.is_helm_release()) {
+            if chart_pin(cluster, release).as_ref() == Ok(self) {
+                let spec = &release.0["spec"];
+                let namespace = release.namespace();
+                let composed = compose_values(spec, namespace, &cluster.config, SecretValues::Real);
+                inputs.push(format!("{} {spec} {}", release.id(), composed.ok()?.values));
+            }
+        }
+        (!inputs.is_empty()).then(|| inputs.join("\n"))
+    }
 }
 
 /// Returns the pins of a cluster. Releases without a [`chart_pin`] are left out.

@@ -32,11 +32,11 @@ pub(super) fn find(
         let pins = pins_of(cluster, settings);
         missing.extend(
             pins.iter()
-                .filter(|pin| downloaded.is_some_and(|folder| !folder.has(pin)))
+                .filter(|pin| downloaded.is_some_and(|folder| !folder.serves(cluster, pin)))
                 .map(Pin::title),
         );
         let locations = folder
-            .map(|folder| folder.locations(&pins))
+            .map(|folder| folder.locations(Some(cluster), &pins))
             .unwrap_or_default();
         if !read.contains_key(&locations) {
             let json = JsonSchemas::new(&args.schema_location, &locations.json_schemas)?;

@@ -64,7 +64,7 @@ impl Rejections {
         let locations = self
             .folder
             .as_ref()
-            .map(|folder| folder.locations(&pins_of(cluster, &self.settings)));
+            .map(|folder| folder.locations(Some(cluster), &pins_of(cluster, &self.settings)));
         let mut all = self.definitions.borrow_mut();
         let read = |locations: &Locations| {
             Definitions::read(&locations.crds)
