@@ -1,6 +1,6 @@
 //! Validates the GitOps tree with the plugin.
 
-use std::path::{Path, PathBuf};
+use std::path::{Path, PathBuf, absolute};
 use std::process::Command;
 
 use anyhow::{Context as _, Result, bail, ensure};
@@ -16,36 +16,88 @@ pub(crate) const TOOLS: &[&str] = &["kustomize", "helm", "charts"];
 /// The exit code of `flux inferadb schemas` without a network.
 const UNREACHABLE: i32 = 3;
 
-pub(crate) fn run(sh: &Shell) -> Result<()> {
-    tools::require(sh, &["cc", "git", "go"])?;
-    Toolbox::new(sh).provide_all(TOOLS)?;
-    cmd!(sh, "cargo build --locked --package flux-inferadb").run()?;
-    validate(sh, Some(&schemas(sh)?))
+#[derive(clap::Args)]
+pub(crate) struct Args {
+    /// Use this plugin and the tools in .build as they are, and build nothing
+    #[arg(long, value_name = "PATH")]
+    plugin: Option<PathBuf>,
+    /// Download the schemas to this folder, even if `INFERADB_SCHEMA_DIR` is set
+    #[arg(long, value_name = "DIR")]
+    download_to: Option<PathBuf>,
 }
 
-/// Returns the folder with the schemas of other projects: `$INFERADB_SCHEMA_DIR`, or one that the
-/// built plugin fills.
-pub(crate) fn schemas(sh: &Shell) -> Result<PathBuf> {
-    if let Some(folder) = sh.var_os("INFERADB_SCHEMA_DIR") {
-        let folder = sh.current_dir().join(folder);
-        ensure!(
-            folder.is_dir(),
-            "INFERADB_SCHEMA_DIR names {}, which is not a folder. Correct or unset it.",
-            folder.display()
-        );
-        return Ok(folder);
+pub(crate) fn run(sh: &Shell, args: &Args) -> Result<()> {
+    let plugin = if let Some(plugin) = &args.plugin {
+        absolute(plugin)?
+    } else {
+        tools::require(sh, &["cc", "git", "go"])?;
+        Toolbox::new(sh).provide_all(TOOLS)?;
+        cmd!(sh, "cargo build --locked --package flux-inferadb").run()?;
+        built(sh, "flux-inferadb")
+    };
+    let folder = match &args.download_to {
+        Some(folder) => download(sh, &plugin, absolute(folder)?)?,
+        None => schemas(sh, &plugin)?,
+    };
+    validate(sh, &plugin, Some(&folder))
+}
+
+/// Returns the folder with the schemas of other projects: `$INFERADB_SCHEMA_DIR`, or one in
+/// `.build`. The plugin adds what is missing, unless the folder was filled by hand.
+pub(crate) fn schemas(sh: &Shell, plugin: &Path) -> Result<PathBuf> {
+    let Some(folder) = sh.var_os("INFERADB_SCHEMA_DIR") else {
+        return download(sh, plugin, sh.current_dir().join(".build/schemas"));
+    };
+    let folder = sh.current_dir().join(folder);
+    ensure!(
+        folder.is_dir(),
+        "INFERADB_SCHEMA_DIR names {}, which is not a folder. Correct or unset it.",
+        folder.display()
+    );
+    if folder.join("pinned").is_dir() {
+        return download(sh, plugin, folder);
     }
-    let plugin = built(sh, "flux-inferadb");
-    let folder = sh.current_dir().join(".build/schemas");
-    let download = cmd!(sh, "{plugin} schemas --dir {folder}");
+    Ok(folder)
+}
+
+/// Downloads the schemas of all clusters that [`validate`] checks, and returns `folder`.
+fn download(sh: &Shell, plugin: &Path, folder: PathBuf) -> Result<PathBuf> {
+    // On other clouds, releases have other values. The plugin keeps definitions for each path that
+    // it runs in, so with a temporary path the folder would grow in every run.
+    let copy = sh.current_dir().join(".build/other-clouds");
+    sh.remove_path(&copy)?;
+    cmd!(sh, "cp -R")
+        .arg(clouds::copy().path())
+        .arg(&copy)
+        .quiet()
+        .run()?;
+    download_for(sh, plugin, &folder, &copy, &clouds::clusters())?;
+    sh.remove_path(&copy)?;
+    // The last run decides what `crd-manifests` contains, which tests read.
+    download_for(sh, plugin, &folder, &sh.current_dir(), &[])?;
+    Ok(folder)
+}
+
+fn download_for(
+    sh: &Shell,
+    plugin: &Path,
+    folder: &Path,
+    repository: &Path,
+    clusters: &[&str],
+) -> Result<()> {
+    let download = cmd!(
+        sh,
+        "{plugin} schemas {clusters...} --repo {repository} --dir {folder}"
+    );
     match Command::from(download.env("PATH", Toolbox::new(sh).path()?))
         .status()?
         .code()
     {
-        Some(0) => Ok(folder),
+        Some(0) => Ok(()),
         Some(UNREACHABLE) => {
             bail!(Unavailable(
-                "`flux inferadb schemas` reached no server, and INFERADB_SCHEMA_DIR is not set."
+                "`flux inferadb schemas` reached no server. Set INFERADB_SCHEMA_DIR to a folder \
+                 that was filled by hand."
                     .into()
             ))
         }
@@ -53,11 +105,17 @@ pub(crate) fn schemas(sh: &Shell) -> Result<PathBuf> {
     }
 }
 
-/// Validates all clusters with the built plugin. Without a folder of schemas, checks only the rules
-/// that need none.
-pub(crate) fn validate(sh: &Shell, schemas: Option<&Path>) -> Result<()> {
-    validate_clusters(sh, schemas, &sh.current_dir(), &[])?;
-    validate_clusters(sh, schemas, clouds::copy().path(), &clouds::clusters()).context(
+/// Validates all clusters. Without a folder of schemas, checks only the rules that need none.
+pub(crate) fn validate(sh: &Shell, plugin: &Path, schemas: Option<&Path>) -> Result<()> {
+    validate_clusters(sh, plugin, schemas, &sh.current_dir(), &[])?;
+    validate_clusters(
+        sh,
+        plugin,
+        schemas,
+        clouds::copy().path(),
+        &clouds::clusters(),
+    )
+    .context(
         "the tree is invalid for the clusters on other clouds in \
          acceptance-tests/support/src/clouds.rs",
     )
@@ -65,11 +123,11 @@ pub(crate) fn validate(sh: &Shell, schemas: Option<&Path>) -> Result<()> {
 
 fn validate_clusters(
     sh: &Shell,
+    plugin: &Path,
     schemas: Option<&Path>,
     repository: &Path,
     clusters: &[&str],
 ) -> Result<()> {
-    let plugin = built(sh, "flux-inferadb");
     let charts = sh
         .current_dir()
         .join(".build/charts/{{.Chart}}-{{.Version}}");

@@ -38,7 +38,7 @@ enum Task {
     /// Generate all pages and tables
     Docs,
     /// Build and validate all clusters in flux/
-    Flux,
+    Flux(flux::Args),
     /// Check that this machine has the programs and the memory to compile the provider
     Preflight,
     /// Change the version of a component in versions.yaml and wherever it is used
@@ -62,7 +62,7 @@ fn run(task: Task) -> anyhow::Result<()> {
         Task::Tools(args) => tools::run(&sh, &args),
         Task::Fmt => format::run(&sh),
         Task::Docs => docs::run(&sh),
-        Task::Flux => flux::run(&sh),
+        Task::Flux(args) => flux::run(&sh, &args),
         Task::Preflight => preflight::run(&sh),
         Task::SetVersion(args) => versions::run(&sh, args),
         Task::Release(args) => release::run(&sh, args),

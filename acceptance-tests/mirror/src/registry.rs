@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::io::{BufRead as _, BufReader, Read, Write};
 use std::net::TcpListener;
+use std::process::Command;
 use std::sync::{Arc, Mutex};
 
 use flate2::Compression;
@@ -17,9 +18,12 @@ use tempfile::NamedTempFile;
 
 const TOKEN: &str = "anonymous-token";
 
+/// What the server answers for a path.
 #[derive(Clone)]
-pub(super) enum Answer {
+pub enum Answer {
+    /// HTTP 200.
     Content(Vec<u8>),
+    /// HTTP 307, with a URL.
     Redirect(String),
     /// HTTP 401, with the URL for a token.
     Challenge(String),
@@ -34,14 +38,17 @@ struct State {
 }
 
 /// Serves HTTPS until the test ends.
-pub(super) struct Registry {
-    pub(super) url: String,
-    pub(super) certificate: NamedTempFile,
+pub struct Registry {
+    /// Ends with `/`.
+    pub url: String,
+    /// Self-signed, in PEM format.
+    pub certificate: NamedTempFile,
     state: Arc<Mutex<State>>,
 }
 
 impl Registry {
-    pub(super) fn start() -> Self {
+    /// Starts an empty server on a free port.
+    pub fn start() -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let identity = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
         let key = PrivateKeyDer::Pkcs8(identity.signing_key.serialize_der().into());
@@ -72,7 +79,19 @@ impl Registry {
         registry
     }
 
-    pub(super) fn answer(&self, path: &str, answer: Answer) {
+    /// Makes the plugin download everything from this server.
+    pub fn mirror_all_hosts(&self, command: &mut Command) {
+        command.env("FLUX_INFERADB_MIRRORS", format!("https://={}", self.url));
+        command
+            .env("SSL_CERT_FILE", self.certificate.path())
+            .env_remove("SSL_CERT_DIR");
+        for name in ["ALL_PROXY", "HTTPS_PROXY", "HTTP_PROXY"] {
+            command.env_remove(name).env_remove(name.to_lowercase());
+        }
+    }
+
+    /// Sets the answer for a path.
+    pub fn answer(&self, path: &str, answer: Answer) {
         self.state
             .lock()
             .unwrap()
@@ -80,13 +99,14 @@ impl Registry {
             .insert(path.to_owned(), answer);
     }
 
-    pub(super) fn put(&self, path: &str, content: impl Into<Vec<u8>>) {
+    /// Publishes a file.
+    pub fn put(&self, path: &str, content: impl Into<Vec<u8>>) {
         self.answer(path, Answer::Content(content.into()));
     }
 
     /// Publishes a chart as `helm push` does. Like real registries, this one redirects to another
     /// place for the content.
-    pub(super) fn push(&self, host: &str, repository: &str, tag: &str, chart: &[u8]) -> String {
+    pub fn push(&self, host: &str, repository: &str, tag: &str, chart: &[u8]) -> String {
         let layer = format!("sha256:{}", sha256(chart));
         let manifest = json!({"schemaVersion": 2, "layers": [
             {"mediaType": "application/vnd.cncf.helm.chart.provenance.v1.prov", "digest": "sha256:0"},
@@ -109,7 +129,7 @@ impl Registry {
     }
 
     /// Returns the paths that were requested since the last call.
-    pub(super) fn take_requests(&self) -> Vec<String> {
+    pub fn take_requests(&self) -> Vec<String> {
         std::mem::take(&mut self.state.lock().unwrap().requests)
     }
 }
@@ -173,7 +193,8 @@ fn serve(mut stream: impl Read + Write, state: &Mutex<State>) -> std::io::Result
     stream.flush()
 }
 
-pub(super) fn sha256(content: &[u8]) -> String {
+/// Returns a digest in hexadecimal.
+pub fn sha256(content: &[u8]) -> String {
     Sha256::digest(content)
         .iter()
         .fold(String::new(), |mut hex, byte| {
@@ -183,7 +204,7 @@ pub(super) fn sha256(content: &[u8]) -> String {
 }
 
 /// Packages a chart. The paths of `files` are not checked, as `tar` would.
-pub(super) fn chart(name: &str, version: &str, files: &[(&str, &str)]) -> Vec<u8> {
+pub fn chart(name: &str, version: &str, files: &[(&str, &str)]) -> Vec<u8> {
     let metadata = format!("apiVersion: v2\nname: {name}\nversion: {version}\n");
     let mut archive = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::fast()));
     for (path, content) in [

@@ -165,11 +165,18 @@ pub(crate) fn run(sh: &Shell, args: &Args) -> Result<()> {
         });
         if run.has(Optional::Schemas) {
             report.step("validation of flux/", || {
-                flux::validate(sh, Some(&flux::schemas(sh)?))
+                flux::validate(
+                    sh,
+                    &crate::workspace::built(sh, "flux-inferadb"),
+                    Some(&flux::schemas(
+                        sh,
+                        &crate::workspace::built(sh, "flux-inferadb"),
+                    )?),
+                )
             });
         } else {
             report.step("validation of flux/ without schemas", || {
-                flux::validate(sh, None)
+                flux::validate(sh, &crate::workspace::built(sh, "flux-inferadb"), None)
             });
             report.not_run("validation of flux/ against schemas", "needs schemas");
         }

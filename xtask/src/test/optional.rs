@@ -89,9 +89,8 @@ impl Optional {
             Self::HashicorpAws => Toolbox::new(sh).provide("terraform-provider-aws"),
             Self::HashicorpGoogle => Toolbox::new(sh).provide("terraform-provider-google"),
             Self::HashicorpKubernetes => Toolbox::new(sh).provide("terraform-provider-kubernetes"),
-            Self::Schemas => {
-                flux::schemas(sh).map(|folder| sh.set_var("INFERADB_SCHEMA_DIR", folder))
-            }
+            Self::Schemas => flux::schemas(sh, &crate::workspace::built(sh, "flux-inferadb"))
+                .map(|folder| sh.set_var("INFERADB_SCHEMA_DIR", folder)),
         }
     }
 }

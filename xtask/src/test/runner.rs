@@ -233,7 +233,8 @@ impl<'a> Run<'a> {
     fn flux_live(&self) -> Result<()> {
         let sh = self.sh;
         let root = self.sh.current_dir();
-        let definitions = flux::schemas(sh)?.join("crd-manifests");
+        let definitions =
+            flux::schemas(sh, &crate::workspace::built(sh, "flux-inferadb"))?.join("crd-manifests");
         let run = |repository: &std::path::Path, clusters: &str| {
             let root = &root;
             let flags = ["-test.v", "-test.timeout=30m", "-clusters", clusters];

@@ -2,6 +2,7 @@
 #![allow(clippy::panic, clippy::unwrap_used, reason = "tests")]
 
 mod checkout;
+mod flux;
 mod links;
 mod pins;
 mod release;

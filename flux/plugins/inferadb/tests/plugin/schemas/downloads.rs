@@ -1,7 +1,8 @@
 //! What is downloaded, and which schemas each cluster then uses.
 
+use mirror::registry::chart;
+
 use super::fixture::{DEPLOYMENT, Fleet, crd, custom, helm_release, oci_release};
-use super::registry::chart;
 use crate::repo::{Ran, helm};
 
 const STABLE: &str = "url: 'https://charts.example.com/stable/'";
@@ -353,4 +354,43 @@ fn the_values_of_another_fleet_change_no_definition() {
         own.repo.cache().join("schemas").to_str().unwrap(),
     ]);
     own.validates(1, "'sise' was unexpected");
+}
+
+#[test]
+#[ignore = "needs kustomize, helm"]
+fn rendered_definitions_serve_every_checkout_with_equal_releases() {
+    let release = helm_release(STABLE, "1.0.0").replace(
+        "values: {install: true}",
+        "valuesFrom: [{kind: ConfigMap, name: values}]",
+    ) + "---
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: values, namespace: default}
+data: {values.yaml: 'install: size'}
+";
+    let original = Fleet::new();
+    let copy = Fleet::new();
+    for Fleet { repo, .. } in [&original, &copy] {
+        repo.write("clusters/one/release.yaml", &release);
+        repo.write("clusters/one/widget.yaml", &custom("Widget", "sise"));
+    }
+    let template = crd("Widget", "{{ .Values.install }}");
+    original.publish_in_index("widgets", "1.0.0", &[("templates/crd.yaml", &template)]);
+    let folder = copy.repo.cache().join("schemas");
+    original.downloads(&["--helm", &helm(), "--dir", folder.to_str().unwrap()]);
+    copy.validates(1, "'sise' was unexpected");
+    assert!(
+        copy.repo
+            .run(&["doctor"])
+            .out
+            .contains("ok:       schemas (")
+    );
+
+    for different in [
+        release.replace("install: size", "install: sise"),
+        release.replace("valuesFrom:", "postRenderers: []\n  valuesFrom:"),
+    ] {
+        copy.repo.write("clusters/one/release.yaml", &different);
+        copy.validates(2, "the schemas of widgets 1.0.0 are not downloaded");
+    }
 }

@@ -2,8 +2,9 @@
 
 use std::net::TcpListener;
 
+use mirror::registry::{Answer, chart, sha256};
+
 use super::fixture::{FLUX, Fleet, crd, helm_release, oci_release};
-use super::registry::{Answer, chart, sha256};
 use crate::repo::Ran;
 
 /// Expects that `schemas` fails, and that strict validation does too.

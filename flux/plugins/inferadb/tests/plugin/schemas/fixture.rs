@@ -1,8 +1,8 @@
 //! A fleet, and a registry with small schemas for it.
 
+use mirror::registry::{Registry, chart, sha256};
 use serde_json::{Value, json};
 
-use super::registry::{Registry, chart, sha256};
 use crate::repo::{Ran, Repo};
 
 pub(super) const FLUX: &str = "github.com/fluxcd/flux2/releases/download/v2.9.5/install.yaml";
@@ -127,16 +127,7 @@ impl Fleet {
     /// Runs `schemas` with the registry as the mirror of all hosts.
     pub(super) fn download(&self, options: &[&str]) -> Ran {
         let mut command = self.repo.command(&[&["schemas"], options].concat());
-        command.env(
-            "FLUX_INFERADB_MIRRORS",
-            format!("https://={}", self.registry.url),
-        );
-        command
-            .env("SSL_CERT_FILE", self.registry.certificate.path())
-            .env_remove("SSL_CERT_DIR");
-        for name in ["ALL_PROXY", "HTTPS_PROXY", "HTTP_PROXY"] {
-            command.env_remove(name).env_remove(name.to_lowercase());
-        }
+        self.registry.mirror_all_hosts(&mut command);
         Ran::new(&command.output().unwrap())
     }
 

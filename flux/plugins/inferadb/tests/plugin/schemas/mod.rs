@@ -4,4 +4,3 @@
 mod downloads;
 mod failures;
 mod fixture;
-mod registry;
