@@ -43,8 +43,7 @@ pub(crate) fn run(sh: &Shell) -> Result<()> {
     }
     let others = cmd!(
         sh,
-        "cargo test --locked --workspace --tests --quiet -- --include-ignored is_up_to_date \
-         --skip slow::"
+        "cargo test --locked --workspace --tests --quiet -- --include-ignored is_up_to_date --skip slow::"
     );
     Ok(others
         .env("UPDATE_DOCS", "1")

@@ -37,8 +37,7 @@ pub(super) fn run(shell: &Shell, args: &Args) -> Result<()> {
     );
     cmd!(
         shell,
-        "cargo build --locked --release {options...} -p {PROVIDER} -p {PLUGIN} --bin {PROVIDER} \
-         --bin {PLUGIN}"
+        "cargo build --locked --release {options...} -p {PROVIDER} -p {PLUGIN} --bin {PROVIDER} --bin {PLUGIN}"
     )
     .run()?;
     for program in [PROVIDER, PLUGIN] {

@@ -63,8 +63,7 @@ fn push_documentation(shell: &Shell) -> Result<()> {
     ];
     cmd!(
         shell,
-        "git {credentials...} push https://github.com/{PROVIDER_REPOSITORY}.git \
-         {commit}:refs/tags/{TAG}"
+        "git {credentials...} push https://github.com/{PROVIDER_REPOSITORY}.git {commit}:refs/tags/{TAG}"
     )
     .run()?;
     Ok(())
@@ -85,8 +84,7 @@ fn create_release(shell: &Shell, repository: &str, files: &[PathBuf]) -> Result<
     let prerelease = TAG.contains('-').then_some("--prerelease");
     cmd!(
         shell,
-        "gh release create {TAG} --repo {repository} --verify-tag --title {TAG} --notes {notes} \
-         {prerelease...} {files...}"
+        "gh release create {TAG} --repo {repository} --verify-tag --title {TAG} --notes {notes} {prerelease...} {files...}"
     )
     .run()?;
     Ok(())

@@ -55,8 +55,7 @@ pub(super) fn run(sh: &Shell, patterns: &[String]) -> Result<()> {
     let options = ["--ignored", "--test-threads=1"];
     Ok(cmd!(
         sh,
-        "cargo test --locked --package=flux-inferadb --test=operations -- {options...} \
-         {filters...}"
+        "cargo test --locked --package=flux-inferadb --test=operations -- {options...} {filters...}"
     )
     .run()?)
 }

@@ -194,8 +194,7 @@ impl<'a> Run<'a> {
         } = *self;
         let list = cmd!(
             self.sh,
-            "cargo nextest list --locked {packages} --run-ignored=all -T json -E {filter} \
-             {patterns...}"
+            "cargo nextest list --locked {packages} --run-ignored=all -T json -E {filter} {patterns...}"
         );
         Ok(matching_tests(&serde_json::from_str(&run_quietly(list)?)?))
     }
@@ -220,8 +219,7 @@ impl<'a> Run<'a> {
         } = *self;
         let run = cmd!(
             self.sh,
-            "cargo nextest run --locked {packages} --run-ignored=all -j {threads} -E {filter} \
-             {patterns...}"
+            "cargo nextest run --locked {packages} --run-ignored=all -j {threads} -E {filter} {patterns...}"
         );
         run.envs(services.iter().flat_map(|services| services.env.clone()))
             .quiet()

@@ -77,8 +77,7 @@ impl<'s> Module<'s> {
         let linker = format!("-s -w {}", version_flags(package, &version));
         let go = cmd!(
             self.sh,
-            "nice go -C {folder} {command...} -trimpath -gcflags {compiler} -ldflags {linker} -o \
-             {output} {package}"
+            "nice go -C {folder} {command...} -trimpath -gcflags {compiler} -ldflags {linker} -o {output} {package}"
         );
         // Vale's parsers of source code are written in C.
         let cgo = if package.ends_with("/vale") { "1" } else { "0" };

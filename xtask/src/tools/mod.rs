@@ -216,8 +216,7 @@ impl<'s> Toolbox<'s> {
                 let root = &self.folder;
                 let install = cmd!(
                     sh,
-                    "nice cargo install --locked --debug --force --no-track --root {root} \
-                     {options...} {name}@{version}"
+                    "nice cargo install --locked --debug --force --no-track --root {root} {options...} {name}@{version}"
                 );
                 let install = install
                     .env_remove("CARGO_TARGET_DIR")
