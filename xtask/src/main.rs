@@ -51,7 +51,7 @@ enum Task {
     /// Generate all pages and tables
     Docs,
     /// Build and validate all clusters in flux/
-    Flux,
+    Flux(flux::Args),
     /// Check that this machine has the memory to compile the AWS SDK
     Preflight,
     /// Change the version of a component in versions.yaml and wherever it is used
@@ -81,7 +81,7 @@ fn run(task: Task) -> anyhow::Result<()> {
             docs::write(&sh)?;
             test::update_generated_files(&sh)
         }
-        Task::Flux => flux::run(&sh),
+        Task::Flux(args) => flux::run(&sh, &args),
         Task::Preflight => preflight::memory(&sh),
         Task::SetVersion(args) => versions::run(&sh, args),
         Task::Release(args) => release::run(&sh, args),

@@ -35,8 +35,7 @@ pub(super) fn run(shell: &Shell, args: &Args) -> Result<()> {
     );
     cmd!(
         shell,
-        "cargo build --locked --release {options...} -p {PROVIDER} -p {PLUGIN} --bin {PROVIDER} \
-         --bin {PLUGIN}"
+        "cargo build --locked --release {options...} -p {PROVIDER} -p {PLUGIN} --bin {PROVIDER} --bin {PLUGIN}"
     )
     .run()?;
     built.push("release");

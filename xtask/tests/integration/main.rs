@@ -3,6 +3,7 @@
 
 mod checkout;
 mod docs_index;
+mod flux;
 mod pins;
 mod release;
 mod renovate;
