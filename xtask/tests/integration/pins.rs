@@ -19,6 +19,7 @@ pub(crate) fn pins() -> Vec<Pin> {
     let is_manifest = |file: &String| {
         file.starts_with("flux/")
             && !file.starts_with("flux/plugins/")
+            && !file.starts_with("flux/observability/")
             && file.rsplit('.').next() == Some("yaml")
     };
     let mut pins = Vec::new();
