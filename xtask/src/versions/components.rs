@@ -137,7 +137,7 @@ pub(super) const COMPONENTS: &[Component] = &[
     component(
         "helm",
         &[Text(
-            "flux/plugins/inferadb/offline/src/helm/template.rs",
+            "flux/plugins/inferadb/fleet/src/helm/template.rs",
             r#"const VERSION: &str = "{version}""#,
         )],
         &[go_get!("helm", "helm.sh/helm/v4"), PLUGIN_TESTS],

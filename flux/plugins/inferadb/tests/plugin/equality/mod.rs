@@ -298,9 +298,9 @@ fn patches_merge_lists_like_flux() {
 #[test]
 #[ignore = "needs flux-oracle"]
 fn merged_lists_are_those_of_kustomize() {
-    let checked_in = include_str!("../../../offline/src/render/merged_lists.json");
+    let checked_in = include_str!("../../../fleet/src/render/kustomization/merged_lists.json");
     let command = "`.build/bin/flux-oracle merged-lists > \
-                   flux/plugins/inferadb/offline/src/render/merged_lists.json`";
+                   flux/plugins/inferadb/fleet/src/render/kustomization/merged_lists.json`";
     assert!(
         run(ORACLE, &["merged-lists"], "") == checked_in,
         "the file is out of date: run {command}"
