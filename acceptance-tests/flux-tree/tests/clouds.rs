@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use inferadb_offline::environment::{Environment, Values};
+use inferadb_environment::{Environment, Values};
 use regex::Regex;
 use serde_json::json;
 use test_support::clouds::{self, MOVED, Moved};

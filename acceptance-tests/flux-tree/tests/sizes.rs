@@ -1,7 +1,7 @@
 //! In each size, the pods that Flux creates fit the nodes that Terraform creates. `flux-live` asks
 //! the real scheduler, but only for the committed size and without spare room.
 
-use inferadb_offline::environment::{Environment, Values};
+use inferadb_environment::{Environment, Values};
 use serde_json::{Value as Json, json};
 use test_support::repository;
 

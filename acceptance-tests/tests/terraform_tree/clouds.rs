@@ -5,7 +5,7 @@ use std::fs;
 use std::net::TcpListener;
 
 use acceptance_tests::terraform::Kind;
-use inferadb_offline::environment::{Environment, Values};
+use inferadb_environment::{Environment, Values};
 use serde_json::{Value as Json, json};
 use test_support::repository;
 

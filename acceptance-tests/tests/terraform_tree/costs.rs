@@ -3,7 +3,7 @@
 
 use std::fmt::Write as _;
 
-use inferadb_offline::environment::{self, Backups, CostItem, Environment, Pool, Values};
+use inferadb_environment::{self as environment, Backups, CostItem, Environment, Pool, Values};
 use test_support::repository;
 
 use crate::generated::assert_up_to_date;

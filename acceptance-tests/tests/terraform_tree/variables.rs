@@ -6,7 +6,7 @@ use std::fs;
 
 use acceptance_tests::terraform::workspace::Install;
 use acceptance_tests::terraform::{Kind, Tool, Workspace};
-use inferadb_offline::environment::{Environment, Values};
+use inferadb_environment::{Environment, Values};
 use serde_json::json;
 use test_support::repository;
 

@@ -126,7 +126,7 @@ pub(super) const COMPONENTS: &[Component] = &[
     component(
         "kustomize",
         &[Text(
-            "flux/plugins/inferadb/offline/src/**/kustomize.rs",
+            "flux/plugins/inferadb/fleet/src/**/kustomize.rs",
             r#"const VERSION: &str = "{version}""#,
         )],
         &[

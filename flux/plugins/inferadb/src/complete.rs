@@ -7,11 +7,10 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
 use clap::{Arg, Command};
-
-use super::new_region;
-use crate::clusters;
-use crate::git::{enclosing_repository, git};
-use crate::tree::Tree;
+use inferadb_environment::new_region;
+use inferadb_fleet::clusters;
+use inferadb_fleet::repository::git::{enclosing_repository, git};
+use inferadb_fleet::repository::tree::Tree;
 
 /// The shell may offer files.
 const FILES: u8 = 0;
@@ -24,7 +23,7 @@ const FOLDERS: u8 = 16;
 type Candidates = Vec<(String, String)>;
 
 /// Returns the completion of the last word.
-pub fn complete(program: &Command, words: &[String], with_descriptions: bool) -> String {
+pub(crate) fn complete(program: &Command, words: &[String], with_descriptions: bool) -> String {
     let (candidates, directive) = complete_word(program, words);
     let mut out = String::new();
     for (candidate, description) in candidates {

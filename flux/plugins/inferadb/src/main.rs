@@ -1,11 +1,14 @@
 //! `flux inferadb`, a plugin of the Flux CLI. This program only parses the command line: the
-//! commands are in the crates `inferadb-offline` (a repository, without a cluster) and
-//! `inferadb-operations` (running clusters).
+//! commands are in the crates `inferadb-fleet` (any Flux repository), `inferadb-environment` (the
+//! files of InferaDB's environments) and `inferadb-operations` (running clusters).
+
+mod complete;
 
 use std::process::ExitCode;
 
 use clap::{CommandFactory as _, Parser, Subcommand};
-use inferadb_offline::{Status, output};
+use inferadb_environment::new_region::{self, NewRegionArgs};
+use inferadb_terminal::{Status, output};
 
 /// Deploy and operate InferaDB. Build, check and compare the clusters of a Flux repository offline,
 /// as Flux 2.9 does.
@@ -29,7 +32,8 @@ enum Command {
     #[command(flatten)]
     Operations(inferadb_operations::Command),
     #[command(flatten)]
-    Offline(inferadb_offline::Command),
+    Fleet(inferadb_fleet::Command),
+    NewRegion(NewRegionArgs),
 }
 
 fn main() -> ExitCode {
@@ -41,7 +45,7 @@ fn main() -> ExitCode {
         .split_first()
         .map(|(first, rest)| (first.as_str(), rest))
     {
-        output::print(&inferadb_offline::complete(
+        output::print(&complete::complete(
             &Cli::command(),
             words,
             request == "__complete",
@@ -61,7 +65,8 @@ fn main() -> ExitCode {
     };
     let status = match &cli.command {
         Command::Operations(command) => inferadb_operations::run(command),
-        Command::Offline(command) => inferadb_offline::run(command),
+        Command::Fleet(command) => inferadb_fleet::run(command, inferadb_environment::RULES),
+        Command::NewRegion(args) => new_region::run(args),
     };
     if output::is_incomplete() {
         Status::Failure.into()

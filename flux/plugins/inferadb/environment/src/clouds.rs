@@ -1,10 +1,10 @@
 //! The settings of a cluster that follow from its region's cloud, as `clouds.tf` and the module
 //! `regional-stack` derive them.
 
+use inferadb_fleet::error::{Error, Result};
 use serde_json::{Value as Json, json};
 
-use super::{Environment, Placement, Values};
-use crate::error::{Error, Result};
+use crate::{Environment, Placement, Values};
 
 /// The provider shortens longer IDs with a hash, which Flux cannot compute.
 const MAX_CLUSTER_ID_ON_GCP: usize = 32;
@@ -12,7 +12,7 @@ const ZONES_ON_GCP: usize = 3;
 
 impl Environment {
     /// Returns whether the regions can be on other clouds than AWS.
-    pub(super) fn can_span_clouds(&self) -> bool {
+    pub(crate) fn can_span_clouds(&self) -> bool {
         self.declares("machine_types")
     }
 

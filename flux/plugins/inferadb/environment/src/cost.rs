@@ -1,10 +1,10 @@
 //! What an environment costs, from its sizes, the volumes in `flux/` and the list prices in
 //! `terraform/prices.yaml`.
 
+use inferadb_fleet::error::{Error, Result};
 use serde_json::{Value as Json, json};
 
-use super::{Environment, EnvironmentError, Values};
-use crate::error::{Error, Result};
+use crate::{Environment, EnvironmentError, Values};
 
 const PRICES: &str = "terraform/prices.yaml";
 const HOURS_PER_MONTH: f64 = 730.0;

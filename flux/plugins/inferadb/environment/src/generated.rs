@@ -3,11 +3,11 @@
 
 use std::path::Path;
 
+use inferadb_fleet::error::{Error, Result};
+use inferadb_fleet::repository::tree::path_on_disk;
 use serde_json::{Value as Json, json};
 
-use super::{Environment, EnvironmentError, Values, variables, yaml_value};
-use crate::error::{Error, Result};
-use crate::tree::path_on_disk;
+use crate::{Environment, EnvironmentError, Values, variables, yaml_value};
 
 const VARIABLES: &str = "generated.auto.tfvars";
 
@@ -104,7 +104,7 @@ impl Environment {
         ))
     }
 
-    pub(super) fn file_with(&self, path: String, content: String) -> GeneratedFile {
+    pub(crate) fn file_with(&self, path: String, content: String) -> GeneratedFile {
         let old = self.tree.text(&path).unwrap_or_default();
         let same_lines = old
             .lines()
@@ -119,7 +119,7 @@ impl Environment {
         }
     }
 
-    pub(super) fn edit(
+    pub(crate) fn edit(
         &self,
         path: String,
         changes: impl IntoIterator<Item = (String, String)>,

@@ -1,10 +1,10 @@
 //! The images of InferaDB's services. Their tags change with each release, so they are in the
 //! environment's overlay.
 
+use inferadb_fleet::error::{Error, Result};
 use serde_json::Value as Json;
 
-use super::{Environment, EnvironmentError, GeneratedFile, Values, yaml_value};
-use crate::error::{Error, Result};
+use crate::{Environment, EnvironmentError, GeneratedFile, Values, yaml_value};
 
 /// The last part of each image's name.
 pub const SERVICES: [&str; 3] = ["engine", "control", "dashboard"];

@@ -2,14 +2,16 @@
 //! values in `environments/NAME.yaml`.
 //!
 //! `values` lists what the file can contain. `generated` derives all other files from it, and
-//! `cost` the monthly bill.
+//! `cost` the monthly bill. `new_region` adds a region, and `rules` extends `validate`.
 
 mod clouds;
 mod cost;
 mod generated;
 mod images;
+pub mod new_region;
 mod placement;
 mod roles;
+mod rules;
 mod size;
 mod values;
 mod variables;
@@ -18,15 +20,16 @@ mod yaml_value;
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use inferadb_fleet::error::{Error, Result};
+use inferadb_fleet::repository::tree::Tree;
+use inferadb_go_compat::yaml::{self, Node};
 use serde_json::{Map, Value as Json};
 
-use crate::error::{Error, Result};
-use crate::tree::Tree;
-use crate::yaml::{self, Node};
 pub use cost::{Backups, CostItem, Estimate, Pool, Prices};
 pub use generated::GeneratedFile;
 pub use images::{Image, SERVICES};
 pub use placement::Placement;
+pub use rules::RULES;
 pub use size::Size;
 pub use values::{Format, SETTINGS, Setting, Values};
 
@@ -37,6 +40,12 @@ const CLUSTERS: &str = "flux/clusters";
 #[derive(Debug, thiserror::Error)]
 #[error(transparent)]
 pub struct EnvironmentError(#[from] Error);
+
+impl From<EnvironmentError> for inferadb_terminal::error::Error {
+    fn from(error: EnvironmentError) -> Self {
+        Self::new(error.to_string())
+    }
+}
 
 /// An environment as the working tree describes it.
 #[derive(Debug)]

@@ -2,9 +2,9 @@
 //! `terraform/regions` say.
 
 use hcl_edit::structure::Body;
+use inferadb_fleet::error::Error;
 
-use super::{Environment, EnvironmentError, variables};
-use crate::error::Error;
+use crate::{Environment, EnvironmentError, variables};
 
 /// Where a region runs.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,10 +1,10 @@
 //! Which region of an environment is the active one.
 
+use inferadb_fleet::error::Error;
 use ipnet::Ipv4Net;
 use serde_json::{Map, Value as Json};
 
-use super::{Environment, EnvironmentError, GeneratedFile, variables};
-use crate::error::Error;
+use crate::{Environment, EnvironmentError, GeneratedFile, variables};
 
 impl Environment {
     /// Returns the variable `drill_regions` in `drill.tfvars`, which only staging has.

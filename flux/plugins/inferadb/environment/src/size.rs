@@ -2,7 +2,7 @@
 
 use serde_json::Value as Json;
 
-use super::{Environment, Values};
+use crate::{Environment, Values};
 
 const STANDARD: &str = "standard";
 

@@ -2,13 +2,13 @@
 
 use std::fmt::Write as _;
 
+use inferadb_fleet::error::{Error, Result};
+use inferadb_go_compat::yaml::Kind;
 use ipnet::Ipv4Net;
 use regex::Regex;
 use serde_json::{Map, Value as Json};
 
-use super::{Environment, EnvironmentError};
-use crate::error::{Error, Result};
-use crate::yaml::Kind;
+use crate::{Environment, EnvironmentError};
 
 /// A key of the file.
 #[derive(Debug)]
@@ -395,7 +395,7 @@ impl Values {
     }
 
     /// Returns whether the APIs of private regions have public addresses.
-    pub(super) fn has_public_endpoint(&self) -> bool {
+    pub(crate) fn has_public_endpoint(&self) -> bool {
         self.get("admin_cidrs").is_array() && self.get("public_endpoint") != false
     }
 
@@ -405,7 +405,7 @@ impl Values {
     }
 
     /// Returns the text of the file. Settings without a value are comments.
-    pub(super) fn to_yaml(&self, environment: &Environment) -> String {
+    pub(crate) fn to_yaml(&self, environment: &Environment) -> String {
         let name = environment.name();
         let mut text = format!(
             "# Your own values for {name}. After a change, run `flux inferadb init {name}` and \
@@ -435,7 +435,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::yaml;
+    use inferadb_go_compat::yaml;
 
     fn check(key: &str, value: &Json) -> Result<(), String> {
         SETTINGS

@@ -6,12 +6,11 @@ use std::fmt::Write as _;
 use hcl_edit::Span as _;
 use hcl_edit::expr::{Expression, ObjectKey};
 use hcl_edit::structure::Body;
+use inferadb_fleet::error::{Error, Result};
+use inferadb_fleet::repository::tree::Tree;
 use serde_json::{Map, Value as Json};
 
-use crate::error::{Error, Result};
-use crate::tree::Tree;
-
-pub(super) fn parse(tree: &Tree, path: &str) -> Result<Body> {
+pub(crate) fn parse(tree: &Tree, path: &str) -> Result<Body> {
     hcl_edit::parser::parse_body(&tree.text(path)?).map_err(|error| {
         Error::Usage(format!(
             "{path}:{}: invalid HCL: {}",
@@ -22,7 +21,7 @@ pub(super) fn parse(tree: &Tree, path: &str) -> Result<Body> {
 }
 
 /// Returns the names of the variables of a configuration.
-pub(super) fn declared(tree: &Tree, folder: &str) -> Result<BTreeSet<String>> {
+pub(crate) fn declared(tree: &Tree, folder: &str) -> Result<BTreeSet<String>> {
     let body = parse(tree, &format!("{folder}/variables.tf"))?;
     Ok(body
         .get_blocks("variable")
@@ -31,7 +30,7 @@ pub(super) fn declared(tree: &Tree, folder: &str) -> Result<BTreeSet<String>> {
 }
 
 /// Returns the values in a `.tfvars` file.
-pub(super) fn read(tree: &Tree, path: &str) -> Result<Map<String, Json>> {
+pub(crate) fn read(tree: &Tree, path: &str) -> Result<Map<String, Json>> {
     let body = parse(tree, path)?;
     let values = body.attributes().map(|attribute| {
         let name = attribute.key.as_str();
@@ -46,7 +45,7 @@ pub(super) fn read(tree: &Tree, path: &str) -> Result<Map<String, Json>> {
 }
 
 /// Returns a `.tfvars` file in which one variable is set. Everything else stays as it is.
-pub(super) fn with_string(tree: &Tree, path: &str, name: &str, value: &str) -> Result<String> {
+pub(crate) fn with_string(tree: &Tree, path: &str, name: &str, value: &str) -> Result<String> {
     let mut text = tree.text(path)?;
     let value = Json::from(value).to_string();
     match parse(tree, path)?
@@ -87,7 +86,7 @@ fn literal(expression: &Expression) -> Option<Json> {
 }
 
 /// Returns attributes as `terraform fmt` writes them. No string may contain a template.
-pub(super) fn write(attributes: &[(&str, Json)], indent: &str) -> String {
+pub(crate) fn write(attributes: &[(&str, Json)], indent: &str) -> String {
     let width = attributes
         .iter()
         .map(|(name, _)| name.len())

@@ -1,13 +1,12 @@
 //! Replaces one value in a YAML file that people also edit. Everything else stays as it is,
 //! comments included.
 
+use inferadb_fleet::error::{Error, Result};
+use inferadb_go_compat::yaml::{self, Kind, Node};
 use serde_json::Value as Json;
 
-use crate::error::{Error, Result};
-use crate::yaml::{self, Kind, Node};
-
 /// Sets the string at a JSON pointer. Returns the text unchanged if it has this value.
-pub(super) fn set(path: &str, text: &str, pointer: &str, value: &str) -> Result<String> {
+pub(crate) fn set(path: &str, text: &str, pointer: &str, value: &str) -> Result<String> {
     let document = yaml::parse_one(text).map_err(|source| Error::Yaml {
         path: path.to_owned(),
         source,

@@ -2,14 +2,17 @@
 
 use std::path::PathBuf;
 
-use crate::envsubst::EnvsubstError;
-use crate::object::ObjectId;
-use crate::placeholder::PLACEHOLDER;
-use crate::yaml::YamlError;
+use inferadb_go_compat::envsubst::EnvsubstError;
+use inferadb_go_compat::yaml::YamlError;
+use inferadb_terminal::process::ProcessError;
+
+use crate::kubernetes::object::ObjectId;
+use crate::secrets::placeholder::PLACEHOLDER;
 
 /// Why a command, or the build of a Kustomization or Helm release, failed.
+#[expect(missing_docs, reason = "each variant has its message")]
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum Error {
+pub enum Error {
     #[error("cannot read `{}`: {source}", .path.display())]
     Read {
         path: PathBuf,
@@ -77,16 +80,8 @@ pub(crate) enum Error {
     Usage(String),
     #[error("unknown cluster `{name}`. Available: {known}.")]
     UnknownCluster { name: String, known: String },
-    #[error("cannot run `{program}`: {source}. {advice}")]
-    Program {
-        program: String,
-        source: std::io::Error,
-        advice: &'static str,
-    },
-    #[error("`{command}` failed: {message}")]
-    Command { command: String, message: String },
-    #[error("`{program}` was stopped: {why}")]
-    Limit { program: String, why: String },
+    #[error(transparent)]
+    Process(#[from] ProcessError),
     #[error("cannot download {url}: {why}")]
     Download { url: String, why: String },
     #[error("cannot reach {url}: {why}. Check the network and HTTPS_PROXY, or use `--mirror`.")]
@@ -272,4 +267,5 @@ fn quote_advice(variable: Option<&str>) -> String {
     )
 }
 
-pub(crate) type Result<T, E = Error> = std::result::Result<T, E>;
+/// The result of a command, or of a build.
+pub type Result<T, E = Error> = std::result::Result<T, E>;

@@ -1,63 +1,28 @@
-//! The commands of `flux inferadb` that work on all clusters of a repository, without a cluster.
-//! Only `schemas` uses the network.
+//! The commands of `flux inferadb` that work on all clusters of any Flux repository, without a
+//! cluster. Only `schemas` uses the network.
 //!
-//! `cli` parses the arguments and `commands` runs the command. Most commands build the clusters
-//! first (`fleet`): starting at a cluster's root Kustomization (`clusters`), each Kustomization is
-//! rendered by kustomize (`render`) and post-processed as kustomize-controller does (`post_build`).
-//! ResourceSets are rendered by `resource_set`, and Helm releases by `helm`. `checks` contains the
-//! rules of `validate`, and `network` evaluates network policies for `diff`.
+//! `cli` parses the arguments and `commands` runs the command. Most commands take these steps:
+//!
+//! 1. `repository` reads the files, and `clusters` finds what Flux syncs first in each cluster.
+//! 2. `builder` follows the Kustomizations from there. `render` turns each into objects.
+//! 3. `helm` renders the Helm releases among those objects.
+//! 4. `checks` applies the rules of `validate`, with `schemas`. `analysis` answers other questions.
 
-mod cache;
-mod checks;
+mod analysis;
+pub mod builder;
+pub mod checks;
 mod cli;
-mod clusters;
+pub mod clusters;
 mod commands;
-mod confinement;
-mod crd;
-mod created_objects;
-mod decoys;
-pub mod environment;
-mod envsubst;
-mod error;
-mod escape;
-mod field_path;
-mod fleet;
-mod flux_version;
-mod git;
-mod go_template;
-mod graph;
+pub mod error;
 mod helm;
-mod installed;
-mod listing;
-mod location;
-mod locator;
-mod namespace_overrides;
-mod network;
-mod object;
-pub mod output;
-mod parallel;
-mod placeholder;
-mod post_build;
-mod program;
-mod progress;
-mod re2;
-mod referenced_files;
-pub mod remote;
+pub mod http;
+pub mod kubernetes;
 mod render;
-mod resource_set;
+pub mod repository;
+mod runtime;
 mod schemas;
-mod scopes;
-mod secret_values;
-mod settings_file;
-mod sops;
-mod source_ignore;
-mod sources;
-mod tree;
-mod unreached;
-mod variables;
-mod yaml;
+pub mod secrets;
 
-pub use cli::Command;
-pub use commands::{Status, complete, run};
-pub use git::enclosing_repository;
-pub use installed::{find_on_path, path_from_env};
+pub use cli::{Command, RepositoryArgs};
+pub use commands::{find_repository, run};

@@ -4,13 +4,15 @@ use serde_json::Value;
 
 /// A key of a mapping, or an index of a list.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum PathSegment {
+pub enum PathSegment {
+    /// A key of a mapping.
     Key(String),
+    /// An index of a list, counted from 0.
     Index(usize),
 }
 
 /// Parses a path whose segments are separated by dots. Numbers are indices.
-pub(crate) fn parse_path(path: &str) -> Vec<PathSegment> {
+pub fn parse_path(path: &str) -> Vec<PathSegment> {
     path.split('.')
         .filter(|part| !part.is_empty())
         .map(|part| {
@@ -21,7 +23,7 @@ pub(crate) fn parse_path(path: &str) -> Vec<PathSegment> {
 }
 
 /// Formats a path with dots between its segments.
-pub(crate) fn format_path(path: &[PathSegment]) -> String {
+pub fn format_path(path: &[PathSegment]) -> String {
     let format = |segment: &PathSegment| match segment {
         PathSegment::Key(key) => key.clone(),
         PathSegment::Index(index) => index.to_string(),
@@ -30,7 +32,7 @@ pub(crate) fn format_path(path: &[PathSegment]) -> String {
 }
 
 /// Returns the value at a path, or null if there is none.
-pub(crate) fn value_at<'v>(value: &'v Value, path: &[PathSegment]) -> &'v Value {
+pub fn value_at<'v>(value: &'v Value, path: &[PathSegment]) -> &'v Value {
     path.iter().fold(value, |value, segment| match segment {
         PathSegment::Key(key) => &value[key.as_str()],
         PathSegment::Index(index) => &value[*index],
@@ -38,7 +40,7 @@ pub(crate) fn value_at<'v>(value: &'v Value, path: &[PathSegment]) -> &'v Value 
 }
 
 /// Calls `visit` for a value and everything in it, with the path of each.
-pub(crate) fn visit_values<'v>(
+pub fn visit_values<'v>(
     value: &'v Value,
     path: &mut Vec<PathSegment>,
     visit: &mut impl FnMut(&[PathSegment], &'v Value),

@@ -14,7 +14,7 @@ use regex::Regex;
 const MAX_CACHED: usize = 1000;
 
 /// Returns whether a pattern matches a text. Returns `None` if the pattern is not supported.
-pub(crate) fn matches(pattern: &str, text: &str) -> Option<bool> {
+pub fn matches(pattern: &str, text: &str) -> Option<bool> {
     thread_local! {
         static CACHE: RefCell<HashMap<String, Option<Regex>>> = RefCell::default();
     }
@@ -31,7 +31,7 @@ pub(crate) fn matches(pattern: &str, text: &str) -> Option<bool> {
 
 /// Compiles a pattern. Named groups lose their names. Returns `None` if the pattern is not
 /// supported.
-pub(crate) fn compile(pattern: &str) -> Option<Regex> {
+pub fn compile(pattern: &str) -> Option<Regex> {
     Regex::new(&translate(pattern)?).ok()
 }
 

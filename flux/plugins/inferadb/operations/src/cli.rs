@@ -1,13 +1,13 @@
 //! The list of commands, and their entry point.
 
 use clap::Subcommand;
-use inferadb_offline::{Status, output};
+use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::{Status, output};
 
 use crate::commands::{
     backup, bootstrap, chaos, destroy, drill, failback, failover, init, kubeconfig, restore,
     secrets, smoke, status, support_bundle,
 };
-use crate::error::{Error, Result};
 
 /// The commands for running clusters.
 #[expect(missing_docs, reason = "the help of each command is on its arguments")]

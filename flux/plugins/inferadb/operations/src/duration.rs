@@ -2,11 +2,10 @@
 
 use std::time::Duration;
 
+use inferadb_terminal::error::{self, Error};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 use tokio::time::{Instant, timeout_at};
-
-use crate::error::{self, Error};
 
 /// Parses an argument such as `90s` or `1h30m`.
 pub fn parse(text: &str) -> Result<Duration, String> {

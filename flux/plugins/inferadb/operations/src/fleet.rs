@@ -5,10 +5,9 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use inferadb_offline::environment::Environment;
+use inferadb_environment::Environment;
+use inferadb_terminal::error::{Error, Result};
 use serde::Deserialize;
-
-use crate::error::{Error, Result};
 
 const CLUSTERS: &str = "flux/clusters";
 const SETTINGS: &str = "cluster-settings.yaml";
@@ -28,8 +27,8 @@ impl RepositoryArgs {
         let folder = start
             .canonicalize()
             .map_err(|error| Error::file("read", start, error))?;
-        let enclosing =
-            inferadb_offline::enclosing_repository(&folder).filter(|_| self.repo.is_none());
+        let enclosing = inferadb_fleet::repository::git::enclosing_repository(&folder)
+            .filter(|_| self.repo.is_none());
         Ok(enclosing.unwrap_or(&folder).to_owned())
     }
 }

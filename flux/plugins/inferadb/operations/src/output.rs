@@ -1,11 +1,10 @@
 //! Results, as text or JSON.
 
 use clap::{Args, ValueEnum};
-pub use inferadb_offline::output::count;
-use inferadb_offline::output::{self, escape_line, escape_lines};
+use inferadb_terminal::error::{Error, Result};
+pub use inferadb_terminal::output::count;
+use inferadb_terminal::output::{self, escape_line, escape_lines};
 use serde::Serialize;
-
-use crate::error::{Error, Result};
 
 /// The result of a command.
 pub trait Report: Serialize {

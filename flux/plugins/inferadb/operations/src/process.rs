@@ -7,11 +7,11 @@ use std::path::Path;
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
+use inferadb_terminal::error::{Error, Result};
 use tokio::io::{AsyncBufReadExt as _, AsyncRead, AsyncWriteExt as _, BufReader};
 use tokio::process::{Child, ChildStdin, Command};
 
 use crate::duration::short;
-use crate::error::{Error, Result};
 use crate::secret::Secret;
 
 const DEFAULT_TIMEOUT: Duration = Duration::from_mins(3);

@@ -4,12 +4,12 @@ use std::io::{IsTerminal as _, Write as _};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use inferadb_offline::Status;
-use inferadb_offline::output::{escape_line, print_message};
+use inferadb_terminal::Status;
+use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::output::{escape_line, print_message};
 use tokio::task::JoinHandle;
 
 use crate::duration::short;
-use crate::error::{Error, Result};
 use crate::output::one_line;
 
 const CLEAR_LINE: &str = "\r\x1b[K";

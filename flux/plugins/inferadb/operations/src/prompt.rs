@@ -2,9 +2,9 @@
 
 use std::io::{IsTerminal as _, Write as _};
 
+use inferadb_terminal::error::{Error, Result};
 use rustix::termios::{LocalModes, OptionalActions, tcgetattr, tcsetattr};
 
-use crate::error::{Error, Result};
 use crate::secret::Secret;
 
 /// Asks a question, and returns the answer. `option` is what replaces the answer if there is no

@@ -3,10 +3,9 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use inferadb_fleet::error::Error;
+use inferadb_fleet::schemas::{Client, api_url};
 use serde_json::Value as Json;
-
-use crate::error::Error;
-use crate::schemas::{Client, api_url};
 
 const IMAGE_TYPES: &str = "application/vnd.oci.image.index.v1+json, \
                            application/vnd.oci.image.manifest.v1+json, \

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::path::Path;
 
-use inferadb_offline::Status;
+use crate::Status;
 
 /// Why a command could not do its work.
 #[derive(Clone, Debug, PartialEq, Eq)]

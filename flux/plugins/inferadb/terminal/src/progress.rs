@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 const DELAY: Duration = Duration::from_secs(1);
 
-pub(crate) struct Progress {
+pub struct Progress {
     /// What is rendered, such as `Kustomizations`.
     items: &'static str,
     started: Instant,
@@ -16,7 +16,7 @@ pub(crate) struct Progress {
 }
 
 impl Progress {
-    pub(crate) fn new(items: &'static str) -> Self {
+    pub fn new(items: &'static str) -> Self {
         let is_terminal = std::io::stderr().is_terminal();
         Progress {
             items,
@@ -28,12 +28,12 @@ impl Progress {
     }
 
     /// Adds items to the total.
-    pub(crate) fn add_total(&self, items: usize) {
+    pub fn add_total(&self, items: usize) {
         self.total.fetch_add(items, Ordering::Relaxed);
     }
 
     /// Counts one item as done.
-    pub(crate) fn increment(&self) {
+    pub fn increment(&self) {
         let done = self.done.fetch_add(1, Ordering::Relaxed) + 1;
         if self.is_visible() {
             let total = self.total.load(Ordering::Relaxed);

@@ -1,8 +1,7 @@
 //! Arguments of `new-region`.
 
 use clap::{Args, ValueEnum};
-
-use super::RepositoryArgs;
+use inferadb_fleet::RepositoryArgs;
 
 /// Add a region to an environment.
 ///

@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
+use inferadb_fleet::error::{Error, Result};
+use inferadb_fleet::repository::tree::path_on_disk;
+use inferadb_terminal::process;
 use similar::TextDiff;
 
 use super::error::RegionError;
-use crate::error::{Error, Result};
-use crate::program;
-use crate::tree::path_on_disk;
 
 /// New and edited files, by path in the repository.
 pub(super) struct Changes<'r> {
@@ -74,7 +74,7 @@ impl<'r> Changes<'r> {
             let path = path.to_owned();
             move |source| Error::Write { path, source }
         };
-        let _guard = program::delay_signals();
+        let _guard = process::delay_signals();
         let temporary = tempfile::Builder::new()
             .prefix(".new-region-")
             .tempdir_in(self.root)

@@ -3,12 +3,12 @@
 
 use std::path::Path;
 
+use inferadb_fleet::error::Result;
 use ipnet::Ipv4Net;
 
+use super::args::NewRegionArgs;
 use super::environments::{environment_names, used_cidr_blocks};
 use super::error::RegionError;
-use crate::cli::NewRegionArgs;
-use crate::error::Result;
 
 #[derive(Clone, Copy)]
 pub(super) struct CidrBlocks {

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use inferadb_fleet::error::Result;
+
+use super::args::Provider;
 use super::error::RegionError;
-use crate::cli::Provider;
-use crate::error::Result;
 
 /// A name with default cloud regions, as in the Terraform provider, and a nearby AWS region for
 /// copies of backups.

@@ -1,16 +1,17 @@
 //! The folder of the new cluster. It is a copy of another cluster of the environment, with the
 //! settings of the new region.
 
+use inferadb_fleet::error::{Error, Result};
+use inferadb_fleet::repository::tree::Tree;
+use inferadb_fleet::secrets::sops;
+use inferadb_go_compat::yaml::{self, Node};
+
 use super::changes::Changes;
 use super::cidr_blocks::CidrBlocks;
 use super::cluster_settings::{ClusterSettings, parse_data, text_values};
 use super::error::RegionError;
 use super::region::Region;
-use crate::environment::{Environment, Placement, Values};
-use crate::error::{Error, Result};
-use crate::sops;
-use crate::tree::Tree;
-use crate::yaml::{self, Node};
+use crate::{Environment, Placement, Values};
 
 const MAX_BUCKET_NAME: usize = 63;
 
@@ -129,7 +130,7 @@ pub(super) fn add_folder(
 ) -> Result<()> {
     for path in tree.files_below(&template.folder) {
         let content = tree.bytes(path)?;
-        if sops::mask_file(&content, sops::Format::from_path(path)).is_some() {
+        if sops::is_encrypted_file(path, &content) {
             return Err(RegionError::Encrypted(path.to_owned()).into());
         }
         let content = if path == template.path {

@@ -1,10 +1,11 @@
 //! The settings of existing clusters, in `cluster-settings.yaml` in each cluster's folder.
 
+use inferadb_fleet::clusters::{self, UnbuiltCluster};
+use inferadb_fleet::error::{Error, Result};
+use inferadb_fleet::repository::tree::Tree;
+use inferadb_go_compat::yaml::{self, Node};
+
 use super::error::RegionError;
-use crate::clusters::{self, UnbuiltCluster};
-use crate::error::{Error, Result};
-use crate::tree::Tree;
-use crate::yaml::{self, Node};
 
 const FILE: &str = "cluster-settings.yaml";
 const MAX_CLUSTER_NAME: usize = 32;

@@ -5,16 +5,16 @@ use std::ops::Range;
 use std::path::Path;
 
 use hcl_edit::expr::{Array, Expression};
+use inferadb_fleet::error::{Error, Result};
+use inferadb_fleet::repository::tree::{Tree, path_on_disk};
 
+use super::args::Provider;
 use super::changes::Changes;
 use super::cidr_blocks::CidrBlocks;
 use super::environments::{ENVIRONMENTS, environment_names, files_with_extension};
 use super::error::RegionError;
 use super::hcl::{HclFile, key_name, label, replace_ranges, string_entry};
 use super::region::Region;
-use crate::cli::Provider;
-use crate::error::{Error, Result};
-use crate::tree::{Tree, path_on_disk};
 
 pub(super) struct Environment {
     pub(super) name: String,

@@ -2,14 +2,16 @@
 
 use std::path::Path;
 
-use super::hcl::{HclFile, entries, string_entry};
-use crate::error::{Error, Result};
-use crate::tree::path_on_disk;
+use inferadb_fleet::error::{Error, Result};
+use inferadb_fleet::repository::tree::path_on_disk;
 
-pub(in crate::commands) const ENVIRONMENTS: &str = "terraform/environments";
+use super::hcl::{HclFile, entries, string_entry};
+
+/// The folder with the Terraform configuration of each environment.
+pub const ENVIRONMENTS: &str = "terraform/environments";
 
 /// Returns the names of all environments.
-pub(in crate::commands) fn environment_names(root: &Path) -> Vec<String> {
+pub fn environment_names(root: &Path) -> Vec<String> {
     let folders = std::fs::read_dir(root.join(ENVIRONMENTS))
         .into_iter()
         .flatten()

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use crate::error::Error;
+use inferadb_fleet::error::Error;
 
 #[derive(Debug, thiserror::Error)]
 pub(super) enum RegionError {

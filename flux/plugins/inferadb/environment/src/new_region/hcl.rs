@@ -7,10 +7,10 @@ use std::path::Path;
 use hcl_edit::Span;
 use hcl_edit::expr::{Expression, Object, ObjectKey};
 use hcl_edit::structure::{Block, Body, Structure};
+use inferadb_fleet::error::{Error, Result};
+use inferadb_fleet::repository::tree::path_on_disk;
 
 use super::error::RegionError;
-use crate::error::{Error, Result};
-use crate::tree::path_on_disk;
 
 pub(super) struct HclFile {
     pub(super) path: String,

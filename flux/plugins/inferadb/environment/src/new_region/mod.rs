@@ -3,6 +3,7 @@
 //! Each module below creates one part of the region: `region` the Terraform module, `environment`
 //! its values, `cluster` the cluster's folder. `changes` writes them all at once.
 
+mod args;
 mod changes;
 mod cidr_blocks;
 mod cloud_regions;
@@ -17,19 +18,29 @@ mod region;
 
 use std::path::Path;
 
-use super::Status;
-use super::fleet_builder::find_repository;
-use crate::cli::NewRegionArgs;
-use crate::error::Result;
-use crate::output::{print, print_note};
-use crate::tree::Tree;
+use inferadb_fleet::error::Result;
+use inferadb_fleet::find_repository;
+use inferadb_fleet::repository::tree::Tree;
+use inferadb_terminal::output::{print, print_error, print_note};
+use inferadb_terminal::{Status, process};
+
+pub use args::NewRegionArgs;
 use changes::Changes;
 use environment::Environment;
-pub(super) use environments::{ENVIRONMENTS, environment_names};
+pub use environments::{ENVIRONMENTS, environment_names};
 use error::RegionError;
 use region::Region;
 
-pub(super) fn run(args: &NewRegionArgs) -> Result<Status> {
+/// Runs the command, and prints its error if it fails.
+pub fn run(args: &NewRegionArgs) -> Status {
+    process::handle_signals();
+    add_region(args).unwrap_or_else(|error| {
+        print_error(&error.to_string());
+        Status::Failure
+    })
+}
+
+fn add_region(args: &NewRegionArgs) -> Result<Status> {
     let root = find_repository(&args.repository)?;
     let tree = Tree::from_folder(&root)?;
     let name = args.name.as_str();

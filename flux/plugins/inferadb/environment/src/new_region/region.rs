@@ -4,15 +4,15 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use hcl_edit::expr::Expression;
+use inferadb_fleet::error::Result;
+use inferadb_fleet::repository::tree::Tree;
 
+use super::args::{NewRegionArgs, Provider};
 use super::changes::Changes;
 use super::cloud_regions::{KNOWN_REGIONS, check_region, choose_region, choose_zones};
 use super::cluster_settings::ClusterSettings;
 use super::error::RegionError;
 use super::hcl::{HclFile, replace_ranges};
-use crate::cli::{NewRegionArgs, Provider};
-use crate::error::Result;
-use crate::tree::Tree;
 
 const REGIONS: &str = "terraform/regions";
 const TEMPLATE: &str = "terraform/regions/_template";

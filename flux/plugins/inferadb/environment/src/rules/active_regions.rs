@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use super::{Checker, Subject, Violation};
-use crate::field_path::parse_path;
+use inferadb_fleet::checks::{Checker, Subject, Violation};
+use inferadb_go_compat::field_path::parse_path;
 
 pub(super) fn find_conflicts<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
     let mut active: BTreeMap<&str, Vec<Subject<'c>>> = BTreeMap::new();

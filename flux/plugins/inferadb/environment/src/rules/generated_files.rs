@@ -1,13 +1,14 @@
 //! Rule `generated`: what `flux inferadb init` generates from the file of an environment is up to
 //! date.
 
-use super::{Checker, Violation};
-use crate::environment::{Environment, EnvironmentError};
-use crate::fleet::Applier;
-use crate::location::Location;
+use inferadb_fleet::builder::Applier;
+use inferadb_fleet::checks::{Checker, Violation};
+use inferadb_fleet::repository::location::Location;
+
+use crate::{Environment, EnvironmentError};
 
 pub(super) fn find_stale<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
-    let tree = checker.context.tree;
+    let tree = checker.tree();
     let mut violations = Vec::new();
     for name in Environment::names(tree) {
         let file = format!("environments/{name}.yaml");
@@ -18,7 +19,7 @@ pub(super) fn find_stale<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
         };
         let problems =
             problems.unwrap_or_else(|error| vec![(Location { file, line: 1 }, error.to_string())]);
-        for cluster in checker.context.clusters {
+        for cluster in checker.clusters() {
             let is_member = cluster.appliers().flat_map(Applier::objects).any(|object| {
                 object.name() == "cluster-settings" && object.0["data"]["ENVIRONMENT"] == name
             });

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use crate::fleet::{Applier, Built, Cluster, namespaced_name, title_of};
-use crate::object::Object;
+use crate::builder::{Applier, Built, Cluster, namespaced_name, title_of};
+use crate::kubernetes::object::Object;
 
 /// A Kustomization, ResourceSet or Helm release.
 #[derive(Clone, Debug)]

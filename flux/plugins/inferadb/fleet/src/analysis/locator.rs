@@ -6,17 +6,18 @@ use std::cell::RefCell;
 use std::collections::{BTreeSet, HashMap};
 use std::rc::Rc;
 
-use crate::envsubst::EnvsubstError;
+use inferadb_go_compat::envsubst::EnvsubstError;
+use inferadb_go_compat::field_path::{PathSegment, parse_path};
+use inferadb_go_compat::yaml::{self, Node};
+
+use crate::analysis::namespace_overrides::NamespaceOverrides;
+use crate::builder::{Applier, Cluster};
 use crate::error::Error;
-use crate::field_path::{PathSegment, parse_path};
-use crate::fleet::{Applier, Cluster};
-use crate::location::Location;
-use crate::namespace_overrides::NamespaceOverrides;
-use crate::object::{KUSTOMIZE_GROUP, Object, ObjectId};
-use crate::render::KUSTOMIZATION_FILE_NAMES;
-use crate::tree::{Tree, join};
-use crate::variables;
-use crate::yaml::{self, Node};
+use crate::kubernetes::object::{KUSTOMIZE_GROUP, Object, ObjectId};
+use crate::render::kustomization::KUSTOMIZATION_FILE_NAMES;
+use crate::render::variables;
+use crate::repository::location::Location;
+use crate::repository::tree::{Tree, join};
 
 /// Finds objects in the files of a repository.
 pub(crate) struct Locator<'t> {

@@ -4,9 +4,10 @@
 use std::collections::{BTreeSet, HashMap};
 use std::rc::Rc;
 
-use crate::render::KUSTOMIZATION_FILE_NAMES;
-use crate::tree::join;
-use crate::yaml::Node;
+use inferadb_go_compat::yaml::Node;
+
+use crate::render::kustomization::KUSTOMIZATION_FILE_NAMES;
+use crate::repository::tree::join;
 
 /// Longer chains of includes do not occur.
 const MAX_DEPTH: usize = 20;

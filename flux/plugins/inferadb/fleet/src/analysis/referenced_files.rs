@@ -3,12 +3,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use inferadb_go_compat::field_path::visit_values;
+use inferadb_go_compat::yaml;
 use serde_json::Value;
 
-use crate::field_path::visit_values;
-use crate::render::kustomization_files;
-use crate::tree::{Tree, join, join_secure, parent_of};
-use crate::yaml;
+use crate::render::kustomization::kustomization_files;
+use crate::repository::tree::{Tree, join, join_secure, parent_of};
 
 /// What a file does in a build. If it does both, the larger value counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

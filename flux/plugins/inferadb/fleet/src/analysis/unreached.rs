@@ -5,12 +5,12 @@ use std::collections::BTreeSet;
 
 use serde_json::json;
 
+use crate::analysis::referenced_files;
+use crate::builder::{Applier, Cluster, source_of};
 use crate::clusters::manifests::{self, mentions_kustomization};
-use crate::fleet::{Applier, Cluster, source_of};
-use crate::location::Location;
-use crate::object::Object;
-use crate::referenced_files;
-use crate::tree::{Tree, join, join_secure};
+use crate::kubernetes::object::Object;
+use crate::repository::location::Location;
+use crate::repository::tree::{Tree, join, join_secure};
 
 /// The next step for such a Kustomization.
 pub(crate) const ADVICE: &str = "Move the file into a cluster's folder, or add it to `resources` \

@@ -5,23 +5,24 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use inferadb_terminal::progress::Progress;
 use serde_json::Value;
 
-use super::own_config;
 use super::pending_render::PendingRender;
 use super::settled_root::SettledRoot;
-use super::{Applier, Built, Cluster, Input, applier_id, namespaced_name, source_of};
+use super::{Applier, Built, Cluster, Input, applier_id, namespaced_name, own_config, source_of};
+use crate::builder::flux_version::FluxVersion;
+use crate::builder::post_build;
 use crate::clusters::UnbuiltCluster;
 use crate::error::{Error, Result};
-use crate::flux_version::FluxVersion;
-use crate::object::{FLUX_OPERATOR_GROUP, FLUX_SOURCE_GROUP, Object};
-use crate::parallel::{parallel_map_short, parallel_map_waiting};
-use crate::post_build;
-use crate::progress::Progress;
-use crate::render::{PreparedBuild, RemoteReference, Rendered};
-use crate::resource_set::{self, MissingProviders, Providers, copy_source, missing_providers};
-use crate::sources::{Artifacts, Sources};
-use crate::variables::{self, ConfigStore, ExternalValues, MissingReferences};
+use crate::kubernetes::object::{FLUX_OPERATOR_GROUP, FLUX_SOURCE_GROUP, Object};
+use crate::render::kustomization::{PreparedBuild, RemoteReference, Rendered};
+use crate::render::resource_set::{
+    self, MissingProviders, Providers, copy_source, missing_providers,
+};
+use crate::render::sources::{Artifacts, Sources};
+use crate::render::variables::{self, ConfigStore, ExternalValues, MissingReferences};
+use crate::runtime::parallel::{parallel_map_short, parallel_map_waiting};
 
 /// A Kustomization or ResourceSet that is being built.
 struct Part {

@@ -3,14 +3,14 @@
 
 use std::sync::LazyLock;
 
+use inferadb_go_compat::yaml;
 use regex::Regex;
 use serde_json::Value;
 
 use crate::clusters::FluxInstance;
-use crate::object::Object;
-use crate::placeholder::PLACEHOLDER;
-use crate::render::Document;
-use crate::yaml;
+use crate::kubernetes::object::Object;
+use crate::render::kustomization::Document;
+use crate::secrets::placeholder::PLACEHOLDER;
 
 /// The newest minor version of Flux 2 that this plugin knows. Used if a cluster's version is
 /// unknown or a range.

@@ -5,28 +5,30 @@
 //! generate them. `cluster_build` contains the algorithm.
 
 mod cluster_build;
+pub(crate) mod flux_version;
 mod own_config;
 mod pending_render;
+mod post_build;
 mod settled_root;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::ManuallyDrop;
 
+use inferadb_terminal::progress::Progress;
 use serde_json::Value;
 
 use crate::clusters::UnbuiltCluster;
 use crate::error::{Error, Result};
-use crate::flux_version::FluxVersion;
-use crate::location::Location;
-use crate::object::{FLUX_OPERATOR_GROUP, FLUX_SOURCE_GROUP, Object, ObjectId};
-use crate::parallel::{parallel_map, parallel_map_waiting};
-use crate::progress::Progress;
-use crate::render::Renderer;
-use crate::scopes::{Scope, Scopes};
-use crate::sources::{Artifacts, SourceOverrides, Sources, source_name};
-use crate::tree::Tree;
-use crate::variables::{ConfigStore, ExternalValues};
+use crate::kubernetes::object::{FLUX_OPERATOR_GROUP, FLUX_SOURCE_GROUP, Object, ObjectId};
+use crate::kubernetes::scopes::{Scope, Scopes};
+use crate::render::kustomization::Renderer;
+use crate::render::sources::{Artifacts, SourceOverrides, Sources, source_name};
+use crate::render::variables::{ConfigStore, ExternalValues};
+use crate::repository::location::Location;
+use crate::repository::tree::Tree;
+use crate::runtime::parallel::{parallel_map, parallel_map_waiting};
 use cluster_build::ClusterBuild;
+use flux_version::FluxVersion;
 
 /// What clusters are built from.
 pub(crate) struct Input<'i> {
@@ -37,8 +39,10 @@ pub(crate) struct Input<'i> {
     pub(crate) renderer: &'i Renderer,
 }
 
-pub(crate) struct Cluster {
-    pub(crate) name: String,
+/// A built cluster.
+pub struct Cluster {
+    /// Unique in the repository.
+    pub name: String,
     /// The cluster's folder. Usually the one that Flux syncs.
     pub(crate) folder: String,
     /// Where the sync is defined.
@@ -54,7 +58,8 @@ pub(crate) struct Cluster {
 }
 
 impl Cluster {
-    pub(crate) fn appliers(&self) -> impl Iterator<Item = &Applier> {
+    /// Returns everything that applies objects, the root first.
+    pub fn appliers(&self) -> impl Iterator<Item = &Applier> {
         self.kustomizations.iter().chain(&self.releases)
     }
 
@@ -164,7 +169,7 @@ impl Cluster {
 }
 
 /// A Kustomization, ResourceSet or Helm release, with the objects that it applies.
-pub(crate) struct Applier {
+pub struct Applier {
     pub(crate) object: Object,
     /// The ID of the Kustomization or ResourceSet that creates it. The root has none.
     pub(crate) parent: Option<String>,
@@ -262,7 +267,8 @@ impl Applier {
             || reconcile.is_some_and(|value| value.eq_ignore_ascii_case("disabled"))
     }
 
-    pub(crate) fn objects(&self) -> &[Object] {
+    /// Returns the objects that it applies.
+    pub fn objects(&self) -> &[Object] {
         self.outcome
             .as_ref()
             .map_or(&[], |built| built.objects.as_slice())

@@ -5,11 +5,11 @@ use std::sync::Arc;
 
 use serde_json::Value;
 
-use crate::flux_version::UnsetVariables;
-use crate::object::Object;
-use crate::post_build;
-use crate::render::{Document, Rendered};
-use crate::variables::{self, ConfigStore, ExternalValues};
+use crate::builder::flux_version::UnsetVariables;
+use crate::builder::post_build;
+use crate::kubernetes::object::Object;
+use crate::render::kustomization::{Document, Rendered};
+use crate::render::variables::{self, ConfigStore, ExternalValues};
 
 /// Objects that have not settled then never do, such as those that add to their own variables.
 const MAX_RECONCILIATIONS: usize = 5;

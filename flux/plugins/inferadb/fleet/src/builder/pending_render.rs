@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use crate::error::{Error, Result};
-use crate::render::{PreparedBuild, Rendered, Renderer};
-use crate::sources::Artifact;
+use crate::render::kustomization::{PreparedBuild, Rendered, Renderer};
+use crate::render::sources::Artifact;
 
 pub(super) struct PendingRender {
     pub(super) artifact: Arc<Artifact>,

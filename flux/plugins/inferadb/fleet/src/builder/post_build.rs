@@ -3,17 +3,15 @@
 
 use std::collections::BTreeSet;
 
+use inferadb_go_compat::{envsubst, yaml};
 use serde_json::{Map, Value};
 
-use crate::decoys;
-use crate::envsubst;
+use crate::builder::flux_version::UnsetVariables;
 use crate::error::{Error, Result};
-use crate::flux_version::UnsetVariables;
-use crate::object::{KUSTOMIZE_GROUP, Object, ObjectId};
-use crate::render::{Document, Rendered};
-use crate::sops;
-use crate::variables::{Collected, Variables};
-use crate::yaml;
+use crate::kubernetes::object::{KUSTOMIZE_GROUP, Object, ObjectId};
+use crate::render::kustomization::{Document, Rendered};
+use crate::render::variables::{Collected, Variables};
+use crate::secrets::{decoys, sops};
 
 /// The objects that the controller applies.
 pub(crate) struct Output {

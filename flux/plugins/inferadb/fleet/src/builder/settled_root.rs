@@ -9,15 +9,15 @@ use std::sync::Arc;
 use serde_json::{Value, json};
 
 use super::{Input, source_id, source_of};
+use crate::builder::flux_version::FluxVersion;
+use crate::builder::post_build;
 use crate::clusters::{Definition, FluxInstance, SyncManifest, UnbuiltCluster};
 use crate::error::Result;
-use crate::flux_version::FluxVersion;
-use crate::object::{Object, ObjectId};
-use crate::post_build;
-use crate::render::{Document, Rendered};
-use crate::sources::{Artifact, Artifacts, Sources};
-use crate::tree::Tree;
-use crate::variables::{self, ConfigStore};
+use crate::kubernetes::object::{Object, ObjectId};
+use crate::render::kustomization::{Document, Rendered};
+use crate::render::sources::{Artifact, Artifacts, Sources};
+use crate::render::variables::{self, ConfigStore};
+use crate::repository::tree::Tree;
 
 /// A root that has not settled then never does, such as one that adds to its own variables.
 const MAX_RECONCILIATIONS: usize = 5;
@@ -100,7 +100,10 @@ impl SettledRoot {
                 ("sync.yaml", Some(&settled.kustomization)),
             ];
             let file = |(name, object): (&str, Option<&Object>)| {
-                Some((name.to_owned(), crate::yaml::emit(&object?.0).into_bytes()))
+                Some((
+                    name.to_owned(),
+                    inferadb_go_compat::yaml::emit(&object?.0).into_bytes(),
+                ))
             };
             let files = Tree::from_memory(objects.into_iter().filter_map(file));
             let rendered =
@@ -264,7 +267,7 @@ fn installed_version(rendered: &Rendered, artifact: &Artifact) -> FluxVersion {
 
 /// Whether a patch without a target has the kind and name of an object.
 fn is_patch_of(patch: &str, object: &Object) -> bool {
-    crate::yaml::parse_one(patch).is_ok_and(|node| {
+    inferadb_go_compat::yaml::parse_one(patch).is_ok_and(|node| {
         let patch = Object(node.to_json());
         patch.kind() == object.kind() && patch.name() == object.name()
     })

@@ -1,11 +1,12 @@
 //! Rule `deprecated-api`. Whether a version is removed depends on the Kubernetes and the Flux of
 //! the cluster.
 
-use super::{Checker, Subject, Violation, subjects};
-use crate::field_path::parse_path;
-use crate::fleet::Cluster;
-use crate::object::Object;
 use Removal::{Flux, Kubernetes, Past, Planned};
+use inferadb_go_compat::field_path::parse_path;
+
+use super::{Checker, Subject, Violation, subjects};
+use crate::builder::Cluster;
+use crate::kubernetes::object::Object;
 
 /// The release that no longer serves an API version.
 #[derive(Clone, Copy)]

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use super::{Checker, Subject, Violation, subjects};
+use crate::builder::{Applier, Cluster, source_of};
 use crate::error::Error;
-use crate::fleet::{Applier, Cluster, source_of};
-use crate::object::{FLUX_OPERATOR_GROUP, Object, ObjectId};
-use crate::tree::{is_within, join_secure};
+use crate::kubernetes::object::{FLUX_OPERATOR_GROUP, Object, ObjectId};
+use crate::repository::tree::{is_within, join_secure};
 
 pub(super) fn find_failures<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
     checker

@@ -1,11 +1,12 @@
 //! Rule `chart-path`. For releases that are rendered, the rule `build` reports the same.
 
+use inferadb_go_compat::field_path::parse_path;
+
 use super::{Checker, Subject, Violation};
 use crate::error::Error;
-use crate::field_path::parse_path;
 use crate::helm::{ChartReference, chart_reference};
-use crate::sources::{Artifact, Artifacts};
-use crate::tree::join_secure;
+use crate::render::sources::{Artifact, Artifacts};
+use crate::repository::tree::join_secure;
 
 const RULE: &str = "chart-path";
 

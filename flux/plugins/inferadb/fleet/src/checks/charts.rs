@@ -5,16 +5,16 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::PathBuf;
 use std::rc::Rc;
 
+use inferadb_go_compat::field_path::{PathSegment, format_path, parse_path};
+use inferadb_go_compat::yaml;
 use serde_json::Value;
 
 use super::{Checker, Subject, Violation, schemas};
 use crate::error::{Error, Result};
-use crate::field_path::{PathSegment, format_path, parse_path};
 use crate::helm::{
     ChartReference, Charts, SecretValues, chart_reference, compose_values, has_default_values,
 };
-use crate::tree::Tree;
-use crate::yaml;
+use crate::repository::tree::Tree;
 
 /// The violations of both rules, found in one pass.
 #[derive(Default)]

@@ -1,9 +1,10 @@
 //! Rules `depends-on` and `cycle`.
 
+use inferadb_go_compat::field_path::{PathSegment, parse_path};
+
 use super::{Checker, Subject, Violation, unknown_origin};
-use crate::field_path::{PathSegment, parse_path};
-use crate::fleet::{Cluster, namespaced_name};
-use crate::graph::{Graph, describe_cycle, describe_missing};
+use crate::analysis::graph::{Graph, describe_cycle, describe_missing};
+use crate::builder::{Cluster, namespaced_name};
 
 pub(super) fn find_missing<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
     let mut violations = Vec::new();

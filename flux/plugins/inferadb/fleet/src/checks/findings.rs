@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Checker, NotChecked, Rule, Violation};
-use crate::fleet::Cluster;
-use crate::location::Location;
+use crate::builder::Cluster;
+use crate::repository::location::Location;
 
 /// A violation, with all clusters that have it.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 //! Rule `included`.
 
 use super::{Checker, Violation};
-use crate::unreached::{ADVICE, Unreached};
+use crate::analysis::unreached::{ADVICE, Unreached};
 
 pub(super) fn find_unreached<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
     let violation = |one: &'c Unreached| Violation {

@@ -1,12 +1,13 @@
 //! Rule `kustomization`. Flux ignores unknown fields of a `kustomization.yaml`, and reports no
 //! error for an empty Kustomization.
 
+use inferadb_go_compat::field_path::parse_path;
+use inferadb_go_compat::yaml;
+
 use super::{Checker, Violation};
-use crate::field_path::parse_path;
-use crate::fleet::Applier;
-use crate::location::Location;
-use crate::render::{is_kustomization_file, unknown_fields};
-use crate::yaml;
+use crate::builder::Applier;
+use crate::render::kustomization::{is_kustomization_file, unknown_fields};
+use crate::repository::location::Location;
 
 pub(super) fn find_mistakes<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
     let mut violations = Vec::new();

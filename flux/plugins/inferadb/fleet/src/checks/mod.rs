@@ -5,14 +5,12 @@
 //! A rule never passes silently over what it cannot see. A violation that unknown objects may
 //! resolve is a warning, and an object that a rule cannot check is recorded in `not_checked`.
 
-mod active_regions;
 mod api_versions;
 mod builds;
 mod chart_paths;
 mod charts;
 mod dependencies;
 mod findings;
-mod generated_files;
 mod inclusion;
 mod kustomization_files;
 mod network_policies;
@@ -29,20 +27,22 @@ mod waivers;
 use std::cell::{OnceCell, RefCell};
 use std::rc::Rc;
 
-use crate::field_path::PathSegment;
-use crate::fleet::{Applier, Cluster};
+use inferadb_go_compat::field_path::PathSegment;
+
+use crate::analysis::locator::Locator;
+use crate::analysis::unreached::Unreached;
+use crate::builder::{Applier, Cluster};
 use crate::helm::Charts;
-use crate::location::Location;
-use crate::locator::Locator;
-use crate::object::Object;
+use crate::kubernetes::object::Object;
+use crate::render::sources::SourceOverrides;
+use crate::render::variables::ExternalValues;
+use crate::repository::location::Location;
+use crate::repository::tree::Tree;
 use crate::schemas::Settings;
-use crate::sources::SourceOverrides;
-use crate::tree::Tree;
-use crate::unreached::Unreached;
-use crate::variables::ExternalValues;
 pub(crate) use findings::{Finding, Report};
 pub(crate) use not_checked::NotChecked;
-pub(crate) use rules::{RULES, Rule};
+pub use rules::Rule;
+pub(crate) use rules::all_rules;
 pub(crate) use schemas::{ClusterSchemas, JsonSchemas};
 pub(crate) use selection::RuleSelection;
 
@@ -68,7 +68,7 @@ pub(crate) struct Context<'c> {
 }
 
 /// Gives the rules access to the context, and to results that several rules share.
-struct Checker<'c> {
+pub struct Checker<'c> {
     context: &'c Context<'c>,
     locator: Locator<'c>,
     missing_references: OnceCell<references::MissingReferences<'c>>,
@@ -81,15 +81,17 @@ struct Checker<'c> {
 
 /// An object of a cluster, and what applies it.
 #[derive(Clone, Copy)]
-struct Subject<'c> {
-    cluster: &'c Cluster,
+pub struct Subject<'c> {
+    /// The cluster.
+    pub cluster: &'c Cluster,
     applier: &'c Applier,
-    object: &'c Object,
+    /// The object.
+    pub object: &'c Object,
 }
 
 /// An object that breaks a rule.
 #[derive(Clone)]
-struct Violation<'c> {
+pub struct Violation<'c> {
     /// `None` for an object that is in no cluster.
     cluster: Option<&'c Cluster>,
     object: &'c Object,
@@ -105,7 +107,7 @@ struct Violation<'c> {
 
 impl<'c> Violation<'c> {
     /// Reports a Kustomization, ResourceSet or Helm release.
-    fn of_applier(
+    pub fn of_applier(
         cluster: &'c Cluster,
         applier: &'c Applier,
         location: Location,
@@ -144,13 +146,23 @@ impl<'c> Violation<'c> {
 }
 
 impl<'c> Checker<'c> {
+    /// Returns the files of the repository.
+    pub fn tree(&self) -> &'c Tree {
+        self.context.tree
+    }
+
+    /// Returns the clusters to check.
+    pub fn clusters(&self) -> &'c [Cluster] {
+        self.context.clusters
+    }
+
     /// Returns all objects of all clusters.
-    fn subjects(&self) -> impl Iterator<Item = Subject<'c>> + use<'c> {
+    pub fn subjects(&self) -> impl Iterator<Item = Subject<'c>> + use<'c> {
         self.context.clusters.iter().flat_map(subjects)
     }
 
     /// Reports a field of an object.
-    fn violation(
+    pub fn violation(
         &self,
         subject: Subject<'c>,
         path: &[PathSegment],
@@ -221,7 +233,12 @@ pub(crate) fn run(context: &Context<'_>) -> Report {
         not_checked: RefCell::default(),
     };
     let mut findings = findings::Findings::default();
-    for rule in RULES.iter().filter(|rule| context.rules.includes(rule)) {
+    for rule in context
+        .rules
+        .all
+        .iter()
+        .filter(|rule| context.rules.includes(rule))
+    {
         for violation in rule.violations(&checker) {
             let waiver = checker.used_waivers.borrow_mut().find(rule, &violation);
             if context.rules.is_strict || !violation.is_strict {

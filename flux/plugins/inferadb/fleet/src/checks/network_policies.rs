@@ -1,8 +1,9 @@
 //! Rule `default-deny`.
 
+use inferadb_go_compat::field_path::parse_path;
+
 use super::{Checker, Violation, subjects, unknown_origin};
-use crate::field_path::parse_path;
-use crate::network::DefaultDeny;
+use crate::analysis::network::DefaultDeny;
 
 pub(super) fn find_open_namespaces<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
     let mut violations = Vec::new();

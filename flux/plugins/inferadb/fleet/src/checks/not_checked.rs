@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Checker, RULES};
-use crate::fleet::Cluster;
-use crate::object::Object;
+use super::Checker;
+use crate::builder::Cluster;
+use crate::kubernetes::object::Object;
 
 /// An object that a rule could not check, or only in part.
 pub(crate) struct NotChecked {
@@ -27,7 +27,10 @@ impl Checker<'_> {
         object: &Object,
         reason: impl Into<String>,
     ) {
-        if RULES
+        if self
+            .context
+            .rules
+            .all
             .iter()
             .any(|known| known.id == rule && self.context.rules.includes(known))
         {

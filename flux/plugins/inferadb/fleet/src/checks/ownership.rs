@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use inferadb_go_compat::field_path::parse_path;
 use serde_json::Value;
 
 use super::{Checker, Subject, Violation, subjects, unknown_origin};
-use crate::field_path::parse_path;
-use crate::fleet::Cluster;
-use crate::object::Object;
-use crate::scopes::{Scope, Scopes};
+use crate::builder::Cluster;
+use crate::kubernetes::object::Object;
+use crate::kubernetes::scopes::{Scope, Scopes};
 
 /// Namespaces that Kubernetes creates.
 const BUILT_IN_NAMESPACES: [&str; 4] = ["default", "kube-system", "kube-public", "kube-node-lease"];

@@ -5,20 +5,23 @@
 
 use super::references::ReferenceType;
 use super::{
-    Checker, Violation, active_regions, api_versions, builds, chart_paths, charts, dependencies,
-    generated_files, inclusion, kustomization_files, network_policies, ownership, references,
-    schemas, variables, versions, waivers,
+    Checker, Violation, api_versions, builds, chart_paths, charts, dependencies, inclusion,
+    kustomization_files, network_policies, ownership, references, schemas, variables, versions,
+    waivers,
 };
 
 /// A rule that objects must follow.
-pub(crate) struct Rule {
+#[derive(Debug)]
+pub struct Rule {
     /// The name of the rule in findings and waivers.
-    pub(crate) id: &'static str,
-    pub(crate) requirement: &'static str,
+    pub id: &'static str,
+    /// What must hold, as `--rules` prints it.
+    pub requirement: &'static str,
     /// Whether clusters that work may break the rule: it is a matter of opinion, or the cluster may
     /// have what the repository lacks.
-    pub(crate) is_strict: bool,
-    check: for<'c> fn(&Checker<'c>) -> Vec<Violation<'c>>,
+    pub is_strict: bool,
+    /// Returns the violations.
+    pub check: for<'c> fn(&Checker<'c>) -> Vec<Violation<'c>>,
 }
 
 impl Rule {
@@ -27,7 +30,7 @@ impl Rule {
     }
 }
 
-pub(crate) static RULES: &[Rule] = &[
+static RULES: &[Rule] = &[
     Rule {
         id: "build",
         requirement: "Kustomizations and rendered Helm releases build without errors",
@@ -191,13 +194,6 @@ pub(crate) static RULES: &[Rule] = &[
         check: network_policies::find_open_namespaces,
     },
     Rule {
-        id: "active-region",
-        requirement: "At most one cluster of an environment has `DATABASE_ROLE: active` in its \
-             `cluster-settings`",
-        is_strict: false,
-        check: active_regions::find_conflicts,
-    },
-    Rule {
         id: "schema",
         requirement: "Objects match the schema of their kind. The fields of Flux's kinds are checked \
              without schemas too",
@@ -217,17 +213,17 @@ pub(crate) static RULES: &[Rule] = &[
         is_strict: false,
         check: schemas::find_missing_schemas,
     },
-    Rule {
-        id: "generated",
-        requirement: "Files that `flux inferadb init` generates match `environments/ENVIRONMENT.yaml`",
-        is_strict: false,
-        check: generated_files::find_stale,
-    },
-    // Last, as it checks the waivers that other rules used.
-    Rule {
-        id: "waiver",
-        requirement: "Waivers name an existing rule, give a reason, and waive at least one finding",
-        is_strict: false,
-        check: waivers::find_invalid,
-    },
 ];
+
+static WAIVER: Rule = Rule {
+    id: "waiver",
+    requirement: "Waivers name an existing rule, give a reason, and waive at least one finding",
+    is_strict: false,
+    check: waivers::find_invalid,
+};
+
+/// Returns the built-in rules and `extra`, in the order in which they are checked.
+pub(crate) fn all_rules(extra: &'static [Rule]) -> Vec<&'static Rule> {
+    // `waiver` is last, as it checks the waivers that other rules used.
+    RULES.iter().chain(extra).chain([&WAIVER]).collect()
+}

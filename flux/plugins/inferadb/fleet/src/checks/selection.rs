@@ -3,15 +3,18 @@
 
 use std::collections::BTreeSet;
 
-use super::{RULES, Rule};
+use inferadb_go_compat::yaml::{Kind, Node};
+
+use super::Rule;
 use crate::error::{Error, Result};
-use crate::settings_file::{self, invalid};
-use crate::tree::Tree;
-use crate::yaml::{Kind, Node};
+use crate::repository::settings_file::{self, invalid};
+use crate::repository::tree::Tree;
 
 /// The rules to check.
 #[derive(Debug, Default)]
 pub(crate) struct RuleSelection {
+    /// All rules, also those that are not checked.
+    pub(crate) all: Vec<&'static Rule>,
     /// Whether strict rules are included.
     pub(crate) is_strict: bool,
     skipped: BTreeSet<String>,
@@ -19,8 +22,14 @@ pub(crate) struct RuleSelection {
 
 impl RuleSelection {
     /// Combines the options of the command line with the settings of the repository.
-    pub(crate) fn new(is_strict: bool, skipped: &[String], repository: &Tree) -> Result<Self> {
+    pub(crate) fn new(
+        all: Vec<&'static Rule>,
+        is_strict: bool,
+        skipped: &[String],
+        repository: &Tree,
+    ) -> Result<Self> {
         let mut selection = RuleSelection {
+            all,
             is_strict,
             skipped: BTreeSet::new(),
         };
@@ -40,7 +49,8 @@ impl RuleSelection {
 
     /// Returns the rules that are checked by default, but that the repository turns off.
     pub(crate) fn turned_off(&self, by_options: &[String]) -> Vec<&'static str> {
-        let ids = RULES
+        let ids = self
+            .all
             .iter()
             .filter(|rule| !rule.is_strict && !self.includes(rule))
             .map(|rule| rule.id);
@@ -53,7 +63,7 @@ impl RuleSelection {
     }
 
     fn skip(&mut self, rule: &str) -> std::result::Result<(), String> {
-        if !RULES.iter().any(|known| known.id == rule) {
+        if !self.all.iter().any(|known| known.id == rule) {
             return Err(format!(
                 "there is no rule `{rule}`. Run `flux inferadb validate --rules` for a list."
             ));

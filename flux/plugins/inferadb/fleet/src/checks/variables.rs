@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use inferadb_go_compat::field_path::{PathSegment, value_at, visit_values};
+
 use super::{Checker, Subject, Violation};
-use crate::field_path::{PathSegment, value_at, visit_values};
-use crate::variables;
+use crate::render::variables;
 
 /// The kind, namespace and name of a ConfigMap or Secret.
 type Source<'c> = (&'c str, &'c str, &'c str);

@@ -1,11 +1,11 @@
 //! Rules `image` and `chart`. Images and charts are pinned so that a commit always gives the same
 //! cluster.
 
+use inferadb_go_compat::field_path::{PathSegment, parse_path, visit_values};
 use serde_json::Value;
 
 use super::{Checker, Violation};
-use crate::field_path::{PathSegment, parse_path, visit_values};
-use crate::object::Object;
+use crate::kubernetes::object::Object;
 
 pub(super) fn find_unpinned_images<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
     let mut violations = Vec::new();

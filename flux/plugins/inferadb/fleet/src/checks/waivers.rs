@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use super::{Checker, RULES, Rule, Violation};
-use crate::field_path::PathSegment;
-use crate::fleet::Cluster;
-use crate::object::Object;
+use inferadb_go_compat::field_path::PathSegment;
+
+use super::{Checker, Rule, Violation};
+use crate::builder::Cluster;
+use crate::kubernetes::object::Object;
 
 const PREFIX: &str = "waive.inferadb.com/";
 
@@ -58,7 +59,7 @@ pub(super) fn find_invalid<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
                 continue;
             };
             let mut doubt = None;
-            let message = match RULES.iter().find(|rule| rule.id == id) {
+            let message = match checker.context.rules.all.iter().find(|rule| rule.id == id) {
                 None => format!(
                     "there is no rule `{id}`. Run `flux inferadb validate --rules` for a list."
                 ),

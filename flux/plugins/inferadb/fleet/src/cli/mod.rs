@@ -1,7 +1,6 @@
 //! The command line: arguments and help of all commands. This module only parses; `commands` does
 //! the work.
 
-mod new_region;
 mod schemas;
 mod shared;
 
@@ -9,13 +8,11 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand, ValueEnum};
 
-pub(crate) use new_region::{NewRegionArgs, Provider};
 pub(crate) use schemas::SchemasArgs;
-pub(crate) use shared::{
-    KUBERNETES_VERSION, ReleaseArgs, RenderArgs, RenderReleases, RepositoryArgs,
-};
+pub use shared::RepositoryArgs;
+pub(crate) use shared::{KUBERNETES_VERSION, ReleaseArgs, RenderArgs, RenderReleases};
 
-/// The offline commands.
+/// The commands for any Flux repository.
 #[expect(missing_docs, reason = "the help of each command is on its arguments")]
 #[derive(Debug, Subcommand)]
 pub enum Command {
@@ -25,7 +22,6 @@ pub enum Command {
     Validate(ValidateArgs),
     Schemas(SchemasArgs),
     Doctor(DoctorArgs),
-    NewRegion(NewRegionArgs),
 }
 
 /// Print the objects that Flux would apply to each cluster.

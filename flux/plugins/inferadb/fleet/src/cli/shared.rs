@@ -11,14 +11,14 @@ pub(crate) const KUBERNETES_VERSION: &str = "1.36.0";
 /// Options that find the clusters.
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Repository options")]
-pub(crate) struct RepositoryArgs {
+pub struct RepositoryArgs {
     /// Repository to read [default: the one that contains the current folder]
     #[arg(long, value_name = "DIR")]
     pub(crate) repo: Option<PathBuf>,
     /// Folder of a cluster, or folder that contains clusters; can be repeated [default: all folders
     /// that Flux syncs]
     #[arg(long = "clusters", value_name = "DIR")]
-    pub(crate) cluster_folders: Vec<String>,
+    pub cluster_folders: Vec<String>,
 }
 
 /// Options for rendering Kustomizations.

@@ -3,7 +3,7 @@
 
 use serde_json::json;
 
-use crate::object::{FLUX_KUSTOMIZE_GROUP, FLUX_SOURCE_GROUP, Object};
+use crate::kubernetes::object::{FLUX_KUSTOMIZE_GROUP, FLUX_SOURCE_GROUP, Object};
 
 /// The name and namespace of what `flux bootstrap` creates by default, and the folder of its files.
 pub(super) const FLUX_SYSTEM: &str = "flux-system";

@@ -1,9 +1,11 @@
 //! FluxInstances: in a manifest, or in the values of the Helm chart `flux-instance`.
 
+use inferadb_go_compat::yaml;
 use serde_json::{Value, json};
 
-use crate::object::{FLUX_KUSTOMIZE_GROUP, FLUX_OPERATOR_GROUP, FLUX_SOURCE_GROUP, Object};
-use crate::yaml;
+use crate::kubernetes::object::{
+    FLUX_KUSTOMIZE_GROUP, FLUX_OPERATOR_GROUP, FLUX_SOURCE_GROUP, Object,
+};
 
 /// What a FluxInstance says.
 #[derive(Clone, Debug, PartialEq)]

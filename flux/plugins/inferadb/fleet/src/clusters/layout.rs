@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::references::References;
 use super::{UnbuiltCluster, bootstrap, is_within, overlaps};
-use crate::tree::{Tree, parent_of};
+use crate::repository::tree::{Tree, parent_of};
 
 /// Returns the clusters that are not among the `known` ones: folders that `flux bootstrap` writes
 /// to, and folders `…/clusters/NAME` beside Flux manifests. If there are no clusters at all, tries

@@ -1,9 +1,10 @@
 //! Reads the manifests of a repository.
 
-use crate::object::Object;
-use crate::parallel::parallel_map_short;
-use crate::tree::Tree;
-use crate::yaml::{self, Node};
+use inferadb_go_compat::yaml::{self, Node};
+
+use crate::kubernetes::object::Object;
+use crate::repository::tree::Tree;
+use crate::runtime::parallel::parallel_map_short;
 
 /// A YAML file with its documents.
 pub(crate) struct File {

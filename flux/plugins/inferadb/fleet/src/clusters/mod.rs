@@ -13,20 +13,20 @@ mod references;
 mod sync;
 
 use crate::error::Error;
-use crate::location::Location;
-use crate::object::Object;
-use crate::tree::{Tree, is_within, join_secure};
+use crate::kubernetes::object::Object;
+use crate::repository::location::Location;
+use crate::repository::tree::{Tree, is_within, join_secure};
 pub(crate) use instance::FluxInstance;
 
 /// A cluster, before it is built.
 #[derive(Clone, Debug)]
-pub(crate) struct UnbuiltCluster {
+pub struct UnbuiltCluster {
     /// Unique in the repository.
-    pub(crate) name: String,
+    pub name: String,
     /// The cluster's folder. Usually the one that Flux syncs.
-    pub(crate) folder: String,
+    pub folder: String,
     /// Where the sync is defined.
-    pub(crate) location: Location,
+    pub location: Location,
     /// The folder of the repository that the synced artifact contains. Empty for the whole
     /// repository.
     pub(crate) artifact_folder: String,
@@ -168,7 +168,7 @@ impl UnbuiltCluster {
 
 /// Finds the clusters of a repository, or those in the `chosen` folders. A chosen folder can also
 /// be that of one cluster.
-pub(crate) fn find(tree: &Tree, chosen: &[String]) -> Vec<UnbuiltCluster> {
+pub fn find(tree: &Tree, chosen: &[String]) -> Vec<UnbuiltCluster> {
     let mut clusters = sync::find(tree);
     let recognized = layout::find(tree, &clusters);
     clusters.extend(recognized);

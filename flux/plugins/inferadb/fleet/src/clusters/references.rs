@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::manifests::{self, mentions_kustomization};
 use super::{Definition, SyncManifest, UnbuiltCluster, bootstrap, is_within};
-use crate::location::Location;
-use crate::object::Object;
-use crate::render::is_kustomization_file;
-use crate::tree::{Tree, join, join_secure, parent_of};
+use crate::kubernetes::object::Object;
+use crate::render::kustomization::is_kustomization_file;
+use crate::repository::location::Location;
+use crate::repository::tree::{Tree, join, join_secure, parent_of};
 
 pub(super) struct References {
     kustomizations: Vec<Kustomization>,

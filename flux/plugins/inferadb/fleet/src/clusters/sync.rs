@@ -2,15 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use super::bootstrap;
+use inferadb_go_compat::yaml::Node;
+
 use super::instance::FluxInstance;
 use super::layout::folder_in_clusters;
 use super::manifests::{self, File, mentions_kustomization};
-use super::{Definition, SyncManifest, UnbuiltCluster, is_within, overlaps};
-use crate::location::Location;
-use crate::object::{FLUX_SOURCE_GROUP, Object};
-use crate::tree::{Tree, join_secure, parent_of};
-use crate::yaml::Node;
+use super::{Definition, SyncManifest, UnbuiltCluster, bootstrap, is_within, overlaps};
+use crate::kubernetes::object::{FLUX_SOURCE_GROUP, Object};
+use crate::repository::location::Location;
+use crate::repository::tree::{Tree, join_secure, parent_of};
 
 /// A manifest that makes Flux sync a path, and where it is.
 #[derive(Debug)]

@@ -2,19 +2,20 @@
 
 use std::mem::ManuallyDrop;
 
+use inferadb_go_compat::yaml;
+use inferadb_terminal::Status;
+use inferadb_terminal::output::{print, print_error, print_note, print_warning};
 use serde_json::{Value, json};
 
 use super::fleet_builder::{FleetBuilder, print_skipped};
-use super::{Status, releases};
+use super::releases;
+use crate::builder::{Applier, Cluster};
 use crate::cli::{BuildArgs, BuildOutput, RenderReleases};
 use crate::error::Result;
-use crate::fleet::{Applier, Cluster};
-use crate::listing::with_tree;
-use crate::object::Object;
-use crate::output::{print, print_error, print_note, print_warning};
+use crate::kubernetes::object::Object;
+use crate::repository::listing::with_tree;
+use crate::repository::tree::Tree;
 use crate::schemas::SchemaFolder;
-use crate::tree::Tree;
-use crate::yaml;
 
 pub(super) fn run(args: &BuildArgs) -> Result<Status> {
     let builder = FleetBuilder::new(&args.render)?;

@@ -4,22 +4,23 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
-use super::Status;
+use inferadb_terminal::Status;
+use inferadb_terminal::output::{escape_line, print};
+use inferadb_terminal::process::confinement::Confinement;
+use inferadb_terminal::process::{find_on_path, path_from_env};
+
 use super::fleet_builder::{FleetBuilder, find_repository};
-use crate::cache::Cache;
+use crate::analysis::unreached::{self, Unreached};
+use crate::builder::{Cluster, namespaced_name};
 use crate::cli::{DoctorArgs, RenderArgs};
 use crate::clusters::{self, Definition, UnbuiltCluster};
-use crate::confinement::Confinement;
 use crate::error::Result;
-use crate::escape::escape_line;
-use crate::fleet::{Cluster, namespaced_name};
 use crate::helm::{self, Helm};
-use crate::installed::{Tool, find_on_path, path_from_env};
-use crate::output::print;
-use crate::render::{Kustomize, VERSION};
+use crate::render::kustomization::{Kustomize, VERSION};
+use crate::repository::tree::Tree;
+use crate::runtime::cache::Cache;
+use crate::runtime::tool::Tool;
 use crate::schemas::{Locations, Pin, SchemaFolder, Settings, pins_of};
-use crate::tree::Tree;
-use crate::unreached::{self, Unreached};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum State {

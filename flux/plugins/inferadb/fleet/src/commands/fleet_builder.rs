@@ -4,19 +4,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use crate::cache::Cache;
+use inferadb_terminal::output::{print_note, print_warning};
+
+use crate::analysis::locator::locate_failures;
+use crate::builder::{self, Cluster, Input};
 use crate::cli::{RenderArgs, RepositoryArgs};
 use crate::clusters::{self, UnbuiltCluster};
 use crate::error::{Error, Result};
-use crate::fleet::{self, Cluster, Input};
-use crate::git::{enclosing_repository, is_committed};
 use crate::helm::ReleaseRenderer;
-use crate::locator::locate_failures;
-use crate::output::{print_note, print_warning};
-use crate::render::{Kustomize, Renderer};
-use crate::sources::{SourceOverride, SourceOverrides};
-use crate::tree::Tree;
-use crate::variables::ExternalValues;
+use crate::render::kustomization::{Kustomize, Renderer};
+use crate::render::sources::{SourceOverride, SourceOverrides};
+use crate::render::variables::ExternalValues;
+use crate::repository::git::{enclosing_repository, is_committed};
+use crate::repository::tree::Tree;
+use crate::runtime::cache::Cache;
 
 /// Builds the clusters of a repository.
 pub(super) struct FleetBuilder<'a> {
@@ -144,7 +145,7 @@ impl<'a> FleetBuilder<'a> {
             renderer: &self.renderer,
         };
         let (mut clusters, results): (Vec<_>, Vec<_>) =
-            fleet::build(unbuilt, &input, process).into_iter().unzip();
+            builder::build(unbuilt, &input, process).into_iter().unzip();
         if let Some(releases) = releases {
             releases.render(&mut clusters, &input);
         }
@@ -224,7 +225,7 @@ impl<'a> FleetBuilder<'a> {
 }
 
 /// Returns the root of the repository.
-pub(super) fn find_repository(args: &RepositoryArgs) -> Result<PathBuf> {
+pub fn find_repository(args: &RepositoryArgs) -> Result<PathBuf> {
     let folder = args.repo.as_deref().unwrap_or(Path::new("."));
     let folder = folder.canonicalize().map_err(|source| Error::Read {
         path: folder.to_owned(),

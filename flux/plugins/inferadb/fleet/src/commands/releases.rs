@@ -1,11 +1,12 @@
 //! Sets up rendering of Helm releases.
 
+use inferadb_terminal::output::print_warning;
+use inferadb_terminal::process::path_from_env;
+
 use super::fleet_builder::FleetBuilder;
 use crate::cli::{KUBERNETES_VERSION, ReleaseArgs, RenderReleases};
 use crate::error::{Error, Result};
 use crate::helm::{Charts, Helm, ReleaseRenderer, Settings, VERSION, is_api_version, is_version};
-use crate::installed::path_from_env;
-use crate::output::print_warning;
 use crate::schemas::{SchemaFolder, chart_pin};
 
 /// Returns the charts that are available on this machine.

@@ -3,18 +3,21 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use inferadb_terminal::Status;
+use inferadb_terminal::output::{print, print_error, print_message, print_warning};
+
 use super::fleet_builder::{FleetBuilder, print_skipped};
-use super::{Status, releases};
+use super::releases;
+use crate::builder::{Applier, Cluster};
 use crate::cli::{ReleaseArgs, RenderReleases, SchemasArgs};
 use crate::error::{Error, Result};
-use crate::fleet::{Applier, Cluster};
 use crate::helm::unpack;
-use crate::output::{print, print_error, print_message, print_warning};
+use crate::http::Client;
+use crate::repository::tree::Tree;
 use crate::schemas::{
-    Client, Crds, Origin, Pin, SchemaFolder, Settings, chart_pin, download_chart,
-    has_templated_crds, json_schemas, pins_of,
+    Crds, Origin, Pin, SchemaFolder, Settings, chart_pin, download_chart, has_templated_crds,
+    json_schemas, pins_of,
 };
-use crate::tree::Tree;
 
 /// After so many servers without an answer, the others are not tried: the network is probably down.
 const MAX_UNREACHABLE: usize = 2;

@@ -5,11 +5,11 @@ use std::sync::Arc;
 use serde_json::Value;
 
 use super::charts::{self, ChartOptions, Charts};
+use crate::builder::{Applier, Cluster, Input};
 use crate::error::{Error, Result};
-use crate::fleet::{Applier, Cluster, Input};
-use crate::object::{FLUX_SOURCE_GROUP, Object};
-use crate::sources::{Artifacts, source_name};
-use crate::tree::Tree;
+use crate::kubernetes::object::{FLUX_SOURCE_GROUP, Object};
+use crate::render::sources::{Artifacts, source_name};
+use crate::repository::tree::Tree;
 
 /// The chart that a release uses.
 pub(crate) enum ChartReference {

@@ -6,15 +6,15 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use flate2::read::GzDecoder;
+use inferadb_go_compat::yaml;
 use serde_json::Value;
 
 use super::go_value::{GoValue, map_from_json, merge};
 use super::names::check_chart;
+use crate::builder::Cluster;
 use crate::error::{Error, Result};
-use crate::fleet::Cluster;
-use crate::object::Object;
-use crate::tree::{Tree, join, join_secure};
-use crate::yaml;
+use crate::kubernetes::object::Object;
+use crate::repository::tree::{Tree, join, join_secure};
 
 /// The maximum size of an unpacked chart.
 const MAX_BYTES: u64 = 100 << 20;

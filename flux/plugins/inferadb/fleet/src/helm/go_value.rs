@@ -5,10 +5,9 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use inferadb_go_compat::field_path::PathSegment;
+use inferadb_go_compat::yaml;
 use serde_json::Value;
-
-use crate::field_path::PathSegment;
-use crate::yaml;
 
 /// A shared map.
 pub(super) type Map = Rc<RefCell<BTreeMap<String, GoValue>>>;

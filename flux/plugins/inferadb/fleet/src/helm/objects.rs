@@ -3,14 +3,14 @@
 
 use std::collections::BTreeSet;
 
+use inferadb_go_compat::yaml;
 use serde_json::{Map, Value, json};
 
 use crate::error::{Error, Result};
-use crate::object::{Object, ObjectId};
-use crate::render::{Rendered, Renderer};
-use crate::scopes::Scopes;
-use crate::tree::Tree;
-use crate::yaml;
+use crate::kubernetes::object::{Object, ObjectId};
+use crate::kubernetes::scopes::Scopes;
+use crate::render::kustomization::{Rendered, Renderer};
+use crate::repository::tree::Tree;
 
 const INPUT_FILE: &str = "helm-output.yaml";
 const HOOK_ANNOTATION: &str = "helm.sh/hook";

@@ -3,6 +3,8 @@
 use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
+use inferadb_go_compat::yaml;
+use inferadb_terminal::progress::Progress;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
@@ -12,16 +14,14 @@ use super::names::{self, MAX_RELEASE_NAME, is_api_version};
 use super::objects::{self, ReleaseObjects};
 use super::template::{Helm, Request};
 use super::values::{ComposedValues, SecretValues, compose_values};
-use crate::cache::{Cache, hex};
+use crate::builder::{Applier, Built, Cluster, Input};
 use crate::error::{Error, Result};
-use crate::fleet::{Applier, Built, Cluster, Input};
-use crate::object::Object;
-use crate::parallel::parallel_map;
-use crate::progress::Progress;
-use crate::scopes::Scopes;
-use crate::sources::Artifacts;
-use crate::tree::Tree;
-use crate::yaml;
+use crate::kubernetes::object::Object;
+use crate::kubernetes::scopes::Scopes;
+use crate::render::sources::Artifacts;
+use crate::repository::tree::Tree;
+use crate::runtime::cache::Cache;
+use crate::runtime::parallel::parallel_map;
 
 /// Part of each cache key. Change it when the same input renders differently.
 const CACHE_FORMAT: &str = "helm 2";
@@ -319,7 +319,7 @@ pub(crate) fn release_name(release: &Object) -> String {
     if name.len() <= MAX_RELEASE_NAME {
         return name;
     }
-    let hash = hex(&Sha256::digest(name.as_bytes()));
+    let hash = hex::encode(Sha256::digest(name.as_bytes()));
     format!(
         "{}-{}",
         name.get(..MAX_RELEASE_NAME - 13).unwrap_or(&name),
@@ -359,7 +359,7 @@ fn cache_key(helm: &Helm, request: &Request<'_>) -> Result<String> {
         add(path.as_bytes());
         add(&request.chart.bytes(path)?);
     }
-    Ok(hex(&hash.finalize()))
+    Ok(hex::encode(hash.finalize()))
 }
 
 /// The APIs that a cluster's CustomResourceDefinitions add.

@@ -4,12 +4,12 @@
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
+use inferadb_terminal::process::confinement;
 use serde_json::Value;
 
 use super::charts::unpack;
-use crate::confinement;
 use crate::error::{Error, Result};
-use crate::tree::Tree;
+use crate::repository::tree::Tree;
 
 /// How many archives may be inside of each other.
 const MAX_DEPTH: usize = 8;

@@ -3,18 +3,18 @@
 use std::fmt::Write as _;
 use std::path::Path;
 
+use inferadb_go_compat::field_path::PathSegment;
+use inferadb_go_compat::yaml;
+use inferadb_terminal::process::confinement::Confinement;
+use inferadb_terminal::process::{self, ProcessError, Scratch};
 use serde_json::Value;
 
 use super::names::is_version;
 use super::{self_contained, strvals};
-use crate::cache::Cache;
-use crate::confinement::Confinement;
 use crate::error::{Error, Result};
-use crate::field_path::PathSegment;
-use crate::installed::{self, Tool};
-use crate::program::Scratch;
-use crate::tree::Tree;
-use crate::yaml;
+use crate::repository::tree::Tree;
+use crate::runtime::cache::Cache;
+use crate::runtime::tool::Tool;
 
 /// The version of the library in Flux 2.9.
 pub(crate) const VERSION: &str = "v4.2.4";
@@ -43,7 +43,7 @@ impl Helm {
     /// Finds helm: the `chosen` path, `HELM`, or `PATH`. Returns `None` if it is not installed.
     pub(crate) fn find(chosen: Option<&Path>, cache: &Cache) -> Result<Option<Self>> {
         let advice = "Set the path of helm with `--helm` or HELM.";
-        let Some(path) = installed::find("helm", chosen, "HELM", advice)? else {
+        let Some(path) = process::find("helm", chosen, "HELM", advice)? else {
             return Ok(None);
         };
         let (tool, version) = Tool::probe(
@@ -126,7 +126,9 @@ impl Helm {
         match output {
             Ok(output) => String::from_utf8(output)
                 .map_err(|_| Error::Helm("the output is not UTF-8".to_owned())),
-            Err(Error::Command { message, .. }) => Err(Error::Helm(clean_up(&message, root))),
+            Err(Error::Process(ProcessError::Failed { message, .. })) => {
+                Err(Error::Helm(clean_up(&message, root)))
+            }
             Err(error) => Err(error),
         }
     }

@@ -1,17 +1,16 @@
 //! Composes the values of a release like helm-controller: first `valuesFrom` in order, then
 //! `values`, which takes precedence. A `targetPath` sets a single value in what was merged before.
 
+use inferadb_go_compat::field_path::PathSegment;
+use inferadb_go_compat::yaml;
 use serde_json::Value;
 
 use super::go_value::{GoValue, Map, map_from_json, merge};
 use super::strvals;
-use crate::decoys;
 use crate::error::{Error, Result};
-use crate::field_path::PathSegment;
-use crate::placeholder::PLACEHOLDER;
-use crate::sops;
-use crate::variables::ConfigStore;
-use crate::yaml;
+use crate::render::variables::ConfigStore;
+use crate::secrets::placeholder::PLACEHOLDER;
+use crate::secrets::{decoys, sops};
 
 #[derive(Debug)]
 pub(crate) struct ComposedValues {

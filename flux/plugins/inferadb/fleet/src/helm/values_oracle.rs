@@ -9,14 +9,14 @@
 
 use std::collections::BTreeMap;
 
+use inferadb_go_compat::field_path::PathSegment;
+use inferadb_go_compat::yaml;
 use serde_json::{Value, json};
 use test_support::random::{Random, seed};
 
 use super::values::{ComposedValues, SecretValues, compose_values};
-use crate::field_path::PathSegment;
-use crate::object::Object;
-use crate::variables::ConfigStore;
-use crate::yaml;
+use crate::kubernetes::object::Object;
+use crate::render::variables::ConfigStore;
 
 const CASES: usize = 1500;
 const KEYS: [&str; 6] = ["a", "b", "c", "list", "x.y", "n"];

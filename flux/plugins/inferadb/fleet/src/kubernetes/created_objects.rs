@@ -2,10 +2,10 @@
 
 use std::collections::{HashMap, HashSet};
 
+use inferadb_go_compat::re2;
 use serde_json::{Value, json};
 
-use crate::object::Object;
-use crate::re2;
+use crate::kubernetes::object::Object;
 
 const NAME_LABEL: &str = "kubernetes.io/metadata.name";
 const REFLECTOR: &str = "reflector.v1.k8s.emberstack.com/reflection-";

@@ -17,7 +17,7 @@ pub(crate) const KUSTOMIZE_GROUP: &str = "kustomize.config.k8s.io";
 
 /// Identifies an object in a cluster, whatever its API version.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) struct ObjectId {
+pub struct ObjectId {
     pub(crate) group: String,
     pub(crate) kind: String,
     pub(crate) namespace: String,
@@ -40,18 +40,20 @@ impl fmt::Display for ObjectId {
 
 /// A Kubernetes object as JSON. Its accessors return an empty string for a missing field.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Object(pub(crate) Value);
+pub struct Object(pub Value);
 
 impl Object {
     fn metadata(&self, key: &str) -> &str {
         self.0["metadata"][key].as_str().unwrap_or_default()
     }
 
-    pub(crate) fn name(&self) -> &str {
+    /// Returns its name.
+    pub fn name(&self) -> &str {
         self.metadata("name")
     }
 
-    pub(crate) fn namespace(&self) -> &str {
+    /// Returns its namespace, which may be empty.
+    pub fn namespace(&self) -> &str {
         self.metadata("namespace")
     }
 
@@ -70,7 +72,7 @@ impl Object {
     }
 
     /// Returns whether the object has this group and kind, in any version.
-    pub(crate) fn is(&self, group: &str, kind: &str) -> bool {
+    pub fn is(&self, group: &str, kind: &str) -> bool {
         self.kind() == kind && self.group() == group
     }
 

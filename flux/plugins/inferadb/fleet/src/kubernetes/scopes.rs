@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use crate::object::Object;
+use crate::kubernetes::object::Object;
 
 /// The cluster-scoped kinds of Kubernetes and of common extensions. All other kinds of these groups
 /// are namespaced.

@@ -9,13 +9,15 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use inferadb_go_compat::yaml;
 use serde_json::Value;
 
-use crate::created_objects::CreatedObjects;
 use crate::error::{Error, Result};
-use crate::object::Object;
-use crate::tree::Tree;
-use crate::{secret_values, settings_file, yaml};
+use crate::kubernetes::created_objects::CreatedObjects;
+use crate::kubernetes::object::Object;
+use crate::repository::settings_file;
+use crate::repository::tree::Tree;
+use crate::secrets::secret_values;
 
 /// A value from a ConfigMap, a Secret, or a spec.
 #[derive(Clone, Debug, PartialEq, Eq)]

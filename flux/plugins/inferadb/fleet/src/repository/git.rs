@@ -4,9 +4,9 @@ use std::io::{Seek as _, Write as _};
 use std::path::Path;
 use std::process::{Command, Stdio};
 
+use inferadb_terminal::process::{self, ProcessError, find_on_path, search_path};
+
 use crate::error::{Error, Result};
-use crate::installed::{find_on_path, search_path};
-use crate::program;
 
 /// The beginnings of the variables that git gets. They say where its configuration and the
 /// repository are.
@@ -27,11 +27,13 @@ const VARIABLES: [&str; 11] = [
 /// Runs a command of git that only reads, and returns its standard output. A repository can bring
 /// its own configuration, as an archive or as a bare repository in one of its folders, so
 /// everything by which that starts a program is off.
-pub(crate) fn git(repository: &Path, arguments: &[&str], input: Stdio) -> Result<Vec<u8>> {
-    let failed = |source| Error::Program {
-        program: "git".to_owned(),
-        source,
-        advice: "Install it, or add its folder to PATH.",
+pub fn git(repository: &Path, arguments: &[&str], input: Stdio) -> Result<Vec<u8>> {
+    let failed = |source| {
+        Error::Process(ProcessError::Start {
+            program: "git".to_owned(),
+            source,
+            advice: "Install it, or add its folder to PATH.",
+        })
     };
     let mut git = Command::new(
         find_on_path("git").ok_or_else(|| failed(std::io::ErrorKind::NotFound.into()))?,
@@ -70,12 +72,12 @@ pub(crate) fn git(repository: &Path, arguments: &[&str], input: Stdio) -> Result
             })?,
         )
         .args(arguments);
-    program::large_output(&mut git, input).map_err(|error| match error {
-        Error::Command { message, .. } => Error::Command {
+    process::large_output(&mut git, input).map_err(|error| match error {
+        ProcessError::Failed { message, .. } => Error::Process(ProcessError::Failed {
             command: format!("git {}", arguments.join(" ")),
             message,
-        },
-        other => other,
+        }),
+        other => other.into(),
     })
 }
 
@@ -114,9 +116,15 @@ pub(crate) fn list_files(root: &Path) -> Result<Option<String>> {
         Ok(listed) => Ok(Some(
             records(&listed).flat_map(|path| [path, "\0"]).collect(),
         )),
-        Err(Error::Command { message, .. }) if message.contains("not a git repository") => Ok(None),
+        Err(Error::Process(ProcessError::Failed { message, .. }))
+            if message.contains("not a git repository") =>
+        {
+            Ok(None)
+        }
         // Git is not installed. That matters in a repository, where ignored files must be left out.
-        Err(Error::Program { .. }) if enclosing_repository(root).is_none() => Ok(None),
+        Err(Error::Process(ProcessError::Start { .. })) if enclosing_repository(root).is_none() => {
+            Ok(None)
+        }
         Err(error) => Err(error),
     }
 }
@@ -245,10 +253,10 @@ fn blobs<'h>(repository: &Path, hashes: impl Iterator<Item = &'h str>) -> Result
             let message = format!(
                 "{header}. If this is a partial clone, run `git fetch --refetch --no-filter`."
             );
-            return Err(Error::Command {
+            return Err(Error::Process(ProcessError::Failed {
                 command: "git cat-file --batch".to_owned(),
                 message,
-            });
+            }));
         };
         contents.push(content.to_vec());
         rest = rest.get(end + 2 + content.len()..).unwrap_or_default();

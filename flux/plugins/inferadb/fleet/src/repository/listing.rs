@@ -5,16 +5,16 @@ use std::path::Path;
 
 use sha2::{Digest as _, Sha256};
 
-use crate::cache::{Cache, hex};
 use crate::error::Result;
-use crate::git;
-use crate::tree::Tree;
+use crate::repository::git;
+use crate::repository::tree::Tree;
+use crate::runtime::cache::Cache;
 
 /// Calls `work` with the files of a repository. It may be called twice, so it must not have side
 /// effects. `root` must not contain symbolic links.
 pub(crate) fn with_tree<T>(root: &Path, cache: &Cache, work: impl Fn(&Tree) -> T) -> Result<T> {
     let key = format!("listing\0{}", root.display());
-    let key = hex(&Sha256::digest(key.as_bytes()));
+    let key = hex::encode(Sha256::digest(key.as_bytes()));
     let store = |files: Option<&String>| match files {
         Some(files) => cache.put(&key, files),
         None => cache.remove(&key),

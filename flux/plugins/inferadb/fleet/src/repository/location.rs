@@ -2,7 +2,9 @@
 
 /// A file and a line in it, counted from 1.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Location {
-    pub(crate) file: String,
-    pub(crate) line: usize,
+pub struct Location {
+    /// The path in the repository.
+    pub file: String,
+    /// The line.
+    pub line: usize,
 }

@@ -1,8 +1,9 @@
 //! Reads `.flux-inferadb.yaml`, the settings of a repository.
 
+use inferadb_go_compat::yaml::{self, Kind, Node};
+
 use crate::error::{Error, Result};
-use crate::tree::{Tree, join};
-use crate::yaml::{self, Kind, Node};
+use crate::repository::tree::{Tree, join};
 
 const FILE: &str = ".flux-inferadb.yaml";
 

@@ -6,12 +6,12 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 use crate::error::{Error, Result};
-use crate::git;
-use crate::source_ignore::SourceIgnore;
+use crate::repository::git;
+use crate::repository::source_ignore::SourceIgnore;
 
 /// Files by path. Paths are relative and use `/`.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Tree {
+pub struct Tree {
     files: Arc<BTreeMap<String, Content>>,
     folders: Arc<BTreeSet<String>>,
     /// Excludes files from an artifact. Evaluated for each requested path, since most files of a
@@ -41,7 +41,7 @@ impl Content {
 impl Tree {
     /// Returns the files below a folder that git tracks or would track, or all files outside of a
     /// repository.
-    pub(crate) fn from_folder(root: &Path) -> Result<Self> {
+    pub fn from_folder(root: &Path) -> Result<Self> {
         Tree::from_listing(root, git::list_files(root)?.as_deref())
     }
 
@@ -252,11 +252,13 @@ impl Tree {
             || (self.folders.contains(path) && self.ignore.as_ref().is_some_and(excludes_folder))
     }
 
-    pub(crate) fn has_file(&self, path: &str) -> bool {
+    /// Whether a file exists.
+    pub fn has_file(&self, path: &str) -> bool {
         self.files.get(path).is_some_and(Content::is_file) && !self.excludes(path)
     }
 
-    pub(crate) fn has_folder(&self, path: &str) -> bool {
+    /// Whether a folder contains any file.
+    pub fn has_folder(&self, path: &str) -> bool {
         let prefix = format!("{path}/");
         let below = self
             .files
@@ -274,7 +276,7 @@ impl Tree {
     }
 
     /// Returns the paths of all files below a folder, in the order of a directory walk.
-    pub(crate) fn files_below(&self, folder: &str) -> Vec<&str> {
+    pub fn files_below(&self, folder: &str) -> Vec<&str> {
         let prefix = if folder.is_empty() {
             String::new()
         } else {
@@ -302,7 +304,8 @@ impl Tree {
         paths
     }
 
-    pub(crate) fn bytes(&self, path: &str) -> Result<Vec<u8>> {
+    /// Returns the content of a file.
+    pub fn bytes(&self, path: &str) -> Result<Vec<u8>> {
         match self
             .files
             .get(path)
@@ -320,7 +323,8 @@ impl Tree {
         }
     }
 
-    pub(crate) fn text(&self, path: &str) -> Result<String> {
+    /// Returns the content of a file, which must be UTF-8.
+    pub fn text(&self, path: &str) -> Result<String> {
         String::from_utf8(self.bytes(path)?).map_err(|_| Error::Encoding(path.to_owned()))
     }
 }
@@ -383,7 +387,7 @@ pub(crate) fn join_secure(path: &str) -> String {
 
 /// Returns where a file or folder of a checkout is, or would be. Fails if the way there has a link,
 /// which can lead anywhere.
-pub(crate) fn path_on_disk(root: &Path, path: &str) -> Result<PathBuf> {
+pub fn path_on_disk(root: &Path, path: &str) -> Result<PathBuf> {
     let mut on_disk = root.to_owned();
     for part in path.split('/') {
         on_disk.push(part);

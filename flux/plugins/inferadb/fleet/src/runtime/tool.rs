@@ -1,70 +1,14 @@
-//! Finds and runs installed programs. They come from an option, a variable or `PATH`, and never
-//! from the repository.
+//! Runs kustomize and helm without the user's environment, and confined if possible.
 
-use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use inferadb_terminal::process::confinement::{self, Confinement};
+use inferadb_terminal::process::{self, ProcessError, Scratch};
 use sha2::{Digest as _, Sha256};
 
-use crate::cache::{Cache, hex};
-use crate::confinement::{self, Confinement};
 use crate::error::{Error, Result};
-use crate::program::{self, Scratch};
-
-/// Returns the path in an environment variable, unless that is empty.
-pub fn path_from_env(variable: &str) -> Option<PathBuf> {
-    std::env::var_os(variable)
-        .filter(|value| !value.is_empty())
-        .map(PathBuf::from)
-}
-
-/// Returns the folders of `PATH`, without relative ones: the current folder is usually the
-/// repository.
-pub(crate) fn search_path() -> Vec<PathBuf> {
-    std::env::split_paths(&std::env::var_os("PATH").unwrap_or_default())
-        .filter(|folder| folder.is_absolute())
-        .collect()
-}
-
-/// Returns the first program with this name on `PATH`.
-pub fn find_on_path(name: impl AsRef<Path>) -> Option<PathBuf> {
-    let mut name = OsString::from(name.as_ref());
-    if Path::new(&name).extension().is_none() {
-        name.push(std::env::consts::EXE_SUFFIX);
-    }
-    search_path()
-        .into_iter()
-        .map(|folder| folder.join(&name))
-        .find(|path| path.is_file())
-}
-
-/// Returns the program that the user has `chosen` or set in `variable`, or else `name`. As in a
-/// shell, a name without a folder is looked up on `PATH`. Returns `None` if the user has named no
-/// program and `name` is not installed.
-pub(crate) fn find(
-    name: &str,
-    chosen: Option<&Path>,
-    variable: &str,
-    advice: &'static str,
-) -> Result<Option<PathBuf>> {
-    let Some(chosen) = chosen
-        .map(Path::to_owned)
-        .or_else(|| path_from_env(variable))
-    else {
-        return Ok(find_on_path(name));
-    };
-    let path = if chosen.components().count() > 1 {
-        std::path::absolute(&chosen)
-    } else {
-        find_on_path(&chosen).ok_or_else(|| std::io::Error::other("it is not on PATH"))
-    };
-    path.map(Some).map_err(|source| Error::Program {
-        program: chosen.display().to_string(),
-        source,
-        advice,
-    })
-}
+use crate::runtime::cache::Cache;
 
 /// A program that processes files of the repository, such as kustomize.
 #[derive(Clone, Debug)]
@@ -83,7 +27,7 @@ impl Tool {
         advice: &'static str,
         cache: &Cache,
     ) -> Result<(Self, String)> {
-        let failed = |source| Error::Program {
+        let failed = |source| ProcessError::Start {
             program: path.display().to_string(),
             source,
             advice,
@@ -101,8 +45,9 @@ impl Tool {
             modified.as_nanos(),
             confinement::is_supported()
         );
-        let key =
-            |confinement: Confinement| hex(&Sha256::digest(format!("{program}\0{confinement:?}")));
+        let key = |confinement: Confinement| {
+            hex::encode(Sha256::digest(format!("{program}\0{confinement:?}")))
+        };
         let tool = |confinement| Tool {
             path: path.to_owned(),
             confinement,
@@ -141,6 +86,6 @@ impl Tool {
                 .map(|name| (name, "http://127.0.0.1:1")),
         );
         let readable = (self.confinement == Confinement::Landlock).then(|| scratch.path());
-        program::output(configure(&mut command), readable)
+        Ok(process::output(configure(&mut command), readable)?)
     }
 }

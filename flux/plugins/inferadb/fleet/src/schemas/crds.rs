@@ -1,11 +1,11 @@
 //! Collects the CustomResourceDefinitions of manifests and charts.
 
+use inferadb_go_compat::yaml;
 use serde_json::Value;
 
 use super::folder::{Files, relative_path};
 use crate::error::{Error, Result};
-use crate::tree::Tree;
-use crate::yaml;
+use crate::repository::tree::Tree;
 
 const KIND: &str = "CustomResourceDefinition";
 

@@ -7,40 +7,12 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
+use inferadb_go_compat::crd::Version;
+use inferadb_go_compat::yaml;
 use serde_json::Value;
 
-use super::defaults;
-use super::schema::Schema;
-use super::validator::SchemaValidator;
 use crate::error::{Error, Result};
-use crate::object::Object;
-use crate::yaml;
-
-/// A served version of a CustomResourceDefinition.
-pub(crate) struct Version {
-    pub(crate) schema: Schema,
-    pub(crate) validator: SchemaValidator,
-}
-
-impl Version {
-    /// Parses an item of `spec.versions`.
-    fn parse(raw: &Value) -> std::result::Result<Self, String> {
-        let schema = &raw["schema"]["openAPIV3Schema"];
-        if !schema.is_object() {
-            return Err("`openAPIV3Schema` is missing".to_owned());
-        }
-        let validator = SchemaValidator::new(schema, raw["subresources"]["status"].is_object())?;
-        Ok(Version {
-            schema: Schema::parse(schema),
-            validator,
-        })
-    }
-
-    /// Returns an object with defaults, as an API server validates it.
-    pub(crate) fn with_defaults(&self, object: &Value) -> Value {
-        defaults::apply(object.clone(), &self.schema)
-    }
-}
+use crate::kubernetes::object::Object;
 
 /// The definition of an object's kind.
 pub(crate) enum Definition {

@@ -13,12 +13,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use inferadb_terminal::process::path_from_env;
 use sha2::{Digest as _, Sha256};
 
 use super::pins::{Origin, Pin};
-use crate::cache::{Cache, hex};
 use crate::error::{Error, Result};
-use crate::installed::path_from_env;
+use crate::runtime::cache::Cache;
 
 /// Contents by their [`relative_path`].
 pub(crate) type Files = BTreeMap<String, Vec<u8>>;
@@ -45,7 +45,9 @@ impl SchemaFolder {
     pub(crate) fn new(path: PathBuf, repository: &Path) -> Self {
         SchemaFolder {
             path,
-            repository: hex(&Sha256::digest(repository.as_os_str().as_encoded_bytes())[..16]),
+            repository: hex::encode(
+                &Sha256::digest(repository.as_os_str().as_encoded_bytes())[..16],
+            ),
         }
     }
 

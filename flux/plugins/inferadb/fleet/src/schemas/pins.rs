@@ -6,11 +6,10 @@ use std::collections::BTreeSet;
 use sha2::{Digest as _, Sha256};
 
 use super::settings::{Settings, VERSION};
-use crate::cache::hex;
+use crate::builder::{Applier, Cluster};
 use crate::clusters::FluxInstance;
-use crate::fleet::{Applier, Cluster};
 use crate::helm::{ChartReference, chart_reference, chart_repository, check_chart, is_version};
-use crate::object::{FLUX_KUSTOMIZE_GROUP, FLUX_SOURCE_GROUP, Object};
+use crate::kubernetes::object::{FLUX_KUSTOMIZE_GROUP, FLUX_SOURCE_GROUP, Object};
 
 /// Schemas of one version of one project. They never change, so they are downloaded once.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -49,7 +48,7 @@ impl Pin {
                 format!("{url}@{}", digest.as_deref().unwrap_or_default())
             }
         };
-        let hash = hex(&Sha256::digest(format!("{origin} {}", self.title()))[..8]);
+        let hash = hex::encode(&Sha256::digest(format!("{origin} {}", self.title()))[..8]);
         let is_safe = |c: &char| c.is_ascii_alphanumeric() || *c == '.';
         let title: String = self
             .title()

@@ -1,14 +1,13 @@
 //! Downloads charts from Helm repositories and OCI registries, and verifies their digests.
 
 use fluent_uri::{Uri, UriRef};
+use inferadb_go_compat::yaml::{self, Node};
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
 use super::http::{Client, failed};
 use super::pins::{Origin, Pin};
-use crate::cache::hex;
 use crate::error::Result;
-use crate::yaml::{self, Node};
 
 const MANIFEST_TYPES: &str = "application/vnd.oci.image.manifest.v1+json, \
                               application/vnd.docker.distribution.manifest.v2+json";
@@ -116,7 +115,7 @@ pub(crate) fn api_url(repository: &str) -> Option<String> {
 }
 
 fn verified(url: &str, content: Vec<u8>, digest: &str) -> Result<Vec<u8>> {
-    let actual = hex(&Sha256::digest(&content));
+    let actual = hex::encode(Sha256::digest(&content));
     if actual != digest.trim_start_matches("sha256:") {
         return Err(failed(
             url,

@@ -3,12 +3,13 @@
 
 use std::collections::BTreeMap;
 
+use inferadb_go_compat::yaml::{Kind, Node};
+
 use crate::cli::KUBERNETES_VERSION;
 use crate::error::{Error, Result};
 use crate::helm::is_version;
-use crate::settings_file::{self, invalid};
-use crate::tree::Tree;
-use crate::yaml::{Kind, Node};
+use crate::repository::settings_file::{self, invalid};
+use crate::repository::tree::Tree;
 
 /// Stands for all other clusters in `kubernetes`.
 const DEFAULT: &str = "default";

@@ -4,11 +4,11 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use inferadb_go_compat::yaml;
 use serde_json::Value;
 
-use crate::object::Object;
-use crate::placeholder::PLACEHOLDER;
-use crate::yaml;
+use crate::kubernetes::object::Object;
+use crate::secrets::placeholder::PLACEHOLDER;
 
 /// Replaces the values if the object is a Secret.
 pub(crate) fn hide(object: &mut Object) {

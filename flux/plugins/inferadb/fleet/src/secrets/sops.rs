@@ -4,11 +4,9 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use inferadb_go_compat::yaml;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
-
-use crate::cache::hex;
-use crate::yaml;
 
 /// The start of what replaces an encrypted string.
 pub(crate) const PLACEHOLDER: &str = "sops-placeholder";
@@ -21,7 +19,10 @@ pub(crate) const CIPHERTEXT: &str = "ENC[AES256_GCM,";
 const ANNOTATION: &str = "inferadb.com/encrypted-values";
 
 fn placeholder(ciphertext: &str) -> String {
-    format!("{PLACEHOLDER}-{}", hex(&Sha256::digest(ciphertext)[..6]))
+    format!(
+        "{PLACEHOLDER}-{}",
+        hex::encode(&Sha256::digest(ciphertext)[..6])
+    )
 }
 
 /// The format that SOPS encrypted a file in.
@@ -63,6 +64,11 @@ impl Format {
             Format::Yaml => "mac: ENC[",
         }
     }
+}
+
+/// Whether SOPS has encrypted a file.
+pub fn is_encrypted_file(path: &str, content: &[u8]) -> bool {
+    mask_file(content, Format::from_path(path)).is_some()
 }
 
 /// Returns a file with placeholders, or `None` if it is not encrypted.

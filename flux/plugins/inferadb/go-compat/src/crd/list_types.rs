@@ -10,10 +10,7 @@ use crate::field_path::PathSegment;
 
 /// Returns the paths of items whose keys equal those of an earlier item, with the names of the
 /// keys.
-pub(crate) fn find_duplicate_items(
-    schema: &Schema,
-    object: &Value,
-) -> Vec<(Vec<PathSegment>, String)> {
+pub fn find_duplicate_items(schema: &Schema, object: &Value) -> Vec<(Vec<PathSegment>, String)> {
     let mut duplicates = Vec::new();
     visit(schema, object, &mut Vec::new(), &mut duplicates);
     duplicates

@@ -16,11 +16,11 @@ use crate::field_path::PathSegment;
 
 /// The result of evaluating an object's rules.
 #[derive(Debug, Default)]
-pub(crate) struct Evaluation {
+pub struct Evaluation {
     /// The path and message of each violation.
-    pub(crate) violations: Vec<(Vec<PathSegment>, String)>,
+    pub violations: Vec<(Vec<PathSegment>, String)>,
     /// Rules that could not be evaluated.
-    pub(crate) unsupported: BTreeSet<String>,
+    pub unsupported: BTreeSet<String>,
 }
 
 impl Evaluation {
@@ -40,13 +40,13 @@ impl Evaluation {
 const MAX_THREADS: usize = 4;
 
 /// Evaluates the rules for each object. Objects must include their defaults.
-pub(crate) fn evaluate_rules(objects: &[(&Schema, &Json)]) -> Vec<Evaluation> {
+pub fn evaluate_rules(objects: &[(&Schema, &Json)]) -> Vec<Evaluation> {
     evaluate_all(objects, None)
 }
 
 /// Evaluates only the transition rules, which compare an object with its old version. Both must
 /// include their defaults. The messages contain no values.
-pub(crate) fn evaluate_update(schema: &Schema, old: &Json, new: &Json) -> Evaluation {
+pub fn evaluate_update(schema: &Schema, old: &Json, new: &Json) -> Evaluation {
     let mut has_transitions = false;
     schema.visit_rules(&mut |rule| has_transitions |= rule.expression.contains("oldSelf"));
     if has_transitions {

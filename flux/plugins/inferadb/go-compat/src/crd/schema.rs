@@ -6,7 +6,7 @@ use serde_json::Value;
 
 /// A node of a schema.
 #[derive(Debug, Default)]
-pub(crate) struct Schema {
+pub struct Schema {
     pub(super) kind: Kind,
     pub(super) format: String,
     pub(super) nullable: bool,
@@ -136,7 +136,8 @@ impl Schema {
         self.children().for_each(|child| child.visit_rules(visit));
     }
 
-    pub(crate) fn has_rules(&self) -> bool {
+    /// Whether this node, or one below it, has CEL rules.
+    pub fn has_rules(&self) -> bool {
         self.has_rules
     }
 

@@ -30,8 +30,8 @@ const PATTERN: &str = "x-inferadb-pattern";
 const FORMAT: &str = "x-inferadb-format";
 
 /// Validates objects against the schema of a CustomResourceDefinition.
-pub(crate) struct SchemaValidator {
-    pub(crate) validator: Validator,
+pub struct SchemaValidator {
+    pub validator: Validator,
     unsupported: Unsupported,
 }
 
@@ -64,7 +64,7 @@ impl SchemaValidator {
     }
 
     /// Returns the patterns and formats that could not be checked since the last call.
-    pub(crate) fn take_unsupported(&self) -> BTreeSet<String> {
+    pub fn take_unsupported(&self) -> BTreeSet<String> {
         std::mem::take(
             &mut *self
                 .unsupported

@@ -1,6 +1,7 @@
 /// Why variables in a text cannot be substituted.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum EnvsubstError {
+#[expect(missing_docs, reason = "each variant has its message")]
+pub enum EnvsubstError {
     /// `${` does not start a valid substitution. The text is often a shell script.
     #[error(
         "line {line}: invalid substitution `{near}` ({reason}). To keep the text as it is, write \

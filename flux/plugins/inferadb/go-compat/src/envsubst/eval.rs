@@ -6,7 +6,7 @@ use super::syntax::{Part, Substitution, parse};
 
 /// Substitutes the variables in a text. `value` returns the value of a variable. Unset variables
 /// become their default, or else `unset`. It is an error if there is neither.
-pub(crate) fn expand<'v>(
+pub fn expand<'v>(
     text: &str,
     value: &impl Fn(&str) -> Option<&'v str>,
     unset: Option<&str>,

@@ -6,12 +6,12 @@ mod eval;
 mod glob;
 mod syntax;
 
-pub(crate) use error::EnvsubstError;
-pub(crate) use eval::expand;
+pub use error::EnvsubstError;
+pub use eval::expand;
 use syntax::{Part, parse};
 
 /// Returns the names of the variables in a text, or none if its syntax is invalid.
-pub(crate) fn variable_names(text: &str) -> Vec<String> {
+pub fn variable_names(text: &str) -> Vec<String> {
     fn collect(parts: &[Part], names: &mut Vec<String>) {
         for part in parts {
             if let Part::Substitution(substitution) = part {

@@ -13,12 +13,12 @@ mod oracle;
 mod parse;
 mod value;
 
-pub(crate) use functions::adler32;
-pub(crate) use value::Value;
+pub use functions::adler32;
+pub use value::Value;
 
 /// Why a template has no result.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum TemplateError {
+pub enum TemplateError {
     /// Go rejects the template too.
     #[error("{0}")]
     Invalid(String),
@@ -39,15 +39,16 @@ fn unsupported<T>(message: impl Into<String>) -> Result<T> {
 }
 
 /// A parsed template with the delimiters `<<` and `>>`.
-pub(crate) struct Template(Vec<parse::Node>);
+pub struct Template(Vec<parse::Node>);
 
 impl Template {
-    pub(crate) fn parse(text: &str) -> Result<Self> {
+    /// Parses a template.
+    pub fn parse(text: &str) -> Result<Self> {
         parse::parse(text).map(Template)
     }
 
     /// Executes the template. The function `inputs` returns the inputs. A missing key is an error.
-    pub(crate) fn render(&self, inputs: &Value) -> Result<String> {
+    pub fn render(&self, inputs: &Value) -> Result<String> {
         evaluate::execute(&self.0, inputs)
     }
 }

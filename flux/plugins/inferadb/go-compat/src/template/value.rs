@@ -14,7 +14,8 @@ pub(super) const MAX_TEXT: usize = 16 << 20;
 
 /// A value, like Go's `any`. Lists and maps are shared, as Go shares them.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum Value {
+#[expect(missing_docs, reason = "the types of Go")]
+pub enum Value {
     Nil,
     Bool(bool),
     /// The type `int`, which constants have.
@@ -39,13 +40,14 @@ impl Value {
         Value::List(Rc::new(items.into_iter().collect()))
     }
 
-    pub(crate) fn map(entries: impl IntoIterator<Item = (String, Value)>) -> Self {
+    /// Creates a map.
+    pub fn map(entries: impl IntoIterator<Item = (String, Value)>) -> Self {
         Value::Map(Rc::new(entries.into_iter().collect()))
     }
 
     /// Converts a value like the JSON decoder of Kubernetes, which distinguishes integers from
     /// floats.
-    pub(crate) fn from_json(value: &serde_json::Value) -> Self {
+    pub fn from_json(value: &serde_json::Value) -> Self {
         match value {
             serde_json::Value::Null => Value::Nil,
             serde_json::Value::Bool(value) => Value::Bool(*value),

@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 use super::scalar;
 
 /// Returns a document as YAML. It ends with a line feed.
-pub(crate) fn emit(value: &Value) -> String {
+pub fn emit(value: &Value) -> String {
     let mut out = String::new();
     match value {
         Value::Object(map) if !map.is_empty() => object(&mut out, map, 0, false),

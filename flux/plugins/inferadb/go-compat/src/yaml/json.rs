@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use serde_json::Value;
 
 /// Returns JSON that is also valid YAML, which requires escapes for more characters.
-pub(crate) fn emit_json(value: &Value) -> String {
+pub fn emit_json(value: &Value) -> String {
     let mut out = String::new();
     for c in value.to_string().chars() {
         match c {

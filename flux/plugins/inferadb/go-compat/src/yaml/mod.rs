@@ -7,8 +7,8 @@ mod node;
 mod parse;
 mod scalar;
 
-pub(crate) use emit::emit;
-pub(crate) use json::emit_json;
-pub(crate) use node::{Kind, Node};
-pub(crate) use parse::{YamlError, duplicate_key, parse, parse_one};
-pub(crate) use scalar::number_from_float;
+pub use emit::emit;
+pub use json::emit_json;
+pub use node::{Entry, Kind, Node};
+pub use parse::{YamlError, duplicate_key, parse, parse_one};
+pub use scalar::number_from_float;

@@ -2,16 +2,19 @@
 
 use serde_json::{Map, Number, Value};
 
+/// A value with its position.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Node {
+pub struct Node {
     /// The line on which the node starts, counted from 1.
-    pub(crate) line: usize,
-    pub(crate) kind: Kind,
+    pub line: usize,
+    /// The value.
+    pub kind: Kind,
 }
 
 /// The value of a node.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum Kind {
+#[expect(missing_docs, reason = "the types of JSON")]
+pub enum Kind {
     Null,
     Bool(bool),
     Number(Number),
@@ -22,16 +25,18 @@ pub(crate) enum Kind {
 
 /// An entry of a mapping.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Entry {
-    pub(crate) key: String,
+pub struct Entry {
+    /// The key, as a string.
+    pub key: String,
     /// The line of the key, counted from 1.
-    pub(crate) line: usize,
-    pub(crate) value: Node,
+    pub line: usize,
+    /// The value.
+    pub value: Node,
 }
 
 impl Node {
     /// Returns the entry with a key, if this is a mapping.
-    pub(crate) fn entry(&self, key: &str) -> Option<&Entry> {
+    pub fn entry(&self, key: &str) -> Option<&Entry> {
         match &self.kind {
             Kind::Map(entries) => entries.iter().find(|entry| entry.key == key),
             _ => None,
@@ -39,12 +44,13 @@ impl Node {
     }
 
     /// Returns the node at a path of keys.
-    pub(crate) fn at(&self, path: &[&str]) -> Option<&Node> {
+    pub fn at(&self, path: &[&str]) -> Option<&Node> {
         path.iter()
             .try_fold(self, |node, key| node.entry(key).map(|entry| &entry.value))
     }
 
-    pub(crate) fn text(&self) -> Option<&str> {
+    /// Returns the string, if this is one.
+    pub fn text(&self) -> Option<&str> {
         match &self.kind {
             Kind::Text(text) => Some(text),
             _ => None,
@@ -52,14 +58,15 @@ impl Node {
     }
 
     /// Returns the items of a list, or none if this is not a list.
-    pub(crate) fn items(&self) -> &[Node] {
+    pub fn items(&self) -> &[Node] {
         match &self.kind {
             Kind::List(items) => items,
             _ => &[],
         }
     }
 
-    pub(crate) fn to_json(&self) -> Value {
+    /// Returns the value without positions.
+    pub fn to_json(&self) -> Value {
         match &self.kind {
             Kind::Null => Value::Null,
             Kind::Bool(value) => Value::Bool(*value),

@@ -1,6 +1,6 @@
 //! Parses documents.
 
-pub(crate) use yaml_events::YamlError;
+pub use yaml_events::YamlError;
 use yaml_events::{Event, Events, KeyIndex, Limits, Scalar};
 
 use super::node::{Entry, Kind, Node};
@@ -14,12 +14,12 @@ const LIMITS: Limits = Limits {
 };
 
 /// Parses all documents of a text. Leaves out empty documents.
-pub(crate) fn parse(text: &str) -> Result<Vec<Node>, YamlError> {
+pub fn parse(text: &str) -> Result<Vec<Node>, YamlError> {
     Parser::new(text).documents()
 }
 
 /// Parses the first document of a text, like Go's `yaml.Unmarshal`. Returns null if there is none.
-pub(crate) fn parse_one(text: &str) -> Result<Node, YamlError> {
+pub fn parse_one(text: &str) -> Result<Node, YamlError> {
     Ok(parse(text)?.into_iter().next().unwrap_or(Node {
         line: 1,
         kind: Kind::Null,
@@ -28,7 +28,7 @@ pub(crate) fn parse_one(text: &str) -> Result<Node, YamlError> {
 
 /// Returns the line of the first key that its mapping contains twice. Kustomize rejects these,
 /// while `parse` accepts them.
-pub(crate) fn duplicate_key(text: &str) -> Option<usize> {
+pub fn duplicate_key(text: &str) -> Option<usize> {
     let mut parser = Parser::new(text);
     parser.documents().ok()?;
     parser.duplicate_key

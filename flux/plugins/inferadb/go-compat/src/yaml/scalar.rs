@@ -124,7 +124,7 @@ fn float(text: &str) -> Result<Option<Number>, &'static str> {
 }
 
 /// Converts a float like Go's JSON encoder, which writes it as an integer if it has no fraction.
-pub(crate) fn number_from_float(value: f64) -> Option<Number> {
+pub fn number_from_float(value: f64) -> Option<Number> {
     if value.fract() == 0.0 && value.abs() < 1e21 {
         let text = format!("{value:.0}");
         if let Ok(integer) = text.parse::<i64>() {

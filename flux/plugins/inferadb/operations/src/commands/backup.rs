@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use inferadb_offline::Status;
+use inferadb_terminal::Status;
+use inferadb_terminal::error::{Error, Result};
 use serde::Serialize;
 
 use crate::database::{Backup, Bucket, Timestamp};
 use crate::duration;
-use crate::error::{Error, Result};
 use crate::fleet::{Fleet, RepositoryArgs};
 use crate::output::{OutputArgs, Report, Table, bytes};
 use crate::progress::{Poll, Step, wait_until};

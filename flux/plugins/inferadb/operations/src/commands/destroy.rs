@@ -3,13 +3,13 @@
 use std::fmt::Write as _;
 
 use clap::Args;
-use inferadb_offline::Status;
-use inferadb_offline::output::print_message;
+use inferadb_terminal::Status;
+use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::output::print_message;
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 
 use crate::deployment::{Account, Deployment, dev_registry};
-use crate::error::{Error, Result};
 use crate::fleet::RepositoryArgs;
 use crate::output::{OutputArgs, Report, Table, count};
 use crate::progress::Step;

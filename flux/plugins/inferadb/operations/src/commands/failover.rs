@@ -4,13 +4,13 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use futures_util::future::join_all;
-use inferadb_offline::Status;
-use inferadb_offline::output::print_warning;
+use inferadb_terminal::Status;
+use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::output::print_warning;
 use serde::Serialize;
 
 use crate::deployment::open_environment;
 use crate::duration::{self, short};
-use crate::error::{Error, Result};
 use crate::fleet::{Cluster, Fleet};
 use crate::output::{Report, Table};
 use crate::recovery::{Branch, Failover, Method, RecoveryArgs, Region, resumable};

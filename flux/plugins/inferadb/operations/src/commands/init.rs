@@ -5,19 +5,19 @@ use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use inferadb_offline::environment::{Environment, Format, SERVICES, Setting, Values};
-use inferadb_offline::output::print_message;
-use inferadb_offline::{Status, remote};
+use inferadb_environment::{Environment, Format, SERVICES, Setting, Values};
+use inferadb_terminal::Status;
+use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::output::print_message;
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 
 use crate::deployment::{Account, Deployment, blocking, origin_url};
-use crate::error::{Error, Result};
 use crate::fleet::{Fleet, RepositoryArgs};
 use crate::output::{OutputArgs, Report};
 use crate::progress::Step;
-use crate::prompt;
 use crate::provider::Provider;
+use crate::{prompt, remote};
 
 /// How often a question is repeated after an invalid answer.
 const ATTEMPTS: usize = 3;

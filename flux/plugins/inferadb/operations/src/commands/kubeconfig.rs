@@ -5,11 +5,11 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
-use inferadb_offline::Status;
+use inferadb_terminal::Status;
+use inferadb_terminal::error::{Error, Result};
 use serde::{Deserialize, Serialize};
 
 use crate::duration;
-use crate::error::{Error, Result};
 use crate::fleet::{Cluster, Fleet, RepositoryArgs};
 use crate::output::{OutputArgs, Report, count};
 use crate::process::Program;
@@ -136,7 +136,7 @@ pub(crate) async fn talosconfig(args: &TalosconfigArgs) -> Result<Status> {
         .iter()
         .map(|role| format!("--role={role}"))
         .collect();
-    let chosen = inferadb_offline::path_from_env("TALOSCONFIG");
+    let chosen = inferadb_terminal::process::path_from_env("TALOSCONFIG");
     run(
         &args.common,
         "talosconfig",

@@ -1,11 +1,11 @@
 //! `flux inferadb restore`.
 
 use clap::Args;
-use inferadb_offline::Status;
+use inferadb_terminal::Status;
+use inferadb_terminal::error::{Error, Result};
 use serde::Serialize;
 
 use crate::database::Timestamp;
-use crate::error::{Error, Result};
 use crate::fleet::{Cluster, Fleet};
 use crate::output::Report;
 use crate::recovery::{Plan, RecoveryArgs, Region, Request, Restore, Role, resumable};

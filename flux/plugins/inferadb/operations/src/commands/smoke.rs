@@ -1,9 +1,9 @@
 //! `flux inferadb smoke`.
 
 use clap::Args;
-use inferadb_offline::Status;
+use inferadb_terminal::Status;
+use inferadb_terminal::error::Result;
 
-use crate::error::Result;
 use crate::fleet::{Fleet, RepositoryArgs};
 use crate::output::OutputArgs;
 use crate::progress::Step;

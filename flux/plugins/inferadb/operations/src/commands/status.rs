@@ -5,12 +5,12 @@ use std::time::Duration;
 
 use clap::Args;
 use futures_util::future::join_all;
-use inferadb_offline::Status;
-use inferadb_offline::output::escape_lines;
+use inferadb_terminal::Status;
+use inferadb_terminal::error::Result;
+use inferadb_terminal::output::escape_lines;
 use time::OffsetDateTime;
 
 use crate::duration::{self, format_time};
-use crate::error::Result;
 use crate::fleet::{Fleet, RepositoryArgs};
 use crate::output::{OutputArgs, Report as _, count};
 use crate::progress::Step;

@@ -3,13 +3,13 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
+use inferadb_terminal::error::{Error, Result};
 use serde_json::Value as Json;
 
 use super::backup_status::name_in;
 use super::client::unexpected;
 use super::containers::{BACKUP_AGENT, CLUSTER_FILE, TIMELINE};
 use super::timeline::{Point, Timeline, Timestamp};
-use crate::error::{Error, Result};
 use crate::fleet::Cluster;
 use crate::kubernetes::Kubernetes;
 

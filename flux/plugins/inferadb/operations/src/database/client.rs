@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use inferadb_terminal::error::{Error, Result};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
@@ -12,7 +13,6 @@ use super::backup_status::BackupStatus;
 use super::containers::{CLUSTER_FILE, STATUS};
 use super::state::{Operation, Replication, RestoreProgress, State};
 use super::timeline::Timestamp;
-use crate::error::{Error, Result};
 use crate::kubernetes::{Container, Kubernetes};
 
 const HEARTBEAT: &str = "inferadb-deploy/heartbeat";

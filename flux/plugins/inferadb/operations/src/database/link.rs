@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
+use inferadb_terminal::error::Result;
+
 use super::client::Database;
 use super::containers::{DR_AGENT, REVERSE_AGENT};
-use crate::error::Result;
 use crate::kubernetes::Kubernetes;
 
 const LOCAL: &str = "/var/run/fdb/local.cluster";

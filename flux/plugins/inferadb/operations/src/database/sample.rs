@@ -5,10 +5,10 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use inferadb_terminal::error::{Error, Result};
 use time::OffsetDateTime;
 
 use super::containers::{NAMESPACE, STATUS};
-use crate::error::{Error, Result};
 use crate::kubernetes::{Kubernetes, kinds};
 
 const TIMESTAMP: &str = "fdb_status_timestamp_seconds";

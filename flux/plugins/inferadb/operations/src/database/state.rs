@@ -1,9 +1,9 @@
 //! What the commands need to know about a database.
 
+use inferadb_terminal::error::{Error, Result};
 use serde::{Deserialize, Serialize};
 
 use super::timeline::Timestamp;
-use crate::error::{Error, Result};
 use crate::output::one_line;
 
 #[derive(Debug)]

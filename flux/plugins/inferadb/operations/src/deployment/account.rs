@@ -1,10 +1,10 @@
 //! What the cloud account of an environment contains, as the provider's command `account` reports
 //! it.
 
+use inferadb_terminal::error::{Error, Result};
 use serde::Deserialize;
 
 use super::Deployment;
-use crate::error::{Error, Result};
 use crate::fleet::Cluster;
 use crate::process::Program;
 use crate::provider::Provider;

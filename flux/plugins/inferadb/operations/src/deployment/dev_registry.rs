@@ -3,8 +3,9 @@
 
 use std::net::Ipv4Addr;
 
+use inferadb_terminal::error::{Error, Result};
+
 use super::Deployment;
-use crate::error::{Error, Result};
 use crate::fleet::Cluster;
 use crate::process::Program;
 
@@ -192,7 +193,7 @@ fn own_label(deployment: &Deployment) -> Vec<String> {
 
 async fn list(kind: &str, filters: &[String]) -> Result<Vec<String>> {
     // Without the CLI, no registry was started. `destroy` then lists what the provider finds.
-    if inferadb_offline::find_on_path("docker").is_none() {
+    if inferadb_terminal::process::find_on_path("docker").is_none() {
         return Ok(Vec::new());
     }
     let ids = docker(kind)

@@ -7,12 +7,12 @@ mod workspace;
 
 use std::path::PathBuf;
 
-use inferadb_offline::environment::{Environment, EnvironmentError, Values};
-use inferadb_offline::remote::RemoteError;
+use inferadb_environment::{Environment, Values};
+use inferadb_terminal::error::{Error, Result};
 
-use crate::error::{Error, Result};
 use crate::fleet::{Cluster, Fleet};
 use crate::provider::Provider;
+use crate::remote::RemoteError;
 use crate::terraform::{Terraform, Tool};
 pub(crate) use account::{Account, Zone};
 pub(crate) use origin::origin_url;
@@ -26,12 +26,6 @@ pub(crate) struct Deployment {
     pub(crate) provider: Provider,
     pub(crate) tool: Tool,
     pub(crate) workspace: Workspace,
-}
-
-impl From<EnvironmentError> for Error {
-    fn from(error: EnvironmentError) -> Self {
-        Self::new(error.to_string())
-    }
 }
 
 impl From<RemoteError> for Error {

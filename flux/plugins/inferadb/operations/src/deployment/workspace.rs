@@ -5,8 +5,9 @@ use std::fs::{self, DirBuilder, File, TryLockError};
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
 
+use inferadb_terminal::error::{Error, Result};
+
 use super::blocking;
-use crate::error::{Error, Result};
 
 /// Only its owner can read it, and only one command uses it at a time.
 pub(crate) struct Workspace {

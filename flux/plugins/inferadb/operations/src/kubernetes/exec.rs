@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use inferadb_terminal::error::{Error, Result, root_cause};
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::{Api, AttachParams, AttachedProcess};
 use tokio::io::{AsyncRead, AsyncReadExt as _};
@@ -9,7 +10,6 @@ use tokio::time::timeout;
 
 use super::{Kubernetes, Object, kinds};
 use crate::duration::short;
-use crate::error::{Error, Result, root_cause};
 use crate::output::one_line;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(15);

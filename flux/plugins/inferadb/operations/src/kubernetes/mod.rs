@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use http::{Method, Request, StatusCode, header};
 use http_body_util::BodyExt as _;
+use inferadb_terminal::error::{Error, Result, root_cause};
 use kube::client::Body;
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use serde::Deserialize;
@@ -16,7 +17,6 @@ use time::OffsetDateTime;
 use zeroize::Zeroizing;
 
 use crate::duration::{format_time, short};
-use crate::error::{Error, Result, root_cause};
 use crate::fleet::Cluster;
 use crate::output::one_line;
 use crate::provider::Provider;

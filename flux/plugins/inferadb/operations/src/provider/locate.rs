@@ -2,14 +2,14 @@
 
 use std::path::PathBuf;
 
-use crate::error::{Error, Result};
+use inferadb_terminal::error::{Error, Result};
 
 const NAME: &str = "terraform-provider-inferadb";
 const VARIABLE: &str = "INFERADB_PROVIDER";
 
 /// Returns `$INFERADB_PROVIDER`, or else the binary next to this program or on `PATH`.
 pub(super) fn locate() -> Result<PathBuf> {
-    if let Some(path) = inferadb_offline::path_from_env(VARIABLE) {
+    if let Some(path) = inferadb_terminal::process::path_from_env(VARIABLE) {
         return std::path::absolute(&path)
             .ok()
             .filter(|path| path.is_file())
@@ -23,7 +23,7 @@ pub(super) fn locate() -> Result<PathBuf> {
         .map(|program| program.with_file_name(NAME));
     let found = beside
         .filter(|path| path.is_file())
-        .or_else(|| inferadb_offline::find_on_path(NAME));
+        .or_else(|| inferadb_terminal::process::find_on_path(NAME));
     found.ok_or_else(|| {
         Error::new(format!("cannot find `{NAME}`")).next(format!(
             "Run `make install`, or set `{VARIABLE}` to the binary."

@@ -6,7 +6,8 @@ mod locate;
 
 use std::path::{Path, PathBuf};
 
-use crate::error::{Error, Result};
+use inferadb_terminal::error::{Error, Result};
+
 use crate::fleet::Cluster;
 use crate::process::Program;
 use crate::secret::Secret;

@@ -1,11 +1,11 @@
 //! Keeps engine and control away from the database. A lock cannot do that, because `fdbrestore`
 //! needs it unlocked and empty.
 
+use inferadb_terminal::error::Result;
 use serde_json::json;
 
 use super::region::Region;
 use crate::database::containers::{NAMESPACE, SERVER_LABEL};
-use crate::error::Result;
 use crate::kubernetes::{Object, kinds};
 
 const POLICY: &str = "deny-fdb-clients-during-restore";

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use inferadb_terminal::error::{Error, Result};
+
 use super::clients;
 use super::options::Plan;
 use super::region::Region;
@@ -9,7 +11,6 @@ use super::role::Role;
 use crate::database::{
     BackupStatus, Bucket, FailbackStage, Operation, Replication, RestoreProgress,
 };
-use crate::error::{Error, Result};
 use crate::progress::{Poll, Step, wait_until};
 
 const TAG: &str = "failback";

@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
-use inferadb_offline::environment::Environment;
-use inferadb_offline::output::print_warning;
+use inferadb_environment::Environment;
+use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::output::print_warning;
 
 use super::options::Plan;
 use super::promotion::{self, Promotion};
 use super::region::Region;
 use super::role::Role;
 use crate::database::{Database, Operation, Replication, Timestamp};
-use crate::error::{Error, Result};
 use crate::fleet::Cluster;
 use crate::progress::Step;
 

@@ -4,12 +4,12 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use inferadb_offline::environment::Environment;
+use inferadb_environment::Environment;
+use inferadb_terminal::error::{Error, Result};
 use tempfile::TempDir;
 
 use super::region::Region;
 use crate::deployment::blocking;
-use crate::error::{Error, Result};
 use crate::fleet::{Cluster, Fleet};
 use crate::kubernetes::kinds;
 use crate::process::Program;

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use clap::Args;
-use inferadb_offline::output::print_message;
+use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::output::print_message;
 use serde::Serialize;
 
-use crate::error::{Error, Result};
 use crate::fleet::RepositoryArgs;
 use crate::output::{OutputArgs, Report};
 use crate::{duration, prompt};

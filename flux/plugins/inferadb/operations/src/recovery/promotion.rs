@@ -2,9 +2,10 @@
 
 use std::time::{Duration, Instant};
 
+use inferadb_terminal::error::{Error, Result};
+
 use super::region::Region;
 use crate::database::{Database, Link, Replication, Timestamp};
-use crate::error::{Error, Result};
 use crate::progress::{Poll, Step, wait_until};
 
 /// What a standby had when it was unlocked.

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
+use inferadb_terminal::error::{Error, Result};
 use tokio::time::Instant;
 
 use crate::database::{BackupStatus, Backups, Database, Link, Operation, State, Timestamp};
 use crate::duration::{before, short};
-use crate::error::{Error, Result};
 use crate::fleet::Cluster;
 use crate::kubernetes::Kubernetes;
 use crate::progress::{Poll, Step, wait_until};

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use inferadb_terminal::error::{Error, Result};
+
 use super::clients;
 use super::options::Plan;
 use super::region::Region;
@@ -10,7 +12,6 @@ use crate::database::{
     Backup, BackupStatus, Bucket, MAX_BACKUP_LAG, Operation, Replication, RestoreProgress,
     RestoreStage, RestoreState, State, Timestamp,
 };
-use crate::error::{Error, Result};
 use crate::fleet::Cluster;
 use crate::output::bytes;
 use crate::progress::{Poll, Step, wait_until};

@@ -4,10 +4,10 @@
 //! must not push. So they *pin* the role: they change the three objects that depend on it, and tell
 //! Flux to leave those alone until Git agrees.
 
+use inferadb_terminal::error::{Error, Result};
 use serde_json::json;
 
 use super::region::Region;
-use crate::error::{Error, Result};
 use crate::kubernetes::{Kind, Object, kinds};
 
 const FLUX: &str = "flux-system";

@@ -8,9 +8,9 @@ mod patterns;
 mod values;
 
 use aho_corasick::AhoCorasick;
+use inferadb_terminal::error::{Error, Result};
 use serde_json::Value;
 
-use crate::error::{Error, Result};
 use crate::kubernetes::{Kubernetes, Object, kinds};
 use patterns::Patterns;
 

@@ -12,6 +12,7 @@
 //!
 //! During a rotation, the store has both CAs and the phase, so that an interrupted one can resume.
 
+use inferadb_terminal::error::{Error, Result};
 use rcgen::{
     BasicConstraints, CertificateParams, DistinguishedName, DnType, IsCa, Issuer, KeyIdMethod,
     KeyPair, KeyUsagePurpose,
@@ -19,7 +20,6 @@ use rcgen::{
 use x509_parser::extensions::ParsedExtension;
 
 use crate::certificates;
-use crate::error::{Error, Result};
 use crate::kubernetes::Object;
 use crate::secret::Secret;
 use crate::secret_store::{Properties, catalog};

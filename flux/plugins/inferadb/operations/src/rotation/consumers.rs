@@ -4,9 +4,9 @@
 use std::collections::BTreeSet;
 
 use futures_util::future::try_join_all;
+use inferadb_terminal::error::Result;
 use serde_json::Value;
 
-use crate::error::Result;
 use crate::kubernetes::{Kind, Kubernetes, Object, kinds};
 
 const WORKLOADS: [Kind; 5] = [

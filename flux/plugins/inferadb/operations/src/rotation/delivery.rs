@@ -3,13 +3,13 @@
 
 use std::time::Duration;
 
+use inferadb_terminal::error::Result;
 use serde_json::json;
 use time::OffsetDateTime;
 
 use super::consumers::SecretCopy;
 use super::{Consumers, Site, authority};
 use crate::duration::format_time;
-use crate::error::Result;
 use crate::kubernetes::{Object, kinds};
 use crate::output::count;
 use crate::progress::{Poll, Step, wait_until};

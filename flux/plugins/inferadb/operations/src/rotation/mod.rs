@@ -10,14 +10,13 @@ mod restart;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-
-pub(crate) use consumers::{Consumers, Inventory};
+use inferadb_terminal::error::Result;
 
 use crate::duration::before;
-use crate::error::Result;
 use crate::fleet::Cluster;
 use crate::kubernetes::Kubernetes;
 use crate::provider::{self, Provider};
+pub(crate) use consumers::{Consumers, Inventory};
 
 const READ_TIMEOUT: Duration = Duration::from_secs(45);
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use http::{Method, StatusCode};
+use inferadb_terminal::error::{Error, Result};
 use serde_json::json;
 use time::OffsetDateTime;
 
@@ -11,7 +12,6 @@ use super::consumers::{PRIMARY, Workload};
 use super::{Consumers, Site};
 use crate::database::Sample;
 use crate::duration::format_time;
-use crate::error::{Error, Result};
 use crate::kubernetes::{Kind, Object, kinds};
 use crate::progress::{Poll, Step, wait_until};
 

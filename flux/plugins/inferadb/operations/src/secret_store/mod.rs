@@ -5,10 +5,10 @@ pub mod catalog;
 
 use std::collections::BTreeMap;
 
+use inferadb_terminal::error::{Error, Result};
 use serde::Deserialize;
 use time::OffsetDateTime;
 
-use crate::error::{Error, Result};
 use crate::fleet::{Cluster, Fleet};
 use crate::process::Program;
 use crate::provider::Provider;
@@ -45,7 +45,7 @@ impl SecretStore {
         }
         // The order of `regions` is the order of their creation. Unlike the active region, it
         // survives a failover.
-        let first = inferadb_offline::environment::Environment::open(&fleet.root, environment).ok();
+        let first = inferadb_environment::Environment::open(&fleet.root, environment).ok();
         let first = first.and_then(|environment| environment.regions().keys().next().cloned());
         let home = clusters
             .iter()

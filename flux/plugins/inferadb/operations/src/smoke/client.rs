@@ -11,6 +11,7 @@ use hyper_rustls::{
 };
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioIo;
+use inferadb_terminal::error::{Error, Result, root_cause};
 use rustls::pki_types::ServerName;
 use serde_json::Value;
 use time::OffsetDateTime;
@@ -20,7 +21,6 @@ use tower::Service as _;
 use super::Target;
 use crate::certificates;
 use crate::duration::short;
-use crate::error::{Error, Result, root_cause};
 use crate::secret::Secret;
 
 /// Longer than the gateway's own timeout, whose answer says more.

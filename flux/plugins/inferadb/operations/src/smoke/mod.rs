@@ -8,10 +8,10 @@ mod test_data;
 
 use std::time::{Duration, Instant};
 
-use inferadb_offline::Status;
+use inferadb_terminal::Status;
+use inferadb_terminal::error::{Error, Result};
 use serde::Serialize;
 
-use crate::error::{Error, Result};
 use crate::output::{Report, Table};
 use crate::progress::{Poll, Step, wait_until};
 use requests::Session;

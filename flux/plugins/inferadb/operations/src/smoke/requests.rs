@@ -1,12 +1,12 @@
 //! The requests of the smoke test, and what their answers mean.
 
 use http::{Method, StatusCode, header};
+use inferadb_terminal::error::{Error, Result};
 use serde_json::{Value, json};
 
 use super::Target;
 use super::client::{Client, Credentials, Response};
 use crate::duration::{short, until};
-use crate::error::{Error, Result};
 use crate::output::one_line;
 use crate::secret::Secret;
 

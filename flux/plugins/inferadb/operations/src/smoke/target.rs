@@ -5,10 +5,10 @@ use std::path::PathBuf;
 use clap::Args;
 use http::Uri;
 use http::uri::{Authority, Scheme};
+use inferadb_terminal::error::{Error, Result};
 use rustls::RootCertStore;
 
 use crate::certificates;
-use crate::error::{Error, Result};
 use crate::fleet::Cluster;
 use crate::kubernetes::{Kubernetes, Object, kinds};
 use crate::provider::Provider;

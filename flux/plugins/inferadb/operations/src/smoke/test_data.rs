@@ -1,8 +1,9 @@
 //! Data that a client writes in one region, and reads in another.
 
+use inferadb_terminal::error::Result;
+
 use super::requests::Session;
 use super::target::Target;
-use crate::error::Result;
 use crate::progress::Step;
 
 /// A user with a vault and a relationship.

@@ -13,10 +13,10 @@ mod text;
 use std::path::Path;
 use std::time::Duration;
 
+use inferadb_terminal::error::Error;
 use tokio::time::Instant;
 
 use crate::duration::before;
-use crate::error::Error;
 use crate::fleet::Cluster;
 use crate::kubernetes::{Kubernetes, Object, UNREACHABLE_ADVICE};
 use crate::provider::{self, Provider};

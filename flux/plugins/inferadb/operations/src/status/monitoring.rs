@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use inferadb_terminal::error::{Error, Result};
 use serde_json::Value;
 
 use super::model::ClusterStatus;
-use crate::error::{Error, Result};
 use crate::kubernetes::Kubernetes;
 
 const API: &str = "/api/v1/namespaces/monitoring/services/prometheus-operated:9090/proxy/api/v1";

@@ -2,12 +2,12 @@
 
 use std::path::Path;
 
+use inferadb_terminal::error::{Error, Result};
 use tokio::time::Instant;
 
 use super::model::{ClusterStatus, Revision};
 use super::snapshot::Snapshot;
 use crate::duration::before;
-use crate::error::{Error, Result};
 use crate::kubernetes::{Object, kinds};
 use crate::output::count;
 use crate::process::Program;

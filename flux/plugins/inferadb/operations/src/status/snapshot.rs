@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use futures_util::future::join_all;
 use http::Method;
+use inferadb_terminal::error::{Error, Result};
 use tokio::time::Instant;
 
 use super::monitoring::Monitoring;
 use crate::database::Sample;
 use crate::duration::before;
-use crate::error::{Error, Result};
 use crate::kubernetes::{Kind, Kubernetes, Object, kinds};
 
 const LISTED: &[Kind] = &[

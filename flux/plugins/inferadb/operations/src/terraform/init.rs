@@ -2,8 +2,9 @@
 
 use std::path::Path;
 
+use inferadb_terminal::error::{Error, Result};
+
 use super::Terraform;
-use crate::error::{Error, Result};
 use crate::provider::Provider;
 
 /// Terraform and OpenTofu look for providers in this folder of a root module, without any CLI

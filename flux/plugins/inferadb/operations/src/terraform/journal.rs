@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
+use inferadb_terminal::error::{Error, Result};
 use serde_json::json;
 use time::OffsetDateTime;
 use tokio::io::{AsyncReadExt as _, AsyncSeekExt as _, AsyncWriteExt as _};
@@ -16,7 +17,6 @@ use tokio::process::Command;
 
 use super::events::Event;
 use crate::duration::short;
-use crate::error::{Error, Result};
 use crate::progress::{Poll, Step, wait_until};
 
 const POLL: Duration = Duration::from_millis(200);

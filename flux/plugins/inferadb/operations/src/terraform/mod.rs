@@ -14,9 +14,9 @@ mod tool;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use inferadb_terminal::error::{Error, Result};
 use serde_json::Value as Json;
 
-use crate::error::{Error, Result};
 use crate::process::Program;
 use crate::progress::Step;
 use events::{Event, Progress};

@@ -2,12 +2,12 @@
 
 use std::path::PathBuf;
 
+use inferadb_terminal::error::{Error, Result};
 use serde::Deserialize;
 use serde_json::Value as Json;
 
 use super::Terraform;
 use super::events::Event;
-use crate::error::{Error, Result};
 use crate::process::Line;
 
 /// A plan in a private file, which contains the clusters' secrets. Dropping it deletes the file.

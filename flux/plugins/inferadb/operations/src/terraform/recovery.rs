@@ -3,12 +3,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use inferadb_terminal::error::{Error, Result};
 use serde_json::Value as Json;
 
 use super::events::Event;
 use super::{Change, Plan, Terraform};
 use crate::duration::parse_time;
-use crate::error::{Error, Result};
 use crate::process::Program;
 use crate::progress::Step;
 

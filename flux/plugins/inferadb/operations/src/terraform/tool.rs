@@ -3,9 +3,9 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use inferadb_offline::find_on_path;
+use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::process::find_on_path;
 
-use crate::error::{Error, Result};
 use crate::process::Program;
 
 /// The oldest minor versions with write-only attributes and ephemeral resources that the tests

@@ -5,12 +5,13 @@ use std::path::Path;
 use std::process::{Child, Command};
 
 /// What to do about input that only a confined program may get.
-pub(crate) const ADVICE: &str = "That is only rendered by a confined program. Run the command on \
-                                 Linux 6.7 or later with Landlock, and without a wrapper script.";
+pub const ADVICE: &str = "That is only rendered by a confined program. Run the command on \
+                          Linux 6.7 or later with Landlock, and without a wrapper script.";
 
 /// Whether the kernel limits what a program can reach.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Confinement {
+pub enum Confinement {
+    /// The program can read one folder.
     Landlock,
     /// The program can read all files of the user. It may only get input whose references the
     /// plugin has resolved.
@@ -19,18 +20,19 @@ pub(crate) enum Confinement {
 
 /// Returns whether the kernel can confine programs: Linux 6.7 or later, with Landlock enabled.
 #[cfg(target_os = "linux")]
-pub(crate) fn is_supported() -> bool {
+pub fn is_supported() -> bool {
     linux::ruleset().is_ok()
 }
 
+/// Returns false: only Linux can confine programs.
 #[cfg(not(target_os = "linux"))]
-pub(crate) fn is_supported() -> bool {
+pub fn is_supported() -> bool {
     false
 }
 
 /// Starts a program that can read only `folder`. Fails if it cannot be confined.
 #[cfg(target_os = "linux")]
-pub(crate) fn spawn(command: &mut Command, folder: &Path) -> std::io::Result<Child> {
+pub(super) fn spawn(command: &mut Command, folder: &Path) -> std::io::Result<Child> {
     // Landlock restricts the calling thread for good, and its children.
     std::thread::scope(|scope| {
         let thread = std::thread::Builder::new().spawn_scoped(scope, || {
@@ -44,7 +46,7 @@ pub(crate) fn spawn(command: &mut Command, folder: &Path) -> std::io::Result<Chi
 }
 
 #[cfg(not(target_os = "linux"))]
-pub(crate) fn spawn(_: &mut Command, _: &Path) -> std::io::Result<Child> {
+pub(super) fn spawn(_: &mut Command, _: &Path) -> std::io::Result<Child> {
     Err(std::io::ErrorKind::Unsupported.into())
 }
 

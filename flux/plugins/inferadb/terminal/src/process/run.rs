@@ -8,8 +8,8 @@ use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::{Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard, mpsc};
 use std::time::{Duration, Instant};
 
-use crate::confinement;
-use crate::error::{Error, Result};
+use super::confinement;
+use super::error::{ProcessError, Result};
 
 #[derive(Clone, Copy)]
 struct Limits {
@@ -50,7 +50,7 @@ struct Resources {
 
 /// Makes signals wait until the guard is dropped. No other function of this module may be called in
 /// the meantime.
-pub(crate) fn delay_signals() -> RwLockReadGuard<'static, ()> {
+pub fn delay_signals() -> RwLockReadGuard<'static, ()> {
     CLEANUP_LOCK.read().unwrap_or_else(PoisonError::into_inner)
 }
 
@@ -59,10 +59,11 @@ fn resources() -> MutexGuard<'static, Resources> {
 }
 
 /// A temporary folder that only the user can read. It is deleted when dropped.
-pub(crate) struct Scratch(PathBuf);
+pub struct Scratch(PathBuf);
 
 impl Scratch {
-    pub(crate) fn new() -> Result<Self> {
+    /// Creates the folder.
+    pub fn new() -> Result<Self> {
         let _guard = delay_signals();
         let mut builder = tempfile::Builder::new();
         builder.prefix("flux-inferadb-");
@@ -70,7 +71,7 @@ impl Scratch {
         builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700));
         let folder = builder
             .tempdir()
-            .map_err(|source| Error::Write {
+            .map_err(|source| ProcessError::Write {
                 path: std::env::temp_dir(),
                 source,
             })?
@@ -81,7 +82,8 @@ impl Scratch {
         Ok(Scratch(folder))
     }
 
-    pub(crate) fn path(&self) -> &Path {
+    /// Returns its path, without symbolic links.
+    pub fn path(&self) -> &Path {
         &self.0
     }
 
@@ -92,21 +94,21 @@ impl Scratch {
         {
             return Ok(self.0.join(path));
         }
-        Err(Error::Write {
+        Err(ProcessError::Write {
             path: path.into(),
             source: std::io::Error::other("the path leaves its folder"),
         })
     }
 
     /// Creates a folder in it.
-    pub(crate) fn folder(&self, path: &str) -> Result<()> {
+    pub fn folder(&self, path: &str) -> Result<()> {
         let _guard = delay_signals();
         let path = self.inside(path)?;
-        std::fs::create_dir_all(&path).map_err(|source| Error::Write { path, source })
+        std::fs::create_dir_all(&path).map_err(|source| ProcessError::Write { path, source })
     }
 
     /// Writes a new file in it.
-    pub(crate) fn write(&self, path: &str, content: &[u8]) -> Result<()> {
+    pub fn write(&self, path: &str, content: &[u8]) -> Result<()> {
         let _guard = delay_signals();
         let path = self.inside(path)?;
         let mut options = std::fs::OpenOptions::new();
@@ -124,7 +126,7 @@ impl Scratch {
             _ => Err(error),
         });
         file.and_then(|mut file| file.write_all(content))
-            .map_err(|source| Error::Write { path, source })
+            .map_err(|source| ProcessError::Write { path, source })
     }
 }
 
@@ -138,12 +140,12 @@ impl Drop for Scratch {
 
 /// Runs a program and returns its standard output. If it fails, the error contains its standard
 /// error. With a `readable` folder, it is confined to that.
-pub(crate) fn output(command: &mut Command, readable: Option<&Path>) -> Result<Vec<u8>> {
+pub fn output(command: &mut Command, readable: Option<&Path>) -> Result<Vec<u8>> {
     output_within(command, Stdio::null(), readable, LIMITS)
 }
 
 /// Runs a program that prints whole commits.
-pub(crate) fn large_output(command: &mut Command, input: Stdio) -> Result<Vec<u8>> {
+pub fn large_output(command: &mut Command, input: Stdio) -> Result<Vec<u8>> {
     output_within(command, input, None, GIT_LIMITS)
 }
 
@@ -168,7 +170,7 @@ fn output_within(
         };
         let mut child = spawned.map_err(|source| {
             let advice = "Install it, or add its folder to PATH.";
-            Error::Program {
+            ProcessError::Start {
                 program: program.clone(),
                 source,
                 advice,
@@ -184,7 +186,7 @@ fn output_within(
             let _ = child.wait();
             let advice = "No thread could be started to read its output. Raise the limit on \
                           processes or memory.";
-            return Err(Error::Program {
+            return Err(ProcessError::Start {
                 program,
                 source,
                 advice,
@@ -206,7 +208,7 @@ fn output_within(
         status,
         output,
         error,
-    } = result.map_err(|why| Error::Limit {
+    } = result.map_err(|why| ProcessError::Limit {
         program: program.clone(),
         why,
     })?;
@@ -221,7 +223,7 @@ fn output_within(
         "" => status.map(|status| status.to_string()).unwrap_or_default(),
         message => message.to_owned(),
     };
-    Err(Error::Command {
+    Err(ProcessError::Failed {
         command: format!("{program} {}", arguments.join(" ")),
         message,
     })
@@ -306,7 +308,7 @@ fn read_in_background(
 
 /// Cleans up and exits after SIGHUP, SIGINT and SIGTERM.
 #[cfg(unix)]
-pub(crate) fn handle_signals() {
+pub fn handle_signals() {
     use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
     let Ok(mut signals) = signal_hook::iterator::Signals::new(std::iter::empty::<i32>()) else {
         return;
@@ -338,7 +340,7 @@ pub(crate) fn handle_signals() {
 
 /// Other systems end the child processes of a console themselves.
 #[cfg(not(unix))]
-pub(crate) fn handle_signals() {}
+pub fn handle_signals() {}
 
 #[cfg(all(test, unix))]
 mod tests {

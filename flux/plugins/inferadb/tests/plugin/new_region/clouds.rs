@@ -1,6 +1,6 @@
 //! A region on another cloud than the first.
 
-use inferadb_offline::environment::{Environment, Values};
+use inferadb_environment::{Environment, Values};
 use serde_json::Value;
 
 use super::{assert_success, read, refuses, tree};

@@ -2,10 +2,9 @@
 
 use serde_json::Value;
 
-use super::policy::{
-    Peer, Port, Problem, Rule, Rules, Spec, items, objects, parse_cidr, without_secrets,
-};
+use super::policy::{Peer, Port, Rule, Rules, Spec, parse_cidr, without_secrets};
 use super::ports::Protocol;
+use super::problem::{Problem, items, objects};
 use super::selector::{
     API_SERVER, HOST, INGRESS, NAMESPACE, REMOTE_NODE, Requirement, Selector, WORLD,
 };

@@ -1,9 +1,10 @@
 //! Finds the namespaces in which policies deny ingress by default.
 
-use super::policy::{self, Peer, Port, Rule};
+use super::kinds;
+use super::policy::{Peer, Port, Rule};
 use super::selector::{NAMESPACE, NAMESPACE_NAME, Requirement, Selector};
 use super::workloads::namespace_labels;
-use crate::object::Object;
+use crate::kubernetes::object::Object;
 
 /// The subjects of the policies that deny ingress by default to all pods of some namespaces.
 pub(crate) struct DefaultDeny(Vec<Selector>);
@@ -11,9 +12,9 @@ pub(crate) struct DefaultDeny(Vec<Selector>);
 impl DefaultDeny {
     /// Ignores invalid policies, as Cilium does.
     pub(crate) fn new<'o>(objects: impl Iterator<Item = &'o Object>) -> Self {
-        let policies = objects.filter(|object| policy::is_policy(object.kind()));
+        let policies = objects.filter(|object| kinds::is_policy(object.kind()));
         let specs = policies.flat_map(|object| {
-            policy::parse(&object.id(), object.namespace(), &object.0).unwrap_or_default()
+            kinds::parse(&object.id(), object.namespace(), &object.0).unwrap_or_default()
         });
         let denying = specs.filter(|spec| {
             spec.ingress.denies_by_default && !spec.ingress.rules.iter().any(allows_everything)

@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::policy::{self, SECRET_VALUES, Spec, has_secret, is_policy};
+use super::kinds::{self, is_policy};
+use super::policy::{SECRET_VALUES, Spec, has_secret};
 use super::selector::Labels;
 use super::workloads::{Workload, namespace_labels};
 use super::{Notes, Versions};
-use crate::decoys::MASK;
+use crate::secrets::decoys::MASK;
 
 /// Something before and after the change. It is `None` where it does not exist.
 pub(super) type Both<T> = [Option<T>; 2];
@@ -156,7 +157,7 @@ impl Inventory {
         let values = object.values();
         let [before, after] = values.map(|value| {
             value.map_or(Ok(Vec::new()), |value| {
-                policy::parse(object.id, namespace, value)
+                kinds::parse(object.id, namespace, value)
             })
         });
         let [old_fields, new_fields] =

@@ -2,8 +2,9 @@
 
 use serde_json::Value;
 
-use super::policy::{Peer, Port, Problem, Rule, Rules, Spec, items, objects, without_secrets};
+use super::policy::{Peer, Port, Rule, Rules, Spec, without_secrets};
 use super::ports::Protocol;
+use super::problem::{Problem, items, objects};
 use super::selector::{NAMESPACE_LABEL, Selector};
 
 pub(super) fn parse(spec: &Value, namespace: &str) -> Result<Spec, Problem> {

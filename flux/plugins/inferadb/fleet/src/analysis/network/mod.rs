@@ -9,9 +9,11 @@ mod cilium;
 mod default_deny;
 mod endpoints;
 mod inventory;
+mod kinds;
 mod kubernetes;
 mod policy;
 mod ports;
+mod problem;
 mod selector;
 mod summary;
 mod workloads;
@@ -21,7 +23,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use crate::object::{Object, ObjectId};
+use crate::kubernetes::object::{Object, ObjectId};
 use access::Group;
 pub(crate) use default_deny::DefaultDeny;
 use endpoints::Endpoint;
@@ -86,7 +88,7 @@ pub(crate) enum Detail {
 
 /// Whether access can depend on an object.
 pub(crate) fn is_relevant(object: &Object) -> bool {
-    policy::is_policy(object.kind())
+    kinds::is_policy(object.kind())
         || object.is("", "Namespace")
         || workloads::pod_template(&object.0).is_some()
 }
@@ -100,7 +102,7 @@ pub(crate) fn compare(
 ) -> Report {
     if !objects
         .iter()
-        .any(|object| policy::is_policy(&object.id.kind))
+        .any(|object| kinds::is_policy(&object.id.kind))
     {
         return Report::default();
     }

@@ -6,20 +6,11 @@ use ipnet::IpNet;
 use serde_json::Value;
 
 use super::ports::Protocol;
+use super::problem::{Problem, items};
 use super::selector::Selector;
-use super::{cilium, kubernetes};
-use crate::decoys::MASK;
-use crate::object::ObjectId;
+use crate::secrets::decoys::MASK;
 
 pub(super) const SECRET_VALUES: &str = "values from Secrets";
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Problem {
-    /// The API server or Cilium rejects the whole policy, for this reason.
-    Invalid(&'static str),
-    /// The effect of this feature is not known.
-    Unsupported(&'static str),
-}
 
 /// A policy, or one of its `specs`.
 #[derive(Clone, Debug, PartialEq)]
@@ -179,54 +170,6 @@ fn is_port_name(name: &str) -> bool {
     name.len() <= 15
         && name.split('-').all(is_word)
         && name.contains(|c: char| c.is_ascii_alphabetic())
-}
-
-/// Includes the kinds of other network plugins, which are reported as not evaluated.
-pub(super) fn is_policy(kind: &str) -> bool {
-    kind.ends_with("NetworkPolicy")
-}
-
-/// Returns the specs of a policy, or why it is invalid.
-pub(super) fn parse(
-    id: &ObjectId,
-    namespace: &str,
-    policy: &Value,
-) -> Result<Vec<Spec>, &'static str> {
-    let specs = match (id.group.as_str(), id.kind.as_str()) {
-        ("networking.k8s.io", "NetworkPolicy") => {
-            kubernetes::parse(&policy["spec"], namespace).map(|spec| vec![spec])
-        }
-        ("cilium.io", "CiliumNetworkPolicy") => cilium::parse(policy, namespace),
-        ("cilium.io", "CiliumClusterwideNetworkPolicy") => cilium::parse(policy, ""),
-        _ => Err(Problem::Unsupported("policies of other kinds")),
-    };
-    specs.or_else(|problem| match problem {
-        Problem::Invalid(reason) => Err(reason),
-        Problem::Unsupported(feature) => Ok(vec![Spec::unsupported(
-            Selector::default().in_namespace(&id.namespace),
-            feature,
-        )]),
-    })
-}
-
-/// Returns the items of a list that may be missing.
-pub(super) fn items(list: &Value) -> Result<&[Value], Problem> {
-    match list {
-        Value::Null => Ok(&[]),
-        Value::Array(items) => Ok(items),
-        _ => Err(Problem::Invalid("a field is not a list")),
-    }
-}
-
-/// Returns the items of a list of objects that may be missing.
-pub(super) fn objects(list: &Value) -> Result<&[Value], Problem> {
-    let items = items(list)?;
-    let is_valid = items.iter().all(|item| item.is_object() || item.is_null());
-    if is_valid {
-        Ok(items)
-    } else {
-        Err(Problem::Invalid("an item of a list is not an object"))
-    }
 }
 
 /// Returns a value, unless a part of it is masked.

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use super::policy::{Problem, items};
+use super::problem::{Problem, items};
 
 pub(super) type Labels = BTreeMap<String, String>;
 

@@ -1,10 +1,10 @@
 //! Collects the references of an object.
 
+use inferadb_go_compat::field_path::{PathSegment, parse_path, value_at, visit_values};
 use serde_json::Value;
 
 use super::ReferenceType;
-use crate::field_path::{PathSegment, parse_path, value_at, visit_values};
-use crate::object::{FLUX_GENERATOR_GROUP, FLUX_SOURCE_GROUP, Object};
+use crate::kubernetes::object::{FLUX_GENERATOR_GROUP, FLUX_SOURCE_GROUP, Object};
 
 pub(super) struct Reference {
     pub(super) reference_type: ReferenceType,

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use super::{Reference, ReferenceType};
+use crate::builder::{Cluster, source_id};
 use crate::checks::{Context, subjects};
-use crate::created_objects::CreatedObjects;
-use crate::fleet::{Cluster, source_id};
-use crate::object::{FLUX_SOURCE_GROUP, ObjectId};
+use crate::kubernetes::created_objects::CreatedObjects;
+use crate::kubernetes::object::{FLUX_SOURCE_GROUP, ObjectId};
 
 #[derive(Default)]
 pub(super) struct ExistingObjects {

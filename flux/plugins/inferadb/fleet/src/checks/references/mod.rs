@@ -3,11 +3,12 @@
 mod collect;
 mod existing;
 
+use inferadb_go_compat::field_path::parse_path;
+
 use super::{Checker, Subject, Violation, subjects, unknown_origin};
+use crate::builder::Applier;
 use crate::error::Error;
-use crate::field_path::parse_path;
-use crate::fleet::Applier;
-use crate::placeholder::PLACEHOLDER;
+use crate::secrets::placeholder::PLACEHOLDER;
 use collect::{Reference, collect, other_namespaces};
 use existing::ExistingObjects;
 

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use super::is_misspelled;
 use crate::error::{Error, Result};
-use crate::object::Object;
+use crate::kubernetes::object::Object;
 
 /// The placeholders of a location.
 const PLACEHOLDERS: [&str; 5] = [

@@ -7,12 +7,12 @@
 
 use std::sync::LazyLock;
 
+use inferadb_go_compat::field_path::{PathSegment, parse_path};
+use inferadb_go_compat::{re2, yaml};
 use serde_json::{Map, Value, json};
 
 use super::messages::field_name;
-use crate::field_path::{PathSegment, parse_path};
-use crate::object::Object;
-use crate::{re2, yaml};
+use crate::kubernetes::object::Object;
 
 const TABLE: &str = include_str!("flux_fields.txt");
 /// Stands for every key of a mapping.

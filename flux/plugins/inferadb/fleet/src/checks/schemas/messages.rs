@@ -1,11 +1,10 @@
 //! Messages about objects that do not match a schema. They never contain values, which may be
 //! secret.
 
+use inferadb_go_compat::field_path::{PathSegment, format_path};
 use jsonschema::error::ValidationErrorKind;
 use jsonschema::{ValidationError, Validator};
 use serde_json::Value;
-
-use crate::field_path::{PathSegment, format_path};
 
 /// The number of allowed values to list. The library's own messages list three.
 const MAX_LISTED_VALUES: usize = 12;

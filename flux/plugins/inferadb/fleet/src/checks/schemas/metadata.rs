@@ -1,10 +1,10 @@
 //! Checks labels and annotations. Schemas of custom resources allow any value for them, but the API
 //! server only accepts strings.
 
+use inferadb_go_compat::field_path::PathSegment;
 use serde_json::Value;
 
 use crate::checks::{Checker, Subject, Violation};
-use crate::field_path::PathSegment;
 
 const FIELDS: [&str; 2] = ["annotations", "labels"];
 

@@ -10,14 +10,15 @@ mod tolerated;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
+use inferadb_go_compat::crd::{self, Version};
+use inferadb_go_compat::field_path::{PathSegment, format_path, parse_path};
 use jsonschema::Validator;
 use serde_json::Value;
 
 use super::{Checker, Subject, Violation, api_versions, subjects};
-use crate::crd::{self, Definition, Definitions, Version};
-use crate::field_path::{PathSegment, format_path, parse_path};
-use crate::flux_version::NEWEST;
-use crate::object::Object;
+use crate::builder::flux_version::NEWEST;
+use crate::kubernetes::object::Object;
+use crate::schemas::{Definition, Definitions};
 pub(crate) use files::JsonSchemas;
 pub(super) use files::parse_schema;
 use messages::field_name;

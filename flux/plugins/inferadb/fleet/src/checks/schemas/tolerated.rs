@@ -2,8 +2,8 @@
 
 use serde_json::Value;
 
-use crate::object::Object;
-use crate::placeholder::PLACEHOLDER;
+use crate::kubernetes::object::Object;
+use crate::secrets::placeholder::PLACEHOLDER;
 
 /// Flux Operator adds its kinds to the definitions of Alerts and Receivers.
 const KINDS_OF_FLUX_OPERATOR: [&str; 3] =

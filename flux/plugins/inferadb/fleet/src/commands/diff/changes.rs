@@ -1,7 +1,7 @@
 //! The result of a comparison, which `formats` prints.
 
 use super::side::Key;
-use crate::network;
+use crate::analysis::network;
 
 /// A change of one object.
 pub(super) struct Change {

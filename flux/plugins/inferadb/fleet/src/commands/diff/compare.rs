@@ -11,8 +11,8 @@ use super::network::access_changes;
 use super::object_diff::{self, ObjectDiff};
 use super::rejections::Rejections;
 use super::side::{AppliedObject, Key, Side};
-use crate::fleet::{Applier, title_of};
-use crate::network::Detail;
+use crate::analysis::network::Detail;
+use crate::builder::{Applier, title_of};
 
 const OLD: &str = "the old revision";
 const NEW: &str = "the new revision";

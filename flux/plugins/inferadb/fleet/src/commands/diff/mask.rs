@@ -2,9 +2,9 @@
 
 use serde_json::{Value, json};
 
-use crate::decoys::MASK;
-use crate::object::Object;
-use crate::sops;
+use crate::kubernetes::object::Object;
+use crate::secrets::decoys::MASK;
+use crate::secrets::sops;
 
 /// An object, with its decoy: the same object with other values for secrets. What differs in the
 /// decoy comes from a secret.

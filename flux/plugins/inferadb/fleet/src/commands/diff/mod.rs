@@ -21,18 +21,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::process::Stdio;
 
+use inferadb_terminal::Status;
+use inferadb_terminal::output::{escape_line, print, print_error, print_note, print_warning};
+use inferadb_terminal::process::ProcessError;
+
 use super::fleet_builder::{BuiltFleet, FleetBuilder, print_skipped};
-use super::{Status, releases};
+use super::releases;
+use crate::analysis::network::Detail;
+use crate::builder::Cluster;
 use crate::cli::{DiffArgs, RenderReleases};
 use crate::clusters::{self, UnbuiltCluster};
 use crate::error::{Error, Result};
-use crate::escape::escape_line;
-use crate::fleet::Cluster;
-use crate::git::{check_unambiguous, git};
-use crate::network::Detail;
-use crate::output::{print, print_error, print_note, print_warning};
+use crate::repository::git::{check_unambiguous, git};
+use crate::repository::tree::Tree;
 use crate::schemas::SchemaFolder;
-use crate::tree::Tree;
 use changes::Report;
 use compare::{Comparison, Rules};
 use deletions::DataKinds;
@@ -304,7 +306,9 @@ fn read_revision(repository: &Path, revision: &str) -> Result<Tree> {
         Stdio::null(),
     );
     let commit = commit.map_err(|error| match error {
-        Error::Command { .. } => Error::Usage(describe_unknown_revision(revision)),
+        Error::Process(ProcessError::Failed { .. }) => {
+            Error::Usage(describe_unknown_revision(revision))
+        }
         other => other,
     })?;
     Tree::from_commit(

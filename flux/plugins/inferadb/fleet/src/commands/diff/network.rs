@@ -1,4 +1,4 @@
-//! Passes to `crate::network` what is in a cluster before and after the change. That is not always
+//! Passes to `crate::analysis::network` what is in a cluster before and after the change. That is not always
 //! what is in Git: orphaned objects stay, and suspended Kustomizations apply nothing.
 
 use std::borrow::Cow;
@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::changes::{ChangeKind, ClusterChanges};
 use super::mask::mask_secrets;
 use super::side::{AppliedObject, Key, Side};
-use crate::network::{self, Detail, Report, Versions};
-use crate::object::ObjectId;
+use crate::analysis::network::{self, Detail, Report, Versions};
+use crate::kubernetes::object::ObjectId;
 
 /// Namespaces that exist without a manifest.
 const SYSTEM_NAMESPACES: [&str; 4] = ["default", "kube-node-lease", "kube-public", "kube-system"];

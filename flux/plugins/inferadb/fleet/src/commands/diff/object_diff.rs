@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
+use inferadb_go_compat::yaml;
 use serde_json::Value;
 use similar::TextDiff;
 
 use super::ignored_metadata::IgnoredMetadata;
 use super::mask::mask_secrets;
 use super::side::AppliedObject;
-use crate::yaml;
 
 #[derive(Default)]
 pub(super) struct ObjectDiff {

@@ -5,11 +5,11 @@ use std::sync::Arc;
 
 use serde_json::Value;
 
+use crate::builder::{Applier, Cluster};
 use crate::clusters::FluxInstance;
-use crate::fleet::{Applier, Cluster};
-use crate::object::{Object, ObjectId};
-use crate::sources::{Artifact, Artifacts, SourceOverrides};
-use crate::tree::Tree;
+use crate::kubernetes::object::{Object, ObjectId};
+use crate::render::sources::{Artifact, Artifacts, SourceOverrides};
+use crate::repository::tree::Tree;
 
 /// The repository before or after the change.
 pub(super) struct Revision {

@@ -3,7 +3,7 @@
 
 use std::fmt::Write as _;
 
-use crate::graph::{Graph, State};
+use crate::analysis::graph::{Graph, State};
 
 pub(super) fn draw(graphs: &[Graph]) -> String {
     let mut out = String::from("flowchart LR\n");

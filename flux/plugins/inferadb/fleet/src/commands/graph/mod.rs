@@ -5,14 +5,15 @@ mod mermaid;
 mod svg;
 mod text;
 
-use super::Status;
+use inferadb_terminal::Status;
+use inferadb_terminal::output::{print, print_error, print_warning};
+
 use super::fleet_builder::FleetBuilder;
+use crate::analysis::graph::{Graph, Node, describe_cycle, describe_missing};
+use crate::builder::Applier;
 use crate::cli::{GraphArgs, GraphOutput};
 use crate::error::{Error, Result};
-use crate::fleet::Applier;
-use crate::graph::{Graph, Node, describe_cycle, describe_missing};
-use crate::output::{print, print_error, print_warning};
-use crate::tree::Tree;
+use crate::repository::tree::Tree;
 
 pub(super) fn run(args: &GraphArgs) -> Result<Status> {
     let builder = FleetBuilder::new(&args.render)?;

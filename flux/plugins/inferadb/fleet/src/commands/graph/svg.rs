@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::graph::{Graph, Node, State};
+use crate::analysis::graph::{Graph, Node, State};
 
 const NODE_WIDTH: usize = 260;
 const NODE_HEIGHT: usize = 44;

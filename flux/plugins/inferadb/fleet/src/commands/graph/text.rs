@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use crate::graph::{Graph, Node, State};
+use crate::analysis::graph::{Graph, Node, State};
 
 pub(super) fn draw(graph: &Graph) -> String {
     let mut out = format!("{}\n", graph.cluster);

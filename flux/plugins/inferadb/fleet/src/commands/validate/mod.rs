@@ -3,24 +3,26 @@
 mod report;
 mod schemas;
 
+use inferadb_terminal::Status;
+use inferadb_terminal::output::{escape_line, has_colors, print, print_message, print_warning};
+
 use super::fleet_builder::{FleetBuilder, print_skipped};
-use super::{Status, releases};
-use crate::checks::{self, Context, RULES, Rule, RuleSelection};
+use super::releases;
+use crate::analysis::unreached;
+use crate::builder::Cluster;
+use crate::checks::{self, Context, Rule, RuleSelection};
 use crate::cli::{RenderReleases, ValidateArgs, ValidateOutput};
 use crate::clusters::{self, UnbuiltCluster};
 use crate::error::{Error, Result};
-use crate::escape::escape_line;
-use crate::fleet::Cluster;
-use crate::output::{has_colors, print, print_message, print_warning};
+use crate::repository::tree::Tree;
 use crate::schemas::{SchemaFolder, Settings};
-use crate::tree::Tree;
-use crate::unreached;
 
-pub(super) fn run(args: &ValidateArgs) -> Result<Status> {
+pub(super) fn run(args: &ValidateArgs, extra_rules: &'static [Rule]) -> Result<Status> {
+    let all_rules = checks::all_rules(extra_rules);
     if args.rules {
         let strict = |rule: &Rule| if rule.is_strict { " [strict]" } else { "" };
         print(
-            &RULES
+            &all_rules
                 .iter()
                 .map(|rule| format!("{:<16} {}{}\n", rule.id, rule.requirement, strict(rule)))
                 .collect::<String>(),
@@ -30,7 +32,7 @@ pub(super) fn run(args: &ValidateArgs) -> Result<Status> {
     let builder = FleetBuilder::new(&args.render)?;
     let tree = Tree::from_folder(&builder.repository)?
         .with_contents(&builder.external_values.secret_files);
-    let rules = RuleSelection::new(args.strict, &args.skip_rule, &tree)?;
+    let rules = RuleSelection::new(all_rules, args.strict, &args.skip_rule, &tree)?;
     let releases = releases::renderer(
         &args.releases,
         SchemaFolder::of_user(&builder.repository),
@@ -79,7 +81,7 @@ pub(super) fn run(args: &ValidateArgs) -> Result<Status> {
     print(&match args.output {
         ValidateOutput::Text => report::text(&report, args.waived, has_colors()),
         ValidateOutput::Json => report::json(&report),
-        ValidateOutput::Sarif => report::sarif(&report),
+        ValidateOutput::Sarif => report::sarif(&report, &rules.all),
         ValidateOutput::Github => report::github(&report),
     });
     if args.not_checked && args.output == ValidateOutput::Text {

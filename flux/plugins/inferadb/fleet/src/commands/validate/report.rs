@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
+use inferadb_terminal::output;
+use inferadb_terminal::output::{escape_line, escape_lines};
 use serde_json::{Value, json};
 
-use crate::checks::{Finding, NotChecked, RULES, Report};
-use crate::escape::{escape_line, escape_lines};
-use crate::output;
+use crate::checks::{Finding, NotChecked, Report, Rule};
 
 /// Formats one finding per line, as compilers do.
 pub(super) fn text(report: &Report, with_waived: bool, has_colors: bool) -> String {
@@ -238,7 +238,7 @@ fn finding_json(finding: &Finding) -> Value {
 }
 
 /// Formats SARIF 2.1.0, for code scanning. Waived findings are suppressed results.
-pub(super) fn sarif(report: &Report) -> String {
+pub(super) fn sarif(report: &Report, rules: &[&Rule]) -> String {
     let results = report.findings.iter().chain(&report.warnings).chain(&report.waived).map(|finding| {
         let mut result = json!({
             "ruleId": finding.rule,
@@ -254,7 +254,7 @@ pub(super) fn sarif(report: &Report) -> String {
         }
         result
     });
-    let rules = RULES
+    let rules = rules
         .iter()
         .map(|rule| json!({"id": rule.id, "shortDescription": {"text": rule.requirement}}));
     let report = json!({

@@ -4,12 +4,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
+use crate::builder::Cluster;
 use crate::checks::{ClusterSchemas, JsonSchemas};
 use crate::cli::ValidateArgs;
-use crate::crd::Definitions;
 use crate::error::Result;
-use crate::fleet::Cluster;
-use crate::schemas::{Locations, Pin, SchemaFolder, Settings, pins_of};
+use crate::schemas::{Definitions, Locations, Pin, SchemaFolder, Settings, pins_of};
 
 pub(super) struct FleetSchemas {
     /// In the order of the clusters.

@@ -3,11 +3,12 @@
 
 use std::path::Path;
 
+use inferadb_go_compat::yaml::{self, Node};
+
 use super::kustomization_file::KUSTOMIZATION_FILE_NAMES;
 use crate::error::Error;
-use crate::object::KUSTOMIZE_GROUP;
-use crate::tree::{Tree, join, parent_of};
-use crate::yaml::{self, Node};
+use crate::kubernetes::object::KUSTOMIZE_GROUP;
+use crate::repository::tree::{Tree, join, parent_of};
 
 /// Returns an error with the location of the cause, if it can be found in `files`. `missing` are
 /// references to missing files, each with the file that contains it.

@@ -1,10 +1,10 @@
 //! The documents that `kustomize build` prints, and how the cache stores them.
 
+use inferadb_go_compat::yaml;
 use serde_json::{Value, json};
 
 use crate::error::{Error, Result};
-use crate::object::Object;
-use crate::yaml;
+use crate::kubernetes::object::Object;
 
 /// An object and its YAML text, in which variables are substituted.
 #[derive(Debug)]

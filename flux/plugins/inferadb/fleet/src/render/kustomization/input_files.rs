@@ -8,6 +8,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use inferadb_go_compat::yaml;
+use inferadb_terminal::process::confinement::{self, Confinement};
 use serde_json::{Map, Value, json};
 
 use super::build_error::{line_of_reference, missing_file};
@@ -16,12 +18,10 @@ use super::kustomization_file::{KUSTOMIZATION_FILE_NAMES, KustomizationFile, kus
 use super::merged_lists;
 use super::references::{self, Role, fold_case};
 use super::remote::{self, RemoteReference};
-use super::renderer::Rendered;
-use crate::confinement::{self, Confinement};
+use super::rendered::Rendered;
 use crate::error::{Error, Result};
-use crate::sops;
-use crate::tree::{Tree, join};
-use crate::yaml;
+use crate::repository::tree::{Tree, join};
+use crate::secrets::sops;
 
 /// The files that a build uses.
 #[derive(Default)]

@@ -1,10 +1,9 @@
 //! The fields of a `kustomization.yaml`. Flux decodes the file into kustomize's Go types and writes
 //! it again. This drops unknown fields, ignores the case of names, and converts numbers to strings.
 
+use inferadb_go_compat::yaml::{Kind, Node};
 use serde_json::{Map, Value};
 use strsim::osa_distance;
-
-use crate::yaml::{Kind, Node};
 
 /// The Go type of a field.
 pub(super) enum Type {

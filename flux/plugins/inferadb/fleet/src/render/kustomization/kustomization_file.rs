@@ -1,12 +1,12 @@
 //! Generates the `kustomization.yaml` that Flux builds: the existing file of the folder, or a new
 //! one that lists all manifests, with the changes from the Kustomization's `spec`.
 
+use inferadb_go_compat::yaml;
 use serde_json::{Map, Value, json};
 
 use super::kustomization_fields::{self, KUSTOMIZATION};
 use crate::error::{Error, Result};
-use crate::tree::{Tree, join};
-use crate::yaml;
+use crate::repository::tree::{Tree, join};
 
 /// The possible names, in the order in which Flux looks for them.
 pub(crate) const KUSTOMIZATION_FILE_NAMES: [&str; 3] =

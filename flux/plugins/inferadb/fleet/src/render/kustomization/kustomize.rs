@@ -2,10 +2,11 @@
 
 use std::path::Path;
 
-use crate::cache::Cache;
+use inferadb_terminal::process::{self, ProcessError, Scratch};
+
 use crate::error::{Error, Result};
-use crate::installed::{self, Tool};
-use crate::program::Scratch;
+use crate::runtime::cache::Cache;
+use crate::runtime::tool::Tool;
 
 /// The version of the library in Flux 2.9 (`sigs.k8s.io/kustomize/api` v0.21.1).
 pub(crate) const VERSION: &str = "v5.8.1";
@@ -28,7 +29,7 @@ impl Kustomize {
     /// Finds kustomize: the `chosen` path, `KUSTOMIZE`, or `PATH`.
     pub(crate) fn find(chosen: Option<&Path>, cache: &Cache) -> Result<Self> {
         let advice = "Set the path of kustomize with `--kustomize` or KUSTOMIZE.";
-        let path = installed::find("kustomize", chosen, "KUSTOMIZE", advice)?.ok_or_else(|| {
+        let path = process::find("kustomize", chosen, "KUSTOMIZE", advice)?.ok_or_else(|| {
             Error::Usage(format!(
                 "kustomize is not installed. Install {VERSION} or later with `go install \
                  sigs.k8s.io/kustomize/kustomize/v5@{VERSION}`. If it is not on PATH, set its \
@@ -85,7 +86,9 @@ impl Kustomize {
                     )
                 })
                 .map_err(|_| Error::Encoding(folder.to_owned())),
-            Err(Error::Command { message, .. }) => Err(Error::Kustomize(clean_up(&message, root))),
+            Err(Error::Process(ProcessError::Failed { message, .. })) => {
+                Err(Error::Kustomize(clean_up(&message, root)))
+            }
             Err(error) => Err(error),
         }
     }

@@ -13,6 +13,7 @@ mod kustomize;
 mod merged_lists;
 mod references;
 mod remote;
+mod rendered;
 mod renderer;
 
 pub(crate) use document::Document;
@@ -22,4 +23,5 @@ pub(crate) use kustomization_file::{
 };
 pub(crate) use kustomize::{Kustomize, VERSION};
 pub(crate) use remote::RemoteReference;
-pub(crate) use renderer::{PreparedBuild, Rendered, Renderer};
+pub(crate) use rendered::Rendered;
+pub(crate) use renderer::{PreparedBuild, Renderer};

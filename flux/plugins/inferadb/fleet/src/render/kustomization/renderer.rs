@@ -3,38 +3,27 @@
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
+use inferadb_terminal::process::Scratch;
+use inferadb_terminal::process::confinement::Confinement;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
 use super::build_error::locate;
 use super::document::{self, Document};
 use super::input_files::{self, InputFiles};
-use super::kustomization_file;
 use super::kustomize::Kustomize;
-use super::merged_lists;
-use super::remote::RemoteReference;
-use crate::cache::{Cache, hex};
-use crate::confinement::Confinement;
+use super::rendered::Rendered;
+use super::{kustomization_file, merged_lists};
 use crate::error::{Error, Result};
-use crate::parallel::{BackgroundQueue, Semaphore};
-use crate::program::Scratch;
-use crate::tree::{Tree, join, join_secure};
+use crate::repository::tree::{Tree, join, join_secure};
+use crate::runtime::cache::Cache;
+use crate::runtime::parallel::{BackgroundQueue, Semaphore};
 
 /// Part of each cache key. Change it when the same input renders differently.
 const CACHE_FORMAT: &str = "3";
 
 /// A waiting build keeps at most this many bytes of input files in memory.
 const MAX_BYTES_IN_MEMORY: usize = 1 << 20;
-
-/// The output of `kustomize build`.
-#[derive(Clone, Debug)]
-pub(crate) struct Rendered {
-    pub(crate) documents: Arc<Vec<Document>>,
-    /// The files that the build used.
-    pub(crate) files: Vec<String>,
-    /// The remote files that are missing.
-    pub(crate) remote: Vec<RemoteReference>,
-}
 
 /// A build whose inputs are known.
 pub(crate) enum PreparedBuild {
@@ -285,7 +274,7 @@ fn cache_key(kustomize: &Kustomize, folder: &str, input: &InputFiles) -> String 
         hash.update(content.len().to_le_bytes());
         hash.update(content);
     }
-    hex(&hash.finalize())
+    hex::encode(hash.finalize())
 }
 
 /// Whether a patch or replacement needs an object that is missing.

@@ -2,9 +2,9 @@
 
 use serde_json::{Map, Value, json};
 
-use crate::decoys;
-use crate::object::Object;
-use crate::variables::ConfigStore;
+use crate::kubernetes::object::Object;
+use crate::render::variables::ConfigStore;
+use crate::secrets::decoys;
 
 const COPY_FROM: &str = "fluxcd.controlplane.io/copyFrom";
 
@@ -33,7 +33,7 @@ pub(super) fn copy_data(
     } else {
         "data"
     };
-    let to_json = |value: &dyn Fn(&crate::variables::Variable) -> String| {
+    let to_json = |value: &dyn Fn(&crate::render::variables::Variable) -> String| {
         data.iter()
             .map(|(key, variable)| (key.clone(), json!(value(variable))))
             .collect::<Map<String, Value>>()
@@ -42,7 +42,7 @@ pub(super) fn copy_data(
     if data.values().any(|variable| variable.secret) {
         let decoy = decoy.get_or_insert_with(|| object.0.clone());
         if let Some(map) = decoy.as_object_mut() {
-            let decoyed = |variable: &crate::variables::Variable| {
+            let decoyed = |variable: &crate::render::variables::Variable| {
                 if variable.secret {
                     decoys::for_text(&variable.value)
                 } else {

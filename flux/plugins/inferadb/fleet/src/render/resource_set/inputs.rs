@@ -3,11 +3,11 @@
 
 use std::collections::BTreeMap;
 
+use inferadb_go_compat::template::{Value, adler32};
 use serde_json::Value as Json;
 
 use crate::error::{Error, Result};
-use crate::go_template::{Value, adler32};
-use crate::object::{FLUX_OPERATOR_GROUP, Object};
+use crate::kubernetes::object::{FLUX_OPERATOR_GROUP, Object};
 
 /// The limit of Flux Operator.
 const MAX_PERMUTATIONS: usize = 10_000;

@@ -9,13 +9,13 @@ mod inputs;
 
 use std::collections::HashSet;
 
+use inferadb_go_compat::template::{self, Template, TemplateError};
+use inferadb_go_compat::yaml;
 use serde_json::Value;
 
 use crate::error::{Error, Result};
-use crate::go_template::{self, Template, TemplateError};
-use crate::object::{KUSTOMIZE_GROUP, Object, ObjectId};
-use crate::variables::ConfigStore;
-use crate::yaml;
+use crate::kubernetes::object::{KUSTOMIZE_GROUP, Object, ObjectId};
+use crate::render::variables::ConfigStore;
 pub(crate) use copies::copy_source;
 pub(crate) use inputs::{MissingProviders, Providers, missing_providers};
 
@@ -95,13 +95,8 @@ struct Resources {
 impl Resources {
     /// Renders the `resources` and `resourcesTemplate` of a ResourceSet or of a step. `path` is
     /// their location in messages.
-    fn add_all(
-        &mut self,
-        spec: &Value,
-        path: &str,
-        input_sets: &[go_template::Value],
-    ) -> Result<()> {
-        let no_inputs = [go_template::Value::map([])];
+    fn add_all(&mut self, spec: &Value, path: &str, input_sets: &[template::Value]) -> Result<()> {
+        let no_inputs = [template::Value::map([])];
         let sets = if input_sets.is_empty() {
             &no_inputs
         } else {
@@ -164,7 +159,7 @@ impl Resources {
     }
 }
 
-fn documents(template: &Template, inputs: &go_template::Value, path: &str) -> Result<Vec<Object>> {
+fn documents(template: &Template, inputs: &template::Value, path: &str) -> Result<Vec<Object>> {
     let text = template
         .render(inputs)
         .map_err(|error| template_error(path, &error))?;

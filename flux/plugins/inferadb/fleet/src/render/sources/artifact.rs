@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use crate::error::{Error, Result};
-use crate::render::{Rendered, kustomization_files};
-use crate::tree::{Tree, is_within, join, join_secure, parent_of};
+use crate::render::kustomization::{Rendered, kustomization_files};
+use crate::repository::tree::{Tree, is_within, join, join_secure, parent_of};
 
 /// The files of a source. Also caches what was rendered from them, since clusters share most of
 /// their Kustomizations.

@@ -7,8 +7,8 @@ use serde_json::Value;
 
 use super::artifact::{Artifact, Include, Layout, Selection};
 use crate::error::{Error, Result};
-use crate::source_ignore::SourceIgnore;
-use crate::tree::{Tree, is_within, join_secure};
+use crate::repository::source_ignore::SourceIgnore;
+use crate::repository::tree::{Tree, is_within, join_secure};
 
 /// Reads the `spec` of a source. The artifacts of its includes are not set.
 pub(super) fn selection(source: &str, spec: &Value) -> Selection {

@@ -4,15 +4,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use inferadb_go_compat::yaml;
 use serde_json::Value;
 
 use super::artifact::Artifact;
 use super::name::source_name;
 use crate::error::{Error, Result};
-use crate::object::Object;
-use crate::source_ignore::{SourceIgnore, glob};
-use crate::tree::{Tree, join, join_secure, parent_of};
-use crate::yaml;
+use crate::kubernetes::object::Object;
+use crate::repository::source_ignore::{SourceIgnore, glob};
+use crate::repository::tree::{Tree, join, join_secure, parent_of};
 
 /// More than any sensible pattern has.
 const MAX_ALTERNATIVES: usize = 1000;

@@ -18,8 +18,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use serde_json::{Value, json};
 
 use crate::error::{Error, Result};
-use crate::object::{FLUX_GENERATOR_GROUP, FLUX_OPERATOR_GROUP, FLUX_SOURCE_GROUP, Object};
-use crate::tree::Tree;
+use crate::kubernetes::object::{
+    FLUX_GENERATOR_GROUP, FLUX_OPERATOR_GROUP, FLUX_SOURCE_GROUP, Object,
+};
+use crate::repository::tree::Tree;
 pub(crate) use artifact::{Artifact, Artifacts};
 use artifact::{ArtifactKey, Layout};
 pub(crate) use name::source_name;

@@ -3,8 +3,8 @@
 use std::rc::Rc;
 
 use super::wrong_arguments;
-use crate::go_template::value::{Value, unknown};
-use crate::go_template::{Result, invalid, unsupported};
+use crate::template::value::{Value, unknown};
+use crate::template::{Result, invalid, unsupported};
 
 pub(super) fn call(name: &str, arguments: &[Value]) -> Option<Result<Value>> {
     use Value::{Bool, Int, List, Map, Text};

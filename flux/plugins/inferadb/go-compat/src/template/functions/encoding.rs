@@ -5,10 +5,9 @@ use base64::engine::general_purpose::STANDARD;
 use sha2::{Digest as _, Sha256};
 
 use super::wrong_arguments;
-use crate::cache::hex;
-use crate::go_template::value::Value;
-use crate::go_template::{Result, unsupported};
 use crate::re2;
+use crate::template::value::Value;
+use crate::template::{Result, unsupported};
 
 pub(super) fn call(name: &str, arguments: &[Value]) -> Option<Result<Value>> {
     use Value::Text;
@@ -18,7 +17,7 @@ pub(super) fn call(name: &str, arguments: &[Value]) -> Option<Result<Value>> {
             Ok(Ok(decoded)) => Ok(Text(decoded)),
             _ => unsupported("`b64dec` is only supported for valid texts"),
         },
-        ("sha256sum", [Text(text)]) => Ok(Value::Text(hex(&Sha256::digest(text)))),
+        ("sha256sum", [Text(text)]) => Ok(Value::Text(hex::encode(Sha256::digest(text)))),
         ("adler32sum", [Text(text)]) => Ok(Value::Text(adler32(text).to_string())),
         ("fromJson" | "mustFromJson", [Text(text)]) => match serde_json::from_str(text) {
             Ok(value) => Ok(floats(Value::from_json(&value))),
@@ -90,7 +89,7 @@ fn floats(value: Value) -> Value {
 }
 
 /// The checksum that Flux Operator uses for the IDs of inputs.
-pub(crate) fn adler32(text: &str) -> u32 {
+pub fn adler32(text: &str) -> u32 {
     const MODULUS: u32 = 65521;
     let (low, high) = text.bytes().fold((1, 0), |(low, high), byte| {
         let low = (low + u32::from(byte)) % MODULUS;

@@ -1,8 +1,8 @@
 //! Functions that format values.
 
 use super::wrong_arguments;
-use crate::go_template::value::{MAX_TEXT, Value, quote, too_large};
-use crate::go_template::{Result, unsupported};
+use crate::template::value::{MAX_TEXT, Value, quote, too_large};
+use crate::template::{Result, unsupported};
 use crate::yaml;
 
 pub(super) fn call(name: &str, arguments: &[Value]) -> Option<Result<Value>> {

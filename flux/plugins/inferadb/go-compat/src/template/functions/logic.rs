@@ -3,8 +3,8 @@
 use std::cmp::Ordering;
 
 use super::wrong_arguments;
-use crate::go_template::value::Value;
-use crate::go_template::{Result, invalid};
+use crate::template::value::Value;
+use crate::template::{Result, invalid};
 
 pub(super) fn call(name: &str, arguments: &[Value]) -> Option<Result<Value>> {
     let result = match (name, arguments) {

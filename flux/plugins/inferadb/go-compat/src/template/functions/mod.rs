@@ -13,7 +13,7 @@ mod text;
 
 use super::value::{Value, unknown};
 use super::{Result, invalid, unsupported};
-pub(crate) use encoding::adler32;
+pub use encoding::adler32;
 
 /// Functions that Flux Operator provides, but that are not supported here.
 const UNSUPPORTED: &[&str] = &[

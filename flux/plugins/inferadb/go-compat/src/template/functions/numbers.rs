@@ -2,8 +2,8 @@
 //! a number is zero.
 
 use super::wrong_arguments;
-use crate::go_template::value::Value;
-use crate::go_template::{Result, invalid, unsupported};
+use crate::template::value::Value;
+use crate::template::{Result, invalid, unsupported};
 
 pub(super) fn call(name: &str, arguments: &[Value]) -> Option<Result<Value>> {
     let number = |result: Option<i64>| {

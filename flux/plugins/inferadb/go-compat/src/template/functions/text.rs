@@ -1,8 +1,8 @@
 //! Functions on texts.
 
 use super::wrong_arguments;
-use crate::go_template::value::{MAX_TEXT, Value, too_large};
-use crate::go_template::{Result, invalid, unsupported};
+use crate::template::value::{MAX_TEXT, Value, too_large};
+use crate::template::{Result, invalid, unsupported};
 
 const NAMES: &[&str] = &[
     "trim",

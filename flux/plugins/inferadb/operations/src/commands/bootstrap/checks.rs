@@ -1,18 +1,19 @@
 //! Everything that can be checked before anything costs money. Each phase that runs adds its own
 //! checks.
 
-use inferadb_offline::output::print_warning;
-use inferadb_offline::{find_on_path, remote};
+use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::output::print_warning;
+use inferadb_terminal::process::find_on_path;
 
 use super::git::{self, Git};
 use super::secrets::{self, Secrets};
-use super::{Phase, Run, delegation, flux};
+use super::{Phase, Run, delegation, flux, manifests};
 use crate::deployment::{Account, blocking};
-use crate::error::{Error, Result};
 use crate::fleet::Cluster;
 use crate::kubernetes::{Kubernetes, kinds};
 use crate::process::Program;
 use crate::progress::Step;
+use crate::remote;
 
 /// What the checks have found out.
 pub(super) struct Checked {
@@ -236,7 +237,7 @@ async fn has_flux(run: &Run<'_>, cluster: &Cluster) -> Result<bool> {
             .is_some(),
         None => true,
     };
-    Ok(has_token && flux::has_same_url(&instance, &flux::instance(cluster).await?))
+    Ok(has_token && flux::has_same_url(&instance, &manifests::instance(cluster).await?))
 }
 
 async fn images(run: &Run<'_>) -> Result<()> {

@@ -2,18 +2,18 @@
 //! everything else.
 
 use std::io::Write as _;
-use std::path::Path;
 use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use inferadb_offline::Status;
+use inferadb_terminal::Status;
+use inferadb_terminal::error::{Error, Result};
 use serde_json::{Value as Json, json};
 
 use super::Run;
 use super::git::Git;
+use super::manifests::{instance, read_object};
 use crate::deployment::dev_registry;
-use crate::error::{Error, Result};
 use crate::fleet::Cluster;
 use crate::kubernetes::{Kubernetes, Object, kinds};
 use crate::process::Program;
@@ -23,18 +23,6 @@ use crate::secret::Secret;
 pub(super) const NAMESPACE: &str = "flux-system";
 const OPERATOR: &str = "flux-operator";
 const TIMEOUT: Duration = Duration::from_mins(15);
-
-async fn read_object(path: &Path) -> Result<Object> {
-    let text = tokio::fs::read_to_string(path)
-        .await
-        .map_err(|error| Error::file("read", path, error))?;
-    serde_saphyr::from_str(&text).map_err(|error| Error::file("read", path, error))
-}
-
-/// Returns the `FluxInstance` in the working tree.
-pub(super) async fn instance(cluster: &Cluster) -> Result<Object> {
-    read_object(&cluster.folder.join("flux-system/flux-instance.yaml")).await
-}
 
 /// Returns the age key that the user wants to give to the cluster. It is not `SOPS_AGE_KEY_FILE`,
 /// which names the user's own keys.
@@ -176,7 +164,7 @@ pub(super) async fn install(
     };
     wait_until(&step, TIMEOUT, is_ready)
         .await
-        .map_err(|error| error.next(super::readiness::next_step(cluster)))?;
+        .map_err(|error| error.next(next_step(cluster)))?;
     step.finish(format!(
         "Flux {} runs in {}",
         instance
@@ -300,4 +288,12 @@ async fn apply_address(run: &Run<'_>, cluster: &Cluster, kubernetes: &Kubernetes
         .apply(kinds::CONFIG_MAP, &Object(config_map))
         .await
         .map(drop)
+}
+
+/// Returns what to do if Flux does not become ready.
+pub(super) fn next_step(cluster: &Cluster) -> String {
+    format!(
+        "Run `flux inferadb status {}` to see why. Flux keeps trying, and this command resumes.",
+        cluster.environment
+    )
 }

@@ -1,15 +1,14 @@
 //! Checks that Flux can read the repository, that it cannot write to it, and that it will find what
 //! is in the working tree.
 
-use inferadb_offline::remote;
+use inferadb_terminal::error::{Error, Result};
 
-use super::{Phase, Run, flux};
+use super::{Phase, Run, manifests};
 use crate::deployment::{blocking, origin_url};
-use crate::error::{Error, Result};
 use crate::process::Program;
 use crate::progress::Step;
-use crate::prompt;
 use crate::secret::Secret;
+use crate::{prompt, remote};
 
 const PASSWORD: &str = "GIT_PASSWORD";
 
@@ -26,7 +25,7 @@ pub(super) async fn check(run: &Run<'_>, needs_token: bool) -> Result<Git> {
     let Some(url) = run.deployment.values.text("git_url") else {
         return Ok(Git::default());
     };
-    let instance = flux::instance(run.first_cluster()?).await?;
+    let instance = manifests::instance(run.first_cluster()?).await?;
     let reference = instance.text("/spec/sync/ref").unwrap_or("refs/heads/main");
     let token = match std::env::var(PASSWORD)
         .ok()

@@ -6,11 +6,11 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-use inferadb_offline::output::print_warning;
+use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::output::print_warning;
 
 use super::{Phase, Run, delegation};
 use crate::deployment::Account;
-use crate::error::{Error, Result};
 use crate::output::count;
 use crate::progress::Step;
 use crate::terraform::{Adoption, Plan, Terraform};

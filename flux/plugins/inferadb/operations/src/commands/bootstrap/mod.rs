@@ -9,6 +9,7 @@ mod delegation;
 mod flux;
 mod git;
 mod infrastructure;
+mod manifests;
 mod readiness;
 mod secrets;
 mod summary;
@@ -18,11 +19,11 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, ValueEnum};
-use inferadb_offline::Status;
-use inferadb_offline::output::{print_error, print_message};
+use inferadb_terminal::Status;
+use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::output::{print_error, print_message};
 
 use crate::deployment::Deployment;
-use crate::error::{Error, Result};
 use crate::fleet::{Cluster, RepositoryArgs};
 use crate::kubernetes::{Kubernetes, kinds};
 use crate::output::OutputArgs;

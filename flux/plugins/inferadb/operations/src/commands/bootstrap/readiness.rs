@@ -1,9 +1,10 @@
 //! The phase `ready`: waits until each Kustomization has applied the pushed commit and is healthy.
 
+use inferadb_terminal::error::Result;
+
 use super::checks::Checked;
-use super::flux::NAMESPACE;
+use super::flux::{NAMESPACE, next_step};
 use super::{Phase, Run};
-use crate::error::Result;
 use crate::fleet::Cluster;
 use crate::kubernetes::{Kubernetes, Object, kinds};
 use crate::output::one_line;
@@ -12,13 +13,6 @@ use crate::progress::{Poll, Step, wait_until};
 /// The name of the source, and of the Kustomization that creates the others.
 const ROOT: &str = "flux-system";
 const MESSAGE_LENGTH: usize = 300;
-
-pub(super) fn next_step(cluster: &Cluster) -> String {
-    format!(
-        "Run `flux inferadb status {}` to see why. Flux keeps trying, and this command resumes.",
-        cluster.environment
-    )
-}
 
 pub(super) async fn wait(
     run: &Run<'_>,
@@ -31,7 +25,7 @@ pub(super) async fn wait(
     } else {
         kinds::GIT_REPOSITORY
     };
-    let explain = |name: &str, error: crate::error::Error| {
+    let explain = |name: &str, error: inferadb_terminal::error::Error| {
         error
             .context(format!("`{name}` in {} is not ready", cluster.name))
             .next(next_step(cluster))

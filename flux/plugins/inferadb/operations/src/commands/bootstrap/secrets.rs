@@ -1,8 +1,9 @@
 //! The phase `secrets`. Values are collected before the question, and only stored for keys that do
 //! not exist.
 
+use inferadb_terminal::error::{Error, Result};
+
 use super::{Phase, Run};
-use crate::error::{Error, Result};
 use crate::fleet::Cluster;
 use crate::kubernetes::{Kubernetes, kinds};
 use crate::progress::Step;

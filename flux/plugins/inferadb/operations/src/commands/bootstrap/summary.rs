@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
+use inferadb_terminal::error::Result;
 use serde::Serialize;
 
 use super::checks::Checked;
 use super::infrastructure::{InfrastructurePlan, Plans};
 use super::{Phase, Run};
-use crate::error::Result;
 use crate::output::{Report, Table, count};
 use crate::smoke;
 use crate::terraform::Plan;

@@ -6,12 +6,12 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use http::Method;
+use inferadb_terminal::error::{Error, Result};
 use rand::seq::IteratorRandom as _;
 use serde_json::{Value as Json, json};
 
 use crate::database::containers::{NAME_LABEL, NAMESPACE, SERVER, SERVER_LABEL, STATUS};
 use crate::duration::short;
-use crate::error::{Error, Result};
 use crate::kubernetes::{Container, Object, kinds};
 use crate::progress::{Poll, Step, wait_until};
 use crate::recovery::Region;

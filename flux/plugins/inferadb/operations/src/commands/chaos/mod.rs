@@ -6,10 +6,10 @@ mod watch;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use inferadb_offline::Status;
+use inferadb_terminal::Status;
+use inferadb_terminal::error::{Error, Result};
 
 use crate::duration::{self, short};
-use crate::error::{Error, Result};
 use crate::fleet::Fleet;
 use crate::recovery::{Plan, RecoveryArgs, Region};
 use crate::smoke::{self, Target, TargetArgs};

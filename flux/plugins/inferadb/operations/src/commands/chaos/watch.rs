@@ -3,13 +3,13 @@
 use std::cell::Cell;
 use std::time::{Duration, Instant};
 
+use inferadb_terminal::error::{Error, Result};
 use serde::Serialize;
 use serde_json::Value as Json;
 use tokio::time::sleep;
 
 use super::fault::Fault;
 use crate::database::Timestamp;
-use crate::error::{Error, Result};
 use crate::output::{Report, Table};
 use crate::progress::{Poll, Step, wait_until};
 use crate::recovery::Region;

@@ -2,10 +2,10 @@
 
 use std::time::{Duration, Instant};
 
-use inferadb_offline::environment::Environment;
+use inferadb_environment::Environment;
+use inferadb_terminal::error::{Error, Result};
 
 use crate::database::{Operation, Replication};
-use crate::error::{Error, Result};
 use crate::fleet::Cluster;
 use crate::progress::{Poll, Step, wait_until};
 use crate::recovery::{Failback, Failover, Method, Region, Role};

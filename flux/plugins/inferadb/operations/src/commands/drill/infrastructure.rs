@@ -2,8 +2,9 @@
 
 use std::path::PathBuf;
 
+use inferadb_terminal::error::{Error, Result};
+
 use crate::deployment::Deployment;
-use crate::error::{Error, Result};
 use crate::progress::Step;
 use crate::terraform::{Adoption, Change, Plan, Terraform};
 

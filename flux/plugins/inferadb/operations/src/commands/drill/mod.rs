@@ -7,15 +7,15 @@ mod infrastructure;
 use std::time::Duration;
 
 use clap::Args;
-use inferadb_offline::Status;
-use inferadb_offline::output::print_error;
+use inferadb_terminal::Status;
+use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::output::print_error;
 use serde::Serialize;
 
 use super::bootstrap;
 use crate::database::Bucket;
 use crate::deployment::Deployment;
 use crate::duration::short;
-use crate::error::{Error, Result};
 use crate::fleet::Cluster;
 use crate::output::{Report, Table};
 use crate::recovery::{Plan, RecoveryArgs, Region};

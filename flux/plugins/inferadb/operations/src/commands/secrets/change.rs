@@ -2,7 +2,8 @@
 
 use std::path::Path;
 
-use crate::error::{Error, Result};
+use inferadb_terminal::error::{Error, Result};
+
 use crate::rotation::authority;
 use crate::secret::Secret;
 use crate::secret_store::Properties;

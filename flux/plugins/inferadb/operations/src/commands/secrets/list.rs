@@ -5,11 +5,11 @@ use std::fmt::Write as _;
 
 use clap::Args;
 use futures_util::future::join_all;
-use inferadb_offline::Status;
+use inferadb_terminal::Status;
+use inferadb_terminal::error::Result;
 use serde::Serialize;
 
 use crate::duration::{format_time, parse_time, short, since};
-use crate::error::Result;
 use crate::fleet::{Fleet, RepositoryArgs};
 use crate::output::{OutputArgs, Report, Table};
 use crate::progress::Step;

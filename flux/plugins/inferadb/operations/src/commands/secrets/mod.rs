@@ -5,9 +5,8 @@ mod list;
 mod rotate;
 
 use clap::{Args, Subcommand};
-use inferadb_offline::Status;
-
-use crate::error::Result;
+use inferadb_terminal::Status;
+use inferadb_terminal::error::Result;
 
 /// List and rotate the secrets in the cloud's store.
 #[derive(Args, Debug)]

@@ -4,14 +4,14 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use inferadb_offline::Status;
-use inferadb_offline::output::{print_error, print_message};
+use inferadb_terminal::Status;
+use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::output::{print_error, print_message};
 use serde::Serialize;
 
 use super::change;
 use crate::deployment::Account;
 use crate::duration;
-use crate::error::{Error, Result};
 use crate::fleet::{Fleet, RepositoryArgs};
 use crate::output::{OutputArgs, Report};
 use crate::progress::Step;

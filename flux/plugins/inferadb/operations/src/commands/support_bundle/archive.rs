@@ -5,12 +5,11 @@ use std::path::{Path, PathBuf};
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
+use inferadb_terminal::error::{Error, Result};
 use tempfile::NamedTempFile;
 use time::OffsetDateTime;
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
-
-use crate::error::{Error, Result};
 
 pub(super) struct Archive {
     path: PathBuf,

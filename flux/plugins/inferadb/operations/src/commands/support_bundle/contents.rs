@@ -1,12 +1,12 @@
 //! What a support bundle contains. Every file passes the redactor on its way into the archive.
 
 use futures_util::{StreamExt as _, stream};
+use inferadb_terminal::error::{Error, Result};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
 use super::archive::Archive;
 use crate::duration::{before, format_time};
-use crate::error::{Error, Result};
 use crate::kubernetes::{Kind, Kubernetes, Object, kinds};
 use crate::output::one_line;
 use crate::redaction::Redactor;

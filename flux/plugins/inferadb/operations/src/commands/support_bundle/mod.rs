@@ -7,13 +7,13 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
-use inferadb_offline::Status;
+use inferadb_terminal::Status;
+use inferadb_terminal::error::Result;
 use serde::Serialize;
 use time::OffsetDateTime;
 use tokio::time::Instant;
 
 use crate::duration::{self, before, format_time};
-use crate::error::Result;
 use crate::fleet::{Fleet, RepositoryArgs};
 use crate::kubernetes::Kubernetes;
 use crate::output::{OutputArgs, Report, count};

@@ -9,9 +9,10 @@ mod workloads;
 
 use std::collections::BTreeMap;
 
+use inferadb_terminal::error::{Error, Result};
+
 use super::model::ClusterStatus;
 use super::snapshot::Snapshot;
-use crate::error::{Error, Result};
 use crate::fleet::Cluster;
 use crate::kubernetes::{Kind, Object};
 use crate::provider::Health;

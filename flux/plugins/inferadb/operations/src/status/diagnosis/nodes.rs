@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use crate::error::Result;
+use inferadb_terminal::error::Result;
+
 use crate::kubernetes::{Object, kinds};
 use crate::provider::Health;
 use crate::status::model::{ClusterStatus, Etcd, Ratio};

@@ -10,7 +10,7 @@ use super::reinstalls::is_replaced_hook;
 use super::{Deletions, Verdict, Verdicts};
 use crate::commands::diff::changes::ChangeKind;
 use crate::commands::diff::side::{AppliedObject, Key};
-use crate::object::Object;
+use crate::kubernetes::object::Object;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Certainty {

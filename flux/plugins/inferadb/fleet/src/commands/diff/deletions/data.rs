@@ -1,11 +1,12 @@
 //! Which objects hold data.
 
+use inferadb_go_compat::yaml::Kind;
+
 use super::pruning::prunes_when_deleted;
 use crate::error::Result;
-use crate::object::{FLUX_KUSTOMIZE_GROUP, FLUX_OPERATOR_GROUP, Object};
-use crate::settings_file;
-use crate::tree::Tree;
-use crate::yaml::Kind;
+use crate::kubernetes::object::{FLUX_KUSTOMIZE_GROUP, FLUX_OPERATOR_GROUP, Object};
+use crate::repository::settings_file;
+use crate::repository::tree::Tree;
 
 /// Kinds whose data is deleted with them, as `KIND.GROUP`.
 const CERTAIN: [&str; 14] = [

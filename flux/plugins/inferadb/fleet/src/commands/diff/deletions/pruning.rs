@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
+use crate::builder::Applier;
 use crate::commands::diff::side::{AppliedObject, Side};
-use crate::fleet::Applier;
-use crate::object::Object;
+use crate::kubernetes::object::Object;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Fate {

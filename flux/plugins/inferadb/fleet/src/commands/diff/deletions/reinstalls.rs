@@ -1,12 +1,12 @@
 //! When helm-controller 1.6 uninstalls a release whose HelmRelease stays.
 
 use super::pruning::hook_events;
+use crate::analysis::referenced_files::documents;
+use crate::builder::Applier;
 use crate::commands::diff::side::Side;
-use crate::fleet::Applier;
 use crate::helm::{self, ChartOrigin};
-use crate::object::Object;
-use crate::referenced_files::documents;
-use crate::tree::{join, join_secure};
+use crate::kubernetes::object::Object;
+use crate::repository::tree::{join, join_secure};
 
 /// A HelmRelease in its cluster.
 type Release<'r> = (&'r Side<'r>, &'r Object);

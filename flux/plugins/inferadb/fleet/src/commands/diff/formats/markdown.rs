@@ -4,9 +4,10 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
+use inferadb_terminal::output::{escape_line, escape_lines};
+
 use super::shorten;
 use crate::commands::diff::changes::{Change, ChangeKind, ClusterChanges, NotCompared, Report};
-use crate::escape::{escape_line, escape_lines};
 
 /// GitHub allows 65,536 characters in a comment.
 const MAX_LENGTH: usize = 60_000;

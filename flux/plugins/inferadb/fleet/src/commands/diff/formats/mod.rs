@@ -4,9 +4,10 @@ mod json;
 mod markdown;
 mod terminal;
 
+use inferadb_terminal::output::has_colors;
+
 use super::changes::Report;
 use crate::cli::DiffOutput;
-use crate::output::has_colors;
 
 /// The number of files or objects that a list names. JSON has all.
 const MAX_ITEMS: usize = 10;

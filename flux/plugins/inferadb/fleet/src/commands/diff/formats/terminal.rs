@@ -2,10 +2,11 @@
 
 use std::fmt::Write as _;
 
+use inferadb_terminal::output::escape_line;
+
 use super::shorten;
+use crate::analysis::network::Effect;
 use crate::commands::diff::changes::{Change, ChangeKind, NotCompared, Report};
-use crate::escape::escape_line;
-use crate::network::Effect;
 
 const RED: &str = "\x1b[31m";
 const GREEN: &str = "\x1b[32m";

@@ -17,11 +17,12 @@ use serde_json::json;
 
 use super::changes::{ClusterChanges, NotCompared, Note, Report};
 use super::side::{Revision, Side};
-use crate::fleet::namespaced_name;
-use crate::referenced_files::{self, Role};
-use crate::render::is_kustomization_file;
-use crate::tree::{Tree, join, parent_of};
-use crate::{sops, unreached};
+use crate::analysis::referenced_files::{self, Role};
+use crate::analysis::unreached;
+use crate::builder::namespaced_name;
+use crate::render::kustomization::is_kustomization_file;
+use crate::repository::tree::{Tree, join, parent_of};
+use crate::secrets::sops;
 use readers::{Reader, Unknown};
 pub(super) use submodules::add_submodules;
 
@@ -336,7 +337,9 @@ fn is_part_of_folder(tree: &Tree, file: &str) -> bool {
     folders.any(|folder| {
         let has = |name: &str| join(folder, name).is_some_and(|path| tree.has_file(&path));
         has("Chart.yaml")
-            || (crate::render::KUSTOMIZATION_FILE_NAMES.into_iter().any(has)
+            || (crate::render::kustomization::KUSTOMIZATION_FILE_NAMES
+                .into_iter()
+                .any(has)
                 && referenced_files::of_kustomization(tree, &json!({"path": folder}))
                     .contains_key(file))
     })

@@ -4,17 +4,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
+use inferadb_go_compat::field_path::visit_values;
 use regex::Regex;
 use serde_json::{Value, json};
 
+use crate::analysis::referenced_files::{self, Files, Role};
+use crate::builder::{Applier, Cluster, namespaced_name, source_of};
 use crate::commands::diff::side::Side;
-use crate::field_path::visit_values;
-use crate::fleet::{Applier, Cluster, namespaced_name, source_of};
 use crate::helm::{self, ChartOrigin};
-use crate::object::{FLUX_OPERATOR_GROUP, Object};
-use crate::referenced_files::{self, Files, Role};
-use crate::sources::source_name;
-use crate::tree::{Tree, join_secure};
+use crate::kubernetes::object::{FLUX_OPERATOR_GROUP, Object};
+use crate::render::sources::source_name;
+use crate::repository::tree::{Tree, join_secure};
 
 /// How much of a reader's result is unknown, in ascending order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -3,10 +3,10 @@
 
 use serde_json::Value;
 
+use crate::builder::{namespaced_name, source_of};
 use crate::commands::diff::side::Side;
-use crate::fleet::{namespaced_name, source_of};
-use crate::object::{FLUX_OPERATOR_GROUP, Object};
-use crate::sources::source_name;
+use crate::kubernetes::object::{FLUX_OPERATOR_GROUP, Object};
+use crate::render::sources::source_name;
 
 /// Fields that do not change which objects are applied.
 const WITHOUT_EFFECT: [&str; 12] = [

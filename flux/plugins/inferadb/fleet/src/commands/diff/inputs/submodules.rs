@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::Stdio;
 
+use crate::builder::{Cluster, source_of};
 use crate::commands::diff::changes::{NotCompared, Report};
 use crate::commands::diff::side::Revision;
 use crate::error::Result;
-use crate::fleet::{Cluster, source_of};
-use crate::git::git;
+use crate::repository::git::git;
 
 /// Reports submodules that point to another commit, if a cluster checks them out. No new revision
 /// means the working tree.

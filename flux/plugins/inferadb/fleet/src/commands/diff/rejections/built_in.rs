@@ -2,10 +2,10 @@
 //! `pkg/apis/*/validation` of Kubernetes 1.36. The test `immutable_fields` compares them with a
 //! real API server.
 
+use inferadb_go_compat::field_path::{parse_path, value_at};
 use serde_json::{Value, json};
 
-use crate::field_path::{parse_path, value_at};
-use crate::object::Object;
+use crate::kubernetes::object::Object;
 
 /// The kinds, and their immutable fields as `PATH` or `PATH=DEFAULT`.
 const IMMUTABLE: [(&str, &[&str], &[&str]); 19] = [

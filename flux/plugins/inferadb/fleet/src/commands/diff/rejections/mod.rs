@@ -7,13 +7,14 @@ mod built_in;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 
+use inferadb_go_compat::crd;
+use inferadb_go_compat::field_path::format_path;
+
 use super::deletions::is_updated;
 use super::side::{AppliedObject, Side};
-use crate::crd::{self, Definition, Definitions};
-use crate::field_path::format_path;
-use crate::object::Object;
-use crate::schemas::{Locations, SchemaFolder, Settings, pins_of};
-use crate::tree::Tree;
+use crate::kubernetes::object::Object;
+use crate::repository::tree::Tree;
+use crate::schemas::{Definition, Definitions, Locations, SchemaFolder, Settings, pins_of};
 
 pub(super) struct Rejections {
     /// Invalid settings and schemas are for `validate` to report.

@@ -1,0 +1,8 @@
+//! The files of a repository. Start with `tree`.
+
+pub mod git;
+pub(crate) mod listing;
+pub mod location;
+pub(crate) mod settings_file;
+pub(crate) mod source_ignore;
+pub mod tree;

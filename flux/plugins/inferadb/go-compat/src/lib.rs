@@ -1,0 +1,11 @@
+//! Ports of the Go libraries that Flux and Kubernetes use. Their results must equal Go's, so no
+//! Rust library can replace them. Tests compare them with the originals.
+//!
+//! Nothing here reads files, or knows about repositories.
+
+pub mod crd;
+pub mod envsubst;
+pub mod field_path;
+pub mod re2;
+pub mod template;
+pub mod yaml;

@@ -1,0 +1,20 @@
+//! Reads manifests of the working tree.
+
+use std::path::Path;
+
+use inferadb_terminal::error::{Error, Result};
+
+use crate::fleet::Cluster;
+use crate::kubernetes::Object;
+
+pub(super) async fn read_object(path: &Path) -> Result<Object> {
+    let text = tokio::fs::read_to_string(path)
+        .await
+        .map_err(|error| Error::file("read", path, error))?;
+    serde_saphyr::from_str(&text).map_err(|error| Error::file("read", path, error))
+}
+
+/// Returns the `FluxInstance` in the working tree.
+pub(super) async fn instance(cluster: &Cluster) -> Result<Object> {
+    read_object(&cluster.folder.join("flux-system/flux-instance.yaml")).await
+}

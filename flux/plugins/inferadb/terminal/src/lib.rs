@@ -1,0 +1,11 @@
+//! How every command of `flux inferadb` meets its user and the operating system: errors, exit
+//! codes, output, progress and child processes.
+
+pub mod error;
+mod escape;
+pub mod output;
+pub mod process;
+pub mod progress;
+mod status;
+
+pub use status::Status;
