@@ -3,6 +3,7 @@
 
 use std::fmt::Write as _;
 
+use clouds::ProviderType;
 use inferadb_environment::{self as environment, Backups, CostItem, Environment, Pool, Values};
 use test_support::repository;
 
@@ -36,7 +37,7 @@ fn estimate(column: &str) -> Estimate {
     if let Some(size) = words.next() {
         values.set(&environment, "size", size.into()).unwrap();
     }
-    let clouds = vec!["aws"; environment.regions().len()];
+    let clouds = vec![ProviderType::Aws; environment.regions().len()];
     let costs = environment.estimate_on(&values, &clouds).unwrap();
     let prices = environment.prices().unwrap();
     assert_eq!(
@@ -51,7 +52,7 @@ fn estimate(column: &str) -> Estimate {
                 .unwrap()
         };
         environment
-            .pools(&values, "aws")
+            .pools(&values, ProviderType::Aws)
             .iter()
             .map(|pool| nodes(pool) * of_node(pool))
             .sum()
@@ -144,8 +145,9 @@ fn clouds_table() -> String {
         let environment = Environment::open(repository(), name).unwrap();
         for cloud in ["aws", "gcp", "digitalocean"] {
             let clouds: Vec<&str> = first.into_iter().chain([cloud]).collect();
+            let types: Vec<ProviderType> = clouds.iter().map(|it| it.parse().unwrap()).collect();
             let costs = environment
-                .estimate_on(&Values::default(), &clouds)
+                .estimate_on(&Values::default(), &types)
                 .unwrap();
             assert_eq!(
                 costs.unpriced,

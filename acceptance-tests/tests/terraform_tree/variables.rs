@@ -302,7 +302,7 @@ async fn adapts_the_values_to_each_cloud_as_the_plugin_does() {
     );
     for (region, cloud) in [("nyc1", "digitalocean"), ("sfo1", "gcp")] {
         let nodes = &output[0][region];
-        let expected = environment.pools(&Values::default(), cloud);
+        let expected = environment.pools(&Values::default(), cloud.parse().unwrap());
         for pool in nodes["worker_pools"]
             .as_object()
             .unwrap()

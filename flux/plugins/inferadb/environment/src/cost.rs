@@ -1,12 +1,13 @@
 //! What an environment costs, from its sizes, the volumes in `flux/` and the list prices in
 //! `terraform/prices.yaml`.
 
-use inferadb_fleet::error::{Error, Result};
+use clouds::ProviderType;
+use inferadb_fleet::error::Result;
 use serde_json::{Value as Json, json};
 
+use crate::prices::Prices;
 use crate::{Environment, EnvironmentError, Values};
 
-const PRICES: &str = "terraform/prices.yaml";
 const HOURS_PER_MONTH: f64 = 730.0;
 const SECONDS_PER_DAY: f64 = 86_400.0;
 /// The provider's default, in GiB.
@@ -117,11 +118,10 @@ pub struct Pool {
 
 impl Pool {
     /// Adapts the pool to a cloud as `clouds.tf` of the environment does.
-    fn new(pool: &Json, cloud: &str, machine_type: &Json) -> Self {
-        let limits = if cloud == "digitalocean" {
-            ["min", "min"]
-        } else {
-            ["min", "max"]
+    fn new(pool: &Json, cloud: ProviderType, machine_type: &Json) -> Self {
+        let limits = match cloud {
+            ProviderType::DigitalOcean => ["min", "min"],
+            ProviderType::Aws | ProviderType::Docker | ProviderType::Gcp => ["min", "max"],
         };
         let sizes = limits.map(|limit| {
             pool["autoscaling"][limit]
@@ -129,9 +129,9 @@ impl Pool {
                 .unwrap_or_else(|| number(&pool["count"]))
         });
         let base = match (cloud, pool["spot"].is_object()) {
-            ("aws", true) => number(&pool["spot"]["on_demand_base"]),
-            ("gcp", true) => 0.0,
-            _ => f64::INFINITY,
+            (ProviderType::Aws, true) => number(&pool["spot"]["on_demand_base"]),
+            (ProviderType::Gcp, true) => 0.0,
+            (ProviderType::DigitalOcean | ProviderType::Docker, true) | (_, false) => f64::INFINITY,
         };
         Self {
             machine_type: machine_type
@@ -153,40 +153,6 @@ impl Pool {
 /// The name of an item, the unit and the name of its price, and its quantity.
 type Row = (&'static str, &'static str, &'static str, f64);
 
-/// The content of `terraform/prices.yaml`.
-#[derive(Debug)]
-pub struct Prices(Json);
-
-impl Prices {
-    /// Returns the prices of a cloud. Those of AWS are at the top of the file.
-    #[must_use]
-    pub fn of(&self, cloud: &str) -> Self {
-        Self(
-            if cloud == "aws" {
-                &self.0
-            } else {
-                &self.0[cloud]
-            }
-            .clone(),
-        )
-    }
-
-    /// Returns a price in US dollars, such as that of a `hosted_zone` for a `month`.
-    pub fn get(&self, unit: &str, name: &str) -> Result<f64, EnvironmentError> {
-        Ok(self.0[unit][name].as_f64().ok_or_else(|| {
-            Error::Usage(format!("{PRICES}: `{unit}.{name}` is missing. Add it."))
-        })?)
-    }
-
-    /// Returns the name and the facts of an instance type, which can be given by its alias.
-    pub fn instance_type(&self, machine_type: &str) -> Option<(&String, &Json)> {
-        self.0["instance_types"]
-            .as_object()?
-            .iter()
-            .find(|(name, facts)| *name == machine_type || facts["alias"] == machine_type)
-    }
-}
-
 /// Variables that are not set count as 0.
 fn number(value: &Json) -> f64 {
     value
@@ -196,14 +162,8 @@ fn number(value: &Json) -> f64 {
 }
 
 impl Environment {
-    /// Reads the list prices.
-    pub fn prices(&self) -> Result<Prices, EnvironmentError> {
-        Ok(Prices(self.yaml(PRICES)?.to_json()))
-    }
-
     /// Returns the nodes and subnet routers of a region on a cloud.
-    pub fn pools(&self, values: &Values, cloud: &str) -> Vec<Pool> {
-        let routers = json!({ "machine_type": if cloud == "gcp" { "e2-micro" } else { "t4g.micro" }, "count": 2, "disk_size": 10 });
+    pub fn pools(&self, values: &Values, cloud: ProviderType) -> Vec<Pool> {
         let mut workers = self.variable("worker_pools").clone();
         if let Some(count) = workers.pointer_mut("/database/count") {
             *count = json!(self.size(values).database_nodes);
@@ -216,11 +176,24 @@ impl Environment {
         let nodes = [("control_plane", self.variable("control_plane"))]
             .into_iter()
             .chain(workers);
-        let routers = (values.has_tailscale(self) && cloud != "digitalocean")
-            .then(|| Pool::new(&routers, cloud, &Json::Null));
+        let router_type = match cloud {
+            ProviderType::Aws => Some("t4g.micro"),
+            ProviderType::Gcp => Some("e2-micro"),
+            ProviderType::DigitalOcean | ProviderType::Docker => None,
+        };
+        let routers = router_type
+            .filter(|_| values.has_tailscale(self))
+            .map(|machine_type| {
+                let pool = json!({ "machine_type": machine_type, "count": 2, "disk_size": 10 });
+                Pool::new(&pool, cloud, &Json::Null)
+            });
         nodes
             .map(|(name, pool)| {
-                Pool::new(pool, cloud, &self.variable("machine_types")[cloud][name])
+                Pool::new(
+                    pool,
+                    cloud,
+                    &self.variable("machine_types")[cloud.as_str()][name],
+                )
             })
             .chain(routers)
             .collect()
@@ -304,7 +277,7 @@ impl Environment {
             values,
             &placements
                 .iter()
-                .map(|placement| placement.provider_type.as_str())
+                .map(|placement| placement.provider_type)
                 .collect::<Vec<_>>(),
         )
     }
@@ -313,7 +286,7 @@ impl Environment {
     pub fn estimate_on(
         &self,
         values: &Values,
-        clouds: &[&str],
+        clouds: &[ProviderType],
     ) -> Result<Estimate, EnvironmentError> {
         let prices = self.prices()?;
         let mut estimate = Estimate {
@@ -322,11 +295,11 @@ impl Environment {
             nat_gateways: self.nat_gateways(),
         };
         let usage = |name: &str| number(&prices.0["usage"][&self.name][name]);
-        for cloud in clouds {
+        for &cloud in clouds {
             let prices = prices.of(cloud);
             estimate.add_pools(&prices, &self.pools(values, cloud));
             for (name, unit, price, quantity) in self.rows_of_region(values, cloud, &usage)? {
-                let name = if *cloud == "aws" {
+                let name = if cloud == ProviderType::Aws {
                     name.to_owned()
                 } else {
                     format!("{name}, `{cloud}`")
@@ -363,7 +336,7 @@ impl Environment {
         ] {
             estimate.add(name.to_owned(), prices.get(unit, price)?, false, quantity);
         }
-        for _ in clouds.iter().filter(|cloud| **cloud != "aws") {
+        for _ in clouds.iter().filter(|cloud| **cloud != ProviderType::Aws) {
             estimate.add(
                 "GB from S3 to other clouds".to_owned(),
                 prices.get("gb", "internet")?,
@@ -389,7 +362,7 @@ impl Environment {
     fn rows_of_region(
         &self,
         values: &Values,
-        cloud: &str,
+        cloud: ProviderType,
         usage: &dyn Fn(&str) -> f64,
     ) -> Result<Vec<Row>> {
         let pools = self.pools(values, cloud);
@@ -401,7 +374,7 @@ impl Environment {
             values.has_public_endpoint() || self.variable("public_endpoint") == true;
         let public_balancers = if has_public_endpoint { 2.0 } else { 1.0 };
         Ok(match cloud {
-            "gcp" => vec![
+            ProviderType::Gcp => vec![
                 (
                     "GiB of disk and volumes",
                     "month",
@@ -448,12 +421,13 @@ impl Environment {
                 ),
             ],
             // The price of a Droplet includes its disk, its address and its traffic.
-            "digitalocean" => vec![
+            ProviderType::DigitalOcean => vec![
                 ("GiB of volumes", "month", "disk_gib", volumes),
                 ("load balancer", "month", "load_balancer", 2.0),
                 ("Spaces", "month", "spaces", 1.0),
             ],
-            _ => {
+            ProviderType::Docker => Vec::new(),
+            ProviderType::Aws => {
                 // A private region has three zones. A public one has one zone, and an address for
                 // each node.
                 let addresses = if gateways > 0.0 {

@@ -3,6 +3,7 @@
 
 use std::path::Path;
 
+use clouds::ProviderType;
 use inferadb_fleet::error::{Error, Result};
 use inferadb_fleet::repository::tree::path_on_disk;
 use serde_json::{Value as Json, json};
@@ -70,7 +71,7 @@ impl Environment {
         }
         // It stays after the last region has left, because the state may still have Google's
         // resources.
-        if self.can_span_clouds() && self.uses_cloud("gcp") {
+        if self.can_span_clouds() && self.uses_cloud(ProviderType::Gcp) {
             let content = self.tree.text("terraform/clouds/gcp.tf.tmpl")?;
             files.push(self.file_with(format!("{}/gcp.tf", self.terraform_folder()), content));
         }

@@ -4,12 +4,13 @@
 //! `values` lists what the file can contain. `generated` derives all other files from it, and
 //! `cost` the monthly bill. `new_region` adds a region, and `rules` extends `validate`.
 
-mod clouds;
+mod cloud_settings;
 mod cost;
 mod generated;
 mod images;
 pub mod new_region;
 mod placement;
+mod prices;
 mod roles;
 mod rules;
 mod size;
@@ -25,10 +26,11 @@ use inferadb_fleet::repository::tree::Tree;
 use inferadb_go_compat::yaml::{self, Node};
 use serde_json::{Map, Value as Json};
 
-pub use cost::{Backups, CostItem, Estimate, Pool, Prices};
+pub use cost::{Backups, CostItem, Estimate, Pool};
 pub use generated::GeneratedFile;
 pub use images::{Image, SERVICES};
 pub use placement::Placement;
+pub use prices::Prices;
 pub use rules::RULES;
 pub use size::Size;
 pub use values::{Format, SETTINGS, Setting, Values};

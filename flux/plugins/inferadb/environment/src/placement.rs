@@ -1,6 +1,7 @@
 //! Where the regions of an environment run, as its `regions.tf` and the modules in
 //! `terraform/regions` say.
 
+use clouds::ProviderType;
 use hcl_edit::structure::Body;
 use inferadb_fleet::error::Error;
 
@@ -10,7 +11,7 @@ use crate::{Environment, EnvironmentError, variables};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Placement {
     /// The cloud, such as `gcp`.
-    pub provider_type: String,
+    pub provider_type: ProviderType,
     /// That cloud's name of the region.
     pub provider_region: String,
     /// The AWS region with its secrets and buckets.
@@ -58,10 +59,13 @@ impl Environment {
                 Error::Usage(format!("{file}: set the default of `{name}` to a string."))
             })
         };
+        let provider_type = cloud
+            .parse()
+            .map_err(|why| Error::Usage(format!("{path}: {why}")))?;
         Ok(Placement {
-            provider_type: cloud.to_owned(),
+            provider_type,
             provider_region: value("provider_region")?,
-            aws_region: value(if cloud == "aws" {
+            aws_region: value(if provider_type == ProviderType::Aws {
                 "provider_region"
             } else {
                 "aws_region"

@@ -2,6 +2,7 @@
 
 use std::fmt::Write as _;
 
+use clouds::ProviderType;
 use inferadb_fleet::error::{Error, Result};
 use inferadb_go_compat::yaml::Kind;
 use ipnet::Ipv4Net;
@@ -26,7 +27,7 @@ pub struct Setting {
     /// Environments use the setting if they declare this Terraform variable.
     variable: &'static str,
     /// A region on this cloud needs a value.
-    required_on: Option<&'static str>,
+    required_on: Option<ProviderType>,
 }
 
 /// The type of a value.
@@ -136,7 +137,7 @@ pub static SETTINGS: &[Setting] = &[
         "example-staging",
         "ID of the project for regions on Google Cloud",
     )
-    .required_on("gcp"),
+    .required_on(ProviderType::Gcp),
     optional(
         "gcp_billing_account",
         "gcp_billing_account",
@@ -151,7 +152,7 @@ pub static SETTINGS: &[Setting] = &[
         "5df3e300-4a17-4e24-8b7c-20ca6c9fc25b",
         "UUID of the team for regions on DigitalOcean",
     )
-    .required_on("digitalocean"),
+    .required_on(ProviderType::DigitalOcean),
     optional(
         "size",
         "size",
@@ -167,7 +168,7 @@ pub static SETTINGS: &[Setting] = &[
         "[203.0.113.7/32]",
         "CIDR blocks allowed to reach the Kubernetes and Talos APIs from the internet",
     )
-    .required_on("digitalocean"),
+    .required_on(ProviderType::DigitalOcean),
     optional(
         "public_endpoint",
         "public_endpoint",
@@ -228,7 +229,7 @@ pub static SETTINGS: &[Setting] = &[
 ];
 
 impl Setting {
-    const fn required_on(self, cloud: &'static str) -> Self {
+    const fn required_on(self, cloud: ProviderType) -> Self {
         Self {
             required_on: Some(cloud),
             ..self

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use clouds::ProviderType;
 use inferadb_environment::Environment;
 use inferadb_terminal::error::{Error, Result};
 use serde::Deserialize;
@@ -51,7 +52,7 @@ pub struct Cluster {
     /// The InferaDB region, such as `nyc1`.
     pub region: String,
     /// The cloud, such as `aws`.
-    pub provider_type: String,
+    pub provider_type: ProviderType,
     /// The cloud's region, such as `us-east-1`.
     pub provider_region: String,
     /// The AWS region with its secrets and buckets. A cluster on Docker has none.
@@ -209,16 +210,21 @@ impl Cluster {
                     .next("Set it to letters, digits and hyphens.")
             })
         };
-        let provider_type = name("PROVIDER_TYPE")?;
+        let provider_type = name("PROVIDER_TYPE")?.parse().map_err(|why: String| {
+            Error::new(format!("`{}` has no valid `PROVIDER_TYPE`", path.display())).next(why)
+        })?;
         Ok(Self {
             name: name("CLUSTER_NAME")?,
             environment: name("ENVIRONMENT")?,
             region: name("REGION")?,
             provider_region: name("PROVIDER_REGION")?,
-            aws_region: (provider_type != "docker")
-                .then(|| name("AWS_REGION"))
-                .transpose()?,
-            gcp_project: if provider_type == "gcp" {
+            aws_region: match provider_type {
+                ProviderType::Aws | ProviderType::DigitalOcean | ProviderType::Gcp => {
+                    Some(name("AWS_REGION")?)
+                }
+                ProviderType::Docker => None,
+            },
+            gcp_project: if provider_type == ProviderType::Gcp {
                 gcp_project(root, &name("ENVIRONMENT")?)
             } else {
                 None
@@ -239,7 +245,7 @@ impl Cluster {
 
     /// Whether the nodes are containers.
     pub fn is_on_docker(&self) -> bool {
-        self.provider_type == "docker"
+        self.provider_type == ProviderType::Docker
     }
 
     /// Whether Git gives the cluster a locked copy of the database, which serves no requests.

@@ -1,6 +1,8 @@
 //! Arguments of `new-region`.
 
-use clap::{Args, ValueEnum};
+use clap::Args;
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use clouds::ProviderType;
 use inferadb_fleet::RepositoryArgs;
 
 /// Add a region to an environment.
@@ -19,8 +21,8 @@ pub struct NewRegionArgs {
     /// Name of the region, such as `lon1`. It becomes part of the names of new cloud resources
     pub(crate) name: String,
     /// Cloud provider that has a template in terraform/regions/_template
-    #[arg(long, value_enum)]
-    pub(crate) provider: Provider,
+    #[arg(long, value_parser = provider_types())]
+    pub(crate) provider: ProviderType,
     /// Environment, which is a folder in terraform/environments
     #[arg(long = "env", value_name = "ENVIRONMENT")]
     pub(crate) environment: String,
@@ -53,23 +55,7 @@ pub struct NewRegionArgs {
     pub(crate) repository: RepositoryArgs,
 }
 
-/// Cloud providers, with the names that the Terraform provider uses.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(crate) enum Provider {
-    Aws,
-    Gcp,
-    #[value(name = "digitalocean")]
-    DigitalOcean,
-    Docker,
-}
-
-impl Provider {
-    pub(crate) const fn as_str(self) -> &'static str {
-        match self {
-            Provider::Aws => "aws",
-            Provider::Gcp => "gcp",
-            Provider::DigitalOcean => "digitalocean",
-            Provider::Docker => "docker",
-        }
-    }
+fn provider_types() -> impl TypedValueParser<Value = ProviderType> {
+    PossibleValuesParser::new(ProviderType::ALL.iter().map(|cloud| cloud.as_str()))
+        .try_map(|name| name.parse::<ProviderType>())
 }

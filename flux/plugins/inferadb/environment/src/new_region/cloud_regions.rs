@@ -2,73 +2,49 @@
 
 use std::collections::BTreeSet;
 
+use clouds::ProviderType;
 use inferadb_fleet::error::Result;
 
-use super::args::Provider;
 use super::error::RegionError;
 
-/// A name with default cloud regions, as in the Terraform provider, and a nearby AWS region for
-/// copies of backups.
-pub(super) struct KnownRegion {
-    name: &'static str,
-    pub(super) aws: &'static str,
-    gcp: &'static str,
-    digitalocean: &'static str,
-    pub(super) replica_region: &'static str,
+/// Returns the names that stand for a region on every cloud, with their regions on this one.
+fn known_regions(provider: ProviderType) -> impl Iterator<Item = (&'static str, &'static str)> {
+    // Every region has its secrets and buckets on AWS, so these names are the aliases there.
+    let aliases = ProviderType::Aws.descriptor().region_aliases.iter();
+    aliases.filter_map(move |(name, _)| Some((*name, provider.descriptor().region(name).ok()?)))
 }
 
-pub(super) const KNOWN_REGIONS: [KnownRegion; 3] = [
-    KnownRegion {
-        name: "nyc1",
-        aws: "us-east-1",
-        gcp: "us-east4",
-        digitalocean: "nyc1",
-        replica_region: "us-west-2",
-    },
-    KnownRegion {
-        name: "sfo1",
-        aws: "us-west-1",
-        gcp: "us-west1",
-        digitalocean: "sfo3",
-        replica_region: "us-east-1",
-    },
-    KnownRegion {
-        name: "lon1",
-        aws: "eu-west-2",
-        gcp: "europe-west2",
-        digitalocean: "lon1",
-        replica_region: "eu-west-1",
-    },
-];
-
-impl KnownRegion {
-    fn on(&self, provider: Provider) -> &'static str {
-        match provider {
-            Provider::Aws => self.aws,
-            Provider::Gcp => self.gcp,
-            Provider::DigitalOcean => self.digitalocean,
-            Provider::Docker => "local",
-        }
+/// Returns the default AWS region for copies of the backups in another.
+pub(super) fn default_replica_region(aws_region: &str) -> Option<&'static str> {
+    match aws_region {
+        "us-east-1" => Some("us-west-2"),
+        "us-west-1" => Some("us-east-1"),
+        "eu-west-2" => Some("eu-west-1"),
+        _ => None,
     }
 }
 
 /// Returns the value of an option, or else the default cloud region of a name.
 pub(super) fn choose_region(
     name: &str,
-    provider: Provider,
+    provider: ProviderType,
     option: &'static str,
     value: Option<&str>,
 ) -> Result<String> {
-    match (value, KNOWN_REGIONS.iter().find(|known| known.name == name)) {
+    match (
+        value,
+        known_regions(provider).find(|(known, _)| *known == name),
+    ) {
         (Some(region), _) => check_region(provider, option, region),
-        (None, Some(known)) => Ok(known.on(provider).to_owned()),
+        (None, Some((_, region))) => Ok(region.to_owned()),
         (None, None) => {
-            let known = KNOWN_REGIONS
-                .map(|known| format!("`{}` ({})", known.name, known.on(provider)))
+            let known = known_regions(provider)
+                .map(|(name, region)| format!("`{name}` ({region})"))
+                .collect::<Vec<_>>()
                 .join(", ");
             Err(RegionError::UnknownProviderRegion {
                 name: name.to_owned(),
-                provider: provider.as_str(),
+                provider,
                 known,
                 option,
             }
@@ -79,7 +55,7 @@ pub(super) fn choose_region(
 
 /// Checks the format of a cloud region's name.
 pub(super) fn check_region(
-    provider: Provider,
+    provider: ProviderType,
     option: &'static str,
     value: &str,
 ) -> Result<String> {
@@ -88,24 +64,30 @@ pub(super) fn check_region(
     let digits = value.len() - letters.len();
     let is_word = |part: &&str| !part.is_empty() && part.chars().all(|c| c.is_ascii_lowercase());
     let is_valid = match (provider, parts.as_slice(), digits) {
-        (Provider::Aws, [area, middle @ .., ""], 1) => {
+        (ProviderType::Aws, [area, middle @ .., ""], 1) => {
             (2..=4).contains(&area.len())
                 && is_word(area)
                 && !middle.is_empty()
                 && middle.iter().all(is_word)
         }
-        (Provider::Gcp, [area, direction], 1..) => is_word(area) && is_word(direction),
-        (Provider::DigitalOcean, [city], 1) => city.len() == 3 && is_word(city),
-        _ => false,
+        (ProviderType::Gcp, [area, direction], 1..) => is_word(area) && is_word(direction),
+        (ProviderType::DigitalOcean, [city], 1) => city.len() == 3 && is_word(city),
+        (
+            ProviderType::Aws
+            | ProviderType::DigitalOcean
+            | ProviderType::Docker
+            | ProviderType::Gcp,
+            ..,
+        ) => false,
     };
     if is_valid {
         return Ok(value.to_owned());
     }
     let (cloud, example) = match provider {
-        Provider::Aws => ("AWS", "eu-west-2"),
-        Provider::Gcp => ("Google Cloud", "europe-west2"),
-        Provider::DigitalOcean => ("DigitalOcean", "lon1"),
-        Provider::Docker => ("Docker", "local"),
+        ProviderType::Aws => ("AWS", "eu-west-2"),
+        ProviderType::Gcp => ("Google Cloud", "europe-west2"),
+        ProviderType::DigitalOcean => ("DigitalOcean", "lon1"),
+        ProviderType::Docker => ("Docker", "local"),
     };
     Err(RegionError::InvalidProviderRegion {
         option,
@@ -117,17 +99,17 @@ pub(super) fn check_region(
 }
 
 pub(super) fn choose_zones(
-    provider: Provider,
+    provider: ProviderType,
     requested: &[String],
     region: &str,
 ) -> Result<Vec<String>> {
     let (prefix, command) = match provider {
-        Provider::Aws => (
+        ProviderType::Aws => (
             region.to_owned(),
             format!("aws ec2 describe-availability-zones --region {region}"),
         ),
-        Provider::Gcp => (format!("{region}-"), "gcloud compute zones list".to_owned()),
-        Provider::DigitalOcean | Provider::Docker => return Ok(vec![region.to_owned()]),
+        ProviderType::Gcp => (format!("{region}-"), "gcloud compute zones list".to_owned()),
+        ProviderType::DigitalOcean | ProviderType::Docker => return Ok(vec![region.to_owned()]),
     };
     if requested.is_empty() {
         let letters = match region {
@@ -168,7 +150,8 @@ mod tests {
             "/../../../../docs/index.md"
         ))
         .unwrap();
-        for KnownRegion { name, aws, .. } in KNOWN_REGIONS {
+        for (name, aws) in known_regions(ProviderType::Aws) {
+            assert!(default_replica_region(aws).is_some(), "{name}");
             assert!(page.contains(&format!("| `{name}` | `{aws}` |")), "{name}");
         }
     }
@@ -182,7 +165,7 @@ mod tests {
             "ap-southeast-7",
         ] {
             assert!(
-                check_region(Provider::Aws, "provider-region", valid).is_ok(),
+                check_region(ProviderType::Aws, "provider-region", valid).is_ok(),
                 "{valid}"
             );
         }
@@ -198,7 +181,7 @@ mod tests {
             "us-east-1a",
         ] {
             assert!(
-                check_region(Provider::Aws, "provider-region", invalid).is_err(),
+                check_region(ProviderType::Aws, "provider-region", invalid).is_err(),
                 "{invalid}"
             );
         }
@@ -206,18 +189,24 @@ mod tests {
 
     #[test]
     fn no_cloud_accepts_the_regions_of_another() {
-        let clouds = [Provider::Aws, Provider::Gcp, Provider::DigitalOcean];
-        for (known, cloud) in KNOWN_REGIONS
-            .iter()
-            .flat_map(|known| clouds.map(|cloud| (known, cloud)))
-        {
-            for other in clouds {
-                assert_eq!(
-                    check_region(other, "provider-region", known.on(cloud)).is_ok(),
-                    other == cloud,
-                    "{}",
-                    known.on(cloud)
-                );
+        let clouds = [
+            ProviderType::Aws,
+            ProviderType::Gcp,
+            ProviderType::DigitalOcean,
+        ];
+        for cloud in clouds {
+            assert_eq!(
+                known_regions(cloud).count(),
+                known_regions(ProviderType::Aws).count()
+            );
+            for (_, region) in known_regions(cloud) {
+                for other in clouds {
+                    assert_eq!(
+                        check_region(other, "provider-region", region).is_ok(),
+                        other == cloud,
+                        "{region}"
+                    );
+                }
             }
         }
     }

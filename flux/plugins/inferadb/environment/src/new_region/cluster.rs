@@ -28,7 +28,7 @@ pub(super) fn settings(
     let environment = Environment::from_tree(tree, template.require("ENVIRONMENT")?)?;
     let cluster = template.cluster_in(&region.name)?;
     let placement = Placement {
-        provider_type: region.provider.to_owned(),
+        provider_type: region.provider,
         provider_region: region.provider_region.clone(),
         aws_region: region.aws_region.clone(),
     };

@@ -4,11 +4,11 @@
 use std::ops::Range;
 use std::path::Path;
 
+use clouds::ProviderType;
 use hcl_edit::expr::{Array, Expression};
 use inferadb_fleet::error::{Error, Result};
 use inferadb_fleet::repository::tree::{Tree, path_on_disk};
 
-use super::args::Provider;
 use super::changes::Changes;
 use super::cidr_blocks::CidrBlocks;
 use super::environments::{ENVIRONMENTS, environment_names, files_with_extension};
@@ -79,11 +79,11 @@ impl Environment {
     pub(super) fn add_cloud(
         &self,
         tree: &Tree,
-        provider: Provider,
+        provider: ProviderType,
         changes: &mut Changes<'_>,
     ) -> Result<()> {
         let folder = format!("{ENVIRONMENTS}/{}", self.name);
-        if provider != Provider::Aws && !tree.has_file(&format!("{folder}/clouds.tf")) {
+        if provider != ProviderType::Aws && !tree.has_file(&format!("{folder}/clouds.tf")) {
             return Err(RegionError::OnlyAws(self.name.clone()).into());
         }
         let template = format!("terraform/clouds/{}.tf.tmpl", provider.as_str());

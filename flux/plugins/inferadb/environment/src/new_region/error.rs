@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use clouds::ProviderType;
 use inferadb_fleet::error::Error;
 
 #[derive(Debug, thiserror::Error)]
@@ -25,7 +26,7 @@ pub(super) enum RegionError {
          {available} only."
     )]
     NoTemplate {
-        provider: &'static str,
+        provider: ProviderType,
         available: String,
     },
     #[error("unknown environment `{name}`. `terraform/environments` contains {available}.")]
@@ -42,7 +43,7 @@ pub(super) enum RegionError {
     #[error("`--{option}` has no effect on `{provider}`. Remove it.")]
     UnusedOption {
         option: &'static str,
-        provider: &'static str,
+        provider: ProviderType,
     },
     #[error(
         "`{region}` and `{existing}` are in different AWS partitions, but an environment has one \
@@ -70,7 +71,7 @@ pub(super) enum RegionError {
     )]
     UnknownProviderRegion {
         name: String,
-        provider: &'static str,
+        provider: ProviderType,
         known: String,
         option: &'static str,
     },

@@ -2,6 +2,8 @@
 
 use std::fmt::Write as _;
 
+use clouds::ProviderType;
+
 use super::environment::Environment;
 use super::region::Region;
 
@@ -32,7 +34,7 @@ fn steps(environment: &Environment, region: &Region) -> Vec<Step> {
             commands,
         })
     };
-    if region.provider == "aws" {
+    if region.provider == ProviderType::Aws {
         add(
             format!(
                 "Check that your AWS account has the zones {}. If not, change `zones` in \

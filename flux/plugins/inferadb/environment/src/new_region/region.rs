@@ -3,16 +3,18 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use clouds::ProviderType;
 use hcl_edit::expr::Expression;
 use inferadb_fleet::error::Result;
 use inferadb_fleet::repository::tree::Tree;
 
-use super::args::{NewRegionArgs, Provider};
+use super::args::NewRegionArgs;
 use super::changes::Changes;
-use super::cloud_regions::{KNOWN_REGIONS, check_region, choose_region, choose_zones};
+use super::cloud_regions::{check_region, choose_region, choose_zones, default_replica_region};
 use super::cluster_settings::ClusterSettings;
 use super::error::RegionError;
 use super::hcl::{HclFile, replace_ranges};
+use crate::cloud_settings::has_zones;
 
 const REGIONS: &str = "terraform/regions";
 const TEMPLATE: &str = "terraform/regions/_template";
@@ -20,7 +22,7 @@ const MAX_NAME: usize = 24;
 
 pub(super) struct Region {
     pub(super) name: String,
-    pub(super) provider: &'static str,
+    pub(super) provider: ProviderType,
     /// The cloud provider's name of the region.
     pub(super) provider_region: String,
     pub(super) zones: Vec<String>,
@@ -57,7 +59,7 @@ impl Region {
         template: &ClusterSettings,
     ) -> Result<Self> {
         let name = args.name.as_str();
-        let provider = args.provider.as_str();
+        let provider = args.provider;
         if !tree.has_folder(&format!("{TEMPLATE}/{provider}")) {
             return Err(RegionError::NoTemplate {
                 provider,
@@ -68,12 +70,9 @@ impl Region {
         for (option, is_unused) in [
             (
                 "aws-region",
-                args.provider == Provider::Aws && args.aws_region.is_some(),
+                args.provider == ProviderType::Aws && args.aws_region.is_some(),
             ),
-            (
-                "zones",
-                args.provider == Provider::DigitalOcean && !args.zones.is_empty(),
-            ),
+            ("zones", !has_zones(provider) && !args.zones.is_empty()),
         ] {
             if is_unused {
                 return Err(RegionError::UnusedOption { option, provider }.into());
@@ -116,13 +115,13 @@ impl Region {
         });
         let provider_region = string("provider_region")?;
         let replica_region = string("backup_replica_region")?;
-        let zones = if args.provider == Provider::DigitalOcean {
-            Some(vec![provider_region.clone()])
-        } else {
+        let zones = if has_zones(args.provider) {
             zones
+        } else {
+            Some(vec![provider_region.clone()])
         };
         let zones = zones.ok_or_else(|| variables.missing("list as the default of `zones`"))?;
-        let aws_region = if args.provider == Provider::Aws {
+        let aws_region = if args.provider == ProviderType::Aws {
             provider_region.clone()
         } else {
             string("aws_region")?
@@ -153,7 +152,7 @@ impl Region {
             }
         }
         let name = args.name.clone();
-        let provider = args.provider.as_str();
+        let provider = args.provider;
         Ok(Region {
             name,
             provider,
@@ -167,7 +166,7 @@ impl Region {
 
     fn from_template(args: &NewRegionArgs, root: &Path, tree: &Tree, folder: &str) -> Result<Self> {
         let name = args.name.as_str();
-        let provider = args.provider.as_str();
+        let provider = args.provider;
         let provider_region = choose_region(
             name,
             args.provider,
@@ -176,16 +175,16 @@ impl Region {
         )?;
         let zones = choose_zones(args.provider, &args.zones, &provider_region)?;
         let aws_region = match args.provider {
-            Provider::Aws => provider_region.clone(),
-            _ => choose_region(
+            ProviderType::Aws => provider_region.clone(),
+            ProviderType::DigitalOcean | ProviderType::Docker | ProviderType::Gcp => choose_region(
                 name,
-                Provider::Aws,
+                ProviderType::Aws,
                 "aws-region",
                 args.aws_region.as_deref(),
             )?,
         };
         let replica_region = match &args.backup_replica_region {
-            Some(region) => check_region(Provider::Aws, "backup-replica-region", region)?,
+            Some(region) => check_region(ProviderType::Aws, "backup-replica-region", region)?,
             None => find_nearby_region(root, tree, &aws_region)?,
         };
         if replica_region == aws_region {
@@ -197,7 +196,7 @@ impl Region {
             ("provider_region", quote(&provider_region)),
             ("backup_replica_region", quote(&replica_region)),
         ];
-        if args.provider != Provider::DigitalOcean {
+        if has_zones(provider) {
             defaults.push((
                 "zones",
                 format!(
@@ -210,7 +209,7 @@ impl Region {
                 ),
             ));
         }
-        if args.provider != Provider::Aws {
+        if args.provider != ProviderType::Aws {
             defaults.push(("aws_region", quote(&aws_region)));
         }
         let template = format!("{TEMPLATE}/{provider}");
@@ -285,8 +284,8 @@ fn partition(region: &str) -> &str {
 /// Returns a region for copies of backups: a known one, or one that another module uses in the same
 /// area.
 fn find_nearby_region(root: &Path, tree: &Tree, region: &str) -> Result<String> {
-    if let Some(known) = KNOWN_REGIONS.iter().find(|known| known.aws == region) {
-        return Ok(known.replica_region.to_owned());
+    if let Some(known) = default_replica_region(region) {
+        return Ok(known.to_owned());
     }
     let area = |region: &str| region.split('-').next().unwrap_or_default().to_owned();
     for path in tree.files_below(REGIONS) {

@@ -5,6 +5,7 @@ use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use clouds::ProviderType;
 use inferadb_environment::{Environment, Format, SERVICES, Setting, Values};
 use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
@@ -331,7 +332,7 @@ async fn lock_providers(root: PathBuf, name: &str) -> Result<Vec<String>> {
         };
         let before = read().await;
         let needs_google =
-            folder == environment.terraform_folder() && environment.uses_cloud("gcp");
+            folder == environment.terraform_folder() && environment.uses_cloud(ProviderType::Gcp);
         if before
             .as_ref()
             .is_none_or(|text| needs_google && !text.contains("/hashicorp/google\""))

@@ -1,6 +1,7 @@
 //! What the cloud account of an environment contains, as the provider's command `account` reports
 //! it.
 
+use clouds::ProviderType;
 use inferadb_terminal::error::{Error, Result};
 use serde::Deserialize;
 
@@ -135,7 +136,7 @@ impl Deployment {
             .clusters()?
             .into_iter()
             .chain([cluster])
-            .find(|it| it.provider_type == "digitalocean");
+            .find(|it| it.provider_type == ProviderType::DigitalOcean);
         let Some((cluster, expected)) = on_digitalocean.zip(self.values.text("digitalocean_team"))
         else {
             return Ok(());
@@ -161,8 +162,12 @@ impl Deployment {
         };
         let mut accounts = vec![format!("in the AWS account {account}")];
         for (cloud, noun, key) in [
-            ("gcp", "Google Cloud project", "gcp_project"),
-            ("digitalocean", "DigitalOcean team", "digitalocean_team"),
+            (ProviderType::Gcp, "Google Cloud project", "gcp_project"),
+            (
+                ProviderType::DigitalOcean,
+                "DigitalOcean team",
+                "digitalocean_team",
+            ),
         ] {
             let id = self.values.text(key).filter(|_| {
                 clusters
@@ -186,14 +191,14 @@ impl Deployment {
             home = home.args(["--zone", domain]);
         }
         let mut nodes = Vec::new();
-        for pool in self.environment.pools(&self.values, &cluster.provider_type) {
+        for pool in self.environment.pools(&self.values, cluster.provider_type) {
             for (option, [count, _]) in [("--nodes", pool.on_demand), ("--spot-nodes", pool.spot)] {
                 if count > 0.0 {
                     nodes.extend([option.to_owned(), format!("{}={count}", pool.machine_type)]);
                 }
             }
         }
-        if cluster.provider_type == "aws" || cluster.is_on_docker() {
+        if cluster.provider_type == ProviderType::Aws || cluster.is_on_docker() {
             return Account::read(home.args(nodes)).await;
         }
         let mut account = Account::read(home).await?;

@@ -17,8 +17,8 @@ use crate::provider::Provider;
 const PUBLIC_ISSUER: &str = "letsencrypt-production";
 const GATEWAY_NAMESPACE: &str = "envoy-gateway-system";
 const GATEWAY_SECRET: &str = "public-tls";
-/// The default host port of the ingress on Docker.
-const DOCKER_PORT: u16 = 8443;
+const HTTPS_PORT: u16 = 443;
+const HTTP_PORT: u16 = 80;
 
 /// Options that send the smoke test somewhere else.
 #[derive(Args, Clone, Debug, Default)]
@@ -165,10 +165,13 @@ fn public_url(cluster: &Cluster, gateway: Option<&Gateway>) -> Result<Origin> {
         ))
         .next("Pass `--url`."));
     };
+    let host_ports = cluster.provider_type.descriptor().ingress_ports;
     Ok(Origin {
         is_tls: true,
         host: format!("{record}.{zone}"),
-        port: cluster.is_on_docker().then_some(DOCKER_PORT),
+        port: host_ports
+            .iter()
+            .find_map(|&(port, on_host)| (port == HTTPS_PORT).then_some(on_host)),
     })
 }
 

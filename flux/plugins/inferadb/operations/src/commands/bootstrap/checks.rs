@@ -1,6 +1,7 @@
 //! Everything that can be checked before anything costs money. Each phase that runs adds its own
 //! checks.
 
+use clouds::ProviderType;
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::print_warning;
 use inferadb_terminal::process::find_on_path;
@@ -175,7 +176,7 @@ fn controller_token(run: &Run<'_>) -> Result<()> {
         .deployment
         .clusters()?
         .iter()
-        .any(|cluster| cluster.provider_type == "digitalocean");
+        .any(|cluster| cluster.provider_type == ProviderType::DigitalOcean);
     if is_needed
         && run.includes(Phase::Infrastructure)
         && std::env::var_os(VARIABLE).is_none_or(|token| token.is_empty())

@@ -1,6 +1,7 @@
 //! The phase `secrets`. Values are collected before the question, and only stored for keys that do
 //! not exist.
 
+use clouds::ProviderType;
 use inferadb_terminal::error::{Error, Result};
 
 use super::{Phase, Run};
@@ -126,7 +127,7 @@ fn need(run: &Run<'_>, key: &str) -> Result<Need> {
                 .deployment
                 .clusters()?
                 .iter()
-                .all(|cluster| cluster.provider_type == "digitalocean") =>
+                .all(|cluster| cluster.provider_type == ProviderType::DigitalOcean) =>
         {
             (Need::Optional, values.has_tailscale(environment))
         }

@@ -1,6 +1,7 @@
 //! The settings of a cluster that follow from its region's cloud, as `clouds.tf` and the module
 //! `regional-stack` derive them.
 
+use clouds::ProviderType;
 use inferadb_fleet::error::{Error, Result};
 use serde_json::{Value as Json, json};
 
@@ -10,6 +11,11 @@ use crate::{Environment, Placement, Values};
 const MAX_CLUSTER_ID_ON_GCP: usize = 32;
 const ZONES_ON_GCP: usize = 3;
 
+/// Whether the regions of a cloud have several availability zones.
+pub(crate) fn has_zones(cloud: ProviderType) -> bool {
+    cloud.descriptor().capabilities.zones.is_supported()
+}
+
 impl Environment {
     /// Returns whether the regions can be on other clouds than AWS.
     pub(crate) fn can_span_clouds(&self) -> bool {
@@ -17,7 +23,7 @@ impl Environment {
     }
 
     /// Returns whether a region is on a cloud. That of a drill counts.
-    pub fn uses_cloud(&self, cloud: &str) -> bool {
+    pub fn uses_cloud(&self, cloud: ProviderType) -> bool {
         let mut regions = self
             .regions()
             .into_iter()
@@ -35,21 +41,21 @@ impl Environment {
         cluster: &str,
         placement: &Placement,
     ) -> Result<Vec<(&'static str, String)>> {
-        let cloud = placement.provider_type.as_str();
-        let groups = if cloud == "gcp" {
-            self.autoscaling_groups(&format!("{}-{region}-{cluster}", self.name))?
-        } else {
-            json!([])
+        let cloud = placement.provider_type;
+        let groups = match cloud {
+            ProviderType::Gcp => {
+                self.autoscaling_groups(&format!("{}-{region}-{cluster}", self.name))?
+            }
+            ProviderType::Aws | ProviderType::DigitalOcean | ProviderType::Docker => json!([]),
         };
         let mut settings = vec![
-            ("PROVIDER_TYPE", cloud.to_owned()),
+            ("PROVIDER_TYPE", cloud.to_string()),
             ("PROVIDER_REGION", placement.provider_region.clone()),
             ("AWS_REGION", placement.aws_region.clone()),
             ("AUTOSCALING_GROUPS", groups.to_string()),
         ];
         let mode = match self.size(values).redundancy_mode {
-            // It has no zones.
-            Some("three_data_hall") if cloud == "digitalocean" => Some("triple"),
+            Some("three_data_hall") if !has_zones(cloud) => Some("triple"),
             mode => mode,
         };
         settings.extend(mode.map(|mode| ("FDB_REDUNDANCY_MODE", mode.to_owned())));
