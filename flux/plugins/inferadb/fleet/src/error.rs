@@ -84,6 +84,8 @@ pub enum Error {
     Process(#[from] ProcessError),
     #[error("cannot download {url}: {why}")]
     Download { url: String, why: String },
+    #[error("cannot download {url}: HTTP {status}. {advice}", advice = status_advice(*.status))]
+    HttpStatus { url: String, status: u16 },
     #[error("cannot reach {url}: {why}. Check the network and HTTPS_PROXY, or use `--mirror`.")]
     Unreachable { url: String, why: String },
     #[error("kustomize build failed: {0}")]
@@ -255,6 +257,13 @@ impl Error {
             _ => {}
         }
         self
+    }
+}
+
+fn status_advice(status: u16) -> &'static str {
+    match status {
+        401 | 403 | 404 => "Check that this version exists and is public.",
+        _ => "Try again later.",
     }
 }
 

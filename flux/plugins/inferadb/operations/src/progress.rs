@@ -1,21 +1,24 @@
 //! Progress on standard error: one live line on a terminal, and a line for each change elsewhere.
 
-use std::io::{IsTerminal as _, Write as _};
+use std::io::Write as _;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use backon::{BackoffBuilder as _, ExponentialBuilder};
 use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::{escape_line, print_message};
+use inferadb_terminal::progress::LiveLine;
 use tokio::task::JoinHandle;
 
 use crate::duration::short;
-use crate::output::one_line;
 
-const CLEAR_LINE: &str = "\r\x1b[K";
 const REDRAW: Duration = Duration::from_millis(250);
 /// CI systems end a job that prints nothing for long.
 const REMINDER: Duration = Duration::from_mins(1);
+/// The pauses between the checks of [`wait_until`].
+const MIN_PAUSE: Duration = Duration::from_millis(100);
+const MAX_PAUSE: Duration = Duration::from_secs(3);
 
 /// A step of a command that is under way. Only one step should run at a time.
 pub struct Step {
@@ -28,17 +31,19 @@ struct Line {
     detail: Mutex<String>,
     started: Instant,
     is_live: bool,
+    live: LiveLine,
 }
 
 impl Step {
     /// Starts a step. The title says what happens, such as `Installing Flux in prod-nyc1`.
     pub fn start(title: impl Into<String>) -> Self {
-        let is_live = is_live();
+        let is_live = LiveLine::is_supported();
         let line = Arc::new(Line {
             title: title.into(),
             detail: Mutex::default(),
             started: Instant::now(),
             is_live,
+            live: LiveLine::default(),
         });
         line.show();
         let shown = Arc::clone(&line);
@@ -76,21 +81,20 @@ impl Step {
 
     /// Prints a line that stays on the screen.
     pub fn print(&self, message: &str) {
-        self.line.clear();
-        print_message(message);
+        self.line.live.print(message);
     }
 
     /// Ends the step with its result, such as `Installed Flux in prod-nyc1`. To end it without a
     /// line, drop it.
     pub fn finish(self, summary: impl AsRef<str>) {
-        self.line.clear();
+        self.line.live.clear();
         Self::done(&format!("{}{}", summary.as_ref(), self.line.elapsed()));
     }
 
     /// Prints the result of a step that takes no time.
     pub fn done(summary: &str) {
-        let has_colors =
-            is_live() && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty());
+        let has_colors = LiveLine::is_supported()
+            && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty());
         let mark = if has_colors {
             "\x1b[32m✓\x1b[0m"
         } else {
@@ -100,14 +104,10 @@ impl Step {
     }
 }
 
-fn is_live() -> bool {
-    std::io::stderr().is_terminal() && std::env::var_os("TERM").is_none_or(|term| term != "dumb")
-}
-
 impl Drop for Step {
     fn drop(&mut self) {
         self.ticker.abort();
-        self.line.clear();
+        self.line.live.clear();
     }
 }
 
@@ -125,22 +125,9 @@ impl Line {
             self.elapsed()
         ));
         if self.is_live {
-            // A line that wraps cannot be cleared.
-            let width = terminal_size::terminal_size_of(std::io::stderr())
-                .map_or(80, |(width, _)| usize::from(width.0));
-            let _ = write!(
-                std::io::stderr().lock(),
-                "{CLEAR_LINE}{}",
-                one_line(&text, width.saturating_sub(1))
-            );
+            self.live.show(&text);
         } else {
             print_message(&text);
-        }
-    }
-
-    fn clear(&self) {
-        if self.is_live {
-            let _ = write!(std::io::stderr().lock(), "{CLEAR_LINE}");
         }
     }
 
@@ -171,7 +158,11 @@ pub async fn wait_until<T>(
 ) -> Result<T> {
     let mut missing = "no answer".to_owned();
     let attempts = async {
-        let mut pause = Duration::from_millis(100);
+        let mut pauses = ExponentialBuilder::new()
+            .with_min_delay(MIN_PAUSE)
+            .with_max_delay(MAX_PAUSE)
+            .without_max_times()
+            .build();
         loop {
             missing = match check().await {
                 Ok(Poll::Done(value)) => return Ok(value),
@@ -180,8 +171,7 @@ pub async fn wait_until<T>(
                 Err(error) => return Err(error),
             };
             step.update(&missing);
-            tokio::time::sleep(pause).await;
-            pause = (pause * 2).min(Duration::from_secs(3));
+            tokio::time::sleep(pauses.next().unwrap_or(MAX_PAUSE)).await;
         }
     };
     let result = tokio::time::timeout(timeout, attempts).await;

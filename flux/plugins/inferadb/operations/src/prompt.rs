@@ -1,9 +1,11 @@
 //! Questions on the terminal.
 
+use std::fs::File;
 use std::io::{IsTerminal as _, Write as _};
 
+use dialoguer::Password;
+use dialoguer::console::Term;
 use inferadb_terminal::error::{Error, Result};
-use rustix::termios::{LocalModes, OptionalActions, tcgetattr, tcsetattr};
 
 use crate::secret::Secret;
 
@@ -26,17 +28,31 @@ pub async fn ask(question: &str, option: &str) -> Result<String> {
 /// Asks for a value without showing it. Returns `None` if the answer is empty, or if there is no
 /// terminal.
 pub async fn ask_secret(question: &str) -> Result<Option<Secret>> {
-    let Ok(original) = tcgetattr(std::io::stdin()) else {
+    if !std::io::stdin().is_terminal() {
         return Ok(None);
+    }
+    let question = question.to_owned();
+    let read = move || {
+        let prompt = Password::new()
+            .with_prompt(question)
+            .allow_empty_password(true);
+        prompt.interact_on(&terminal()?).map(Secret::from)
     };
-    let mut hidden = original.clone();
-    hidden.local_modes = (hidden.local_modes - LocalModes::ECHO) | LocalModes::ECHONL;
-    let set = |modes| tcsetattr(std::io::stdin(), OptionalActions::Now, modes);
-    set(&hidden).map_err(|error| Error::new(format!("cannot hide the input: {error}")))?;
-    // Shells reset the terminal after Ctrl-C.
-    let answer = ask(question, "").await.map(Secret::from);
-    let _ = set(&original);
-    Ok(Some(answer?).filter(|answer| !answer.expose().is_empty()))
+    let answer = tokio::task::spawn_blocking(read)
+        .await
+        .map_err(|_| Error::new("cancelled"))?
+        .map_err(|error| Error::new(format!("cannot read the answer: {error}")))?;
+    let answer = answer.expose().trim();
+    Ok((!answer.is_empty()).then(|| answer.to_owned().into()))
+}
+
+/// Returns the user's terminal, even if standard error goes to a log.
+fn terminal() -> std::io::Result<Term> {
+    if std::io::stderr().is_terminal() {
+        return Ok(Term::stderr());
+    }
+    let device = File::options().write(true).open("/dev/tty")?;
+    Ok(Term::read_write_pair(std::io::stdin(), device))
 }
 
 /// Asks for approval, and fails without it. `is_approved` is the option `--yes`.

@@ -3,126 +3,126 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use inferadb_fleet::error::Error;
-use inferadb_fleet::schemas::{Client, api_url};
-use serde_json::Value as Json;
+use inferadb_fleet::error::Error as FleetError;
+use inferadb_fleet::http::{Client, api_url};
+use inferadb_terminal::error::{Error, Result};
+use oci_client::manifest::{self, OciManifest, Platform};
 
-const IMAGE_TYPES: &str = "application/vnd.oci.image.index.v1+json, \
-                           application/vnd.oci.image.manifest.v1+json, \
-                           application/vnd.docker.distribution.manifest.list.v2+json, \
-                           application/vnd.docker.distribution.manifest.v2+json";
+const IMAGE_TYPES: [&str; 4] = [
+    manifest::OCI_IMAGE_INDEX_MEDIA_TYPE,
+    manifest::OCI_IMAGE_MEDIA_TYPE,
+    manifest::IMAGE_MANIFEST_LIST_MEDIA_TYPE,
+    manifest::IMAGE_MANIFEST_MEDIA_TYPE,
+];
 
-/// Why a server gave no answer.
-#[derive(Debug, thiserror::Error)]
-pub enum RemoteError {
-    /// There is no connection, or the server has a temporary problem.
-    #[error("{0}")]
-    Unreachable(String),
-    /// Trying again does not help.
-    #[error("{0}")]
-    Failed(String),
+fn unreachable(problem: String) -> Error {
+    Error::unreachable(problem).next("Check the network and `HTTPS_PROXY`.")
 }
 
-impl From<Error> for RemoteError {
-    fn from(error: Error) -> Self {
-        match error {
-            Error::Unreachable { url, why } => {
-                Self::Unreachable(format!("cannot reach {url}: {why}"))
-            }
-            other => Self::Failed(other.to_string()),
-        }
+fn request_error(error: FleetError) -> Error {
+    match error {
+        FleetError::Unreachable { url, why } => unreachable(format!("cannot reach {url}: {why}")),
+        other => Error::new(other.to_string()),
     }
 }
 
 /// Returns whether a status grants access.
-fn is_granted(url: &str, status: u16) -> Result<bool, RemoteError> {
+fn is_granted(url: &str, status: u16) -> Result<bool> {
     match status {
         200 => Ok(true),
-        429 | 500.. => Err(RemoteError::Unreachable(format!("{url} answered {status}"))),
+        429 | 500.. => Err(unreachable(format!("{url} answered {status}"))),
         _ => Ok(false),
     }
 }
 
 /// An image that anybody can pull.
 #[derive(Debug)]
-pub struct PublicImage {
+pub(crate) struct PublicImage {
     /// Its processors, such as `amd64`. Empty if the registry does not say.
-    pub architectures: Vec<String>,
+    pub(crate) architectures: Vec<String>,
 }
 
 /// Returns `None` unless anybody can pull the image. As with Docker, only a registry on loopback
 /// has no TLS.
-pub fn public_image(name: &str, tag: &str) -> Result<Option<PublicImage>, RemoteError> {
+pub(crate) fn public_image(name: &str, tag: &str) -> Result<Option<PublicImage>> {
     let scheme = if name.starts_with("127.0.0.1:") {
         "http"
     } else {
         "https"
     };
     let repository = api_url(&format!("{scheme}://{name}")).unwrap_or_default();
-    let client = Client::for_server(&repository);
+    let client = Client::for_server(&repository).map_err(request_error)?;
     let url = format!("{repository}/manifests/{tag}");
-    let response = match client.send_anonymously(&url, IMAGE_TYPES) {
+    let response = match client.send_anonymously(&url, &IMAGE_TYPES.join(", ")) {
         // Registries refuse a token for a private repository.
-        Err(Error::Download { why, .. }) if why.starts_with("HTTP 40") => return Ok(None),
-        response => response?,
+        Err(FleetError::HttpStatus {
+            status: 400..=409, ..
+        }) => return Ok(None),
+        response => response.map_err(request_error)?,
     };
     if !is_granted(&url, response.status)? {
         return Ok(None);
     }
-    let parse = |body: &[u8]| serde_json::from_slice::<Json>(body).unwrap_or_default();
-    let manifest = parse(&response.body);
     // An index lists its platforms. A single image has its own in its configuration.
-    let config = manifest["config"]["digest"]
-        .as_str()
-        .and_then(|digest| client.get(&format!("{repository}/blobs/{digest}")).ok());
-    let config = config.map(|body| parse(&body));
-    let platforms = manifest["manifests"]
-        .as_array()
-        .into_iter()
-        .flatten()
-        .map(|image| &image["platform"])
-        .chain(&config);
+    let platforms: Vec<Platform> = match serde_json::from_slice(&response.body) {
+        Ok(OciManifest::ImageIndex(index)) => index
+            .manifests
+            .into_iter()
+            .filter_map(|image| image.platform)
+            .collect(),
+        Ok(OciManifest::Image(image)) => {
+            let config = client.get(&format!("{repository}/blobs/{}", image.config.digest));
+            Vec::from_iter(
+                config
+                    .ok()
+                    .and_then(|body| serde_json::from_slice(&body).ok()),
+            )
+        }
+        Err(_) => Vec::new(),
+    };
     // Attestations have the architecture `unknown`.
     let architectures = platforms
-        .filter_map(|platform| platform["architecture"].as_str())
-        .filter(|name| *name != "unknown");
-    Ok(Some(PublicImage {
-        architectures: architectures.map(str::to_owned).collect(),
-    }))
+        .iter()
+        .map(|platform| platform.architecture.to_string())
+        .filter(|name| name != "unknown")
+        .collect();
+    Ok(Some(PublicImage { architectures }))
 }
 
 /// What credentials can do in a Git repository.
 #[derive(Debug)]
-pub struct GitAccess {
+pub(crate) struct GitAccess {
     /// The commit of the requested reference, if that exists.
-    pub commit: Option<String>,
+    pub(crate) commit: Option<String>,
     /// Whether the server would accept a push.
-    pub can_push: bool,
+    pub(crate) can_push: bool,
 }
 
 /// Returns `None` if the credentials cannot read the repository:
 /// <https://git-scm.com/docs/http-protocol#_smart_clients>
-pub fn git_access(
+pub(crate) fn git_access(
     url: &str,
     reference: &str,
     username: &str,
     password: &str,
-) -> Result<Option<GitAccess>, RemoteError> {
+) -> Result<Option<GitAccess>> {
     let url = url.trim_end_matches('/');
-    let client = Client::for_server(url);
+    let client = Client::for_server(url).map_err(request_error)?;
     let authorization = format!(
         "Basic {}",
         STANDARD.encode(format!("{username}:{password}"))
     );
     let advertisement = |service: &str| {
-        let response = client.send(
-            &format!("{url}/info/refs?service={service}"),
-            "*/*",
-            Some(&authorization),
-        )?;
+        let response = client
+            .send(
+                &format!("{url}/info/refs?service={service}"),
+                "*/*",
+                Some(&authorization),
+            )
+            .map_err(request_error)?;
         let text = String::from_utf8_lossy(&response.body).into_owned();
         // A login page has the status 200 too.
-        Ok::<_, RemoteError>(
+        Ok::<_, Error>(
             (is_granted(url, response.status)? && text.contains(&format!("# service={service}")))
                 .then_some(text),
         )
@@ -147,7 +147,7 @@ pub fn git_access(
 }
 
 /// Returns the IPv4 address from which AWS sees this machine's requests.
-pub fn public_address() -> Option<std::net::Ipv4Addr> {
+pub(crate) fn public_address() -> Option<std::net::Ipv4Addr> {
     String::from_utf8(
         Client::new(&[])
             .ok()?
@@ -165,6 +165,8 @@ mod tests {
     use std::io::{BufRead as _, BufReader, Write as _};
     use std::net::TcpListener;
 
+    use serde_json::json;
+
     use super::*;
 
     /// Answers each of these paths with its status line, headers and body, and returns the address.
@@ -175,7 +177,7 @@ mod tests {
             for mut stream in listener.incoming().flatten() {
                 let head: Vec<String> = BufReader::new(&stream)
                     .lines()
-                    .map_while(Result::ok)
+                    .map_while(std::io::Result::ok)
                     .take_while(|it| !it.is_empty())
                     .collect();
                 let answer = answers
@@ -197,14 +199,19 @@ mod tests {
 
     #[test]
     fn reads_the_architectures_of_indexes_and_single_images() {
-        let index = r#"{"manifests": [{"platform": {"architecture": "amd64"}}, {"platform": {"architecture": "unknown"}}]}"#;
+        let platform = |name: &str| json!({"architecture": name, "os": "linux"});
+        let blob = json!({"mediaType": "any", "digest": "sha256:1", "size": 1});
+        let images = ["amd64", "unknown"].map(|name| {
+            let mut image = blob.clone();
+            image["platform"] = platform(name);
+            image
+        });
+        let index = json!({"schemaVersion": 2, "manifests": images});
+        let single = json!({"schemaVersion": 2, "config": blob, "layers": []});
         let registry = serve(vec![
-            ("/v2/a/manifests/index", ok(index)),
-            (
-                "/v2/a/manifests/single",
-                ok(r#"{"config": {"digest": "sha256:1"}}"#),
-            ),
-            ("/v2/a/blobs/sha256:1", ok(r#"{"architecture": "arm64"}"#)),
+            ("/v2/a/manifests/index", ok(&index.to_string())),
+            ("/v2/a/manifests/single", ok(&single.to_string())),
+            ("/v2/a/blobs/sha256:1", ok(&platform("arm64").to_string())),
         ]);
         let read = |tag| {
             public_image(&format!("{registry}/a"), tag)

@@ -1,27 +1,67 @@
-//! Shows progress on a terminal if rendering takes longer than a second.
+//! The line on standard error that shows progress. It only appears on a terminal.
 
-use std::io::{IsTerminal as _, Write as _};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
+use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
+
+use crate::output::{escape_line, print_message};
+
 const DELAY: Duration = Duration::from_secs(1);
 
+/// A line that is redrawn in place, and cleared when dropped.
+pub struct LiveLine(ProgressBar);
+
+impl Default for LiveLine {
+    fn default() -> Self {
+        let bar = ProgressBar::no_length();
+        if let Ok(style) = ProgressStyle::with_template("{wide_msg}") {
+            bar.set_style(style);
+        }
+        Self(bar)
+    }
+}
+
+impl LiveLine {
+    /// Whether standard error is a terminal that can show one.
+    pub fn is_supported() -> bool {
+        !ProgressDrawTarget::stderr().is_hidden()
+    }
+
+    /// Replaces the text. It is cut at the width of the terminal.
+    pub fn show(&self, text: &str) {
+        self.0.set_message(escape_line(text));
+    }
+
+    /// Prints a message that stays on the screen.
+    pub fn print(&self, message: &str) {
+        self.0.suspend(|| print_message(message));
+    }
+
+    /// Removes the line for good.
+    pub fn clear(&self) {
+        if !self.0.is_finished() {
+            self.0.finish_and_clear();
+        }
+    }
+}
+
+/// Counts what is rendered, and shows that after a second.
 pub struct Progress {
-    /// What is rendered, such as `Kustomizations`.
     items: &'static str,
     started: Instant,
-    is_terminal: bool,
+    line: LiveLine,
     total: AtomicUsize,
     done: AtomicUsize,
 }
 
 impl Progress {
+    /// Starts to count `items`, such as `Kustomizations`.
     pub fn new(items: &'static str) -> Self {
-        let is_terminal = std::io::stderr().is_terminal();
         Progress {
             items,
             started: Instant::now(),
-            is_terminal,
+            line: LiveLine::default(),
             total: AtomicUsize::new(0),
             done: AtomicUsize::new(0),
         }
@@ -35,25 +75,10 @@ impl Progress {
     /// Counts one item as done.
     pub fn increment(&self) {
         let done = self.done.fetch_add(1, Ordering::Relaxed) + 1;
-        if self.is_visible() {
+        if self.started.elapsed() > DELAY {
             let total = self.total.load(Ordering::Relaxed);
-            let _ = write!(
-                std::io::stderr().lock(),
-                "\rRendered {done} of {total} {}\x1b[K",
-                self.items
-            );
-        }
-    }
-
-    fn is_visible(&self) -> bool {
-        self.is_terminal && self.started.elapsed() > DELAY
-    }
-}
-
-impl Drop for Progress {
-    fn drop(&mut self) {
-        if self.is_visible() {
-            let _ = write!(std::io::stderr().lock(), "\r\x1b[K");
+            self.line
+                .show(&format!("Rendered {done} of {total} {}", self.items));
         }
     }
 }

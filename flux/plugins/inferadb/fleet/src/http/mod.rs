@@ -1,46 +1,68 @@
 //! Anonymous downloads, with mirrors, retries and limits. Proxies and certificate authorities come
 //! from the environment.
 
-use std::sync::Arc;
+mod resolver;
+mod transport;
+
 use std::time::Duration;
 
+use backon::{BlockingRetryable as _, ExponentialBuilder};
+use inferadb_terminal::error::{causes, root_cause};
+use oci_client::token_cache::RegistryToken;
 use regex::Regex;
-use serde_json::Value;
-use ureq::config::RedirectAuthHeaders;
-use ureq::http::Uri;
-use ureq::tls::{Certificate, RootCerts, TlsConfig};
-use ureq::unversioned::transport::DefaultConnector;
-use ureq::{Agent, ResponseExt as _, Timeout};
+use reqwest::Url;
+use reqwest::header::{ACCEPT, AUTHORIZATION, HeaderMap, HeaderValue};
 
-use super::resolver::{RemoteOnly, is_same_server};
 use crate::error::{Error, Result};
+use resolver::LocalAddress;
+use transport::{Cause, Transport};
+pub use transport::{Response, USER_AGENT, tls_config};
 
-/// The largest Helm repositories have an index of about 30 MiB.
-const MAX_BYTES: u64 = 100 << 20;
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
-const RESPONSE_TIMEOUT: Duration = Duration::from_secs(30);
-const TOTAL_TIMEOUT: Duration = Duration::from_mins(5);
-/// The pause before each retry.
-const RETRIES: [Duration; 2] = [Duration::from_millis(250), Duration::from_secs(1)];
+const RETRIES: ExponentialBuilder = ExponentialBuilder::new()
+    .with_min_delay(Duration::from_millis(250))
+    .with_factor(4.0)
+    .with_max_times(2);
 
-pub(crate) struct Client {
-    agent: Agent,
+/// An HTTP client. All calls block.
+pub struct Client {
+    transport: Transport,
     /// Prefixes of URLs with their replacements, the longest first.
     mirrors: Vec<(String, String)>,
 }
 
-pub(crate) struct Response {
-    /// After redirects.
-    url: String,
-    pub(crate) status: u16,
-    /// The header `WWW-Authenticate`.
-    challenge: String,
-    pub(crate) body: Vec<u8>,
+/// How an attempt failed.
+enum Failure {
+    /// The server answered that it has a temporary problem.
+    Busy(Box<Response>),
+    /// The connection was refused or lost.
+    Connection(String),
+    ConnectTimeout(String),
+    /// Trying again does not help.
+    Permanent(String),
+}
+
+impl From<Cause> for Failure {
+    fn from(error: Cause) -> Self {
+        let why = root_cause(&*error);
+        if causes(&*error).any(<dyn std::error::Error>::is::<LocalAddress>) {
+            return Self::Permanent(why);
+        }
+        if causes(&*error).any(<dyn std::error::Error>::is::<rustls::Error>) {
+            return Self::Permanent(format!(
+                "{why}. To trust another certificate authority, set SSL_CERT_FILE."
+            ));
+        }
+        match causes(&*error).find_map(|cause| cause.downcast_ref::<reqwest::Error>()) {
+            Some(error) if error.is_timeout() && error.is_connect() => Self::ConnectTimeout(why),
+            Some(error) if !error.is_timeout() && !error.is_builder() => Self::Connection(why),
+            _ => Self::Permanent(why),
+        }
+    }
 }
 
 impl Client {
     /// Creates a client. Each mirror has the format `PREFIX=REPLACEMENT`.
-    pub(crate) fn new(mirrors: &[String]) -> Result<Self> {
+    pub fn new(mirrors: &[String]) -> Result<Self> {
         let is_url = |text: &str| text.starts_with("https://") || text.starts_with("http://");
         let parse = |mirror: &String| match mirror.split_once('=') {
             Some((from, to)) if is_url(from) && is_url(to) => Ok((from.to_owned(), to.to_owned())),
@@ -54,73 +76,50 @@ impl Client {
             .iter()
             .filter_map(|(_, to)| to.parse().ok())
             .collect();
-        Ok(Client {
-            agent: Self::agent(servers),
-            mirrors,
-        })
+        Self::with(servers, mirrors)
     }
 
     /// Creates a client for a server that the user has chosen, which may be on this machine. Where
     /// it redirects to may not.
-    pub(crate) fn for_server(url: &str) -> Self {
-        Client {
-            agent: Self::agent(url.parse().into_iter().collect()),
-            mirrors: Vec::new(),
-        }
+    pub fn for_server(url: &str) -> Result<Self> {
+        Self::with(url.parse().into_iter().collect(), Vec::new())
     }
 
     /// Only the `chosen` servers can have local addresses.
-    fn agent(chosen: Vec<Uri>) -> Agent {
-        let roots = rustls_native_certs::load_native_certs().certs;
-        let roots: Vec<_> = roots
-            .iter()
-            .map(|root| Certificate::from_der(root).to_owned())
-            .collect();
-        let tls = TlsConfig::builder()
-            .root_certs(RootCerts::new_with_certs(&roots))
-            .unversioned_rustls_crypto_provider(Arc::new(
-                rustls::crypto::aws_lc_rs::default_provider(),
-            ));
-        let config = Agent::config_builder()
-            .tls_config(tls.build())
-            .user_agent(concat!("flux-inferadb/", env!("CARGO_PKG_VERSION")))
-            .http_status_as_error(false)
-            .redirect_auth_headers(RedirectAuthHeaders::SameHost)
-            .timeout_resolve(Some(CONNECT_TIMEOUT))
-            .timeout_connect(Some(CONNECT_TIMEOUT))
-            .timeout_per_read(Some(RESPONSE_TIMEOUT))
-            .timeout_global(Some(TOTAL_TIMEOUT));
-        Agent::with_parts(
-            config.build(),
-            DefaultConnector::new(),
-            RemoteOnly { mirrors: chosen },
-        )
+    fn with(chosen: Vec<Url>, mirrors: Vec<(String, String)>) -> Result<Self> {
+        let transport = Transport::new(chosen).map_err(|error| {
+            Error::Usage(format!(
+                "cannot start an HTTP client: {}",
+                root_cause(&*error)
+            ))
+        })?;
+        Ok(Client { transport, mirrors })
     }
 
-    pub(crate) fn get(&self, url: &str) -> Result<Vec<u8>> {
+    /// Downloads a file, from its mirror if it has one.
+    pub fn get(&self, url: &str) -> Result<Vec<u8>> {
         self.get_as(url, "*/*")
     }
 
     /// Downloads one of the media types in `accept`. If a registry asks for a token, requests an
     /// anonymous one.
-    pub(super) fn get_as(&self, url: &str, accept: &str) -> Result<Vec<u8>> {
+    pub(crate) fn get_as(&self, url: &str, accept: &str) -> Result<Vec<u8>> {
         let url = self.mirrored(url);
         body(&url, self.send_anonymously(&url, accept)?)
     }
 
     /// Returns the response with any status, after it has requested an anonymous token if
     /// necessary.
-    pub(crate) fn send_anonymously(&self, url: &str, accept: &str) -> Result<Response> {
+    pub fn send_anonymously(&self, url: &str, accept: &str) -> Result<Response> {
         let mut response = self.send(url, accept, None)?;
         if response.status == 401
             && let Some(token_url) = token_url(&response.challenge)
         {
             // The server gets the token, so it must not choose an internal one that hands out
             // credentials.
-            let servers = [&token_url, &response.url].map(|url| url.parse::<Uri>().ok());
-            if !token_url.starts_with("https://")
-                && !matches!(&servers, [Some(one), Some(other)] if is_same_server(one, other))
-            {
+            let is_same_server =
+                Url::parse(&token_url).is_ok_and(|url| url.origin() == response.url.origin());
+            if !token_url.starts_with("https://") && !is_same_server {
                 return Err(failed(
                     url,
                     "the server asks for a token from another server without HTTPS",
@@ -128,10 +127,16 @@ impl Client {
             }
             let token_url = self.mirrored(&token_url);
             let answer = body(&token_url, self.send(&token_url, "application/json", None)?)?;
-            let answer: Value = serde_json::from_slice(&answer).unwrap_or_default();
-            let token = answer["token"].as_str().or(answer["access_token"].as_str());
-            let token = token.ok_or_else(|| failed(&token_url, "the answer contains no token"))?;
-            response = self.send(&response.url, accept, Some(&format!("Bearer {token}")))?;
+            let (RegistryToken::Token { token }
+            | RegistryToken::AccessToken {
+                access_token: token,
+            }) = serde_json::from_slice(&answer)
+                .map_err(|_| failed(&token_url, "the answer contains no token"))?;
+            response = self.send(
+                response.url.as_str(),
+                accept,
+                Some(&format!("Bearer {token}")),
+            )?;
         }
         Ok(response)
     }
@@ -143,93 +148,62 @@ impl Client {
             .unwrap_or_else(|| url.to_owned())
     }
 
-    pub(crate) fn send(
-        &self,
-        url: &str,
-        accept: &str,
-        authorization: Option<&str>,
-    ) -> Result<Response> {
-        let mut result = self.send_once(url, accept, authorization);
-        for pause in RETRIES {
-            match &result {
-                Ok(Response {
-                    status: 429 | 500..,
-                    ..
-                })
-                | Err(ureq::Error::Io(_)) => std::thread::sleep(pause),
-                _ => break,
-            }
-            result = self.send_once(url, accept, authorization);
-        }
-        result.map_err(|error| match error {
-            ureq::Error::RequireHttpsOnly(_) => {
-                failed(url, "the server redirects from HTTPS to HTTP")
-            }
-            ureq::Error::Other(why) => failed(url, &why.to_string()),
-            // rustls reports certificates that it rejects in this way.
-            ureq::Error::Io(error) if error.kind() == std::io::ErrorKind::InvalidData => failed(
-                url,
-                &format!("{error}. To trust another certificate authority, set SSL_CERT_FILE."),
-            ),
-            ureq::Error::Io(_)
-            | ureq::Error::HostNotFound
-            | ureq::Error::ConnectionFailed
-            | ureq::Error::ConnectProxyFailed(_)
-            | ureq::Error::Timeout(Timeout::Resolve | Timeout::Connect) => Error::Unreachable {
-                url: without_credentials(url),
-                why: error.to_string(),
-            },
-            other => failed(url, &other.to_string()),
-        })
-    }
-
-    fn send_once(
-        &self,
-        url: &str,
-        accept: &str,
-        authorization: Option<&str>,
-    ) -> std::result::Result<Response, ureq::Error> {
-        let mut request = self.agent.get(url).header("accept", accept);
+    /// Returns the response with any status. Only the server in `url` gets `authorization`.
+    pub fn send(&self, url: &str, accept: &str, authorization: Option<&str>) -> Result<Response> {
+        let header = |value: &str| {
+            HeaderValue::from_str(value).map_err(|error| failed(url, &error.to_string()))
+        };
+        let mut headers = HeaderMap::from_iter([(ACCEPT, header(accept)?)]);
         if let Some(authorization) = authorization {
-            request = request.header("authorization", authorization);
+            headers.insert(AUTHORIZATION, header(authorization)?);
         }
-        let mut response = request
-            .config()
-            .https_only(url.starts_with("https://"))
-            .build()
-            .call()?;
-        let challenge = response
-            .headers()
-            .get("www-authenticate")
-            .and_then(|value| value.to_str().ok());
-        Ok(Response {
-            url: response.get_uri().to_string(),
-            status: response.status().as_u16(),
-            challenge: challenge.unwrap_or_default().to_owned(),
-            body: response
-                .body_mut()
-                .with_config()
-                .limit(MAX_BYTES)
-                .read_to_vec()?,
-        })
+        let attempt = || {
+            let response = self.transport.get(url, headers.clone())?;
+            match response.status {
+                429 | 500.. => Err(Failure::Busy(Box::new(response))),
+                _ => Ok(response),
+            }
+        };
+        attempt
+            .retry(RETRIES)
+            .when(|failure| matches!(failure, Failure::Busy(_) | Failure::Connection(_)))
+            .call()
+            .or_else(|failure| match failure {
+                Failure::Busy(response) => Ok(*response),
+                Failure::Connection(why) | Failure::ConnectTimeout(why) => {
+                    Err(Error::Unreachable {
+                        url: without_credentials(url),
+                        why,
+                    })
+                }
+                Failure::Permanent(why) => Err(failed(url, &why)),
+            })
     }
+}
+
+/// Returns the URL of an OCI repository in the API of its registry.
+pub fn api_url(repository: &str) -> Option<String> {
+    let (scheme, rest) = repository.split_once("://")?;
+    let (host, path) = rest.split_once('/')?;
+    let host = if host == "docker.io" {
+        "registry-1.docker.io"
+    } else {
+        host
+    };
+    Some(format!("{scheme}://{host}/v2/{path}"))
 }
 
 fn body(url: &str, response: Response) -> Result<Vec<u8>> {
     match response.status {
         200 => Ok(response.body),
-        401 | 403 | 404 => Err(failed(
-            url,
-            &format!(
-                "HTTP {}. Check that this version exists and is public.",
-                response.status
-            ),
-        )),
-        status => Err(failed(url, &format!("HTTP {status}. Try again later."))),
+        status => Err(Error::HttpStatus {
+            url: without_credentials(url),
+            status,
+        }),
     }
 }
 
-pub(super) fn failed(url: &str, why: &str) -> Error {
+pub(crate) fn failed(url: &str, why: &str) -> Error {
     Error::Download {
         url: without_credentials(url),
         why: why.to_owned(),

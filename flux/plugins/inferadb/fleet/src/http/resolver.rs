@@ -2,46 +2,43 @@
 //! repository chooses the URLs, and their servers choose redirects, so the check applies to the
 //! addresses of each connection.
 
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 
-use ureq::config::Config;
-use ureq::http::Uri;
-use ureq::unversioned::resolver::{DefaultResolver, ResolvedSocketAddrs, Resolver};
-use ureq::unversioned::transport::NextTimeout;
+use reqwest::Url;
+use reqwest::dns::{Addrs, Name, Resolve, Resolving};
 
-/// Refuses local addresses, except for those of the user's proxy and mirrors.
-#[derive(Debug)]
-pub(super) struct RemoteOnly {
-    pub(super) mirrors: Vec<Uri>,
-}
+#[derive(Debug, thiserror::Error)]
+#[error("{0} is a local address. To use it, name it in `--mirror`.")]
+pub(super) struct LocalAddress(IpAddr);
 
-impl Resolver for RemoteOnly {
-    fn resolve(
-        &self,
-        uri: &Uri,
-        config: &Config,
-        timeout: NextTimeout,
-    ) -> Result<ResolvedSocketAddrs, ureq::Error> {
-        let addresses = DefaultResolver::default().resolve(uri, config, timeout)?;
-        let is_chosen = self
-            .mirrors
-            .iter()
-            .chain(config.proxy().map(ureq::Proxy::uri))
-            .any(|chosen| is_same_server(chosen, uri));
-        match addresses
-            .iter()
-            .find(|address| !is_chosen && is_local(address.ip()))
-        {
-            Some(address) => Err(ureq::Error::Other(
-                format!("{address} is a local address. To use it, name it in `--mirror`.").into(),
-            )),
-            None => Ok(addresses),
-        }
+/// Refuses names with a local address.
+pub(super) struct RemoteOnly;
+
+impl Resolve for RemoteOnly {
+    fn resolve(&self, name: Name) -> Resolving {
+        Box::pin(async move {
+            let addresses: Vec<SocketAddr> =
+                tokio::net::lookup_host((name.as_str(), 0)).await?.collect();
+            for address in &addresses {
+                check(address.ip())?;
+            }
+            Ok(Box::new(addresses.into_iter()) as Addrs)
+        })
     }
 }
 
-pub(super) fn is_same_server(one: &Uri, other: &Uri) -> bool {
-    (one.scheme(), one.host(), one.port_u16()) == (other.scheme(), other.host(), other.port_u16())
+/// Refuses a URL whose host is a local address. No resolver sees those.
+pub(super) fn check_host(url: &Url) -> Result<(), LocalAddress> {
+    let host = url.host_str().unwrap_or_default();
+    host.trim_matches(['[', ']']).parse().map_or(Ok(()), check)
+}
+
+fn check(address: IpAddr) -> Result<(), LocalAddress> {
+    if is_local(address) {
+        Err(LocalAddress(address))
+    } else {
+        Ok(())
+    }
 }
 
 fn is_local(address: IpAddr) -> bool {

@@ -2,15 +2,14 @@
 
 use fluent_uri::{Uri, UriRef};
 use inferadb_go_compat::yaml::{self, Node};
-use serde_json::Value;
+use oci_client::manifest::{IMAGE_MANIFEST_MEDIA_TYPE, OCI_IMAGE_MEDIA_TYPE, OciImageManifest};
 use sha2::{Digest as _, Sha256};
 
-use super::http::{Client, failed};
 use super::pins::{Origin, Pin};
 use crate::error::Result;
+use crate::http::{Client, api_url, failed};
 
-const MANIFEST_TYPES: &str = "application/vnd.oci.image.manifest.v1+json, \
-                              application/vnd.docker.distribution.manifest.v2+json";
+const MANIFEST_TYPES: [&str; 2] = [OCI_IMAGE_MEDIA_TYPE, IMAGE_MANIFEST_MEDIA_TYPE];
 const CHART_TYPE: &str = "application/vnd.cncf.helm.chart.content.v1.tar+gzip";
 
 /// Returns the archive of a chart, or nothing if the pin is not a chart.
@@ -85,33 +84,21 @@ fn from_oci(
         "{api}/manifests/{}",
         digest.map_or_else(|| version.replace('+', "_"), str::to_owned)
     );
-    let mut manifest = client.get_as(&url, MANIFEST_TYPES)?;
+    let mut manifest = client.get_as(&url, &MANIFEST_TYPES.join(", "))?;
     if let Some(digest) = digest {
         manifest = verified(&url, manifest, digest)?;
     }
-    let manifest: Value = serde_json::from_slice(&manifest)
+    let OciImageManifest { layers, .. } = serde_json::from_slice(&manifest)
         .map_err(|error| failed(&url, &format!("invalid manifest: {error}")))?;
-    let layers = manifest["layers"].as_array().map_or(&[][..], Vec::as_slice);
     let layer = layers
         .iter()
-        .find(|layer| layer["mediaType"] == CHART_TYPE)
+        .find(|layer| layer.media_type == CHART_TYPE)
         .or(layers.first());
     let digest = layer
-        .and_then(|layer| layer["digest"].as_str())
+        .map(|layer| layer.digest.as_str())
         .ok_or_else(|| failed(&url, "the manifest has no layers"))?;
     let url = format!("{api}/blobs/{digest}");
     verified(&url, client.get(&url)?, digest)
-}
-
-pub(crate) fn api_url(repository: &str) -> Option<String> {
-    let (scheme, rest) = repository.split_once("://")?;
-    let (host, path) = rest.split_once('/')?;
-    let host = if host == "docker.io" {
-        "registry-1.docker.io"
-    } else {
-        host
-    };
-    Some(format!("{scheme}://{host}/v2/{path}"))
 }
 
 fn verified(url: &str, content: Vec<u8>, digest: &str) -> Result<Vec<u8>> {

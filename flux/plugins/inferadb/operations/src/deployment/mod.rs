@@ -12,7 +12,6 @@ use inferadb_terminal::error::{Error, Result};
 
 use crate::fleet::{Cluster, Fleet};
 use crate::provider::Provider;
-use crate::remote::RemoteError;
 use crate::terraform::{Terraform, Tool};
 pub(crate) use account::{Account, Zone};
 pub(crate) use origin::origin_url;
@@ -26,17 +25,6 @@ pub(crate) struct Deployment {
     pub(crate) provider: Provider,
     pub(crate) tool: Tool,
     pub(crate) workspace: Workspace,
-}
-
-impl From<RemoteError> for Error {
-    fn from(error: RemoteError) -> Self {
-        match error {
-            RemoteError::Unreachable(problem) => {
-                Self::unreachable(problem).next("Check the network and `HTTPS_PROXY`.")
-            }
-            RemoteError::Failed(problem) => Self::new(problem),
-        }
-    }
 }
 
 /// Runs a function that reads files or the network, without stopping the progress display.

@@ -67,10 +67,7 @@ fn parts(text: &str, patterns: &Patterns) -> Vec<Zeroizing<String>> {
 }
 
 fn encodings(value: &[u8]) -> Vec<Zeroizing<String>> {
-    let mut encodings = vec![
-        STANDARD.encode(value),
-        value.iter().map(|byte| format!("{byte:02x}")).collect(),
-    ];
+    let mut encodings = vec![STANDARD.encode(value), hex::encode(value)];
     // In the middle of other data, Base64 depends on the position. Characters that share bits with
     // their neighbors are left out.
     for (offset, skipped) in [(0, 0), (1, 2), (2, 3)] {

@@ -1,22 +1,20 @@
 //! The HTTP client of the smoke test. Each request has its own connection, so a run reaches several
 //! proxies and pods.
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::Bytes;
-use http::{HeaderMap, Method, Request, StatusCode, Uri, header};
-use http_body_util::{BodyExt as _, Full, Limited};
-use hyper_rustls::{
-    FixedServerNameResolver, HttpsConnector, HttpsConnectorBuilder, MaybeHttpsStream,
-};
-use hyper_util::client::legacy::connect::HttpConnector;
-use hyper_util::rt::TokioIo;
+use http::{HeaderMap, Method, StatusCode, header};
+use http_body_util::{BodyExt as _, Limited};
+use inferadb_fleet::http::{USER_AGENT, tls_config};
 use inferadb_terminal::error::{Error, Result, root_cause};
+use reqwest::dns::{Addrs, Name, Resolve, Resolving};
+use reqwest::redirect::Policy;
 use rustls::pki_types::ServerName;
 use serde_json::Value;
 use time::OffsetDateTime;
 use tokio::net::TcpStream;
-use tower::Service as _;
+use tokio_rustls::TlsConnector;
 
 use super::Target;
 use crate::certificates;
@@ -29,7 +27,9 @@ const MAX_BODY: usize = 1 << 20;
 
 pub(super) struct Client<'a> {
     target: &'a Target,
-    connector: HttpsConnector<HttpConnector>,
+    name: ServerName<'static>,
+    tls: TlsConnector,
+    http: reqwest::Client,
 }
 
 /// How a request is authenticated.
@@ -46,42 +46,65 @@ pub(super) struct Response {
     pub(super) body: Secret,
 }
 
+/// Resolves every name as this host.
+struct ConnectTo(String);
+
+impl Resolve for ConnectTo {
+    fn resolve(&self, _: Name) -> Resolving {
+        let lookup = tokio::net::lookup_host((self.0.clone(), 0));
+        Box::pin(async { Ok(Box::new(lookup.await?) as Addrs) })
+    }
+}
+
 impl<'a> Client<'a> {
     pub(super) fn new(target: &'a Target) -> Result<Self> {
-        let name = ServerName::try_from(target.url.host.trim_matches(['[', ']']).to_owned())
-            .map_err(|_| Error::new(format!("`{}` is not a host name", target.url.host)))?;
-        let tls = rustls::ClientConfig::builder_with_provider(
-            rustls::crypto::aws_lc_rs::default_provider().into(),
-        )
-        .with_safe_default_protocol_versions()
-        .map_err(|error| Error::new(error.to_string()))?
-        .with_root_certificates(target.trusted.clone())
-        .with_no_client_auth();
-        let connector = HttpsConnectorBuilder::new()
-            .with_tls_config(tls)
-            .https_or_http()
-            .with_server_name_resolver(FixedServerNameResolver::new(name))
-            .enable_http1()
-            .build();
-        Ok(Self { target, connector })
+        let Target { url, address, .. } = target;
+        let name = ServerName::try_from(url.name().to_owned())
+            .map_err(|_| Error::new(format!("`{}` is not a host name", url.host)))?;
+        // reqwest asks no resolver for an IP address, so it would ignore the option.
+        if url.is_tls && matches!(name, ServerName::IpAddress(_)) && url.host != address.host {
+            return Err(Error::new("`--connect-to` cannot replace an IP address")
+                .next("Use a host name in `--url`."));
+        }
+        let tls =
+            tls_config(target.trusted.clone()).map_err(|error| Error::new(error.to_string()))?;
+        let http = reqwest::Client::builder()
+            .tls_backend_preconfigured(tls.clone())
+            .dns_resolver(ConnectTo(address.name().to_owned()))
+            .no_proxy()
+            .redirect(Policy::none())
+            .pool_max_idle_per_host(0)
+            .user_agent(USER_AGENT)
+            .build()
+            .map_err(|error| Error::new(root_cause(&error)))?;
+        Ok(Self {
+            target,
+            name,
+            tls: Arc::new(tls).into(),
+            http,
+        })
     }
 
-    /// Connects, and returns when the server's certificate expires.
+    /// Connects without a request, and returns when the server's certificate expires.
     pub(super) async fn handshake(&self) -> Result<Option<OffsetDateTime>> {
-        Ok(match self.connect().await? {
-            MaybeHttpsStream::Https(stream) => {
-                let chain = stream
-                    .inner()
-                    .get_ref()
-                    .1
-                    .peer_certificates()
-                    .unwrap_or_default();
+        let address = &self.target.address;
+        let connect = async {
+            let stream = TcpStream::connect((address.name(), address.port())).await?;
+            if !address.is_tls {
+                return Ok(None);
+            }
+            let stream = self.tls.connect(self.name.clone(), stream).await?;
+            let chain = stream.get_ref().1.peer_certificates().unwrap_or_default();
+            std::io::Result::Ok(
                 chain
                     .first()
-                    .and_then(|certificate| certificates::expiry(certificate))
-            }
-            MaybeHttpsStream::Http(_) => None,
-        })
+                    .and_then(|certificate| certificates::expiry(certificate)),
+            )
+        };
+        match tokio::time::timeout(TIMEOUT, connect).await {
+            Ok(result) => result.map_err(|error| self.cannot_connect(&root_cause(&error))),
+            Err(_) => Err(self.cannot_connect(&timed_out())),
+        }
     }
 
     pub(super) async fn send(
@@ -91,61 +114,54 @@ impl<'a> Client<'a> {
         from: Credentials<'_>,
         body: Option<&Value>,
     ) -> Result<Response> {
-        let mut request = Request::builder()
-            .method(&method)
-            .uri(path)
-            .header(header::HOST, self.target.url.authority());
-        request = request.header(
-            header::USER_AGENT,
-            concat!("flux-inferadb/", env!("CARGO_PKG_VERSION")),
-        );
+        let Target { url, address, .. } = self.target;
+        // The certificate must have the name in the URL, wherever the connection goes.
+        let location = if url.is_tls {
+            format!("https://{}:{}{path}", url.host, address.port())
+        } else {
+            format!("{address}{path}")
+        };
+        let mut request = self
+            .http
+            .request(method.clone(), location)
+            .header(header::HOST, url.authority());
         request = match from {
             Credentials::None => request,
             Credentials::Cookie(cookie) => request.header(header::COOKIE, cookie.expose()),
-            Credentials::Token(token) => {
-                request.header(header::AUTHORIZATION, format!("Bearer {}", token.expose()))
-            }
+            Credentials::Token(token) => request.bearer_auth(token.expose()),
         };
-        if body.is_some() {
-            request = request.header(header::CONTENT_TYPE, "application/json");
+        if let Some(body) = body {
+            request = request.json(body);
         }
         let failed = |cause: String| Error::new(format!("{method} {path} got no answer: {cause}"));
-        let body = Full::new(Bytes::from(body.map(Value::to_string).unwrap_or_default()));
-        let request = request
-            .body(body)
-            .map_err(|error| failed(error.to_string()))?;
-        let stream = self.connect().await?;
         let exchange = async {
-            let (mut sender, connection) = hyper::client::conn::http1::handshake(stream).await?;
-            tokio::spawn(connection);
-            let (head, body) = sender.send_request(request).await?.into_parts();
-            let body = Limited::new(body, MAX_BODY).collect().await?.to_bytes();
-            let body = String::from_utf8_lossy(&body).into_owned().into();
-            Ok::<_, Box<dyn std::error::Error + Send + Sync>>(Response {
+            let response = request.send().await.map_err(|error| {
+                if error.is_connect() {
+                    self.cannot_connect(&root_cause(&error))
+                } else {
+                    failed(root_cause(&error))
+                }
+            })?;
+            let (head, body) = http::Response::from(response).into_parts();
+            let body = Limited::new(body, MAX_BODY)
+                .collect()
+                .await
+                .map_err(|error| failed(root_cause(&*error)))?;
+            Ok(Response {
                 status: head.status,
                 headers: head.headers,
-                body,
+                body: String::from_utf8_lossy(&body.to_bytes())
+                    .into_owned()
+                    .into(),
             })
         };
-        match tokio::time::timeout(TIMEOUT, exchange).await {
-            Ok(result) => result.map_err(|error| failed(root_cause(&*error))),
-            Err(_) => Err(failed(format!("timed out after {}", short(TIMEOUT)))),
-        }
+        tokio::time::timeout(TIMEOUT, exchange)
+            .await
+            .map_err(|_| failed(timed_out()))?
     }
 
-    async fn connect(&self) -> Result<MaybeHttpsStream<TokioIo<TcpStream>>> {
+    fn cannot_connect(&self, cause: &str) -> Error {
         let address = self.target.address.authority();
-        let uri: Uri = self
-            .target
-            .address
-            .to_string()
-            .parse()
-            .map_err(|_| Error::new(format!("invalid address `{address}`")))?;
-        let cause = match tokio::time::timeout(TIMEOUT, self.connector.clone().call(uri)).await {
-            Ok(Ok(stream)) => return Ok(stream),
-            Ok(Err(error)) => root_cause(&*error),
-            Err(_) => format!("timed out after {}", short(TIMEOUT)),
-        };
         let next = if cause.contains("certificate") {
             format!(
                 "The test trusts {}. Check the Certificate `public`, or pass `--ca-file`.",
@@ -155,6 +171,10 @@ impl<'a> Client<'a> {
             "Check the DNS record and the load balancer. To bypass DNS, pass `--connect-to`."
                 .to_owned()
         };
-        Err(Error::new(format!("cannot connect to {address}: {cause}")).next(next))
+        Error::new(format!("cannot connect to {address}: {cause}")).next(next)
     }
+}
+
+fn timed_out() -> String {
+    format!("timed out after {}", short(TIMEOUT))
 }

@@ -56,6 +56,16 @@ pub(super) struct Origin {
 }
 
 impl Origin {
+    /// Returns the host without the brackets of an IPv6 address.
+    pub(super) fn name(&self) -> &str {
+        self.host.trim_matches(['[', ']'])
+    }
+
+    pub(super) fn port(&self) -> u16 {
+        self.port
+            .unwrap_or(if self.is_tls { HTTPS_PORT } else { HTTP_PORT })
+    }
+
     pub(super) fn authority(&self) -> String {
         self.port
             .map_or_else(|| self.host.clone(), |port| format!("{}:{port}", self.host))

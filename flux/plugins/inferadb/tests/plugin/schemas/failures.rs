@@ -131,7 +131,7 @@ fn gives_up_early_if_the_proxy_is_unreachable() {
         &format!("https://={}", fleet.registry.url),
     ]);
     command
-        .env("ALL_PROXY", format!("http://{closed}"))
+        .env("HTTPS_PROXY", format!("http://{closed}"))
         .env("SSL_CERT_FILE", fleet.registry.certificate.path());
     let ran = Ran::new(
         &command

@@ -88,9 +88,10 @@ impl Registry {
     /// place for the content.
     pub(super) fn push(&self, host: &str, repository: &str, tag: &str, chart: &[u8]) -> String {
         let layer = format!("sha256:{}", sha256(chart));
-        let manifest = json!({"schemaVersion": 2, "layers": [
-            {"mediaType": "application/vnd.cncf.helm.chart.provenance.v1.prov", "digest": "sha256:0"},
-            {"mediaType": "application/vnd.cncf.helm.chart.content.v1.tar+gzip", "digest": layer},
+        let config = json!({"mediaType": "application/vnd.cncf.helm.config.v1+json", "digest": "sha256:0", "size": 0});
+        let manifest = json!({"schemaVersion": 2, "config": config, "layers": [
+            {"mediaType": "application/vnd.cncf.helm.chart.provenance.v1.prov", "digest": "sha256:0", "size": 0},
+            {"mediaType": "application/vnd.cncf.helm.chart.content.v1.tar+gzip", "digest": layer, "size": chart.len()},
         ]})
         .to_string();
         let digest = format!("sha256:{}", sha256(manifest.as_bytes()));

@@ -246,8 +246,7 @@ async fn images(run: &Run<'_>) -> Result<()> {
     let step = Step::start("Checking the images");
     for image in deployment.environment.images(&deployment.values)? {
         let reference = format!("{}:{}", image.name, image.tag);
-        let Some(found) =
-            blocking(move || Ok(remote::public_image(&image.name, &image.tag)?)).await?
+        let Some(found) = blocking(move || remote::public_image(&image.name, &image.tag)).await?
         else {
             return Err(Error::new(format!(
                 "the image {reference} does not exist or is not public"

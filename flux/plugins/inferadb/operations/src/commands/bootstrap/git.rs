@@ -33,7 +33,7 @@ pub(super) async fn check(run: &Run<'_>, needs_token: bool) -> Result<Git> {
     {
         Some(token) => Some(Secret::from(token)),
         None if needs_token => Some(
-            prompt::ask_secret(&format!("Token that can only read {url}:"))
+            prompt::ask_secret(&format!("Token that can only read {url}"))
                 .await?
                 .ok_or_else(|| {
                     Error::new(format!("Flux needs a token to read {url}"))
@@ -111,15 +111,9 @@ async fn read_as_flux(
 ) -> Result<Option<String>> {
     let own_url = url.to_owned();
     let reference = reference.to_owned();
-    let access = blocking(move || {
-        Ok(remote::git_access(
-            &own_url,
-            &reference,
-            &username,
-            token.expose(),
-        )?)
-    })
-    .await?;
+    let access =
+        blocking(move || remote::git_access(&own_url, &reference, &username, token.expose()))
+            .await?;
     let access = access.ok_or_else(|| {
         Error::new(format!("the token cannot read {url}")).next(format!(
             "Set `{PASSWORD}` to a token that can, or correct `git_url` in the environment's file."

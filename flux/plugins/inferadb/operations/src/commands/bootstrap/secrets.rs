@@ -188,11 +188,8 @@ async fn collect(
             None if can_skip && !is_wanted => None,
             None => {
                 let hint = if can_skip { " (optional)" } else { "" };
-                prompt::ask_secret(&format!(
-                    "`{property}` for the {}{hint}:",
-                    entry.description
-                ))
-                .await?
+                prompt::ask_secret(&format!("`{property}` for the {}{hint}", entry.description))
+                    .await?
             }
         };
         match value {

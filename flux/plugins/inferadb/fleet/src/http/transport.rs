@@ -1,0 +1,209 @@
+//! One request with its redirects, within limits. Any server may be hostile.
+
+use std::io::Read as _;
+use std::sync::Arc;
+use std::time::Duration;
+
+use hyper_util::client::proxy::matcher::Matcher;
+use reqwest::Url;
+use reqwest::blocking::{Client, ClientBuilder};
+use reqwest::header::{AUTHORIZATION, HeaderMap, LOCATION, WWW_AUTHENTICATE};
+use reqwest::redirect::Policy;
+
+use super::resolver::{RemoteOnly, check_host};
+
+/// How the plugin introduces itself to servers.
+pub const USER_AGENT: &str = concat!("flux-inferadb/", env!("CARGO_PKG_VERSION"));
+/// The largest Helm repositories have an index of about 30 MiB.
+const MAX_BYTES: u64 = 100 << 20;
+const MAX_REDIRECTS: usize = 10;
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+/// For the headers, and for each part of the body.
+const READ_TIMEOUT: Duration = Duration::from_secs(30);
+const TOTAL_TIMEOUT: Duration = Duration::from_mins(5);
+
+pub(super) type Cause = Box<dyn std::error::Error + Send + Sync>;
+
+/// The answer of a server, after redirects.
+pub struct Response {
+    pub(super) url: Url,
+    /// The HTTP status.
+    pub status: u16,
+    /// The header `WWW-Authenticate`.
+    pub(super) challenge: String,
+    /// The whole content.
+    pub body: Vec<u8>,
+}
+
+pub(super) struct Transport {
+    /// The servers that the user has named.
+    chosen: Vec<Url>,
+    proxies: Matcher,
+    /// For those servers and proxies, which can have local addresses.
+    unrestricted: Client,
+    remote_only: Client,
+}
+
+impl Transport {
+    pub(super) fn new(chosen: Vec<Url>) -> Result<Self, Cause> {
+        let mut roots = rustls::RootCertStore::empty();
+        roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+        let tls = tls_config(roots)?;
+        let builder = || {
+            // The blocking builder's own timeout starts again with each read.
+            ClientBuilder::from(reqwest::Client::builder().timeout(TOTAL_TIMEOUT))
+                .timeout(READ_TIMEOUT)
+                .connect_timeout(CONNECT_TIMEOUT)
+                .tls_backend_preconfigured(tls.clone())
+                .user_agent(USER_AGENT)
+                .redirect(Policy::none())
+        };
+        Ok(Self {
+            chosen,
+            proxies: Matcher::from_env(),
+            unrestricted: builder().build()?,
+            remote_only: builder()
+                .no_proxy()
+                .dns_resolver(Arc::new(RemoteOnly))
+                .build()?,
+        })
+    }
+
+    /// Follows redirects itself, because each server can need the other client.
+    pub(super) fn get(&self, url: &str, mut headers: HeaderMap) -> Result<Response, Cause> {
+        let mut url = Url::parse(url)?;
+        let is_https = url.scheme() == "https";
+        for _ in 0..=MAX_REDIRECTS {
+            let response = self
+                .client(&url)?
+                .get(url.clone())
+                .headers(headers.clone())
+                .send()?;
+            let location = response.headers().get(LOCATION);
+            let Some(location) = location.filter(|_| response.status().is_redirection()) else {
+                return read(url, response);
+            };
+            let next = url.join(location.to_str()?)?;
+            if is_https && next.scheme() != "https" {
+                return Err("the server redirects from HTTPS to HTTP".into());
+            }
+            if next.origin() != url.origin() {
+                headers.remove(AUTHORIZATION);
+            }
+            url = next;
+        }
+        Err("too many redirects".into())
+    }
+
+    fn client(&self, url: &Url) -> Result<&Client, Cause> {
+        if self.chosen.iter().any(|one| one.origin() == url.origin()) {
+            return Ok(&self.unrestricted);
+        }
+        check_host(url)?;
+        // A proxy resolves the name itself.
+        Ok(match self.proxies.intercept(&url.as_str().parse()?) {
+            Some(_) => &self.unrestricted,
+            None => &self.remote_only,
+        })
+    }
+}
+
+/// Returns the TLS settings of a client that trusts only `roots`.
+pub fn tls_config(roots: rustls::RootCertStore) -> Result<rustls::ClientConfig, rustls::Error> {
+    let crypto = rustls::crypto::aws_lc_rs::default_provider();
+    Ok(rustls::ClientConfig::builder_with_provider(crypto.into())
+        .with_safe_default_protocol_versions()?
+        .with_root_certificates(roots)
+        .with_no_client_auth())
+}
+
+fn read(url: Url, response: reqwest::blocking::Response) -> Result<Response, Cause> {
+    let status = response.status().as_u16();
+    let challenge = response
+        .headers()
+        .get(WWW_AUTHENTICATE)
+        .and_then(|value| value.to_str().ok())
+        .unwrap_or_default()
+        .to_owned();
+    let mut body = Vec::new();
+    response.take(MAX_BYTES + 1).read_to_end(&mut body)?;
+    if body.len() as u64 > MAX_BYTES {
+        return Err(format!("the answer is larger than {} MiB", MAX_BYTES >> 20).into());
+    }
+    Ok(Response {
+        url,
+        status,
+        challenge,
+        body,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::{BufRead as _, BufReader, Write as _};
+    use std::net::TcpListener;
+
+    use super::*;
+
+    /// `/to/URL` redirects, `/loop` and `/endless` never end, and other paths echo the request.
+    fn serve() -> Url {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let port = listener.local_addr().unwrap().port();
+        std::thread::spawn(move || {
+            for mut stream in listener.incoming().flatten() {
+                let lines = BufReader::new(&stream).lines().map_while(Result::ok);
+                let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
+                let path = head[0].split(' ').nth(1).unwrap();
+                let answer = match path.strip_prefix("/to/") {
+                    Some(url) => format!("302 Found\r\nlocation: {url}\r\n\r\n"),
+                    None if path == "/loop" => "302 Found\r\nlocation: /loop\r\n\r\n".to_owned(),
+                    None => format!("200 OK\r\n\r\n{head:?}"),
+                };
+                let _ = write!(stream, "HTTP/1.0 {answer}");
+                if path == "/endless" {
+                    let _ = std::io::copy(&mut std::io::repeat(0), &mut stream);
+                }
+            }
+        });
+        format!("http://localhost:{port}/").parse().unwrap()
+    }
+
+    /// Returns the body, or the error.
+    fn get(transport: &Transport, url: &str) -> String {
+        let headers = HeaderMap::from_iter([(AUTHORIZATION, "hunter2".parse().unwrap())]);
+        match transport.get(url, headers) {
+            Ok(response) => String::from_utf8(response.body).unwrap(),
+            Err(error) => inferadb_terminal::error::root_cause(&*error),
+        }
+    }
+
+    #[test]
+    fn credentials_stay_with_their_server() {
+        let first = serve();
+        let second = serve();
+        let transport = Transport::new(vec![first.clone(), second.clone()]).unwrap();
+        assert!(get(&transport, &format!("{first}to/{first}")).contains("hunter2"));
+        for path in [format!("{second}"), format!("{second}to/{second}")] {
+            let request = get(&transport, &format!("{first}to/{path}"));
+            assert!(
+                request.contains("GET / ") && !request.contains("hunter2"),
+                "{request}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_chosen_server_has_limits_too() {
+        let server = serve();
+        let transport = Transport::new(vec![server.clone()]).unwrap();
+        for (path, expected) in [
+            ("loop", "too many redirects"),
+            ("endless", "larger than 100 MiB"),
+            ("to/http://localhost:1/", "is a local address"),
+            ("to/http://0x7f.1:1/", "is a local address"),
+        ] {
+            let error = get(&transport, &format!("{server}{path}"));
+            assert!(error.contains(expected), "{path}: {error}");
+        }
+    }
+}
