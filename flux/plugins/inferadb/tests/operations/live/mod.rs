@@ -1,3 +1,7 @@
-//! Tests against a real API server.
+//! Tests against a real API server. It has the real CRDs, so it refuses unknown fields.
 
-mod with_schemas;
+mod cluster;
+mod controllers;
+mod secrets;
+mod status;
+mod support_bundle;

@@ -2,6 +2,6 @@
 //! `crd-oracle` runs. Both must reject the same generated objects. For objects that match their
 //! schema, both must report the same violations of CEL rules.
 
+mod real_definitions;
 mod samples;
 mod texts;
-mod with_schemas;

@@ -3,12 +3,14 @@
 //! pod for each pod template, since Pod Security only rejects pods. There are no controllers, nodes
 //! and webhooks.
 
+mod admission_policies;
 mod api;
 mod cluster;
 mod definitions;
 mod dry_run;
+mod faults;
 mod immutable_fields;
+mod objects;
 mod pod_security;
 mod pod_templates;
 mod server;
-mod with_schemas;
