@@ -6,8 +6,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use crate::repo::{APPS as ROOT, Ran, Repo, helm, kustomization, release};
 use serde_json::Value;
+
+use crate::repo::{APPS as ROOT, Ran, Repo, helm, kustomization, release};
 
 const MAP: &str = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: web}\n";
 
@@ -82,7 +83,7 @@ fn fails_without_a_panic_if_no_thread_can_start() {
 }
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn release_names_cannot_be_options_of_helm() {
     let helm = helm();
     let outside = tempfile::tempdir().unwrap();
@@ -126,7 +127,7 @@ fn release_names_cannot_be_options_of_helm() {
 }
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn chart_names_cannot_be_paths() {
     let helm = helm();
     let repo = repo("", MAP);
@@ -172,7 +173,7 @@ fn chart_names_cannot_be_paths() {
 }
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn a_version_range_takes_precedence_over_a_tag() {
     let helm = helm();
     let repo = repo("", MAP);
@@ -212,7 +213,7 @@ fn a_version_range_takes_precedence_over_a_tag() {
 }
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn runs_only_the_hooks_of_an_installation() {
     let helm = helm();
     let hooks = [
@@ -274,7 +275,7 @@ fn with_secrets(template: &str) -> Repo {
 }
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn hides_parts_of_secrets() {
     let helm = helm();
     for field in ["inline", "own"] {
@@ -391,7 +392,7 @@ fn files_containing(folder: &Path, text: &str) -> Vec<PathBuf> {
 }
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn does_not_cache_secrets() {
     let helm = helm();
     let secrets = tempfile::NamedTempFile::new().unwrap();
@@ -563,7 +564,7 @@ fn ignores_empty_environment_variables() {
 }
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn diff_reports_releases_that_fail_on_both_sides() {
     let helm = helm();
     let repo = repo("", "{{ fail \"no\" }}\n");

@@ -101,7 +101,7 @@ fn stored(workspace: &Workspace, key: &str) -> Value {
 }
 
 #[test]
-#[ignore = "needs etcd, kube-apiserver, schemas and openssl"]
+#[ignore = "needs etcd, kube-apiserver, schemas, openssl"]
 fn lists_and_rotates_keys() {
     let cluster = Cluster::start();
     let services = Services::start(PUBLIC_NAME, "nyc1");
@@ -227,7 +227,7 @@ fn accepts(workspace: &Workspace, verifier: &Identity, peer: &Identity) -> bool 
 }
 
 #[test]
-#[ignore = "needs etcd, kube-apiserver, schemas and openssl"]
+#[ignore = "needs etcd, kube-apiserver, schemas, openssl"]
 fn all_pods_trust_each_other_while_the_ca_is_rotated() {
     let cluster = Cluster::start();
     let services = Services::start(PUBLIC_NAME, "nyc1");

@@ -263,7 +263,7 @@ fn faults_of_monitoring(cluster: &Cluster) {
 }
 
 #[test]
-#[ignore = "needs etcd, kube-apiserver and schemas"]
+#[ignore = "needs etcd, kube-apiserver, schemas"]
 fn gives_the_cause_of_each_fault() {
     let cluster = Cluster::start();
     cluster.add_pod("inferadb-engine-1", "engine", "i-0a", &json!({}));

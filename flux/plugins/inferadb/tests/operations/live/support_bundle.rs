@@ -96,7 +96,7 @@ fn plant(cluster: &Cluster) {
 }
 
 #[test]
-#[ignore = "needs etcd, kube-apiserver and schemas"]
+#[ignore = "needs etcd, kube-apiserver, schemas"]
 fn has_states_events_and_logs_but_no_secret() {
     let cluster = Cluster::start();
     plant(&cluster);

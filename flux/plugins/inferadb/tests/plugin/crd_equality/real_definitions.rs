@@ -150,7 +150,7 @@ fn without_reason(message: &str) -> &str {
 }
 
 #[test]
-#[ignore = "needs kustomize, crd-oracle and schemas"]
+#[ignore = "needs kustomize, crd-oracle, schemas"]
 fn validates_generated_objects_like_an_api_server() {
     let seed = seed(1);
     let cases = cases(&schemas().join("crd-manifests"), seed);

@@ -31,7 +31,7 @@ fn fleet_with_release(more: &str) -> Repo {
 }
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn a_release_with_another_identity_is_uninstalled() {
     let repo = fleet_with_release("  releaseName: web\n");
     let render = ["--releases", "always", "--helm", &helm()];
@@ -128,7 +128,7 @@ spec:
 }
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn a_rejected_upgrade_can_end_in_an_uninstall() {
     let render = ["--releases", "always", "--helm", &helm()];
     let edit = ("charts/web/templates/claim.yaml", "slow", "fast");

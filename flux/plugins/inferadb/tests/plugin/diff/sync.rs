@@ -150,7 +150,7 @@ fn resuming_applies_earlier_changes() {
 }
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn what_a_chart_does_only_in_upgrades_is_not_compared() {
     let chart = (
         "charts/web/Chart.yaml",

@@ -6,16 +6,17 @@ pub(crate) mod generated;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use crate::repo::Repo;
 use serde_json::{Value, json};
 use test_support::oracle::{ask, run};
 use test_support::random::seed;
 use test_support::repository;
 
+use crate::repo::Repo;
+
 const ORACLE: &str = "flux-oracle";
 
 #[test]
-#[ignore = "needs kustomize and flux-oracle"]
+#[ignore = "needs kustomize, flux-oracle"]
 fn builds_this_repository_like_flux() {
     let tree = repository().to_str().unwrap();
     let ours = crate::repo::build_this_repository(&["--releases", "never"]);
@@ -54,7 +55,7 @@ fn builds_this_repository_like_flux() {
 }
 
 #[test]
-#[ignore = "needs kustomize and flux-oracle"]
+#[ignore = "needs kustomize, flux-oracle"]
 fn builds_generated_kustomizations_like_flux() {
     let (built, failed) = compare_generated(300, true);
     assert!(
@@ -64,7 +65,7 @@ fn builds_generated_kustomizations_like_flux() {
 }
 
 #[test]
-#[ignore = "needs kustomize and flux-oracle"]
+#[ignore = "needs kustomize, flux-oracle"]
 fn builds_generated_kustomizations_like_older_versions_of_flux() {
     let (built, failed) = compare_generated(100, false);
     assert!(
@@ -264,7 +265,7 @@ spec:
 ";
 
 #[test]
-#[ignore = "needs kustomize and flux-oracle"]
+#[ignore = "needs kustomize, flux-oracle"]
 fn patches_merge_lists_like_flux() {
     let repo = Repo::new(&[
         ("clusters/one/apps.yaml", crate::repo::APPS),

@@ -14,6 +14,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use serde_json::Value;
 use test_support::random::{Random, seed};
 use test_support::{charts, program};
+
 use tree::{Expected, Finding, Tree};
 
 /// How often each fault is injected.
@@ -86,7 +87,7 @@ fn validate(tree: &Tree, cache: &Path, options: &[String]) -> (i32, Vec<Finding>
 }
 
 #[test]
-#[ignore = "needs kustomize and charts"]
+#[ignore = "needs kustomize, charts"]
 fn reports_each_fault_at_its_location() {
     assert!(faults().len() >= 40, "{} faults", faults().len());
     // The fleet is compared with the version of cert-manager's chart that is available.
@@ -106,24 +107,20 @@ fn reports_each_fault_at_its_location() {
     );
 }
 
-mod with_schemas {
-    use super::{Needs, inject_each};
-
-    #[test]
-    #[ignore = "needs kustomize and schemas"]
-    fn reports_each_fault_at_its_location() {
-        // The fleet pins other versions than this repository, so it uses the folders without
-        // versions.
-        let folder = test_support::schemas().display().to_string();
-        let file = "{{.Group}}/{{.ResourceKind}}_{{.ResourceAPIVersion}}.json";
-        inject_each(
-            Needs::Schemas,
-            &[
-                format!("--schema-location={folder}/k8s/{file}"),
-                format!("--crd-location={folder}/crd-manifests"),
-            ],
-        );
-    }
+#[test]
+#[ignore = "needs kustomize, schemas"]
+fn reports_each_schema_fault_at_its_location() {
+    // The fleet pins other versions than this repository, so it uses the folders without
+    // versions.
+    let folder = test_support::schemas().display().to_string();
+    let file = "{{.Group}}/{{.ResourceKind}}_{{.ResourceAPIVersion}}.json";
+    inject_each(
+        Needs::Schemas,
+        &[
+            format!("--schema-location={folder}/k8s/{file}"),
+            format!("--crd-location={folder}/crd-manifests"),
+        ],
+    );
 }
 
 /// Expects no finding without a fault, and exactly its findings with each one.

@@ -6,7 +6,7 @@ use super::{CHART, built, kinds, repo, run, values};
 use crate::repo::{APPS as ROOT, helm, object, release};
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn composes_values() {
     let helm = helm();
     let more = "  values: {number: 1000000, a: {own: true}, gone: null}
@@ -51,7 +51,7 @@ stringData: {more: 'a: {base: 2}', port: '5432'}
 }
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn reads_values_files_and_dependencies_from_the_source() {
     let helm = helm();
     let repo = repo("");
@@ -125,7 +125,7 @@ fn reads_values_files_and_dependencies_from_the_source() {
 }
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn encrypted_values_are_placeholders() {
     let helm = helm();
     let repo = repo(

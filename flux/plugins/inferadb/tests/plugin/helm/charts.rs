@@ -8,7 +8,7 @@ use crate::repo::helm;
 const LOCATION: &str = "--chart-location=packed/{{.Chart}}-{{.Version}}";
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn reports_missing_charts() {
     let helm = helm();
     let repo = repo("");
@@ -78,7 +78,7 @@ fn reports_releases_if_helm_is_missing() {
 }
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn warns_about_another_major_version_of_helm() {
     let repo = repo("");
     let other = repo.path().join("helm3");

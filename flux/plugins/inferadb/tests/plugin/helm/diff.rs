@@ -4,7 +4,7 @@ use super::{CRD, FROM_HELM_REPOSITORY, ROLE, repo, run};
 use crate::repo::helm;
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn diff_compares_the_objects_of_releases() {
     let helm = helm();
     let repo = repo("");
@@ -74,7 +74,7 @@ fn diff_compares_the_objects_of_releases() {
 }
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn diff_leaves_out_releases_that_fail_on_one_side() {
     let helm = helm();
     let repo = repo("");

@@ -6,7 +6,7 @@ use super::{CRD, HOOKS, ROLE, built, kinds, repo, run, values};
 use crate::repo::{helm, kustomization, object, release};
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn builds_the_objects_of_a_chart() {
     let helm = helm();
     let repo = repo("  values: {replicas: 3}\n");
@@ -73,7 +73,7 @@ fn builds_the_objects_of_a_chart() {
 }
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn installs_crds_hooks_and_tests_as_configured() {
     let helm = helm();
     let repo = repo("  install: {crds: Skip, disableHooks: true}\n  test: {enable: true}\n");
@@ -86,7 +86,7 @@ fn installs_crds_hooks_and_tests_as_configured() {
 }
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn shortens_long_release_names_like_flux() {
     let helm = helm();
     let repo = repo("  targetNamespace: elsewhere\n");
@@ -109,7 +109,7 @@ fn shortens_long_release_names_like_flux() {
 }
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn runs_post_renderers_in_order_and_then_adds_labels() {
     let helm = helm();
     let more = "  commonMetadata: {labels: {team: one, helm.toolkit.fluxcd.io/name: other}, annotations: {note: x}}
@@ -152,7 +152,7 @@ fn runs_post_renderers_in_order_and_then_adds_labels() {
 }
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn sets_the_capabilities_of_the_cluster() {
     let helm = helm();
     let repo = repo("");
@@ -188,7 +188,7 @@ data:
 }
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn validate_checks_rendered_objects() {
     let helm = helm();
     let repo = repo("");
@@ -277,7 +277,7 @@ fn validate_checks_rendered_objects() {
 /// Compares the rendered Cilium chart with the manifests in the machine configuration, with which
 /// clusters start.
 #[test]
-#[ignore = "needs kustomize, helm and charts"]
+#[ignore = "needs kustomize, helm, charts"]
 fn cilium_equals_the_manifests_in_the_machine_configuration() {
     let built = crate::repo::build_this_repository(&["prod-nyc1"]);
     let releases = kustomization(&built, "prod-nyc1", "controllers")["releases"]

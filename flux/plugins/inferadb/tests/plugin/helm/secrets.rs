@@ -15,7 +15,7 @@ const FROM_SECRET: &str = "  valuesFrom:
 ";
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn diff_hides_secrets_in_rendered_objects() {
     let helm = helm();
     let repo = repo(FROM_SECRET);
@@ -81,7 +81,7 @@ spec:
 }
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn diff_hides_variables_from_secrets_in_releases() {
     let helm = helm();
     let repo = repo("  values: {number: 5, password: '${PASSWORD}'}\n");
@@ -114,7 +114,7 @@ fn diff_hides_variables_from_secrets_in_releases() {
 }
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn errors_of_helm_contain_no_secrets() {
     let helm = helm();
     let repo = repo(FROM_SECRET);

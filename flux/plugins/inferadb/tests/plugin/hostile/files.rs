@@ -64,7 +64,7 @@ const ROUTES: &[(&str, &[(&str, &str)])] = &[
 ];
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn no_reference_reads_a_file_of_the_machine() {
     let machine = Machine::new();
     let repo = fleet();
@@ -107,7 +107,7 @@ fn no_reference_reads_a_file_of_the_machine() {
 }
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn errors_do_not_tell_what_exists_on_the_machine() {
     let machine = Machine::new();
     let repo = fleet();
@@ -133,7 +133,7 @@ fn errors_do_not_tell_what_exists_on_the_machine() {
 }
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn plugins_with_files_of_the_repository_work_without_landlock() {
     let machine = Machine::new();
     let repo = fleet();
@@ -164,7 +164,7 @@ fn plugins_with_files_of_the_repository_work_without_landlock() {
 }
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn neither_kustomize_nor_helm_reaches_a_server_or_schema_of_the_machine() {
     let machine = Machine::new();
     let repo = fleet();
@@ -227,7 +227,7 @@ fn neither_kustomize_nor_helm_reaches_a_server_or_schema_of_the_machine() {
 }
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn the_id_of_a_schema_loads_nothing() {
     let machine = Machine::new();
     let repo = fleet();
@@ -264,7 +264,7 @@ fn the_id_of_a_schema_loads_nothing() {
 }
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn a_folder_that_is_also_a_remote_is_not_cloned() {
     let machine = Machine::new();
     let repo = fleet();
@@ -324,7 +324,7 @@ fn pack_subchart(repo: &Repo, schema: &str) {
 }
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn links_are_not_followed() {
     let machine = Machine::new();
     let repo = fleet();

@@ -15,7 +15,7 @@ const COMMANDS: [&[&str]; 6] = [
 ];
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn runs_no_program_of_the_repository() {
     let machine = Machine::new();
     let repo = fleet();
@@ -78,7 +78,7 @@ fn a_partial_clone_does_not_start_its_remote() {
 }
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn programs_get_none_of_the_users_tokens() {
     let machine = Machine::new();
     let repo = fleet();
@@ -123,7 +123,7 @@ fn programs_get_none_of_the_users_tokens() {
 
 #[cfg(target_os = "linux")]
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn doctor_says_whether_programs_are_confined() {
     let [_, wrapped] = Machine::new().run_both_ways(&fleet(), &["doctor"]);
     assert_eq!(

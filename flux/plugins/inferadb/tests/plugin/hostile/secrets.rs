@@ -8,7 +8,7 @@ use crate::repo::{APPS, release};
 
 /// The rule: the output is the same for all values of a Secret, so it tells nothing about them.
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn the_output_does_not_depend_on_the_values_of_secrets() {
     let machine = Machine::new();
     let repo = fleet();
@@ -88,7 +88,7 @@ fn the_output_does_not_depend_on_the_values_of_secrets() {
 
 /// CI often writes the file into the checkout.
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn a_repository_cannot_include_the_file_with_the_secrets() {
     let machine = Machine::new();
     let repo = fleet();

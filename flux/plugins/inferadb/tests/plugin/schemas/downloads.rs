@@ -188,7 +188,7 @@ fn a_new_version_never_uses_the_schemas_of_the_old_one() {
 }
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn renders_definitions_in_templates_with_the_values_of_the_release() {
     let fleet = Fleet::new();
     let template = format!(
@@ -330,7 +330,7 @@ fn warns_about_ranges_and_private_charts() {
 }
 
 #[test]
-#[ignore = "needs kustomize and helm"]
+#[ignore = "needs kustomize, helm"]
 fn the_values_of_another_fleet_change_no_definition() {
     let own = Fleet::new();
     let other = Fleet::new();

@@ -240,7 +240,7 @@ fn most_similar<'k>(name: &str, known: impl Iterator<Item = &'k str>) -> Option<
 }
 
 #[cfg(test)]
-mod with_schemas {
+mod tests {
     use std::fmt::Write as _;
 
     use super::*;

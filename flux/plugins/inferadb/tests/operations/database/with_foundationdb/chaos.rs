@@ -61,7 +61,7 @@ fn lose_a_zone(world: &World, mode: &str) {
 }
 
 #[test]
-#[ignore = "needs FoundationDB"]
+#[ignore = "needs foundationdb, kustomize, jq"]
 fn three_data_halls_survive_a_lost_zone() {
     // One server for each node, to fit a small machine.
     let Some(world) = World::start(
@@ -78,7 +78,7 @@ fn three_data_halls_survive_a_lost_zone() {
 }
 
 #[test]
-#[ignore = "needs FoundationDB"]
+#[ignore = "needs foundationdb, kustomize, jq"]
 fn three_nodes_survive_a_lost_zone_and_a_killed_server() {
     let layout = Layout {
         mode: "double",
@@ -109,7 +109,7 @@ fn three_nodes_survive_a_lost_zone_and_a_killed_server() {
 }
 
 #[test]
-#[ignore = "needs FoundationDB"]
+#[ignore = "needs foundationdb, kustomize, jq"]
 fn a_killed_experiment_ends_by_itself() {
     let Some(world) = World::start("staging", &[ONE_SERVER; 2]) else {
         return;

@@ -67,7 +67,7 @@ fn assert_is_as_before(world: &World) {
 }
 
 #[test]
-#[ignore = "needs FoundationDB"]
+#[ignore = "needs foundationdb, kustomize, jq"]
 fn a_drill_measures_a_promotion_and_leaves_nothing() {
     let Some(world) = World::start("staging", &[ONE_SERVER; 2]) else {
         return;
@@ -84,7 +84,7 @@ fn a_drill_measures_a_promotion_and_leaves_nothing() {
 }
 
 #[test]
-#[ignore = "needs FoundationDB"]
+#[ignore = "needs foundationdb, kustomize, jq"]
 fn a_killed_drill_moves_the_data_back_before_it_deletes_the_region() {
     let Some(world) = World::start("staging", &[ONE_SERVER; 2]) else {
         return;

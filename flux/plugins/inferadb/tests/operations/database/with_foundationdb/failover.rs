@@ -10,7 +10,7 @@ use time::format_description::well_known::Rfc3339;
 use super::world::{Commit, ONE_SERVER, Region, World, keys, printed, record_status, wait_until};
 
 #[test]
-#[ignore = "needs FoundationDB"]
+#[ignore = "needs foundationdb, kustomize, jq"]
 fn a_planned_failover_and_the_way_back_lose_nothing() {
     let Some(world) = World::start("production", &[ONE_SERVER; 2]) else {
         return;
@@ -94,7 +94,7 @@ fn a_planned_failover_and_the_way_back_lose_nothing() {
 }
 
 #[test]
-#[ignore = "needs FoundationDB"]
+#[ignore = "needs foundationdb, kustomize, jq"]
 fn after_a_cut_link_the_alert_fires_and_the_stated_loss_is_a_bound() {
     let Some(world) = World::start("production", &[ONE_SERVER; 2]) else {
         return;
@@ -177,7 +177,7 @@ fn after_a_cut_link_the_alert_fires_and_the_stated_loss_is_a_bound() {
 }
 
 #[test]
-#[ignore = "needs FoundationDB"]
+#[ignore = "needs foundationdb, kustomize, jq"]
 fn a_lost_region_that_returns_does_not_serve() {
     let Some(world) = World::start("production", &[ONE_SERVER; 2]) else {
         return;
@@ -255,7 +255,7 @@ fn a_lost_region_that_returns_does_not_serve() {
 }
 
 #[test]
-#[ignore = "needs FoundationDB"]
+#[ignore = "needs foundationdb, kustomize, jq"]
 fn a_removed_standby_looks_current_but_is_not_promoted() {
     let Some(world) = World::start("production", &[ONE_SERVER; 2]) else {
         return;

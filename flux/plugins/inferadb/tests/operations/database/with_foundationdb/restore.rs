@@ -49,7 +49,7 @@ fn assert_data_as_of(world: &World, region: &Region, time: &str, count: usize) {
 }
 
 #[test]
-#[ignore = "needs FoundationDB"]
+#[ignore = "needs foundationdb, kustomize, jq"]
 fn a_restore_has_the_data_of_its_time_and_can_be_undone() {
     let Some(world) = World::start("production", &[ONE_SERVER]) else {
         return;
@@ -146,7 +146,7 @@ fn a_restore_has_the_data_of_its_time_and_can_be_undone() {
 }
 
 #[test]
-#[ignore = "needs FoundationDB"]
+#[ignore = "needs foundationdb, kustomize, jq"]
 fn a_new_cluster_restores_the_replica_of_a_lost_region() {
     let Some(world) = World::start("production", &[ONE_SERVER; 2]) else {
         return;

@@ -64,7 +64,7 @@ fn accounts_for_each_file_of_a_fleet() {
 
 /// Changes one file of each of many Kustomizations, which share none.
 #[test]
-#[ignore = "needs kustomize and flux-oracle"]
+#[ignore = "needs kustomize, flux-oracle"]
 fn reports_whatever_changes_the_result_of_flux() {
     let seed = seed(1);
     let mut random = Random::new(seed);

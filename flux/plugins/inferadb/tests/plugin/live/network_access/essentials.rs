@@ -112,7 +112,7 @@ fn flux_connections(cluster: &Cluster) -> Vec<Connection> {
 }
 
 #[test]
-#[ignore = "needs kustomize, helm, charts and network-oracle"]
+#[ignore = "needs kustomize, helm, charts, network-oracle"]
 fn flux_reaches_the_api_server_dns_and_git() {
     assert_allowed(flux_connections);
 }
@@ -120,7 +120,7 @@ fn flux_reaches_the_api_server_dns_and_git() {
 /// Allow rules add up, and a deny rule has the same effect alone. So if Flux works with each policy
 /// alone, it works with any subset.
 #[test]
-#[ignore = "needs kustomize, helm, charts and network-oracle"]
+#[ignore = "needs kustomize, helm, charts, network-oracle"]
 fn flux_works_whichever_policy_arrives_first() {
     for cluster in cluster::all() {
         let policies = cluster::policies(cluster);
@@ -165,7 +165,7 @@ fn backends<'c>(cluster: &'c Cluster, reference: &Value) -> Vec<(&'c Pod, u16)> 
 }
 
 #[test]
-#[ignore = "needs kustomize, helm, charts and network-oracle"]
+#[ignore = "needs kustomize, helm, charts, network-oracle"]
 fn the_api_server_reaches_every_webhook_and_aggregated_api() {
     assert_allowed(|cluster| {
         // Kyverno registers its webhooks when it starts.
@@ -203,7 +203,7 @@ fn the_api_server_reaches_every_webhook_and_aggregated_api() {
 }
 
 #[test]
-#[ignore = "needs kustomize, helm, charts and network-oracle"]
+#[ignore = "needs kustomize, helm, charts, network-oracle"]
 fn the_kubelet_reaches_every_probe() {
     assert_allowed(|cluster| {
         let mut required = Vec::new();
@@ -222,7 +222,7 @@ fn the_kubelet_reaches_every_probe() {
 /// fdb-kubernetes-monitor reports to the operator through its pod's annotations, and the cluster
 /// file has DNS names.
 #[test]
-#[ignore = "needs kustomize, helm, charts and network-oracle"]
+#[ignore = "needs kustomize, helm, charts, network-oracle"]
 fn foundationdb_pods_reach_the_api_server_and_dns() {
     assert_allowed(|cluster| {
         let servers = cluster
@@ -278,7 +278,7 @@ fn scrapes(cluster: &Cluster, monitor: &Value) -> Vec<Connection> {
 }
 
 #[test]
-#[ignore = "needs kustomize, helm, charts and network-oracle"]
+#[ignore = "needs kustomize, helm, charts, network-oracle"]
 fn prometheus_reaches_every_target() {
     assert_allowed(|cluster| {
         let kubelets = NODES.map(|node| Connection::new(PROMETHEUS, node, Port::Tcp(10250)));

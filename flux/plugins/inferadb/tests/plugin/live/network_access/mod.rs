@@ -30,7 +30,7 @@ fn text(value: &Value) -> &str {
 }
 
 #[test]
-#[ignore = "needs kustomize, helm, charts and network-oracle"]
+#[ignore = "needs kustomize, helm, charts, network-oracle"]
 fn policies_allow_exactly_what_the_table_lists() {
     let table = &Table::read();
     let differences: Vec<String> = std::thread::scope(|scope| {
@@ -50,7 +50,7 @@ fn policies_allow_exactly_what_the_table_lists() {
 }
 
 #[test]
-#[ignore = "needs kustomize, helm, charts and network-oracle"]
+#[ignore = "needs kustomize, helm, charts, network-oracle"]
 fn the_table_names_only_workloads_that_exist() {
     assert_eq!(
         Table::read().unused_names(cluster::all()),
@@ -59,7 +59,7 @@ fn the_table_names_only_workloads_that_exist() {
 }
 
 #[test]
-#[ignore = "needs kustomize, helm, charts and network-oracle"]
+#[ignore = "needs kustomize, helm, charts, network-oracle"]
 fn the_page_lists_the_workloads_of_charts_that_are_not_rendered() {
     let stand_ins = cluster::all().iter().flat_map(|cluster| &cluster.pods);
     let actual: BTreeSet<_> = stand_ins
@@ -69,7 +69,7 @@ fn the_page_lists_the_workloads_of_charts_that_are_not_rendered() {
 }
 
 #[test]
-#[ignore = "needs kustomize, helm, charts and network-oracle"]
+#[ignore = "needs kustomize, helm, charts, network-oracle"]
 fn no_policy_can_open_the_metadata_service() {
     for cluster in cluster::all() {
         let mut policies = cluster::policies(cluster);
@@ -122,7 +122,7 @@ fn change_policy(
 }
 
 #[test]
-#[ignore = "needs kustomize, helm, charts and network-oracle"]
+#[ignore = "needs kustomize, helm, charts, network-oracle"]
 fn a_removed_rule_and_a_widened_rule_are_noticed() {
     let table = Table::read();
     let cluster = cluster::named("dev-local");
@@ -154,7 +154,7 @@ fn a_removed_rule_and_a_widened_rule_are_noticed() {
 
 /// Otherwise, the results of network-oracle would not apply to our clusters.
 #[test]
-#[ignore = "needs kustomize, helm, charts and network-oracle"]
+#[ignore = "needs kustomize, helm, charts, network-oracle"]
 fn cilium_has_the_options_that_the_oracle_assumes() {
     for cluster in cluster::all() {
         let options = &cluster.object("ConfigMap", "kube-system", "cilium-config")["data"];

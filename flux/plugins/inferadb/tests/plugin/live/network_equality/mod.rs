@@ -6,10 +6,11 @@ mod generate;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::repo::Repo;
-use generate::{ADDRESSES, NAMESPACES, SERVICE_ACCOUNT, State};
 use serde_json::{Value, json};
 use test_support::random::{Random, seed};
+
+use crate::repo::Repo;
+use generate::{ADDRESSES, NAMESPACES, SERVICE_ACCOUNT, State};
 
 const CASES: u64 = 300;
 /// The generated ports, their neighbors, and one that no rule names.
@@ -25,7 +26,7 @@ type Change = (String, String, String, String, u64);
 type Line<'o> = [&'o str; 4];
 
 #[test]
-#[ignore = "needs kustomize and network-oracle"]
+#[ignore = "needs kustomize, network-oracle"]
 fn opens_and_closes_what_cilium_does() {
     let seed = seed(1);
     let generate = |case| {

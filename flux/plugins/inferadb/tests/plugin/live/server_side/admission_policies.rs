@@ -3,11 +3,11 @@
 use serde_json::{Value, json};
 use test_support::api_server::wait_until;
 
-use crate::live::server_side::api::Api;
-use crate::live::server_side::cluster;
-use crate::live::server_side::definitions::Definitions;
-use crate::live::server_side::dry_run::DryRun;
-use crate::live::server_side::server::ApiServer;
+use super::api::Api;
+use super::cluster;
+use super::definitions::Definitions;
+use super::dry_run::DryRun;
+use super::server::ApiServer;
 
 const TYPE: &str = "service.beta.kubernetes.io/aws-load-balancer-type";
 const VOLUME_SIZE: &str = "inferadb.com/volume-size";
@@ -188,7 +188,7 @@ fn assert_database_keeps_its_layout(api: &Api, database: &Value) {
 }
 
 #[test]
-#[ignore = "needs kustomize, charts, schemas, etcd, kube-apiserver and kubectl"]
+#[ignore = "needs kustomize, charts, schemas, etcd, kube-apiserver, kubectl"]
 fn admission_policies_refuse_and_change_objects() {
     let definitions = Definitions::installed();
     let cluster = cluster::all()

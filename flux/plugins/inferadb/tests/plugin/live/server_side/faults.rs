@@ -2,17 +2,17 @@
 
 use serde_json::{Value, json};
 
-use crate::live::server_side::cluster::{self, Cluster};
-use crate::live::server_side::definitions::Definitions;
-use crate::live::server_side::dry_run::{DryRun, Rejection, name};
-use crate::live::server_side::pod_templates;
-use crate::live::server_side::server::ApiServer;
+use super::cluster::{self, Cluster};
+use super::definitions::Definitions;
+use super::dry_run::{DryRun, Rejection, name};
+use super::pod_templates;
+use super::server::ApiServer;
 
 /// An object, and a part of the error message for it.
 type Expected = (&'static str, &'static str);
 
 #[test]
-#[ignore = "needs kustomize, charts, schemas, etcd, kube-apiserver and kubectl"]
+#[ignore = "needs kustomize, charts, schemas, etcd, kube-apiserver, kubectl"]
 fn rejects_invalid_objects() {
     let definitions = Definitions::installed();
     let mut cluster = cluster("prod-nyc1");
@@ -124,7 +124,7 @@ fn rejects_invalid_objects() {
 }
 
 #[test]
-#[ignore = "needs kustomize, charts, schemas, etcd, kube-apiserver and kubectl"]
+#[ignore = "needs kustomize, charts, schemas, etcd, kube-apiserver, kubectl"]
 fn applies_the_pod_security_level_of_talos() {
     let definitions = Definitions::installed();
     let cluster = cluster("dev-local");
@@ -148,7 +148,7 @@ fn applies_the_pod_security_level_of_talos() {
 /// The API server accepts a template that violates Pod Security, so each kind of template needs a
 /// pod.
 #[test]
-#[ignore = "needs kustomize, charts, schemas, etcd, kube-apiserver and kubectl"]
+#[ignore = "needs kustomize, charts, schemas, etcd, kube-apiserver, kubectl"]
 fn creates_a_pod_for_each_kind_of_template() {
     let definitions = Definitions::installed();
     let cluster = cluster("staging-nyc1");

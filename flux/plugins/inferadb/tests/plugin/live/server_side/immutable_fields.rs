@@ -8,7 +8,7 @@ use super::server::ApiServer;
 use crate::diff::rejections::{DEFINITION, Update, updates};
 
 #[test]
-#[ignore = "needs etcd, kube-apiserver and kubectl"]
+#[ignore = "needs etcd, kube-apiserver, kubectl"]
 fn rejects_the_updates_that_diff_warns_of() {
     let admission =
         json!({"apiVersion": "apiserver.config.k8s.io/v1", "kind": "AdmissionConfiguration"});

@@ -1,12 +1,12 @@
 //! All objects of all clusters.
 
-use crate::live::server_side::definitions::{Definitions, preferred};
-use crate::live::server_side::dry_run::DryRun;
-use crate::live::server_side::server::ApiServer;
-use crate::live::server_side::{cluster, pod_templates};
+use super::definitions::{Definitions, preferred};
+use super::dry_run::DryRun;
+use super::server::ApiServer;
+use super::{cluster, pod_templates};
 
 #[test]
-#[ignore = "needs kustomize, charts, schemas, etcd, kube-apiserver and kubectl"]
+#[ignore = "needs kustomize, charts, schemas, etcd, kube-apiserver, kubectl"]
 fn an_api_server_accepts_all_objects_and_pods() {
     let definitions = Definitions::installed();
     let clusters = cluster::all();
