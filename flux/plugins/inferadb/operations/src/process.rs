@@ -109,7 +109,7 @@ impl Program {
         let mut messages = VecDeque::new();
         let input = write_input(child.stdin.take(), self.input.take());
         let output = read_lines(child.stdout.take(), |line| {
-            on_line.borrow_mut()(Line::Output(line))
+            on_line.borrow_mut()(Line::Output(line));
         });
         let errors = read_lines(child.stderr.take(), |line| {
             on_line.borrow_mut()(Line::Message(line));

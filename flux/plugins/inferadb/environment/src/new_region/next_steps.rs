@@ -32,7 +32,7 @@ fn steps(environment: &Environment, region: &Region) -> Vec<Step> {
         steps.push(Step {
             instruction,
             commands,
-        })
+        });
     };
     if region.provider == ProviderType::Aws {
         add(

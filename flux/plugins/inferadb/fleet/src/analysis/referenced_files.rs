@@ -137,7 +137,7 @@ impl Walk<'_> {
             for (field, value) in &fields {
                 match field.to_ascii_lowercase().as_str() {
                     "resources" | "bases" | "components" => {
-                        self.add_list(folder, value, Role::Resource)
+                        self.add_list(folder, value, Role::Resource);
                     }
                     "generators" | "transformers" | "validators" => self.add_plugins(folder, value),
                     _ => self.add_mentioned(folder, value),
@@ -158,7 +158,7 @@ impl Walk<'_> {
             {
                 Some(subfolder) => self.pending.push(subfolder.to_owned()),
                 None if matches!(file.rsplit_once('.'), Some((_, "yaml" | "yml"))) => {
-                    self.add(file, Role::Resource)
+                    self.add(file, Role::Resource);
                 }
                 None => {}
             }

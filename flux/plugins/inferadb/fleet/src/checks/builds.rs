@@ -33,14 +33,14 @@ fn record_unbuilt(checker: &Checker<'_>, cluster: &Cluster) {
     for applier in cluster.appliers() {
         match &applier.outcome {
             Err(error) if applier.is_skipped() => {
-                record(&applier.object, format!("it is not rendered: {error}"))
+                record(&applier.object, format!("it is not rendered: {error}"));
             }
             Err(_) => record(
                 &applier.object,
                 "it fails to build, so its objects are unknown".to_owned(),
             ),
             Ok(built) => built.gaps.iter().for_each(|gap| {
-                record(&applier.object, format!("it is not fully rendered: {gap}"))
+                record(&applier.object, format!("it is not fully rendered: {gap}"));
             }),
         }
     }

@@ -122,7 +122,7 @@ fn check<'c>(checker: &Checker<'c>) -> Results<'c> {
             Err(error) => {
                 results
                     .invalid_values
-                    .push(checker.violation(subject, &[], error.to_string()))
+                    .push(checker.violation(subject, &[], error.to_string()));
             }
         }
     }

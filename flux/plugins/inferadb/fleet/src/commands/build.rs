@@ -182,7 +182,7 @@ fn applier_json(applier: &Applier) -> Value {
                 .objects
                 .iter()
                 .map(|object| object.0.clone())
-                .collect()
+                .collect();
         }
         Err(error) if applier.is_skipped() => value["notRendered"] = json!(error.to_string()),
         Err(error) => value["error"] = json!(error.to_string()),

@@ -43,11 +43,11 @@ impl CreatedObjects {
                 _ = self.labels.insert(
                     object.name().to_owned(),
                     object.0["metadata"]["labels"].clone(),
-                )
+                );
             }
             ("", "Secret") => self.add_reflections("Secret", object.name(), &object.0["metadata"]),
             ("", "ConfigMap") => {
-                self.add_reflections("ConfigMap", object.name(), &object.0["metadata"])
+                self.add_reflections("ConfigMap", object.name(), &object.0["metadata"]);
             }
             ("cert-manager.io", "Certificate") => {
                 self.add_reflections(

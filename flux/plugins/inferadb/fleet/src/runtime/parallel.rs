@@ -183,7 +183,7 @@ mod tests {
             queue.run(move || {
                 done.lock()
                     .unwrap_or_else(PoisonError::into_inner)
-                    .push(number)
+                    .push(number);
             });
         }
         drop(queue);

@@ -4,7 +4,7 @@
 use serde_json::{Map, Value, json};
 
 use super::folder::{Files, relative_path};
-use super::http::failed;
+use crate::http::failed;
 use crate::error::Result;
 
 /// Bounds the size of a schema, as references can multiply it. A CronJob has about 2,000.

@@ -30,7 +30,7 @@ impl Evaluation {
         schema.visit_rules(&mut |rule| {
             _ = evaluation
                 .unsupported
-                .insert(rule.expression.trim().to_owned())
+                .insert(rule.expression.trim().to_owned());
         });
         evaluation
     }
@@ -267,7 +267,7 @@ impl<'s> Evaluator<'s> {
                     _ = self
                         .evaluation
                         .unsupported
-                        .insert(rule.expression.trim().to_owned())
+                        .insert(rule.expression.trim().to_owned());
                 }
             }
         }

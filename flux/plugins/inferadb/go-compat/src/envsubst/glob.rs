@@ -90,7 +90,7 @@ fn tokens(pattern: &str) -> Option<Vec<Token>> {
     let mut tokens = Vec::new();
     let mut rest = pattern.chars().peekable();
     let push = |tokens: &mut Vec<Token>, c: char| {
-        tokens.extend(c.encode_utf8(&mut [0; 4]).bytes().map(Token::Byte))
+        tokens.extend(c.encode_utf8(&mut [0; 4]).bytes().map(Token::Byte));
     };
     while let Some(c) = rest.next() {
         match c {

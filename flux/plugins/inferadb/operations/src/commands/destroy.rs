@@ -253,7 +253,7 @@ async fn remaining(deployment: &Deployment, account: &Account) -> Result<Vec<Rem
             kind: kind.to_owned(),
             name,
             monthly_cost: Some(cost),
-        })
+        });
     };
     if let Some(bucket) = environment
         .state_bucket(&deployment.values)

@@ -120,9 +120,9 @@ impl Timeline {
         while low < high {
             let middle = low.midpoint(high);
             if self.at(Timestamp(middle))?.version >= version {
-                high = middle
+                high = middle;
             } else {
-                low = middle + 1
+                low = middle + 1;
             }
         }
         Some(Timestamp(low))

@@ -102,9 +102,9 @@ impl Redactor {
 
     fn field(&self, field: &mut Value, is_secret: bool) {
         if is_secret && (field.is_string() || field.is_number()) {
-            *field = MARK.into()
+            *field = MARK.into();
         } else {
-            self.json(field)
+            self.json(field);
         }
     }
 }

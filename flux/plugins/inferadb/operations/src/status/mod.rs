@@ -88,7 +88,7 @@ impl<'a> Monitor<'a> {
                 };
             }
             Err(Unobserved::Credentials(error)) if provider::is_missing_cluster(&error) => {
-                status.state = State::NotFound
+                status.state = State::NotFound;
             }
             Err(Unobserved::Credentials(error)) => status.error("Credentials", error.to_string()),
             Err(Unobserved::Api(error)) => {

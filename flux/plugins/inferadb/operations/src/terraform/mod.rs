@@ -95,7 +95,7 @@ impl Terraform {
         let is_success = self
             .journal
             .run(command, READ_TIMEOUT, step, async |lines| {
-                output.extend(lines)
+                output.extend(lines);
             })
             .await?;
         Ok(if is_success {

@@ -314,7 +314,7 @@ fn killed_commands(events: &[Event]) -> Vec<i64> {
             _ => {
                 has_kept_lock |= event
                     .error()
-                    .is_some_and(|error| error.starts_with("Error releasing the state lock"))
+                    .is_some_and(|error| error.starts_with("Error releasing the state lock"));
             }
         }
     }

@@ -79,7 +79,7 @@ fn faults_of_workloads(cluster: &Cluster) {
             ENGINE_POD,
             &fault,
             &format!("✗ Pod {ENGINE_POD}: {cause}"),
-        )
+        );
     };
     let waiting = json!({ "waiting": { "reason": "ImagePullBackOff", "message": "Back-off pulling image \"engine:v9\"" } });
     pod(
@@ -189,7 +189,7 @@ fn faults_of_controllers(cluster: &Cluster) {
             "envoy-gateway-system/public",
             &fault,
             line,
-        )
+        );
     };
     certificate(
         json!({ "notAfter": in_hours(-5) }),

@@ -273,7 +273,7 @@ fn an_empty_result_is_an_error() {
             ran.code,
             ran.err,
             ran.out
-        )
+        );
     };
     let repo = Repo::new(&[("README.md", "")]);
     repo.commit();

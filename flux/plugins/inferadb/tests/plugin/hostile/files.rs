@@ -176,7 +176,7 @@ fn neither_kustomize_nor_helm_reaches_a_server_or_schema_of_the_machine() {
         server
             .incoming()
             .take(100)
-            .for_each(|_| sender.send(()).unwrap())
+            .for_each(|_| sender.send(()).unwrap());
     });
     std::fs::write(
         machine.path("schema.json"),

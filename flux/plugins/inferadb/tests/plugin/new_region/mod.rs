@@ -423,7 +423,7 @@ fn refuses_environments_that_do_not_support_the_region() {
     refuses(
         &repo,
         &["lon1", "--provider=azure", "--env=staging"],
-        &["possible values: aws, gcp, digitalocean, docker"],
+        &["possible values: aws, digitalocean, docker, gcp"],
     );
     for folder in ["flux/clusters/staging-nyc1", "flux/clusters/staging-sfo1"] {
         std::fs::remove_dir_all(repo.path().join(folder)).unwrap();

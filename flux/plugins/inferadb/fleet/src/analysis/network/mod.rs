@@ -129,7 +129,7 @@ pub(crate) fn compare(
         match find_changes(&inventory, detail, &mut notes) {
             Ok(found) => changes = found,
             Err(TooLarge) => {
-                notes.add("not evaluated: the cluster has too many workloads or rules".to_owned())
+                notes.add("not evaluated: the cluster has too many workloads or rules".to_owned());
             }
         }
     }

@@ -129,7 +129,7 @@ impl Walk {
             (Value::Array(_), Value::Array(items)) => {
                 for (index, item) in items.iter().enumerate() {
                     self.at(PathSegment::Index(index), |walk| {
-                        walk.check(item, &expected[0])
+                        walk.check(item, &expected[0]);
                     });
                 }
             }
@@ -173,7 +173,7 @@ impl Walk {
             values.get(*field).is_none_or(Value::is_null) && !suggested.contains(field)
         }) {
             self.at(PathSegment::Key(field.to_owned()), |walk| {
-                walk.report("is required. Add it.", false)
+                walk.report("is required. Add it.", false);
             });
         }
     }

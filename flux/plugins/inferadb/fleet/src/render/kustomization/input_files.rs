@@ -212,17 +212,17 @@ impl Collector<'_> {
     fn add(&mut self, origin: Origin<'_>, role: Role, reference: &mut String) -> Result<()> {
         match role {
             Role::Resource if self.is_remote_file(origin, reference) => {
-                *reference = self.add_remote(origin, reference)
+                *reference = self.add_remote(origin, reference);
             }
             // A component changes other objects, so they cannot be built without it.
             Role::Resource | Role::Component => self.add_resource(origin, reference)?,
             Role::Plugins => self.add_plugins(origin, reference)?,
             Role::PatchOrInline if self.is_inline(origin, reference) => {
-                self.mark_as_inline(origin, reference)?
+                self.mark_as_inline(origin, reference)?;
             }
             Role::PatchOrInline | Role::File => self.add_file(origin, reference, None)?,
             Role::Patch => {
-                self.add_file(origin, reference, Some(sops::Format::from_path(reference)))?
+                self.add_file(origin, reference, Some(sops::Format::from_path(reference)))?;
             }
             Role::Data { is_secret } => {
                 let start = reference.find('=').map_or(0, |at| at + 1);

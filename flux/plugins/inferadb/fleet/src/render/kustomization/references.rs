@@ -133,7 +133,7 @@ fn find<'v>(content: &'v mut Map<String, Value>, places: &[Place]) -> Vec<(Role,
             match (item, inner.as_slice()) {
                 (Value::Object(map), _) => references.extend(find(map, &inner)),
                 (Value::String(text), [([], role)]) if !text.is_empty() => {
-                    references.push((*role, text))
+                    references.push((*role, text));
                 }
                 _ => {}
             }

@@ -108,7 +108,7 @@ fn printf(format: &str, values: &[Value]) -> Result<String> {
         match flags {
             "" => out.extend(std::iter::repeat_n(' ', padding)),
             "0" if verb == Some('d') && !text.starts_with('-') => {
-                out.extend(std::iter::repeat_n('0', padding))
+                out.extend(std::iter::repeat_n('0', padding));
             }
             "-" => {}
             _ => {

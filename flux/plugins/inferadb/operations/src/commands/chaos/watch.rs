@@ -242,10 +242,10 @@ impl Report for Outcome {
         ]);
         match (self.recovery_seconds, &self.problem) {
             (Some(seconds), _) => {
-                table.row(&["Healthy again", &format!("{seconds}s after the fault")])
+                table.row(&["Healthy again", &format!("{seconds}s after the fault")]);
             }
             (None, problem) => {
-                table.row(&["Not recovered", problem.as_deref().unwrap_or_default()])
+                table.row(&["Not recovered", problem.as_deref().unwrap_or_default()]);
             }
         }
         format!("\n{}", table.text())

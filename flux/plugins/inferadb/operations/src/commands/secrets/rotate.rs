@@ -189,7 +189,7 @@ pub(super) async fn run(args: &RotateArgs) -> Result<Status> {
     let failure = outcomes.iter().find_map(Outcome::failure);
     match (&failure, result) {
         (Some(failure), _) => {
-            print_error(&format!("the clusters use the new version, but {failure}"))
+            print_error(&format!("the clusters use the new version, but {failure}"));
         }
         (None, Some(result)) => store.put(entry.key, &result).await?,
         (None, None) => {}

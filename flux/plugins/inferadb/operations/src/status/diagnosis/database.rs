@@ -41,7 +41,7 @@ pub(super) fn diagnose(cluster: &Cluster, snapshot: &Snapshot, status: &mut Clus
     };
     match &snapshot.database {
         Ok(sample) if since(sample.time) <= MAX_SAMPLE_AGE => {
-            read(cluster, sample, &mut database, status)
+            read(cluster, sample, &mut database, status);
         }
         Ok(sample) => {
             status.error(

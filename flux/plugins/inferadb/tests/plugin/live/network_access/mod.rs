@@ -128,7 +128,7 @@ fn a_removed_rule_and_a_widened_rule_are_noticed() {
     let cluster = cluster::named("dev-local");
 
     let removed = change_policy(cluster, "envoy-gateway-system", "valkey", |policy| {
-        policy["spec"]["ingress"] = json!([])
+        policy["spec"]["ingress"] = json!([]);
     });
     let expected = "dev-local: denied, but in the table: envoy-gateway-system/envoy-ratelimit -> \
                     envoy-gateway-system/valkey: 6379";

@@ -16,7 +16,7 @@ pub(crate) fn pods(cluster: &Cluster) -> Vec<Pod> {
         match text(&object["kind"]) {
             "Canary" => pods.push(primary(cluster, namespace, spec)),
             "ConfigMap" if name == "envoy-gateway-config" => {
-                pods.extend(rate_limiter(namespace, object))
+                pods.extend(rate_limiter(namespace, object));
             }
             "Connector" => pods.push(connector(cluster, name, spec)),
             "FluxInstance" => pods.extend(

@@ -220,7 +220,7 @@ fn count(cluster: &ClusterChanges) -> [usize; 6] {
         match change.kind {
             ChangeKind::Created => created += 1,
             ChangeKind::Updated | ChangeKind::Rejected | ChangeKind::ScaledDownWithDataLoss => {
-                changed += 1
+                changed += 1;
             }
             ChangeKind::Moved(_)
             | ChangeKind::MovedWithDataLoss(_)

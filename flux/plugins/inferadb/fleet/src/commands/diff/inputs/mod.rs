@@ -145,7 +145,7 @@ impl<'r> Inputs<'r> {
                 None => {
                     changes
                         .not_compared
-                        .push(not_compared(title.clone(), problem, reason, inputs))
+                        .push(not_compared(title.clone(), problem, reason, inputs));
                 }
             }
         }
@@ -223,7 +223,7 @@ impl<'r> Inputs<'r> {
         let mut note = |text: &'static str, items: Vec<String>| {
             report
                 .notes
-                .extend((!items.is_empty()).then_some(Note { text, items }))
+                .extend((!items.is_empty()).then_some(Note { text, items }));
         };
         let releases = std::mem::take(&mut self.releases);
         note(
