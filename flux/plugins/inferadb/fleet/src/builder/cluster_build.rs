@@ -8,6 +8,7 @@ use std::sync::Arc;
 use inferadb_terminal::progress::Progress;
 use serde_json::Value;
 
+use super::part::{Part, Stage, WaitsFor};
 use super::pending_render::PendingRender;
 use super::settled_root::SettledRoot;
 use super::{Applier, Built, Cluster, Input, applier_id, namespaced_name, own_config, source_of};
@@ -16,45 +17,13 @@ use crate::builder::post_build;
 use crate::clusters::UnbuiltCluster;
 use crate::error::{Error, Result};
 use crate::kubernetes::object::{FLUX_OPERATOR_GROUP, FLUX_SOURCE_GROUP, Object};
-use crate::render::kustomization::{PreparedBuild, RemoteReference, Rendered};
+use crate::render::kustomization::{PreparedBuild, RemoteReference};
 use crate::render::resource_set::{
     self, MissingProviders, Providers, copy_source, missing_providers,
 };
 use crate::render::sources::{Artifacts, Sources};
 use crate::render::variables::{self, ConfigStore, ExternalValues, MissingReferences};
 use crate::runtime::parallel::{parallel_map_short, parallel_map_waiting};
-
-/// A Kustomization or ResourceSet that is being built.
-struct Part {
-    object: Object,
-    /// The object with other values for secrets, if it contains any.
-    decoy: Option<Value>,
-    parent: Option<String>,
-    stage: Stage,
-    files: Vec<String>,
-    /// What its artifact lacks here.
-    gaps: Vec<Error>,
-}
-
-enum Stage {
-    /// Found, but not rendered.
-    New,
-    /// Rendered by kustomize. Its variables are not substituted yet.
-    Rendered(Result<Rendered>),
-    Done(Result<Built>),
-}
-
-/// What a part waits for. If no other part can add it, the part with the smallest value is built
-/// without it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum WaitsFor {
-    Nothing,
-    /// For optional objects. The part may add what others need.
-    Optional,
-    /// For all objects that a label could select.
-    Selected,
-    Required,
-}
 
 pub(super) struct ClusterBuild {
     cluster: UnbuiltCluster,
@@ -69,13 +38,6 @@ pub(super) struct ClusterBuild {
     sources: Sources,
     /// Sources that are missing because their Kustomization fails, each with the name of that.
     failed_sources: BTreeMap<String, String>,
-}
-
-impl Part {
-    /// Whether this is a Kustomization that kustomize has not rendered yet.
-    fn needs_rendering(&self) -> bool {
-        matches!(self.stage, Stage::New) && self.object.is_flux_kustomization()
-    }
 }
 
 impl ClusterBuild {

@@ -7,6 +7,7 @@
 mod cluster_build;
 pub(crate) mod flux_version;
 mod own_config;
+mod part;
 mod pending_render;
 mod post_build;
 mod settled_root;

@@ -4,8 +4,8 @@
 use serde_json::{Map, Value, json};
 
 use super::folder::{Files, relative_path};
-use crate::http::failed;
 use crate::error::Result;
+use crate::http::failed;
 
 /// Bounds the size of a schema, as references can multiply it. A CronJob has about 2,000.
 const MAX_NODES: usize = 50_000;
