@@ -6,7 +6,7 @@ use std::fs;
 
 use acceptance_tests::terraform::workspace::Install;
 use acceptance_tests::terraform::{Kind, Tool, Workspace};
-use inferadb_offline::environment::{Environment, Values};
+use inferadb_environment::{Environment, Values};
 use serde_json::json;
 use test_support::repository;
 
@@ -302,7 +302,7 @@ async fn adapts_the_values_to_each_cloud_as_the_plugin_does() {
     );
     for (region, cloud) in [("nyc1", "digitalocean"), ("sfo1", "gcp")] {
         let nodes = &output[0][region];
-        let expected = environment.pools(&Values::default(), cloud);
+        let expected = environment.pools(&Values::default(), cloud.parse().unwrap());
         for pool in nodes["worker_pools"]
             .as_object()
             .unwrap()

@@ -86,7 +86,7 @@ impl<'a> Runner<'a> {
             }
             match suite.content {
                 Content::RustTests => {
-                    self.rust_tests(suite, build, selection.tests(suite, &inventory.tests))
+                    self.rust_tests(suite, build, selection.tests(suite, &inventory.tests));
                 }
                 Content::Check { needs, run } => self.check(suite.name, needs, run),
             }

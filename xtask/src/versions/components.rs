@@ -130,7 +130,7 @@ pub(super) const COMPONENTS: &[Component] = &[
         &[
             Key(TOOLS, "kustomize/version"),
             Text(
-                "flux/plugins/inferadb/offline/src/**/kustomize.rs",
+                "flux/plugins/inferadb/fleet/src/**/kustomize.rs",
                 r#"const VERSION: &str = "{version}""#,
             ),
         ],
@@ -141,7 +141,7 @@ pub(super) const COMPONENTS: &[Component] = &[
         &[
             Key(TOOLS, "helm/version"),
             Text(
-                "flux/plugins/inferadb/offline/src/helm/template.rs",
+                "flux/plugins/inferadb/fleet/src/helm/template.rs",
                 r#"const VERSION: &str = "{version}""#,
             ),
         ],

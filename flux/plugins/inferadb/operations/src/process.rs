@@ -7,11 +7,11 @@ use std::path::Path;
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
+use inferadb_terminal::error::{Error, Result};
 use tokio::io::{AsyncBufReadExt as _, AsyncRead, AsyncWriteExt as _, BufReader};
 use tokio::process::{Child, ChildStdin, Command};
 
 use crate::duration::short;
-use crate::error::{Error, Result};
 use crate::secret::Secret;
 
 const DEFAULT_TIMEOUT: Duration = Duration::from_mins(3);
@@ -109,7 +109,7 @@ impl Program {
         let mut messages = VecDeque::new();
         let input = write_input(child.stdin.take(), self.input.take());
         let output = read_lines(child.stdout.take(), |line| {
-            on_line.borrow_mut()(Line::Output(line))
+            on_line.borrow_mut()(Line::Output(line));
         });
         let errors = read_lines(child.stderr.take(), |line| {
             on_line.borrow_mut()(Line::Message(line));

@@ -5,19 +5,20 @@ use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use inferadb_offline::environment::{Environment, Format, SERVICES, Setting, Values};
-use inferadb_offline::output::print_message;
-use inferadb_offline::{Status, remote};
+use clouds::ProviderType;
+use inferadb_environment::{Environment, Format, SERVICES, Setting, Values};
+use inferadb_terminal::Status;
+use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::output::print_message;
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 
 use crate::deployment::{Account, Deployment, blocking, origin_url};
-use crate::error::{Error, Result};
 use crate::fleet::{Fleet, RepositoryArgs};
 use crate::output::{OutputArgs, Report};
 use crate::progress::Step;
-use crate::prompt;
 use crate::provider::Provider;
+use crate::{prompt, remote};
 
 /// How often a question is repeated after an invalid answer.
 const ATTEMPTS: usize = 3;
@@ -331,7 +332,7 @@ async fn lock_providers(root: PathBuf, name: &str) -> Result<Vec<String>> {
         };
         let before = read().await;
         let needs_google =
-            folder == environment.terraform_folder() && environment.uses_cloud("gcp");
+            folder == environment.terraform_folder() && environment.uses_cloud(ProviderType::Gcp);
         if before
             .as_ref()
             .is_none_or(|text| needs_google && !text.contains("/hashicorp/google\""))

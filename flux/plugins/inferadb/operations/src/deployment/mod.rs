@@ -7,10 +7,9 @@ mod workspace;
 
 use std::path::PathBuf;
 
-use inferadb_offline::environment::{Environment, EnvironmentError, Values};
-use inferadb_offline::remote::RemoteError;
+use inferadb_environment::{Environment, Values};
+use inferadb_terminal::error::{Error, Result};
 
-use crate::error::{Error, Result};
 use crate::fleet::{Cluster, Fleet};
 use crate::provider::Provider;
 use crate::terraform::{Terraform, Tool};
@@ -26,23 +25,6 @@ pub(crate) struct Deployment {
     pub(crate) provider: Provider,
     pub(crate) tool: Tool,
     pub(crate) workspace: Workspace,
-}
-
-impl From<EnvironmentError> for Error {
-    fn from(error: EnvironmentError) -> Self {
-        Self::new(error.to_string())
-    }
-}
-
-impl From<RemoteError> for Error {
-    fn from(error: RemoteError) -> Self {
-        match error {
-            RemoteError::Unreachable(problem) => {
-                Self::unreachable(problem).next("Check the network and `HTTPS_PROXY`.")
-            }
-            RemoteError::Failed(problem) => Self::new(problem),
-        }
-    }
 }
 
 /// Runs a function that reads files or the network, without stopping the progress display.

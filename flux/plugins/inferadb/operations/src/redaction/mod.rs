@@ -8,9 +8,9 @@ mod patterns;
 mod values;
 
 use aho_corasick::AhoCorasick;
+use inferadb_terminal::error::{Error, Result};
 use serde_json::Value;
 
-use crate::error::{Error, Result};
 use crate::kubernetes::{Kubernetes, Object, kinds};
 use patterns::Patterns;
 
@@ -102,9 +102,9 @@ impl Redactor {
 
     fn field(&self, field: &mut Value, is_secret: bool) {
         if is_secret && (field.is_string() || field.is_number()) {
-            *field = MARK.into()
+            *field = MARK.into();
         } else {
-            self.json(field)
+            self.json(field);
         }
     }
 }

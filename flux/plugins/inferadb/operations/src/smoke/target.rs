@@ -5,10 +5,10 @@ use std::path::PathBuf;
 use clap::Args;
 use http::Uri;
 use http::uri::{Authority, Scheme};
+use inferadb_terminal::error::{Error, Result};
 use rustls::RootCertStore;
 
 use crate::certificates;
-use crate::error::{Error, Result};
 use crate::fleet::Cluster;
 use crate::kubernetes::{Kubernetes, Object, kinds};
 use crate::provider::Provider;
@@ -17,8 +17,8 @@ use crate::provider::Provider;
 const PUBLIC_ISSUER: &str = "letsencrypt-production";
 const GATEWAY_NAMESPACE: &str = "envoy-gateway-system";
 const GATEWAY_SECRET: &str = "public-tls";
-/// The default host port of the ingress on Docker.
-const DOCKER_PORT: u16 = 8443;
+const HTTPS_PORT: u16 = 443;
+const HTTP_PORT: u16 = 80;
 
 /// Options that send the smoke test somewhere else.
 #[derive(Args, Clone, Debug, Default)]
@@ -56,6 +56,16 @@ pub(super) struct Origin {
 }
 
 impl Origin {
+    /// Returns the host without the brackets of an IPv6 address.
+    pub(super) fn name(&self) -> &str {
+        self.host.trim_matches(['[', ']'])
+    }
+
+    pub(super) fn port(&self) -> u16 {
+        self.port
+            .unwrap_or(if self.is_tls { HTTPS_PORT } else { HTTP_PORT })
+    }
+
     pub(super) fn authority(&self) -> String {
         self.port
             .map_or_else(|| self.host.clone(), |port| format!("{}:{port}", self.host))
@@ -165,10 +175,13 @@ fn public_url(cluster: &Cluster, gateway: Option<&Gateway>) -> Result<Origin> {
         ))
         .next("Pass `--url`."));
     };
+    let host_ports = cluster.provider_type.descriptor().ingress_ports;
     Ok(Origin {
         is_tls: true,
         host: format!("{record}.{zone}"),
-        port: cluster.is_on_docker().then_some(DOCKER_PORT),
+        port: host_ports
+            .iter()
+            .find_map(|&(port, on_host)| (port == HTTPS_PORT).then_some(on_host)),
     })
 }
 

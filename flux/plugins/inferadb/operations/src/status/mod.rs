@@ -13,10 +13,10 @@ mod text;
 use std::path::Path;
 use std::time::Duration;
 
+use inferadb_terminal::error::Error;
 use tokio::time::Instant;
 
 use crate::duration::before;
-use crate::error::Error;
 use crate::fleet::Cluster;
 use crate::kubernetes::{Kubernetes, Object, UNREACHABLE_ADVICE};
 use crate::provider::{self, Provider};
@@ -88,7 +88,7 @@ impl<'a> Monitor<'a> {
                 };
             }
             Err(Unobserved::Credentials(error)) if provider::is_missing_cluster(&error) => {
-                status.state = State::NotFound
+                status.state = State::NotFound;
             }
             Err(Unobserved::Credentials(error)) => status.error("Credentials", error.to_string()),
             Err(Unobserved::Api(error)) => {

@@ -3,12 +3,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use inferadb_terminal::error::{Error, Result};
 use serde_json::Value as Json;
 
 use super::events::Event;
 use super::{Change, Plan, Terraform};
 use crate::duration::parse_time;
-use crate::error::{Error, Result};
 use crate::process::Program;
 use crate::progress::Step;
 
@@ -314,7 +314,7 @@ fn killed_commands(events: &[Event]) -> Vec<i64> {
             _ => {
                 has_kept_lock |= event
                     .error()
-                    .is_some_and(|error| error.starts_with("Error releasing the state lock"))
+                    .is_some_and(|error| error.starts_with("Error releasing the state lock"));
             }
         }
     }

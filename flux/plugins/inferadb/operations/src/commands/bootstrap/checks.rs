@@ -1,18 +1,20 @@
 //! Everything that can be checked before anything costs money. Each phase that runs adds its own
 //! checks.
 
-use inferadb_offline::output::print_warning;
-use inferadb_offline::{find_on_path, remote};
+use clouds::ProviderType;
+use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::output::print_warning;
+use inferadb_terminal::process::find_on_path;
 
 use super::git::{self, Git};
 use super::secrets::{self, Secrets};
-use super::{Phase, Run, delegation, flux};
+use super::{Phase, Run, delegation, flux, manifests};
 use crate::deployment::{Account, blocking};
-use crate::error::{Error, Result};
 use crate::fleet::Cluster;
 use crate::kubernetes::{Kubernetes, kinds};
 use crate::process::Program;
 use crate::progress::Step;
+use crate::remote;
 
 /// What the checks have found out.
 pub(super) struct Checked {
@@ -174,7 +176,7 @@ fn controller_token(run: &Run<'_>) -> Result<()> {
         .deployment
         .clusters()?
         .iter()
-        .any(|cluster| cluster.provider_type == "digitalocean");
+        .any(|cluster| cluster.provider_type == ProviderType::DigitalOcean);
     if is_needed
         && run.includes(Phase::Infrastructure)
         && std::env::var_os(VARIABLE).is_none_or(|token| token.is_empty())
@@ -236,7 +238,7 @@ async fn has_flux(run: &Run<'_>, cluster: &Cluster) -> Result<bool> {
             .is_some(),
         None => true,
     };
-    Ok(has_token && flux::has_same_url(&instance, &flux::instance(cluster).await?))
+    Ok(has_token && flux::has_same_url(&instance, &manifests::instance(cluster).await?))
 }
 
 async fn images(run: &Run<'_>) -> Result<()> {
@@ -244,8 +246,7 @@ async fn images(run: &Run<'_>) -> Result<()> {
     let step = Step::start("Checking the images");
     for image in deployment.environment.images(&deployment.values)? {
         let reference = format!("{}:{}", image.name, image.tag);
-        let Some(found) =
-            blocking(move || Ok(remote::public_image(&image.name, &image.tag)?)).await?
+        let Some(found) = blocking(move || remote::public_image(&image.name, &image.tag)).await?
         else {
             return Err(Error::new(format!(
                 "the image {reference} does not exist or is not public"

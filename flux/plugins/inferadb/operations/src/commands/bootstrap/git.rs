@@ -1,15 +1,14 @@
 //! Checks that Flux can read the repository, that it cannot write to it, and that it will find what
 //! is in the working tree.
 
-use inferadb_offline::remote;
+use inferadb_terminal::error::{Error, Result};
 
-use super::{Phase, Run, flux};
+use super::{Phase, Run, manifests};
 use crate::deployment::{blocking, origin_url};
-use crate::error::{Error, Result};
 use crate::process::Program;
 use crate::progress::Step;
-use crate::prompt;
 use crate::secret::Secret;
+use crate::{prompt, remote};
 
 const PASSWORD: &str = "GIT_PASSWORD";
 
@@ -26,7 +25,7 @@ pub(super) async fn check(run: &Run<'_>, needs_token: bool) -> Result<Git> {
     let Some(url) = run.deployment.values.text("git_url") else {
         return Ok(Git::default());
     };
-    let instance = flux::instance(run.first_cluster()?).await?;
+    let instance = manifests::instance(run.first_cluster()?).await?;
     let reference = instance.text("/spec/sync/ref").unwrap_or("refs/heads/main");
     let token = match std::env::var(PASSWORD)
         .ok()
@@ -34,7 +33,7 @@ pub(super) async fn check(run: &Run<'_>, needs_token: bool) -> Result<Git> {
     {
         Some(token) => Some(Secret::from(token)),
         None if needs_token => Some(
-            prompt::ask_secret(&format!("Token that can only read {url}:"))
+            prompt::ask_secret(&format!("Token that can only read {url}"))
                 .await?
                 .ok_or_else(|| {
                     Error::new(format!("Flux needs a token to read {url}"))
@@ -112,15 +111,9 @@ async fn read_as_flux(
 ) -> Result<Option<String>> {
     let own_url = url.to_owned();
     let reference = reference.to_owned();
-    let access = blocking(move || {
-        Ok(remote::git_access(
-            &own_url,
-            &reference,
-            &username,
-            token.expose(),
-        )?)
-    })
-    .await?;
+    let access =
+        blocking(move || remote::git_access(&own_url, &reference, &username, token.expose()))
+            .await?;
     let access = access.ok_or_else(|| {
         Error::new(format!("the token cannot read {url}")).next(format!(
             "Set `{PASSWORD}` to a token that can, or correct `git_url` in the environment's file."

@@ -1,8 +1,10 @@
 //! The phase `secrets`. Values are collected before the question, and only stored for keys that do
 //! not exist.
 
+use clouds::ProviderType;
+use inferadb_terminal::error::{Error, Result};
+
 use super::{Phase, Run};
-use crate::error::{Error, Result};
 use crate::fleet::Cluster;
 use crate::kubernetes::{Kubernetes, kinds};
 use crate::progress::Step;
@@ -125,7 +127,7 @@ fn need(run: &Run<'_>, key: &str) -> Result<Need> {
                 .deployment
                 .clusters()?
                 .iter()
-                .all(|cluster| cluster.provider_type == "digitalocean") =>
+                .all(|cluster| cluster.provider_type == ProviderType::DigitalOcean) =>
         {
             (Need::Optional, values.has_tailscale(environment))
         }
@@ -186,11 +188,8 @@ async fn collect(
             None if can_skip && !is_wanted => None,
             None => {
                 let hint = if can_skip { " (optional)" } else { "" };
-                prompt::ask_secret(&format!(
-                    "`{property}` for the {}{hint}:",
-                    entry.description
-                ))
-                .await?
+                prompt::ask_secret(&format!("`{property}` for the {}{hint}", entry.description))
+                    .await?
             }
         };
         match value {

@@ -3,13 +3,13 @@
 use std::cell::Cell;
 use std::time::{Duration, Instant};
 
+use inferadb_terminal::error::{Error, Result};
 use serde::Serialize;
 use serde_json::Value as Json;
 use tokio::time::sleep;
 
 use super::fault::Fault;
 use crate::database::Timestamp;
-use crate::error::{Error, Result};
 use crate::output::{Report, Table};
 use crate::progress::{Poll, Step, wait_until};
 use crate::recovery::Region;
@@ -242,10 +242,10 @@ impl Report for Outcome {
         ]);
         match (self.recovery_seconds, &self.problem) {
             (Some(seconds), _) => {
-                table.row(&["Healthy again", &format!("{seconds}s after the fault")])
+                table.row(&["Healthy again", &format!("{seconds}s after the fault")]);
             }
             (None, problem) => {
-                table.row(&["Not recovered", problem.as_deref().unwrap_or_default()])
+                table.row(&["Not recovered", problem.as_deref().unwrap_or_default()]);
             }
         }
         format!("\n{}", table.text())

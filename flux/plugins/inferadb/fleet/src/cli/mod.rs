@@ -1,0 +1,213 @@
+//! The command line: arguments and help of all commands. This module only parses; `commands` does
+//! the work.
+
+mod schemas;
+mod shared;
+
+use std::path::PathBuf;
+
+use clap::{Args, Subcommand, ValueEnum};
+
+pub(crate) use schemas::SchemasArgs;
+pub use shared::RepositoryArgs;
+pub(crate) use shared::{KUBERNETES_VERSION, ReleaseArgs, RenderArgs, RenderReleases};
+
+/// The commands for any Flux repository.
+#[expect(missing_docs, reason = "the help of each command is on its arguments")]
+#[derive(Debug, Subcommand)]
+pub enum Command {
+    Build(BuildArgs),
+    Graph(GraphArgs),
+    Diff(DiffArgs),
+    Validate(ValidateArgs),
+    Schemas(SchemasArgs),
+    Doctor(DoctorArgs),
+}
+
+/// Print the objects that Flux would apply to each cluster.
+///
+/// Objects are grouped by Kustomization, in the order in which Flux applies them. The objects of a
+/// Helm release are printed after its HelmRelease, if helm and the chart are available on this
+/// machine. If a Kustomization fails to build, the others are still printed, and the exit code
+/// is 1.
+#[derive(Args, Debug)]
+#[command(after_long_help = "Examples:
+  # Print the objects of one cluster
+  flux inferadb build staging-nyc1
+
+  # Print all clusters as JSON, and read Secrets that are not in Git from a file
+  flux inferadb build --vars ~/secrets.yaml --output json")]
+pub struct BuildArgs {
+    /// Clusters to build [default: all]
+    #[arg(value_name = "CLUSTER")]
+    pub(crate) clusters: Vec<String>,
+    /// Output format: YAML documents, or a JSON document that also contains errors
+    #[arg(long, short, value_enum, default_value_t = BuildOutput::Yaml)]
+    pub(crate) output: BuildOutput,
+    #[command(flatten)]
+    pub(crate) releases: ReleaseArgs,
+    #[command(flatten)]
+    pub(crate) render: RenderArgs,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(crate) enum BuildOutput {
+    Yaml,
+    Json,
+}
+
+/// Print the dependency graph of each cluster.
+///
+/// The graph shows Kustomizations and Helm releases. It links each one to the Kustomization that
+/// creates it, and to its dependencies (`dependsOn`). The exit code is 1 if a Kustomization fails
+/// to build, or if dependencies are missing or form a cycle.
+#[derive(Args, Debug)]
+#[command(after_long_help = "Examples:
+  # Print the graphs of all clusters as trees
+  flux inferadb graph
+
+  # Draw the graph of one cluster
+  flux inferadb graph staging-nyc1 --output svg > graph.svg")]
+pub struct GraphArgs {
+    /// Clusters to show [default: all]
+    #[arg(value_name = "CLUSTER")]
+    pub(crate) clusters: Vec<String>,
+    /// Output format. `svg` supports one cluster only
+    #[arg(long, short, value_enum, default_value_t = GraphOutput::Text)]
+    pub(crate) output: GraphOutput,
+    #[command(flatten)]
+    pub(crate) render: RenderArgs,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(crate) enum GraphOutput {
+    Text,
+    Mermaid,
+    Dot,
+    Svg,
+}
+
+/// Show what a change does to each cluster.
+///
+/// Compares the objects that Flux applies before and after the change. Deleted objects come first,
+/// starting with those that hold data. Values of Secrets are masked. Changed files whose effect is
+/// unknown are listed as not compared. Network access that the change opens or closes is listed
+/// after the objects.
+///
+/// Exit codes: 0 if everything was compared, 1 if there are changes and `--exit-code` is set, 2 if
+/// something was not compared or the command fails.
+#[derive(Args, Debug)]
+#[command(after_long_help = "Examples:
+  # Compare the working tree with the main branch
+  flux inferadb diff main
+
+  # Compare two revisions, as a comment for a pull request
+  flux inferadb diff main HEAD --output markdown")]
+pub struct DiffArgs {
+    /// Old revision: a commit, branch or tag
+    #[arg(value_name = "REVISION")]
+    pub(crate) old: String,
+    /// New revision: a commit, branch or tag [default: the working tree]
+    #[arg(value_name = "REVISION")]
+    pub(crate) new: Option<String>,
+    /// Cluster to compare; can be repeated [default: all]
+    #[arg(long = "cluster", value_name = "CLUSTER")]
+    pub(crate) clusters: Vec<String>,
+    /// Output format
+    #[arg(long, short, value_enum, default_value_t = DiffOutput::Terminal)]
+    pub(crate) output: DiffOutput,
+    /// Exit with code 1 if there are changes
+    #[arg(long)]
+    pub(crate) exit_code: bool,
+    /// List each network connection that opens or closes, instead of a summary
+    #[arg(long)]
+    pub(crate) connections: bool,
+    /// Labels and annotations to ignore, or `''` for none [default: those that change with every
+    /// version of a chart]
+    #[arg(long, value_name = "KEY", value_delimiter = ',')]
+    pub(crate) strip: Vec<String>,
+    #[command(flatten)]
+    pub(crate) releases: ReleaseArgs,
+    #[command(flatten)]
+    pub(crate) render: RenderArgs,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(crate) enum DiffOutput {
+    Terminal,
+    Markdown,
+    Json,
+}
+
+/// Check the objects of each cluster against a set of rules.
+///
+/// The rules cover builds, references, variables, versions, network policies and schemas. Each
+/// finding names the file, the line and the next step. To waive a rule for an object, annotate the
+/// object with `waive.inferadb.com/RULE: REASON`. The exit code is 1 if there are findings that are
+/// not waived. With `--strict`, it is 2 if `flux inferadb schemas` has not downloaded the schemas.
+#[derive(Args, Debug)]
+#[command(after_long_help = "Examples:
+  # Check all clusters, and list what could not be checked
+  flux inferadb validate --not-checked
+
+  # List the rules
+  flux inferadb validate --rules")]
+pub struct ValidateArgs {
+    /// Clusters to check [default: all]. Some rules need all clusters
+    #[arg(value_name = "CLUSTER")]
+    pub(crate) clusters: Vec<String>,
+    /// Output format. `github` prints annotations for GitHub Actions
+    #[arg(long, short, value_enum, default_value_t = ValidateOutput::Text)]
+    pub(crate) output: ValidateOutput,
+    /// Path template for JSON schemas, in kubeconform's format. Takes precedence over the JSON
+    /// schemas of `flux inferadb schemas`
+    #[arg(long, value_name = "TEMPLATE")]
+    pub(crate) schema_location: Vec<String>,
+    /// File or folder with additional CustomResourceDefinitions. If Flux applies a CRD for the same
+    /// kind, that CRD is used instead. Takes precedence over the CRDs of `flux inferadb schemas`
+    #[arg(long, value_name = "PATH")]
+    pub(crate) crd_location: Vec<PathBuf>,
+    /// Report a finding if an object has no schema, or if this plugin cannot evaluate a CEL rule of
+    /// its CRD
+    #[arg(long)]
+    pub(crate) require_schemas: bool,
+    /// Also check the strict rules. They are off by default because healthy clusters often violate
+    /// them. To always check them, set `strict: true` in `.flux-inferadb.yaml`
+    #[arg(long)]
+    pub(crate) strict: bool,
+    /// Rule to skip; can be repeated. To always skip a rule, add it to `skip-rules` in
+    /// `.flux-inferadb.yaml`
+    #[arg(long, value_name = "RULE", value_delimiter = ',')]
+    pub(crate) skip_rule: Vec<String>,
+    /// List waived findings too, with their reasons
+    #[arg(long)]
+    pub(crate) waived: bool,
+    /// List the objects that a rule could not check, with the reasons. JSON output always has them
+    #[arg(long)]
+    pub(crate) not_checked: bool,
+    /// List the rules and exit
+    #[arg(long)]
+    pub(crate) rules: bool,
+    #[command(flatten)]
+    pub(crate) releases: ReleaseArgs,
+    #[command(flatten)]
+    pub(crate) render: RenderArgs,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(crate) enum ValidateOutput {
+    Text,
+    Json,
+    Sarif,
+    Github,
+}
+
+/// Check that this machine and the repository are ready for the other commands.
+///
+/// Prints a fix for each problem. The exit code is 1 if something is missing that the other
+/// commands need.
+#[derive(Args, Debug)]
+pub struct DoctorArgs {
+    #[command(flatten)]
+    pub(crate) render: RenderArgs,
+}

@@ -1,0 +1,33 @@
+//! The commands, one module each. `run` is the entry point.
+
+mod build;
+mod diff;
+mod doctor;
+mod fleet_builder;
+mod graph;
+mod releases;
+mod schemas;
+mod validate;
+
+use inferadb_terminal::{Status, output, process};
+
+use crate::checks::Rule;
+use crate::cli::Command;
+pub use fleet_builder::find_repository;
+
+/// Runs a command, and prints its error if it fails. `validate` also checks `extra_rules`.
+pub fn run(command: &Command, extra_rules: &'static [Rule]) -> Status {
+    process::handle_signals();
+    let result = match command {
+        Command::Build(args) => build::run(args),
+        Command::Graph(args) => graph::run(args),
+        Command::Diff(args) => diff::run(args),
+        Command::Validate(args) => validate::run(args, extra_rules),
+        Command::Schemas(args) => schemas::run(args),
+        Command::Doctor(args) => doctor::run(args),
+    };
+    result.unwrap_or_else(|error| {
+        output::print_error(&error.to_string());
+        Status::Failure
+    })
+}

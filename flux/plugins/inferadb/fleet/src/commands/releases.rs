@@ -1,0 +1,90 @@
+//! Sets up rendering of Helm releases.
+
+use inferadb_terminal::output::print_warning;
+use inferadb_terminal::process::path_from_env;
+
+use super::fleet_builder::FleetBuilder;
+use crate::cli::{KUBERNETES_VERSION, ReleaseArgs, RenderReleases};
+use crate::error::{Error, Result};
+use crate::helm::{Charts, Helm, ReleaseRenderer, Settings, VERSION, is_api_version, is_version};
+use crate::schemas::{SchemaFolder, chart_pin};
+
+/// Returns the charts that are available on this machine.
+pub(super) fn local_charts(args: &ReleaseArgs, folder: Option<SchemaFolder>) -> Charts {
+    let mut locations = args.chart_location.clone();
+    match folder {
+        Some(folder) if folder.is_downloaded() => Charts::new(
+            locations,
+            Some(Box::new(move |cluster, release| {
+                Some(folder.archive_of(&chart_pin(cluster, release).ok()?))
+            })),
+        ),
+        folder => {
+            let charts = folder
+                .map(|folder| folder.charts())
+                .filter(|charts| charts.is_dir());
+            locations.extend(
+                charts.map(|charts| charts.join("{{.Chart}}-{{.Version}}").display().to_string()),
+            );
+            Charts::new(locations, None)
+        }
+    }
+}
+
+/// Returns a renderer, or nothing if releases are not to be rendered. `decoys` renders each release
+/// a second time, with other secrets, to find out where secrets end up.
+pub(super) fn renderer(
+    args: &ReleaseArgs,
+    folder: Option<SchemaFolder>,
+    builder: &FleetBuilder<'_>,
+    default: RenderReleases,
+    decoys: bool,
+) -> Result<Option<ReleaseRenderer>> {
+    let when = args.releases.unwrap_or(default);
+    if when == RenderReleases::Never {
+        return Ok(None);
+    }
+    let kube_version = args.kube_version.as_deref().unwrap_or(KUBERNETES_VERSION);
+    if !is_version(kube_version) {
+        let message = format!(
+            "invalid `--kube-version {kube_version}`: use the format MAJOR.MINOR or \
+             MAJOR.MINOR.PATCH"
+        );
+        return Err(Error::Usage(message));
+    }
+    if let Some(version) = args
+        .api_versions
+        .iter()
+        .find(|version| !is_api_version(version))
+    {
+        let message = format!(
+            "invalid `--api-versions {version}`: use the format GROUP/VERSION or \
+             GROUP/VERSION/KIND"
+        );
+        return Err(Error::Usage(message));
+    }
+    let helm = match Helm::find(args.helm.as_deref(), &builder.cache) {
+        Ok(Some(helm)) => Ok(helm),
+        Ok(None) => Err(format!(
+            "helm is not installed. Run `go install helm.sh/helm/v4/cmd/helm@{VERSION}`, or set \
+             its path with `--helm` or $HELM."
+        )),
+        // The user has not asked for this one, so only releases fail.
+        Err(error) if args.helm.is_none() && path_from_env("HELM").is_none() => {
+            Err(format!("helm does not work: {error}"))
+        }
+        Err(error) => return Err(error),
+    };
+    if let Some(warning) = helm.as_ref().ok().and_then(Helm::warning) {
+        print_warning(&warning);
+    }
+    Ok(Some(ReleaseRenderer::new(Settings {
+        helm,
+        charts: local_charts(args, folder),
+        kube_version: kube_version.to_owned(),
+        api_versions: args.api_versions.clone(),
+        required: when == RenderReleases::Always,
+        decoys,
+        cache: builder.cache.clone(),
+    })))
+}

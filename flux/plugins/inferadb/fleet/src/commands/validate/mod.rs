@@ -1,0 +1,109 @@
+//! `validate`: checks the objects of each cluster. The rules are in `checks`.
+
+mod report;
+mod schemas;
+
+use inferadb_terminal::Status;
+use inferadb_terminal::output::{escape_line, has_colors, print, print_message, print_warning};
+
+use super::fleet_builder::{FleetBuilder, print_skipped};
+use super::releases;
+use crate::analysis::unreached;
+use crate::builder::Cluster;
+use crate::checks::{self, Context, Rule, RuleSelection};
+use crate::cli::{RenderReleases, ValidateArgs, ValidateOutput};
+use crate::clusters::{self, UnbuiltCluster};
+use crate::error::{Error, Result};
+use crate::repository::tree::Tree;
+use crate::schemas::{SchemaFolder, Settings};
+
+pub(super) fn run(args: &ValidateArgs, extra_rules: &'static [Rule]) -> Result<Status> {
+    let all_rules = checks::all_rules(extra_rules);
+    if args.rules {
+        let strict = |rule: &Rule| if rule.is_strict { " [strict]" } else { "" };
+        print(
+            &all_rules
+                .iter()
+                .map(|rule| format!("{:<16} {}{}\n", rule.id, rule.requirement, strict(rule)))
+                .collect::<String>(),
+        );
+        return Ok(Status::Success);
+    }
+    let builder = FleetBuilder::new(&args.render)?;
+    let tree = Tree::from_folder(&builder.repository)?
+        .with_contents(&builder.external_values.secret_files);
+    let rules = RuleSelection::new(all_rules, args.strict, &args.skip_rule, &tree)?;
+    let releases = releases::renderer(
+        &args.releases,
+        SchemaFolder::of_user(&builder.repository),
+        &builder,
+        RenderReleases::Never,
+        false,
+    )?;
+    let mut clusters = builder.build(&tree, &args.clusters, releases.as_ref())?;
+    clusters
+        .iter_mut()
+        .for_each(Cluster::remove_meaningless_namespaces);
+    let settings = Settings::read(&tree, args.releases.kube_version.as_deref())?;
+    let schemas = schemas::find(
+        args,
+        SchemaFolder::of_user(&builder.repository).as_ref(),
+        &settings,
+        &clusters,
+    )?;
+    let is_built =
+        |one: &UnbuiltCluster| clusters.iter().any(|cluster| cluster.folder == one.folder);
+    let is_selection =
+        !args.clusters.is_empty() || !args.render.repository.cluster_folders.is_empty();
+    let has_all_clusters = !is_selection
+        || (clusters::find(&tree, &[])
+            .iter()
+            .chain(&builder.find_clusters(&tree)))
+        .all(is_built);
+    let report = checks::run(&Context {
+        rules: &rules,
+        clusters: &clusters,
+        has_all_clusters,
+        tree: &tree,
+        schemas: &schemas.clusters,
+        has_missing_downloads: schemas.missing.is_some(),
+        charts: &releases::local_charts(&args.releases, SchemaFolder::of_user(&builder.repository)),
+        require_schemas: args.require_schemas,
+        settings: &settings,
+        external: &builder.external_values.with_settings(&tree)?,
+        source_overrides: &builder.source_overrides()?,
+        unreached: &if has_all_clusters {
+            unreached::find(&tree, &clusters)
+        } else {
+            Vec::new()
+        },
+    });
+    print(&match args.output {
+        ValidateOutput::Text => report::text(&report, args.waived, has_colors()),
+        ValidateOutput::Json => report::json(&report),
+        ValidateOutput::Sarif => report::sarif(&report, &rules.all),
+        ValidateOutput::Github => report::github(&report),
+    });
+    if args.not_checked && args.output == ValidateOutput::Text {
+        print(&report::not_checked(&report));
+    }
+    print_skipped(&clusters);
+    report::warnings(&report).for_each(|warning| print_warning(&warning));
+    let turned_off = rules.turned_off(&args.skip_rule);
+    print_message(&escape_line(&report::summary(
+        &report,
+        schemas.missing.as_deref(),
+        &turned_off,
+    )));
+    if let Some(missing) = schemas
+        .missing
+        .filter(|_| rules.requires_schemas(args.require_schemas))
+    {
+        return Err(Error::Usage(format!("validation is incomplete: {missing}")));
+    }
+    Ok(if report.findings.is_empty() {
+        Status::Success
+    } else {
+        Status::Findings
+    })
+}

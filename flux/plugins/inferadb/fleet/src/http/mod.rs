@@ -1,0 +1,279 @@
+//! Anonymous downloads, with mirrors, retries and limits. Proxies and certificate authorities come
+//! from the environment.
+
+mod resolver;
+mod transport;
+
+use std::time::Duration;
+
+use backon::{BlockingRetryable as _, ExponentialBuilder};
+use inferadb_terminal::error::{causes, root_cause};
+use oci_client::token_cache::RegistryToken;
+use regex::Regex;
+use reqwest::Url;
+use reqwest::header::{ACCEPT, AUTHORIZATION, HeaderMap, HeaderValue};
+
+use crate::error::{Error, Result};
+use resolver::LocalAddress;
+use transport::{Cause, Transport};
+pub use transport::{Response, USER_AGENT, tls_config};
+
+const RETRIES: ExponentialBuilder = ExponentialBuilder::new()
+    .with_min_delay(Duration::from_millis(250))
+    .with_factor(4.0)
+    .with_max_times(2);
+
+/// An HTTP client. All calls block.
+pub struct Client {
+    transport: Transport,
+    /// Prefixes of URLs with their replacements, the longest first.
+    mirrors: Vec<(String, String)>,
+}
+
+/// How an attempt failed.
+enum Failure {
+    /// The server answered that it has a temporary problem.
+    Busy(Box<Response>),
+    /// The connection was refused or lost.
+    Connection(String),
+    ConnectTimeout(String),
+    /// Trying again does not help.
+    Permanent(String),
+}
+
+impl From<Cause> for Failure {
+    fn from(error: Cause) -> Self {
+        let why = root_cause(&*error);
+        if causes(&*error).any(<dyn std::error::Error>::is::<LocalAddress>) {
+            return Self::Permanent(why);
+        }
+        if causes(&*error).any(<dyn std::error::Error>::is::<rustls::Error>) {
+            return Self::Permanent(format!(
+                "{why}. To trust another certificate authority, set SSL_CERT_FILE."
+            ));
+        }
+        match causes(&*error).find_map(|cause| cause.downcast_ref::<reqwest::Error>()) {
+            Some(error) if error.is_timeout() && error.is_connect() => Self::ConnectTimeout(why),
+            Some(error) if !error.is_timeout() && !error.is_builder() => Self::Connection(why),
+            _ => Self::Permanent(why),
+        }
+    }
+}
+
+impl Client {
+    /// Creates a client. Each mirror has the format `PREFIX=REPLACEMENT`.
+    pub fn new(mirrors: &[String]) -> Result<Self> {
+        let is_url = |text: &str| text.starts_with("https://") || text.starts_with("http://");
+        let parse = |mirror: &String| match mirror.split_once('=') {
+            Some((from, to)) if is_url(from) && is_url(to) => Ok((from.to_owned(), to.to_owned())),
+            _ => Err(Error::Usage(
+                "invalid mirror: use the format https://HOST/=https://MIRROR/PATH/".to_owned(),
+            )),
+        };
+        let mut mirrors = mirrors.iter().map(parse).collect::<Result<Vec<_>>>()?;
+        mirrors.sort_by_key(|(from, _)| std::cmp::Reverse(from.len()));
+        let servers = mirrors
+            .iter()
+            .filter_map(|(_, to)| to.parse().ok())
+            .collect();
+        Self::with(servers, mirrors)
+    }
+
+    /// Creates a client for a server that the user has chosen, which may be on this machine. Where
+    /// it redirects to may not.
+    pub fn for_server(url: &str) -> Result<Self> {
+        Self::with(url.parse().into_iter().collect(), Vec::new())
+    }
+
+    /// Only the `chosen` servers can have local addresses.
+    fn with(chosen: Vec<Url>, mirrors: Vec<(String, String)>) -> Result<Self> {
+        let transport = Transport::new(chosen).map_err(|error| {
+            Error::Usage(format!(
+                "cannot start an HTTP client: {}",
+                root_cause(&*error)
+            ))
+        })?;
+        Ok(Client { transport, mirrors })
+    }
+
+    /// Downloads a file, from its mirror if it has one.
+    pub fn get(&self, url: &str) -> Result<Vec<u8>> {
+        self.get_as(url, "*/*")
+    }
+
+    /// Downloads one of the media types in `accept`. If a registry asks for a token, requests an
+    /// anonymous one.
+    pub(crate) fn get_as(&self, url: &str, accept: &str) -> Result<Vec<u8>> {
+        let url = self.mirrored(url);
+        body(&url, self.send_anonymously(&url, accept)?)
+    }
+
+    /// Returns the response with any status, after it has requested an anonymous token if
+    /// necessary.
+    pub fn send_anonymously(&self, url: &str, accept: &str) -> Result<Response> {
+        let mut response = self.send(url, accept, None)?;
+        if response.status == 401
+            && let Some(token_url) = token_url(&response.challenge)
+        {
+            // The server gets the token, so it must not choose an internal one that hands out
+            // credentials.
+            let is_same_server =
+                Url::parse(&token_url).is_ok_and(|url| url.origin() == response.url.origin());
+            if !token_url.starts_with("https://") && !is_same_server {
+                return Err(failed(
+                    url,
+                    "the server asks for a token from another server without HTTPS",
+                ));
+            }
+            let token_url = self.mirrored(&token_url);
+            let answer = body(&token_url, self.send(&token_url, "application/json", None)?)?;
+            let (RegistryToken::Token { token }
+            | RegistryToken::AccessToken {
+                access_token: token,
+            }) = serde_json::from_slice(&answer)
+                .map_err(|_| failed(&token_url, "the answer contains no token"))?;
+            response = self.send(
+                response.url.as_str(),
+                accept,
+                Some(&format!("Bearer {token}")),
+            )?;
+        }
+        Ok(response)
+    }
+
+    fn mirrored(&self, url: &str) -> String {
+        let mut mirrors = self.mirrors.iter().filter(|(_, to)| !url.starts_with(to));
+        mirrors
+            .find_map(|(from, to)| Some(format!("{to}{}", url.strip_prefix(from)?)))
+            .unwrap_or_else(|| url.to_owned())
+    }
+
+    /// Returns the response with any status. Only the server in `url` gets `authorization`.
+    pub fn send(&self, url: &str, accept: &str, authorization: Option<&str>) -> Result<Response> {
+        let header = |value: &str| {
+            HeaderValue::from_str(value).map_err(|error| failed(url, &error.to_string()))
+        };
+        let mut headers = HeaderMap::from_iter([(ACCEPT, header(accept)?)]);
+        if let Some(authorization) = authorization {
+            headers.insert(AUTHORIZATION, header(authorization)?);
+        }
+        let attempt = || {
+            let response = self.transport.get(url, headers.clone())?;
+            match response.status {
+                429 | 500.. => Err(Failure::Busy(Box::new(response))),
+                _ => Ok(response),
+            }
+        };
+        attempt
+            .retry(RETRIES)
+            .when(|failure| matches!(failure, Failure::Busy(_) | Failure::Connection(_)))
+            .call()
+            .or_else(|failure| match failure {
+                Failure::Busy(response) => Ok(*response),
+                Failure::Connection(why) | Failure::ConnectTimeout(why) => {
+                    Err(Error::Unreachable {
+                        url: without_credentials(url),
+                        why,
+                    })
+                }
+                Failure::Permanent(why) => Err(failed(url, &why)),
+            })
+    }
+}
+
+/// Returns the URL of an OCI repository in the API of its registry.
+pub fn api_url(repository: &str) -> Option<String> {
+    let (scheme, rest) = repository.split_once("://")?;
+    let (host, path) = rest.split_once('/')?;
+    let host = if host == "docker.io" {
+        "registry-1.docker.io"
+    } else {
+        host
+    };
+    Some(format!("{scheme}://{host}/v2/{path}"))
+}
+
+fn body(url: &str, response: Response) -> Result<Vec<u8>> {
+    match response.status {
+        200 => Ok(response.body),
+        status => Err(Error::HttpStatus {
+            url: without_credentials(url),
+            status,
+        }),
+    }
+}
+
+pub(crate) fn failed(url: &str, why: &str) -> Error {
+    Error::Download {
+        url: without_credentials(url),
+        why: why.to_owned(),
+    }
+}
+
+/// The URL of a mirror may contain a password.
+fn without_credentials(url: &str) -> String {
+    let Some((scheme, rest)) = url.split_once("://") else {
+        return url.to_owned();
+    };
+    let authority = rest.split('/').next().unwrap_or_default();
+    format!(
+        "{scheme}://{}",
+        authority
+            .rfind('@')
+            .and_then(|at| rest.get(at + 1..))
+            .unwrap_or(rest)
+    )
+}
+
+/// Returns where to get a token for a challenge:
+/// <https://distribution.github.io/distribution/spec/auth/token/>
+fn token_url(challenge: &str) -> Option<String> {
+    let parameters = challenge
+        .split_once(' ')
+        .filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer"))?
+        .1;
+    let pattern = Regex::new(r#"(\w+)="([^"]*)""#).ok()?;
+    let parameters: Vec<[&str; 2]> = pattern
+        .captures_iter(parameters)
+        .map(|parameter| parameter.extract().1)
+        .collect();
+    let [_, realm] = parameters.iter().find(|[name, _]| *name == "realm")?;
+    let query = parameters
+        .iter()
+        .filter(|[name, _]| matches!(*name, "service" | "scope"));
+    let query: Vec<String> = query
+        .map(|[name, value]| format!("{name}={}", value.replace(' ', "%20")))
+        .collect();
+    Some(format!(
+        "{realm}{}{}",
+        if realm.contains('?') { '&' } else { '?' },
+        query.join("&")
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn reads_the_challenges_of_registries() {
+        let docker = r#"Bearer realm="https://auth.docker.io/token",service="registry.docker.io",scope="repository:a/b:pull,push""#;
+        assert_eq!(
+            token_url(docker).unwrap(),
+            "https://auth.docker.io/token?service=registry.docker.io&scope=repository:a/b:pull,push"
+        );
+        assert_eq!(token_url(r#"Basic realm="https://example.com""#), None);
+    }
+
+    #[test]
+    fn hides_passwords_in_urls() {
+        assert_eq!(
+            without_credentials("https://me:secret@example.com/a@b"),
+            "https://example.com/a@b"
+        );
+        assert_eq!(
+            without_credentials("https://example.com/a@b"),
+            "https://example.com/a@b"
+        );
+    }
+}

@@ -1,0 +1,257 @@
+//! Asks Git servers and container registries what a cluster will ask them, without the user's own
+//! credentials. All calls block.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use inferadb_fleet::error::Error as FleetError;
+use inferadb_fleet::http::{Client, api_url};
+use inferadb_terminal::error::{Error, Result};
+use oci_client::manifest::{self, OciManifest, Platform};
+
+const IMAGE_TYPES: [&str; 4] = [
+    manifest::OCI_IMAGE_INDEX_MEDIA_TYPE,
+    manifest::OCI_IMAGE_MEDIA_TYPE,
+    manifest::IMAGE_MANIFEST_LIST_MEDIA_TYPE,
+    manifest::IMAGE_MANIFEST_MEDIA_TYPE,
+];
+
+fn unreachable(problem: String) -> Error {
+    Error::unreachable(problem).next("Check the network and `HTTPS_PROXY`.")
+}
+
+fn request_error(error: FleetError) -> Error {
+    match error {
+        FleetError::Unreachable { url, why } => unreachable(format!("cannot reach {url}: {why}")),
+        other => Error::new(other.to_string()),
+    }
+}
+
+/// Returns whether a status grants access.
+fn is_granted(url: &str, status: u16) -> Result<bool> {
+    match status {
+        200 => Ok(true),
+        429 | 500.. => Err(unreachable(format!("{url} answered {status}"))),
+        _ => Ok(false),
+    }
+}
+
+/// An image that anybody can pull.
+#[derive(Debug)]
+pub(crate) struct PublicImage {
+    /// Its processors, such as `amd64`. Empty if the registry does not say.
+    pub(crate) architectures: Vec<String>,
+}
+
+/// Returns `None` unless anybody can pull the image. As with Docker, only a registry on loopback
+/// has no TLS.
+pub(crate) fn public_image(name: &str, tag: &str) -> Result<Option<PublicImage>> {
+    let scheme = if name.starts_with("127.0.0.1:") {
+        "http"
+    } else {
+        "https"
+    };
+    let repository = api_url(&format!("{scheme}://{name}")).unwrap_or_default();
+    let client = Client::for_server(&repository).map_err(request_error)?;
+    let url = format!("{repository}/manifests/{tag}");
+    let response = match client.send_anonymously(&url, &IMAGE_TYPES.join(", ")) {
+        // Registries refuse a token for a private repository.
+        Err(FleetError::HttpStatus {
+            status: 400..=409, ..
+        }) => return Ok(None),
+        response => response.map_err(request_error)?,
+    };
+    if !is_granted(&url, response.status)? {
+        return Ok(None);
+    }
+    // An index lists its platforms. A single image has its own in its configuration.
+    let platforms: Vec<Platform> = match serde_json::from_slice(&response.body) {
+        Ok(OciManifest::ImageIndex(index)) => index
+            .manifests
+            .into_iter()
+            .filter_map(|image| image.platform)
+            .collect(),
+        Ok(OciManifest::Image(image)) => {
+            let config = client.get(&format!("{repository}/blobs/{}", image.config.digest));
+            Vec::from_iter(
+                config
+                    .ok()
+                    .and_then(|body| serde_json::from_slice(&body).ok()),
+            )
+        }
+        Err(_) => Vec::new(),
+    };
+    // Attestations have the architecture `unknown`.
+    let architectures = platforms
+        .iter()
+        .map(|platform| platform.architecture.to_string())
+        .filter(|name| name != "unknown")
+        .collect();
+    Ok(Some(PublicImage { architectures }))
+}
+
+/// What credentials can do in a Git repository.
+#[derive(Debug)]
+pub(crate) struct GitAccess {
+    /// The commit of the requested reference, if that exists.
+    pub(crate) commit: Option<String>,
+    /// Whether the server would accept a push.
+    pub(crate) can_push: bool,
+}
+
+/// Returns `None` if the credentials cannot read the repository:
+/// <https://git-scm.com/docs/http-protocol#_smart_clients>
+pub(crate) fn git_access(
+    url: &str,
+    reference: &str,
+    username: &str,
+    password: &str,
+) -> Result<Option<GitAccess>> {
+    let url = url.trim_end_matches('/');
+    let client = Client::for_server(url).map_err(request_error)?;
+    let authorization = format!(
+        "Basic {}",
+        STANDARD.encode(format!("{username}:{password}"))
+    );
+    let advertisement = |service: &str| {
+        let response = client
+            .send(
+                &format!("{url}/info/refs?service={service}"),
+                "*/*",
+                Some(&authorization),
+            )
+            .map_err(request_error)?;
+        let text = String::from_utf8_lossy(&response.body).into_owned();
+        // A login page has the status 200 too.
+        Ok::<_, Error>(
+            (is_granted(url, response.status)? && text.contains(&format!("# service={service}")))
+                .then_some(text),
+        )
+    };
+    let Some(references) = advertisement("git-upload-pack")? else {
+        return Ok(None);
+    };
+    let commit = references.lines().find_map(|line| {
+        let start = line
+            .split('\0')
+            .next()?
+            .strip_suffix(reference)?
+            .strip_suffix(' ')?;
+        start
+            .get(start.len().checked_sub(40)?..)
+            .filter(|commit| commit.bytes().all(|byte| byte.is_ascii_hexdigit()))
+    });
+    Ok(Some(GitAccess {
+        commit: commit.map(str::to_owned),
+        can_push: advertisement("git-receive-pack")?.is_some(),
+    }))
+}
+
+/// Returns the IPv4 address from which AWS sees this machine's requests.
+pub(crate) fn public_address() -> Option<std::net::Ipv4Addr> {
+    String::from_utf8(
+        Client::new(&[])
+            .ok()?
+            .get("https://checkip.amazonaws.com")
+            .ok()?,
+    )
+    .ok()?
+    .trim()
+    .parse()
+    .ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::{BufRead as _, BufReader, Write as _};
+    use std::net::TcpListener;
+
+    use serde_json::json;
+
+    use super::*;
+
+    /// Answers each of these paths with its status line, headers and body, and returns the address.
+    fn serve(answers: Vec<(&'static str, String)>) -> String {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let address = listener.local_addr().unwrap().to_string();
+        std::thread::spawn(move || {
+            for mut stream in listener.incoming().flatten() {
+                let head: Vec<String> = BufReader::new(&stream)
+                    .lines()
+                    .map_while(std::io::Result::ok)
+                    .take_while(|it| !it.is_empty())
+                    .collect();
+                let answer = answers
+                    .iter()
+                    .find(|(path, _)| head[0].split(' ').nth(1) == Some(path));
+                let _ = write!(
+                    stream,
+                    "HTTP/1.0 {}",
+                    answer.map_or("404 Not Found\r\n\r\n", |(_, answer)| answer)
+                );
+            }
+        });
+        address
+    }
+
+    fn ok(body: &str) -> String {
+        format!("200 OK\r\n\r\n{body}")
+    }
+
+    #[test]
+    fn reads_the_architectures_of_indexes_and_single_images() {
+        let platform = |name: &str| json!({"architecture": name, "os": "linux"});
+        let blob = json!({"mediaType": "any", "digest": "sha256:1", "size": 1});
+        let images = ["amd64", "unknown"].map(|name| {
+            let mut image = blob.clone();
+            image["platform"] = platform(name);
+            image
+        });
+        let index = json!({"schemaVersion": 2, "manifests": images});
+        let single = json!({"schemaVersion": 2, "config": blob, "layers": []});
+        let registry = serve(vec![
+            ("/v2/a/manifests/index", ok(&index.to_string())),
+            ("/v2/a/manifests/single", ok(&single.to_string())),
+            ("/v2/a/blobs/sha256:1", ok(&platform("arm64").to_string())),
+        ]);
+        let read = |tag| {
+            public_image(&format!("{registry}/a"), tag)
+                .unwrap()
+                .map(|image| image.architectures.join(" "))
+        };
+        assert_eq!(
+            ["index", "single", "missing"].map(read),
+            [Some("amd64".to_owned()), Some("arm64".to_owned()), None]
+        );
+    }
+
+    #[test]
+    fn only_the_server_that_the_user_names_may_be_local() {
+        let commit = "a".repeat(40);
+        let path = "/a.git/info/refs?service=git-upload-pack";
+        let server = serve(vec![(
+            path,
+            ok(&format!(
+                "001e# service=git-upload-pack\n0000003d{commit} refs/heads/main\n"
+            )),
+        )]);
+        let access = |server: &str| {
+            git_access(
+                &format!("http://{server}/a.git/"),
+                "refs/heads/main",
+                "git",
+                "token",
+            )
+        };
+        assert_eq!(access(&server).unwrap().unwrap().commit, Some(commit));
+        let redirects = serve(vec![(
+            path,
+            format!("302 Found\r\nlocation: http://{server}{path}\r\n\r\n"),
+        )]);
+        assert!(
+            access(&redirects)
+                .unwrap_err()
+                .to_string()
+                .contains("is a local address")
+        );
+    }
+}
