@@ -4,7 +4,8 @@
 use clouds::{AnchorResource, AnchorTag, Cloud};
 use tf_provider::{Diagnostic, Value, path};
 
-use crate::ownership::{UNFINISHED, resource_type};
+use crate::names::resource_type;
+use crate::ownership::UNFINISHED;
 
 /// Sets or removes the tag as planned.
 pub(crate) async fn apply(

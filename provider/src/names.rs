@@ -1,4 +1,6 @@
-//! Names that users choose.
+//! Names that users choose, and those of the resource types.
+
+use clouds::ResourceKind;
 
 /// Checks a name that becomes part of cloud resource names: a lower-case DNS label of at most `max`
 /// characters.
@@ -20,6 +22,15 @@ pub(crate) fn check_dns_label(name: &str, max: usize) -> Result<(), String> {
         ));
     }
     Ok(())
+}
+
+/// Returns the Terraform resource type of a kind.
+pub(crate) const fn resource_type(kind: ResourceKind) -> &'static str {
+    match kind {
+        ResourceKind::Region => "inferadb_region",
+        ResourceKind::Cluster => "inferadb_cluster",
+        ResourceKind::Backup => "inferadb_fdb_backup",
+    }
 }
 
 #[cfg(test)]

@@ -12,7 +12,7 @@ use tf_provider::{Diagnostic, path};
 
 use crate::cidr;
 use crate::ids::RegionId;
-use crate::ownership;
+use crate::names::resource_type;
 
 /// The resources that this run has planned or read from the state.
 #[derive(Default)]
@@ -57,7 +57,7 @@ impl PlannedResources {
         if self.lock().created.insert((kind, id.to_owned())) {
             return Ok(());
         }
-        let resource = ownership::resource_type(kind);
+        let resource = resource_type(kind);
         Err(
             Diagnostic::error(format!("Two `{resource}` resources have the ID `{id}`"))
                 .detail("Change the `name` of one of them.")

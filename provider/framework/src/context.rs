@@ -1,4 +1,5 @@
-//! Contexts: what an operation receives besides its values.
+//! Contexts: what an operation receives besides its values. [`crate::ApplyContext`] is next to
+//! [`crate::Resource`], because each refers to the other.
 
 use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -6,12 +7,8 @@ use std::time::Instant;
 
 use tokio_util::sync::CancellationToken;
 
-use crate::cty::Cty;
 use crate::diagnostics::{Diagnostic, Diagnostics};
-use crate::model::BlockValue;
 use crate::path::Path;
-use crate::private;
-use crate::resource::Resource;
 
 /// Collects the warnings of an operation.
 #[derive(Debug, Default)]
@@ -95,52 +92,6 @@ impl<P> ReadContext<P> {
     }
 }
 
-/// The context of create, update and delete.
-pub struct ApplyContext<R: Resource + ?Sized> {
-    /// The result of [`Provider::configure`](crate::Provider::configure).
-    pub provider_data: Arc<R::ProviderData>,
-    /// Cancelled when the user interrupts Terraform. Use it to stop tasks that you spawn. The
-    /// operation's own future is dropped.
-    pub stop: CancellationToken,
-    /// When the operation times out.
-    pub deadline: Instant,
-    pub(crate) warnings: Warnings,
-    /// The state at the last checkpoint.
-    pub(crate) checkpoint: Mutex<Option<EncodedState>>,
-}
-
-/// The state and private state of a resource, encoded. Both are empty if it does not exist.
-#[derive(Default)]
-pub(crate) struct EncodedState {
-    pub(crate) state: Cty,
-    pub(crate) private: Vec<u8>,
-}
-
-impl<R: Resource> ApplyContext<R> {
-    /// Records what exists now. If the operation does not complete, this becomes the state, with
-    /// null for unknown values. Call it whenever something was created, changed or deleted.
-    pub fn checkpoint(&self, model: &R::Model, private: &R::Private) {
-        match private::encode_state(Some(private)) {
-            Ok(private) => {
-                let state = model.to_cty().unknown_as_null();
-                *lock(&self.checkpoint) = Some(EncodedState { state, private });
-            }
-            Err(error) => self.warn(
-                Diagnostic::warning("Cannot save progress")
-                    .detail(format!(
-                        "The private state cannot be encoded as JSON: {error}."
-                    ))
-                    .bug(),
-            ),
-        }
-    }
-
-    /// Shows a warning.
-    pub fn warn(&self, diagnostic: Diagnostic) {
-        self.warnings.push(diagnostic);
-    }
-}
-
 impl<P> fmt::Debug for PlanContext<P> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("PlanContext")
@@ -152,14 +103,6 @@ impl<P> fmt::Debug for PlanContext<P> {
 impl<P> fmt::Debug for ReadContext<P> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("ReadContext")
-            .field("deadline", &self.deadline)
-            .finish_non_exhaustive()
-    }
-}
-
-impl<R: Resource> fmt::Debug for ApplyContext<R> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("ApplyContext")
             .field("deadline", &self.deadline)
             .finish_non_exhaustive()
     }

@@ -147,7 +147,7 @@ mod timeouts;
 mod validation;
 mod value;
 
-pub use context::{ApplyContext, ConfigureContext, PlanContext, ReadContext};
+pub use context::{ConfigureContext, PlanContext, ReadContext};
 pub use cty::number::Number;
 pub use cty::refinement::{Bound, Refinement};
 pub use data_source::DataSource;
@@ -161,7 +161,7 @@ pub use model::Model;
 pub use model::blocks::GroupBlock;
 pub use path::{ElementKey, Path, PathStep};
 pub use provider::Provider;
-pub use resource::{ReadResult, Resource};
+pub use resource::{ApplyContext, ReadResult, Resource};
 pub use serve::serve;
 pub use set::Set;
 pub use tf_provider_derive::{Model, Object};

@@ -1,13 +1,19 @@
 //! The [`Resource`] trait.
 
+use std::fmt;
 use std::future::Future;
+use std::sync::{Arc, Mutex};
+use std::time::Instant;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use tokio_util::sync::CancellationToken;
 
-use crate::context::{ApplyContext, PlanContext, ReadContext};
+use crate::context::{PlanContext, ReadContext, Warnings, lock};
+use crate::cty::Cty;
 use crate::diagnostics::{Diagnostic, Diagnostics};
-use crate::model::Model;
+use crate::model::{BlockValue, Model};
+use crate::private;
 use crate::timeouts::{DefaultTimeouts, Timeouts};
 use crate::value::Value;
 
@@ -156,5 +162,59 @@ pub trait Resource: Send + Sync + 'static {
     ) -> Result<Option<serde_json::Map<String, serde_json::Value>>, Diagnostics> {
         let _ = (version, state);
         Ok(None)
+    }
+}
+
+/// The context of create, update and delete.
+pub struct ApplyContext<R: Resource + ?Sized> {
+    /// The result of [`Provider::configure`](crate::Provider::configure).
+    pub provider_data: Arc<R::ProviderData>,
+    /// Cancelled when the user interrupts Terraform. Use it to stop tasks that you spawn. The
+    /// operation's own future is dropped.
+    pub stop: CancellationToken,
+    /// When the operation times out.
+    pub deadline: Instant,
+    pub(crate) warnings: Warnings,
+    /// The state at the last checkpoint.
+    pub(crate) checkpoint: Mutex<Option<EncodedState>>,
+}
+
+/// The state and private state of a resource, encoded. Both are empty if it does not exist.
+#[derive(Default)]
+pub(crate) struct EncodedState {
+    pub(crate) state: Cty,
+    pub(crate) private: Vec<u8>,
+}
+
+impl<R: Resource> ApplyContext<R> {
+    /// Records what exists now. If the operation does not complete, this becomes the state, with
+    /// null for unknown values. Call it whenever something was created, changed or deleted.
+    pub fn checkpoint(&self, model: &R::Model, private: &R::Private) {
+        match private::encode_state(Some(private)) {
+            Ok(private) => {
+                let state = model.to_cty().unknown_as_null();
+                *lock(&self.checkpoint) = Some(EncodedState { state, private });
+            }
+            Err(error) => self.warn(
+                Diagnostic::warning("Cannot save progress")
+                    .detail(format!(
+                        "The private state cannot be encoded as JSON: {error}."
+                    ))
+                    .bug(),
+            ),
+        }
+    }
+
+    /// Shows a warning.
+    pub fn warn(&self, diagnostic: Diagnostic) {
+        self.warnings.push(diagnostic);
+    }
+}
+
+impl<R: Resource> fmt::Debug for ApplyContext<R> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("ApplyContext")
+            .field("deadline", &self.deadline)
+            .finish_non_exhaustive()
     }
 }

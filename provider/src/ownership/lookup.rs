@@ -7,6 +7,8 @@
 
 use clouds::{AnchorResource, Cloud, Error, ResourceKind, Result, Scope};
 
+use crate::names::resource_type;
+
 /// Finds the cluster of a state. `anchor_id` is `None` if the creation failed before the state had
 /// it.
 pub(crate) async fn owned_cluster(
@@ -97,7 +99,7 @@ fn only(mut candidates: Vec<AnchorResource>) -> Result<Option<AnchorResource>> {
     };
     let all: Vec<String> = candidates.iter().map(describe).collect();
     Err(Error::Conflict {
-        object: format!("`{}` `{}`", super::resource_type(first.kind), first.name),
+        object: format!("`{}` `{}`", resource_type(first.kind), first.name),
         message: format!(
             "{} have its tags, so the provider uses none of them. The state that manages the \
              resource shows the right network. Find out who created the other objects. Then \

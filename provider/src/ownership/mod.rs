@@ -26,6 +26,7 @@ use tf_provider::{Diagnostic, Diagnostics, path};
 
 pub(crate) use self::lookup::{clusters, find, owned_cluster, owned_region, region};
 use crate::diagnostics;
+use crate::names::resource_type;
 use crate::provider_data::ProviderData;
 
 /// `status` of a resource whose creation was interrupted.
@@ -152,15 +153,6 @@ impl ReplacementKey {
     /// Returns whether the delete keeps the existing resource for the create of the same plan.
     pub(crate) fn keeps(&self, existing: &Self, status: Option<&str>) -> bool {
         status == Some(UNFINISHED) && !self.id.is_empty() && self == existing
-    }
-}
-
-/// Returns the Terraform resource type of a kind.
-pub(crate) const fn resource_type(kind: ResourceKind) -> &'static str {
-    match kind {
-        ResourceKind::Region => "inferadb_region",
-        ResourceKind::Cluster => "inferadb_cluster",
-        ResourceKind::Backup => "inferadb_fdb_backup",
     }
 }
 

@@ -9,6 +9,7 @@ use super::model::RegionModel;
 use super::state::{region_id, replacement_key};
 use crate::diagnostics;
 use crate::ids::RegionId;
+use crate::names::resource_type;
 use crate::ownership::{self, ReplacementKey};
 
 pub(super) async fn delete(
@@ -101,7 +102,7 @@ pub(super) fn list_finished(members: &[AnchorResource]) -> Option<String> {
         .map(|anchor| {
             format!(
                 "`{}` `{}` (`{}`)",
-                ownership::resource_type(anchor.kind),
+                resource_type(anchor.kind),
                 anchor.name,
                 anchor.id
             )

@@ -69,6 +69,12 @@ pub(crate) fn of_cluster(scope: &Scope, cluster: &str, display: &str, user: &Tag
     tags
 }
 
+/// Returns whether the tags name this cluster.
+pub(crate) fn belongs(tags: &Tags, scope: &Scope, cluster: &str) -> bool {
+    let is = |key: &str, value: &str| tags.get(key).map(String::as_str) == Some(value);
+    is(ENVIRONMENT, &scope.environment) && is(REGION, &scope.region) && is(CLUSTER, cluster)
+}
+
 /// Adds the tags of an anchor whose resource is being created.
 pub(crate) fn of_anchor(
     mut tags: Tags,
@@ -107,7 +113,7 @@ pub(crate) const OWNED: &str = "owned";
 pub(crate) fn kubernetes_cluster(scope: &Scope, cluster: &str) -> String {
     format!(
         "{KUBERNETES_CLUSTER}{}",
-        super::naming::cluster_name(scope, cluster)
+        clouds::aws::cluster_name(scope, cluster)
     )
 }
 

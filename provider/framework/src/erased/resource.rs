@@ -11,12 +11,12 @@ use super::{
     ApplyRequest, ErasedResource, NOTHING_CHANGED, PlanRequest, PlanResponse, RequestContext,
     StateResponse,
 };
-use crate::context::{ApplyContext, EncodedState, PlanContext, ReadContext, Warnings, lock};
+use crate::context::{PlanContext, ReadContext, Warnings, lock};
 use crate::cty::Cty;
 use crate::diagnostics::{Diagnostic, Diagnostics};
 use crate::model::{BlockValue, decode};
 use crate::path::Path;
-use crate::resource::Resource;
+use crate::resource::{ApplyContext, EncodedState, Resource};
 use crate::runner::Runner;
 use crate::schema::Block;
 use crate::timeouts::TimeoutKind;

@@ -6,6 +6,7 @@ use crate::secrets::SecretsBundle;
 use crate::value::{ConfigValue, Map};
 use crate::version::{TalosVersion, VersionError};
 
+use super::context::Context;
 use super::contract::Contract;
 use super::documents::Documents;
 use super::immutable_fields::{self, ImmutableFieldError};
@@ -13,12 +14,6 @@ use super::{
     ClusterInput, MachineConfig, NodeInput, Role, kubernetes_documents, main_document,
     talos_documents,
 };
-
-const KUBELET_IMAGE: &str = "ghcr.io/siderolabs/kubelet";
-const KUBERNETES_IMAGES: &str = "registry.k8s.io";
-/// Label of nodes that are no targets of the load balancers of Services.
-pub(crate) const EXCLUDE_FROM_LOAD_BALANCERS: &str =
-    "node.kubernetes.io/exclude-from-external-load-balancers";
 
 /// The kubelet argument that sets the taints of a worker.
 pub(super) const TAINTS_ARGUMENT: &str = "register-with-taints";
@@ -116,60 +111,6 @@ pub fn generate(
     Ok(MachineConfig::new(documents))
 }
 
-/// The inputs of all documents.
-pub(super) struct Context<'a> {
-    pub(super) bundle: &'a SecretsBundle,
-    pub(super) cluster: &'a ClusterInput,
-    pub(super) node: &'a NodeInput<'a>,
-    pub(super) contract: Contract,
-    pub(super) is_control_plane: bool,
-    pub(super) kubelet_arguments: Map,
-    /// Keys with `VALUE:EFFECT`, or with `EFFECT` if there is no value.
-    taints: Vec<(String, String)>,
-}
-
-impl Context<'_> {
-    pub(super) fn labels(&self) -> Map {
-        let mut labels = Map::new();
-        if self.is_control_plane {
-            labels.insert(EXCLUDE_FROM_LOAD_BALANCERS, "".into());
-        }
-        for (key, value) in &self.node.labels {
-            labels.insert(key.as_str(), value.as_str().into());
-        }
-        labels
-    }
-
-    pub(super) fn taints(&self) -> Map {
-        self.taints
-            .iter()
-            .map(|(key, value_and_effect)| (key.clone(), value_and_effect.as_str().into()))
-            .collect()
-    }
-
-    pub(super) fn api_server_sans(&self) -> ConfigValue {
-        let host = self
-            .contract
-            .lists_endpoint_san()
-            .then(|| host(&self.cluster.endpoint));
-        let sans = host
-            .into_iter()
-            .chain(self.cluster.cert_sans.iter().map(String::as_str));
-        ConfigValue::List(sans.map(ConfigValue::from).collect())
-    }
-
-    pub(super) fn image(&self, name: &str) -> String {
-        format!(
-            "{KUBERNETES_IMAGES}/{name}:v{}",
-            self.cluster.kubernetes_version
-        )
-    }
-
-    pub(super) fn kubelet_image(&self) -> String {
-        format!("{KUBELET_IMAGE}:v{}", self.cluster.kubernetes_version)
-    }
-}
-
 /// Workers get their taints when they register: later, the NodeRestriction admission plugin forbids
 /// kubelets to set them.
 fn kubelet_arguments(node: &NodeInput<'_>, taints: &[(String, String)]) -> Map {
@@ -224,23 +165,4 @@ pub(crate) fn parse_taint(taint: &str) -> Option<(&str, &str, &str)> {
         && crate::validate::qualified_name(key).is_ok()
         && crate::validate::label_value(value).is_ok())
     .then_some((key, value, effect))
-}
-
-/// Returns the host of `https://HOST:PORT`. An IPv6 address has no brackets.
-fn host(endpoint: &str) -> &str {
-    let authority = endpoint
-        .split_once("://")
-        .map_or(endpoint, |(_, rest)| rest)
-        .split(['/', '?', '#'])
-        .next()
-        .unwrap_or_default();
-    if let Some((address, _)) = authority
-        .strip_prefix('[')
-        .and_then(|rest| rest.split_once(']'))
-    {
-        return address;
-    }
-    authority
-        .rsplit_once(':')
-        .map_or(authority, |(host, _)| host)
 }

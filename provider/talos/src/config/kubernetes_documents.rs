@@ -3,8 +3,7 @@
 
 use crate::value::{ConfigValue, Map, value};
 
-use super::generate::Context;
-use super::main_document::{cidr_blocks, string_map};
+use super::context::{Context, cidr_blocks, string_map};
 
 pub(super) const DNS_DOMAIN: &str = "cluster.local";
 pub(super) const KUBE_PRISM_PORT: i64 = 7445;

@@ -1,15 +1,12 @@
 //! The main document, with `machine` and `cluster`.
 
-use std::collections::BTreeMap;
-
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use ipnet::IpNet;
 
 use crate::pki::CertificateAndKey;
 use crate::value::{ConfigValue, Map, value};
 
-use super::generate::Context;
+use super::context::{Context, cidr_blocks, string_map};
 use super::kubernetes_documents::{DNS_DOMAIN, KUBE_PRISM_PORT, audit_policy, pod_security};
 use super::talos_documents::host_dns;
 
@@ -196,20 +193,4 @@ pub(super) fn certificate_and_key(pair: &CertificateAndKey, with_key: bool) -> C
 
 pub(super) fn base64(text: &str) -> ConfigValue {
     ConfigValue::text(STANDARD.encode(text.as_bytes()))
-}
-
-pub(super) fn string_map(map: &BTreeMap<String, String>) -> ConfigValue {
-    map.iter()
-        .map(|(key, value)| (key.clone(), value.as_str().into()))
-        .collect::<Map>()
-        .into()
-}
-
-pub(super) fn cidr_blocks(networks: &[IpNet]) -> ConfigValue {
-    ConfigValue::List(
-        networks
-            .iter()
-            .map(|network| network.to_string().into())
-            .collect(),
-    )
 }

@@ -3,8 +3,10 @@
 mod cas;
 mod cni;
 mod components;
+mod context;
 mod contract;
 mod detect;
+mod document_id;
 mod documents;
 mod generate;
 mod immutable_fields;
@@ -15,8 +17,9 @@ mod main_document;
 mod talos_documents;
 
 pub use components::Component;
+pub(crate) use context::EXCLUDE_FROM_LOAD_BALANCERS;
 pub use detect::DetectedInputs;
-pub(crate) use generate::{EXCLUDE_FROM_LOAD_BALANCERS, parse_taint};
+pub(crate) use generate::parse_taint;
 pub use generate::{GenerateError, generate};
 pub use immutable_fields::ImmutableFieldError;
 pub use input::{ClusterInput, NodeInput, Role};
@@ -25,12 +28,12 @@ use sha2::{Digest, Sha256};
 use zeroize::Zeroizing;
 
 use crate::fingerprint::fingerprint;
-use crate::patch::DocumentId;
 use crate::schema::{self, Problem};
 use crate::value::ConfigValue;
 use crate::version::TalosVersion;
 use crate::yaml::{self, YamlError};
 
+pub(crate) use document_id::DocumentId;
 pub(crate) use documents::Documents;
 
 /// A machine config: one or more documents. Has no `Debug` because it contains secrets.

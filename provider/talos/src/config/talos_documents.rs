@@ -3,7 +3,7 @@
 
 use crate::value::{ConfigValue, value};
 
-use super::generate::Context;
+use super::context::Context;
 
 const DISCOVERY_SERVICE: &str = "https://discovery.talos.dev/";
 

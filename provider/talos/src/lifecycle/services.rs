@@ -9,10 +9,10 @@ use tokio::time::{Instant, sleep};
 use super::{
     Operation,
     crashes::{KUBELET, Watch},
-    static_pods::describe,
     wait::Check,
 };
 use crate::client::{Client, Error, MachineStatus, Service, Stage};
+use crate::kubernetes::PodStatus;
 
 /// Includes the time to pull a new image.
 const KUBELET_TIMEOUT: Duration = Duration::from_mins(7);
@@ -162,8 +162,16 @@ async fn waiting_pods(node: &Client) -> Result<Vec<String>, Error> {
             .await?
             .filter(|status| status.waiting.is_some())
         {
-            reasons.push(describe(&pod, &status));
+            reasons.push(describe_pod(&pod, &status));
         }
     }
     Ok(reasons)
+}
+
+/// Returns what a static pod waits for.
+pub(super) fn describe_pod(pod: &str, status: &PodStatus) -> String {
+    format!(
+        "pod `{pod}`: {}",
+        status.waiting.as_deref().unwrap_or("not ready")
+    )
 }

@@ -9,7 +9,7 @@ use tokio::time::Instant;
 use super::{
     Error, Operation,
     crashes::{Watch, pod_error},
-    services::explain_and_restart_services,
+    services::{describe_pod, explain_and_restart_services},
     wait::{Check, Recheck, first_few},
 };
 use crate::{
@@ -86,7 +86,7 @@ impl Operation<'_> {
                 return Err(pod_error(node, component, name, &BTreeSet::new(), waiting).await);
             }
             if !status.ready {
-                pending.push(describe(&pod, status));
+                pending.push(describe_pod(&pod, status));
             } else if component == API_SERVER && !node.api_server_listens().await.map_err(failed)? {
                 pending.push(format!("`{pod}` does not accept connections yet"));
             }
@@ -135,12 +135,4 @@ fn has_crashed_despite_api_server(status: &PodStatus, ready_since: Option<&Time>
     };
     let uptime = crashed.0.duration_since(ready_since.0);
     Duration::try_from(uptime).is_ok_and(|uptime| uptime > START_TIME)
-}
-
-/// Returns what a static pod waits for.
-pub(super) fn describe(pod: &str, status: &PodStatus) -> String {
-    format!(
-        "pod `{pod}`: {}",
-        status.waiting.as_deref().unwrap_or("not ready")
-    )
 }

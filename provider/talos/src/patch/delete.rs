@@ -1,11 +1,12 @@
 //! Deletions in strategic merge patches: `$patch: delete`.
 
+use crate::config::DocumentId;
 use crate::schema::{self, FieldType, PEM_TYPE_PREFIX, Problem, Schema};
 use crate::value::{ConfigValue, Map};
 use crate::version::TalosVersion;
 use crate::yaml::{Entry, Node, Value};
 
-use super::{ApplyError, DocumentId, PatchError, error};
+use super::{ApplyError, PatchError, error};
 
 /// Deletes a document, a key, or an item of a list of mappings.
 #[derive(Clone, PartialEq, Eq)]

@@ -8,13 +8,13 @@
 
 use zeroize::Zeroizing;
 
-use crate::config::{Documents, MachineConfig};
+use crate::config::{DocumentId, Documents, MachineConfig};
 use crate::schema::{FieldType, Schema};
 use crate::value::{ConfigValue, Map, value};
 use crate::version::TalosVersion;
 use crate::yaml;
 
-use super::{DocumentId, Patch, merge};
+use super::{Patch, merge};
 
 /// No patch turns one config into the other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]

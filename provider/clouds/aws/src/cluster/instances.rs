@@ -11,7 +11,7 @@ use clouds::{AnchorResource, Machine, MachineRole, MachineStatus, Result, Scope}
 
 use crate::client::Aws;
 use crate::naming;
-use crate::tags::{self, Tags};
+use crate::tags::{self};
 
 pub(crate) fn status(instance: &Instance) -> MachineStatus {
     match instance.state().and_then(|state| state.name()) {
@@ -54,14 +54,6 @@ pub(crate) fn machine(instance: &Instance) -> Option<Machine> {
         bundle_fingerprint: tags.get(tags::BUNDLE).cloned().unwrap_or_default(),
         tags,
     })
-}
-
-/// Returns whether the tags name this cluster.
-pub(crate) fn belongs(tags: &Tags, scope: &Scope, cluster: &str) -> bool {
-    let is = |key: &str, value: &str| tags.get(key).map(String::as_str) == Some(value);
-    is(tags::ENVIRONMENT, &scope.environment)
-        && is(tags::REGION, &scope.region)
-        && is(tags::CLUSTER, cluster)
 }
 
 /// Returns whether the provider created this instance. Otherwise, it is a copy of the machine that
@@ -113,7 +105,7 @@ pub(crate) fn of_cluster_in(
         .iter()
         .filter_map(|instance| Some((instance, machine(instance)?)));
     let mut tagged: Vec<_> = tagged
-        .filter(|(_, machine)| belongs(&machine.tags, scope, cluster))
+        .filter(|(_, machine)| tags::belongs(&machine.tags, scope, cluster))
         .collect();
     tagged.sort_by(|(_, a), (_, b)| {
         (a.role, &a.pool, a.index, &a.id).cmp(&(b.role, &b.pool, b.index, &b.id))

@@ -32,7 +32,6 @@ use futures_util::future::try_join_all;
 use self::api::{PORTS, balancer_name, target_group_names};
 pub(crate) use self::firewall::{allow_ingress, allow_nat_gateways, allow_nodes};
 use self::firewall::{api_rules, node_rules, sync_api_rules, sync_node_rules};
-pub(crate) use self::instances::belongs;
 use self::state::describe;
 pub(crate) use self::state::read;
 use super::call::{DELETE_TIMEOUT, Poll};

@@ -19,7 +19,6 @@ use clouds::{
 
 pub(crate) use self::account::allows_public_buckets;
 use super::client::Aws;
-use super::cluster::belongs;
 use super::inventory::FRESH;
 use super::s3_endpoint::default_host;
 use super::tags::{self, Tags};
@@ -145,7 +144,7 @@ pub(crate) async fn delete(aws: &Aws, anchor: &AnchorResource) -> Result<()> {
     let name = naming::token_issuer_bucket(&anchor.id);
     if !bucket::tags(aws, aws.region(), &name)
         .await?
-        .is_some_and(|existing| belongs(&existing, &cluster.scope, &cluster.name))
+        .is_some_and(|existing| tags::belongs(&existing, &cluster.scope, &cluster.name))
     {
         return Ok(());
     }

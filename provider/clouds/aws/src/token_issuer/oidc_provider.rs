@@ -7,7 +7,6 @@ use clouds::{ClusterRef, Error, Result};
 use crate::caches::Identity;
 use crate::call::{Api, CONSISTENCY_TIMEOUT, Poll};
 use crate::client::Aws;
-use crate::cluster::belongs;
 use crate::failure::ignore_not_found;
 use crate::tags::{self, Tags};
 
@@ -127,7 +126,7 @@ pub(crate) async fn ensure(
             _ => Ok(arn),
         };
     };
-    if !belongs(&existing.tags, &cluster.scope, &cluster.name) {
+    if !tags::belongs(&existing.tags, &cluster.scope, &cluster.name) {
         return Err(Error::NotOwned {
             object: describe(&arn),
             message: format!(
@@ -211,7 +210,7 @@ pub(crate) async fn delete(aws: &Aws, cluster: &ClusterRef, url: &str) -> Result
     let arn = arn(aws.identity().await?, url);
     match find(aws, &arn).await? {
         None => return Ok(None),
-        Some(existing) if !belongs(&existing.tags, &cluster.scope, &cluster.name) => {
+        Some(existing) if !tags::belongs(&existing.tags, &cluster.scope, &cluster.name) => {
             return Ok(Some(arn));
         }
         Some(_) => {}

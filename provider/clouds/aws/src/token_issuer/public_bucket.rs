@@ -10,7 +10,6 @@ use serde_json::{Value, json};
 use crate::bucket;
 use crate::call::Api;
 use crate::client::Aws;
-use crate::cluster::belongs;
 use crate::failure::Failure;
 use crate::tags::{self, Tags};
 
@@ -155,7 +154,7 @@ pub(super) async fn ensure(
         other => other,
     })?;
     let object = format!("bucket `{name}`");
-    if !belongs(&existing, &cluster.scope, &cluster.name) {
+    if !tags::belongs(&existing, &cluster.scope, &cluster.name) {
         let message = format!(
             "it was not created for cluster `{}`: delete it",
             cluster.name

@@ -11,10 +11,8 @@ use tokio::runtime::Handle;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio::task::JoinHandle;
 
-use super::partitions::blocks_by_partition;
+use super::partitions::{BLOCK_SIZE, blocks_by_partition};
 
-/// Size of a block in the EBS direct APIs.
-pub(super) const BLOCK_SIZE: usize = 512 * 1024;
 /// Maximum number of blocks in memory, except for empty ones.
 const MAX_BLOCKS: usize = 32;
 /// All empty blocks share this one.

@@ -6,7 +6,6 @@ use clouds::{Error, Result, Scope};
 
 use crate::call::Api;
 use crate::client::Aws;
-use crate::cluster::instances::belongs;
 use crate::inventory::pages;
 use crate::naming;
 use crate::tags::{self, Tags};
@@ -18,7 +17,7 @@ const PAGE: i32 = 1000;
 
 /// Returns whether an object with these tags was uploaded for this cluster.
 fn is_original(tags: &Tags, scope: &Scope, cluster: &str, name: Option<&str>) -> bool {
-    belongs(tags, scope, cluster) && name == Some(naming::disk_image(tags).as_str())
+    tags::belongs(tags, scope, cluster) && name == Some(naming::disk_image(tags).as_str())
 }
 
 fn filters(cluster: &str) -> Vec<Filter> {

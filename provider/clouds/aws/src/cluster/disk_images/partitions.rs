@@ -2,8 +2,8 @@
 
 use std::ops::RangeInclusive;
 
-use super::blocks::BLOCK_SIZE;
-
+/// Size of a block in the EBS direct APIs.
+pub(super) const BLOCK_SIZE: usize = 512 * 1024;
 /// Size of a sector in Talos' images for clouds.
 const SECTOR_SIZE: usize = 512;
 /// Minimum size of an entry of the partition table.

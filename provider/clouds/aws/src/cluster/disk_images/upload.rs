@@ -14,8 +14,9 @@ use sha2::{Digest, Sha256};
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 
-use super::blocks::{self, BLOCK_SIZE, Block};
-use super::{find, partitions};
+use super::blocks::{self, Block};
+use super::find;
+use super::partitions::{self, BLOCK_SIZE};
 use crate::call::{Api, Poll};
 use crate::client::Aws;
 use crate::tags::{Tags, set_ec2_tags};

@@ -18,7 +18,7 @@ use super::{ZONE_REBALANCING, group_name, group_tags};
 use crate::anchors;
 use crate::call::Api;
 use crate::client::Aws;
-use crate::cluster::instances::{belongs, status};
+use crate::cluster::instances::status;
 use crate::inventory::{FRESH, pages};
 use crate::tags::{self, Tags};
 
@@ -142,7 +142,7 @@ pub(super) fn tagged<'i>(
     let tagged = existing.map(|instance| (instance, tags::from_ec2(instance.tags())));
     tagged
         .filter(|(_, tags)| {
-            tags.contains_key(group_tags::GROUP) && belongs(tags, &anchor.scope, &anchor.name)
+            tags.contains_key(group_tags::GROUP) && tags::belongs(tags, &anchor.scope, &anchor.name)
         })
         .collect()
 }
