@@ -21,3 +21,12 @@ pub(crate) fn check(
         );
     }
 }
+
+/// Returns an optional part of a cloud, for a feature that the plan refuses on clouds without it.
+pub(crate) fn require<T>(api: Option<T>, feature: &str) -> Result<T, Diagnostic> {
+    api.ok_or_else(|| {
+        Diagnostic::error(format!("This cloud does not support {feature}"))
+            .detail("The plan should have refused the configuration.")
+            .bug()
+    })
+}

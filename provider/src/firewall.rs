@@ -96,7 +96,8 @@ async fn account_quota(provider: &ProviderData, cloud_region: &CloudRegion) -> O
         .await
         .ok()
         .flatten()?;
-    match tokio::time::timeout(QUOTA_TIMEOUT, connection.cloud.firewall_rule_quota()).await {
+    let quotas = connection.cloud.quotas()?;
+    match tokio::time::timeout(QUOTA_TIMEOUT, quotas.firewall_rule_quota()).await {
         Ok(Ok(quota)) => return quota,
         Ok(Err(error)) => tracing::info!(%error, "cannot read the quota of firewall rules"),
         Err(_) => tracing::info!("cannot read the quota of firewall rules in time"),

@@ -1,12 +1,12 @@
-//! The trait that every cloud implements, put together from one trait per kind of resource.
+//! The trait that every cloud implements: a required core, and accessors for the optional parts.
 
 use async_trait::async_trait;
 
-use crate::dns::DnsApi;
-use crate::user_data::UserDataApi;
 use crate::{
-    AnchorApi, BackupApi, CloudRegion, ClusterApi, DiskImageApi, GroupApi, IntegrationApi,
-    MachineApi, ObjectApi, RegionApi, Result, SecretApi, TokenIssuerApi,
+    AnchorApi, BackupApi, CloudRegion, ClusterApi, ContainerHostApi, DiskImageApi, DnsApi,
+    ExistingNetworkApi, ExternalDnsApi, GroupApi, IntegrationApi, LateIntegrationApi, MachineApi,
+    ObjectApi, QuotaApi, RegionApi, Result, RootDiskApi, SecretApi, StatusCheckApi, TokenIssuerApi,
+    UserDataApi,
 };
 
 /// A client for one cloud account, bound to one [`CloudRegion`].
@@ -17,21 +17,13 @@ use crate::{
 ///   object.
 /// - `delete_*` acts only on a resource with the given ownership ID, retries while the cloud still
 ///   reports objects in use, and succeeds if nothing is left.
+///
+/// The supertraits are the core. An accessor returns `None` if the cloud does not have that part,
+/// and the caller decides what that means. No method may have a default that does or finds
+/// nothing: a cloud that forgot it would report success.
 #[async_trait]
 pub trait Cloud:
-    AnchorApi
-    + RegionApi
-    + DnsApi
-    + ClusterApi
-    + IntegrationApi
-    + TokenIssuerApi
-    + MachineApi
-    + UserDataApi
-    + GroupApi
-    + DiskImageApi
-    + BackupApi
-    + ObjectApi
-    + SecretApi
+    AnchorApi + RegionApi + ClusterApi + MachineApi + UserDataApi + BackupApi + ObjectApi
 {
     /// Returns the cloud region of this client.
     fn cloud_region(&self) -> &CloudRegion;
@@ -39,4 +31,106 @@ pub trait Cloud:
     /// Returns the ID of the account that the credentials belong to. The provider calls this first,
     /// to check them.
     async fn account(&self) -> Result<String>;
+
+    /// Returns the API for networks that the provider has not created.
+    fn existing_networks(&self) -> Option<&dyn ExistingNetworkApi>;
+
+    /// Returns the API for public DNS zones.
+    fn dns(&self) -> Option<&dyn DnsApi>;
+
+    /// Returns the API for the DNS records of regions on other clouds.
+    fn external_dns(&self) -> Option<&dyn ExternalDnsApi>;
+
+    /// Returns the API for clusters whose controllers use the cloud.
+    fn integration(&self) -> Option<&dyn IntegrationApi>;
+
+    /// Returns the API for enabling the integration on a running cluster.
+    fn late_integration(&self) -> Option<&dyn LateIntegrationApi>;
+
+    /// Returns the API for issuers of service-account tokens.
+    fn token_issuers(&self) -> Option<&dyn TokenIssuerApi>;
+
+    /// Returns the API for spot and autoscaling pools.
+    fn groups(&self) -> Option<&dyn GroupApi>;
+
+    /// Returns the API for images in the account.
+    fn disk_images(&self) -> Option<&dyn DiskImageApi>;
+
+    /// Returns the API for root disks with a size and a type.
+    fn root_disks(&self) -> Option<&dyn RootDiskApi>;
+
+    /// Returns the API for machines that are containers.
+    fn container_host(&self) -> Option<&dyn ContainerHostApi>;
+
+    /// Returns the API for the cloud's own checks of machines.
+    fn status_checks(&self) -> Option<&dyn StatusCheckApi>;
+
+    /// Returns the API for the account's quotas.
+    fn quotas(&self) -> Option<&dyn QuotaApi>;
+
+    /// Returns the API for the secrets of workloads.
+    fn secrets(&self) -> Option<&dyn SecretApi>;
+}
+
+/// Returns the accessors of a cloud that contradict its [`crate::Descriptor`]. Each cloud has a
+/// test that there are none.
+pub fn capability_mismatches(cloud: &dyn Cloud) -> Vec<&'static str> {
+    let descriptor = cloud.cloud_region().descriptor();
+    let capabilities = &descriptor.capabilities;
+    let parts = [
+        (
+            "existing_networks",
+            cloud.existing_networks().is_some(),
+            capabilities.existing_networks.is_supported(),
+        ),
+        (
+            "dns",
+            cloud.dns().is_some(),
+            capabilities.dns.is_supported(),
+        ),
+        (
+            "external_dns",
+            cloud.external_dns().is_some(),
+            descriptor.dns_region.is_some(),
+        ),
+        (
+            "integration",
+            cloud.integration().is_some(),
+            capabilities.cloud_integration.is_supported(),
+        ),
+        (
+            "late_integration",
+            cloud.late_integration().is_some(),
+            capabilities.late_integration.is_supported(),
+        ),
+        (
+            "token_issuers",
+            cloud.token_issuers().is_some(),
+            capabilities.cloud_integration.is_supported(),
+        ),
+        (
+            "groups",
+            cloud.groups().is_some(),
+            capabilities.groups.is_supported(),
+        ),
+        (
+            "disk_images",
+            cloud.disk_images().is_some(),
+            capabilities.extensions.is_supported(),
+        ),
+        (
+            "root_disks",
+            cloud.root_disks().is_some(),
+            capabilities.root_disks.is_supported(),
+        ),
+        (
+            "container_host",
+            cloud.container_host().is_some(),
+            capabilities.rebuilds_machines,
+        ),
+    ];
+    parts
+        .into_iter()
+        .filter_map(|(name, exists, is_declared)| (exists != is_declared).then_some(name))
+        .collect()
 }

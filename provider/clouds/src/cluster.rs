@@ -66,10 +66,7 @@ pub trait ClusterApi: Send + Sync {
     ///
     /// They are not part of [`ClusterState::kubernetes_api_allowed_cidrs`]. Clouds whose nodes
     /// reach the load balancer privately have nothing to do.
-    async fn allow_nodes(&self, cluster: &ClusterState, addresses: &[Ipv4Addr]) -> Result<()> {
-        let _ = (cluster, addresses);
-        Ok(())
-    }
+    async fn allow_nodes(&self, cluster: &ClusterState, addresses: &[Ipv4Addr]) -> Result<()>;
 
     /// Allows or denies traffic from the region's ingress load balancer to the nodes.
     async fn allow_ingress(

@@ -7,7 +7,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use futures_util::stream::BoxStream;
 
-use crate::{ClusterRef, Error, Image, Result};
+use crate::{ClusterRef, Image, Result};
 
 /// A disk image in [`crate::TalosInstaller::image_format`], in parts. An error is a message, and
 /// ends it.
@@ -37,7 +37,7 @@ pub struct DiskImageSpec {
     pub tags: BTreeMap<String, String>,
 }
 
-/// Manages the uploaded images of clusters. Clouds that pull images have none.
+/// Manages the uploaded images of clusters.
 #[async_trait]
 pub trait DiskImageApi: Send + Sync {
     /// Returns the image with this content. Uploads it if it does not exist, or resumes an
@@ -47,24 +47,12 @@ pub trait DiskImageApi: Send + Sync {
         cluster: &ClusterRef,
         spec: &DiskImageSpec,
         source: &dyn DiskImageSource,
-    ) -> Result<Image> {
-        let _ = (cluster, source);
-        Err(Error::Unsupported {
-            feature: format!("an image with schematic `{}`", spec.schematic),
-            message: "this cloud has no images in the account".to_owned(),
-        })
-    }
+    ) -> Result<Image>;
 
     /// Returns the IDs of the images that were uploaded for a cluster.
-    async fn uploaded_images(&self, cluster: &ClusterRef) -> Result<Vec<String>> {
-        let _ = cluster;
-        Ok(Vec::new())
-    }
+    async fn uploaded_images(&self, cluster: &ClusterRef) -> Result<Vec<String>>;
 
     /// Deletes the uploaded images from which no machine of the cluster has booted, and what
     /// interrupted uploads have left.
-    async fn delete_unused_images(&self, cluster: &ClusterRef) -> Result<()> {
-        let _ = cluster;
-        Ok(())
-    }
+    async fn delete_unused_images(&self, cluster: &ClusterRef) -> Result<()>;
 }

@@ -3,26 +3,25 @@
 use async_trait::async_trait;
 
 use crate::anchor::Scope;
-use crate::error::{Error, Result};
+use crate::error::Result;
 use crate::tags::Tags;
 
-/// Finds DNS zones, and manages the records of regions on other clouds.
-/// [`crate::RegionApi::apply_region`] writes those of the cloud's own regions.
+/// Finds DNS zones. [`crate::RegionApi::apply_region`] writes the records of the cloud's own
+/// regions.
 #[async_trait]
 pub trait DnsApi: Send + Sync {
-    /// Fails with [`Error::NotFound`] if the account has no such DNS zone.
+    /// Fails with [`crate::Error::NotFound`] if the account has no such DNS zone.
     async fn check_dns_zone(&self, zone: &str) -> Result<()> {
         self.dns_zone(zone).await.map(drop)
     }
 
-    /// Returns a DNS zone. Fails with [`Error::NotFound`] if the account has no such zone.
-    async fn dns_zone(&self, zone: &str) -> Result<DnsZone> {
-        Err(Error::Unsupported {
-            feature: format!("DNS zone `{zone}`"),
-            message: "this cloud has no DNS service".to_owned(),
-        })
-    }
+    /// Returns a DNS zone. Fails with [`crate::Error::NotFound`] if the account has no such zone.
+    async fn dns_zone(&self, zone: &str) -> Result<DnsZone>;
+}
 
+/// Manages the records of regions on other clouds.
+#[async_trait]
+pub trait ExternalDnsApi: Send + Sync {
     /// Creates or updates an A record and its health check. Fails if a record of another owner is
     /// in the way.
     async fn apply_external_record(
@@ -31,23 +30,16 @@ pub trait DnsApi: Send + Sync {
         spec: &DnsSpec,
         address: &str,
         tags: &Tags,
-    ) -> Result<()> {
-        let _ = (spec, address, tags);
-        Err(record.unsupported())
-    }
+    ) -> Result<()>;
 
     /// Returns the record and the address that it points to, or `None`.
     async fn read_external_record(
         &self,
         record: &ExternalRecord,
-    ) -> Result<Option<(DnsState, String)>> {
-        Err(record.unsupported())
-    }
+    ) -> Result<Option<(DnsState, String)>>;
 
     /// Deletes the record, and all health checks of its owner. Leaves the records of others.
-    async fn delete_external_record(&self, record: &ExternalRecord) -> Result<()> {
-        Err(record.unsupported())
-    }
+    async fn delete_external_record(&self, record: &ExternalRecord) -> Result<()>;
 }
 
 /// Identifies the record of a region on another cloud. See
@@ -62,16 +54,6 @@ pub struct ExternalRecord {
     pub zone: String,
     /// [`DnsSpec::record`].
     pub name: String,
-}
-
-impl ExternalRecord {
-    fn unsupported(&self) -> Error {
-        let message = "this cloud has records only for its own regions".to_owned();
-        Error::Unsupported {
-            feature: format!("the DNS record of region `{}`", self.owner),
-            message,
-        }
-    }
 }
 
 /// A public DNS zone of the account.

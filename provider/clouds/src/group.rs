@@ -13,15 +13,10 @@ use crate::{ClusterRef, Error, MachineSpec, Result, RootDisk};
 #[async_trait]
 pub trait GroupApi: Send + Sync {
     /// Lists the groups of a cluster. Costs no call of its own if the cluster has none.
-    async fn groups(&self, cluster_anchor_id: &str) -> Result<Groups> {
-        let _ = cluster_anchor_id;
-        Ok(Groups::default())
-    }
+    async fn list_groups(&self, cluster_anchor_id: &str) -> Result<Groups>;
 
-    /// Like [`GroupApi::groups`], but never from a cache, because groups change by themselves.
-    async fn current_groups(&self, cluster_anchor_id: &str) -> Result<Groups> {
-        self.groups(cluster_anchor_id).await
-    }
+    /// Like [`GroupApi::list_groups`], but never from a cache, because groups change by themselves.
+    async fn current_groups(&self, cluster_anchor_id: &str) -> Result<Groups>;
 
     /// Checks that a group can describe these nodes besides this many tags of the user. The error
     /// is a sentence.
@@ -29,30 +24,18 @@ pub trait GroupApi: Send + Sync {
         &self,
         template: &NodeTemplate,
         user_tags: usize,
-    ) -> std::result::Result<(), String> {
-        let _ = (template, user_tags);
-        Ok(())
-    }
+    ) -> std::result::Result<(), String>;
 
     /// Creates or updates a group. Existing machines stay as they are, and the group keeps room for
     /// them even above [`GroupSize::max`]: the caller detaches the surplus ones, and calls this
     /// again.
-    async fn apply_group(&self, cluster: &ClusterRef, spec: &GroupSpec) -> Result<()> {
-        let _ = (cluster, spec);
-        Err(unsupported())
-    }
+    async fn apply_group(&self, cluster: &ClusterRef, spec: &GroupSpec) -> Result<()>;
 
     /// Returns the user data and the root disk of the machines that a group launches.
-    async fn group_template(&self, group: &Group) -> Result<(Zeroizing<Vec<u8>>, RootDisk)> {
-        let _ = group;
-        Err(unsupported())
-    }
+    async fn group_template(&self, group: &Group) -> Result<(Zeroizing<Vec<u8>>, RootDisk)>;
 
     /// Returns the group's last attempt to launch a machine, if it has failed.
-    async fn launch_failure(&self, group: &Group) -> Result<Option<LaunchFailure>> {
-        let _ = group;
-        Ok(None)
-    }
+    async fn launch_failure(&self, group: &Group) -> Result<Option<LaunchFailure>>;
 
     /// Takes running machines out of a group. They become [`Groups::detached`], and the caller
     /// terminates them. Skips machines that have left the group in the meantime.
@@ -61,16 +44,10 @@ pub trait GroupApi: Send + Sync {
         group: &Group,
         machine_ids: &[String],
         replacement: Replacement,
-    ) -> Result<()> {
-        let _ = (group, machine_ids, replacement);
-        Err(unsupported())
-    }
+    ) -> Result<()>;
 
     /// Prepares the deletion of a group: it can shrink to no machines, and no autoscaler uses it.
-    async fn close_group(&self, group: &Group) -> Result<()> {
-        let _ = group;
-        Err(unsupported())
-    }
+    async fn close_group(&self, group: &Group) -> Result<()>;
 
     /// Deletes all groups of a cluster with their machines, except for those with these pools and
     /// zones.
@@ -78,17 +55,7 @@ pub trait GroupApi: Send + Sync {
         &self,
         cluster: &ClusterRef,
         kept: &BTreeSet<(String, String)>,
-    ) -> Result<()> {
-        let _ = (cluster, kept);
-        Ok(())
-    }
-}
-
-fn unsupported() -> Error {
-    Error::Unsupported {
-        feature: "a spot or autoscaling pool".to_owned(),
-        message: "this cloud has no groups".to_owned(),
-    }
+    ) -> Result<()>;
 }
 
 /// Desired state of a group. A cluster has one group per pool and zone of `machine`.

@@ -3,41 +3,30 @@
 
 use async_trait::async_trait;
 
-use crate::{ClusterRef, Error, Machine, MachineRole, Result, Scope};
+use crate::{ClusterRef, Machine, MachineRole, Result, Scope};
 
-/// Reads and records what belongs to clusters that use their cloud.
+/// Reads what belongs to clusters that use their cloud.
 /// [`crate::ClusterApi::apply_cluster`] creates it.
 #[async_trait]
 pub trait IntegrationApi: Send + Sync {
-    /// Records the issuer that a running cluster had before it got a [`crate::TokenIssuer`]. From
-    /// then on, the integration cannot be removed.
-    async fn record_previous_issuer(&self, cluster: &ClusterRef, url: &str) -> Result<()> {
-        let _ = (cluster, url);
-        Err(Error::Unsupported {
-            feature: "cloud integration".to_owned(),
-            message: "this cloud has no controllers".to_owned(),
-        })
-    }
-
     /// Returns `spec.providerID` of a machine's node.
-    fn provider_id(&self, machine: &Machine) -> Option<String> {
-        let _ = machine;
-        None
-    }
+    fn provider_id(&self, machine: &Machine) -> String;
 
     /// Fails if another cluster has the ID by which controllers would know the cluster with this
     /// name.
-    async fn check_cluster_id(&self, scope: &Scope, name: &str) -> Result<()> {
-        let _ = (scope, name);
-        Ok(())
-    }
+    async fn check_cluster_id(&self, scope: &Scope, name: &str) -> Result<()>;
 
     /// Lists the volumes that the controllers of a cluster have created, also after the cluster was
     /// deleted.
-    async fn volumes(&self, cluster_id: &str) -> Result<Vec<Volume>> {
-        let _ = cluster_id;
-        Ok(Vec::new())
-    }
+    async fn volumes(&self, cluster_id: &str) -> Result<Vec<Volume>>;
+}
+
+/// Enables the integration on a running cluster.
+#[async_trait]
+pub trait LateIntegrationApi: Send + Sync {
+    /// Records the issuer that a running cluster had before it got a [`crate::TokenIssuer`]. From
+    /// then on, the integration cannot be removed.
+    async fn record_previous_issuer(&self, cluster: &ClusterRef, url: &str) -> Result<()>;
 }
 
 /// The cloud controller manager of a cloud, and what else its nodes need.

@@ -18,6 +18,7 @@ mod capabilities;
 mod cloud;
 mod cloud_region;
 mod cluster;
+mod container_host;
 mod descriptor;
 pub mod digitalocean;
 mod disk_image;
@@ -30,6 +31,7 @@ mod integration;
 mod machine;
 mod objects;
 pub mod poll;
+mod quota;
 mod region;
 mod secrets;
 pub mod shared_read;
@@ -44,17 +46,20 @@ pub use apply_context::{ApplyContext, Progress, StateObserver};
 pub use backup::{BackupApi, BackupSpec, BackupState, ReplicaSpec, ReplicaState};
 pub use bytes::Bytes;
 pub use capabilities::{Capabilities, Support};
-pub use cloud::Cloud;
+pub use cloud::{Cloud, capability_mismatches};
 pub use cloud_region::{CloudRegion, ProviderType};
 pub use cluster::{
     ClusterApi, ClusterImport, ClusterSpec, ClusterState, MachineCopy, TargetHealth,
 };
+pub use container_host::ContainerHostApi;
 pub use descriptor::{
     AccountIdFormat, Alias, ArchiveClass, ConfigPatchInput, Descriptor, FirewallLimits,
     HealthCheckLimits, IngressLimits, TagRules, TalosInstaller,
 };
 pub use disk_image::{DiskImage, DiskImageApi, DiskImageSource, DiskImageSpec};
-pub use dns::{DnsApi, DnsSpec, DnsState, DnsZone, ExternalRecord, Failover, HealthCheckSpec};
+pub use dns::{
+    DnsApi, DnsSpec, DnsState, DnsZone, ExternalDnsApi, ExternalRecord, Failover, HealthCheckSpec,
+};
 pub use error::{Error, Result, list};
 pub use group::{
     Group, GroupApi, GroupMachine, GroupSize, GroupSpec, Groups, LaunchFailure, NodeTemplate,
@@ -62,16 +67,17 @@ pub use group::{
 };
 pub use integration::{
     CloudController, ControllerInput, CredentialProvider, IntegrationApi, IntegrationSpec,
-    IntegrationState, NodeIdentity, TokenSecret, Volume, VolumePolicy,
+    IntegrationState, LateIntegrationApi, NodeIdentity, TokenSecret, Volume, VolumePolicy,
 };
 pub use machine::{
     ClusterRef, Image, Machine, MachineApi, MachineRole, MachineSpec, MachineStatus, MachineType,
-    Pricing, RootDisk, VcpuQuota, machine_name,
+    Pricing, RootDisk, RootDiskApi, StatusCheckApi, machine_name,
 };
 pub use objects::{Bucket, Download, ObjectApi, StoredObject, Upload};
+pub use quota::{QuotaApi, VcpuQuota};
 pub use region::{
-    ExistingNetwork, IngressState, NetworkCheck, NetworkProblem, NetworkSpec, RegionApi,
-    RegionSpec, RegionState, Subnet, Topology, existing_network_unsupported,
+    ExistingNetwork, ExistingNetworkApi, IngressState, NetworkCheck, NetworkProblem, NetworkSpec,
+    RegionApi, RegionSpec, RegionState, Subnet, Topology, existing_network_unsupported,
 };
 pub use secrets::{SecretApi, StoredSecret};
 pub use tags::PREFIX as TAG_PREFIX;

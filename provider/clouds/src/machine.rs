@@ -7,25 +7,13 @@ use std::time::SystemTime;
 use async_trait::async_trait;
 use zeroize::Zeroizing;
 
-use crate::{Error, MachineCopy, Result, Scope};
+use crate::{MachineCopy, Result, Scope};
 
 /// Manages the machines of clusters.
 #[async_trait]
 pub trait MachineApi: Send + Sync {
     /// Returns the machine type with this name, or `None`.
     async fn machine_type(&self, name: &str) -> Result<Option<MachineType>>;
-
-    /// Returns the memory in MiB that all machines share, for clouds where they share any.
-    async fn shared_memory_mib(&self) -> Result<Option<u64>> {
-        Ok(None)
-    }
-
-    /// Returns the quota that machines of this type and pricing count towards, if the cloud reports
-    /// it.
-    async fn vcpu_quota(&self, machine_type: &str, pricing: Pricing) -> Result<Option<VcpuQuota>> {
-        let _ = (machine_type, pricing);
-        Ok(None)
-    }
 
     /// Returns the official Talos image for a version (`v1.13.9`) and architecture (`amd64`), or
     /// the image with the given ID.
@@ -36,81 +24,36 @@ pub trait MachineApi: Send + Sync {
         image_id: Option<&str>,
     ) -> Result<Image>;
 
-    /// Checks that machines can run this minor version of Kubernetes, for example 35 for 1.35.
-    async fn check_kubernetes(&self, minor: u16) -> Result<()> {
-        let _ = minor;
-        Ok(())
-    }
-
-    /// Downloads an image in advance, for clouds that do not host their images.
-    async fn fetch_image(&self, image_id: &str) -> Result<()> {
-        let _ = image_id;
-        Ok(())
-    }
-
     /// Lists the machines of a cluster except [`MachineStatus::Terminated`] ones, sorted by role,
     /// pool and index.
     ///
     /// Leaves out copies, which [`crate::ClusterState::copies`] lists.
     async fn machines(&self, cluster_anchor_id: &str) -> Result<Vec<Machine>>;
 
-    /// Returns the IDs of running machines that the cloud reports as unhealthy, and since when.
-    /// Empty on clouds that do not check it.
-    async fn impaired_machines(&self) -> Result<BTreeMap<String, SystemTime>> {
-        Ok(BTreeMap::new())
-    }
-
     /// Creates a machine and waits until it runs. If a machine other than `spec.replaces` already
     /// has this role, pool and index, returns that machine instead.
     async fn create_machine(&self, cluster: &ClusterRef, spec: &MachineSpec) -> Result<Machine>;
 
-    /// Recreates a machine with another image or user data. It keeps its disks and addresses, but
-    /// may get a new ID.
-    ///
-    /// Only for clouds whose machines cannot upgrade Talos in place.
-    async fn rebuild_machine(
-        &self,
-        cluster: &ClusterRef,
-        machine_id: &str,
-        spec: &MachineSpec,
-    ) -> Result<Machine> {
-        let _ = (cluster, spec);
-        Err(Error::Unsupported {
-            feature: format!("rebuilding machine `{machine_id}`"),
-            message: "machines of this cloud upgrade Talos in place".to_owned(),
-        })
-    }
-
-    /// Restarts a machine. Only for clouds whose machines cannot reboot themselves.
-    async fn restart_machine(&self, machine_id: &str) -> Result<()> {
-        Err(Error::Unsupported {
-            feature: format!("restarting machine `{machine_id}`"),
-            message: "machines of this cloud reboot themselves".to_owned(),
-        })
-    }
-
-    /// Returns an error once one of the machines has crashed. Never returns on clouds that cannot
-    /// tell.
-    async fn watch_machines(&self, machine_ids: &[String]) -> Error {
-        let _ = machine_ids;
-        std::future::pending().await
-    }
-
     /// Sets a tag on a machine. Returns once reads show it.
     async fn tag_machine(&self, machine_id: &str, key: &str, value: &str) -> Result<()>;
 
-    /// Grows the root disk of a machine to the given size, if it is smaller, and changes its type.
-    /// Returns whether it has grown: the machine uses the new size after a reboot.
-    async fn change_disk(&self, machine_id: &str, disk: &RootDisk) -> Result<bool> {
-        let _ = disk;
-        Err(Error::Unsupported {
-            feature: format!("the root disk of machine `{machine_id}`"),
-            message: "machines of this cloud have no root disks of their own".to_owned(),
-        })
-    }
-
     /// Terminates machines and waits until they are gone.
     async fn terminate_machines(&self, machine_ids: &[String]) -> Result<()>;
+}
+
+/// Changes the root disks of machines.
+#[async_trait]
+pub trait RootDiskApi: Send + Sync {
+    /// Grows the root disk of a machine to the given size, if it is smaller, and changes its type.
+    /// Returns whether it has grown: the machine uses the new size after a reboot.
+    async fn change_disk(&self, machine_id: &str, disk: &RootDisk) -> Result<bool>;
+}
+
+/// Reads the cloud's own checks of machines.
+#[async_trait]
+pub trait StatusCheckApi: Send + Sync {
+    /// Returns the IDs of running machines that the cloud reports as unhealthy, and since when.
+    async fn impaired_machines(&self) -> Result<BTreeMap<String, SystemTime>>;
 }
 
 /// The cluster that a machine belongs to.
@@ -296,17 +239,6 @@ pub enum Pricing {
     OnDemand,
     /// At a lower price, but the cloud can interrupt it.
     Spot,
-}
-
-/// A limit on the virtual CPUs of an account in a cloud region.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct VcpuQuota {
-    /// The cloud's name of the quota.
-    pub name: &'static str,
-    /// Maximum number of virtual CPUs.
-    pub limit: u32,
-    /// Number of virtual CPUs that are in use.
-    pub used: u32,
 }
 
 /// A bootable image.

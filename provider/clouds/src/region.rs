@@ -19,39 +19,6 @@ pub trait RegionApi: Send + Sync {
     /// for overlaps.
     async fn networks(&self) -> Result<Vec<(String, Ipv4Net)>>;
 
-    /// Checks whether a new region can use an existing network.
-    /// [`crate::Capabilities::existing_networks`] says whether the cloud supports this.
-    async fn check_network(
-        &self,
-        network: &ExistingNetwork,
-        topology: Topology,
-    ) -> Result<NetworkCheck> {
-        let _ = topology;
-        Err(existing_network_unsupported(&network.id))
-    }
-
-    /// Returns the free addresses of the subnets for machines by zone. Empty unless the region is
-    /// in an existing network.
-    async fn free_subnet_addresses(
-        &self,
-        region: &AnchorResource,
-    ) -> Result<BTreeMap<String, usize>> {
-        let _ = region;
-        Ok(BTreeMap::new())
-    }
-
-    /// Returns the account's quota of rules for one firewall. `None` if the cloud does not report
-    /// it.
-    async fn firewall_rule_quota(&self) -> Result<Option<usize>> {
-        Ok(None)
-    }
-
-    /// Returns how many more addresses for NAT gateways the account can allocate. `None` on clouds
-    /// without them.
-    async fn free_nat_addresses(&self) -> Result<Option<usize>> {
-        Ok(None)
-    }
-
     /// Creates or updates a region.
     async fn apply_region(
         &self,
@@ -64,6 +31,24 @@ pub trait RegionApi: Send + Sync {
 
     /// Deletes a region. Its clusters and backup stores must be deleted first.
     async fn delete_region(&self, anchor_id: &str, ownership_id: &OwnershipId) -> Result<()>;
+}
+
+/// Inspects networks that the provider has not created.
+#[async_trait]
+pub trait ExistingNetworkApi: Send + Sync {
+    /// Checks whether a new region can use an existing network.
+    async fn check_network(
+        &self,
+        network: &ExistingNetwork,
+        topology: Topology,
+    ) -> Result<NetworkCheck>;
+
+    /// Returns the free addresses of the subnets for machines by zone. Empty unless the region is
+    /// in an existing network.
+    async fn free_subnet_addresses(
+        &self,
+        region: &AnchorResource,
+    ) -> Result<BTreeMap<String, usize>>;
 }
 
 /// How the machines of a region reach the internet, and are reached.
@@ -152,7 +137,7 @@ pub fn existing_network_unsupported(id: &str) -> Error {
     }
 }
 
-/// Result of [`RegionApi::check_network`].
+/// Result of [`ExistingNetworkApi::check_network`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NetworkCheck {
     /// CIDR block of the network, if it exists.

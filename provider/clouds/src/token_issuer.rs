@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use async_trait::async_trait;
 use serde_json::json;
 
-use crate::{AnchorResource, ClusterRef, Error, Result};
+use crate::{AnchorResource, ClusterRef, Result};
 
 /// Path of the OpenID Connect discovery document below the URL of an issuer.
 pub const DISCOVERY: &str = ".well-known/openid-configuration";
@@ -17,9 +17,7 @@ pub const KEYS: &str = "openid/v1/jwks";
 #[async_trait]
 pub trait TokenIssuerApi: Send + Sync {
     /// Returns whether the account allows public buckets. True on clouds whose issuers need none.
-    async fn allows_public_buckets(&self) -> Result<bool> {
-        Ok(true)
-    }
+    async fn allows_public_buckets(&self) -> Result<bool>;
 
     /// Publishes the documents, and makes the cloud trust the issuer.
     /// [`crate::ClusterApi::delete_cluster`] deletes both.
@@ -27,10 +25,7 @@ pub trait TokenIssuerApi: Send + Sync {
         &self,
         cluster: &ClusterRef,
         spec: &TokenIssuerSpec,
-    ) -> Result<TokenIssuer> {
-        let _ = (cluster, spec);
-        Err(unsupported())
-    }
+    ) -> Result<TokenIssuer>;
 
     /// Returns why the cloud refuses the tokens of a cluster, or accepts those of others, one
     /// sentence for each reason. [`Self::apply_token_issuer`] reverts all of it. `keys` is
@@ -39,17 +34,7 @@ pub trait TokenIssuerApi: Send + Sync {
         &self,
         cluster: &AnchorResource,
         keys: Option<&str>,
-    ) -> Result<Vec<String>> {
-        let _ = (cluster, keys);
-        Ok(Vec::new())
-    }
-}
-
-fn unsupported() -> Error {
-    Error::Unsupported {
-        feature: "a token issuer".to_owned(),
-        message: "this cloud has no roles for pods".to_owned(),
-    }
+    ) -> Result<Vec<String>>;
 }
 
 /// Desired state of a token issuer.

@@ -21,10 +21,7 @@ pub trait UserDataApi: Send + Sync {
 
     /// Removes the user data from a machine that has its config on its disk, on clouds that show it
     /// to every viewer. The copy stays.
-    async fn hide_user_data(&self, machine_id: &str) -> Result<()> {
-        let _ = machine_id;
-        Ok(())
-    }
+    async fn hide_user_data(&self, machine_id: &str) -> Result<()>;
 }
 
 /// User data that exceeds the cloud's limit.

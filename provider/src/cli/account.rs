@@ -48,8 +48,14 @@ pub(super) async fn describe(cloud: &dyn Cloud, args: &AccountArgs) -> clouds::R
         None => false,
     };
     let zone = match &args.zone {
-        Some(zone) => if_exists(cloud.dns_zone(zone).await)?
-            .map(|zone| json!({ "id": zone.id, "name_servers": zone.name_servers })),
+        Some(zone) => {
+            let dns = cloud.dns().ok_or_else(|| Error::Unsupported {
+                feature: format!("DNS zone `{zone}`"),
+                message: "this cloud has no DNS service".to_owned(),
+            })?;
+            if_exists(dns.dns_zone(zone).await)?
+                .map(|zone| json!({ "id": zone.id, "name_servers": zone.name_servers }))
+        }
         None => None,
     };
     let mut resources = Vec::new();
@@ -101,7 +107,9 @@ async fn quotas(cloud: &dyn Cloud, args: &AccountArgs) -> clouds::Result<Vec<Jso
                         args.cloud_region
                     ),
                 })?;
-            if let Some(quota) = cloud.vcpu_quota(name, pricing).await? {
+            if let Some(quotas) = cloud.quotas()
+                && let Some(quota) = quotas.vcpu_quota(name, pricing).await?
+            {
                 let total = needed.entry(quota).or_default();
                 *total = total.saturating_add(machine_type.vcpus.saturating_mul(*count));
             }

@@ -4,7 +4,7 @@
 use std::io;
 
 use clap::{Args, Subcommand};
-use clouds::{Cloud, CloudRegion};
+use clouds::{Cloud, CloudRegion, Error};
 use serde_json::json;
 use tf_provider::Diagnostic;
 use time::OffsetDateTime;
@@ -47,29 +47,36 @@ pub(super) async fn run(
     cloud: &dyn Cloud,
     args: &SecretsArgs,
 ) -> Result<Zeroizing<String>, Diagnostic> {
+    let failed = |error| read_error("Cannot use the secret store", &error);
+    let store = cloud.secrets().ok_or_else(|| {
+        failed(Error::Unsupported {
+            feature: "storing secrets".to_owned(),
+            message: "this cloud has no secret store".to_owned(),
+        })
+    })?;
     let output = match &args.action {
-        Action::List { prefix } => cloud.secrets(prefix).await.map(|secrets| {
+        Action::List { prefix } => store.list_secrets(prefix).await.map(|secrets| {
             let seconds = |time| OffsetDateTime::from(time).unix_timestamp();
             let entries = secrets.into_iter().map(
                 |secret| json!({ "name": secret.name, "changed": secret.changed.map(seconds) }),
             );
             Zeroizing::new(format!("{}\n", entries.collect::<serde_json::Value>()))
         }),
-        Action::Get { name } => cloud.read_secret(name).await.map(Option::unwrap_or_default),
-        Action::Create { name } => cloud
+        Action::Get { name } => store.read_secret(name).await.map(Option::unwrap_or_default),
+        Action::Create { name } => store
             .create_secret(name, &read_value().await?)
             .await
             .map(|is_new| Zeroizing::new(format!("{is_new}\n"))),
-        Action::Put { name } => cloud
+        Action::Put { name } => store
             .update_secret(name, &read_value().await?)
             .await
             .map(|()| Zeroizing::default()),
-        Action::Replicate { name, regions } => cloud
+        Action::Replicate { name, regions } => store
             .replicate_secret(name, regions)
             .await
             .map(|()| Zeroizing::default()),
     };
-    output.map_err(|error| read_error("Cannot use the secret store", &error))
+    output.map_err(failed)
 }
 
 async fn read_value() -> Result<Zeroizing<String>, Diagnostic> {

@@ -9,6 +9,7 @@ use super::external_dns::{self, ExternalDns};
 use super::model::RegionModel;
 use super::spec::spec;
 use super::state::{applied, mismatch, region_id};
+use crate::capabilities::require;
 use crate::diagnostics;
 use crate::ids::RegionId;
 use crate::ownership::{self, Decision, READY, UNFINISHED};
@@ -79,7 +80,8 @@ pub(super) async fn check_dns_zone(
                 .unwrap_or(&id.cloud_region),
         )
         .await?;
-    let checked = connection.cloud.check_dns_zone(zone).await;
+    let dns = require(connection.cloud.dns(), "DNS zones")?;
+    let checked = dns.check_dns_zone(zone).await;
     checked.map_err(|error| {
         diagnostics::apply_error(&format!("Cannot use the DNS zone `{zone}`"), &error)
             .at(path!("dns", "zone"))

@@ -6,13 +6,14 @@
 use std::sync::Arc;
 
 use clouds::{
-    AnchorResource, AnchorTag, Cloud, CloudRegion, ExternalRecord, ProviderType, RegionSpec,
-    RegionState,
+    AnchorResource, AnchorTag, Cloud, CloudRegion, ExternalDnsApi, ExternalRecord, ProviderType,
+    RegionSpec, RegionState,
 };
 use tf_provider::{Diagnostic, path};
 
 use super::model::RegionModel;
 use super::state::refreshed;
+use crate::capabilities::require;
 use crate::ids::RegionId;
 use crate::provider_data::ProviderData;
 use crate::{diagnostics, ownership};
@@ -84,8 +85,7 @@ impl ExternalDns<'_> {
         ))
         .await?;
         let record = self.record(&dns.record, &dns.zone);
-        let applied = connection
-            .cloud
+        let applied = api(&*connection.cloud)?
             .apply_external_record(&record, dns, &ingress.address, &spec.tags)
             .await;
         applied.map_err(|error| diagnostics::apply_error(&summary, &error).at(path!("dns")))
@@ -98,7 +98,7 @@ impl ExternalDns<'_> {
             return Ok(());
         };
         let summary = format!("Cannot delete the DNS record of region `{}`", self.id);
-        cloud
+        api(&*cloud)?
             .delete_external_record(&record)
             .await
             .map_err(|error| diagnostics::delete_error(&summary, &error))
@@ -114,7 +114,7 @@ impl ExternalDns<'_> {
         let mut dns_cloud = self.id.cloud_region.provider_type;
         if let Some((cloud, record)) = self.tagged().await? {
             let summary = format!("Cannot read the DNS record of region `{}`", self.id);
-            match cloud
+            match api(&*cloud)?
                 .read_external_record(&record)
                 .await
                 .map_err(|error| diagnostics::read_error(&summary, &error))?
@@ -201,4 +201,8 @@ impl ExternalDns<'_> {
             name: name.to_owned(),
         }
     }
+}
+
+fn api(cloud: &dyn Cloud) -> Result<&dyn ExternalDnsApi, Diagnostic> {
+    require(cloud.external_dns(), "DNS records for other clouds")
 }

@@ -53,11 +53,13 @@ use clouds::aws::AwsSettings;
 use clouds::{
     AnchorApi, AnchorResource, AnchorTag, ApplyContext, BackupApi, BackupSpec, BackupState, Bucket,
     Cloud, CloudRegion, ClusterApi, ClusterImport, ClusterRef, ClusterSpec, ClusterState,
-    DiskImageApi, DiskImageSource, DiskImageSpec, DnsApi, DnsSpec, DnsState, ExistingNetwork,
-    ExternalRecord, Image, IntegrationApi, Machine, MachineApi, MachineSpec, MachineType,
-    NetworkCheck, ObjectApi, OwnershipId, Pricing, RegionApi, RegionSpec, RegionState,
-    ResourceKind, Result, RootDisk, TargetHealth, TokenIssuer, TokenIssuerApi, TokenIssuerSpec,
-    Topology, UserDataApi, UserDataTooLarge, VcpuQuota, Volume, VolumePolicy,
+    ContainerHostApi, DiskImageApi, DiskImageSource, DiskImageSpec, DnsApi, DnsSpec, DnsState,
+    ExistingNetwork, ExistingNetworkApi, ExternalDnsApi, ExternalRecord, GroupApi, Image,
+    IntegrationApi, LateIntegrationApi, Machine, MachineApi, MachineSpec, MachineType,
+    NetworkCheck, ObjectApi, OwnershipId, Pricing, QuotaApi, RegionApi, RegionSpec, RegionState,
+    ResourceKind, Result, RootDisk, RootDiskApi, SecretApi, StatusCheckApi, TargetHealth,
+    TokenIssuer, TokenIssuerApi, TokenIssuerSpec, Topology, UserDataApi, UserDataTooLarge,
+    VcpuQuota, Volume, VolumePolicy,
 };
 use zeroize::Zeroizing;
 
@@ -81,6 +83,58 @@ impl Cloud for Aws {
 
     async fn account(&self) -> Result<String> {
         Ok(self.identity().await?.account.clone())
+    }
+
+    fn existing_networks(&self) -> Option<&dyn ExistingNetworkApi> {
+        Some(self)
+    }
+
+    fn dns(&self) -> Option<&dyn DnsApi> {
+        Some(self)
+    }
+
+    fn external_dns(&self) -> Option<&dyn ExternalDnsApi> {
+        Some(self)
+    }
+
+    fn integration(&self) -> Option<&dyn IntegrationApi> {
+        Some(self)
+    }
+
+    fn late_integration(&self) -> Option<&dyn LateIntegrationApi> {
+        Some(self)
+    }
+
+    fn token_issuers(&self) -> Option<&dyn TokenIssuerApi> {
+        Some(self)
+    }
+
+    fn groups(&self) -> Option<&dyn GroupApi> {
+        Some(self)
+    }
+
+    fn disk_images(&self) -> Option<&dyn DiskImageApi> {
+        Some(self)
+    }
+
+    fn root_disks(&self) -> Option<&dyn RootDiskApi> {
+        Some(self)
+    }
+
+    fn container_host(&self) -> Option<&dyn ContainerHostApi> {
+        None
+    }
+
+    fn status_checks(&self) -> Option<&dyn StatusCheckApi> {
+        Some(self)
+    }
+
+    fn quotas(&self) -> Option<&dyn QuotaApi> {
+        Some(self)
+    }
+
+    fn secrets(&self) -> Option<&dyn SecretApi> {
+        Some(self)
     }
 }
 
@@ -117,29 +171,6 @@ impl RegionApi for Aws {
         region::cidr_blocks(self).await
     }
 
-    async fn check_network(
-        &self,
-        network: &ExistingNetwork,
-        topology: Topology,
-    ) -> Result<NetworkCheck> {
-        region::check(self, network, topology, CACHED).await
-    }
-
-    async fn free_subnet_addresses(
-        &self,
-        region: &AnchorResource,
-    ) -> Result<BTreeMap<String, usize>> {
-        region::free_subnet_addresses(self, region, CACHED).await
-    }
-
-    async fn firewall_rule_quota(&self) -> Result<Option<usize>> {
-        cluster::quota::of_rules(self).await
-    }
-
-    async fn free_nat_addresses(&self) -> Result<Option<usize>> {
-        region::free_addresses(self).await
-    }
-
     async fn apply_region(
         &self,
         spec: &RegionSpec,
@@ -154,6 +185,24 @@ impl RegionApi for Aws {
 
     async fn delete_region(&self, anchor_id: &str, ownership_id: &OwnershipId) -> Result<()> {
         region::delete(self, anchor_id, ownership_id).await
+    }
+}
+
+#[async_trait]
+impl ExistingNetworkApi for Aws {
+    async fn check_network(
+        &self,
+        network: &ExistingNetwork,
+        topology: Topology,
+    ) -> Result<NetworkCheck> {
+        region::check(self, network, topology, CACHED).await
+    }
+
+    async fn free_subnet_addresses(
+        &self,
+        region: &AnchorResource,
+    ) -> Result<BTreeMap<String, usize>> {
+        region::free_subnet_addresses(self, region, CACHED).await
     }
 }
 
@@ -225,12 +274,8 @@ impl ClusterApi for Aws {
 
 #[async_trait]
 impl IntegrationApi for Aws {
-    fn provider_id(&self, machine: &Machine) -> Option<String> {
-        Some(format!("aws:///{}/{}", machine.zone, machine.id))
-    }
-
-    async fn record_previous_issuer(&self, cluster: &ClusterRef, url: &str) -> Result<()> {
-        integration::record_previous_issuer(self, &cluster.anchor_id, url).await
+    fn provider_id(&self, machine: &Machine) -> String {
+        format!("aws:///{}/{}", machine.zone, machine.id)
     }
 
     async fn check_cluster_id(&self, scope: &clouds::Scope, name: &str) -> Result<()> {
@@ -239,6 +284,13 @@ impl IntegrationApi for Aws {
 
     async fn volumes(&self, cluster_id: &str) -> Result<Vec<Volume>> {
         integration::volumes::list(self, cluster_id).await
+    }
+}
+
+#[async_trait]
+impl LateIntegrationApi for Aws {
+    async fn record_previous_issuer(&self, cluster: &ClusterRef, url: &str) -> Result<()> {
+        integration::record_previous_issuer(self, &cluster.anchor_id, url).await
     }
 }
 
@@ -274,7 +326,10 @@ impl DnsApi for Aws {
     async fn dns_zone(&self, zone: &str) -> Result<clouds::DnsZone> {
         region::dns_zone(self, zone).await
     }
+}
 
+#[async_trait]
+impl ExternalDnsApi for Aws {
     async fn apply_external_record(
         &self,
         record: &ExternalRecord,
@@ -306,16 +361,17 @@ impl UserDataApi for Aws {
     async fn user_data(&self, machine_id: &str) -> Result<Option<Zeroizing<Vec<u8>>>> {
         cluster::user_data::read(self, machine_id).await
     }
+
+    /// Reading user data takes a permission of its own.
+    async fn hide_user_data(&self, _: &str) -> Result<()> {
+        Ok(())
+    }
 }
 
 #[async_trait]
 impl MachineApi for Aws {
     async fn machine_type(&self, name: &str) -> Result<Option<MachineType>> {
         cluster::machine_types::machine_type(self, name).await
-    }
-
-    async fn vcpu_quota(&self, machine_type: &str, pricing: Pricing) -> Result<Option<VcpuQuota>> {
-        cluster::quota::of_machine_type(self, machine_type, pricing).await
     }
 
     async fn image(
@@ -331,12 +387,6 @@ impl MachineApi for Aws {
         cluster::machines::list(self, cluster_anchor_id, CACHED).await
     }
 
-    async fn impaired_machines(&self) -> Result<BTreeMap<String, SystemTime>> {
-        cluster::health::impaired(self, CACHED)
-            .await
-            .map(|impaired| BTreeMap::clone(&impaired))
-    }
-
     async fn create_machine(&self, cluster: &ClusterRef, spec: &MachineSpec) -> Result<Machine> {
         cluster::machines::create(self, cluster, spec).await
     }
@@ -345,12 +395,39 @@ impl MachineApi for Aws {
         cluster::machines::tag(self, machine_id, key, value).await
     }
 
+    async fn terminate_machines(&self, machine_ids: &[String]) -> Result<()> {
+        cluster::machines::terminate(self, machine_ids).await
+    }
+}
+
+#[async_trait]
+impl RootDiskApi for Aws {
     async fn change_disk(&self, machine_id: &str, disk: &RootDisk) -> Result<bool> {
         cluster::disks::change(self, machine_id, disk).await
     }
+}
 
-    async fn terminate_machines(&self, machine_ids: &[String]) -> Result<()> {
-        cluster::machines::terminate(self, machine_ids).await
+#[async_trait]
+impl StatusCheckApi for Aws {
+    async fn impaired_machines(&self) -> Result<BTreeMap<String, SystemTime>> {
+        cluster::health::impaired(self, CACHED)
+            .await
+            .map(|impaired| BTreeMap::clone(&impaired))
+    }
+}
+
+#[async_trait]
+impl QuotaApi for Aws {
+    async fn vcpu_quota(&self, machine_type: &str, pricing: Pricing) -> Result<Option<VcpuQuota>> {
+        cluster::quota::of_machine_type(self, machine_type, pricing).await
+    }
+
+    async fn firewall_rule_quota(&self) -> Result<Option<usize>> {
+        cluster::quota::of_rules(self).await
+    }
+
+    async fn free_nat_addresses(&self) -> Result<Option<usize>> {
+        region::free_addresses(self).await
     }
 }
 

@@ -17,7 +17,7 @@ fn describe(name: &str) -> String {
 
 #[async_trait]
 impl SecretApi for Aws {
-    async fn secrets(&self, prefix: &str) -> Result<Vec<StoredSecret>> {
+    async fn list_secrets(&self, prefix: &str) -> Result<Vec<StoredSecret>> {
         let client = &self.clients().secrets_manager;
         let filter = Filter::builder()
             .key(FilterNameStringType::Name)

@@ -5,8 +5,8 @@ use async_trait::async_trait;
 use clouds::ResourceKind::Cluster;
 use clouds::digitalocean::cluster_id;
 use clouds::{
-    ClusterRef, Error, IntegrationApi, IntegrationState, Machine, NodeIdentity, Result, Scope,
-    TokenIssuer, TokenIssuerApi, TokenIssuerSpec,
+    AnchorResource, ClusterRef, Error, IntegrationApi, IntegrationState, LateIntegrationApi,
+    Machine, NodeIdentity, Result, Scope, TokenIssuer, TokenIssuerApi, TokenIssuerSpec,
 };
 
 use crate::anchors::{self, Anchor};
@@ -20,15 +20,8 @@ const PRIVATE_ISSUER: &str = "https://kubernetes.default.svc.cluster.local";
 
 #[async_trait]
 impl IntegrationApi for DigitalOcean {
-    fn provider_id(&self, machine: &Machine) -> Option<String> {
-        Some(format!("digitalocean://{}", machine.id))
-    }
-
-    async fn record_previous_issuer(&self, cluster: &ClusterRef, url: &str) -> Result<()> {
-        record(self, cluster, |integration| {
-            integration.previous_issuer = Some(url.to_owned())
-        })
-        .await
+    fn provider_id(&self, machine: &Machine) -> String {
+        format!("digitalocean://{}", machine.id)
     }
 
     async fn check_cluster_id(&self, scope: &Scope, name: &str) -> Result<()> {
@@ -66,6 +59,16 @@ impl IntegrationApi for DigitalOcean {
 }
 
 #[async_trait]
+impl LateIntegrationApi for DigitalOcean {
+    async fn record_previous_issuer(&self, cluster: &ClusterRef, url: &str) -> Result<()> {
+        record(self, cluster, |integration| {
+            integration.previous_issuer = Some(url.to_owned())
+        })
+        .await
+    }
+}
+
+#[async_trait]
 impl TokenIssuerApi for DigitalOcean {
     async fn apply_token_issuer(
         &self,
@@ -81,6 +84,16 @@ impl TokenIssuerApi for DigitalOcean {
             url,
             provider_id: None,
         })
+    }
+
+    /// The issuer needs no bucket.
+    async fn allows_public_buckets(&self) -> Result<bool> {
+        Ok(true)
+    }
+
+    /// Nothing is published, and DigitalOcean trusts no issuer.
+    async fn token_issuer_drift(&self, _: &AnchorResource, _: Option<&str>) -> Result<Vec<String>> {
+        Ok(Vec::new())
     }
 }
 

@@ -28,7 +28,11 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use clouds::digitalocean::DigitalOceanSettings;
-use clouds::{Cloud, CloudRegion, Result};
+use clouds::{
+    Cloud, CloudRegion, ContainerHostApi, DiskImageApi, DnsApi, ExistingNetworkApi, ExternalDnsApi,
+    GroupApi, IntegrationApi, LateIntegrationApi, QuotaApi, Result, RootDiskApi, SecretApi,
+    StatusCheckApi, TokenIssuerApi,
+};
 
 use self::api::types::Account;
 use self::client::DigitalOcean;
@@ -56,7 +60,73 @@ impl Cloud for DigitalOcean {
             .await?;
         Ok(account.team.map_or(account.uuid, |team| team.uuid))
     }
+
+    fn existing_networks(&self) -> Option<&dyn ExistingNetworkApi> {
+        None
+    }
+
+    fn dns(&self) -> Option<&dyn DnsApi> {
+        Some(self)
+    }
+
+    fn external_dns(&self) -> Option<&dyn ExternalDnsApi> {
+        None
+    }
+
+    fn integration(&self) -> Option<&dyn IntegrationApi> {
+        Some(self)
+    }
+
+    fn late_integration(&self) -> Option<&dyn LateIntegrationApi> {
+        Some(self)
+    }
+
+    fn token_issuers(&self) -> Option<&dyn TokenIssuerApi> {
+        Some(self)
+    }
+
+    fn groups(&self) -> Option<&dyn GroupApi> {
+        None
+    }
+
+    fn disk_images(&self) -> Option<&dyn DiskImageApi> {
+        Some(self)
+    }
+
+    fn root_disks(&self) -> Option<&dyn RootDiskApi> {
+        None
+    }
+
+    fn container_host(&self) -> Option<&dyn ContainerHostApi> {
+        None
+    }
+
+    fn status_checks(&self) -> Option<&dyn StatusCheckApi> {
+        None
+    }
+
+    fn quotas(&self) -> Option<&dyn QuotaApi> {
+        None
+    }
+
+    fn secrets(&self) -> Option<&dyn SecretApi> {
+        None
+    }
 }
 
-impl clouds::GroupApi for DigitalOcean {}
-impl clouds::SecretApi for DigitalOcean {}
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn capabilities_match_the_accessors() {
+        let settings = DigitalOceanSettings {
+            token: Some("token".to_owned().into()),
+            spaces_access_id: Some("id".to_owned()),
+            spaces_secret_key: Some("key".to_owned().into()),
+            ..DigitalOceanSettings::default()
+        };
+        let cloud = connect("nyc3", settings).unwrap();
+        assert_eq!(clouds::capability_mismatches(&*cloud), Vec::<&str>::new());
+    }
+}

@@ -42,9 +42,11 @@ use clouds::docker::{DockerSettings, REGION};
 use clouds::{
     AnchorApi, AnchorResource, AnchorTag, ApplyContext, BackupApi, BackupSpec, BackupState, Bucket,
     Cloud, CloudRegion, ClusterApi, ClusterImport, ClusterRef, ClusterSpec, ClusterState,
-    DiskImageApi, DnsApi, Error, Image, IntegrationApi, Machine, MachineApi, MachineSpec,
-    MachineType, ObjectApi, OwnershipId, RegionApi, RegionSpec, RegionState, ResourceKind, Result,
-    TargetHealth, TokenIssuerApi, UserDataApi, UserDataTooLarge, VolumePolicy,
+    ContainerHostApi, DiskImageApi, DnsApi, Error, ExistingNetworkApi, ExternalDnsApi, GroupApi,
+    Image, IntegrationApi, LateIntegrationApi, Machine, MachineApi, MachineSpec, MachineType,
+    ObjectApi, OwnershipId, QuotaApi, RegionApi, RegionSpec, RegionState, ResourceKind, Result,
+    RootDiskApi, SecretApi, StatusCheckApi, TargetHealth, TokenIssuerApi, UserDataApi,
+    UserDataTooLarge, VolumePolicy,
 };
 use ipnet::Ipv4Net;
 use zeroize::Zeroizing;
@@ -76,6 +78,58 @@ impl Cloud for Docker {
     /// Returns the ID of the engine.
     async fn account(&self) -> Result<String> {
         Ok(self.engine().facts().await?.id.clone())
+    }
+
+    fn existing_networks(&self) -> Option<&dyn ExistingNetworkApi> {
+        None
+    }
+
+    fn dns(&self) -> Option<&dyn DnsApi> {
+        None
+    }
+
+    fn external_dns(&self) -> Option<&dyn ExternalDnsApi> {
+        None
+    }
+
+    fn integration(&self) -> Option<&dyn IntegrationApi> {
+        None
+    }
+
+    fn late_integration(&self) -> Option<&dyn LateIntegrationApi> {
+        None
+    }
+
+    fn token_issuers(&self) -> Option<&dyn TokenIssuerApi> {
+        None
+    }
+
+    fn groups(&self) -> Option<&dyn GroupApi> {
+        None
+    }
+
+    fn disk_images(&self) -> Option<&dyn DiskImageApi> {
+        None
+    }
+
+    fn root_disks(&self) -> Option<&dyn RootDiskApi> {
+        None
+    }
+
+    fn container_host(&self) -> Option<&dyn ContainerHostApi> {
+        Some(self)
+    }
+
+    fn status_checks(&self) -> Option<&dyn StatusCheckApi> {
+        None
+    }
+
+    fn quotas(&self) -> Option<&dyn QuotaApi> {
+        None
+    }
+
+    fn secrets(&self) -> Option<&dyn SecretApi> {
+        None
     }
 }
 
@@ -172,16 +226,14 @@ impl ClusterApi for Docker {
         targets::set_targets(self, target_group_ids, machine_ids).await
     }
 
+    /// Nodes reach the load balancer within their network.
+    async fn allow_nodes(&self, _: &ClusterState, _: &[Ipv4Addr]) -> Result<()> {
+        Ok(())
+    }
+
     /// All containers in a network can reach each other.
     async fn allow_ingress(&self, _: &ClusterState, _: &RegionState, _: bool) -> Result<()> {
         Ok(())
-    }
-}
-
-#[async_trait]
-impl DnsApi for Docker {
-    async fn check_dns_zone(&self, zone: &str) -> Result<()> {
-        Err(region::no_dns(zone))
     }
 }
 
@@ -194,16 +246,17 @@ impl UserDataApi for Docker {
     async fn user_data(&self, machine_id: &str) -> Result<Option<Zeroizing<Vec<u8>>>> {
         machines::user_data(self, machine_id).await
     }
+
+    /// Whoever can inspect a container can also read its disks.
+    async fn hide_user_data(&self, _: &str) -> Result<()> {
+        Ok(())
+    }
 }
 
 #[async_trait]
 impl MachineApi for Docker {
     async fn machine_type(&self, name: &str) -> Result<Option<MachineType>> {
         machine_types::machine_type(self, name).await
-    }
-
-    async fn shared_memory_mib(&self) -> Result<Option<u64>> {
-        Ok(Some(self.engine().facts().await?.memory_mib))
     }
 
     async fn image(
@@ -215,20 +268,35 @@ impl MachineApi for Docker {
         images::talos_image(self, talos_version, architecture, image_id).await
     }
 
-    async fn check_kubernetes(&self, minor: u16) -> Result<()> {
-        self.engine().facts().await?.check_kubernetes(minor)
-    }
-
-    async fn fetch_image(&self, image_id: &str) -> Result<()> {
-        images::pull_once(self, image_id).await
-    }
-
     async fn machines(&self, cluster_anchor_id: &str) -> Result<Vec<Machine>> {
         machines::list(self, cluster_anchor_id, CACHED).await
     }
 
     async fn create_machine(&self, cluster: &ClusterRef, spec: &MachineSpec) -> Result<Machine> {
         Box::pin(machines::create(self, cluster, spec)).await
+    }
+
+    async fn tag_machine(&self, machine_id: &str, key: &str, value: &str) -> Result<()> {
+        machines::tag(self, machine_id, key, value).await
+    }
+
+    async fn terminate_machines(&self, machine_ids: &[String]) -> Result<()> {
+        cluster::terminate(self, machine_ids).await
+    }
+}
+
+#[async_trait]
+impl ContainerHostApi for Docker {
+    async fn shared_memory_mib(&self) -> Result<u64> {
+        Ok(self.engine().facts().await?.memory_mib)
+    }
+
+    async fn check_kubernetes(&self, minor: u16) -> Result<()> {
+        self.engine().facts().await?.check_kubernetes(minor)
+    }
+
+    async fn fetch_image(&self, image_id: &str) -> Result<()> {
+        images::pull_once(self, image_id).await
     }
 
     async fn rebuild_machine(
@@ -247,25 +315,7 @@ impl MachineApi for Docker {
     async fn watch_machines(&self, machine_ids: &[String]) -> Error {
         machines::watch(self, machine_ids).await
     }
-
-    async fn tag_machine(&self, machine_id: &str, key: &str, value: &str) -> Result<()> {
-        machines::tag(self, machine_id, key, value).await
-    }
-
-    async fn terminate_machines(&self, machine_ids: &[String]) -> Result<()> {
-        cluster::terminate(self, machine_ids).await
-    }
 }
-
-impl DiskImageApi for Docker {}
-
-impl clouds::GroupApi for Docker {}
-
-impl IntegrationApi for Docker {}
-
-impl TokenIssuerApi for Docker {}
-
-impl clouds::SecretApi for Docker {}
 
 #[async_trait]
 impl ObjectApi for Docker {
@@ -295,5 +345,20 @@ impl BackupApi for Docker {
         force: bool,
     ) -> Result<()> {
         backup::delete(self, anchor_id, ownership_id, force).await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn capabilities_match_the_accessors() {
+        let settings = DockerSettings {
+            host: Some("unix:///unused.sock".to_owned()),
+            ..DockerSettings::default()
+        };
+        let cloud = connect(settings).await.unwrap();
+        assert_eq!(clouds::capability_mismatches(&*cloud), Vec::<&str>::new());
     }
 }

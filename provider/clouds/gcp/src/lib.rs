@@ -30,7 +30,11 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use clouds::gcp::GcpSettings;
-use clouds::{Cloud, CloudRegion, Result};
+use clouds::{
+    Cloud, CloudRegion, ContainerHostApi, DiskImageApi, DnsApi, ExistingNetworkApi, ExternalDnsApi,
+    GroupApi, IntegrationApi, LateIntegrationApi, QuotaApi, Result, RootDiskApi, SecretApi,
+    StatusCheckApi, TokenIssuerApi,
+};
 
 use self::client::Gcp;
 
@@ -55,6 +59,72 @@ impl Cloud for Gcp {
         self.project_number().await?;
         Ok(self.project().to_owned())
     }
+
+    fn existing_networks(&self) -> Option<&dyn ExistingNetworkApi> {
+        None
+    }
+
+    fn dns(&self) -> Option<&dyn DnsApi> {
+        Some(self)
+    }
+
+    fn external_dns(&self) -> Option<&dyn ExternalDnsApi> {
+        None
+    }
+
+    fn integration(&self) -> Option<&dyn IntegrationApi> {
+        Some(self)
+    }
+
+    fn late_integration(&self) -> Option<&dyn LateIntegrationApi> {
+        None
+    }
+
+    fn token_issuers(&self) -> Option<&dyn TokenIssuerApi> {
+        Some(self)
+    }
+
+    fn groups(&self) -> Option<&dyn GroupApi> {
+        Some(self)
+    }
+
+    fn disk_images(&self) -> Option<&dyn DiskImageApi> {
+        Some(self)
+    }
+
+    fn root_disks(&self) -> Option<&dyn RootDiskApi> {
+        Some(self)
+    }
+
+    fn container_host(&self) -> Option<&dyn ContainerHostApi> {
+        None
+    }
+
+    fn status_checks(&self) -> Option<&dyn StatusCheckApi> {
+        None
+    }
+
+    fn quotas(&self) -> Option<&dyn QuotaApi> {
+        Some(self)
+    }
+
+    fn secrets(&self) -> Option<&dyn SecretApi> {
+        None
+    }
 }
 
-impl clouds::SecretApi for Gcp {}
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn capabilities_match_the_accessors() {
+        let settings = GcpSettings {
+            project: Some("my-project-123".to_owned()),
+            access_token: Some("token".to_owned().into()),
+            ..GcpSettings::default()
+        };
+        let cloud = connect("us-east4", &settings).unwrap();
+        assert_eq!(clouds::capability_mismatches(&*cloud), Vec::<&str>::new());
+    }
+}

@@ -128,8 +128,10 @@ pub(crate) async fn check_kubernetes(
     cloud: &dyn Cloud,
     version: &KubernetesVersion,
 ) -> Result<(), Diagnostic> {
-    cloud
-        .check_kubernetes(version.minor())
+    let Some(host) = cloud.container_host() else {
+        return Ok(());
+    };
+    host.check_kubernetes(version.minor())
         .await
         .map_err(|error| {
             diagnostics::read_error(&format!("Nodes cannot run Kubernetes {version}"), &error)

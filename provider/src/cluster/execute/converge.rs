@@ -198,7 +198,10 @@ async fn observe(
         if !planned.is_some_and(|facts| facts.machines.iter().any(|machine| machine.is_unhealthy)) {
             return Ok(BTreeMap::new());
         }
-        let impaired = run.cloud().impaired_machines().await;
+        let Some(checks) = run.cloud().status_checks() else {
+            return Ok(BTreeMap::new());
+        };
+        let impaired = checks.impaired_machines().await;
         impaired.map_err(|error| {
             diagnostics::apply_error("Cannot read the status checks of the nodes", &error).into()
         })

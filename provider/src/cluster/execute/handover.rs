@@ -10,6 +10,7 @@ use clouds::TargetHealth;
 use tf_provider::{Diagnostic, Diagnostics, path};
 use tokio::time::{Instant, sleep};
 
+use crate::cluster::access::groups::current_groups;
 use crate::cluster::access::region_context::RegionContext;
 use crate::cluster::observe::survey::ingress_targets;
 use crate::cluster::spec::cluster::Spec;
@@ -46,7 +47,7 @@ pub(crate) async fn may_leave_ingress(
     let has_successor = loop {
         let targets = ingress_targets(cloud, &region_context.region).await?;
         let (machines, groups) =
-            tokio::try_join!(cloud.machines(anchor_id), cloud.current_groups(anchor_id))
+            tokio::try_join!(cloud.machines(anchor_id), current_groups(cloud, anchor_id))
                 .map_err(failed)?;
         let launched = groups
             .groups

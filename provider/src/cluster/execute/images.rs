@@ -11,6 +11,7 @@ use talos::version::TalosVersion;
 use tf_provider::{Diagnostic, Diagnostics, path};
 
 use super::run::Run;
+use crate::capabilities::require;
 use crate::cluster::access::region_context::RegionContext;
 use crate::cluster::spec::cluster::Spec;
 use crate::cluster::spec::extensions::with_official;
@@ -167,8 +168,7 @@ impl Run<'_> {
             version,
             file,
         };
-        let image = self
-            .cloud()
+        let image = require(self.cloud().disk_images(), "images in the account")?
             .upload_image(&self.cluster_ref(), &image, &source)
             .await;
         Ok(image

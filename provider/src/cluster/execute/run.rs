@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use clouds::{Cloud, ClusterRef, ClusterState, Groups, Machine};
+use clouds::{Cloud, ClusterRef, ClusterState, GroupApi, Groups, Machine};
 use planner::{Approval, NodeName, Observation, PoolName};
 use talos::config::MachineConfig;
 use talos::kubernetes::Node;
@@ -14,6 +14,8 @@ use tf_provider::{Diagnostic, Diagnostics};
 use tokio::time::Instant;
 
 use super::errors::{lifecycle_error, short_wait_error};
+use crate::capabilities::require;
+use crate::cluster::access::groups::current_groups;
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::access::machines::{require_address, talos_address};
 use crate::cluster::access::region_context::{RegionContext, usable_zones};
@@ -102,9 +104,14 @@ impl Run<'_> {
         usable_zones(self.cloud(), self.spec, &zones).await
     }
 
+    /// Returns the API for the steps that change groups.
+    pub(crate) fn group_api(&self) -> Result<&dyn GroupApi, Diagnostic> {
+        require(self.cloud().groups(), "spot and autoscaling pools")
+    }
+
     /// Returns the cluster's groups as they are now.
     pub(crate) async fn groups(&self) -> Result<Groups, Diagnostics> {
-        let groups = self.cloud().current_groups(&self.cluster.anchor_id).await;
+        let groups = current_groups(self.cloud(), &self.cluster.anchor_id).await;
         groups.map_err(|error| {
             diagnostics::apply_error("Cannot read the spot and autoscaling pools", &error).into()
         })
@@ -129,9 +136,12 @@ impl Run<'_> {
         ids: &[String],
         wait: impl Future<Output = Result<T, Diagnostics>>,
     ) -> Result<T, Diagnostics> {
+        let Some(host) = self.cloud().container_host() else {
+            return wait.await;
+        };
         tokio::select! {
             result = wait => result,
-            error = self.cloud().watch_machines(ids) => {
+            error = host.watch_machines(ids) => {
                 Err(diagnostics::apply_error(&format!("A node of cluster `{}` crashed", self.spec.id.name), &error).into())
             }
         }

@@ -18,6 +18,7 @@ use tokio::time::{Instant, timeout};
 use crate::cluster::access::credentials;
 use crate::cluster::access::credentials::RUN_LIFETIME;
 use crate::cluster::access::existing::ExistingCluster;
+use crate::cluster::access::groups::list_groups;
 use crate::cluster::access::machines::{
     kubernetes_node, launched_node, talos_address, talos_addresses,
 };
@@ -111,7 +112,7 @@ impl Health {
         let addresses = cluster.machines.iter().filter_map(talos_address);
         let kubernetes = &operation.kubernetes;
         let (groups, api, nodes, etcd, versions, certificate) = tokio::join!(
-            cluster.cloud.groups(&cluster.anchor.id),
+            list_groups(&*cluster.cloud, &cluster.anchor.id),
             async {
                 kubernetes.ready().await?;
                 kubernetes.version().await

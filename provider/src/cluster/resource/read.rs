@@ -9,6 +9,7 @@ use super::group_drift::drift_of_groups;
 use super::plan::credentials::expiring_credentials;
 use super::running_nodes::refresh_nodes;
 use super::{copies, token_issuer};
+use crate::cluster::access::groups::list_groups;
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::model::{ClusterModel, parse_region_id};
 use crate::cluster::observe::facts::Facts;
@@ -121,7 +122,7 @@ pub(super) async fn read(
     );
     set_drift(&mut state, &cluster, &spares);
 
-    let groups = cloud.groups(&anchor.id).await.map_err(failed)?;
+    let groups = list_groups(cloud, &anchor.id).await.map_err(failed)?;
     let mut facts = None;
     if let Some(keyring) = keyring.as_ref().filter(|_| anchor.finished) {
         let listed = Listed {
@@ -193,7 +194,11 @@ impl Listed<'_> {
             machines,
             groups,
         } = *self;
-        let impaired = cloud.impaired_machines().await.unwrap_or_else(|error| {
+        let impaired = match cloud.status_checks() {
+            Some(checks) => checks.impaired_machines().await,
+            None => Ok(BTreeMap::new()),
+        };
+        let impaired = impaired.unwrap_or_else(|error| {
             cx.warn(
                 Diagnostic::warning("Cannot check whether the cloud reports nodes as unhealthy")
                     .detail(format!("{error}.")),

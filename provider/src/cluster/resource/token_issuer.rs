@@ -8,6 +8,7 @@ use clouds::{
 use talos::secrets::SecretsBundle;
 use tf_provider::{Diagnostic, Diagnostics, Value};
 
+use crate::capabilities::require;
 use crate::cluster::access::region_context::RegionContext;
 use crate::cluster::model::ClusterModel;
 use crate::diagnostics;
@@ -36,8 +37,7 @@ pub(super) async fn apply(
         name: name.to_owned(),
         anchor_id: cluster.anchor_id.clone(),
     };
-    let issuer = region_context
-        .cloud
+    let issuer = require(region_context.cloud.token_issuers(), "token issuers")?
         .apply_token_issuer(&cluster, &spec)
         .await;
     let issuer = issuer.map_err(|error| diagnostics::apply_error(&summary, &error))?;
@@ -52,8 +52,11 @@ pub(super) async fn drift(
     anchor: &AnchorResource,
     bundle: Option<&SecretsBundle>,
 ) -> clouds::Result<Vec<String>> {
+    let Some(issuers) = cloud.token_issuers() else {
+        return Ok(Vec::new());
+    };
     let keys = bundle.and_then(|bundle| bundle.service_account_keys().ok());
-    cloud.token_issuer_drift(anchor, keys.as_deref()).await
+    issuers.token_issuer_drift(anchor, keys.as_deref()).await
 }
 
 /// Returns the public keys of the cluster's service accounts.

@@ -63,7 +63,11 @@ async fn warning(
     verb: &str,
     next_step: &str,
 ) -> Option<Diagnostic> {
-    let list = match cloud.volumes(state.cloud_cluster_id.as_str()?).await {
+    let list = match cloud
+        .integration()?
+        .volumes(state.cloud_cluster_id.as_str()?)
+        .await
+    {
         Ok(volumes) if volumes.is_empty() => return None,
         Ok(volumes) => volumes.iter().map(describe).collect::<Vec<_>>().join("\n"),
         Err(error) => format!("The provider cannot list them: {error}"),

@@ -78,8 +78,8 @@ pub(super) async fn check_dns_zone(
     let Some(connection) = cx.provider_data.connection_if_known(&location).await? else {
         return Ok(());
     };
-    if let Err(clouds::Error::NotFound { message, .. }) =
-        connection.cloud.check_dns_zone(zone).await
+    if let Some(dns) = connection.cloud.dns()
+        && let Err(clouds::Error::NotFound { message, .. }) = dns.check_dns_zone(zone).await
     {
         cx.warn(
             Diagnostic::warning(format!("The DNS zone `{zone}` does not exist yet"))
@@ -151,13 +151,13 @@ pub(super) async fn plan_existing_network(
     let (Some(network), Some(topology)) = (existing_network(plan), topology(plan)) else {
         return Ok(());
     };
-    let check = connection
-        .cloud
-        .check_network(&network, topology)
-        .await
-        .map_err(|error| {
-            diagnostics::read_error(&format!("Cannot read network `{}`", network.id), &error)
-        })?;
+    let check = match connection.cloud.existing_networks() {
+        Some(networks) => networks.check_network(&network, topology).await,
+        None => Err(clouds::existing_network_unsupported(&network.id)),
+    };
+    let check = check.map_err(|error| {
+        diagnostics::read_error(&format!("Cannot read network `{}`", network.id), &error)
+    })?;
     if let Some(cidr_block) = check.cidr {
         cx.provider_data
             .planned

@@ -58,7 +58,10 @@ pub(super) async fn check_quota(
     } else {
         zones
     };
-    match connection.cloud.free_nat_addresses().await {
+    let Some(quotas) = connection.cloud.quotas() else {
+        return;
+    };
+    match quotas.free_nat_addresses().await {
         Ok(Some(free)) if free < needed => cx.warn(
             Diagnostic::warning(format!(
                 "The region needs {needed} public IP addresses, but the account can allocate \

@@ -261,3 +261,9 @@ async fn continues_an_interrupted_download() {
         requests[2]
     );
 }
+
+#[tokio::test]
+async fn capabilities_match_the_accessors() {
+    let cloud = clouds_aws::connect("us-east-1", settings()).await.unwrap();
+    assert_eq!(clouds::capability_mismatches(&*cloud), Vec::<&str>::new());
+}

@@ -79,4 +79,9 @@ impl UserDataApi for DigitalOcean {
             .await?
             .map(|content| Zeroizing::new(content.into())))
     }
+
+    /// The API never returns user data.
+    async fn hide_user_data(&self, _: &str) -> Result<()> {
+        Ok(())
+    }
 }

@@ -219,7 +219,13 @@ impl Run {
             zone: region.subnets[0].zone.clone(),
             subnet_id: region.subnets[0].id.clone(),
             public_address: true,
-            image_id: self.cloud.upload_image(&cluster, &image, &source).await?.id,
+            image_id: self
+                .cloud
+                .disk_images()
+                .unwrap()
+                .upload_image(&cluster, &image, &source)
+                .await?
+                .id,
             root_disk: RootDisk {
                 size_gib: 50,
                 volume_type: String::new(),

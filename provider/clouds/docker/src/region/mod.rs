@@ -75,7 +75,7 @@ pub(crate) async fn apply(
 }
 
 /// Returns the error for a DNS zone, which Docker does not have.
-pub(crate) fn no_dns(zone: &str) -> Error {
+fn no_dns(zone: &str) -> Error {
     Error::Unsupported {
         feature: format!("DNS zone `{zone}`"),
         message: "Docker has no public DNS: remove the `dns` block".to_owned(),

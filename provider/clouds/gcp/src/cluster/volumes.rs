@@ -45,13 +45,8 @@ fn claim(disk: &Disk) -> Option<String> {
 
 #[async_trait]
 impl IntegrationApi for Gcp {
-    fn provider_id(&self, machine: &Machine) -> Option<String> {
-        Some(format!(
-            "gce://{}/{}/{}",
-            self.project(),
-            machine.zone,
-            machine.id
-        ))
+    fn provider_id(&self, machine: &Machine) -> String {
+        format!("gce://{}/{}/{}", self.project(), machine.zone, machine.id)
     }
 
     async fn check_cluster_id(&self, scope: &Scope, name: &str) -> Result<()> {

@@ -8,7 +8,8 @@ use std::collections::BTreeSet;
 use async_trait::async_trait;
 use clouds::ResourceKind::Cluster;
 use clouds::{
-    ClusterRef, Group, GroupApi, GroupSpec, Groups, LaunchFailure, Replacement, Result, RootDisk,
+    ClusterRef, Group, GroupApi, GroupSpec, Groups, LaunchFailure, NodeTemplate, Replacement,
+    Result, RootDisk,
 };
 use google_cloud_compute_v1::model::{
     Instance, InstanceGroupManager, InstanceGroupManagersAbandonInstancesRequest,
@@ -34,12 +35,17 @@ async fn manager(cloud: &Gcp, group: &Group) -> Result<InstanceGroupManager> {
 
 #[async_trait]
 impl GroupApi for Gcp {
-    async fn groups(&self, cluster_anchor_id: &str) -> Result<Groups> {
+    async fn list_groups(&self, cluster_anchor_id: &str) -> Result<Groups> {
         state::list(self, cluster_anchor_id, CACHED).await
     }
 
     async fn current_groups(&self, cluster_anchor_id: &str) -> Result<Groups> {
         state::list(self, cluster_anchor_id, FRESH).await
+    }
+
+    /// Labels and taints are in the metadata of the template, so the limits of tags do not apply.
+    fn check_node_template(&self, _: &NodeTemplate, _: usize) -> std::result::Result<(), String> {
+        Ok(())
     }
 
     async fn apply_group(&self, cluster: &ClusterRef, spec: &GroupSpec) -> Result<()> {

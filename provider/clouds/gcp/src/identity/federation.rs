@@ -298,4 +298,9 @@ impl TokenIssuerApi for Gcp {
             is_intact,
         )))
     }
+
+    /// The workload identity pool has the keys, so the issuer needs no bucket.
+    async fn allows_public_buckets(&self) -> Result<bool> {
+        Ok(true)
+    }
 }

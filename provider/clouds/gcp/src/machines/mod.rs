@@ -10,8 +10,8 @@ use std::collections::BTreeMap;
 
 use async_trait::async_trait;
 use clouds::{
-    ClusterRef, Error, Image, Machine, MachineApi, MachineSpec, MachineType, Pricing, ResourceKind,
-    Result, RootDisk, VcpuQuota,
+    ClusterRef, Error, Image, Machine, MachineApi, MachineSpec, MachineType, Pricing, QuotaApi,
+    ResourceKind, Result, RootDisk, RootDiskApi, VcpuQuota,
 };
 use futures_util::future::try_join_all;
 use google_cloud_compute_v1::model::image::Architecture;
@@ -28,10 +28,6 @@ use crate::failure::deleted;
 impl MachineApi for Gcp {
     async fn machine_type(&self, name: &str) -> Result<Option<MachineType>> {
         types::find(self, name).await
-    }
-
-    async fn vcpu_quota(&self, machine_type: &str, pricing: Pricing) -> Result<Option<VcpuQuota>> {
-        types::quota(self, machine_type, pricing).await
     }
 
     /// There are no official images: each cluster imports its own.
@@ -96,6 +92,17 @@ impl MachineApi for Gcp {
             .await
     }
 
+    async fn terminate_machines(&self, machine_ids: &[String]) -> Result<()> {
+        let mut nodes = node::all(self, FRESH).await?;
+        nodes.retain(|node| machine_ids.iter().any(|id| id == node.id()));
+        try_join_all(nodes.iter().map(|node| delete(self, node)))
+            .await
+            .map(drop)
+    }
+}
+
+#[async_trait]
+impl RootDiskApi for Gcp {
     async fn change_disk(&self, machine_id: &str, disk: &RootDisk) -> Result<bool> {
         let node = node::find(self, machine_id)
             .await?
@@ -122,13 +129,22 @@ impl MachineApi for Gcp {
         }
         Ok(grows)
     }
+}
 
-    async fn terminate_machines(&self, machine_ids: &[String]) -> Result<()> {
-        let mut nodes = node::all(self, FRESH).await?;
-        nodes.retain(|node| machine_ids.iter().any(|id| id == node.id()));
-        try_join_all(nodes.iter().map(|node| delete(self, node)))
-            .await
-            .map(drop)
+#[async_trait]
+impl QuotaApi for Gcp {
+    async fn vcpu_quota(&self, machine_type: &str, pricing: Pricing) -> Result<Option<VcpuQuota>> {
+        types::quota(self, machine_type, pricing).await
+    }
+
+    /// Not checked: the descriptor has no limits for firewalls.
+    async fn firewall_rule_quota(&self) -> Result<Option<usize>> {
+        Ok(None)
+    }
+
+    /// Not checked: the apply reports an exhausted quota of addresses.
+    async fn free_nat_addresses(&self) -> Result<Option<usize>> {
+        Ok(None)
     }
 }
 

@@ -39,6 +39,8 @@ async fn a_group_without_capacity_says_so_and_can_shrink() {
     let spec = run.group_spec(&run.apply().await.unwrap().0).await.unwrap();
     let resize = async |size| {
         run.cloud
+            .groups()
+            .unwrap()
             .apply_group(
                 cluster,
                 &GroupSpec {
@@ -52,6 +54,8 @@ async fn a_group_without_capacity_says_so_and_can_shrink() {
             .await
             .unwrap();
         run.cloud
+            .groups()
+            .unwrap()
             .current_groups(&cluster.anchor_id)
             .await
             .unwrap()
@@ -63,6 +67,8 @@ async fn a_group_without_capacity_says_so_and_can_shrink() {
     let mut poll = Poll::new(Duration::from_mins(1), Duration::from_secs(1));
     while !run
         .cloud
+        .groups()
+        .unwrap()
         .launch_failure(&group)
         .await
         .unwrap()
@@ -98,7 +104,14 @@ async fn leaves_the_objects_of_others() {
         .call("DELETE", "global/networks/test-nyc1-us-east4", &Json::Null)
         .unwrap();
 
-    let zone = run.cloud.dns_zone("inferadb.com").await.unwrap().id;
+    let zone = run
+        .cloud
+        .dns()
+        .unwrap()
+        .dns_zone("inferadb.com")
+        .await
+        .unwrap()
+        .id;
     let change = json!({ "additions": [{ "name": "api.inferadb.com.", "type": "A", "ttl": 60, "rrdatas": ["192.0.2.1"] }] });
     sandbox
         .call(

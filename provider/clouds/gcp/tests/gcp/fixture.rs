@@ -223,6 +223,8 @@ impl Run {
             public_address: self.topology == Topology::Public,
             image_id: self
                 .cloud
+                .disk_images()
+                .unwrap()
                 .upload_image(&cluster_ref(), &image, &source)
                 .await?
                 .id,
@@ -287,6 +289,8 @@ impl Run {
         drift.extend(cloud.read_cluster(id).await.unwrap().unwrap().drift);
         drift.extend(
             cloud
+                .token_issuers()
+                .unwrap()
                 .token_issuer_drift(&anchor, Some(&self.keys()))
                 .await
                 .unwrap(),
@@ -304,6 +308,8 @@ impl Run {
             tags: self.tags.clone(),
         };
         self.cloud
+            .token_issuers()
+            .unwrap()
             .apply_token_issuer(&cluster_ref(), &issuer)
             .await?;
         let identity = cluster
@@ -322,6 +328,8 @@ impl Run {
             .await?;
         self.cloud.hide_user_data(&machine.id).await?;
         self.cloud
+            .groups()
+            .unwrap()
             .apply_group(&cluster_ref(), &self.group_spec(&region).await?)
             .await?;
         self.cloud

@@ -156,7 +156,14 @@ async fn groups_and_the_dns_record_follow_a_replaced_ingress() {
             (public, proxy_protocol)
         );
         assert_eq!(
-            run.cloud.groups(&cluster.anchor_id).await.unwrap().groups[0].target_group_ids,
+            run.cloud
+                .groups()
+                .unwrap()
+                .list_groups(&cluster.anchor_id)
+                .await
+                .unwrap()
+                .groups[0]
+                .target_group_ids,
             ingress.target_group_ids
         );
         assert_eq!(
@@ -205,7 +212,9 @@ async fn a_new_cluster_gets_the_deleted_pool_with_its_own_keys() {
             .call("POST", "zones/us-east4-b/disks", &disk)
             .unwrap();
         assert_eq!(
-            run.cloud.volumes(&id).await.unwrap()[0].claim.as_deref(),
+            run.cloud.integration().unwrap().volumes(&id).await.unwrap()[0]
+                .claim
+                .as_deref(),
             Some("db/data")
         );
         destroy(&sandbox).await;

@@ -4,6 +4,7 @@ use clouds::RootDisk;
 use planner::Disk;
 use tf_provider::Diagnostics;
 
+use crate::capabilities::require;
 use crate::cluster::access::machines::{DISK_TAG, DiskTag};
 use crate::cluster::execute::run::{Context, ObservedNode, RESPONSE_TIMEOUT};
 use crate::diagnostics;
@@ -46,7 +47,8 @@ pub(crate) async fn change_disk(
         volume_type: desired.disk_type.clone(),
         encryption_key: None,
     };
-    let changed = cx.run.cloud().change_disk(&node.machine.id, &disk).await;
+    let disks = require(cx.run.cloud().root_disks(), "changes to root disks")?;
+    let changed = disks.change_disk(&node.machine.id, &disk).await;
     changed.map_err(|error| {
         diagnostics::apply_error(
             &format!("Cannot change the disk of node `{}`", node.name()),

@@ -40,7 +40,9 @@ pub(crate) async fn clean_up(cx: &Context<'_>) -> Result<(), Diagnostics> {
     delete_groups(cx, |pool, _| !run.spec.groups.contains_key(pool)).await?;
     Box::pin(delete_kubernetes_nodes(cx)).await?;
     Box::pin(delete_launched_nodes(cx)).await?;
-    if let Err(error) = run.cloud().delete_unused_images(&run.cluster_ref()).await {
+    if let Some(images) = run.cloud().disk_images()
+        && let Err(error) = images.delete_unused_images(&run.cluster_ref()).await
+    {
         tracing::warn!(%error, "cannot delete images that no node uses, the next apply tries it again");
     }
     // Only now. Otherwise, the retries of a failed upgrade would replace the snapshots from before

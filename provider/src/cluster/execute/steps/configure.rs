@@ -143,8 +143,8 @@ async fn apply_with_reboot(
         .stage_config(address, config)
         .await
         .map_err(failed)?;
-    if cx.run.spec.rebuilds_machines() {
-        let restarted = cx.run.cloud().restart_machine(&node.machine.id).await;
+    if let Some(host) = cx.run.cloud().container_host() {
+        let restarted = host.restart_machine(&node.machine.id).await;
         restarted.map_err(|error| {
             diagnostics::apply_error(&format!("Cannot restart node `{}`", node.name()), &error)
         })?;

@@ -5,6 +5,7 @@ use tf_provider::Diagnostics;
 
 use super::configure::apply_in_place;
 use super::controller::{apply_controller, not_initialized};
+use crate::capabilities::require;
 use crate::cluster::access::machines::kubernetes_node;
 use crate::cluster::execute::errors::lifecycle_error;
 use crate::cluster::execute::run::{Context, Mode, ObservedNode};
@@ -30,9 +31,11 @@ pub(crate) async fn set_issuer(
         .await;
     }
     // From here on, pods have tokens of the new issuer, so the change cannot be reverted.
-    let recorded = cx
-        .run
-        .cloud()
+    let api = require(
+        cx.run.cloud().late_integration(),
+        "enabling `cloud_integration` later",
+    )?;
+    let recorded = api
         .record_previous_issuer(&cx.run.cluster_ref(), previous)
         .await;
     recorded.map_err(|error| {
@@ -75,10 +78,10 @@ pub(crate) async fn initialize_nodes(cx: &Context<'_>) -> Result<(), Diagnostics
         .collect();
     for (machine, object) in &pending {
         if object.provider_id.is_none()
-            && let Some(provider_id) = cx.run.cloud().provider_id(machine)
+            && let Some(integration) = cx.run.cloud().integration()
         {
             cx.operation
-                .set_provider_id(&object.name, &provider_id)
+                .set_provider_id(&object.name, &integration.provider_id(machine))
                 .await
                 .map_err(lifecycle_error)?;
         }

@@ -7,6 +7,7 @@ use tf_provider::{Diagnostic, Diagnostics, path};
 use super::create_machines::Boot;
 use super::disruption::while_drained;
 use super::upgrade_talos::check_running_configs;
+use crate::capabilities::require;
 use crate::cluster::execute::run::{BOOT_TIMEOUT, Context, ObservedNode};
 use crate::diagnostics;
 
@@ -22,9 +23,10 @@ pub(crate) async fn rebuild_machine(
     let failed = |error: clouds::Error| {
         diagnostics::apply_error(&format!("Cannot replace node `{name}`"), &error)
     };
+    let host = require(run.cloud().container_host(), "rebuilding machines")?;
     let image_id = run.image(&node.machine.machine_type, None).await?;
     // Before the node is drained.
-    run.cloud().fetch_image(&image_id).await.map_err(failed)?;
+    host.fetch_image(&image_id).await.map_err(failed)?;
     let (spec, _) = Boot {
         node: &cx.desired(&node.state.node)?,
         zone: &node.machine.zone,
@@ -34,8 +36,7 @@ pub(crate) async fn rebuild_machine(
     .spec(cx, &cx.configs())?;
     let rebuild = async {
         cx.report("Replacing the machine");
-        let machine = run
-            .cloud()
+        let machine = host
             .rebuild_machine(&run.cluster_ref(), &node.machine.id, &spec)
             .await
             .map_err(failed)?;

@@ -201,11 +201,10 @@ async fn image(
         name: id.name.clone(),
         anchor_id: cluster.anchor_id.clone(),
     };
-    let with_extensions = region_context
-        .cloud
-        .uploaded_images(&cluster)
-        .await
-        .unwrap_or_default();
+    let with_extensions = match region_context.cloud.disk_images() {
+        Some(images) => images.uploaded_images(&cluster).await.unwrap_or_default(),
+        None => Vec::new(),
+    };
     let mut official: BTreeMap<(&str, &str), bool> = BTreeMap::new();
     for node in &existing.nodes {
         let image_id = node.machine.image_id.as_str();

@@ -8,7 +8,9 @@ use talos::version::TalosVersion;
 use tf_provider::{Diagnostic, Diagnostics, Value};
 
 use super::patches::none;
+use crate::capabilities::require;
 use crate::cloud_blocks::Setting;
+use crate::cluster::access::groups::list_groups;
 use crate::cluster::access::region_context::RegionContext;
 use crate::cluster::model::{Autoscaling, ClusterModel, Spot, WorkerPool};
 use crate::cluster::spec::groups::{GROUP_LABEL, SPOT_LABEL, SPOT_TAINT};
@@ -33,12 +35,13 @@ pub(super) async fn add_pools(
     let failed = |error: clouds::Error| {
         diagnostics::read_error("Cannot read the spot and autoscaling pools", &error)
     };
-    let existing = cloud.groups(anchor_id).await.map_err(failed)?;
+    let existing = list_groups(cloud, anchor_id).await.map_err(failed)?;
     let mut pools = model.worker_pool.take().known_or(Vec::new());
     let mut samples = Vec::new();
     for groups in existing.groups.chunk_by(|a, b| a.pool == b.pool) {
         let [first, ..] = groups else { continue };
-        let (user_data, disk) = cloud.group_template(first).await.map_err(failed)?;
+        let api = require(cloud.groups(), "spot and autoscaling pools")?;
+        let (user_data, disk) = api.group_template(first).await.map_err(failed)?;
         let config =
             MachineConfig::parse(std::str::from_utf8(&user_data).unwrap_or_default(), version)
                 .map_err(|error| {

@@ -67,7 +67,10 @@ async fn check_zones(
         let Some(anchor) = ownership::region(cloud, &region_id.scope()).await? else {
             return Ok(());
         };
-        cloud.free_subnet_addresses(&anchor).await?
+        let Some(networks) = cloud.existing_networks() else {
+            return Ok(());
+        };
+        networks.free_subnet_addresses(&anchor).await?
     };
     if free.is_empty() {
         return Ok(());

@@ -38,6 +38,9 @@ pub(super) async fn check_cloud_id(
             ))
             .at(path!("name")));
     }
-    let checked = cloud.check_cluster_id(&region_id.scope(), name).await;
+    let Some(integration) = cloud.integration() else {
+        return Ok(());
+    };
+    let checked = integration.check_cluster_id(&region_id.scope(), name).await;
     checked.map_err(|error| diagnostics::read_error(&summary, &error).at(path!("name")))
 }

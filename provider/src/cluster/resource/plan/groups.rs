@@ -375,7 +375,9 @@ pub(super) fn check_node_templates(
         let Ok(template) = node_template(configs, &group.node) else {
             continue;
         };
-        if let Err(problem) = cloud.check_node_template(&template, user_tags) {
+        if let Some(api) = cloud.groups()
+            && let Err(problem) = api.check_node_template(&template, user_tags)
+        {
             errors.push(
                 Diagnostic::error(format!(
                     "The labels and taints of pool `{name}` do not fit into tags"

@@ -473,11 +473,13 @@ pub(super) async fn check_public_buckets(
     plan: &ClusterModel,
     errors: &mut Diagnostics,
 ) {
-    let is_supported = cloud.cloud_region().descriptor().cloud_controller.is_some();
-    if !is_supported || !plan.has_integration() || !config.oidc_issuer_url.is_null() {
+    let Some(issuers) = cloud.token_issuers() else {
+        return;
+    };
+    if !plan.has_integration() || !config.oidc_issuer_url.is_null() {
         return;
     }
-    match cloud.allows_public_buckets().await {
+    match issuers.allows_public_buckets().await {
         Ok(true) => {}
         Ok(false) => errors.push(
             Diagnostic::error("The account blocks public buckets")

@@ -195,8 +195,11 @@ async fn check_shared_memory(
 ) -> Result<(), Diagnostics> {
     let failed =
         |error: clouds::Error| diagnostics::read_error("Cannot read the available memory", &error);
-    let available = connection.cloud.shared_memory_mib().await.map_err(failed)?;
-    if let Some(available) = available.filter(|available| *available < required) {
+    let Some(host) = connection.cloud.container_host() else {
+        return Ok(());
+    };
+    let available = host.shared_memory_mib().await.map_err(failed)?;
+    if available < required {
         cx.warn(
             Diagnostic::warning("The nodes may run out of memory")
                 .detail(format!(

@@ -120,8 +120,11 @@ async fn needed_vcpus(
     nodes: NodeCounts,
 ) -> Result<BTreeMap<(Pricing, VcpuQuota), u32>, clouds::Error> {
     let mut needed = BTreeMap::new();
+    let Some(quotas) = cloud.quotas() else {
+        return Ok(needed);
+    };
     for ((name, pricing), count) in nodes {
-        let Some(quota) = cloud.vcpu_quota(&name, pricing).await? else {
+        let Some(quota) = quotas.vcpu_quota(&name, pricing).await? else {
             continue;
         };
         let vcpus = cloud

@@ -47,7 +47,7 @@ fn is_refused_with(failure: &Failure, texts: &[&str]) -> bool {
 
 #[async_trait]
 impl GroupApi for Aws {
-    async fn groups(&self, cluster_anchor_id: &str) -> Result<Groups> {
+    async fn list_groups(&self, cluster_anchor_id: &str) -> Result<Groups> {
         list(self, cluster_anchor_id, CACHED).await
     }
 

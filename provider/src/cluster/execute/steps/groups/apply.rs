@@ -166,11 +166,10 @@ pub(crate) async fn delete_groups(
     let kept = groups
         .map(|group| (group.pool.clone(), group.zone.clone()))
         .collect();
-    let deleted = cx
-        .run
-        .cloud()
-        .delete_groups_except(&cx.run.cluster_ref(), &kept)
-        .await;
+    let Some(api) = cx.run.cloud().groups() else {
+        return Ok(());
+    };
+    let deleted = api.delete_groups_except(&cx.run.cluster_ref(), &kept).await;
     deleted.map_err(|error| {
         diagnostics::apply_error("Cannot delete the groups of removed pools", &error).into()
     })

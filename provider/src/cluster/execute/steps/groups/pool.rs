@@ -92,7 +92,7 @@ impl<'a> PoolGroups<'a> {
         let zone = &spec.machine.zone;
         let applied = self
             .run
-            .cloud()
+            .group_api()?
             .apply_group(&self.run.cluster_ref(), spec)
             .await;
         applied.map_err(|error| {
@@ -117,7 +117,7 @@ impl<'a> PoolGroups<'a> {
         );
         let detached = self
             .run
-            .cloud()
+            .group_api()?
             .detach_machines(group, ids, replacement)
             .await;
         detached.map_err(|error| {

@@ -147,7 +147,7 @@ impl PoolGroups<'_> {
     pub(crate) async fn empty(&self, group: &Group, batch: usize) -> Result<(), Diagnostics> {
         let summary = format!("Cannot delete pool `{}` in `{}`", group.pool, group.zone);
         self.run
-            .cloud()
+            .group_api()?
             .close_group(group)
             .await
             .map_err(|error| diagnostics::apply_error(&summary, &error))?;

@@ -163,7 +163,7 @@ impl PoolGroups<'_> {
             |error: &clouds::Error| Diagnostics::from(diagnostics::apply_error(&summary, error));
         let Some(failure) = self
             .run
-            .cloud()
+            .group_api()?
             .launch_failure(group)
             .await
             .map_err(|error| failed(&error))?
