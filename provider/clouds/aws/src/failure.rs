@@ -8,6 +8,7 @@ use aws_smithy_runtime_api::client::orchestrator::HttpResponse;
 use aws_smithy_runtime_api::client::result::SdkError;
 use aws_smithy_types::error::metadata::ProvideErrorMetadata;
 use clouds::{Error, Result};
+use error_causes::with_causes;
 
 /// How to react to a failed call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -162,7 +163,7 @@ impl Failure {
                 let status = response.raw().status().as_u16();
                 let message = match response.err().message() {
                     Some(message) if !message.is_empty() => message.to_owned(),
-                    _ => format!("HTTP status {status}: {}", error_chain(error)),
+                    _ => format!("HTTP status {status}: {}", with_causes(error)),
                 };
                 (classify(&code, status), code, message)
             }
@@ -183,15 +184,15 @@ impl Failure {
                 } else {
                     Class::Ambiguous
                 };
-                (class, String::new(), error_chain(error))
+                (class, String::new(), with_causes(error))
             }
             SdkError::TimeoutError(_) | SdkError::ResponseError(_) => {
-                (Class::Ambiguous, String::new(), error_chain(error))
+                (Class::Ambiguous, String::new(), with_causes(error))
             }
             _ if credentials_error(error).is_some() => {
-                (Class::MissingCredentials, String::new(), error_chain(error))
+                (Class::MissingCredentials, String::new(), with_causes(error))
             }
-            _ => (Class::Rejected, String::new(), error_chain(error)),
+            _ => (Class::Rejected, String::new(), with_causes(error)),
         };
         let retry_after = error.raw_response().and_then(|response| {
             let seconds = response.headers().get("retry-after")?.parse().ok()?;
@@ -354,18 +355,10 @@ fn is_quota(code: &str) -> bool {
         || code.starts_with("MaxSpotInstanceCountExceeded")
 }
 
-pub(super) fn sources<'a>(
-    error: &'a (dyn StdError + 'static),
-) -> impl Iterator<Item = &'a (dyn StdError + 'static)> {
-    std::iter::successors(Some(error), |error: &&'a (dyn StdError + 'static)| {
-        (*error).source()
-    })
-}
-
 pub(super) fn credentials_error<'a>(
     error: &'a (dyn StdError + 'static),
 ) -> Option<&'a CredentialsError> {
-    sources(error).find_map(|source| source.downcast_ref::<CredentialsError>())
+    error_causes::chain(error).find_map(|source| source.downcast_ref::<CredentialsError>())
 }
 
 /// Returns whether the request was not sent at all: unknown host, connection refused, no route, or
@@ -373,7 +366,7 @@ pub(super) fn credentials_error<'a>(
 fn never_connected(error: &(dyn StdError + 'static)) -> bool {
     use std::io::ErrorKind;
 
-    sources(error).any(|source| {
+    error_causes::chain(error).any(|source| {
         let message = source.to_string();
         source.downcast_ref::<std::io::Error>().is_some_and(|io| {
             matches!(io.kind(), ErrorKind::ConnectionRefused | ErrorKind::HostUnreachable | ErrorKind::NetworkUnreachable)
@@ -381,18 +374,6 @@ fn never_connected(error: &(dyn StdError + 'static)) -> bool {
             // The SDK's type of this error is private.
             || message.starts_with("HTTP connect timeout")
     })
-}
-
-/// Joins the messages of an error and its causes, without repetitions.
-pub(super) fn error_chain(error: &(dyn StdError + 'static)) -> String {
-    let mut messages: Vec<String> = Vec::new();
-    for source in sources(error) {
-        let message = source.to_string();
-        if !message.is_empty() && !messages.iter().any(|earlier| earlier.contains(&message)) {
-            messages.push(message);
-        }
-    }
-    messages.join(": ")
 }
 
 #[cfg(test)]

@@ -5,17 +5,18 @@ use std::error::Error as StdError;
 use aws_config::meta::ProviderChainError;
 use aws_credential_types::provider::error::CredentialsError;
 use clouds::aws::AwsSettings;
+use error_causes::with_causes;
 
-use super::failure::{credentials_error, error_chain, sources};
+use super::failure::credentials_error;
 
 /// Returns where the SDK has searched credentials, and why there are none. `error` is that of the
 /// call that needs them.
 pub(super) fn explain(settings: &AwsSettings, error: &(dyn StdError + 'static)) -> String {
     let places = places(settings);
-    let Some(chain) = sources(error)
+    let Some(chain) = error_causes::chain(error)
         .find_map(|source| source.downcast_ref::<ProviderChainError<CredentialsError>>())
     else {
-        let cause = credentials_error(error).map_or_else(|| error_chain(error), cause);
+        let cause = credentials_error(error).map_or_else(|| with_causes(error), cause);
         let list: String = places
             .iter()
             .map(|(_, place)| format!("\n- {place}"))
@@ -80,9 +81,9 @@ fn places(settings: &AwsSettings) -> Vec<(&'static str, String)> {
 /// "provider was not enabled".
 fn cause(error: &CredentialsError) -> String {
     match (error, error.source()) {
-        (CredentialsError::CredentialsNotLoaded(_), Some(source)) => error_chain(source),
+        (CredentialsError::CredentialsNotLoaded(_), Some(source)) => with_causes(source),
         (CredentialsError::CredentialsNotLoaded(_), None) => "no credentials found".to_owned(),
-        _ => error_chain(error),
+        _ => with_causes(error),
     }
 }
 

@@ -15,18 +15,9 @@ pub(crate) fn digest(parts: &[&str], digits: usize) -> String {
         hasher.update((part.len() as u64).to_be_bytes());
         hasher.update(part.as_bytes());
     }
-    let mut hex: String = hasher
-        .finalize()
-        .iter()
-        .flat_map(|byte| [byte >> 4, byte & 15])
-        .filter_map(hex_digit)
-        .collect();
+    let mut hex = hex::encode(hasher.finalize());
     hex.truncate(digits);
     hex
-}
-
-fn hex_digit(half: u8) -> Option<char> {
-    char::from_digit(half.into(), 16)
 }
 
 /// Returns the name of a load balancer or target group. `purpose` distinguishes those of one

@@ -6,6 +6,7 @@ use std::time::{Duration, SystemTime};
 use bytes::Bytes;
 use clouds::Error;
 use clouds::backoff::backoff;
+use error_causes::with_causes;
 use http::{HeaderMap, Request, Response, Uri};
 use http_body_util::{BodyExt, Limited};
 use reqwest::Client;
@@ -196,7 +197,7 @@ impl Sender {
                     sleep(self.pacing.pause(retries)).await;
                     retries += 1;
                 }
-                result => return result.map_err(|error| causes(&*error)),
+                result => return result.map_err(|error| with_causes(&*error)),
             }
         }
     }
@@ -260,13 +261,6 @@ fn time_until_reset(headers: &HeaderMap, now: SystemTime) -> Duration {
         .or_else(reset)
         .unwrap_or_default()
         .min(Duration::from_mins(1))
-}
-
-fn causes(error: &(dyn std::error::Error + 'static)) -> String {
-    std::iter::successors(Some(error), |error| error.source())
-        .map(ToString::to_string)
-        .collect::<Vec<_>>()
-        .join(": ")
 }
 
 #[cfg(test)]

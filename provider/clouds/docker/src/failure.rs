@@ -1,6 +1,5 @@
 //! Failed Docker calls, classified by their cause.
 
-use std::error::Error as StdError;
 use std::io;
 
 use bollard::errors::Error as Bollard;
@@ -69,7 +68,7 @@ impl Failure {
             }
             other => match io_cause(other) {
                 Some((class, cause)) if class != Class::Interrupted => (class, cause),
-                _ => (Class::Interrupted, chain(other)),
+                _ => (Class::Interrupted, error_causes::with_causes(other)),
             },
         };
         Self {
@@ -101,38 +100,19 @@ impl Failure {
 
 /// Returns the I/O error that caused the failure, if there is one.
 fn io_cause(error: &Bollard) -> Option<(Class, String)> {
-    let mut cause: Option<&(dyn StdError + 'static)> = match error {
+    let io: &io::Error = match error {
         // This variant does not return its cause as source.
-        Bollard::IOError { err } => Some(err),
-        other => Some(other),
+        Bollard::IOError { err } => err,
+        other => error_causes::chain(other).find_map(|cause| cause.downcast_ref())?,
     };
-    while let Some(current) = cause {
-        if let Some(io) = current.downcast_ref::<io::Error>() {
-            let class = match io.kind() {
-                io::ErrorKind::NotFound
-                | io::ErrorKind::ConnectionRefused
-                | io::ErrorKind::AddrNotAvailable => Class::NotRunning,
-                io::ErrorKind::PermissionDenied => Class::Forbidden,
-                _ => Class::Interrupted,
-            };
-            return Some((class, io.to_string()));
-        }
-        cause = current.source();
-    }
-    None
-}
-
-fn chain(error: &Bollard) -> String {
-    let mut text = error.to_string();
-    let mut cause = error.source();
-    while let Some(current) = cause {
-        let more = current.to_string();
-        if !text.contains(&more) {
-            text = format!("{text}: {more}");
-        }
-        cause = current.source();
-    }
-    text
+    let class = match io.kind() {
+        io::ErrorKind::NotFound
+        | io::ErrorKind::ConnectionRefused
+        | io::ErrorKind::AddrNotAvailable => Class::NotRunning,
+        io::ErrorKind::PermissionDenied => Class::Forbidden,
+        _ => Class::Interrupted,
+    };
+    Some((class, io.to_string()))
 }
 
 impl From<Failure> for Error {

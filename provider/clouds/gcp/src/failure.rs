@@ -212,7 +212,7 @@ impl From<reqwest::Error> for Failure {
 
 /// Returns the message of an error, and that of its root cause.
 pub(crate) fn causes(error: &dyn std::error::Error) -> String {
-    let root = std::iter::successors(error.source(), |cause| cause.source()).last();
+    let root = error.source().map(error_causes::root_cause);
     root.map_or_else(|| error.to_string(), |root| format!("{error}: {root}"))
 }
 

@@ -9,11 +9,7 @@ pub const CLUSTER_LABEL: &str = "kubernetes-cluster";
 
 /// Returns the first eight hex digits of the SHA-256.
 pub fn hash(text: &str) -> String {
-    Sha256::digest(text)
-        .iter()
-        .take(4)
-        .map(|byte| format!("{byte:02x}"))
-        .collect()
+    hex::encode(&Sha256::digest(text)[..4])
 }
 
 /// Returns the name if it has at most `max` characters. Otherwise, its end is replaced with its

@@ -135,8 +135,5 @@ impl CredentialArgs {
 }
 
 fn fingerprint(text: &str) -> String {
-    Sha256::digest(text)
-        .iter()
-        .map(|byte| format!("{byte:02x}"))
-        .collect()
+    hex::encode(Sha256::digest(text))
 }

@@ -214,11 +214,7 @@ impl Spec {
             (trust as u8).to_string(),
         ];
         let digest = Sha256::digest(parts.join("\n"));
-        Ok(digest
-            .iter()
-            .take(8)
-            .map(|byte| format!("{byte:02x}"))
-            .collect())
+        Ok(hex::encode(&digest[..8]))
     }
 }
 

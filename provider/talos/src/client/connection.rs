@@ -294,15 +294,6 @@ fn certificate_error(error: &io::Error) -> Option<ErrorKind> {
     }
 }
 
-/// Returns the innermost cause, like `connection refused` instead of `client error`.
-pub(super) fn root_cause(error: &(dyn std::error::Error + 'static)) -> String {
-    let mut innermost = error;
-    while let Some(source) = innermost.source() {
-        innermost = source;
-    }
-    innermost.to_string()
-}
-
 /// Returns whether a status was created by the client and not by the node.
 pub(super) fn is_local(status: &tonic::Status) -> bool {
     status.source().is_some()

@@ -2,6 +2,7 @@
 
 use std::{future::Future, net::IpAddr, sync::Arc, time::Duration};
 
+use error_causes::root_cause;
 use http::{HeaderValue, Uri};
 use proto::{
     cosi::resource::state_client::StateClient,
@@ -17,7 +18,7 @@ use tonic::{Request, Status};
 
 use super::{
     API_PORT, Error, ErrorKind, Identity, IdentityError,
-    connection::{Connection, Http, Pings, is_local, root_cause},
+    connection::{Connection, Http, Pings, is_local},
 };
 
 /// The limit of Talos' own client.

@@ -3,6 +3,7 @@
 
 use std::{future::pending, time::Duration};
 
+use error_causes::root_cause;
 use futures_util::stream;
 use proto::talos::{common::Data, machine as wire};
 use tokio::{
@@ -12,11 +13,7 @@ use tokio::{
 };
 use tonic::{Request, Status, Streaming};
 
-use super::{
-    Client, Error, ErrorKind,
-    connection::{is_local, root_cause},
-    node::Retry,
-};
+use super::{Client, Error, ErrorKind, connection::is_local, node::Retry};
 use crate::snapshot::SnapshotFormat;
 
 const SNAPSHOT: &str = "EtcdSnapshot";

@@ -26,14 +26,8 @@ impl CertificateAuthority {
         parameters.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         let key = KeyPair::generate().unwrap();
         // Each CA needs its own name, because certificates refer to their issuer by name.
-        let name = key
-            .public_key_raw()
-            .iter()
-            .take(8)
-            .map(|byte| format!("{byte:02x}"));
-        parameters
-            .distinguished_name
-            .push(DnType::CommonName, name.collect::<String>());
+        let name = hex::encode(&key.public_key_raw()[..8]);
+        parameters.distinguished_name.push(DnType::CommonName, name);
         let certificate = parameters.self_signed(&key).unwrap();
         Self {
             pem: certificate.pem(),

@@ -181,7 +181,9 @@ impl Compute {
             let mut retry = Retry::new(call, name);
             loop {
                 // With the same ID, Google would return the failed operation again.
-                let id = uuid();
+                let id = uuid::Builder::from_random_bytes(rand::random())
+                    .into_uuid()
+                    .to_string();
                 let ended = async {
                     self.wait(self.send(call, name, &|| attempt(&id)).await?, name)
                         .await
@@ -251,16 +253,4 @@ impl Compute {
                 .join(" "),
         }))
     }
-}
-
-fn uuid() -> String {
-    let bits = |count: u32| rand::random::<u64>() >> (64 - count);
-    format!(
-        "{:08x}-{:04x}-4{:03x}-8{:03x}-{:012x}",
-        bits(32),
-        bits(16),
-        bits(12),
-        bits(12),
-        bits(48)
-    )
 }
