@@ -2,20 +2,26 @@
 
 use std::time::Duration;
 
+use backon::ExponentialBuilder;
+
 /// Longest pause between two attempts.
 const MAX_PAUSE: Duration = Duration::from_secs(20);
 
-/// Returns the pause after a number of failed attempts. It starts at `first` and doubles. Jitter
-/// takes up to half of it away.
-pub fn backoff(first: Duration, attempts: u32) -> Duration {
-    let pause = first
-        .saturating_mul(1 << attempts.saturating_sub(1).min(10))
-        .min(MAX_PAUSE);
-    pause.mul_f64(0.5 + 0.5 * rand::random::<f64>())
+/// Returns pauses that start at `first` and double. Jitter takes up to half of each away. They
+/// never end, so the caller must limit the attempts or their time.
+pub fn backoff(first: Duration) -> ExponentialBuilder {
+    // The jitter of backon adds up to the whole pause.
+    ExponentialBuilder::new()
+        .with_min_delay(first / 2)
+        .with_max_delay(MAX_PAUSE / 2)
+        .with_jitter()
+        .without_max_times()
 }
 
 #[cfg(test)]
 mod tests {
+    use backon::BackoffBuilder;
+
     use super::*;
 
     #[test]
@@ -25,9 +31,12 @@ mod tests {
             (2, 1000),
             (6, 16_000),
             (7, 20_000),
-            (u32::MAX, 20_000),
+            (10_000, 20_000),
         ] {
-            let pause = backoff(Duration::from_millis(500), attempts);
+            let pause = backoff(Duration::from_millis(500))
+                .build()
+                .nth(attempts - 1)
+                .unwrap();
             let longest = Duration::from_millis(longest);
             assert!(
                 (longest / 2..=longest).contains(&pause),

@@ -7,6 +7,7 @@ use std::time::Duration;
 use aws_smithy_runtime_api::client::orchestrator::HttpResponse;
 use aws_smithy_runtime_api::client::result::SdkError;
 use aws_smithy_types::error::metadata::ProvideErrorMetadata;
+use backon::{BackoffBuilder, Retryable};
 use clouds::backoff::backoff;
 pub(crate) use clouds::poll::Poll;
 use tokio::time::Instant;
@@ -99,56 +100,69 @@ impl<'a> Call<'a> {
         Fut: Future<Output = Result<T, SdkError<E, HttpResponse>>> + Send,
         E: std::error::Error + ProvideErrorMetadata + Send + Sync + 'static,
     {
-        let started = Instant::now();
-        let retries = self.aws.settings().max_retries.unwrap_or(RETRIES);
-        let mut attempts = 0;
-        loop {
-            let permit = self.aws.concurrency_limits().of(self.api).acquire().await;
+        let call = &self;
+        let attempt = move || {
             // Boxed, because the SDK's futures are tens of kilobytes.
-            let answer = Box::pin(send()).await;
-            drop(permit);
-            // Also after a failure, because the write may have succeeded.
-            if is_write(self.operation) {
-                self.aws.caches().invalidate(self.api);
-            }
-            let error = match answer {
-                Ok(value) => return Ok(value),
-                Err(error) => error,
-            };
-            let mut failure = Failure::new(self.operation, &self.object, &error);
-            if failure.class == Class::MissingCredentials {
-                failure.message = missing_credentials::explain(self.aws.settings(), &error);
-            }
-            attempts += 1;
-            let retry = match failure.class {
-                Class::Throttled => attempts <= retries,
-                Class::Unreachable => attempts <= retries.min(UNREACHABLE_RETRIES),
-                Class::Ambiguous => self.idempotent && attempts <= retries,
-                Class::MissingCredentials => false,
-                Class::Rejected => {
-                    let is_temporary = (self.retry_not_found && failure.is_not_found())
-                        || failure.is(self.retry_codes)
-                        || self
-                            .retry_message
-                            .is_some_and(|text| failure.message.contains(text));
-                    is_temporary && started.elapsed() < CONSISTENCY_TIMEOUT
+            let request = Box::pin(send());
+            async move {
+                let permit = call.aws.concurrency_limits().of(call.api).acquire().await;
+                let answer = request.await;
+                drop(permit);
+                // Also after a failure, because the write may have succeeded.
+                if is_write(call.operation) {
+                    call.aws.caches().invalidate(call.api);
                 }
-            };
-            if !retry {
-                return Err(failure);
+                answer.map_err(|error| {
+                    let mut failure = Failure::new(call.operation, &call.object, &error);
+                    if failure.class == Class::MissingCredentials {
+                        failure.message = missing_credentials::explain(call.aws.settings(), &error);
+                    }
+                    failure
+                })
             }
-            let first = if failure.class == Class::Throttled {
-                FIRST_THROTTLED_PAUSE
-            } else {
-                FIRST_PAUSE
-            };
-            let pause = failure
-                .retry_after
-                .unwrap_or(Duration::ZERO)
-                .max(backoff(first, attempts));
+        };
+        // Boxed, because the state of the retries would add up in the futures of callers.
+        Box::pin(attempt.retry(backoff(FIRST_PAUSE)).adjust(self.pauses())).await
+    }
+
+    /// Returns a function that turns the usual pause into the one after this failure, or into
+    /// `None` to give up.
+    fn pauses(&self) -> impl FnMut(&Failure, Option<Duration>) -> Option<Duration> + Send {
+        let started = Instant::now();
+        let mut attempts = 0;
+        let mut throttled_pauses = backoff(FIRST_THROTTLED_PAUSE).build();
+        move |failure, usual| {
+            attempts += 1;
+            if !self.retries(failure, attempts, started.elapsed()) {
+                return None;
+            }
+            let throttled = throttled_pauses.next();
+            let pause = match failure.class {
+                Class::Throttled => throttled,
+                _ => usual,
+            }?;
+            let pause = pause.max(failure.retry_after.unwrap_or_default());
             tracing::debug!(operation = self.operation, object = %self.object, code = %failure.code,
                 message = %failure.message, attempts, ?pause, "retrying an AWS call");
-            tokio::time::sleep(pause).await;
+            Some(pause)
+        }
+    }
+
+    fn retries(&self, failure: &Failure, attempts: u32, elapsed: Duration) -> bool {
+        let retries = self.aws.settings().max_retries.unwrap_or(RETRIES);
+        match failure.class {
+            Class::Throttled => attempts <= retries,
+            Class::Unreachable => attempts <= retries.min(UNREACHABLE_RETRIES),
+            Class::Ambiguous => self.idempotent && attempts <= retries,
+            Class::MissingCredentials => false,
+            Class::Rejected => {
+                let is_temporary = (self.retry_not_found && failure.is_not_found())
+                    || failure.is(self.retry_codes)
+                    || self
+                        .retry_message
+                        .is_some_and(|text| failure.message.contains(text));
+                is_temporary && elapsed < CONSISTENCY_TIMEOUT
+            }
         }
     }
 }

@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 use std::time::{Duration, SystemTime};
 
+use backon::Retryable;
 use bytes::Bytes;
 use clouds::Error;
 use clouds::backoff::backoff;
@@ -12,7 +13,7 @@ use http_body_util::{BodyExt, Limited};
 use reqwest::Client;
 use reqwest::redirect::Policy;
 use tokio::sync::{OnceCell, Semaphore};
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
 use crate::pacing::Pacing;
 
@@ -26,13 +27,23 @@ const MAX_RESPONSE_SIZE: usize = 32 << 20;
 /// In the 403 of a load balancer that is still applying a change (digitalocean/openapi#1173).
 pub(crate) const BUSY: &str = "processes previous actions";
 
-type Cause = Box<dyn std::error::Error + Send + Sync>;
+pub(crate) type Cause = Box<dyn std::error::Error + Send + Sync>;
+/// Called for each attempt, because a signature expires.
+type BuildRequest<'a> = dyn Fn() -> Result<Request<Bytes>, Cause> + Sync + 'a;
 
 /// Whether a request may be sent again if it is unknown whether it had an effect.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Repeat {
     Safe,
     Unsafe,
+}
+
+/// An attempt that did not get a final response.
+enum FailedAttempt {
+    InvalidRequest(Cause),
+    NoResponse(Cause),
+    Throttled(Box<Response<Bytes>>),
+    ServerError(Box<Response<Bytes>>),
 }
 
 /// A failed call.
@@ -165,40 +176,54 @@ impl Sender {
     pub(crate) async fn send(
         &self,
         repeat: Repeat,
-        request: &(dyn Fn() -> http::Result<Request<Bytes>> + Sync),
+        request: &BuildRequest<'_>,
     ) -> Result<Response<Bytes>, String> {
         let started = Instant::now();
-        let mut attempts = 0;
-        let mut retries = 0;
-        loop {
-            attempts += 1;
-            self.pacing.wait_for_turn().await;
-            let request = request().map_err(|error| error.to_string())?;
-            tracing::debug!(method = %request.method(), uri = %request.uri(), attempts, "calling DigitalOcean");
-            let slot = self.slots.acquire().await;
-            let result = Box::pin(self.send_once(request)).await;
-            drop(slot);
-            let has_failed = result
-                .as_ref()
-                .map_or(true, |response| response.status().is_server_error());
-            match result {
-                Ok(response)
-                    if response.status() == 429 && started.elapsed() < THROTTLE_TIMEOUT =>
-                {
-                    let pause = backoff(Duration::from_millis(200), attempts)
-                        + time_until_reset(response.headers(), SystemTime::now());
-                    tracing::info!(
-                        seconds = pause.as_secs(),
-                        "waiting for DigitalOcean's rate limit"
-                    );
-                    sleep(pause).await;
-                }
-                _ if has_failed && repeat == Repeat::Safe && retries < self.pacing.max_retries => {
-                    sleep(self.pacing.pause(retries)).await;
-                    retries += 1;
-                }
-                result => return result.map_err(|error| with_causes(&*error)),
+        let mut pauses = (0..self.pacing.max_retries).map(|retries| self.pacing.pause(retries));
+        let pause = move |failed: &FailedAttempt, throttled: Option<Duration>| match failed {
+            FailedAttempt::Throttled(response) if started.elapsed() < THROTTLE_TIMEOUT => {
+                let pause = throttled? + time_until_reset(response.headers(), SystemTime::now());
+                tracing::info!(
+                    seconds = pause.as_secs(),
+                    "waiting for DigitalOcean's rate limit"
+                );
+                Some(pause)
             }
+            FailedAttempt::NoResponse(_) | FailedAttempt::ServerError(_)
+                if repeat == Repeat::Safe =>
+            {
+                pauses.next()
+            }
+            _ => None,
+        };
+        let attempt = || Box::pin(self.attempt(request));
+        let result = attempt
+            .retry(backoff(Duration::from_millis(200)))
+            .adjust(pause)
+            .await;
+        result.or_else(|failed| match failed {
+            FailedAttempt::Throttled(response) | FailedAttempt::ServerError(response) => {
+                Ok(*response)
+            }
+            FailedAttempt::NoResponse(error) | FailedAttempt::InvalidRequest(error) => {
+                Err(with_causes(&*error))
+            }
+        })
+    }
+
+    async fn attempt(&self, request: &BuildRequest<'_>) -> Result<Response<Bytes>, FailedAttempt> {
+        self.pacing.wait_for_turn().await;
+        let request = request().map_err(FailedAttempt::InvalidRequest)?;
+        tracing::debug!(method = %request.method(), uri = %request.uri(), "calling DigitalOcean");
+        let _slot = self.slots.acquire().await;
+        let response = self
+            .send_once(request)
+            .await
+            .map_err(FailedAttempt::NoResponse)?;
+        match response.status().as_u16() {
+            429 => Err(FailedAttempt::Throttled(response.into())),
+            500..600 => Err(FailedAttempt::ServerError(response.into())),
+            _ => Ok(response),
         }
     }
 

@@ -3,6 +3,7 @@
 use std::future::Future;
 use std::time::Duration;
 
+use backon::Retryable;
 use bollard::errors::Error as Bollard;
 use bollard::models::SystemInfoCgroupVersionEnum;
 use clouds::backoff::backoff;
@@ -18,7 +19,7 @@ const RESPONSE_SECONDS: u64 = 120;
 /// Maximum number of concurrent calls.
 const MAX_CONCURRENT: usize = 8;
 /// Maximum number of attempts if the connection breaks, for example because the engine restarts.
-const MAX_ATTEMPTS: u32 = 6;
+const MAX_ATTEMPTS: usize = 6;
 /// Pause before the first retry.
 const FIRST_PAUSE: Duration = Duration::from_millis(400);
 
@@ -97,24 +98,15 @@ impl Engine {
                         error,
                     )
                 };
-                let mut attempts = 0;
-                loop {
-                    let client = self.open().map_err(|error| failed(&error))?;
-                    match client
+                let client = self.open().map_err(|error| failed(&error))?;
+                retry_interrupted(|| async {
+                    client
+                        .clone()
                         .negotiate_version()
                         .await
                         .map_err(|error| failed(&error))
-                    {
-                        Err(failure)
-                            if failure.class == Class::Interrupted
-                                && attempts + 1 < MAX_ATTEMPTS =>
-                        {
-                            attempts += 1;
-                            tokio::time::sleep(backoff(FIRST_PAUSE, attempts)).await;
-                        }
-                        result => return result,
-                    }
-                }
+                })
+                .await
             })
             .await
     }
@@ -159,28 +151,16 @@ impl Engine {
         Fut: Future<Output = std::result::Result<T, Bollard>> + Send,
     {
         let client = self.client().await?;
-        let mut attempts = 0;
-        loop {
-            let permit = self.permits.acquire().await;
-            let answer = send(client.clone()).await;
-            drop(permit);
-            let failure = match answer {
-                Ok(value) => return Ok(value),
-                Err(error) => Failure::new(operation, object, &self.endpoint.host, &error),
-            };
-            attempts += 1;
-            if failure.class != Class::Interrupted || attempts >= MAX_ATTEMPTS {
-                return Err(failure);
+        retry_interrupted(move || {
+            let request = Box::pin(send(client.clone()));
+            async move {
+                let _permit = self.permits.acquire().await;
+                request
+                    .await
+                    .map_err(|error| Failure::new(operation, object, &self.endpoint.host, &error))
             }
-            tracing::debug!(
-                operation,
-                object,
-                message = failure.message,
-                attempts,
-                "retrying a Docker call"
-            );
-            tokio::time::sleep(backoff(FIRST_PAUSE, attempts)).await;
-        }
+        })
+        .await
     }
 
     /// Returns facts about the engine. Asks once.
@@ -232,4 +212,15 @@ fn architecture(machine: &str) -> String {
         other => other,
     }
     .to_owned()
+}
+
+async fn retry_interrupted<T, Fut>(attempt: impl FnMut() -> Fut) -> std::result::Result<T, Failure>
+where
+    Fut: Future<Output = std::result::Result<T, Failure>>,
+{
+    attempt
+        .retry(backoff(FIRST_PAUSE).with_max_times(MAX_ATTEMPTS - 1))
+        .when(|failure| failure.class == Class::Interrupted)
+        .notify(|failure, pause| tracing::debug!(?failure, ?pause, "retrying a Docker call"))
+        .await
 }

@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use backon::{ExponentialBuilder, Retryable};
 use bollard::query_parameters::CreateImageOptions;
 use clouds::{Error, Image, Result};
 use futures_util::StreamExt;
@@ -14,8 +15,12 @@ const PULL: &str = "docker:ImageCreate";
 const TALOS_REPOSITORY: &str = "ghcr.io/siderolabs/talos";
 /// Interval of progress messages during a pull.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
-/// Maximum number of attempts to pull an image.
-const MAX_ATTEMPTS: u32 = 4;
+/// Pauses between the four attempts to pull an image.
+const PAUSES: ExponentialBuilder = ExponentialBuilder::new()
+    .with_min_delay(Duration::from_secs(2))
+    .with_max_times(3);
+/// In the messages of failures that another attempt would repeat.
+const PERMANENT: &[&str] = &["manifest unknown", "not found", "denied"];
 
 /// Returns the official image for a version, or the image with the given reference.
 pub(crate) async fn talos_image(
@@ -123,38 +128,24 @@ pub(crate) async fn pull_once(docker: &Docker, image: &str) -> Result<()> {
             if exists(docker, &image).await? {
                 return Ok(());
             }
-            let mut attempts = 0;
-            loop {
-                attempts += 1;
-                match pull(docker, &image).await {
-                    Ok(()) => return Ok(()),
-                    Err(failure)
-                        if failure.message_contains(&[
-                            "manifest unknown",
-                            "not found",
-                            "denied",
-                        ]) || attempts >= MAX_ATTEMPTS =>
-                    {
-                        return Err(Error::Failed {
-                            operation: PULL,
-                            object: format!("image `{image}`"),
-                            message: format!(
-                                "{}. Try `docker pull {image}`. Images that exist on the engine \
-                                 are not pulled again",
-                                failure.message
-                            ),
-                        });
-                    }
-                    Err(failure) => {
-                        tracing::info!(
-                            image,
-                            message = failure.message,
-                            "retrying the interrupted pull"
-                        );
-                        tokio::time::sleep(Duration::from_secs(1 << attempts)).await;
-                    }
-                }
-            }
+            let attempt = || pull(docker, &image);
+            let pulled = attempt
+                .retry(PAUSES)
+                .when(|failure| !failure.message_contains(PERMANENT))
+                .notify(|failure, _| {
+                    let message = &failure.message;
+                    tracing::info!(image, message, "retrying the interrupted pull");
+                })
+                .await;
+            pulled.map_err(|failure| Error::Failed {
+                operation: PULL,
+                object: format!("image `{image}`"),
+                message: format!(
+                    "{}. Try `docker pull {image}`. Images that exist on the engine are not pulled \
+                     again",
+                    failure.message
+                ),
+            })
         })
         .await
         .copied()

@@ -4,12 +4,13 @@
 
 use std::time::Duration;
 
+use backon::Retryable;
 use clouds::backoff::backoff;
 use clouds::poll::Poll;
 use clouds::{Error, Result};
 use google_cloud_gax::error::rpc::StatusDetails;
 use serde_json::Value;
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
 /// How long a change may take, as in `hashicorp/google`.
 const CHANGE_TIMEOUT: Duration = Duration::from_mins(20);
@@ -235,46 +236,39 @@ pub(crate) fn deleted(name: &str) -> Error {
     }
 }
 
-/// Decides whether a call is repeated. Every call must be safe to repeat after a lost response.
-pub(crate) struct Retry<'a> {
+/// Repeats a call as its failures allow. Every call must be safe to repeat after a lost response.
+pub(crate) async fn retry<T, F>(
     operation: &'static str,
-    name: &'a str,
-    attempts: u32,
-    deadline: Instant,
-}
-
-impl<'a> Retry<'a> {
-    pub(crate) fn new(operation: &'static str, name: &'a str) -> Self {
-        tracing::debug!(operation, name, "calling Google Cloud");
-        Self {
-            operation,
-            name,
-            attempts: 0,
-            deadline: Instant::now() + CHANGE_TIMEOUT / 2,
-        }
-    }
-
-    /// Sleeps until the next attempt, or returns the error.
-    pub(crate) async fn after(&mut self, failure: Failure) -> Result<()> {
-        self.attempts += 1;
-        let repeats = match &failure {
+    name: &str,
+    mut attempt: impl FnMut() -> F,
+) -> Result<T>
+where
+    F: Future<Output = std::result::Result<T, Failure>>,
+{
+    tracing::debug!(operation, name, "calling Google Cloud");
+    let deadline = Instant::now() + CHANGE_TIMEOUT / 2;
+    let mut attempts = 0;
+    let is_temporary = move |failure: &Failure| {
+        attempts += 1;
+        match failure {
             _ if failure.lacks_capacity() => false,
-            _ if failure.is_busy() => Instant::now() < self.deadline,
-            Failure::NoToken(_) => self.attempts < 3,
+            _ if failure.is_busy() => Instant::now() < deadline,
+            Failure::NoToken(_) => attempts < 3,
             Failure::NoResponse(_)
             | Failure::Refused {
                 status: 408 | 500 | 502..=504,
                 ..
-            } => self.attempts < MAX_ATTEMPTS,
+            } => attempts < MAX_ATTEMPTS,
             Failure::Refused { .. } => false,
-        };
-        if !repeats {
-            return Err(failure.into_error(self.operation, self.name));
         }
-        tracing::debug!(operation = self.operation, ?failure, "retrying");
-        sleep(backoff(Duration::from_millis(200), self.attempts)).await;
-        Ok(())
-    }
+    };
+    let boxed = move || Box::pin(attempt());
+    boxed
+        .retry(backoff(Duration::from_millis(200)))
+        .when(is_temporary)
+        .notify(|failure, _| tracing::debug!(operation, ?failure, "retrying"))
+        .await
+        .map_err(|failure| failure.into_error(operation, name))
 }
 
 /// Paces the wait for a change.

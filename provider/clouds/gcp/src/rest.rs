@@ -10,7 +10,7 @@ use reqwest::{Response, Url};
 use serde_json::Value;
 use tokio::time::timeout;
 
-use crate::failure::{Failure, Retry, causes};
+use crate::failure::{Failure, causes, retry};
 
 /// One API.
 #[derive(Clone)]
@@ -145,36 +145,22 @@ impl Request<'_> {
 
     /// Returns the response before its body is read.
     pub(crate) async fn open(self) -> Result<Response> {
-        let mut retry = Retry::new(self.operation, &self.name);
-        loop {
-            match Box::pin(self.attempt()).await {
-                Ok(response) => return Ok(response),
-                Err(failure) => retry.after(failure).await?,
-            }
-        }
+        retry(self.operation, &self.name, || self.attempt()).await
     }
 
     /// Returns the JSON object of the response.
     pub(crate) async fn send(self) -> Result<Value> {
-        let mut retry = Retry::new(self.operation, &self.name);
-        loop {
-            let attempt = async {
-                let response = self.attempt().await?;
-                if response.status() == StatusCode::NO_CONTENT {
-                    return Ok(Value::Null);
-                }
-                let json = serde_json::from_slice(&response.bytes().await?)
-                    .ok()
-                    .filter(Value::is_object);
-                json.ok_or_else(|| {
-                    Failure::NoResponse("the response is not a JSON object".to_owned())
-                })
-            };
-            match Box::pin(attempt).await {
-                Ok(json) => return Ok(json),
-                Err(failure) => retry.after(failure).await?,
+        let attempt = || async {
+            let response = self.attempt().await?;
+            if response.status() == StatusCode::NO_CONTENT {
+                return Ok(Value::Null);
             }
-        }
+            let json = serde_json::from_slice(&response.bytes().await?)
+                .ok()
+                .filter(Value::is_object);
+            json.ok_or_else(|| Failure::NoResponse("the response is not a JSON object".to_owned()))
+        };
+        retry(self.operation, &self.name, attempt).await
     }
 
     /// Returns the lists in a field of all pages.

@@ -16,7 +16,7 @@ use google_cloud_gax::client_builder;
 use google_cloud_gax::retry_policy::NeverRetry;
 use tokio::sync::{Mutex, OnceCell, Semaphore};
 
-use crate::failure::{Failure, Retry, causes};
+use crate::failure::{Failure, causes, retry};
 
 const MAX_CONCURRENT_REQUESTS: usize = 16;
 
@@ -159,16 +159,11 @@ impl Compute {
         name: &str,
         attempt: &(dyn Fn() -> Attempt<T> + Sync),
     ) -> Result<T> {
-        let mut retry = Retry::new(call, name);
-        loop {
-            let permit = self.requests.acquire().await;
-            let failure = match attempt().await {
-                Ok(response) => return Ok(response),
-                Err(error) => error.into(),
-            };
-            drop(permit);
-            retry.after(failure).await?;
-        }
+        retry(call, name, || async {
+            let _permit = self.requests.acquire().await;
+            Ok(attempt().await?)
+        })
+        .await
     }
 
     pub(crate) fn change<'a>(
@@ -178,8 +173,7 @@ impl Compute {
         attempt: &'a (dyn Fn(&str) -> Attempt<Operation> + Sync),
     ) -> BoxFuture<'a, Result<()>> {
         Box::pin(async move {
-            let mut retry = Retry::new(call, name);
-            loop {
+            let operation = || async {
                 // With the same ID, Google would return the failed operation again.
                 let id = uuid::Builder::from_random_bytes(rand::random())
                     .into_uuid()
@@ -190,9 +184,13 @@ impl Compute {
                 }
                 .await;
                 self.lists.lock().await.clear();
-                let Some(failure) = ended? else { return Ok(()) };
-                retry.after(failure).await?;
-            }
+                match ended {
+                    Ok(Some(failure)) => Err(failure),
+                    // `send` has already retried what caused an error.
+                    ended => Ok(ended.map(drop)),
+                }
+            };
+            retry(call, name, operation).await?
         })
     }
 
