@@ -2,21 +2,18 @@
 
 use std::error::Error as StdError;
 use std::net::IpAddr;
+use std::sync::Arc;
 use std::time::Duration;
 
+use backon::{ExponentialBuilder, Retryable};
 use bytes::Bytes;
-use futures_util::StreamExt;
+use error_causes::with_causes;
 use futures_util::stream::{self, BoxStream};
-use http::{Method, Request, Response, StatusCode, Uri, header};
-use http_body_util::{BodyExt, Full, Limited};
-use hyper::body::Incoming;
-use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
-use hyper_util::client::legacy::Client;
-use hyper_util::client::legacy::connect::HttpConnector;
-use hyper_util::client::legacy::connect::proxy::Tunnel;
-use hyper_util::client::proxy::matcher::Matcher;
-use hyper_util::rt::TokioExecutor;
-use tokio::time::{sleep, timeout};
+use futures_util::{StreamExt, TryStreamExt};
+use http_body_util::{BodyExt, Limited};
+use reqwest::{Body, Client, Method, Response, Url, header, redirect};
+use rustls::{ClientConfig, RootCertStore};
+use tokio::time::timeout;
 
 use super::Error;
 
@@ -33,9 +30,10 @@ const MAX_SIZE: usize = 4 << 20;
 const MAX_MESSAGE: usize = 1000;
 /// The Image Factory redirects downloads to its object storage.
 const MAX_REDIRECTS: usize = 5;
-/// Maximum number of attempts after connection errors and the statuses 429 and 5xx. A timeout is
-/// not repeated.
-const ATTEMPTS: u32 = 3;
+/// Pauses between the three attempts after connection errors and the statuses 429 and 5xx.
+const PAUSES: ExponentialBuilder = ExponentialBuilder::new()
+    .with_min_delay(Duration::from_millis(500))
+    .with_max_times(2);
 
 type Cause = Box<dyn StdError + Send + Sync>;
 
@@ -74,47 +72,37 @@ pub(super) async fn download(
     path: &str,
     limit: Duration,
 ) -> Result<BoxStream<'static, Result<Bytes, Error>>, Error> {
-    let body = send(host, Method::GET, path, String::new(), limit)
-        .await?
-        .into_body();
-    let host = host.to_owned();
-    let parts = stream::unfold(Some(body), move |body| {
-        let host = host.clone();
-        async move {
-            let mut body = body?;
-            loop {
-                let message = match timeout(PART_TIMEOUT, body.frame()).await {
-                    Ok(None) => return None,
-                    Ok(Some(Ok(frame))) => match frame.into_data() {
-                        Ok(data) => return Some((Ok(data), Some(body))),
-                        Err(_) => continue,
-                    },
-                    Ok(Some(Err(error))) => causes(&error),
-                    Err(_) => format!(
-                        "the download stopped for {} seconds",
-                        PART_TIMEOUT.as_secs()
-                    ),
-                };
-                return Some((Err(Error::Unreachable { host, message }), None));
-            }
+    let response = send(host, Method::GET, path, String::new(), limit).await?;
+    let parts = stream::try_unfold(response, |mut response| async {
+        match timeout(PART_TIMEOUT, response.chunk()).await {
+            Ok(Ok(part)) => Ok(part.map(|part| (part, response))),
+            Ok(Err(error)) => Err(with_causes(&error.without_url())),
+            Err(_) => Err(format!(
+                "the download stopped for {} seconds",
+                PART_TIMEOUT.as_secs()
+            )),
         }
     });
-    Ok(parts.boxed())
+    let host = host.to_owned();
+    Ok(parts
+        .map_err(move |message| unreachable(&host, message))
+        .boxed())
 }
 
-async fn collect(host: &str, response: Response<Incoming>) -> Result<Bytes, Error> {
-    let unreachable = |message: String| Error::Unreachable {
+async fn collect(host: &str, response: Response) -> Result<Bytes, Error> {
+    let body = Limited::new(Body::from(response), MAX_SIZE);
+    match timeout(PART_TIMEOUT, body.collect()).await {
+        Ok(Ok(body)) => Ok(body.to_bytes()),
+        Ok(Err(error)) => Err(unreachable(host, with_causes(&*error))),
+        Err(_) => Err(unreachable(host, "the response is incomplete".to_owned())),
+    }
+}
+
+fn unreachable(host: &str, message: String) -> Error {
+    Error::Unreachable {
         host: host.to_owned(),
         message,
-    };
-    let body = timeout(
-        PART_TIMEOUT,
-        Limited::new(response.into_body(), MAX_SIZE).collect(),
-    )
-    .await;
-    let body = body.map_err(|_| unreachable("the response is incomplete".to_owned()))?;
-    body.map(http_body_util::Collected::to_bytes)
-        .map_err(|error| unreachable(causes(&*error)))
+    }
 }
 
 /// Sends a request, and repeats it if the server is not available. All requests to the Image
@@ -125,43 +113,35 @@ async fn send(
     path: &str,
     body: String,
     limit: Duration,
-) -> Result<Response<Incoming>, Error> {
-    let mut attempt = 1;
-    loop {
-        let error = match timeout(limit, follow(host, &method, path, &body)).await {
-            Ok(Ok(response)) if response.status().is_success() => return Ok(response),
-            Ok(Ok(response)) => refusal(host, response).await,
-            Ok(Err(error)) if error.is::<InsecureRedirect>() => Error::Malformed {
+) -> Result<Response, Error> {
+    let attempt = || async {
+        match timeout(limit, Box::pin(follow(host, &method, path, &body))).await {
+            Ok(Ok(response)) if response.status().is_success() => Ok(Some(response)),
+            Ok(Ok(response)) => Err(refusal(host, response).await),
+            Ok(Err(error)) if error.is::<InsecureRedirect>() => Err(Error::Malformed {
                 host: host.to_owned(),
                 message: error.to_string(),
-            },
-            Ok(Err(error)) => Error::Unreachable {
-                host: host.to_owned(),
-                message: causes(&*error),
-            },
-            Err(_) => {
-                let message = format!("timeout after {} seconds", limit.as_secs());
-                return Err(Error::Unreachable {
-                    host: host.to_owned(),
-                    message,
-                });
-            }
-        };
-        let is_temporary = match &error {
+            }),
+            Ok(Err(error)) => Err(unreachable(host, with_causes(&*error))),
+            // A timeout is not repeated.
+            Err(_) => Ok(None),
+        }
+    };
+    attempt
+        .retry(PAUSES)
+        .when(|error| match error {
             Error::Unreachable { .. } => true,
             Error::Refused { status, .. } => *status == 429 || *status >= 500,
             Error::Malformed { .. } => false,
-        };
-        if !is_temporary || attempt == ATTEMPTS {
-            return Err(error);
-        }
-        tracing::debug!(host, path, %error, "repeating a request to the Image Factory");
-        sleep(Duration::from_millis(500) * attempt).await;
-        attempt += 1;
-    }
+        })
+        .notify(|error, _| {
+            tracing::debug!(host, path, %error, "repeating a request to the Image Factory");
+        })
+        .await?
+        .ok_or_else(|| unreachable(host, format!("timeout after {} seconds", limit.as_secs())))
 }
 
-async fn refusal(host: &str, response: Response<Incoming>) -> Error {
+async fn refusal(host: &str, response: Response) -> Error {
     let status = response.status().as_u16();
     let body = collect(host, response).await.unwrap_or_default();
     let message: String = String::from_utf8_lossy(&body)
@@ -181,30 +161,20 @@ pub(super) fn url(host: &str, path: &str) -> String {
     format!("{scheme}://{host}{path}")
 }
 
-/// Sends a request, and follows redirects.
-async fn follow(
-    host: &str,
-    method: &Method,
-    path: &str,
-    body: &str,
-) -> Result<Response<Incoming>, Cause> {
-    let mut uri: Uri = url(host, path).parse()?;
+/// Sends a request, and follows redirects. reqwest would turn a redirected `POST` into a `GET`, and
+/// keep the proxy settings of the first URL.
+async fn follow(host: &str, method: &Method, path: &str, body: &str) -> Result<Response, Cause> {
+    let mut url: Url = url(host, path).parse()?;
     for _ in 0..=MAX_REDIRECTS {
-        let request = Request::builder()
-            .method(method)
-            .uri(&uri)
-            .header(header::USER_AGENT, "terraform-provider-inferadb")
+        let has_tls = url.scheme() != "http";
+        let client = tokio::task::spawn_blocking(move || client(has_tls)).await??;
+        let request = client
+            .request(method.clone(), url.clone())
             .header(header::CONTENT_TYPE, "application/json")
-            .body(Full::new(Bytes::from(body.to_owned())))?;
-        let response = request_once(request).await?;
-        if !matches!(
-            response.status(),
-            StatusCode::MOVED_PERMANENTLY
-                | StatusCode::FOUND
-                | StatusCode::SEE_OTHER
-                | StatusCode::TEMPORARY_REDIRECT
-                | StatusCode::PERMANENT_REDIRECT
-        ) {
+            .body(body.to_owned());
+        // The URL of a download can be a credential.
+        let response = request.send().await.map_err(reqwest::Error::without_url)?;
+        if !matches!(response.status().as_u16(), 301..=303 | 307 | 308) {
             return Ok(response);
         }
         let location = response
@@ -212,26 +182,19 @@ async fn follow(
             .get(header::LOCATION)
             .ok_or("the redirect has no location")?
             .to_str()?;
-        uri = redirect_target(&uri, location)?;
+        url = redirect_target(&url, location)?;
     }
     Err("there are too many redirects".into())
 }
 
 /// Returns where a redirect leads. HTTP is allowed only from one host on this computer to another.
-fn redirect_target(from: &Uri, location: &str) -> Result<Uri, Cause> {
-    let host = |uri: &Uri| uri.host().unwrap_or_default().to_owned();
-    let scheme = from.scheme_str().unwrap_or_default();
-    let target: Uri = match from.authority() {
-        _ if location.starts_with("//") => format!("{scheme}:{location}").parse()?,
-        Some(authority) if location.starts_with('/') => {
-            format!("{scheme}://{authority}{location}").parse()?
-        }
-        _ => location.parse()?,
-    };
-    match target.scheme_str() {
-        Some("https") => Ok(target),
-        Some("http") if scheme == "http" && is_loopback(&host(&target)) => Ok(target),
-        _ => Err(InsecureRedirect(host(&target)).into()),
+fn redirect_target(from: &Url, location: &str) -> Result<Url, Cause> {
+    let target = from.join(location)?;
+    let host = target.host_str().unwrap_or_default();
+    match target.scheme() {
+        "https" => Ok(target),
+        "http" if from.scheme() == "http" && is_loopback(host) => Ok(target),
+        _ => Err(InsecureRedirect(host.to_owned()).into()),
     }
 }
 
@@ -244,63 +207,75 @@ fn is_loopback(host: &str) -> bool {
             .is_ok_and(|address| address.is_loopback())
 }
 
-async fn request_once(request: Request<Full<Bytes>>) -> Result<Response<Incoming>, Cause> {
-    let mut connector = HttpConnector::new();
-    connector.enforce_http(false);
-    connector.set_connect_timeout(Some(CONNECT_TIMEOUT));
-    connector.set_keepalive(Some(KEEPALIVE));
-    let client = Client::builder(TokioExecutor::new());
-    if request.uri().scheme_str() == Some("http") {
-        return Ok(client.build(connector).request(request).await?);
-    }
-    let response = match Matcher::from_env().intercept(request.uri()) {
-        None => {
-            client
-                .build(with_tls(connector).await?)
-                .request(request)
-                .await?
+/// With TLS, reads the certificates of the operating system, or those in `SSL_CERT_FILE`, which
+/// reqwest's own verifier ignores on macOS. Without TLS, the host is on this computer.
+fn client(has_tls: bool) -> Result<Client, Cause> {
+    let mut builder = Client::builder()
+        .user_agent("terraform-provider-inferadb")
+        .connect_timeout(CONNECT_TIMEOUT)
+        .tcp_keepalive(KEEPALIVE)
+        .redirect(redirect::Policy::none());
+    let mut roots = RootCertStore::empty();
+    if has_tls {
+        let native = rustls_native_certs::load_native_certs();
+        roots.add_parsable_certificates(native.certs);
+        if roots.is_empty() {
+            return Err(format!("no root CA certificates found: {:?}", native.errors).into());
         }
-        Some(proxy) => {
-            let mut tunnel = Tunnel::new(proxy.uri().clone(), connector);
-            if let Some(credentials) = proxy.basic_auth() {
-                tunnel = tunnel.with_auth(credentials.clone());
-            }
-            client
-                .build(with_tls(tunnel).await?)
-                .request(request)
-                .await?
-        }
-    };
-    Ok(response)
-}
-
-/// Trusts the certificates of the operating system, or those in `SSL_CERT_FILE`.
-async fn with_tls<C>(connector: C) -> Result<HttpsConnector<C>, Cause> {
-    let provider = rustls::crypto::aws_lc_rs::default_provider();
-    let builder = tokio::task::spawn_blocking(|| {
-        HttpsConnectorBuilder::new().with_provider_and_native_roots(provider)
-    })
-    .await??;
-    Ok(builder
-        .https_only()
-        .enable_http1()
-        .wrap_connector(connector))
-}
-
-/// Joins the messages of an error and its causes.
-fn causes(error: &(dyn StdError + 'static)) -> String {
-    let mut messages = error.to_string();
-    let mut source = error.source();
-    while let Some(cause) = source {
-        messages = format!("{messages}: {cause}");
-        source = cause.source();
+    } else {
+        builder = builder.no_proxy();
     }
-    messages
+    let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
+    let tls = ClientConfig::builder_with_provider(provider)
+        .with_safe_default_protocol_versions()?
+        .with_root_certificates(roots)
+        .with_no_client_auth();
+    Ok(builder.tls_backend_preconfigured(tls).build()?)
 }
 
 #[cfg(test)]
 mod tests {
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
+
     use super::*;
+
+    /// Answers one request with each status, and then refuses connections. Returns the host.
+    async fn serve(statuses: &'static [u16]) -> String {
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let host = listener.local_addr().unwrap().to_string();
+        tokio::spawn(async move {
+            for status in statuses {
+                let (mut stream, _) = listener.accept().await.unwrap();
+                assert!(stream.read(&mut [0; 1024]).await.unwrap() > 0);
+                let headers = "location: http://127.0.0.1:1/?secret\r\ncontent-length: 2";
+                let response = format!("HTTP/1.1 {status} X\r\n{headers}\r\n\r\nok");
+                stream.write_all(response.as_bytes()).await.unwrap();
+            }
+        });
+        host
+    }
+
+    #[tokio::test]
+    async fn repeats_only_temporary_failures_and_only_twice() {
+        let parts = download(&serve(&[503, 429, 200]).await, "/", PART_TIMEOUT)
+            .await
+            .unwrap();
+        assert_eq!(parts.try_collect::<Vec<_>>().await.unwrap().concat(), b"ok");
+        let result = get(&serve(&[500, 502, 503, 200]).await, "/", PART_TIMEOUT).await;
+        assert!(matches!(result, Err(Error::Refused { status: 503, .. })));
+        let result = get(&serve(&[404, 200]).await, "/", PART_TIMEOUT).await;
+        assert!(matches!(result, Err(Error::Refused { status: 404, .. })));
+    }
+
+    #[tokio::test]
+    async fn errors_leave_out_the_url_of_a_redirect() {
+        let result = get(&serve(&[302; 3]).await, "/", PART_TIMEOUT).await;
+        let message = result.unwrap_err().to_string();
+        assert!(
+            message.contains("refused") && !message.contains("secret"),
+            "{message}"
+        );
+    }
 
     #[test]
     fn redirects_never_leave_tls() {
