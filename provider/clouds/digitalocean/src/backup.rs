@@ -13,7 +13,8 @@ use crate::api::{CACHED, FRESH};
 use crate::client::DigitalOcean;
 use crate::records::Record;
 use crate::requests::if_exists;
-use crate::spaces::{Space, Xml};
+use crate::spaces::Space;
+use crate::spaces::responses::{LifecycleRule, Versioning};
 
 /// ID of the provider's lifecycle rule. Other rules stay as they are.
 const RULE: &str = "inferadb";
@@ -157,13 +158,13 @@ async fn create(
     created
 }
 
-async fn rules(bucket: &Space) -> Result<Vec<Xml>> {
+/// Returns the lifecycle rules, each with its XML.
+async fn rules(bucket: &Space) -> Result<Vec<(LifecycleRule, String)>> {
     let request = bucket
         .request("spaces:GetBucketLifecycleConfiguration", Method::GET)
         .query("lifecycle", "");
-    Ok(if_exists(request.read("LifecycleConfiguration").await)?
-        .unwrap_or_default()
-        .all("Rule"))
+    let rules = request.read_children("LifecycleConfiguration", "Rule");
+    Ok(if_exists(rules.await)?.unwrap_or_default())
 }
 
 async fn put_rule(bucket: &Space, spec: &BackupSpec) -> Result<()> {
@@ -171,17 +172,18 @@ async fn put_rule(bucket: &Space, spec: &BackupSpec) -> Result<()> {
         Some(days) => format!("<Days>{days}</Days>"),
         None => "<ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker>".to_owned(),
     };
-    let own = Xml(format!(
-        "<ID>{RULE}</ID><Filter><Prefix></Prefix></Filter><Status>Enabled</Status><Expiration>{expiration}</Expiration><NoncurrentVersionExpiration><NoncurrentDays>{}</NoncurrentDays></NoncurrentVersionExpiration><AbortIncompleteMultipartUpload><DaysAfterInitiation>{}</DaysAfterInitiation></AbortIncompleteMultipartUpload>",
+    let own = format!(
+        "<Rule><ID>{RULE}</ID><Filter><Prefix></Prefix></Filter><Status>Enabled</Status>\
+         <Expiration>{expiration}</Expiration>\
+         <NoncurrentVersionExpiration><NoncurrentDays>{}</NoncurrentDays>\
+         </NoncurrentVersionExpiration>\
+         <AbortIncompleteMultipartUpload><DaysAfterInitiation>{}</DaysAfterInitiation>\
+         </AbortIncompleteMultipartUpload></Rule>",
         spec.noncurrent_days, spec.abort_incomplete_days
-    ));
+    );
     let mut rules = rules(bucket).await?;
-    rules.retain(|rule| rule.text("ID") != RULE);
-    rules.push(own);
-    let content: String = rules
-        .iter()
-        .map(|rule| format!("<Rule>{}</Rule>", rule.0))
-        .collect();
+    rules.retain(|(rule, _)| rule.id.as_deref() != Some(RULE));
+    let content: String = rules.into_iter().map(|(_, xml)| xml).chain([own]).collect();
     let request = bucket
         .request("spaces:PutBucketLifecycleConfiguration", Method::PUT)
         .query("lifecycle", "");
@@ -197,24 +199,21 @@ async fn describe(cloud: &DigitalOcean, anchor: &Anchor) -> Result<BackupState> 
     let request = bucket
         .request("spaces:GetBucketVersioning", Method::GET)
         .query("versioning", "");
-    let versioning = request
-        .read("VersioningConfiguration")
-        .await?
-        .text("Status")
-        == "Enabled";
-    let rule = rules(&bucket)
-        .await?
-        .into_iter()
-        .find(|rule| rule.text("ID") == RULE && rule.text("Status") == "Enabled");
-    let days = |name: &str| rule.as_ref()?.text(name).parse().ok();
+    let versioning: Versioning = request.read("VersioningConfiguration").await?;
+    let rules = rules(&bucket).await?;
+    let rule = rules
+        .iter()
+        .map(|(rule, _)| rule)
+        .find(|rule| rule.id.as_deref() == Some(RULE) && rule.status == "Enabled");
     Ok(BackupState {
         bucket: bucket.name.clone(),
         host: cloud.spaces.host().to_owned(),
-        versioning,
+        versioning: versioning.status.as_deref() == Some("Enabled"),
         public_access_blocked: !bucket.is_public().await?,
-        noncurrent_days: days("NoncurrentDays"),
-        abort_incomplete_days: days("DaysAfterInitiation"),
-        retention_days: days("Days"),
+        noncurrent_days: rule.and_then(|rule| rule.noncurrent_version_expiration.as_ref()?.days),
+        abort_incomplete_days: rule
+            .and_then(|rule| rule.abort_incomplete_multipart_upload.as_ref()?.days),
+        retention_days: rule.and_then(|rule| rule.expiration.as_ref()?.days),
         tags: anchor.record.tags.clone(),
         ..BackupState::default()
     })

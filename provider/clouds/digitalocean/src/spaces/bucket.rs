@@ -9,6 +9,7 @@ use http::Method;
 use quick_xml::escape::escape;
 
 use super::request::{Request, Spaces};
+use super::responses::{AccessControlPolicy, BucketList, VersionList};
 use crate::requests::if_exists;
 
 /// A bucket, which need not exist.
@@ -29,15 +30,12 @@ impl Spaces {
     /// Lists the team's buckets in this region. Only this shows who owns one: a stranger's bucket
     /// can allow every request.
     pub(crate) async fn own_buckets(&self) -> Result<Vec<String>> {
-        let list = self
+        let list: BucketList = self
             .request("spaces:ListBuckets", Method::GET, String::new())
             .read("ListAllMyBucketsResult")
             .await?;
-        Ok(list
-            .all("Bucket")
-            .iter()
-            .map(|bucket| bucket.text("Name"))
-            .collect())
+        let buckets = list.buckets.entries.into_iter();
+        Ok(buckets.map(|bucket| bucket.name).collect())
     }
 }
 
@@ -90,12 +88,13 @@ impl Space {
 
     /// Returns whether the bucket's ACL grants something to a group, such as all users.
     pub(crate) async fn is_public(&self) -> Result<bool> {
-        let acl = self
+        let acl: AccessControlPolicy = self
             .request("spaces:GetBucketAcl", Method::GET)
             .query("acl", "")
             .read("AccessControlPolicy")
             .await?;
-        Ok(!acl.all("URI").is_empty())
+        let grants = acl.access_control_list.grants;
+        Ok(grants.iter().any(|grant| grant.grantee.group.is_some()))
     }
 
     pub(crate) async fn get(&self, key: &str) -> Result<Option<Bytes>> {
@@ -109,17 +108,14 @@ impl Space {
 
     /// Returns key and version of the first objects and delete markers.
     pub(crate) async fn first_versions(&self) -> Result<Vec<(String, Option<String>)>> {
-        let list = self
+        let list: VersionList = self
             .request("spaces:ListObjectVersions", Method::GET)
             .query("versions", "")
             .read("ListVersionsResult")
             .await?;
-        let entries = list
-            .all("Version")
-            .into_iter()
-            .chain(list.all("DeleteMarker"));
-        Ok(entries
-            .map(|entry| (entry.text("Key"), Some(entry.text("VersionId"))))
+        Ok(list
+            .versions()
+            .map(|version| (version.key, Some(version.version_id)))
             .collect())
     }
 
@@ -139,7 +135,7 @@ impl Space {
             self.request("spaces:DeleteObjects", Method::POST)
                 .query("delete", "")
                 .xml("Delete", &content)
-                .read("DeleteResult")
+                .document("DeleteResult")
                 .await?;
         }
         Ok(())

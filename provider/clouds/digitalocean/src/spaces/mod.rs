@@ -3,10 +3,10 @@
 mod bucket;
 mod objects;
 mod request;
+pub(crate) mod responses;
 mod signature;
 mod xml;
 
 pub(crate) use self::bucket::Space;
 pub(crate) use self::request::Spaces;
 pub(crate) use self::signature::AccessKey;
-pub(crate) use self::xml::Xml;

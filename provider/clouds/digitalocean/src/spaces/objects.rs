@@ -7,6 +7,7 @@ use http::{Method, Response};
 use quick_xml::escape::escape;
 
 use super::bucket::Space;
+use super::responses::{NewUpload, ObjectList, UploadList};
 use crate::requests::{Failure, if_exists};
 
 /// All parts of an upload but the last need at least 5 MiB.
@@ -38,14 +39,11 @@ impl Bucket for Space {
         let request = self
             .object("spaces:CreateMultipartUpload", Method::POST, key)
             .query("uploads", "");
-        let id = request
-            .read("InitiateMultipartUploadResult")
-            .await?
-            .text("UploadId");
+        let upload: NewUpload = request.read("InitiateMultipartUploadResult").await?;
         Ok(Box::new(MultipartUpload {
             bucket: self.clone(),
             key: key.to_owned(),
-            id,
+            id: upload.upload_id,
             buffer: Vec::new(),
             parts: Vec::new(),
         }))
@@ -57,12 +55,12 @@ impl Bucket for Space {
             .query("uploads", "")
             .query("prefix", prefix);
         loop {
-            let list = request.read("ListMultipartUploadsResult").await?;
+            let list: UploadList = request.read("ListMultipartUploadsResult").await?;
             let mut has_aborted = false;
-            for upload in list.all("Upload") {
-                has_aborted |= abort(self, &upload.text("Key"), &upload.text("UploadId")).await?;
+            for upload in list.uploads {
+                has_aborted |= abort(self, &upload.key, &upload.upload_id).await?;
             }
-            if !has_aborted || list.text("IsTruncated") != "true" {
+            if !has_aborted || !list.is_truncated {
                 return Ok(());
             }
         }
@@ -76,13 +74,13 @@ impl Bucket for Space {
                 .request("spaces:ListObjects", Method::GET)
                 .query("prefix", prefix)
                 .query("marker", marker);
-            let list = request.read("ListBucketResult").await?;
-            let page = list.all("Contents");
-            objects.extend(page.iter().map(|entry| StoredObject {
-                key: entry.text("Key"),
-                size: entry.text("Size").parse().unwrap_or_default(),
+            let list: ObjectList = request.read("ListBucketResult").await?;
+            let is_last = list.contents.is_empty() || !list.is_truncated;
+            objects.extend(list.contents.into_iter().map(|entry| StoredObject {
+                key: entry.key,
+                size: entry.size,
             }));
-            if page.is_empty() || list.text("IsTruncated") != "true" {
+            if is_last {
                 return Ok(objects);
             }
         }
@@ -189,7 +187,7 @@ impl Upload for MultipartUpload {
             .query("uploadId", &self.id);
         request
             .xml("CompleteMultipartUpload", &self.parts.concat())
-            .read("CompleteMultipartUploadResult")
+            .document("CompleteMultipartUploadResult")
             .await?;
         Ok(())
     }

@@ -1,20 +1,23 @@
 //! Signed requests to Spaces in one region.
 
 use std::collections::BTreeMap;
+use std::fmt::Display;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use clouds::poll::Poll;
-use http::{Method, Response, Uri};
+use http::{Method, Response, StatusCode, Uri};
 use md5::{Digest, Md5};
-use time::OffsetDateTime;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use serde::de::DeserializeOwned;
 use zeroize::Zeroizing;
 
-use super::signature::{AccessKey, encode};
-use super::xml::Xml;
+use super::responses::ErrorResponse;
+use super::signature::AccessKey;
+use super::xml;
 use crate::requests::{self, Failure, Repeat, Sender};
 
 #[derive(Clone)]
@@ -160,26 +163,21 @@ impl Request<'_> {
             self.spaces.host()
         );
         let request = || {
-            let mut headers = self.headers.clone();
-            key.sign(
-                (self.method.as_str(), &path, &query),
-                &mut headers,
-                &self.body,
-                OffsetDateTime::now_utc(),
-            );
-            // hyper leaves it out for an empty body.
-            if [Method::PUT, Method::POST].contains(&self.method) {
-                headers.insert("content-length", self.body.len().to_string());
-            }
-            let builder = http::Request::builder()
+            let mut builder = http::Request::builder()
                 .method(&self.method)
                 .uri(url.trim_end_matches('?'));
-            headers
-                .into_iter()
-                .fold(builder, |builder, (name, value)| {
-                    builder.header(name, value)
-                })
-                .body(self.body.clone())
+            for (name, value) in &self.headers {
+                builder = builder.header(*name, value);
+            }
+            let mut request = builder.body(self.body.clone())?;
+            key.sign(&mut request, SystemTime::now())?;
+            // hyper leaves it out for an empty body.
+            if [Method::PUT, Method::POST].contains(&self.method) {
+                request
+                    .headers_mut()
+                    .insert("content-length", self.body.len().into());
+            }
+            Ok(request)
         };
         let response = sender
             .send(Repeat::Safe, &request)
@@ -188,23 +186,49 @@ impl Request<'_> {
         if response.status().is_success() {
             Ok(response)
         } else {
-            Err(self.refusal(&response))
+            Err(self.refusal(response.status(), &String::from_utf8_lossy(response.body())))
         }
     }
 
-    /// Returns the response, which must have this root element. A response with the status 200 can
-    /// still have errors.
-    pub(crate) async fn read(&self, root: &str) -> Result<Xml, Failure> {
+    /// Returns the response, which must have this root element.
+    pub(crate) async fn read<T: DeserializeOwned>(&self, root: &str) -> Result<T, Failure> {
+        self.parse(&self.document(root).await?)
+    }
+
+    /// Returns the children of the root with this name, each with its XML.
+    pub(crate) async fn read_children<T: DeserializeOwned>(
+        &self,
+        root: &str,
+        name: &str,
+    ) -> Result<Vec<(T, String)>, Failure> {
+        let document = self.document(root).await?;
+        let (_, children) = xml::split(&document, name).map_err(|error| self.invalid(error))?;
+        children
+            .into_iter()
+            .map(|child| Ok((self.parse(child)?, child.to_owned())))
+            .collect()
+    }
+
+    /// Returns the XML of the response. A response with the status 200 can still have errors.
+    pub(crate) async fn document(&self, root: &str) -> Result<String, Failure> {
         let response = self.send().await?;
-        let document = Xml::new(response.body());
-        if !document.all("Error").is_empty() {
-            return Err(self.refusal(&response));
+        let document = str::from_utf8(response.body()).map_err(|error| self.invalid(error))?;
+        let (name, errors) = xml::split(document, "Error").map_err(|error| self.invalid(error))?;
+        match errors.first() {
+            Some(error) => Err(self.refusal(response.status(), error)),
+            None if name == "Error" => Err(self.refusal(response.status(), document)),
+            // Otherwise, the page of a proxy would look like an empty list.
+            None if name != root => Err(self.failure(format!("the response has no `{root}`"))),
+            None => Ok(document.to_owned()),
         }
-        // Otherwise, the page of a proxy would look like an empty list.
-        if !document.0.contains(&format!("<{root}")) {
-            return Err(self.failure(format!("the response has no `{root}`")));
-        }
-        Ok(document)
+    }
+
+    fn parse<T: DeserializeOwned>(&self, xml: &str) -> Result<T, Failure> {
+        quick_xml::de::from_str(xml).map_err(|error| self.invalid(error))
+    }
+
+    fn invalid(&self, error: impl Display) -> Failure {
+        self.failure(format!("the response is invalid: {error}"))
     }
 
     fn failure(&self, message: String) -> Failure {
@@ -215,18 +239,27 @@ impl Request<'_> {
         )
     }
 
-    fn refusal(&self, response: &Response<Bytes>) -> Failure {
-        let error = Xml::new(response.body());
-        let status = response.status();
-        let text = |name| {
-            Some(error.text(name))
-                .filter(|text| !text.is_empty())
+    fn refusal(&self, status: StatusCode, body: &str) -> Failure {
+        // The response to `HEAD` has no body, and that of a proxy no XML.
+        let error: ErrorResponse = self.parse(body).unwrap_or_default();
+        let text = |text: Option<String>| {
+            text.filter(|text| !text.is_empty())
                 .unwrap_or_else(|| status.to_string())
         };
         Failure {
             status: Some(status.as_u16()),
-            code: text("Code"),
-            ..self.failure(text("Message"))
+            code: text(error.code),
+            ..self.failure(text(error.message))
         }
     }
+}
+
+/// Encodes a segment of a path, or a value in a query.
+fn encode(text: &str) -> String {
+    const RESERVED: &AsciiSet = &NON_ALPHANUMERIC
+        .remove(b'-')
+        .remove(b'.')
+        .remove(b'_')
+        .remove(b'~');
+    utf8_percent_encode(text, RESERVED).to_string()
 }

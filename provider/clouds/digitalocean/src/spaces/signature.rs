@@ -1,10 +1,18 @@
-//! Signature Version 4 (S3 API reference, "Signature Calculations for the Authorization Header").
+//! Signature Version 4, with the settings that S3 needs.
 
-use std::collections::BTreeMap;
+use std::time::SystemTime;
 
-use aws_lc_rs::{digest, hmac};
-use time::OffsetDateTime;
+use aws_credential_types::Credentials;
+use aws_sigv4::http_request::{
+    PayloadChecksumKind, PercentEncodingMode, SignableBody, SignableRequest, SigningSettings,
+    UriPathNormalizationMode, sign,
+};
+use aws_sigv4::sign::v4::SigningParams;
+use bytes::Bytes;
+use http::{HeaderValue, Request};
 use zeroize::Zeroizing;
+
+use crate::requests::Cause;
 
 /// The endpoint selects the region. `digitalocean/digitalocean` signs for this one everywhere.
 const REGION: &str = "us-east-1";
@@ -15,106 +23,67 @@ pub(crate) struct AccessKey {
 }
 
 impl AccessKey {
-    /// Adds the headers that authorize a request. `path` and `query` are encoded, and the query is
-    /// sorted.
-    pub(super) fn sign(
-        &self,
-        (method, path, query): (&str, &str, &str),
-        headers: &mut BTreeMap<&'static str, String>,
-        body: &[u8],
-        now: OffsetDateTime,
-    ) {
-        let date = format!(
-            "{:04}{:02}{:02}",
-            now.year(),
-            u8::from(now.month()),
-            now.day()
-        );
-        let time = format!(
-            "{date}T{:02}{:02}{:02}Z",
-            now.hour(),
-            now.minute(),
-            now.second()
-        );
-        let content = sha256(body);
-        headers.extend([
-            ("x-amz-content-sha256", content.clone()),
-            ("x-amz-date", time.clone()),
-        ]);
-        let lines: String = headers
-            .iter()
-            .map(|(name, value)| format!("{name}:{value}\n"))
-            .collect();
-        let names = headers.keys().copied().collect::<Vec<_>>().join(";");
-        let request =
-            sha256(format!("{method}\n{path}\n{query}\n{lines}\n{names}\n{content}").as_bytes());
-        let scope = format!("{date}/{REGION}/s3/aws4_request");
-        let text = format!("AWS4-HMAC-SHA256\n{time}\n{scope}\n{request}");
-        let secret = Zeroizing::new([b"AWS4", self.secret.as_bytes()].concat());
-        let signature = scope
-            .split('/')
-            .chain([text.as_str()])
-            .fold(secret, |key, part| {
-                Zeroizing::new(
-                    hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, &key), part.as_bytes())
-                        .as_ref()
-                        .to_vec(),
-                )
-            });
-        let id = &self.id;
-        let signature = hex(&signature);
-        headers.insert(
-            "authorization",
-            format!(
-                "AWS4-HMAC-SHA256 Credential={id}/{scope}, SignedHeaders={names}, \
-                 Signature={signature}"
-            ),
-        );
+    /// Adds the headers that authorize a request.
+    pub(super) fn sign(&self, request: &mut Request<Bytes>, now: SystemTime) -> Result<(), Cause> {
+        // aws-sigv4 panics if the ID does not fit into a header.
+        HeaderValue::from_str(&self.id)?;
+        let mut settings = SigningSettings::default();
+        settings.payload_checksum_kind = PayloadChecksumKind::XAmzSha256;
+        settings.percent_encoding_mode = PercentEncodingMode::Single;
+        settings.uri_path_normalization_mode = UriPathNormalizationMode::Disabled;
+        let identity = Credentials::new(&self.id, &*self.secret, None, None, "Spaces").into();
+        let parameters = SigningParams::builder()
+            .identity(&identity)
+            .region(REGION)
+            .name("s3")
+            .time(now)
+            .settings(settings)
+            .build()?;
+        let mut headers = Vec::new();
+        for (name, value) in request.headers() {
+            headers.push((name.as_str(), value.to_str()?));
+        }
+        let signable = SignableRequest::new(
+            request.method().as_str(),
+            request.uri().to_string(),
+            headers.into_iter(),
+            SignableBody::Bytes(request.body()),
+        )?;
+        let (instructions, _) = sign(signable, &parameters.into())?.into_parts();
+        instructions.apply_to_request_http1x(request);
+        Ok(())
     }
-}
-
-/// Encodes a segment of a path, or a value in a query.
-pub(super) fn encode(text: &str) -> String {
-    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-._~".contains(&byte);
-    text.bytes()
-        .map(|byte| {
-            if is_plain(byte) {
-                char::from(byte).to_string()
-            } else {
-                format!("%{byte:02X}")
-            }
-        })
-        .collect()
-}
-
-fn sha256(bytes: &[u8]) -> String {
-    hex(digest::digest(&digest::SHA256, bytes).as_ref())
-}
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use super::*;
+
+    fn authorization(id: &str) -> Result<String, Cause> {
+        let key = AccessKey {
+            id: id.to_owned(),
+            secret: "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY".to_owned().into(),
+        };
+        let url = "https://examplebucket.s3.amazonaws.com/?max-keys=2&prefix=J";
+        let mut request = Request::get(url).body(Bytes::new())?;
+        let may_24_2013 = SystemTime::UNIX_EPOCH + Duration::from_hours(380_376);
+        key.sign(&mut request, may_24_2013)?;
+        Ok(request.headers()["authorization"].to_str()?.to_owned())
+    }
 
     #[test]
     fn signs_the_example_of_the_api_reference() {
-        let key = AccessKey {
-            id: "ID".to_owned(),
-            secret: "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY".to_owned().into(),
-        };
-        let mut headers = BTreeMap::from([("host", "examplebucket.s3.amazonaws.com".to_owned())]);
-        key.sign(
-            ("GET", "/", "max-keys=2&prefix=J"),
-            &mut headers,
-            b"",
-            OffsetDateTime::from_unix_timestamp(1_369_353_600).unwrap(),
-        );
         assert!(
-            headers["authorization"]
+            authorization("ID")
+                .unwrap()
                 .ends_with("=34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7")
         );
+    }
+
+    #[test]
+    fn an_id_with_a_line_break_is_an_error() {
+        assert!(authorization("ID\n").is_err());
     }
 }

@@ -1,43 +1,55 @@
-//! Reads the XML of S3's responses.
+//! Splits an XML document, for what serde cannot do: check the name of the root, and keep elements
+//! exactly as they are.
 
 use quick_xml::Reader;
-use quick_xml::escape::unescape;
 use quick_xml::events::Event;
 
-/// A document, or the content of an element.
-#[derive(Default)]
-pub(crate) struct Xml(pub(crate) String);
+use crate::requests::Cause;
 
-impl Xml {
-    pub(crate) fn new(bytes: &[u8]) -> Self {
-        Self(String::from_utf8_lossy(bytes).into_owned())
-    }
-
-    /// Returns the content of the elements with this name, at any depth.
-    pub(crate) fn all(&self, name: &str) -> Vec<Self> {
-        let mut reader = Reader::from_str(&self.0);
-        let mut elements = Vec::new();
-        loop {
-            match reader.read_event() {
-                Ok(Event::Start(start)) if start.name().as_ref() == name => {
-                    elements.extend(
-                        reader
-                            .read_text(start.name())
-                            .map(|content| Self(content.into_inner().into_owned())),
-                    );
+/// Returns the name of the root, and its children with this name, including their tags.
+pub(super) fn split<'a>(document: &'a str, child: &str) -> Result<(String, Vec<&'a str>), Cause> {
+    let document = document.trim_start_matches('\u{feff}');
+    let mut reader = Reader::from_str(document);
+    reader.config_mut().expand_empty_elements = true;
+    let mut root = None;
+    let mut children = Vec::new();
+    loop {
+        let from = usize::try_from(reader.buffer_position())?;
+        match reader.read_event()? {
+            Event::Start(start) if root.is_none() => root = Some(start.name().as_ref().to_owned()),
+            Event::Start(start) => {
+                reader.read_to_end(start.name())?;
+                if start.name().as_ref() == child {
+                    let to = usize::try_from(reader.buffer_position())?;
+                    children.push(document.get(from..to).ok_or("invalid position")?);
                 }
-                Ok(Event::Eof) | Err(_) => return elements,
-                Ok(_) => {}
             }
+            Event::End(_) => return Ok((root.ok_or("the document has no root")?, children)),
+            Event::Eof => return Err("the document is incomplete".into()),
+            _ => {}
         }
     }
+}
 
-    /// Returns the text of the first element with this name. Empty if there is none.
-    pub(crate) fn text(&self, name: &str) -> String {
-        self.all(name)
-            .first()
-            .and_then(|content| unescape(&content.0).ok())
-            .unwrap_or_default()
-            .into_owned()
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn keeps_children_as_they_are() {
+        let rule = "<Rule><New a=\"b\"/> ü &amp; </Rule>";
+        let document = format!("<?xml version=\"1.0\"?>\n<A>\n {rule}<B><Rule/></B>{rule}</A>");
+        assert_eq!(
+            split(&document, "Rule").unwrap(),
+            ("A".to_owned(), vec![rule; 2])
+        );
+        assert_eq!(split("<A/>", "Rule").unwrap(), ("A".to_owned(), vec![]));
+    }
+
+    #[test]
+    fn a_broken_document_is_an_error() {
+        for document in ["", "text", "<A><Rule></Rule>", "<A><Rule></A>"] {
+            assert!(split(document, "Rule").is_err(), "{document}");
+        }
     }
 }
