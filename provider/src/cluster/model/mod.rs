@@ -2,6 +2,8 @@
 
 mod cloud_blocks;
 mod cluster;
+#[cfg(test)]
+pub(crate) mod fixture;
 mod groups;
 mod node;
 mod pools;

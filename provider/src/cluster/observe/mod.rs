@@ -12,3 +12,5 @@ pub(crate) mod survey;
 
 mod etcd;
 mod talos_node;
+#[cfg(test)]
+mod tests;

@@ -19,64 +19,7 @@ pub(super) const REBOOT_POLL_TIMEOUT: Duration = Duration::from_secs(2);
 /// A reboot that has not begun after this time is requested again.
 const REBOOT_START_TIMEOUT: Duration = Duration::from_mins(1);
 
-/// Whether a config change takes a reboot. That depends on what changes and on the Talos version:
-/// see [`crate::reboot`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Reboot {
-    /// Talos applies the config immediately.
-    No,
-    /// The node reboots. Drain it first, and check that etcd keeps its quorum.
-    Yes,
-}
-
-/// The result of applying a config.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ConfigOutcome {
-    /// The node already uses this config.
-    Unchanged,
-    /// Applied without a reboot. Holds Talos' warnings.
-    Applied(Vec<String>),
-    /// Applied with a reboot, which is complete. Holds Talos' warnings.
-    Rebooted(Vec<String>),
-}
-
 impl Operation<'_> {
-    /// Applies `config` (YAML with all documents) to a node and waits until the node uses it. A dry
-    /// run rejects an invalid config before anything changes.
-    ///
-    /// Does not wait until the node is ready: see [`Operation::wait_for_machines`].
-    pub async fn apply_config(
-        &self,
-        node: &str,
-        config: &str,
-        reboot: Reboot,
-    ) -> Result<ConfigOutcome, Error> {
-        let client = &self.talos.node(node);
-        if self
-            .poll_node(STEP, || async move {
-                uses_config(client, config).await.map(Check::Ready)
-            })
-            .await?
-        {
-            return Ok(ConfigOutcome::Unchanged);
-        }
-        let outcome = match reboot {
-            Reboot::No => ConfigOutcome::Applied(
-                self.send_config(client, config, ApplyMode::NoReboot)
-                    .await?,
-            ),
-            Reboot::Yes => {
-                let boot_id = self.boot_id(node).await?;
-                let warnings = self.send_config(client, config, ApplyMode::Staged).await?;
-                (self.progress)(&format!("{STEP}: `{node}` reboots"));
-                self.reboot(STEP, client, &boot_id).await?;
-                ConfigOutcome::Rebooted(warnings)
-            }
-        };
-        self.wait_for_config(node, config).await?;
-        Ok(outcome)
-    }
-
     /// Applies `config` without a reboot, even if the node already uses it. This also replaces a
     /// config that was staged for the next boot.
     pub async fn replace_config(&self, node: &str, config: &str) -> Result<(), Error> {
@@ -85,12 +28,11 @@ impl Operation<'_> {
         self.wait_for_config(node, config).await
     }
 
-    /// Stores `config` on a node for its next boot. For nodes that cannot reboot through the Talos
-    /// API, such as containers: restart them, then call [`Operation::wait_for_config`].
+    /// Stores `config` on a node for its next boot. Reboot it with [`Operation::reboot_node`], or
+    /// restart its container. Then call [`Operation::wait_for_config`].
     pub async fn stage_config(&self, node: &str, config: &str) -> Result<(), Error> {
         self.send_config(&self.talos.node(node), config, ApplyMode::Staged)
             .await
-            .map(drop)
     }
 
     /// Waits until a node uses this config.
@@ -108,6 +50,8 @@ impl Operation<'_> {
     }
 
     /// Reboots a node, and waits until it responds again. Drain it first.
+    ///
+    /// Every call reboots. After an interruption, the caller decides whether that is still needed.
     pub async fn reboot_node(&self, node: &str) -> Result<(), Error> {
         const STEP: &str = "Rebooting the node";
         let boot_id = self.boot_id(node).await?;
@@ -124,13 +68,8 @@ impl Operation<'_> {
         .await
     }
 
-    /// Sends a config after a dry run. Returns Talos' warnings.
-    async fn send_config(
-        &self,
-        node: &Client,
-        config: &str,
-        mode: ApplyMode,
-    ) -> Result<Vec<String>, Error> {
+    /// Sends a config after a dry run, which rejects an invalid one before anything changes.
+    async fn send_config(&self, node: &Client, config: &str, mode: ApplyMode) -> Result<(), Error> {
         let node = &node.with_timeout(APPLY_TIMEOUT);
         self.poll_node(STEP, || async move {
             node.dry_run_configuration(config, mode)
@@ -143,7 +82,7 @@ impl Operation<'_> {
         self.poll_node(STEP, || async move {
             node.apply_configuration(config, mode)
                 .await
-                .map(Check::Ready)
+                .map(|_warnings| Check::Ready(()))
         })
         .await
     }

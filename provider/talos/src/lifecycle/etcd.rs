@@ -19,19 +19,6 @@ impl Operation<'_> {
     /// Returns the members.
     ///
     /// A joining member first has no name, then is a learner for about 15 s, then votes.
-    pub async fn wait_for_etcd(
-        &self,
-        control_plane: &[String],
-        count: usize,
-    ) -> Result<Vec<EtcdMember>, Error> {
-        self.unless_crashing(
-            control_plane,
-            Watch::Service(ETCD),
-            self.poll_etcd(control_plane, count),
-        )
-        .await
-    }
-
     pub(super) async fn poll_etcd(
         &self,
         control_plane: &[String],

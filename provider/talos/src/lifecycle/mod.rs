@@ -2,7 +2,8 @@
 //! Talos (`upgrade`) and Kubernetes (`components`, `manifests`). Each is a method of [`Operation`].
 //!
 //! Every procedure checks the current state before it changes anything. If one fails or is
-//! interrupted, run it again: it continues where it stopped.
+//! interrupted, run it again: it continues where it stopped. The exception is
+//! [`Operation::reboot_node`], which cannot know why it is called.
 
 mod bootstrap;
 mod cloud_controller;
@@ -32,15 +33,8 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 pub use self::{
-    bootstrap::Bootstrap,
-    config::{ConfigOutcome, Reboot},
-    drain::Drained,
-    error::Error,
-    etcd_health::EtcdHealth,
-    images::Images,
-    kubernetes::NodeReadiness,
-    learners::is_stranded_learner,
-    upgrade::Installation,
+    bootstrap::Bootstrap, drain::Drained, error::Error, etcd_health::EtcdHealth, images::Images,
+    kubernetes::NodeReadiness, learners::is_stranded_learner, upgrade::Installation,
 };
 use crate::{client::Clients, kubernetes::KubernetesClient};
 

@@ -1,4 +1,5 @@
-//! Applying machine configs to running nodes.
+//! Applying machine configs to running nodes. Whether a node needs a config or a reboot is decided
+//! and tested in `provider/src/cluster/observe`.
 
 use std::sync::{Arc, Mutex};
 
@@ -10,7 +11,7 @@ use proto::{
         machine::{self as wire, apply_configuration_request::Mode},
     },
 };
-use talos::lifecycle::{ConfigOutcome, Error, Reboot};
+use talos::lifecycle::{Error, Operation};
 use tokio::sync::Notify;
 use tonic::Code;
 
@@ -30,6 +31,7 @@ struct Machine {
     running: String,
     staged: Option<String>,
     boots: usize,
+    /// The configs that it was sent other than for a dry run, valid or not.
     applied: usize,
     /// Notifies the test at this call, so that it interrupts the procedure.
     interrupt: Option<(usize, Arc<Notify>)>,
@@ -86,6 +88,7 @@ impl Machine {
 
     fn apply(&mut self, request: &wire::ApplyConfigurationRequest) -> GrpcResponse {
         let config = String::from_utf8(request.data.clone()).unwrap();
+        self.applied += usize::from(!request.dry_run);
         if config.contains("nonsense") {
             return GrpcResponse::error(
                 Code::InvalidArgument,
@@ -93,7 +96,6 @@ impl Machine {
             );
         }
         if !request.dry_run {
-            self.applied += 1;
             match request.mode() {
                 Mode::NoReboot => self.running = config,
                 Mode::Staged => self.staged = Some(config),
@@ -119,20 +121,11 @@ async fn start_node(ca: &CertificateAuthority) -> (FakeNode, Arc<Mutex<Machine>>
     (node, machine)
 }
 
-#[tokio::test]
-async fn does_not_apply_a_config_that_the_node_already_uses() {
-    let ca = CertificateAuthority::new();
-    let (node, machine) = start_node(&ca).await;
-    let operation = node_operation(&ca, &ignore_progress);
-    let with_comment = format!("# comment\n{OLD}");
-    let outcome = operation
-        .apply_config(&node.address, &with_comment, Reboot::Yes)
-        .await;
-    assert_eq!(outcome.unwrap(), ConfigOutcome::Unchanged);
-    assert_eq!(
-        (machine.lock().unwrap().applied, node.calls()),
-        (0, vec!["Get".to_owned()])
-    );
+/// The calls of the provider's step `configure`.
+async fn apply_with_reboot(operation: &Operation<'_>, node: &str) {
+    operation.stage_config(node, NEW).await.unwrap();
+    operation.reboot_node(node).await.unwrap();
+    operation.wait_for_config(node, NEW).await.unwrap();
 }
 
 #[tokio::test]
@@ -140,8 +133,7 @@ async fn applies_a_config_without_a_reboot() {
     let ca = CertificateAuthority::new();
     let (node, machine) = start_node(&ca).await;
     let operation = node_operation(&ca, &ignore_progress);
-    let outcome = operation.apply_config(&node.address, NEW, Reboot::No).await;
-    assert_eq!(outcome.unwrap(), ConfigOutcome::Applied(Vec::new()));
+    operation.replace_config(&node.address, NEW).await.unwrap();
     let machine = machine.lock().unwrap();
     assert_eq!((machine.running.as_str(), machine.boots), (NEW, 0));
 }
@@ -152,7 +144,7 @@ async fn an_invalid_config_changes_nothing() {
     let (node, machine) = start_node(&ca).await;
     let operation = node_operation(&ca, &ignore_progress);
     let error = operation
-        .apply_config(&node.address, "machine:\n    nonsense: true\n", Reboot::Yes)
+        .stage_config(&node.address, "machine:\n    nonsense: true\n")
         .await
         .unwrap_err();
     assert!(
@@ -166,8 +158,9 @@ async fn an_invalid_config_changes_nothing() {
     );
 }
 
+/// The next apply relies on this: it reboots the nodes that run the old config, and no others.
 #[tokio::test]
-async fn reboots_only_once_if_it_is_interrupted_and_resumed() {
+async fn an_interrupted_node_runs_the_new_config_only_after_its_one_reboot() {
     let ca = CertificateAuthority::new();
     let mut interrupted = 0;
     for call in 1.. {
@@ -178,17 +171,11 @@ async fn reboots_only_once_if_it_is_interrupted_and_resumed() {
         let finished = tokio::select! {
             biased;
             () = interrupt.notified() => false,
-            outcome = operation.apply_config(&node.address, NEW, Reboot::Yes) => {
-                assert_eq!(outcome.unwrap(), ConfigOutcome::Rebooted(Vec::new()));
-                true
-            }
+            () = apply_with_reboot(&operation, &node.address) => true,
         };
-        if !finished {
-            interrupted += 1;
-            operation
-                .apply_config(&node.address, NEW, Reboot::Yes)
-                .await
-                .unwrap();
+        interrupted += usize::from(!finished);
+        if machine.lock().unwrap().running == OLD {
+            apply_with_reboot(&operation, &node.address).await;
         }
         let machine = machine.lock().unwrap();
         assert_eq!(

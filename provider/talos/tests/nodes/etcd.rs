@@ -171,20 +171,15 @@ async fn waits_until_all_members_vote() {
         lines.lock().unwrap().push(line.to_owned());
         etcd.lock().unwrap().members[2].is_learner = false;
     };
-    let members = node_operation(&ca, &progress)
-        .wait_for_etcd(&addresses, 3)
+    node_operation(&ca, &progress)
+        .wait_for_voters(&addresses, &addresses)
         .await
         .unwrap();
-    assert_eq!(
-        members
-            .iter()
-            .map(|member| member.name.as_str())
-            .collect::<Vec<_>>(),
-        ["node-1", "node-2", "node-3"]
-    );
     let lines = lines.lock().unwrap();
     assert!(
-        lines.len() == 1 && lines[0].contains("member `node-3` is still a learner"),
+        lines.len() == 1
+            && lines[0].contains(&addresses[2])
+            && lines[0].contains("is still a learner"),
         "{lines:?}"
     );
 }

@@ -1,7 +1,8 @@
 use std::sync::LazyLock;
 
 use super::*;
-use crate::cluster::model::{ControlPlane, Node};
+use crate::cluster::model::ControlPlane;
+use crate::cluster::model::fixture::{configured, pool};
 
 /// Generated once, because the RSA key takes seconds.
 static BUNDLE: LazyLock<SecretsBundle> = LazyLock::new(|| SecretsBundle::generate().unwrap());
@@ -19,122 +20,6 @@ fn map(entries: &[(&str, &str)]) -> Value<BTreeMap<String, Value<String>>> {
             .map(|(key, value)| ((*key).to_owned(), (*value).into()))
             .collect(),
     )
-}
-
-fn pool(name: &str, count: i64) -> WorkerPool {
-    WorkerPool {
-        name: name.into(),
-        count: count.into(),
-        machine_type: "large".into(),
-        disk_size: 50.into(),
-        disk_type: "gp3".into(),
-        zones: Value::Null,
-        max_surge: Value::Null,
-        max_unavailable: Value::Null,
-        labels: Value::Null,
-        annotations: Value::Null,
-        taints: Value::Null,
-        config_patches: Value::Null,
-        spot: Value::Null,
-        autoscaling: Value::Null,
-    }
-}
-
-fn control_plane() -> ControlPlane {
-    ControlPlane {
-        count: 1.into(),
-        machine_type: "medium".into(),
-        disk_size: 50.into(),
-        disk_type: "gp3".into(),
-        zones: Value::Null,
-        config_patches: Value::Null,
-    }
-}
-
-fn node((name, zone): (&str, &str)) -> (String, Value<Node>) {
-    let node = Node {
-        role: Value::Null,
-        pool: Value::Null,
-        machine_type: "t3.2xlarge".into(),
-        zone: zone.into(),
-        instance_id: Value::Null,
-        private_ip: Value::Null,
-        public_ip: Value::Null,
-        talos_version: Value::Null,
-        schematic_id: Value::Null,
-        config: Value::Null,
-        reboots: Value::Null,
-    };
-    (name.to_owned(), node.into())
-}
-
-/// A configured cluster with one control-plane node and two workers.
-fn configured() -> ClusterModel {
-    ClusterModel {
-        id: "production/nyc1/demo".into(),
-        name: "demo".into(),
-        region_id: "production/aws/us-east-1/nyc1".into(),
-        talos_version: "v1.13.9".into(),
-        kubernetes_version: "1.35.4".into(),
-        image: Value::Null,
-        extensions: Value::Null,
-        schematic_id: Value::Null,
-        ingress: false.into(),
-        pod_cidr: "10.244.0.0/16".into(),
-        service_cidr: "10.96.0.0/12".into(),
-        kubernetes_api_allowed_cidrs: Value::Null,
-        talos_api_allowed_cidrs: Value::Null,
-        public_endpoint: Value::Null,
-        cloud_integration: Value::Null,
-        oidc_issuer_url: Value::Null,
-        oidc_provider_id: Value::Null,
-        oidc_documents: Value::Null,
-        previous_issuer_url: Value::Null,
-        cloud_cluster_id: Value::Null,
-        registry_credentials: Value::Null,
-        delete_volumes: Value::Null,
-        cert_sans: Value::Null,
-        config_patches: Value::Null,
-        credentials_in_state: true.into(),
-        drain_timeout: Value::Null,
-        node_generations: Value::Null,
-        ca_generation: 0.into(),
-        deletion_protection: false.into(),
-        tags: Value::Null,
-        tags_all: Value::Null,
-        status: "ready".into(),
-        ownership_id: "owner".into(),
-        environment: "production".into(),
-        account_id: "123456789012".into(),
-        provider_type: "aws".into(),
-        provider_region: "us-east-1".into(),
-        config_contract: "v1.13.9".into(),
-        anchor_id: "sg-1".into(),
-        drift: Value::Known(Vec::new()),
-        endpoint: "https://api.example.com:6443".into(),
-        internal_endpoint: Value::Null,
-        node_cidr: Value::Null,
-        talos_endpoint: Value::Null,
-        nodes: Value::Known(
-            [
-                ("control-plane-0", "a"),
-                ("general-0", "a"),
-                ("general-1", "b"),
-            ]
-            .map(node)
-            .into(),
-        ),
-        kubeconfig: Value::Null,
-        talosconfig: Value::Null,
-        control_plane: control_plane().into(),
-        worker_pool: Value::Known(vec![pool("general", 2)]),
-        etcd_snapshots: Value::Null,
-        restore_from: Value::Null,
-        aws: Value::Null,
-        digitalocean: Value::Null,
-        gcp: Value::Null,
-        timeouts: Value::Null,
-    }
 }
 
 fn control_plane_mut(model: &mut ClusterModel) -> &mut ControlPlane {
