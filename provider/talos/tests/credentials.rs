@@ -83,7 +83,7 @@ fn verify(ca: &[u8], certificate: &[u8], key: &[u8]) -> String {
 }
 
 #[test]
-#[ignore = "needs OpenSSL"]
+#[ignore = "needs openssl"]
 fn talosconfig_has_a_valid_client_certificate() {
     let text = admin_talosconfig(
         &BUNDLE,
@@ -109,7 +109,7 @@ fn talosconfig_has_a_valid_client_certificate() {
 }
 
 #[test]
-#[ignore = "needs OpenSSL"]
+#[ignore = "needs openssl"]
 fn kubeconfig_has_a_valid_client_certificate() {
     let text = admin_kubeconfig(
         &BUNDLE,
@@ -160,7 +160,7 @@ fn the_placeholder_key_is_as_long_as_a_real_one() {
 }
 
 #[test]
-#[ignore = "needs OpenSSL"]
+#[ignore = "needs openssl"]
 fn service_account_key_is_rsa_4096() {
     let key = BUNDLE
         .secret_strings()
@@ -217,7 +217,7 @@ fn collect(value: &serde_json::Value, path: &str, texts: &mut Vec<(String, Strin
 }
 
 #[test]
-#[ignore = "needs Talos' Go library"]
+#[ignore = "needs machinery"]
 fn talos_accepts_the_secrets() {
     for mut machinery in Machinery::all() {
         let state = serde_json::to_value(&*BUNDLE).unwrap();

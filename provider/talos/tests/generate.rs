@@ -99,17 +99,15 @@ fn fail_with_difference(ours: &str, theirs: &str) {
 }
 
 #[test]
-#[ignore = "needs Talos' Go library"]
+#[ignore = "needs machinery"]
 fn generates_the_same_configs_as_talos() {
     compare_with_talos(false);
 }
 
-mod slow {
-    #[test]
-    #[ignore = "needs Talos' Go library"]
-    fn recovers_the_secrets_of_every_contract() {
-        super::compare_with_talos(true);
-    }
+#[test]
+#[ignore = "slow, needs machinery"]
+fn recovers_the_secrets_of_every_contract() {
+    compare_with_talos(true);
 }
 
 fn compare_with_talos(renews_secrets: bool) {
@@ -144,7 +142,7 @@ fn compare_with_talos(renews_secrets: bool) {
 
 /// Uses every setting, with every contract and both roles.
 #[test]
-#[ignore = "needs Talos' Go library"]
+#[ignore = "needs machinery"]
 fn talos_accepts_configs_with_all_settings() {
     for mut machinery in Machinery::all() {
         let bundle = SecretsBundle::generate().unwrap();

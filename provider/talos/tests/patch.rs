@@ -284,7 +284,7 @@ const CASES: &[&[&str]] = &[
 ];
 
 #[test]
-#[ignore = "needs Talos' Go library"]
+#[ignore = "needs machinery"]
 fn patches_have_the_same_result_as_in_talos() {
     let mut different = Vec::new();
     for mut machinery in Machinery::all() {
@@ -366,7 +366,7 @@ fn random_patches_have_the_same_result_as_in_talos(cases: u64) {
 }
 
 test_support::random_tests!(
-    #[ignore = "needs Talos' Go library"]
+    #[ignore = "needs machinery"]
     random_patches_have_the_same_result_as_in_talos,
     1500
 );

@@ -1,20 +1,17 @@
 //! The embedded schema is up to date with Talos' own library.
 
-/// Builds a program for each minor version of Talos.
-mod slow {
-    use std::process::Command;
+use std::process::Command;
 
-    #[test]
-    #[ignore = "needs Go"]
-    fn schema_is_up_to_date() {
-        let mut regenerate =
-            Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/schema/regenerate"));
-        if std::env::var_os("UPDATE_DOCS").is_none() {
-            regenerate.arg("--check");
-        }
-        assert!(
-            regenerate.status().unwrap().success(),
-            "run provider/talos/schema/regenerate and check the changes"
-        );
+/// Builds a program for each minor version of Talos.
+#[test]
+#[ignore = "slow, needs go"]
+fn schema_is_up_to_date() {
+    let mut regenerate = Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/schema/regenerate"));
+    if std::env::var_os("UPDATE_DOCS").is_none() {
+        regenerate.arg("--check");
     }
+    assert!(
+        regenerate.status().unwrap().success(),
+        "run provider/talos/schema/regenerate and check the changes"
+    );
 }

@@ -193,7 +193,7 @@ const INVALID: &[(&str, &str)] = &[
 ];
 
 #[test]
-#[ignore = "needs Talos' Go library"]
+#[ignore = "needs machinery"]
 fn rejects_what_talos_rejects() {
     let mut failures = Vec::new();
     for mut machinery in Machinery::all() {
@@ -229,7 +229,7 @@ fn rejects_what_talos_rejects() {
 
 /// Applies patches for older contracts to configs that have these settings in other documents.
 #[test]
-#[ignore = "needs Talos' Go library"]
+#[ignore = "needs machinery"]
 fn rejects_settings_that_another_document_has() {
     let moved = [
         "machine: {kubelet: {extraArgs: {v: '4'}}}",
@@ -269,7 +269,7 @@ fn rejects_settings_that_another_document_has() {
 
 /// Since v1.14, some arguments of the API server have documents of their own.
 #[test]
-#[ignore = "needs Talos' Go library"]
+#[ignore = "needs machinery"]
 fn rejects_the_same_api_server_arguments() {
     let arguments = [
         "anonymous-auth",
@@ -354,7 +354,7 @@ fn accepts_what_talos_accepts(cases: u64) {
 }
 
 test_support::random_tests!(
-    #[ignore = "needs Talos' Go library"]
+    #[ignore = "needs machinery"]
     accepts_what_talos_accepts,
     800
 );

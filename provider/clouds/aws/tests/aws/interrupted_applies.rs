@@ -49,7 +49,7 @@ where
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Python"]
+#[ignore = "needs aws"]
 async fn resumes_interrupted_regions_and_clusters() {
     let account = Account::start().await;
     let spec = RegionSpec {
@@ -175,7 +175,7 @@ async fn resumes_interrupted_regions_and_clusters() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Python"]
+#[ignore = "needs aws"]
 async fn resumes_interrupted_backup_stores() {
     let account = Account::start().await;
     let spec = BackupSpec {

@@ -92,7 +92,7 @@ fn machine_spec(subnet: &Subnet, image: &str, index: u32, replaces: Option<Strin
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Python"]
+#[ignore = "needs aws"]
 async fn region_lifecycle() {
     let account = Account::start().await;
     let cloud = account.connect().await;
@@ -200,7 +200,7 @@ async fn region_lifecycle() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Python"]
+#[ignore = "needs aws"]
 async fn cluster_lifecycle() {
     let account = Account::start().await;
     let cloud = account.connect().await;
@@ -348,7 +348,7 @@ async fn cluster_lifecycle() {
 
 /// A security group has room for 60 rules.
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Python"]
+#[ignore = "needs aws"]
 async fn many_nodes_can_reach_a_restricted_api() {
     let account = Account::start().await;
     let cloud = account.connect().await;
@@ -441,7 +441,7 @@ async fn many_nodes_can_reach_a_restricted_api() {
 
 /// S3 only accepts the whole set of tags.
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Python"]
+#[ignore = "needs aws"]
 async fn concurrent_changes_of_a_buckets_tags_are_kept() {
     let account = Account::start().await;
     let one = account.connect().await;
@@ -483,7 +483,7 @@ async fn concurrent_changes_of_a_buckets_tags_are_kept() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Python"]
+#[ignore = "needs aws"]
 async fn backup_store_lifecycle() {
     let account = Account::start().await;
     let cloud = account.connect().await;

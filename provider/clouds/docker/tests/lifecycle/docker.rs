@@ -152,7 +152,7 @@ fn machine_spec(
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Docker"]
+#[ignore = "needs docker"]
 async fn region_lifecycle() {
     let cloud = cloud().await;
     eprintln!("account {}", cloud.account().await.expect("account"));
@@ -322,7 +322,7 @@ async fn region_lifecycle() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Docker"]
+#[ignore = "needs docker"]
 async fn cluster_lifecycle() {
     let cloud = cloud().await;
     let scope = scope("test-cluster");
@@ -477,7 +477,7 @@ async fn cluster_lifecycle() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Docker and the AWS CLI"]
+#[ignore = "needs docker, aws-cli"]
 async fn backup_store_lifecycle() {
     let cloud = cloud().await;
     let region_owner = OwnershipId::random();
@@ -593,7 +593,7 @@ async fn backup_store_lifecycle() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Docker"]
+#[ignore = "needs docker"]
 async fn clusters_share_the_ingress() {
     // Two clients, like two Terraform runs.
     let one = cloud().await;

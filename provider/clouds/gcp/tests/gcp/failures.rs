@@ -11,6 +11,7 @@ use serde_json::{Value as Json, json};
 use crate::fixture::{BUCKET, Run, cluster_ref, counts, destroy, settings, start};
 
 #[tokio::test]
+#[ignore = "needs gcp"]
 async fn retries_rate_limits_and_reports_failed_operations() {
     let sandbox = start().await;
     let run = Run::new(&sandbox);
@@ -32,6 +33,7 @@ async fn retries_rate_limits_and_reports_failed_operations() {
 }
 
 #[tokio::test]
+#[ignore = "needs gcp"]
 async fn a_group_without_capacity_says_so_and_can_shrink() {
     let sandbox = start().await;
     let run = Run::new(&sandbox);
@@ -81,6 +83,7 @@ async fn a_group_without_capacity_says_so_and_can_shrink() {
 }
 
 #[tokio::test]
+#[ignore = "needs gcp"]
 async fn leaves_the_objects_of_others() {
     let sandbox = start().await;
     let run = Run::new(&sandbox);
@@ -126,6 +129,7 @@ async fn leaves_the_objects_of_others() {
 }
 
 #[tokio::test]
+#[ignore = "needs gcp"]
 async fn a_token_takes_precedence_over_credentials() {
     let sandbox = start().await;
     let account = async |token: Option<&str>| {
@@ -150,6 +154,7 @@ async fn a_token_takes_precedence_over_credentials() {
 }
 
 #[tokio::test]
+#[ignore = "needs gcp"]
 async fn sends_the_billing_project_only_with_the_override() {
     let sandbox = start().await;
     for (overrides, project, is_denied) in [
@@ -176,6 +181,7 @@ async fn sends_the_billing_project_only_with_the_override() {
 }
 
 #[tokio::test]
+#[ignore = "needs gcp"]
 async fn a_cluster_that_failed_without_access_to_iam_can_be_destroyed() {
     for action in ["projects.getIamPolicy", "workloadIdentityPools.get"] {
         let sandbox = start().await;

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use clouds::{MachineSpec, Result, Topology};
+use futures_util::{StreamExt, stream};
 use sandbox::gcp::Sandbox;
 use sandbox::ledger::{Call, Injection, Matcher, Outcome, Plane};
 use tokio::sync::oneshot;
@@ -47,72 +48,67 @@ async fn kill_at<T>(
     was_killed
 }
 
-mod slow {
-    use futures_util::{StreamExt, stream};
-
-    use super::*;
-
-    fn nth_change(mut remaining: usize) -> impl FnMut(&Call) -> bool + Send {
-        move |call| {
-            remaining = remaining.saturating_sub(usize::from(
-                is_change(call) && !matches!(call.outcome, Outcome::Failed(_)),
-            ));
-            remaining == 0
-        }
-    }
-
-    #[tokio::test]
-    #[ignore = "slow"]
-    async fn resumes_after_a_kill_at_every_change() {
-        let sandbox = start().await;
-        let changes = || {
-            sandbox
-                .ledger()
-                .calls()
-                .iter()
-                .filter(|call| is_change(call) && call.outcome == Outcome::Ok)
-                .count()
-        };
-        private(&sandbox).apply().await.unwrap();
-        let expected = &counts(&sandbox);
-        let creation = changes();
-        destroy(&sandbox).await;
-        let deletion = changes() - creation;
-        assert!(
-            creation > deletion && deletion > 50,
-            "{creation} and {deletion}"
-        );
-        let resume = async |point: usize| {
-            let sandbox = start().await;
-            assert!(
-                kill_at(&sandbox, nth_change(point), private(&sandbox).apply()).await,
-                "{point} of {creation}"
-            );
-            let run = private(&sandbox);
-            let (_, _, machine) = run.apply().await.unwrap();
-            assert_eq!(
-                (&counts(&sandbox), run.drift().await),
-                (expected, Vec::new()),
-                "{point}"
-            );
-            assert_eq!(
-                *run.cloud.user_data(&machine.id).await.unwrap().unwrap(),
-                b"secrets"
-            );
-            assert_eq!(
-                kill_at(&sandbox, nth_change(point), Run::new(&sandbox).destroy()).await,
-                point <= deletion,
-                "{point}"
-            );
-            destroy(&sandbox).await;
-        };
-        stream::iter(1..=creation)
-            .for_each_concurrent(4, resume)
-            .await;
+fn nth_change(mut remaining: usize) -> impl FnMut(&Call) -> bool + Send {
+    move |call| {
+        remaining = remaining.saturating_sub(usize::from(
+            is_change(call) && !matches!(call.outcome, Outcome::Failed(_)),
+        ));
+        remaining == 0
     }
 }
 
 #[tokio::test]
+#[ignore = "slow, needs gcp"]
+async fn resumes_after_a_kill_at_every_change() {
+    let sandbox = start().await;
+    let changes = || {
+        sandbox
+            .ledger()
+            .calls()
+            .iter()
+            .filter(|call| is_change(call) && call.outcome == Outcome::Ok)
+            .count()
+    };
+    private(&sandbox).apply().await.unwrap();
+    let expected = &counts(&sandbox);
+    let creation = changes();
+    destroy(&sandbox).await;
+    let deletion = changes() - creation;
+    assert!(
+        creation > deletion && deletion > 50,
+        "{creation} and {deletion}"
+    );
+    let resume = async |point: usize| {
+        let sandbox = start().await;
+        assert!(
+            kill_at(&sandbox, nth_change(point), private(&sandbox).apply()).await,
+            "{point} of {creation}"
+        );
+        let run = private(&sandbox);
+        let (_, _, machine) = run.apply().await.unwrap();
+        assert_eq!(
+            (&counts(&sandbox), run.drift().await),
+            (expected, Vec::new()),
+            "{point}"
+        );
+        assert_eq!(
+            *run.cloud.user_data(&machine.id).await.unwrap().unwrap(),
+            b"secrets"
+        );
+        assert_eq!(
+            kill_at(&sandbox, nth_change(point), Run::new(&sandbox).destroy()).await,
+            point <= deletion,
+            "{point}"
+        );
+        destroy(&sandbox).await;
+    };
+    stream::iter(1..=creation)
+        .for_each_concurrent(4, resume)
+        .await;
+}
+
+#[tokio::test]
+#[ignore = "needs gcp"]
 async fn an_instance_that_is_listed_late_stays_only_with_the_same_config() {
     let sandbox = start().await;
     let run = Run::new(&sandbox);
@@ -155,6 +151,7 @@ async fn an_instance_that_is_listed_late_stays_only_with_the_same_config() {
 }
 
 #[tokio::test]
+#[ignore = "needs gcp"]
 async fn lost_responses_create_nothing_twice() {
     let sandbox = start().await;
     private(&sandbox).apply().await.unwrap();
@@ -180,6 +177,7 @@ async fn lost_responses_create_nothing_twice() {
 }
 
 #[tokio::test]
+#[ignore = "needs gcp"]
 async fn a_second_apply_changes_nothing() {
     let sandbox = start().await;
     sandbox.configure(|config| config.page_size = 2);

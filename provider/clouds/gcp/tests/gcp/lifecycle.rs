@@ -7,6 +7,7 @@ use serde_json::{Value as Json, json};
 use crate::fixture::{BUCKET, Run, counts, destroy, get, start};
 
 #[tokio::test]
+#[ignore = "needs gcp"]
 async fn changes_cidr_blocks_and_labels() {
     let sandbox = start().await;
     let mut run = Run::new(&sandbox);
@@ -62,6 +63,7 @@ async fn changes_cidr_blocks_and_labels() {
 }
 
 #[tokio::test]
+#[ignore = "needs gcp"]
 async fn reports_and_reverts_out_of_band_changes() {
     let sandbox = start().await;
     let (_, cluster, machine) = Run::new(&sandbox).apply().await.unwrap();
@@ -139,6 +141,7 @@ async fn reports_and_reverts_out_of_band_changes() {
 }
 
 #[tokio::test]
+#[ignore = "needs gcp"]
 async fn groups_and_the_dns_record_follow_a_replaced_ingress() {
     let sandbox = start().await;
     let mut run = Run::new(&sandbox);
@@ -179,6 +182,7 @@ async fn groups_and_the_dns_record_follow_a_replaced_ingress() {
 }
 
 #[tokio::test]
+#[ignore = "needs gcp"]
 async fn a_new_cluster_gets_the_deleted_pool_with_its_own_keys() {
     let sandbox = start().await;
     for key_id in ["first", "second"] {
@@ -222,6 +226,7 @@ async fn a_new_cluster_gets_the_deleted_pool_with_its_own_keys() {
 }
 
 #[tokio::test]
+#[ignore = "needs gcp"]
 async fn stores_objects_in_parts_and_keeps_old_versions() {
     let sandbox = start().await;
     let run = Run::new(&sandbox);

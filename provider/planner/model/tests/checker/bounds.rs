@@ -54,147 +54,143 @@ fn each_pair_of_changes() {
     )]);
 }
 
-mod slow {
-    use super::*;
-
-    #[test]
-    #[ignore = "slow"]
-    fn each_pair_of_changes_with_an_interruption() {
-        holds(&[
-            updates(
-                &[
-                    servers(3, 3),
-                    servers(1, 2),
-                    containers(3, 2),
-                    containers(1, 1),
-                    autoscaling(),
-                ],
-                &pairs(),
-                INTERRUPTED,
-            ),
-            updates(
-                &at_version_limits(servers(3, 1)),
-                &about("both", pairs()),
-                INTERRUPTED,
-            ),
-        ]);
-    }
-
-    #[test]
-    #[ignore = "slow"]
-    fn each_pair_of_changes_after_a_fault() {
-        holds(&[
-            updates(&[servers(3, 2)], &pairs(), AFTER_A_FAULT),
-            updates(
-                &at_version_limits(servers(3, 1)),
-                &about("both", pairs()),
-                AFTER_A_FAULT,
-            ),
-        ]);
-    }
-
-    #[test]
-    #[ignore = "slow"]
-    fn larger_batches_and_a_second_pool() {
-        let bases = [
-            Config {
-                batch: 2,
-                ..servers(3, 4)
-            },
-            Config {
-                has_storage_pool: true,
-                ..servers(1, 3)
-            },
-        ];
-        holds(&[INTERRUPTED, AFTER_A_FAULT].map(|bound| updates(&bases, &singles(), bound)));
-    }
-
-    #[test]
-    #[ignore = "slow"]
-    fn another_change_after_an_interruption() {
-        let bases = [servers(3, 1), servers(1, 2), containers(1, 1)];
-        holds(
+#[test]
+#[ignore = "slow"]
+fn each_pair_of_changes_with_an_interruption() {
+    holds(&[
+        updates(
             &[
-                updates(&bases, &singles(), INTERRUPTED),
-                creations(INTERRUPTED),
-            ]
-            .map(then_any_change),
-        );
-    }
+                servers(3, 3),
+                servers(1, 2),
+                containers(3, 2),
+                containers(1, 1),
+                autoscaling(),
+            ],
+            &pairs(),
+            INTERRUPTED,
+        ),
+        updates(
+            &at_version_limits(servers(3, 1)),
+            &about("both", pairs()),
+            INTERRUPTED,
+        ),
+    ]);
+}
 
-    #[test]
-    #[ignore = "slow"]
-    fn two_interruptions() {
-        let bound = Bound {
-            interruptions: 2,
-            faults: Faults::None,
-        };
-        holds(&[
-            updates(
-                &[
-                    servers(3, 0),
-                    servers(1, 2),
-                    containers(3, 1),
-                    autoscaling(),
-                ],
-                &singles(),
-                bound,
-            ),
-            creations(bound),
-        ]);
-    }
+#[test]
+#[ignore = "slow"]
+fn each_pair_of_changes_after_a_fault() {
+    holds(&[
+        updates(&[servers(3, 2)], &pairs(), AFTER_A_FAULT),
+        updates(
+            &at_version_limits(servers(3, 1)),
+            &about("both", pairs()),
+            AFTER_A_FAULT,
+        ),
+    ]);
+}
 
-    #[test]
-    #[ignore = "slow"]
-    fn a_fault_after_each_operation() {
-        let bound = Bound {
-            interruptions: 0,
-            faults: Faults::DuringApply,
-        };
-        holds(&[
-            updates(
-                &[
-                    servers(3, 2),
-                    servers(1, 2),
-                    containers(3, 2),
-                    autoscaling(),
-                ],
-                &singles(),
-                bound,
-            ),
-            creations(bound),
-        ]);
-    }
+#[test]
+#[ignore = "slow"]
+fn larger_batches_and_a_second_pool() {
+    let bases = [
+        Config {
+            batch: 2,
+            ..servers(3, 4)
+        },
+        Config {
+            has_storage_pool: true,
+            ..servers(1, 3)
+        },
+    ];
+    holds(&[INTERRUPTED, AFTER_A_FAULT].map(|bound| updates(&bases, &singles(), bound)));
+}
 
-    #[test]
-    #[ignore = "slow"]
-    fn a_fault_and_an_interruption() {
-        let bound = Bound {
-            interruptions: 1,
-            ..AFTER_A_FAULT
-        };
-        holds(&[updates(
+#[test]
+#[ignore = "slow"]
+fn another_change_after_an_interruption() {
+    let bases = [servers(3, 1), servers(1, 2), containers(1, 1)];
+    holds(
+        &[
+            updates(&bases, &singles(), INTERRUPTED),
+            creations(INTERRUPTED),
+        ]
+        .map(then_any_change),
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn two_interruptions() {
+    let bound = Bound {
+        interruptions: 2,
+        faults: Faults::None,
+    };
+    holds(&[
+        updates(
             &[
                 servers(3, 0),
                 servers(1, 2),
-                containers(3, 0),
+                containers(3, 1),
                 autoscaling(),
             ],
             &singles(),
             bound,
-        )]);
-    }
+        ),
+        creations(bound),
+    ]);
+}
 
-    #[test]
-    #[ignore = "slow"]
-    fn two_faults() {
-        holds(&[updates(
-            &[servers(3, 2)],
+#[test]
+#[ignore = "slow"]
+fn a_fault_after_each_operation() {
+    let bound = Bound {
+        interruptions: 0,
+        faults: Faults::DuringApply,
+    };
+    holds(&[
+        updates(
+            &[
+                servers(3, 2),
+                servers(1, 2),
+                containers(3, 2),
+                autoscaling(),
+            ],
             &singles(),
-            Bound {
-                interruptions: 0,
-                faults: Faults::BetweenApplies(2),
-            },
-        )]);
-    }
+            bound,
+        ),
+        creations(bound),
+    ]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_fault_and_an_interruption() {
+    let bound = Bound {
+        interruptions: 1,
+        ..AFTER_A_FAULT
+    };
+    holds(&[updates(
+        &[
+            servers(3, 0),
+            servers(1, 2),
+            containers(3, 0),
+            autoscaling(),
+        ],
+        &singles(),
+        bound,
+    )]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn two_faults() {
+    holds(&[updates(
+        &[servers(3, 2)],
+        &singles(),
+        Bound {
+            interruptions: 0,
+            faults: Faults::BetweenApplies(2),
+        },
+    )]);
 }
