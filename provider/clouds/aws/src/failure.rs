@@ -10,6 +10,8 @@ use aws_smithy_types::error::metadata::ProvideErrorMetadata;
 use clouds::{Error, Result};
 use error_causes::with_causes;
 
+use crate::error_codes::{CAPACITY, DENIED, REJECTED_CREDENTIALS, THROTTLING, TRANSIENT, is_quota};
+
 /// How to react to a failed call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Class {
@@ -40,113 +42,6 @@ pub(crate) struct Failure {
     /// Region of the bucket, if S3 named it.
     pub(crate) bucket_region: Option<String>,
 }
-
-/// Error codes for throttling: the SDKs' common list, and what EC2, Route 53 and S3 add to it.
-const THROTTLING: &[&str] = &[
-    "Throttling",
-    "ThrottlingException",
-    "ThrottledException",
-    "RequestThrottledException",
-    "RequestThrottled",
-    "TooManyRequestsException",
-    "ProvisionedThroughputExceededException",
-    "TransactionInProgressException",
-    "RequestLimitExceeded",
-    "BandwidthLimitExceeded",
-    "LimitExceededException",
-    "PriorRequestNotComplete",
-    "SlowDown",
-    "EC2ThrottledException",
-    "ConcurrentLimitExceededException",
-];
-
-/// Error codes for temporary failures. S3 returns `OperationAborted` and Route 53
-/// `ConcurrentModification` while another change is in progress.
-const TRANSIENT: &[&str] = &[
-    "RequestTimeout",
-    "RequestTimeoutException",
-    "InternalError",
-    "InternalFailure",
-    "InternalServerError",
-    "InternalServerException",
-    "Unavailable",
-    "ServiceUnavailable",
-    "ServiceUnavailableException",
-    "ServiceFailure",
-    "OperationAborted",
-    "ConcurrentModification",
-];
-
-/// Error codes for missing permissions.
-const DENIED: &[&str] = &[
-    "UnauthorizedOperation",
-    "AccessDenied",
-    "AccessDeniedException",
-    "AllAccessDisabled",
-    "NotAuthorized",
-];
-
-/// Error codes for rejected credentials, and the next step for each.
-const REJECTED_CREDENTIALS: &[(&[&str], &str)] = &[
-    (
-        &[
-            "RequestExpired",
-            "RequestTimeTooSkewed",
-            "RequestInTheFuture",
-        ],
-        "AWS rejects requests whose signature is more than a few minutes old: correct the clock \
-         of this machine.",
-    ),
-    (
-        &["ExpiredToken", "ExpiredTokenException"],
-        "The session has expired: log in again (for SSO with `aws sso login`), or extend the \
-         session of the role.",
-    ),
-    (
-        &[
-            "SignatureDoesNotMatch",
-            "InvalidSignatureException",
-            "IncompleteSignature",
-        ],
-        "The secret key does not belong to this access key ID, the clock of this machine is \
-         wrong, or a proxy changes requests.",
-    ),
-    (
-        &[
-            "AuthFailure",
-            "InvalidAccessKeyId",
-            "InvalidClientTokenId",
-            "InvalidToken",
-            "MissingAuthenticationToken",
-            "UnrecognizedClientException",
-        ],
-        "AWS does not recognize these credentials: they were deleted or deactivated, belong to \
-         another partition, or the account has not enabled this region. Use other credentials, or \
-         enable the region.",
-    ),
-    (
-        &["PendingVerification"],
-        "AWS is still verifying this new account for this region. It sends an email when it is \
-         done, usually within four hours.",
-    ),
-    (
-        &["OptInRequired", "SubscriptionRequiredException"],
-        "The account has not enabled this service or region: enable it in the AWS console and \
-         wait a few minutes.",
-    ),
-    (
-        &["Blocked"],
-        "AWS has blocked the account: contact AWS Support.",
-    ),
-];
-
-/// Error codes for machine types that the zone lacks, now or always.
-const CAPACITY: &[&str] = &[
-    "InsufficientInstanceCapacity",
-    "InsufficientHostCapacity",
-    "InsufficientCapacity",
-    "Unsupported",
-];
 
 impl Failure {
     pub(crate) fn new<E>(
@@ -344,15 +239,6 @@ fn classify(code: &str, status: u16) -> Class {
     } else {
         Class::Rejected
     }
-}
-
-/// Returns whether a code means an exhausted quota: `…LimitExceeded` on EC2, `TooMany…` on ELB and
-/// Route 53, except for tags.
-fn is_quota(code: &str) -> bool {
-    code == "ServiceQuotaExceededException"
-        || (code.ends_with("LimitExceeded") && !THROTTLING.contains(&code))
-        || (code.starts_with("TooMany") && code != "TooManyTags" && !THROTTLING.contains(&code))
-        || code.starts_with("MaxSpotInstanceCountExceeded")
 }
 
 pub(super) fn credentials_error<'a>(

@@ -26,6 +26,7 @@ mod call;
 mod client;
 mod cluster;
 mod concurrency;
+mod error_codes;
 mod failure;
 mod iam_role;
 mod identity;

@@ -10,7 +10,10 @@
 )]
 
 mod account;
+mod backup;
+mod cluster;
 mod connection;
+mod fixture;
 mod interrupted_applies;
-mod lifecycle;
 mod permissions;
+mod region;

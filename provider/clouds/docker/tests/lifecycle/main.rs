@@ -2,8 +2,8 @@
 //! Docker engine.
 //!
 //! `INFERADB_TEST_DOCKER_HOST` is the engine; `INFERADB_TEST_PROXY_IMAGE`,
-//! `INFERADB_TEST_STORE_IMAGE` and `INFERADB_TEST_TALOS_IMAGE` are the images. `make test` provides
-//! them.
+//! `INFERADB_TEST_STORE_IMAGE` and `INFERADB_TEST_TALOS_IMAGE` are the images. The test runner
+//! provides them.
 
 #![allow(
     clippy::expect_used,
@@ -13,4 +13,7 @@
     reason = "a test"
 )]
 
-mod docker;
+mod backup;
+mod cluster;
+mod fixture;
+mod region;

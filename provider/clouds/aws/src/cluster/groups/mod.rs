@@ -4,6 +4,7 @@
 //! instances and deletes groups. A tag on the anchor says whether a cluster has groups, so that
 //! other clusters need neither calls nor permissions for Auto Scaling.
 
+mod activities;
 mod apply;
 mod group_tags;
 mod remove;
@@ -72,7 +73,7 @@ impl GroupApi for Aws {
     }
 
     async fn launch_failure(&self, group: &Group) -> Result<Option<LaunchFailure>> {
-        state::launch_failure(self, &group.id).await
+        activities::launch_failure(self, &group.id).await
     }
 
     async fn detach_machines(
