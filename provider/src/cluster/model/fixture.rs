@@ -92,7 +92,7 @@ pub(crate) fn pool(name: &str, count: i64) -> WorkerPool {
     }
 }
 
-fn control_plane() -> ControlPlane {
+pub(crate) fn control_plane() -> ControlPlane {
     ControlPlane {
         count: 1.into(),
         machine_type: "medium".into(),

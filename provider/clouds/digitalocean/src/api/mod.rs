@@ -80,6 +80,7 @@ impl Api {
                 .header(header::AUTHORIZATION, authorization.as_str())
                 .header(header::CONTENT_TYPE, "application/json")
                 .body(body.clone())
+                .map_err(Into::into)
         };
         let response = self.0.sender.send(repeat, &request).await;
         let response =

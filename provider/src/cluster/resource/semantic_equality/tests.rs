@@ -2,7 +2,7 @@ use std::sync::LazyLock;
 
 use super::*;
 use crate::cluster::model::ControlPlane;
-use crate::cluster::model::fixture::{configured, pool};
+use crate::cluster::model::fixture::{configured, control_plane, pool};
 
 /// Generated once, because the RSA key takes seconds.
 static BUNDLE: LazyLock<SecretsBundle> = LazyLock::new(|| SecretsBundle::generate().unwrap());
