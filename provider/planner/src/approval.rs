@@ -52,7 +52,7 @@ impl Approval {
                     }
                 }
                 Step::RollGroups { pool, .. } | Step::RemoveGroups { pool, .. } => {
-                    drop(approval.pools.insert(pool.clone()))
+                    approval.pools.insert(pool.clone());
                 }
                 // Until it has the new settings, a group can launch nodes with the old ones.
                 Step::ApplyGroups { pool, trust, .. }

@@ -101,16 +101,19 @@ pub(crate) fn apply(spec: &Spec, observed: &mut Observation, step: &Step, number
 fn change(spec: &Spec, machine: &mut Machine, action: Action, target: &Target) {
     match action {
         Action::Start => {
-            (machine.power, machine.is_verified, machine.is_unhealthy) =
-                (Power::Silent, false, false)
+            machine.power = Power::Silent;
+            machine.is_verified = false;
+            machine.is_unhealthy = false;
         }
         Action::Contact => machine.power = Power::Responding,
         Action::Verify => {
-            (machine.is_verified, machine.has_other_labels) = (true, false);
+            machine.is_verified = true;
+            machine.has_other_labels = false;
             return_to_service(machine);
         }
         Action::Configure(_) => {
-            (machine.config, machine.trust) = (ConfigChange::None, target.trust)
+            machine.config = ConfigChange::None;
+            machine.trust = target.trust;
         }
         Action::SetVersion(component) => drop(
             machine
@@ -126,10 +129,12 @@ fn change(spec: &Spec, machine: &mut Machine, action: Action, target: &Target) {
         }
         Action::UpgradeTalos => {
             machine.talos = (&machine.talos).max(&spec.talos).clone();
-            (machine.has_other_extensions, machine.accepts_config) = (false, true);
+            machine.has_other_extensions = false;
+            machine.accepts_config = true;
         }
         Action::Rebuild => {
-            (machine.talos, machine.accepts_config) = (spec.talos.clone(), true);
+            machine.talos = spec.talos.clone();
+            machine.accepts_config = true;
             machine.has_current_secrets = target.trust.has_new_keys();
         }
         Action::KeepInstallation => machine.has_pending_installation = false,
@@ -137,10 +142,8 @@ fn change(spec: &Spec, machine: &mut Machine, action: Action, target: &Target) {
         Action::Remove(_) | Action::Discard => {}
     }
     if action.reboots() {
-        (
-            machine.has_unused_disk_space,
-            machine.has_pending_installation,
-        ) = (false, false);
+        machine.has_unused_disk_space = false;
+        machine.has_pending_installation = false;
         if machine.is_voter() || !machine.is_control_plane() {
             return_to_service(machine);
         }
@@ -148,7 +151,9 @@ fn change(spec: &Spec, machine: &mut Machine, action: Action, target: &Target) {
 }
 
 fn return_to_service(machine: &mut Machine) {
-    (machine.is_ready, machine.is_drained, machine.is_unhealthy) = (true, false, false);
+    machine.is_ready = true;
+    machine.is_drained = false;
+    machine.is_unhealthy = false;
     machine.etcd = machine.etcd.map(|_| Etcd::Voter);
 }
 

@@ -34,7 +34,7 @@ pub(super) async fn create(
         cx.checkpoint(
             &applied(&id, &plan, existing, &ownership_id, UNFINISHED),
             &(),
-        )
+        );
     };
     let apply = clouds::ApplyContext::new(&ownership_id, anchor.as_ref()).observed_by(&observer);
     let summary = format!("Cannot create backup store `{id}`");
@@ -127,7 +127,7 @@ async fn adopt_existing(
         return Ok(None);
     };
     let checkpoint = |ownership_id: &OwnershipId| {
-        cx.checkpoint(&applied(id, plan, &backup, ownership_id, UNFINISHED), &())
+        cx.checkpoint(&applied(id, plan, &backup, ownership_id, UNFINISHED), &());
     };
     if let Some(previous) = &anchor.ownership_id {
         checkpoint(previous);

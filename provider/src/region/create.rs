@@ -39,7 +39,7 @@ pub(super) async fn create(
         Some(existing) => adopt(cx, cloud, &id, &plan, &ownership_id, existing).await?,
     };
     let observer = |existing: &RegionState| {
-        cx.checkpoint(&applied(&plan, existing, &ownership_id, UNFINISHED), &())
+        cx.checkpoint(&applied(&plan, existing, &ownership_id, UNFINISHED), &());
     };
     let apply = clouds::ApplyContext::new(&ownership_id, anchor.as_ref()).observed_by(&observer);
     let summary = format!("Cannot create region `{id}`");
@@ -145,7 +145,7 @@ async fn adopt(
         replace,
     } = existing;
     let checkpoint = |ownership_id: &OwnershipId| {
-        cx.checkpoint(&applied(plan, &region, ownership_id, UNFINISHED), &())
+        cx.checkpoint(&applied(plan, &region, ownership_id, UNFINISHED), &());
     };
     if let Some(previous) = &anchor.ownership_id {
         checkpoint(previous);

@@ -62,7 +62,7 @@ impl IntegrationApi for DigitalOcean {
 impl LateIntegrationApi for DigitalOcean {
     async fn record_previous_issuer(&self, cluster: &ClusterRef, url: &str) -> Result<()> {
         record(self, cluster, |integration| {
-            integration.previous_issuer = Some(url.to_owned())
+            integration.previous_issuer = Some(url.to_owned());
         })
         .await
     }
@@ -77,7 +77,7 @@ impl TokenIssuerApi for DigitalOcean {
     ) -> Result<TokenIssuer> {
         let url = spec.url.as_deref().unwrap_or(PRIVATE_ISSUER).to_owned();
         record(self, cluster, |integration| {
-            integration.issuer = Some(url.clone())
+            integration.issuer = Some(url.clone());
         })
         .await?;
         Ok(TokenIssuer {
@@ -105,7 +105,7 @@ async fn record(
     let anchor = anchors::find(cloud, Cluster, &cluster.anchor_id, FRESH).await?;
     let anchor = anchor.ok_or_else(|| anchors::deleted("cluster", &cluster.anchor_id))?;
     anchors::update(cloud, anchor, |record| {
-        change(record.integration.get_or_insert_default())
+        change(record.integration.get_or_insert_default());
     })
     .await
     .map(drop)

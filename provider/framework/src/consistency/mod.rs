@@ -417,7 +417,7 @@ fn unknown_in_block(block: &Block, value: &Cty, path: &Path, paths: &mut Vec<Pat
             Cty::Unknown(_) => paths.push(path),
             // Terraform has no paths for elements of a set.
             blocks if nested.nesting == Nesting::Set && !blocks.is_wholly_known() => {
-                paths.push(path)
+                paths.push(path);
             }
             Cty::List(blocks) => {
                 for (index, value) in blocks.iter().enumerate() {

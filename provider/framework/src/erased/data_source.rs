@@ -37,7 +37,7 @@ impl<D: DataSource> ErasedDataSource<D::ProviderData> for DataSourceAdapter<D> {
 
     fn validate(&self, config: Cty) -> Diagnostics {
         validate_config::<D::Model>(&self.block, config, |model, diagnostics| {
-            self.data_source.validate(model, diagnostics)
+            self.data_source.validate(model, diagnostics);
         })
     }
 

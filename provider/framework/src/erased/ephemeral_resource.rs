@@ -85,7 +85,7 @@ impl<R: EphemeralResource> ErasedEphemeralResource<R::ProviderData>
 
     fn validate(&self, config: Cty) -> Diagnostics {
         validate_config::<R::Model>(&self.block, config, |model, diagnostics| {
-            self.resource.validate(model, diagnostics)
+            self.resource.validate(model, diagnostics);
         })
     }
 

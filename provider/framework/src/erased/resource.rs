@@ -59,7 +59,7 @@ impl<R: Resource> ErasedResource<R::ProviderData> for ResourceAdapter<R> {
 
     fn validate(&self, config: Cty) -> Diagnostics {
         validate_config::<R::Model>(&self.block, config, |model, diagnostics| {
-            self.resource.validate(model, diagnostics)
+            self.resource.validate(model, diagnostics);
         })
     }
 

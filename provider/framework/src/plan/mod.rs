@@ -132,7 +132,7 @@ fn collect_requires_replace(
             (_, _, Cty::Unknown(_))
                 if has_blocks(nested, prior) && has_requires_replace(&nested.block) =>
             {
-                paths.push(path)
+                paths.push(path);
             }
             (Nesting::Single | Nesting::Group, Cty::Map(_), Cty::Map(_)) => {
                 collect_requires_replace(&nested.block, prior, planned, &path, paths);

@@ -78,18 +78,18 @@ impl Change {
     /// All changes that the checker knows.
     pub const ALL: &[Self] = &[
         Self("control-plane count", |it| {
-            it.control_plane.count = 4 - it.control_plane.count
+            it.control_plane.count = 4 - it.control_plane.count;
         }),
         Self("control-plane type", |it| {
-            it.control_plane.machine_type += 1
+            it.control_plane.machine_type += 1;
         }),
         Self("control-plane zones", |it| it.control_plane.zones = "bc"),
         Self("control-plane generation", |it| {
-            it.control_plane.generation += 1
+            it.control_plane.generation += 1;
         }),
         Self("more workers", |it| it.workers.count += 1),
         Self("fewer workers", |it| {
-            it.workers.count = it.workers.count.saturating_sub(2)
+            it.workers.count = it.workers.count.saturating_sub(2);
         }),
         Self("worker type", |it| it.workers.machine_type += 1),
         Self("worker zones", |it| it.workers.zones = "bc"),
@@ -100,25 +100,27 @@ impl Change {
         Self("Talos", |it| it.talos += 1),
         Self("Kubernetes", |it| it.kubernetes += 1),
         Self("both versions", |it| {
-            (it.talos, it.kubernetes, it.patches_need) =
-                (it.talos + 1, it.kubernetes + 1, it.talos + 1)
+            it.talos += 1;
+            it.kubernetes += 1;
+            it.patches_need = it.talos;
         }),
         Self("extensions", |it| it.extensions += 1),
         Self("patch", |it| {
-            (it.patch, it.labels) = (it.patch + 1, it.labels + 1)
+            it.patch += 1;
+            it.labels += 1;
         }),
         Self("reboot patch", |it| it.reboot_patch += 1),
         Self("bad control-plane patch", |it| {
-            it.control_plane.defect = Some(Defect::Kubelet)
+            it.control_plane.defect = Some(Defect::Kubelet);
         }),
         Self("bad control-plane reboot patch", |it| {
-            it.control_plane.defect = Some(Defect::Boot)
+            it.control_plane.defect = Some(Defect::Boot);
         }),
         Self("bad worker patch", |it| {
-            it.workers.defect = Some(Defect::Kubelet)
+            it.workers.defect = Some(Defect::Kubelet);
         }),
         Self("bad worker reboot patch", |it| {
-            it.workers.defect = Some(Defect::Boot)
+            it.workers.defect = Some(Defect::Boot);
         }),
         Self("disk", |it| it.disk += 1),
         Self("ingress", |it| it.ingress ^= true),

@@ -317,7 +317,8 @@ impl Machine {
     }
 
     pub(crate) fn go_down(&mut self, status: Status) {
-        (self.status, self.partition) = (status, self.disk);
+        self.status = status;
+        self.partition = self.disk;
         self.image = self.next_boot.take().unwrap_or(self.image);
         if self.member == Member::Learner {
             self.member = Member::Stranded;

@@ -318,7 +318,9 @@ impl Search<'_> {
                 stop.is_none() && !has_news,
                 "the plan after a complete apply is not empty",
             )?;
-            (before, world, stop) = (world, run.world, run.stop);
+            before = world;
+            world = run.world;
+            stop = run.stop;
         }
         Err(Violation(
             Property::Convergence,

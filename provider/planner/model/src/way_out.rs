@@ -77,7 +77,8 @@ pub(crate) fn follow(
         Stop::Lacks("capacity" | "the nodes of a group")
             if world.lacks_capacity || world.lost_zone.is_some() =>
         {
-            (world.lacks_capacity, world.lost_zone) = (false, None);
+            world.lacks_capacity = false;
+            world.lost_zone = None;
             "the cloud has capacity again"
         }
         Stop::Lacks("the eviction of pods") => {
@@ -85,7 +86,8 @@ pub(crate) fn follow(
             "the user allows the eviction"
         }
         _ if config.has_defect() => {
-            (config.control_plane.defect, config.workers.defect) = (None, None);
+            config.control_plane.defect = None;
+            config.workers.defect = None;
             "the user removes the bad patch"
         }
         Stop::Lacks("a healthy node")

@@ -136,7 +136,9 @@ impl World {
             self.lost_nodes += u8::from(machine.is_registered);
         }
         if self.applied.is_none() && !self.any(|machine| machine.member != Member::No) {
-            (self.lost_voters, self.lost_learners, self.lost_nodes) = (0, 0, 0);
+            self.lost_voters = 0;
+            self.lost_learners = 0;
+            self.lost_nodes = 0;
             self.machines
                 .iter_mut()
                 .for_each(|machine| machine.is_registered = false);
@@ -169,7 +171,8 @@ impl World {
             next.member = Member::Voter;
             Operation::Promote
         } else if machine.runs_kubelet() && !machine.is_registered && self.api_responds() {
-            (next.is_registered, next.has_provider_id) = (true, machine.config.has_cloud_provider);
+            next.is_registered = true;
+            next.has_provider_id = machine.config.has_cloud_provider;
             Operation::Register
         } else {
             return None;

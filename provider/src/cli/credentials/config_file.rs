@@ -108,7 +108,7 @@ impl Format {
                 }
                 (Json::Object(entries), Json::Object(new)) => entries.extend(new.clone()),
                 (field @ Json::Null, _) | (field @ Json::String(_), Json::String(_)) => {
-                    field.clone_from(new)
+                    field.clone_from(new);
                 }
                 _ => return None,
             }
@@ -148,7 +148,7 @@ impl Lock {
         for _ in 0..LOCK_ATTEMPTS {
             match File::create_new(&path) {
                 Err(error) if error.kind() == ErrorKind::AlreadyExists => {
-                    std::thread::sleep(LOCK_PAUSE)
+                    std::thread::sleep(LOCK_PAUSE);
                 }
                 created => return created.map(|_| Self(path)),
             }

@@ -203,10 +203,8 @@ impl Keyring {
             } else {
                 self.old_cas.clone()
             } {
-                (talos, kubernetes) = (
-                    talos.also_trusting(&other.talos)?,
-                    kubernetes.also_trusting(&other.kubernetes)?,
-                );
+                talos = talos.also_trusting(&other.talos)?;
+                kubernetes = kubernetes.also_trusting(&other.kubernetes)?;
             }
             Ok((
                 Clients::new(&talos)?,
@@ -240,7 +238,7 @@ async fn read_user_data(
         match SecretsBundle::from_machine_config(&user_data) {
             Ok(secrets) => return Ok(Some((secrets, accepted_cas(&user_data)))),
             Err(error) => {
-                tracing::warn!(instance = machine.id, %error, "the user data has no secrets")
+                tracing::warn!(instance = machine.id, %error, "the user data has no secrets");
             }
         }
     }

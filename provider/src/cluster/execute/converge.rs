@@ -73,7 +73,8 @@ pub(crate) async fn converge(
             sleep(Duration::from_secs(doubts)).await;
             continue;
         }
-        (previous, doubts) = ((!run.is_creating()).then(|| observed.facts.clone()), 0);
+        previous = (!run.is_creating()).then(|| observed.facts.clone());
+        doubts = 0;
         let plan = approved_plan(run, &spec, &observed.observation)?;
         let cx = Context {
             run,

@@ -74,12 +74,12 @@ pub(crate) async fn run_step(
             }
         }
         Step::Create { nodes, kubernetes } => {
-            Box::pin(create_machines(cx, nodes, kubernetes)).await?
+            Box::pin(create_machines(cx, nodes, kubernetes)).await?;
         }
         Step::RemoveLostMembers => Box::pin(remove_lost_members(cx)).await?,
         Step::SetTargets(targets) => set_ingress_targets(cx, targets).await?,
         Step::ApplyGroups { pool, sizes, trust } => {
-            Box::pin(apply_groups(cx, pool, sizes, *trust)).await?
+            Box::pin(apply_groups(cx, pool, sizes, *trust)).await?;
         }
         Step::RollGroups { pool, trust } => Box::pin(roll_groups(cx, pool, *trust)).await?,
         Step::RemoveGroups { pool, zones } => Box::pin(remove_groups(cx, pool, zones)).await?,

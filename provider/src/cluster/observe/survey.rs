@@ -118,7 +118,8 @@ impl Survey<'_> {
             .filter(|machine| machine.pool.is_none())
             .zip(membership.parts)
         {
-            (machine.etcd, machine.member) = (Some(part), id);
+            machine.etcd = Some(part);
+            machine.member = id;
         }
 
         let registered: BTreeSet<&String> = machines

@@ -139,7 +139,7 @@ pub(super) async fn update(
             facts: private.facts.as_ref(),
             approval: &approval.unwrap_or_default(),
             record_integration: &|| {
-                recorder.update(|model, _| token_issuer::copy_attributes(&plan, model))
+                recorder.update(|model, _| token_issuer::copy_attributes(&plan, model));
             },
         },
         region_context: &region_context,

@@ -187,21 +187,22 @@ impl<'a> StateRecorder<'a> {
                 public_ip,
                 ..
             } = node_state(after, "");
-            (node.instance_id, node.private_ip, node.public_ip) =
-                (instance_id, private_ip, public_ip);
+            node.instance_id = instance_id;
+            node.private_ip = private_ip;
+            node.public_ip = public_ip;
         });
     }
 
     /// Records the machine config with which a machine is healthy, or `None` while it changes.
     pub(crate) fn set_config(&self, machine: &Machine, config: Option<&MachineConfig>) {
         self.change_node(machine, |node| {
-            node.config = config.map(MachineConfig::fingerprint).into()
+            node.config = config.map(MachineConfig::fingerprint).into();
         });
     }
 
     pub(crate) fn count_reboot(&self, machine: &Machine) {
         self.change_node(machine, |node| {
-            node.reboots = (node.reboots.known().copied().unwrap_or(0) + 1).into()
+            node.reboots = (node.reboots.known().copied().unwrap_or(0) + 1).into();
         });
     }
 

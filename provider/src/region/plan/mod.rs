@@ -202,10 +202,12 @@ fn set_computed(provider: &ProviderData, config: &RegionModel, plan: &mut Region
     match &config.network {
         Value::Null => {}
         Value::Unknown(_) => {
-            (plan.network_id, plan.subnet_ids) = (Value::unknown(), Value::unknown())
+            plan.network_id = Value::unknown();
+            plan.subnet_ids = Value::unknown();
         }
         Value::Known(network) => {
-            (plan.network_id, plan.subnet_ids) = (network.id.clone(), network.subnet_ids.clone())
+            plan.network_id = network.id.clone();
+            plan.subnet_ids = network.subnet_ids.clone();
         }
     }
     if config.ingress_allowed_cidrs.is_null() {

@@ -36,7 +36,7 @@ impl KubernetesClient {
                         .as_array()
                         .is_some_and(|items| !items.is_empty()) =>
                 {
-                    in_use.push(name)
+                    in_use.push(name);
                 }
                 Ok(_) => {}
                 // The cluster does not serve this API.

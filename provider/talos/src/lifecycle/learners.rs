@@ -41,7 +41,7 @@ impl Operation<'_> {
             for (address, response) in responses {
                 match response {
                     Ok(Some(uptime)) if seen.is_stranded(&address, uptime, Instant::now()) => {
-                        stranded.push(address)
+                        stranded.push(address);
                     }
                     Ok(Some(_)) => joining = Some(address),
                     Ok(None) => seen.forget(&address),

@@ -81,7 +81,7 @@ impl Operation<'_> {
                     Eviction::Blocked(reason) => status = reason,
                     Eviction::Impossible => {
                         status =
-                            format!("several PodDisruptionBudgets select `{}`", replica.pod.name)
+                            format!("several PodDisruptionBudgets select `{}`", replica.pod.name);
                     }
                 }
             }

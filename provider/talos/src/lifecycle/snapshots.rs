@@ -37,7 +37,7 @@ impl Operation<'_> {
                             members.push((status.leader != status.member, address));
                         }
                         Ok(status) if status.learner => {
-                            reasons.push(format!("`{address}`: etcd is still a learner"))
+                            reasons.push(format!("`{address}`: etcd is still a learner"));
                         }
                         Ok(_) => reasons.push(format!("`{address}`: etcd has no leader")),
                         Err(error) => reasons.push(error.to_string()),

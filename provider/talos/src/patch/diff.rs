@@ -209,7 +209,7 @@ impl Diff {
                 match changes.iter_mut().find(|(name, _)| name == key) {
                     None => changes.push((key.to_owned(), Change::Merge(target))),
                     Some((_, change)) if from.get(key).is_some() => {
-                        *change = Change::Replace(target)
+                        *change = Change::Replace(target);
                     }
                     Some((_, change)) => *change = Change::Merge(target),
                 }

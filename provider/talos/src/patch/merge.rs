@@ -54,7 +54,7 @@ impl Merge {
             let path = join(path, key);
             match (right.get(key), left.get_mut(key)) {
                 (Some(value), Some(existing)) => {
-                    self.value(existing, value, expression, false, &path)?
+                    self.value(existing, value, expression, false, &path)?;
                 }
                 (Some(value), None) => {
                     let mut new = unset_value(expression);
@@ -246,7 +246,7 @@ impl Merge {
             {
                 Some(existing) if rule == "ImageVerificationRules" => *existing = value.clone(),
                 Some(existing) => {
-                    self.value(existing, value, item.trim_start_matches('*'), false, path)?
+                    self.value(existing, value, item.trim_start_matches('*'), false, path)?;
                 }
                 None => left.push(value.clone()),
             }

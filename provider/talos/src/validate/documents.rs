@@ -75,7 +75,7 @@ impl Validator<'_> {
                 }
                 "KubeletConfig" => self.kubelet(Some(document), "config", "KubeletConfig"),
                 "KubeInlineManifestConfig" | "KubeExternalManifestConfig" => {
-                    self.manifest(document, kind)
+                    self.manifest(document, kind);
                 }
                 "KubeNetworkConfig" => self.kubernetes_network(document),
                 "VolumeConfig" => self.system_volume(document),

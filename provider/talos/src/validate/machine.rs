@@ -239,7 +239,7 @@ impl Validator<'_> {
             ) {
                 (false, None) => self.add(&path, "set `interface` or `deviceSelector`"),
                 (true, Some(_)) => {
-                    self.add(&path, "`interface` and `deviceSelector` cannot be combined")
+                    self.add(&path, "`interface` and `deviceSelector` cannot be combined");
                 }
                 (false, Some(selector)) if selector.is_empty() => {
                     self.add(format!("{path}.deviceSelector"), "the selector is empty");

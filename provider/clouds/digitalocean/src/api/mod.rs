@@ -170,7 +170,9 @@ impl Api {
                         "the list keeps changing".to_owned(),
                     ));
                 }
-                (items, page, first_total) = (Vec::new(), 1, None);
+                items = Vec::new();
+                page = 1;
+                first_total = None;
                 continue;
             }
             if total != Some(0) {

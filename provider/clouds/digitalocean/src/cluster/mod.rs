@@ -53,7 +53,7 @@ impl ClusterApi for DigitalOcean {
         firewall::apply(&self.api, &anchor, |access| {
             access
                 .talos_api_cidrs
-                .clone_from(&spec.talos_api_allowed_cidrs)
+                .clone_from(&spec.talos_api_allowed_cidrs);
         })
         .await?;
         machines::ssh_key::ensure(&self.api, id).await?;
@@ -152,7 +152,7 @@ impl ClusterApi for DigitalOcean {
         allow: bool,
     ) -> Result<()> {
         firewall::apply(&self.api, &anchor_of(self, cluster).await?, |access| {
-            access.allows_ingress = allow
+            access.allows_ingress = allow;
         })
         .await
     }

@@ -29,7 +29,8 @@ async fn waits_for_the_rate_limit_and_resumes_after_the_droplet_limit() {
     let sandbox = start().await;
     let run = Run::new(&sandbox);
     sandbox.configure(|config| {
-        (config.rate_limit, config.droplet_limit) = ((0, Duration::from_secs(1)), Some(0))
+        config.rate_limit = (0, Duration::from_secs(1));
+        config.droplet_limit = Some(0);
     });
     let lift = async {
         let calls = sandbox
@@ -83,7 +84,7 @@ async fn a_deletion_between_two_pages_hides_no_other_object() {
     sandbox
         .ledger()
         .on_answer(Matcher::any(), false, |_| async move {
-            drop(other.call("DELETE", &path, &Json::Null).unwrap())
+            drop(other.call("DELETE", &path, &Json::Null).unwrap());
         });
     let networks = Run::new(&sandbox).cloud.networks().await.unwrap();
     assert_eq!(networks.iter().filter(|(other, _)| other != id).count(), 3);

@@ -117,7 +117,7 @@ async fn describe(
     match api {
         None => drift.push("the API load balancer is missing".to_owned()),
         Some(container) if container.state != State::Running => {
-            drift.push("the API load balancer is not running".to_owned())
+            drift.push("the API load balancer is not running".to_owned());
         }
         Some(_) => {}
     }

@@ -167,7 +167,7 @@ async fn describe(
     match ingress {
         None => drift.push("the ingress load balancer is missing".to_owned()),
         Some(container) if container.state != State::Running => {
-            drift.push("the ingress load balancer is not running".to_owned())
+            drift.push("the ingress load balancer is not running".to_owned());
         }
         Some(_) => {}
     }

@@ -28,7 +28,8 @@ fn is_change(call: &Call) -> bool {
 /// Has every kind of object: Cloud NAT, an internal load balancer and a public one.
 fn private(sandbox: &Sandbox) -> Run {
     let mut run = Run::new(sandbox);
-    (run.topology, run.public_ingress) = (Topology::Private, false);
+    run.topology = Topology::Private;
+    run.public_ingress = false;
     run
 }
 

@@ -12,7 +12,8 @@ async fn changes_cidr_blocks_and_labels() {
     let sandbox = start().await;
     let mut run = Run::new(&sandbox);
     run.apply().await.unwrap();
-    (run.proxy_protocol, run.tags) = (true, [("cost".to_owned(), "b".to_owned())].into());
+    run.proxy_protocol = true;
+    run.tags = [("cost".to_owned(), "b".to_owned())].into();
     let many: Vec<Ipv4Net> = "198.51.100.0/24"
         .parse::<Ipv4Net>()
         .unwrap()
@@ -148,7 +149,8 @@ async fn groups_and_the_dns_record_follow_a_replaced_ingress() {
     run.topology = Topology::Private;
     let (_, cluster, _) = run.apply().await.unwrap();
     for (public, proxy_protocol) in [(false, false), (false, true), (true, true)] {
-        (run.public_ingress, run.proxy_protocol) = (public, proxy_protocol);
+        run.public_ingress = public;
+        run.proxy_protocol = proxy_protocol;
         let region = run.region().await.unwrap();
         let ingress = region.ingress.unwrap();
         assert_eq!(

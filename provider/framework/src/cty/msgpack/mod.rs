@@ -200,10 +200,10 @@ fn unknown(kind: i8, body: &[u8], ty: &Type) -> Result<Cty, Error> {
             MINIMUM => refinement.minimum = Some(bound(value)?),
             MAXIMUM => refinement.maximum = Some(bound(value)?),
             MINIMUM_LENGTH => {
-                refinement.minimum_length = Some(value.as_u64().ok_or_else(malformed)?)
+                refinement.minimum_length = Some(value.as_u64().ok_or_else(malformed)?);
             }
             MAXIMUM_LENGTH => {
-                refinement.maximum_length = Some(value.as_u64().ok_or_else(malformed)?)
+                refinement.maximum_length = Some(value.as_u64().ok_or_else(malformed)?);
             }
             // Ignoring refinements of newer versions is allowed.
             _ => {}

@@ -10,7 +10,8 @@ impl Executor {
     pub(super) fn remove_lost_members(&mut self) -> Outcome {
         self.wait_for_quorum()?;
         self.operate(Operation::LeaveEtcd, None, |world| {
-            (world.lost_voters, world.lost_learners) = (0, 0)
+            world.lost_voters = 0;
+            world.lost_learners = 0;
         })
     }
 
@@ -44,7 +45,8 @@ impl Executor {
         self.provider.completed.insert(task);
         self.operate(Operation::Task, None, |world| match task {
             Task::AdaptRestoredObjects => {
-                (world.has_restored_objects, world.manifests) = (false, kubernetes)
+                world.has_restored_objects = false;
+                world.manifests = kubernetes;
             }
             Task::InitializeNodes => world
                 .machines
@@ -77,8 +79,8 @@ impl Executor {
             let version = self.machine(id)?.config.api_server();
             self.operate(Operation::Bootstrap, Some(id), |world| {
                 world.update(id, |machine| machine.member = Member::Voter);
-                (world.has_restored_objects, world.manifests) =
-                    (restores, version.filter(|_| !restores).unwrap_or(0));
+                world.has_restored_objects = restores;
+                world.manifests = version.filter(|_| !restores).unwrap_or(0);
             })?;
         }
         self.wait_for_quorum()

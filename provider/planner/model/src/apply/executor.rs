@@ -196,7 +196,8 @@ impl Executor {
             }
         }
         if let Some((_, fault)) = self.fault.filter(|(index, _)| *index == self.history.len()) {
-            (self.world, self.is_surprised) = (fault.strike(&self.world), true);
+            self.world = fault.strike(&self.world);
+            self.is_surprised = true;
         }
         self.history.push(Moment {
             operation,
@@ -246,7 +247,7 @@ impl Executor {
             Ok(())
         } else {
             self.operate(operation, Some(id), |world| {
-                world.update(id, |it| *it = after)
+                world.update(id, |it| *it = after);
             })
         }
     }

@@ -158,13 +158,11 @@ impl Executor {
                 .filter(|machine| group.has(machine))
                 .map(|it| it.id)
                 .collect();
-            (group.limits, group.size) = (
-                Limits {
-                    min: 0,
-                    ..group.limits
-                },
-                u32::try_from(ids.len()).unwrap_or(0),
-            );
+            group.limits = Limits {
+                min: 0,
+                ..group.limits
+            };
+            group.size = u32::try_from(ids.len()).unwrap_or(0);
             self.operate(Operation::ChangeGroup, None, |world| put(world, group))?;
             for id in ids {
                 group.size -= 1;
@@ -172,7 +170,7 @@ impl Executor {
                 self.remove(id)?;
             }
             self.operate(Operation::ChangeGroup, None, |world| {
-                world.groups.retain(|other| *other != group)
+                world.groups.retain(|other| *other != group);
             })?;
         }
         Ok(())
@@ -181,7 +179,8 @@ impl Executor {
     fn detach(&mut self, id: Id, group: Group) -> Outcome {
         self.operate(Operation::Detach, Some(id), |world| {
             world.update(id, |machine| {
-                (machine.is_detached, machine.is_target) = (true, false)
+                machine.is_detached = true;
+                machine.is_target = false;
             });
             put(world, group);
         })

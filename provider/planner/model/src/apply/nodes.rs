@@ -24,7 +24,7 @@ impl Executor {
             .filter(|zone| nodes.zones.contains(**zone))
         {
             Some(former) => {
-                Property::Placement.forbids(*former != zone, "a replacement leaves its zone")?
+                Property::Placement.forbids(*former != zone, "a replacement leaves its zone")?;
             }
             None => self.placed.push((pool, zone)),
         }
@@ -45,7 +45,7 @@ impl Executor {
             world.add(Machine {
                 generation,
                 ..Machine::new(id, zone, template)
-            })
+            });
         })
     }
 
@@ -113,7 +113,7 @@ impl Executor {
             Action::SetIssuer(issuer) => self.configure(id, MachineConfig { issuer, ..running }),
             Action::Label => self.label(id),
             Action::ChangeDisk => self.change(Operation::GrowDisk, id, |it| {
-                it.disk = it.disk.max(specified.disk)
+                it.disk = it.disk.max(specified.disk);
             }),
             Action::UpgradeTalos => {
                 self.install(
@@ -127,7 +127,8 @@ impl Executor {
             }
             Action::KeepInstallation => self.install(id, None),
             Action::Rebuild => self.reboot(id, |it| {
-                (it.image, it.stored_ca) = (specified.image, specified.config.cas.issuing)
+                it.image = specified.image;
+                it.stored_ca = specified.config.cas.issuing;
             }),
             Action::RejoinEtcd => {
                 self.wait_for_quorum()?;
@@ -193,7 +194,8 @@ impl Executor {
     fn configure(&mut self, id: Id, next: MachineConfig) -> Outcome {
         self.contact(id)?;
         self.change(Operation::Configure, id, |it| {
-            (it.config, it.record.config) = (next, None)
+            it.config = next;
+            it.record.config = None;
         })
     }
 
@@ -211,7 +213,7 @@ impl Executor {
     fn drain(&mut self, id: Id) -> Outcome {
         self.wait_for_api()?;
         self.change(Operation::Cordon, id, |it| {
-            it.is_cordoned = it.is_registered
+            it.is_cordoned = it.is_registered;
         })?;
         let machine = self.machine(id)?;
         require(
@@ -278,7 +280,7 @@ impl Executor {
         }
         self.wait_for_api()?;
         self.operate(Operation::DeleteNode, Some(id), |world| {
-            world.lost_nodes -= 1
+            world.lost_nodes -= 1;
         })
     }
 }

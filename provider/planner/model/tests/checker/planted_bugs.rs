@@ -73,7 +73,9 @@ fn a_reboot_while_another_member_is_down() {
         AFTER_A_FAULT,
         |spec, observed| {
             misreading(spec, observed, |it| {
-                (it.etcd, it.power, it.is_ready) = (Some(Etcd::Voter), Power::Responding, true)
+                it.etcd = Some(Etcd::Voter);
+                it.power = Power::Responding;
+                it.is_ready = true;
             })
         },
     );
@@ -108,7 +110,8 @@ fn keeping_a_machine_that_has_left_etcd() {
         |spec, observed| {
             misreading(spec, observed, |machine| {
                 if machine.etcd == Some(Etcd::Left) {
-                    (machine.etcd, machine.is_drained) = (Some(Etcd::Voter), false);
+                    machine.etcd = Some(Etcd::Voter);
+                    machine.is_drained = false;
                 }
             })
         },
@@ -206,7 +209,7 @@ fn upgrading_nodes_before_their_replacement() {
         UNDISTURBED,
         |spec, observed| {
             misreading(spec, observed, |machine| {
-                machine.generation += u32::from(machine.talos < spec.talos)
+                machine.generation += u32::from(machine.talos < spec.talos);
             })
         },
     );
@@ -302,7 +305,7 @@ fn using_new_cas_before_all_nodes_accept_them() {
         UNDISTURBED,
         |spec, observed| {
             misreading(spec, observed, |it| {
-                it.trust = it.trust.max(Trust::OldAndNew)
+                it.trust = it.trust.max(Trust::OldAndNew);
             })
         },
     );

@@ -24,7 +24,8 @@ const TALOSCONFIG: &str = "talosconfig";
 /// Plans the credentials of a new cluster. By default, the state does not contain them.
 pub(super) fn plan_new_credentials(plan: &mut ClusterModel) {
     if plan.credentials_in_state.known() == Some(&false) {
-        (plan.kubeconfig, plan.talosconfig) = (Value::Null, Value::Null);
+        plan.kubeconfig = Value::Null;
+        plan.talosconfig = Value::Null;
     }
 }
 
@@ -38,11 +39,13 @@ pub(super) fn plan_credentials(
     planned: Option<&BTreeMap<String, DesiredNode>>,
 ) {
     if plan.credentials_in_state.is_unknown() {
-        (plan.kubeconfig, plan.talosconfig) = (Value::unknown(), Value::unknown());
+        plan.kubeconfig = Value::unknown();
+        plan.talosconfig = Value::unknown();
         return;
     }
     if plan.credentials_in_state.known() == Some(&false) {
-        (plan.kubeconfig, plan.talosconfig) = (Value::Null, Value::Null);
+        plan.kubeconfig = Value::Null;
+        plan.talosconfig = Value::Null;
         return;
     }
     let valid = |attribute: &str, config: &'_ Value<String>| {
@@ -58,7 +61,8 @@ pub(super) fn plan_credentials(
     let talosconfig = valid(TALOSCONFIG, &prior.talosconfig);
     let talosconfig = talosconfig
         .filter(|config| planned.is_some_and(|planned| names_nodes(config, cloud, prior, planned)));
-    (plan.kubeconfig, plan.talosconfig) = (keep(kubeconfig), keep(talosconfig));
+    plan.kubeconfig = keep(kubeconfig);
+    plan.talosconfig = keep(talosconfig);
 }
 
 /// Returns the attributes whose credentials have to be renewed soon.

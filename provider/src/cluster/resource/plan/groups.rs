@@ -304,7 +304,7 @@ async fn check_instance_types(
                 errors.push(refused(format!(
                     "Instance type `{name}` is for `{}`, but `machine_type` is for `{}`",
                     other.architecture, first.architecture
-                )))
+                )));
             }
             Some(other) => {
                 errors.extend(

@@ -127,11 +127,9 @@ fn plan_dependent(
     } else if !plan.cloud_integration.is_unknown() {
         plan.oidc_issuer_url = config.oidc_issuer_url.clone();
         plan.registry_credentials = config.registry_credentials.clone();
-        (
-            plan.cloud_cluster_id,
-            plan.oidc_provider_id,
-            plan.oidc_documents,
-        ) = (Value::Null, Value::Null, Value::Null);
+        plan.cloud_cluster_id = Value::Null;
+        plan.oidc_provider_id = Value::Null;
+        plan.oidc_documents = Value::Null;
         // On other clouds, they are reported as unsupported.
         for (_, attribute) in dependent_attributes(config)
             .into_iter()

@@ -95,8 +95,9 @@ impl PlannedNodes<'_> {
             .iter()
             .any(|old| old.id == machine.id || (old.node == machine.node && old.is_unhealthy))
         {
-            (node.talos_version, node.schematic_id, node.reboots) =
-                (Value::unknown(), Value::unknown(), Value::unknown());
+            node.talos_version = Value::unknown();
+            node.schematic_id = Value::unknown();
+            node.reboots = Value::unknown();
         }
         node
     }
@@ -112,15 +113,17 @@ impl PlannedNodes<'_> {
         for action in actions {
             match action {
                 Action::Start => {
-                    (node.instance_id, node.private_ip, node.public_ip) =
-                        (Value::unknown(), Value::unknown(), Value::unknown());
+                    node.instance_id = Value::unknown();
+                    node.private_ip = Value::unknown();
+                    node.public_ip = Value::unknown();
                 }
                 Action::Contact if node.talos_version.is_null() => {
-                    (node.talos_version, node.schematic_id) = (Value::unknown(), Value::unknown());
+                    node.talos_version = Value::unknown();
+                    node.schematic_id = Value::unknown();
                 }
                 Action::Rebuild => {
-                    (node.instance_id, node.talos_version) =
-                        (Value::unknown(), format!("v{}", machine.talos).into());
+                    node.instance_id = Value::unknown();
+                    node.talos_version = format!("v{}", machine.talos).into();
                 }
                 Action::UpgradeTalos => {
                     node.talos_version = format!("v{}", machine.talos).into();

@@ -36,7 +36,7 @@ pub(super) async fn plan_public_endpoint(
     let is_private = topology == Topology::Private;
     match (config.public_endpoint.known(), is_private) {
         (None, _) if config.public_endpoint.is_null() => {
-            plan.public_endpoint = (!is_private).into()
+            plan.public_endpoint = (!is_private).into();
         }
         (Some(false), false) => errors.push(
             Diagnostic::error("`public_endpoint` cannot be `false` in a public region")

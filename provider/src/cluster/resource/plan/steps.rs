@@ -184,8 +184,10 @@ fn refuse(
             talosconfig,
             ..
         } = prior.clone();
-        (plan.nodes, plan.drift, plan.kubeconfig, plan.talosconfig) =
-            (nodes, drift, kubeconfig, talosconfig);
+        plan.nodes = nodes;
+        plan.drift = drift;
+        plan.kubeconfig = kubeconfig;
+        plan.talosconfig = talosconfig;
         return Ok(None);
     }
     set_unknown(private, plan);
@@ -217,7 +219,8 @@ fn renew(credentials: &mut Value<String>) {
 
 /// Marks all attributes as unknown that steps can change.
 fn set_unknown(private: Option<&ClusterPrivate>, plan: &mut ClusterModel) {
-    (plan.nodes, plan.drift) = (Value::unknown(), Value::unknown());
+    plan.nodes = Value::unknown();
+    plan.drift = Value::unknown();
     renew(&mut plan.talosconfig);
     if private
         .and_then(|private| private.keyring.as_ref())
