@@ -108,7 +108,7 @@ pub(crate) async fn update_tags(
             Some(existing) if !existing.is_empty() => break existing,
             _ => {
                 poll.pause_or_timeout(&format!("bucket `{bucket}`"), "available with its tags")
-                    .await?
+                    .await?;
             }
         }
     };

@@ -110,7 +110,7 @@ async fn is_ready(cloud: &Gcp, cluster: &Anchor, name: &str) -> Result<bool> {
             }
             Some(_) => {
                 poll.pause_or_timeout(&format!("image `{name}`"), "imported")
-                    .await?
+                    .await?;
             }
         }
     }

@@ -262,7 +262,7 @@ async fn create(
             }
             // The reference belongs to a deleted health check.
             Err(failure) if failure.is(&["HealthCheckAlreadyExists"]) => {
-                last_failure = Some(failure)
+                last_failure = Some(failure);
             }
             Err(failure) => return Err(failure.into()),
         }

@@ -118,7 +118,7 @@ pub(crate) async fn apply(
     let ingress = async {
         load_balancer::ensure_with_listeners(aws, &balancer_spec, &ports, |balancer| {
             progress.update(|state| {
-                state.ingress = Some(ingress::state(balancer, security_group_id, &target_groups))
+                state.ingress = Some(ingress::state(balancer, security_group_id, &target_groups));
             });
         })
         .await?;

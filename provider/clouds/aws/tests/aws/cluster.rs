@@ -7,7 +7,7 @@ use clouds::{
 };
 
 use crate::account::Account;
-use crate::fixture::{cluster_spec, machine_spec, scope};
+use crate::fixture::{cluster_spec, machine_spec, region_spec, scope};
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs aws"]

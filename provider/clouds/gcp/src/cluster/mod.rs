@@ -54,7 +54,7 @@ impl ClusterApi for Gcp {
                 spec.public_api,
                 API_PORTS.map(|port| port.listener),
                 allowed_cidrs,
-            )
+            );
         };
         if cx.anchor.is_none() {
             let mut record = Record::new(self, id, &spec.scope, &spec.name, cx.ownership_id);

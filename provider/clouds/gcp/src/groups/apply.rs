@@ -140,7 +140,7 @@ pub(super) async fn apply(cloud: &Gcp, cluster: &Anchor, spec: &GroupSpec) -> Re
     // First, because reads and deletions look for groups only if the anchor has any.
     cluster
         .update(cloud, &|anchor| {
-            drop(anchor.record.groups.insert(name.clone(), limits.clone()))
+            drop(anchor.record.groups.insert(name.clone(), limits.clone()));
         })
         .await?;
     let template = compute
@@ -270,7 +270,7 @@ pub(crate) async fn delete_except(
     }
     cluster
         .update(cloud, &|anchor| {
-            anchor.record.groups.retain(|name, _| names.contains(name))
+            anchor.record.groups.retain(|name, _| names.contains(name));
         })
         .await
         .map(drop)

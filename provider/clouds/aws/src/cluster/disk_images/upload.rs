@@ -318,7 +318,7 @@ async fn wait_completed(aws: &Aws, name: &str, id: &str, object: &str) -> Result
             }
             _ => {
                 poll.pause_or_timeout(&format!("{object} (`{id}`)"), "complete")
-                    .await?
+                    .await?;
             }
         }
     }
