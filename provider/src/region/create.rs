@@ -9,6 +9,7 @@ use super::external_dns::{self, ExternalDns};
 use super::model::RegionModel;
 use super::spec::spec;
 use super::state::{applied, mismatch, region_id};
+use crate::capabilities::require;
 use crate::diagnostics;
 use crate::ids::RegionId;
 use crate::ownership::{self, Decision, READY, UNFINISHED};
@@ -38,7 +39,7 @@ pub(super) async fn create(
         Some(existing) => adopt(cx, cloud, &id, &plan, &ownership_id, existing).await?,
     };
     let observer = |existing: &RegionState| {
-        cx.checkpoint(&applied(&plan, existing, &ownership_id, UNFINISHED), &())
+        cx.checkpoint(&applied(&plan, existing, &ownership_id, UNFINISHED), &());
     };
     let apply = clouds::ApplyContext::new(&ownership_id, anchor.as_ref()).observed_by(&observer);
     let summary = format!("Cannot create region `{id}`");
@@ -79,7 +80,8 @@ pub(super) async fn check_dns_zone(
                 .unwrap_or(&id.cloud_region),
         )
         .await?;
-    let checked = connection.cloud.check_dns_zone(zone).await;
+    let dns = require(connection.cloud.dns(), "DNS zones")?;
+    let checked = dns.check_dns_zone(zone).await;
     checked.map_err(|error| {
         diagnostics::apply_error(&format!("Cannot use the DNS zone `{zone}`"), &error)
             .at(path!("dns", "zone"))
@@ -143,7 +145,7 @@ async fn adopt(
         replace,
     } = existing;
     let checkpoint = |ownership_id: &OwnershipId| {
-        cx.checkpoint(&applied(plan, &region, ownership_id, UNFINISHED), &())
+        cx.checkpoint(&applied(plan, &region, ownership_id, UNFINISHED), &());
     };
     if let Some(previous) = &anchor.ownership_id {
         checkpoint(previous);

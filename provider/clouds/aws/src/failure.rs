@@ -8,6 +8,9 @@ use aws_smithy_runtime_api::client::orchestrator::HttpResponse;
 use aws_smithy_runtime_api::client::result::SdkError;
 use aws_smithy_types::error::metadata::ProvideErrorMetadata;
 use clouds::{Error, Result};
+use error_causes::with_causes;
+
+use crate::error_codes::{CAPACITY, DENIED, REJECTED_CREDENTIALS, THROTTLING, TRANSIENT, is_quota};
 
 /// How to react to a failed call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,113 +43,6 @@ pub(crate) struct Failure {
     pub(crate) bucket_region: Option<String>,
 }
 
-/// Error codes for throttling: the SDKs' common list, and what EC2, Route 53 and S3 add to it.
-const THROTTLING: &[&str] = &[
-    "Throttling",
-    "ThrottlingException",
-    "ThrottledException",
-    "RequestThrottledException",
-    "RequestThrottled",
-    "TooManyRequestsException",
-    "ProvisionedThroughputExceededException",
-    "TransactionInProgressException",
-    "RequestLimitExceeded",
-    "BandwidthLimitExceeded",
-    "LimitExceededException",
-    "PriorRequestNotComplete",
-    "SlowDown",
-    "EC2ThrottledException",
-    "ConcurrentLimitExceededException",
-];
-
-/// Error codes for temporary failures. S3 returns `OperationAborted` and Route 53
-/// `ConcurrentModification` while another change is in progress.
-const TRANSIENT: &[&str] = &[
-    "RequestTimeout",
-    "RequestTimeoutException",
-    "InternalError",
-    "InternalFailure",
-    "InternalServerError",
-    "InternalServerException",
-    "Unavailable",
-    "ServiceUnavailable",
-    "ServiceUnavailableException",
-    "ServiceFailure",
-    "OperationAborted",
-    "ConcurrentModification",
-];
-
-/// Error codes for missing permissions.
-const DENIED: &[&str] = &[
-    "UnauthorizedOperation",
-    "AccessDenied",
-    "AccessDeniedException",
-    "AllAccessDisabled",
-    "NotAuthorized",
-];
-
-/// Error codes for rejected credentials, and the next step for each.
-const REJECTED_CREDENTIALS: &[(&[&str], &str)] = &[
-    (
-        &[
-            "RequestExpired",
-            "RequestTimeTooSkewed",
-            "RequestInTheFuture",
-        ],
-        "AWS rejects requests whose signature is more than a few minutes old: correct the clock \
-         of this machine.",
-    ),
-    (
-        &["ExpiredToken", "ExpiredTokenException"],
-        "The session has expired: log in again (for SSO with `aws sso login`), or extend the \
-         session of the role.",
-    ),
-    (
-        &[
-            "SignatureDoesNotMatch",
-            "InvalidSignatureException",
-            "IncompleteSignature",
-        ],
-        "The secret key does not belong to this access key ID, the clock of this machine is \
-         wrong, or a proxy changes requests.",
-    ),
-    (
-        &[
-            "AuthFailure",
-            "InvalidAccessKeyId",
-            "InvalidClientTokenId",
-            "InvalidToken",
-            "MissingAuthenticationToken",
-            "UnrecognizedClientException",
-        ],
-        "AWS does not recognize these credentials: they were deleted or deactivated, belong to \
-         another partition, or the account has not enabled this region. Use other credentials, or \
-         enable the region.",
-    ),
-    (
-        &["PendingVerification"],
-        "AWS is still verifying this new account for this region. It sends an email when it is \
-         done, usually within four hours.",
-    ),
-    (
-        &["OptInRequired", "SubscriptionRequiredException"],
-        "The account has not enabled this service or region: enable it in the AWS console and \
-         wait a few minutes.",
-    ),
-    (
-        &["Blocked"],
-        "AWS has blocked the account: contact AWS Support.",
-    ),
-];
-
-/// Error codes for machine types that the zone lacks, now or always.
-const CAPACITY: &[&str] = &[
-    "InsufficientInstanceCapacity",
-    "InsufficientHostCapacity",
-    "InsufficientCapacity",
-    "Unsupported",
-];
-
 impl Failure {
     pub(crate) fn new<E>(
         operation: &'static str,
@@ -162,7 +58,7 @@ impl Failure {
                 let status = response.raw().status().as_u16();
                 let message = match response.err().message() {
                     Some(message) if !message.is_empty() => message.to_owned(),
-                    _ => format!("HTTP status {status}: {}", error_chain(error)),
+                    _ => format!("HTTP status {status}: {}", with_causes(error)),
                 };
                 (classify(&code, status), code, message)
             }
@@ -183,15 +79,15 @@ impl Failure {
                 } else {
                     Class::Ambiguous
                 };
-                (class, String::new(), error_chain(error))
+                (class, String::new(), with_causes(error))
             }
             SdkError::TimeoutError(_) | SdkError::ResponseError(_) => {
-                (Class::Ambiguous, String::new(), error_chain(error))
+                (Class::Ambiguous, String::new(), with_causes(error))
             }
             _ if credentials_error(error).is_some() => {
-                (Class::MissingCredentials, String::new(), error_chain(error))
+                (Class::MissingCredentials, String::new(), with_causes(error))
             }
-            _ => (Class::Rejected, String::new(), error_chain(error)),
+            _ => (Class::Rejected, String::new(), with_causes(error)),
         };
         let retry_after = error.raw_response().and_then(|response| {
             let seconds = response.headers().get("retry-after")?.parse().ok()?;
@@ -345,27 +241,10 @@ fn classify(code: &str, status: u16) -> Class {
     }
 }
 
-/// Returns whether a code means an exhausted quota: `…LimitExceeded` on EC2, `TooMany…` on ELB and
-/// Route 53, except for tags.
-fn is_quota(code: &str) -> bool {
-    code == "ServiceQuotaExceededException"
-        || (code.ends_with("LimitExceeded") && !THROTTLING.contains(&code))
-        || (code.starts_with("TooMany") && code != "TooManyTags" && !THROTTLING.contains(&code))
-        || code.starts_with("MaxSpotInstanceCountExceeded")
-}
-
-pub(super) fn sources<'a>(
-    error: &'a (dyn StdError + 'static),
-) -> impl Iterator<Item = &'a (dyn StdError + 'static)> {
-    std::iter::successors(Some(error), |error: &&'a (dyn StdError + 'static)| {
-        (*error).source()
-    })
-}
-
 pub(super) fn credentials_error<'a>(
     error: &'a (dyn StdError + 'static),
 ) -> Option<&'a CredentialsError> {
-    sources(error).find_map(|source| source.downcast_ref::<CredentialsError>())
+    error_causes::chain(error).find_map(|source| source.downcast_ref::<CredentialsError>())
 }
 
 /// Returns whether the request was not sent at all: unknown host, connection refused, no route, or
@@ -373,7 +252,7 @@ pub(super) fn credentials_error<'a>(
 fn never_connected(error: &(dyn StdError + 'static)) -> bool {
     use std::io::ErrorKind;
 
-    sources(error).any(|source| {
+    error_causes::chain(error).any(|source| {
         let message = source.to_string();
         source.downcast_ref::<std::io::Error>().is_some_and(|io| {
             matches!(io.kind(), ErrorKind::ConnectionRefused | ErrorKind::HostUnreachable | ErrorKind::NetworkUnreachable)
@@ -381,18 +260,6 @@ fn never_connected(error: &(dyn StdError + 'static)) -> bool {
             // The SDK's type of this error is private.
             || message.starts_with("HTTP connect timeout")
     })
-}
-
-/// Joins the messages of an error and its causes, without repetitions.
-pub(super) fn error_chain(error: &(dyn StdError + 'static)) -> String {
-    let mut messages: Vec<String> = Vec::new();
-    for source in sources(error) {
-        let message = source.to_string();
-        if !message.is_empty() && !messages.iter().any(|earlier| earlier.contains(&message)) {
-            messages.push(message);
-        }
-    }
-    messages.join(": ")
 }
 
 #[cfg(test)]

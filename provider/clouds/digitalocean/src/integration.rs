@@ -5,8 +5,8 @@ use async_trait::async_trait;
 use clouds::ResourceKind::Cluster;
 use clouds::digitalocean::cluster_id;
 use clouds::{
-    ClusterRef, Error, IntegrationApi, IntegrationState, Machine, NodeIdentity, Result, Scope,
-    TokenIssuer, TokenIssuerApi, TokenIssuerSpec,
+    AnchorResource, ClusterRef, Error, IntegrationApi, IntegrationState, LateIntegrationApi,
+    Machine, NodeIdentity, Result, Scope, TokenIssuer, TokenIssuerApi, TokenIssuerSpec,
 };
 
 use crate::anchors::{self, Anchor};
@@ -20,15 +20,8 @@ const PRIVATE_ISSUER: &str = "https://kubernetes.default.svc.cluster.local";
 
 #[async_trait]
 impl IntegrationApi for DigitalOcean {
-    fn provider_id(&self, machine: &Machine) -> Option<String> {
-        Some(format!("digitalocean://{}", machine.id))
-    }
-
-    async fn record_previous_issuer(&self, cluster: &ClusterRef, url: &str) -> Result<()> {
-        record(self, cluster, |integration| {
-            integration.previous_issuer = Some(url.to_owned())
-        })
-        .await
+    fn provider_id(&self, machine: &Machine) -> String {
+        format!("digitalocean://{}", machine.id)
     }
 
     async fn check_cluster_id(&self, scope: &Scope, name: &str) -> Result<()> {
@@ -66,6 +59,16 @@ impl IntegrationApi for DigitalOcean {
 }
 
 #[async_trait]
+impl LateIntegrationApi for DigitalOcean {
+    async fn record_previous_issuer(&self, cluster: &ClusterRef, url: &str) -> Result<()> {
+        record(self, cluster, |integration| {
+            integration.previous_issuer = Some(url.to_owned());
+        })
+        .await
+    }
+}
+
+#[async_trait]
 impl TokenIssuerApi for DigitalOcean {
     async fn apply_token_issuer(
         &self,
@@ -74,13 +77,23 @@ impl TokenIssuerApi for DigitalOcean {
     ) -> Result<TokenIssuer> {
         let url = spec.url.as_deref().unwrap_or(PRIVATE_ISSUER).to_owned();
         record(self, cluster, |integration| {
-            integration.issuer = Some(url.clone())
+            integration.issuer = Some(url.clone());
         })
         .await?;
         Ok(TokenIssuer {
             url,
             provider_id: None,
         })
+    }
+
+    /// The issuer needs no bucket.
+    async fn allows_public_buckets(&self) -> Result<bool> {
+        Ok(true)
+    }
+
+    /// Nothing is published, and DigitalOcean trusts no issuer.
+    async fn token_issuer_drift(&self, _: &AnchorResource, _: Option<&str>) -> Result<Vec<String>> {
+        Ok(Vec::new())
     }
 }
 
@@ -92,7 +105,7 @@ async fn record(
     let anchor = anchors::find(cloud, Cluster, &cluster.anchor_id, FRESH).await?;
     let anchor = anchor.ok_or_else(|| anchors::deleted("cluster", &cluster.anchor_id))?;
     anchors::update(cloud, anchor, |record| {
-        change(record.integration.get_or_insert_default())
+        change(record.integration.get_or_insert_default());
     })
     .await
     .map(drop)

@@ -11,12 +11,12 @@ use super::{
     ApplyRequest, ErasedResource, NOTHING_CHANGED, PlanRequest, PlanResponse, RequestContext,
     StateResponse,
 };
-use crate::context::{ApplyContext, EncodedState, PlanContext, ReadContext, Warnings, lock};
+use crate::context::{PlanContext, ReadContext, Warnings, lock};
 use crate::cty::Cty;
 use crate::diagnostics::{Diagnostic, Diagnostics};
 use crate::model::{BlockValue, decode};
 use crate::path::Path;
-use crate::resource::Resource;
+use crate::resource::{ApplyContext, EncodedState, Resource};
 use crate::runner::Runner;
 use crate::schema::Block;
 use crate::timeouts::TimeoutKind;
@@ -59,7 +59,7 @@ impl<R: Resource> ErasedResource<R::ProviderData> for ResourceAdapter<R> {
 
     fn validate(&self, config: Cty) -> Diagnostics {
         validate_config::<R::Model>(&self.block, config, |model, diagnostics| {
-            self.resource.validate(model, diagnostics)
+            self.resource.validate(model, diagnostics);
         })
     }
 

@@ -73,7 +73,8 @@ pub(crate) async fn converge(
             sleep(Duration::from_secs(doubts)).await;
             continue;
         }
-        (previous, doubts) = ((!run.is_creating()).then(|| observed.facts.clone()), 0);
+        previous = (!run.is_creating()).then(|| observed.facts.clone());
+        doubts = 0;
         let plan = approved_plan(run, &spec, &observed.observation)?;
         let cx = Context {
             run,
@@ -198,7 +199,10 @@ async fn observe(
         if !planned.is_some_and(|facts| facts.machines.iter().any(|machine| machine.is_unhealthy)) {
             return Ok(BTreeMap::new());
         }
-        let impaired = run.cloud().impaired_machines().await;
+        let Some(checks) = run.cloud().status_checks() else {
+            return Ok(BTreeMap::new());
+        };
+        let impaired = checks.impaired_machines().await;
         impaired.map_err(|error| {
             diagnostics::apply_error("Cannot read the status checks of the nodes", &error).into()
         })

@@ -8,13 +8,13 @@
 
 use zeroize::Zeroizing;
 
-use crate::config::{Documents, MachineConfig};
+use crate::config::{DocumentId, Documents, MachineConfig};
 use crate::schema::{FieldType, Schema};
 use crate::value::{ConfigValue, Map, value};
 use crate::version::TalosVersion;
 use crate::yaml;
 
-use super::{DocumentId, Patch, merge};
+use super::{Patch, merge};
 
 /// No patch turns one config into the other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -209,7 +209,7 @@ impl Diff {
                 match changes.iter_mut().find(|(name, _)| name == key) {
                     None => changes.push((key.to_owned(), Change::Merge(target))),
                     Some((_, change)) if from.get(key).is_some() => {
-                        *change = Change::Replace(target)
+                        *change = Change::Replace(target);
                     }
                     Some((_, change)) => *change = Change::Merge(target),
                 }

@@ -80,6 +80,7 @@ impl Api {
                 .header(header::AUTHORIZATION, authorization.as_str())
                 .header(header::CONTENT_TYPE, "application/json")
                 .body(body.clone())
+                .map_err(Into::into)
         };
         let response = self.0.sender.send(repeat, &request).await;
         let response =
@@ -169,7 +170,9 @@ impl Api {
                         "the list keeps changing".to_owned(),
                     ));
                 }
-                (items, page, first_total) = (Vec::new(), 1, None);
+                items = Vec::new();
+                page = 1;
+                first_total = None;
                 continue;
             }
             if total != Some(0) {

@@ -11,6 +11,7 @@ use serde_json::{Value as Json, json};
 use crate::fixture::{BUCKET, Run, cluster_ref, counts, destroy, settings, start};
 
 #[tokio::test]
+#[ignore = "needs gcp"]
 async fn retries_rate_limits_and_reports_failed_operations() {
     let sandbox = start().await;
     let run = Run::new(&sandbox);
@@ -32,6 +33,7 @@ async fn retries_rate_limits_and_reports_failed_operations() {
 }
 
 #[tokio::test]
+#[ignore = "needs gcp"]
 async fn a_group_without_capacity_says_so_and_can_shrink() {
     let sandbox = start().await;
     let run = Run::new(&sandbox);
@@ -39,6 +41,8 @@ async fn a_group_without_capacity_says_so_and_can_shrink() {
     let spec = run.group_spec(&run.apply().await.unwrap().0).await.unwrap();
     let resize = async |size| {
         run.cloud
+            .groups()
+            .unwrap()
             .apply_group(
                 cluster,
                 &GroupSpec {
@@ -52,6 +56,8 @@ async fn a_group_without_capacity_says_so_and_can_shrink() {
             .await
             .unwrap();
         run.cloud
+            .groups()
+            .unwrap()
             .current_groups(&cluster.anchor_id)
             .await
             .unwrap()
@@ -63,6 +69,8 @@ async fn a_group_without_capacity_says_so_and_can_shrink() {
     let mut poll = Poll::new(Duration::from_mins(1), Duration::from_secs(1));
     while !run
         .cloud
+        .groups()
+        .unwrap()
         .launch_failure(&group)
         .await
         .unwrap()
@@ -75,6 +83,7 @@ async fn a_group_without_capacity_says_so_and_can_shrink() {
 }
 
 #[tokio::test]
+#[ignore = "needs gcp"]
 async fn leaves_the_objects_of_others() {
     let sandbox = start().await;
     let run = Run::new(&sandbox);
@@ -98,7 +107,14 @@ async fn leaves_the_objects_of_others() {
         .call("DELETE", "global/networks/test-nyc1-us-east4", &Json::Null)
         .unwrap();
 
-    let zone = run.cloud.dns_zone("inferadb.com").await.unwrap().id;
+    let zone = run
+        .cloud
+        .dns()
+        .unwrap()
+        .dns_zone("inferadb.com")
+        .await
+        .unwrap()
+        .id;
     let change = json!({ "additions": [{ "name": "api.inferadb.com.", "type": "A", "ttl": 60, "rrdatas": ["192.0.2.1"] }] });
     sandbox
         .call(
@@ -113,6 +129,7 @@ async fn leaves_the_objects_of_others() {
 }
 
 #[tokio::test]
+#[ignore = "needs gcp"]
 async fn a_token_takes_precedence_over_credentials() {
     let sandbox = start().await;
     let account = async |token: Option<&str>| {
@@ -137,6 +154,7 @@ async fn a_token_takes_precedence_over_credentials() {
 }
 
 #[tokio::test]
+#[ignore = "needs gcp"]
 async fn sends_the_billing_project_only_with_the_override() {
     let sandbox = start().await;
     for (overrides, project, is_denied) in [
@@ -163,6 +181,7 @@ async fn sends_the_billing_project_only_with_the_override() {
 }
 
 #[tokio::test]
+#[ignore = "needs gcp"]
 async fn a_cluster_that_failed_without_access_to_iam_can_be_destroyed() {
     for action in ["projects.getIamPolicy", "workloadIdentityPools.get"] {
         let sandbox = start().await;

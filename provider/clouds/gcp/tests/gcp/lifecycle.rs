@@ -7,11 +7,13 @@ use serde_json::{Value as Json, json};
 use crate::fixture::{BUCKET, Run, counts, destroy, get, start};
 
 #[tokio::test]
+#[ignore = "needs gcp"]
 async fn changes_cidr_blocks_and_labels() {
     let sandbox = start().await;
     let mut run = Run::new(&sandbox);
     run.apply().await.unwrap();
-    (run.proxy_protocol, run.tags) = (true, [("cost".to_owned(), "b".to_owned())].into());
+    run.proxy_protocol = true;
+    run.tags = [("cost".to_owned(), "b".to_owned())].into();
     let many: Vec<Ipv4Net> = "198.51.100.0/24"
         .parse::<Ipv4Net>()
         .unwrap()
@@ -62,6 +64,7 @@ async fn changes_cidr_blocks_and_labels() {
 }
 
 #[tokio::test]
+#[ignore = "needs gcp"]
 async fn reports_and_reverts_out_of_band_changes() {
     let sandbox = start().await;
     let (_, cluster, machine) = Run::new(&sandbox).apply().await.unwrap();
@@ -139,13 +142,15 @@ async fn reports_and_reverts_out_of_band_changes() {
 }
 
 #[tokio::test]
+#[ignore = "needs gcp"]
 async fn groups_and_the_dns_record_follow_a_replaced_ingress() {
     let sandbox = start().await;
     let mut run = Run::new(&sandbox);
     run.topology = Topology::Private;
     let (_, cluster, _) = run.apply().await.unwrap();
     for (public, proxy_protocol) in [(false, false), (false, true), (true, true)] {
-        (run.public_ingress, run.proxy_protocol) = (public, proxy_protocol);
+        run.public_ingress = public;
+        run.proxy_protocol = proxy_protocol;
         let region = run.region().await.unwrap();
         let ingress = region.ingress.unwrap();
         assert_eq!(
@@ -156,7 +161,14 @@ async fn groups_and_the_dns_record_follow_a_replaced_ingress() {
             (public, proxy_protocol)
         );
         assert_eq!(
-            run.cloud.groups(&cluster.anchor_id).await.unwrap().groups[0].target_group_ids,
+            run.cloud
+                .groups()
+                .unwrap()
+                .list_groups(&cluster.anchor_id)
+                .await
+                .unwrap()
+                .groups[0]
+                .target_group_ids,
             ingress.target_group_ids
         );
         assert_eq!(
@@ -172,6 +184,7 @@ async fn groups_and_the_dns_record_follow_a_replaced_ingress() {
 }
 
 #[tokio::test]
+#[ignore = "needs gcp"]
 async fn a_new_cluster_gets_the_deleted_pool_with_its_own_keys() {
     let sandbox = start().await;
     for key_id in ["first", "second"] {
@@ -205,7 +218,9 @@ async fn a_new_cluster_gets_the_deleted_pool_with_its_own_keys() {
             .call("POST", "zones/us-east4-b/disks", &disk)
             .unwrap();
         assert_eq!(
-            run.cloud.volumes(&id).await.unwrap()[0].claim.as_deref(),
+            run.cloud.integration().unwrap().volumes(&id).await.unwrap()[0]
+                .claim
+                .as_deref(),
             Some("db/data")
         );
         destroy(&sandbox).await;
@@ -213,6 +228,7 @@ async fn a_new_cluster_gets_the_deleted_pool_with_its_own_keys() {
 }
 
 #[tokio::test]
+#[ignore = "needs gcp"]
 async fn stores_objects_in_parts_and_keeps_old_versions() {
     let sandbox = start().await;
     let run = Run::new(&sandbox);

@@ -127,11 +127,9 @@ fn plan_dependent(
     } else if !plan.cloud_integration.is_unknown() {
         plan.oidc_issuer_url = config.oidc_issuer_url.clone();
         plan.registry_credentials = config.registry_credentials.clone();
-        (
-            plan.cloud_cluster_id,
-            plan.oidc_provider_id,
-            plan.oidc_documents,
-        ) = (Value::Null, Value::Null, Value::Null);
+        plan.cloud_cluster_id = Value::Null;
+        plan.oidc_provider_id = Value::Null;
+        plan.oidc_documents = Value::Null;
         // On other clouds, they are reported as unsupported.
         for (_, attribute) in dependent_attributes(config)
             .into_iter()
@@ -473,11 +471,13 @@ pub(super) async fn check_public_buckets(
     plan: &ClusterModel,
     errors: &mut Diagnostics,
 ) {
-    let is_supported = cloud.cloud_region().descriptor().cloud_controller.is_some();
-    if !is_supported || !plan.has_integration() || !config.oidc_issuer_url.is_null() {
+    let Some(issuers) = cloud.token_issuers() else {
+        return;
+    };
+    if !plan.has_integration() || !config.oidc_issuer_url.is_null() {
         return;
     }
-    match cloud.allows_public_buckets().await {
+    match issuers.allows_public_buckets().await {
         Ok(true) => {}
         Ok(false) => errors.push(
             Diagnostic::error("The account blocks public buckets")
