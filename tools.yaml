@@ -19,7 +19,8 @@ terraform:
     checksums: "terraform_{version}_SHA256SUMS"
   conda:
     package: terraform==1.11.2
-    sha256: { linux_amd64: 7c671f95d7dda7e554aae1584a190df4500755b1002455700ae50082e8ebb553 }
+    pins:
+      linux_amd64: { build: h76a2195_0, sha256: 7c671f95d7dda7e554aae1584a190df4500755b1002455700ae50082e8ebb553 }
 
 cargo-nextest:
   version: 0.9.132
@@ -34,7 +35,8 @@ cargo-nextest:
       darwin_arm64: universal-apple-darwin
   conda:
     package: cargo-nextest==0.9.132
-    sha256: { linux_amd64: a77214b86490ccf69d3f3fe90cdd25fb537d9b55a717b9ba86cc1b7ade0e45a1 }
+    pins:
+      linux_amd64: { build: hb17b654_0, sha256: a77214b86490ccf69d3f3fe90cdd25fb537d9b55a717b9ba86cc1b7ade0e45a1 }
 
 kustomize:
   version: 5.8.1
@@ -44,7 +46,8 @@ kustomize:
     checksums: "checksums.txt"
   conda:
     package: kustomize==5.8.1
-    sha256: { linux_amd64: be2209a7226f840c39efa6a794706dbabcea5638fa4c31c658b513a95d3c8856 }
+    pins:
+      linux_amd64: { build: ha8f183a_0, sha256: be2209a7226f840c39efa6a794706dbabcea5638fa4c31c658b513a95d3c8856 }
 
 helm:
   version: 4.2.4
@@ -54,7 +57,8 @@ helm:
     checksums: "{file}.sha256sum"
   conda:
     package: kubernetes-helm==4.2.0
-    sha256: { linux_amd64: 3ffe57d53a8e727ac8c896efad0c2cd334bda2aa9d79332a0b63beccbbff693b }
+    pins:
+      linux_amd64: { build: h519d9b9_0, sha256: 3ffe57d53a8e727ac8c896efad0c2cd334bda2aa9d79332a0b63beccbbff693b }
 
 jq:
   version: 1.8.1
@@ -65,7 +69,8 @@ jq:
     names: { darwin: macos }
   conda:
     package: jq==1.8.1
-    sha256: { linux_amd64: ab26cb11ad0d10f5c6637d925b044c74a3eacb5825686d3720313b3cb6d40cef }
+    pins:
+      linux_amd64: { build: h73b1eb8_0, sha256: ab26cb11ad0d10f5c6637d925b044c74a3eacb5825686d3720313b3cb6d40cef }
 
 go:
   version: 1.26.8
@@ -108,7 +113,8 @@ actionlint:
     checksums: "actionlint_{version}_checksums.txt"
   conda:
     package: actionlint==1.7.12
-    sha256: { linux_amd64: 1fff5ee0d83045ef90104ca83f52b4c44feb4ab2036fc7903fe9733f50721209 }
+    pins:
+      linux_amd64: { build: h8bc977c_0, sha256: 1fff5ee0d83045ef90104ca83f52b4c44feb4ab2036fc7903fe9733f50721209 }
 
 cargo-deny:
   version: 0.19.0
@@ -119,7 +125,8 @@ cargo-deny:
     names: { amd64: x86_64, arm64: aarch64, darwin: apple-darwin, linux: unknown-linux-musl }
   conda:
     package: cargo-deny==0.19.0
-    sha256: { linux_amd64: 2fde7b941f0dbffabd1bbf73bd28bc7f68b122b3aa096fb8da26feca76000ce8 }
+    pins:
+      linux_amd64: { build: hb17b654_0, sha256: 2fde7b941f0dbffabd1bbf73bd28bc7f68b122b3aa096fb8da26feca76000ce8 }
 
 # The makers of these two publish no checksums.
 lychee:
@@ -127,14 +134,16 @@ lychee:
   installed: { arguments: [--version] }
   conda:
     package: lychee==0.23.0
-    sha256: { linux_amd64: 0b1bc4b4a8fde5bf474f5b63c64fe356b3f47034f1d485fedd630b2d17de8fb5 }
+    pins:
+      linux_amd64: { build: he64ecbb_0, sha256: 0b1bc4b4a8fde5bf474f5b63c64fe356b3f47034f1d485fedd630b2d17de8fb5 }
 
 shellcheck:
   version: 0.11.0
   installed: { arguments: [--version] }
   conda:
     package: shellcheck==0.11.0
-    sha256: { linux_amd64: 09335c4ce927c3c47ffbe4f13c18b21cc0bf7b661dba8f7caba699f9e9f26bf3 }
+    pins:
+      linux_amd64: { build: ha770c72_1, sha256: 09335c4ce927c3c47ffbe4f13c18b21cc0bf7b661dba8f7caba699f9e9f26bf3 }
 
 tflint:
   version: 0.62.1
@@ -144,7 +153,8 @@ tflint:
     checksums: "checksums.txt"
   conda:
     package: tflint==0.62.1
-    sha256: { linux_amd64: c1dbd6945e6025bfc939ba4cfc9e211d51a9dcce5f69597169b7812b63aa2d6e }
+    pins:
+      linux_amd64: { build: hfc2019e_0, sha256: c1dbd6945e6025bfc939ba4cfc9e211d51a9dcce5f69597169b7812b63aa2d6e }
 
 vale:
   version: 3.13.1
@@ -155,7 +165,8 @@ vale:
     names: { amd64: 64-bit, darwin: macOS, linux: Linux }
   conda:
     package: vale==3.13.1
-    sha256: { linux_amd64: f049a7f0232170e04ff2155d0dcd8a8d5397819c1f857efb5e1a8c7500789770 }
+    pins:
+      linux_amd64: { build: h54a6638_0, sha256: f049a7f0232170e04ff2155d0dcd8a8d5397819c1f857efb5e1a8c7500789770 }
 
 terraform-docs:
   version: 0.21.0
@@ -190,7 +201,8 @@ terraform-provider-aws:
     checksums: "terraform-provider-aws_{version}_SHA256SUMS"
   conda:
     package: terraform-provider-aws==6.46.0
-    sha256: { linux_amd64: 63a69da2df254f8d5c4ce76162ad9b1f56f065877875d35cf95828fa5e6af7a7 }
+    pins:
+      linux_amd64: { build: h520bb56_0, sha256: 63a69da2df254f8d5c4ce76162ad9b1f56f065877875d35cf95828fa5e6af7a7 }
 
 terraform-provider-google:
   version: 7.33.0
@@ -199,7 +211,8 @@ terraform-provider-google:
     checksums: "terraform-provider-google_{version}_SHA256SUMS"
   conda:
     package: terraform-provider-google==7.33.0
-    sha256: { linux_amd64: d24a275c1af2fceca4ec73173a7dd86726eb3bf6303c2ba982dc18bb0b80bd35 }
+    pins:
+      linux_amd64: { build: h520bb56_0, sha256: d24a275c1af2fceca4ec73173a7dd86726eb3bf6303c2ba982dc18bb0b80bd35 }
 
 terraform-provider-kubernetes:
   version: 3.1.0
@@ -208,7 +221,8 @@ terraform-provider-kubernetes:
     checksums: "terraform-provider-kubernetes_{version}_SHA256SUMS"
   conda:
     package: terraform-provider-kubernetes==3.1.0
-    sha256: { linux_amd64: 5e1b98053e45a7c97ac5dbde1236309f6c07d01ecdae23a714491f76f4269b93 }
+    pins:
+      linux_amd64: { build: h520bb56_0, sha256: 5e1b98053e45a7c97ac5dbde1236309f6c07d01ecdae23a714491f76f4269b93 }
 
 python3:
   installed: { arguments: [-c, "import ensurepip, sys; print(sys.version)"], accepts: ">=3.10" }
@@ -258,9 +272,7 @@ kubectl:
   release:
     url: https://dl.k8s.io/v{version}/bin/{os}/{arch}/kubectl
     checksums: "{file}.sha256"
-  conda:
-    package: kubernetes-client==1.34.3
-    sha256: { linux_amd64: 1d64241b9bc5bd6513094543b98e19ce80918b9df392cee6e001aebaafadcc8e }
+  conda: { package: "kubernetes-client=1.34" }
   go: { module: tools/kubernetes, package: k8s.io/kubernetes/cmd/kubectl }
 
 kube-apiserver:

@@ -146,9 +146,7 @@ fn clouds_table() -> String {
         for cloud in ["aws", "gcp", "digitalocean"] {
             let clouds: Vec<&str> = first.into_iter().chain([cloud]).collect();
             let types: Vec<ProviderType> = clouds.iter().map(|it| it.parse().unwrap()).collect();
-            let costs = environment
-                .estimate_on(&Values::default(), &types)
-                .unwrap();
+            let costs = environment.estimate_on(&Values::default(), &types).unwrap();
             assert_eq!(
                 costs.unpriced,
                 Vec::<String>::new(),

@@ -10,9 +10,6 @@ pub(crate) const FILE: &str = "tools.yaml";
 /// Tools by name.
 pub(crate) type Manifest = BTreeMap<String, Tool>;
 
-/// SHA-256 checksums in hexadecimal, by [`platform`].
-type Checksums = BTreeMap<String, String>;
-
 #[derive(Deserialize, Hash)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Tool {
@@ -54,8 +51,9 @@ pub(crate) struct Release {
     /// The maker's names for operating systems, architectures and platforms, by Go's names.
     #[serde(default)]
     pub(crate) names: BTreeMap<String, String>,
+    /// Checksums in hexadecimal, by [`platform`].
     #[serde(default)]
-    pub(crate) sha256: Checksums,
+    pub(crate) sha256: BTreeMap<String, String>,
 }
 
 #[derive(Deserialize, Hash)]
@@ -63,9 +61,17 @@ pub(crate) struct Release {
 pub(crate) struct Conda {
     /// A match specification, such as `jq==1.8.1`.
     pub(crate) package: String,
-    /// Without one, micromamba verifies the package against the channel's index.
+    /// By [`platform`]. Without one, the package only has to match the channel's index.
     #[serde(default)]
-    pub(crate) sha256: Checksums,
+    pub(crate) pins: BTreeMap<String, CondaPin>,
+}
+
+#[derive(Deserialize, Hash)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct CondaPin {
+    /// The build string. A version can be built again later.
+    pub(crate) build: String,
+    pub(crate) sha256: String,
 }
 
 #[derive(Deserialize, Hash)]

@@ -15,6 +15,7 @@ const RELEASED: &[u8] = b"#!/bin/sh\necho release\n";
 
 /// Creates `PREFIX/bin/widget`, like `micromamba create --yes --quiet --prefix PREFIX`.
 const MICROMAMBA: &str = r#"[ "$1" = create ] || { echo 2.3.3; exit; }
+case $* in *--dry-run*) echo '{"actions": {"LINK": [{"sha256": "abc"}]}}'; exit ;; esac
 mkdir -p "$5/bin" && echo "echo conda $6" >"$5/bin/widget" && chmod +x "$5/bin/widget""#;
 
 /// A repository whose `tools.yaml` has the tool `widget`.
@@ -102,6 +103,12 @@ fn sha256(content: &[u8]) -> String {
     hex::encode(Sha256::digest(content))
 }
 
+fn on_all_platforms(value: &str) -> String {
+    ["linux_amd64", "linux_arm64", "darwin_amd64", "darwin_arm64"]
+        .map(|platform| format!("{platform}: {value}"))
+        .join(", ")
+}
+
 fn zip(path: &str) -> Vec<u8> {
     let mut archive = zip::ZipWriter::new(Cursor::new(Vec::new()));
     let options = zip::write::SimpleFileOptions::default().unix_permissions(0o755);
@@ -159,10 +166,7 @@ fn downloads_each_kind_of_release_once() {
 #[test]
 fn a_wrong_checksum_is_an_error_even_if_another_source_works() {
     let other = sha256(b"other");
-    let pins = ["linux_amd64", "linux_arm64", "darwin_amd64", "darwin_arm64"];
-    let pins = pins
-        .map(|platform| format!("{platform}: {other}"))
-        .join(", ");
+    let pins = on_all_platforms(&other);
     let consistent = publish("widget", RELEASED, &sha256(RELEASED));
     for release in [
         publish("widget", RELEASED, &other),
@@ -176,6 +180,20 @@ fn a_wrong_checksum_is_an_error_even_if_another_source_works() {
         );
         assert!(!repository.sh.path_exists(".build/bin/widget"));
     }
+}
+
+#[test]
+fn a_conda_package_must_have_the_pinned_checksum() {
+    let widget = |checksum: &str| {
+        let repository = Repository::new("url: http://127.0.0.1:1/widget");
+        let pins = on_all_platforms(&format!("{{ build: h0, sha256: {checksum} }}"));
+        let manifest = repository.sh.read_file("tools.yaml").unwrap();
+        let manifest = manifest.replace("==1.2.0", &format!("==1.2.0, pins: {{ {pins} }}"));
+        repository.sh.write_file("tools.yaml", manifest).unwrap();
+        repository.widget()
+    };
+    assert_eq!(widget("abc").unwrap(), "conda widget==1.2.0=h0");
+    assert!(widget("def").unwrap_err().contains("not have the checksum"));
 }
 
 #[test]

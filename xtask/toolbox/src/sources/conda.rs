@@ -3,7 +3,7 @@
 use std::fs::File;
 use std::path::Path;
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use xshell::{Shell, cmd};
 
 use crate::command::run_quietly;
@@ -17,20 +17,33 @@ pub(crate) fn install(
     cache: &Path,
     folder: &Path,
 ) -> Result<()> {
-    let package = match conda.sha256.get(&platform()) {
-        Some(checksum) => format!("{}[sha256={checksum}]", conda.package),
+    let pin = conda.pins.get(&platform());
+    let package = &match pin {
+        Some(pin) => format!("{}={}", conda.package, pin.build),
         None => conda.package.clone(),
     };
     // Two runs at once could unpack the same dependency over each other.
     let lock = File::create(sh.create_dir(cache)?.with_extension("lock"))?;
     lock.lock()?;
-    let create = cmd!(
-        sh,
-        "{micromamba} create --yes --quiet --prefix {folder} {package}"
-    )
-    .args(["--override-channels", "--channel=conda-forge"])
-    .env("MAMBA_ROOT_PREFIX", cache)
-    .env("MAMBA_REMOTE_CONNECT_TIMEOUT_SECS", "5")
-    .env("MAMBA_REMOTE_MAX_RETRIES", "1");
-    run_quietly(create).map(drop)
+    let create = || {
+        cmd!(
+            sh,
+            "{micromamba} create --yes --quiet --prefix {folder} {package}"
+        )
+        .args(["--override-channels", "--channel=conda-forge"])
+        .env("MAMBA_ROOT_PREFIX", cache)
+        .env("MAMBA_REMOTE_CONNECT_TIMEOUT_SECS", "5")
+        .env("MAMBA_REMOTE_MAX_RETRIES", "1")
+    };
+    // micromamba verifies packages against the index, but ignores a checksum in the request.
+    if let Some(pin) = pin {
+        let plan = run_quietly(create().args(["--dry-run", "--json"]))?;
+        let plan: serde_json::Value = serde_json::from_str(&plan)?;
+        let mut packages = plan["actions"]["LINK"].as_array().into_iter().flatten();
+        ensure!(
+            packages.any(|package| package["sha256"] == pin.sha256),
+            "{package} does not have the checksum in tools.yaml. Nothing was installed."
+        );
+    }
+    run_quietly(create()).map(drop)
 }

@@ -7,7 +7,7 @@ mod transport;
 use std::time::Duration;
 
 use backon::{BlockingRetryable as _, ExponentialBuilder};
-use inferadb_terminal::error::{causes, root_cause};
+use error_causes::root_cause;
 use oci_client::token_cache::RegistryToken;
 use regex::Regex;
 use reqwest::Url;
@@ -44,15 +44,16 @@ enum Failure {
 impl From<Cause> for Failure {
     fn from(error: Cause) -> Self {
         let why = root_cause(&*error);
-        if causes(&*error).any(<dyn std::error::Error>::is::<LocalAddress>) {
+        if error_causes::chain(&*error).any(<dyn std::error::Error>::is::<LocalAddress>) {
             return Self::Permanent(why);
         }
-        if causes(&*error).any(<dyn std::error::Error>::is::<rustls::Error>) {
+        if error_causes::chain(&*error).any(<dyn std::error::Error>::is::<rustls::Error>) {
             return Self::Permanent(format!(
                 "{why}. To trust another certificate authority, set SSL_CERT_FILE."
             ));
         }
-        match causes(&*error).find_map(|cause| cause.downcast_ref::<reqwest::Error>()) {
+        match error_causes::chain(&*error).find_map(|cause| cause.downcast_ref::<reqwest::Error>())
+        {
             Some(error) if error.is_timeout() && error.is_connect() => Self::ConnectTimeout(why),
             Some(error) if !error.is_timeout() && !error.is_builder() => Self::Connection(why),
             _ => Self::Permanent(why),

@@ -173,7 +173,7 @@ mod tests {
         let headers = HeaderMap::from_iter([(AUTHORIZATION, "hunter2".parse().unwrap())]);
         match transport.get(url, headers) {
             Ok(response) => String::from_utf8(response.body).unwrap(),
-            Err(error) => inferadb_terminal::error::root_cause(&*error),
+            Err(error) => error_causes::root_cause(&*error),
         }
     }
 

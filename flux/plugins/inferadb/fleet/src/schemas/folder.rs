@@ -18,8 +18,8 @@ use inferadb_terminal::process::path_from_env;
 use sha2::{Digest as _, Sha256};
 
 use super::pins::{Origin, Pin};
-use crate::error::{Error, Result};
 use crate::builder::Cluster;
+use crate::error::{Error, Result};
 use crate::runtime::cache::Cache;
 
 /// Contents by their [`relative_path`].

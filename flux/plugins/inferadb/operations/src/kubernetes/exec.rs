@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use inferadb_terminal::error::{Error, Result, root_cause};
+use error_causes::root_cause;
+use inferadb_terminal::error::{Error, Result};
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::{Api, AttachParams, AttachedProcess};
 use tokio::io::{AsyncRead, AsyncReadExt as _};

@@ -6,9 +6,10 @@ mod object;
 
 use std::time::Duration;
 
+use error_causes::root_cause;
 use http::{Method, Request, StatusCode, header};
 use http_body_util::BodyExt as _;
-use inferadb_terminal::error::{Error, Result, root_cause};
+use inferadb_terminal::error::{Error, Result};
 use kube::client::Body;
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use serde::Deserialize;

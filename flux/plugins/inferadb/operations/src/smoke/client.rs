@@ -4,10 +4,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use error_causes::root_cause;
 use http::{HeaderMap, Method, StatusCode, header};
 use http_body_util::{BodyExt as _, Limited};
 use inferadb_fleet::http::{USER_AGENT, tls_config};
-use inferadb_terminal::error::{Error, Result, root_cause};
+use inferadb_terminal::error::{Error, Result};
 use reqwest::dns::{Addrs, Name, Resolve, Resolving};
 use reqwest::redirect::Policy;
 use rustls::pki_types::ServerName;
