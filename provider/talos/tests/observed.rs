@@ -12,7 +12,7 @@ use talos::version::TalosVersion;
 
 const RECORDINGS: &str = concat!(
     env!("CARGO_MANIFEST_DIR"),
-    "/../../acceptance-tests/sandbox/recordings"
+    "/../../acceptance-tests/sandbox/recordings/v1.8.0"
 );
 
 fn files(folder: &Path) -> Vec<PathBuf> {

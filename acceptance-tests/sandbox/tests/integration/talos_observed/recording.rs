@@ -77,7 +77,7 @@ pub(crate) struct Recordings {
 impl Recordings {
     pub(crate) fn new() -> Self {
         Self {
-            folder: PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("recordings"),
+            folder: PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("recordings/v1.8.0"),
         }
     }
 
