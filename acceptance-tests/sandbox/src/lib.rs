@@ -25,6 +25,7 @@ pub mod ledger;
 pub mod load_balancer;
 pub mod nodes;
 pub mod python;
+mod random;
 mod sandbox;
 mod site;
 mod xml;

@@ -158,14 +158,6 @@ impl State {
         300_000_000 + self.number()
     }
 
-    pub(super) fn uuid(&mut self) -> String {
-        format!(
-            "{:08x}-0000-4000-8000-{:012x}",
-            rand::random::<u32>(),
-            self.number()
-        )
-    }
-
     pub(super) fn all(&self, kind: &'static str) -> impl Iterator<Item = &Json> {
         self.objects
             .iter()

@@ -1,17 +1,9 @@
 //! Merge patches (RFC 7396), strategic merge patches and JSON patches (RFC 6902).
 
+pub(super) use json_patch::merge;
+use json_patch::{Patch, PatchErrorKind};
+use serde::Deserialize as _;
 use serde_json::{Map, Value as Json};
-
-/// Applies a merge patch.
-pub(super) fn merge(target: &mut Json, patch: &Json) {
-    merge_with(target, patch, None);
-}
-
-/// Applies a strategic merge patch. Merges conditions, addresses and owners by key, and replaces
-/// other lists such as taints.
-pub(super) fn strategic(target: &mut Json, patch: &Json) {
-    merge_with(target, patch, Some(merge_key));
-}
 
 fn merge_key(list: &str) -> Option<&'static str> {
     match list {
@@ -21,9 +13,9 @@ fn merge_key(list: &str) -> Option<&'static str> {
     }
 }
 
-type MergeKey = Option<fn(&str) -> Option<&'static str>>;
-
-fn merge_with(target: &mut Json, patch: &Json, keys: MergeKey) {
+/// Applies a strategic merge patch. Merges conditions, addresses and owners by key, and replaces
+/// other lists such as taints.
+pub(super) fn strategic(target: &mut Json, patch: &Json) {
     let Json::Object(patch) = patch else {
         target.clone_from(patch);
         return;
@@ -34,11 +26,10 @@ fn merge_with(target: &mut Json, patch: &Json, keys: MergeKey) {
     let Json::Object(target) = target else { return };
     for (name, value) in patch {
         // Directives such as `$setElementOrder/…` do not change the object.
-        if keys.is_some() && name.starts_with('$') {
+        if name.starts_with('$') {
             continue;
         }
-        let merged_by = keys.and_then(|key| key(name));
-        match (value, merged_by) {
+        match (value, merge_key(name)) {
             (Json::Null, _) => {
                 target.remove(name);
             }
@@ -46,18 +37,13 @@ fn merge_with(target: &mut Json, patch: &Json, keys: MergeKey) {
                 target.entry(name.clone()).or_insert(Json::Null),
                 entries,
                 key,
-                keys,
             ),
-            _ => merge_with(
-                target.entry(name.clone()).or_insert(Json::Null),
-                value,
-                keys,
-            ),
+            _ => strategic(target.entry(name.clone()).or_insert(Json::Null), value),
         }
     }
 }
 
-fn merge_list(target: &mut Json, entries: &[Json], key: &str, keys: MergeKey) {
+fn merge_list(target: &mut Json, entries: &[Json], key: &str) {
     if !target.is_array() {
         *target = Json::Array(Vec::new());
     }
@@ -69,7 +55,7 @@ fn merge_list(target: &mut Json, entries: &[Json], key: &str, keys: MergeKey) {
                 list.remove(index);
             }
             (None, true) => {}
-            (Some(index), false) => merge_with(&mut list[index], entry, keys),
+            (Some(index), false) => strategic(&mut list[index], entry),
             (None, false) => list.push(entry.clone()),
         }
     }
@@ -77,88 +63,13 @@ fn merge_list(target: &mut Json, entries: &[Json], key: &str, keys: MergeKey) {
 
 /// Applies a JSON patch completely or not at all.
 pub(super) fn operations(target: &mut Json, operations: &Json) -> Result<(), String> {
-    let operations = operations
-        .as_array()
-        .ok_or("a JSON patch is a list of operations")?;
-    let mut result = target.clone();
-    for operation in operations {
-        let text = |name: &str| {
-            operation[name]
-                .as_str()
-                .ok_or(format!("an operation lacks `{name}`"))
-        };
-        let path = text("path")?;
-        let value = || {
-            operation
-                .get("value")
-                .cloned()
-                .ok_or(format!("`{path}`: an operation lacks `value`"))
-        };
-        match text("op")? {
-            "add" => add(&mut result, path, value()?)?,
-            "remove" => drop(remove(&mut result, path)?),
-            "replace" => *result.pointer_mut(path).ok_or(missing(path))? = value()?,
-            "test" => {
-                if result.pointer(path) != Some(&value()?) {
-                    return Err(format!("testing value {path} failed"));
-                }
-            }
-            "move" => {
-                let moved = remove(&mut result, text("from")?)?;
-                add(&mut result, path, moved)?;
-            }
-            "copy" => {
-                let from = text("from")?;
-                let copied = result.pointer(from).cloned().ok_or(missing(from))?;
-                add(&mut result, path, copied)?;
-            }
-            other => return Err(format!("unexpected operation `{other}`")),
-        }
-    }
-    *target = result;
-    Ok(())
-}
-
-fn add(target: &mut Json, path: &str, value: Json) -> Result<(), String> {
-    let Some((parent, name)) = path.rsplit_once('/') else {
-        *target = value;
-        return Ok(());
-    };
-    match target.pointer_mut(parent).ok_or(missing(path))? {
-        Json::Object(object) => {
-            object.insert(unescape(name), value);
-        }
-        Json::Array(list) if name == "-" => list.push(value),
-        Json::Array(list) => {
-            let index: usize = name.parse().map_err(|_| missing(path))?;
-            if index > list.len() {
-                return Err(missing(path));
-            }
-            list.insert(index, value);
-        }
-        _ => return Err(missing(path)),
-    }
-    Ok(())
-}
-
-fn remove(target: &mut Json, path: &str) -> Result<Json, String> {
-    let (parent, name) = path.rsplit_once('/').ok_or(missing(path))?;
-    match target.pointer_mut(parent) {
-        Some(Json::Object(object)) => object.remove(&unescape(name)).ok_or(missing(path)),
-        Some(Json::Array(list)) => match name.parse::<usize>() {
-            Ok(index) if index < list.len() => Ok(list.remove(index)),
-            _ => Err(missing(path)),
-        },
-        _ => Err(missing(path)),
-    }
-}
-
-fn unescape(name: &str) -> String {
-    name.replace("~1", "/").replace("~0", "~")
-}
-
-fn missing(path: &str) -> String {
-    format!("doc is missing path: {path}")
+    let patch = Patch::deserialize(operations).map_err(|error| error.to_string())?;
+    // The messages are those of the API server's library, evanphx/json-patch.
+    json_patch::patch(target, &patch).map_err(|error| match error.kind {
+        PatchErrorKind::TestFailed => format!("testing value {} failed", error.path),
+        PatchErrorKind::InvalidPointer => format!("doc is missing path: {}", error.path),
+        _ => error.to_string(),
+    })
 }
 
 #[cfg(test)]

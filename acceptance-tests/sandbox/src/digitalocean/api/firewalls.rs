@@ -5,9 +5,10 @@ use serde_json::{Value as Json, json};
 
 use super::tags;
 use crate::digitalocean::state::{Refusal, State, items, merge, require, text};
+use crate::random::uuid;
 
 pub(super) fn create(state: &mut State, body: &Json) -> Result<Json, Refusal> {
-    let id = state.uuid();
+    let id = uuid();
     let firewall = build(state, &id, body)?;
     Ok(state.insert("firewall", firewall))
 }

@@ -6,12 +6,13 @@ use serde_json::{Value as Json, json};
 
 use super::{catalog, tags, vpcs};
 use crate::digitalocean::state::{Refusal, State, items, merge, require};
+use crate::random::uuid;
 
 const KIND: &str = "load_balancer";
 
 pub(super) fn create(state: &mut State, body: &Json) -> Result<Json, Refusal> {
     let mut balancer = build(state, body)?;
-    let id = state.uuid();
+    let id = uuid();
     merge(&mut balancer, &json!({ "id": id, "ip": "" }));
     let address = Ipv4Addr::from_bits(state.load_balancer_base.to_bits() + state.number());
     let outcome = if state.config.failing_kind == Some(KIND) {

@@ -4,6 +4,7 @@ use serde_json::{Value as Json, json};
 
 use super::{catalog, tags};
 use crate::digitalocean::state::{Refusal, State, id_text, items, require};
+use crate::random::uuid;
 
 pub(super) fn create(state: &mut State, body: &Json) -> Result<Json, Refusal> {
     let region = catalog::region(&body["region"])?;
@@ -11,7 +12,7 @@ pub(super) fn create(state: &mut State, body: &Json) -> Result<Json, Refusal> {
         tags::ensure(state, tag)?;
     }
     let volume = json!({
-        "id": state.uuid(),
+        "id": uuid(),
         "name": body["name"],
         "region": region,
         "size_gigabytes": body["size_gigabytes"],

@@ -8,6 +8,7 @@ use serde_json::{Value as Json, json};
 
 use super::catalog;
 use crate::digitalocean::state::{Refusal, State, merge, require, text};
+use crate::random::uuid;
 
 pub(super) fn range(vpc: &Json) -> Option<Ipv4Net> {
     text(&vpc["ip_range"]).parse().ok()
@@ -58,7 +59,7 @@ pub(super) fn create(state: &mut State, body: &Json) -> Result<Json, Refusal> {
         .all("vpc")
         .all(|other| other["region"] != body["region"]);
     let mut vpc =
-        json!({ "id": state.uuid(), "description": "", "ip_range": block, "default": is_first });
+        json!({ "id": uuid(), "description": "", "ip_range": block, "default": is_first });
     merge(&mut vpc, body);
     Ok(state.insert("vpc", vpc))
 }

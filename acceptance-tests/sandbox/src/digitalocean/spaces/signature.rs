@@ -63,7 +63,7 @@ pub(super) fn check(request: &Request<'_>) -> Result<(), Refusal> {
         .as_ref()
         .to_vec();
     }
-    let signature: String = signature.iter().map(|byte| format!("{byte:02x}")).collect();
+    let signature = hex::encode(signature);
     if signature == field("Signature=") {
         Ok(())
     } else {

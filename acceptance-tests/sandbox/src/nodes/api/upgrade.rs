@@ -20,7 +20,8 @@ use super::grpc::Reply;
 use crate::hash::hex;
 use crate::nodes::installer::Installer;
 use crate::nodes::runtime::Runtime;
-use crate::nodes::state::{Node, Stage, State, uuid};
+use crate::nodes::state::{Node, Stage, State};
+use crate::random::uuid;
 
 /// `Upgrade` in `internal/app/machined/internal/server/v1alpha1/v1alpha1_server.go` of Talos v1.12.
 pub(super) async fn upgrade(call: &Call) -> Result<Reply, Status> {

@@ -24,7 +24,7 @@ pub(crate) use availability::Recorder;
 pub(crate) use controllers::provider_id;
 pub(crate) use etcd::{EtcdCluster, Member, MemberError};
 pub(crate) use events::service_health;
-pub(crate) use node::{Api, EtcdData, Node, Recovery, System, uuid};
+pub(crate) use node::{Api, EtcdData, Node, Recovery, System};
 pub(crate) use resources::Resources;
 pub(crate) use snapshot::Snapshot;
 pub(crate) use status::{Health, Service, Stage};

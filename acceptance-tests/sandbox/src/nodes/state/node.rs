@@ -15,6 +15,7 @@ use crate::instance_host::Instance;
 use crate::kube_api::StaticPod;
 use crate::nodes::config::{Cas, MachineConfig};
 use crate::nodes::pki;
+use crate::random::uuid;
 
 /// What survives a reboot.
 #[derive(Clone, Default)]
@@ -437,22 +438,6 @@ impl Node {
         }
         unmet
     }
-}
-
-/// Returns a random UUID.
-pub(crate) fn uuid() -> String {
-    let mut bytes: [u8; 16] = rand::random();
-    bytes[6] = (bytes[6] & 0x0f) | 0x40;
-    bytes[8] = (bytes[8] & 0x3f) | 0x80;
-    let hex = format!("{:032x}", u128::from_be_bytes(bytes));
-    format!(
-        "{}-{}-{}-{}-{}",
-        &hex[..8],
-        &hex[8..12],
-        &hex[12..16],
-        &hex[16..20],
-        &hex[20..]
-    )
 }
 
 fn node_id() -> String {

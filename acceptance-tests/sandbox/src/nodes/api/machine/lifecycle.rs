@@ -6,7 +6,8 @@ use tonic::Status;
 
 use super::super::Call;
 use super::super::grpc::Reply;
-use crate::nodes::state::{Stage, uuid};
+use crate::nodes::state::Stage;
+use crate::random::uuid;
 
 pub(super) fn reboot(call: &Call) -> Result<Reply, Status> {
     shut_down(call, true)?;
