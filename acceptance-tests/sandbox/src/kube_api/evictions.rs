@@ -9,9 +9,9 @@ use serde_json::{Value as Json, json};
 use super::cluster::{KubeCluster, ensure_proxy};
 use super::error::StatusError;
 use super::objects;
+use super::preconditions::check_preconditions;
 use super::selector::has_labels;
 use super::store::{Key, Resource, Store};
-use super::verbs::check_preconditions;
 
 /// Grace period of pods without `terminationGracePeriodSeconds`.
 const GRACE_PERIOD: u64 = 30;

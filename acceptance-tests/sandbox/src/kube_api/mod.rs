@@ -22,6 +22,7 @@ mod managed_fields;
 mod objects;
 mod patch;
 mod pod_cidrs;
+mod preconditions;
 mod request;
 mod selector;
 mod server;

@@ -14,6 +14,7 @@ use super::error::StatusError;
 use super::evictions;
 use super::managed_fields;
 use super::patch;
+use super::preconditions::check_preconditions;
 use super::request::{Objects, Part, Request, Target};
 use super::selector::Selector;
 use super::store::{Key, Resource, Store};
@@ -303,25 +304,4 @@ pub(super) fn delete(
     Ok(
         json!({ "kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "details": details }),
     )
-}
-
-pub(super) fn check_preconditions(
-    key: &Key,
-    object: &Json,
-    options: &Json,
-) -> Result<(), StatusError> {
-    for (name, field) in [("UID", "uid"), ("ResourceVersion", "resourceVersion")] {
-        let now = object["metadata"][field].as_str().unwrap_or_default();
-        if let Some(expected) = options["preconditions"][field]
-            .as_str()
-            .filter(|expected| *expected != now)
-        {
-            let why = format!(
-                "Precondition failed: {name} in precondition: {expected}, {name} in object meta: \
-                 {now}"
-            );
-            return Err(StatusError::conflict(key, &why));
-        }
-    }
-    Ok(())
 }

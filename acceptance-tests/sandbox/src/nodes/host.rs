@@ -7,6 +7,7 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 
 use super::runtime::Runtime;
+use super::services::node_controller::mark_unreachable;
 use super::state::{Availability, BootFailure, Health, Node, Stage, System};
 use super::timing::Timing;
 use super::{api, boot, installer, service_accounts};
@@ -391,32 +392,4 @@ async fn boot_after_reboots(runtime: Arc<Runtime>, id: String) {
             .await;
         boot::power_on(&runtime, &id);
     }
-}
-
-/// Marks the Node object of a terminated instance as not ready, unless another node has its name by
-/// then.
-pub(crate) async fn mark_unreachable(
-    runtime: Arc<Runtime>,
-    cluster_key: String,
-    node_name: String,
-) {
-    tokio::time::sleep(runtime.timing.unreachable).await;
-    runtime.state.update(|state| {
-        if state
-            .cluster_nodes(&cluster_key)
-            .any(|node| node.node_name() == node_name)
-        {
-            return;
-        }
-        for (etcd, kubernetes) in state.etcd.iter().zip(&state.kubernetes) {
-            if etcd.cluster_key == cluster_key {
-                kubernetes.set_ready(
-                    &node_name,
-                    false,
-                    "NodeStatusUnknown",
-                    "Kubelet stopped posting node status.",
-                );
-            }
-        }
-    });
 }

@@ -6,6 +6,7 @@ pub(crate) mod etcd;
 mod ingress;
 mod kube_apiserver;
 pub(crate) mod kubelet;
+pub(crate) mod node_controller;
 mod recovery;
 pub(crate) mod registration;
 mod static_pods;

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use serde_json::json;
 
+use super::node_controller::mark_unreachable;
 use crate::kube_api::KubeCluster;
 use crate::ledger::{Ledger, Plane};
 use crate::nodes::config::MachineConfig;
-use crate::nodes::host::mark_unreachable;
 use crate::nodes::runtime::Runtime;
 use crate::nodes::state::{Snapshot, State};
 

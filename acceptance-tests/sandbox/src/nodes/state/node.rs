@@ -87,6 +87,14 @@ pub(crate) struct Api {
     pub(crate) maintenance: bool,
 }
 
+/// What an API server was started with.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct TokenSettings {
+    /// It issues tokens with the first one.
+    pub(crate) issuers: Vec<String>,
+    pub(crate) audiences: Vec<String>,
+}
+
 /// A simulated node.
 pub(crate) struct Node {
     pub(crate) instance: Instance,
@@ -137,7 +145,7 @@ pub(crate) struct Node {
     pub(crate) kubelet_has_synced: bool,
     /// A container that the kubelet is deleting.
     pub(crate) deleted_container: Option<String>,
-    pub(crate) token_settings: super::tokens::TokenSettings,
+    pub(crate) token_settings: TokenSettings,
     /// Version of the kubelet that runs, such as `v1.35.4`.
     pub(crate) kubelet_version: String,
     /// Whether the Node object is ready, as far as the node knows.
@@ -182,7 +190,7 @@ impl Node {
             api_server_config: None,
             kubelet_has_synced: false,
             deleted_container: None,
-            token_settings: super::tokens::TokenSettings::default(),
+            token_settings: TokenSettings::default(),
             kubelet_version: String::new(),
             ready: None,
             has_joined: false,

@@ -1,8 +1,8 @@
 //! The static pods that the kubelet of a control-plane node runs.
 
-use super::node::Node;
+use super::node::{Node, TokenSettings};
 use super::status::Service;
-use super::tokens::TokenSettings;
+
 use crate::kube_api::{PodVersions, StaticPod};
 use crate::nodes::config::MachineConfig;
 use crate::nodes::versions;

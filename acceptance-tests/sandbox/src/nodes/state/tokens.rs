@@ -2,15 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::node::Node;
-
-/// What an API server was started with.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct TokenSettings {
-    /// It issues tokens with the first one.
-    pub(crate) issuers: Vec<String>,
-    pub(crate) audiences: Vec<String>,
-}
+use super::node::{Node, TokenSettings};
 
 #[derive(Default)]
 pub(crate) struct Tokens {
