@@ -2,34 +2,86 @@
 //! no schema names.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::io;
 use std::path::Path;
-use std::sync::LazyLock;
+use std::sync::{Mutex, PoisonError};
 
 use regex_lite::Regex;
 use serde_json::Value as Json;
 
-use super::state::{items, text};
+use crate::json::{items, text};
 
 type Checked<T = ()> = Result<T, String>;
 
-pub(super) struct Contract(Json);
+/// DigitalOcean's OpenAPI document, and what it says about the calls so far. Only a contract
+/// reports violations, so a test cannot ask for them without the document.
+#[derive(Debug)]
+pub struct Contract {
+    document: Document,
+    /// The violations by checked operation, such as `GET /v2/vpcs`.
+    results: Mutex<BTreeMap<String, Vec<String>>>,
+}
 
 impl Contract {
-    /// A document that cannot be read has no operations, so that every call is a violation.
-    pub(super) fn from_env() -> Option<&'static Self> {
-        static CONTRACT: LazyLock<Option<Contract>> = LazyLock::new(|| {
-            let path = Path::new(&std::env::var_os("INFERADB_SCHEMA_DIR")?)
-                .join("digitalocean/openapi.json");
-            path.exists().then(|| {
-                Contract(
-                    serde_json::from_slice(&std::fs::read(&path).unwrap_or_default())
-                        .unwrap_or_default(),
-                )
-            })
-        });
-        CONTRACT.as_ref()
+    /// Reads the bundled document in a folder of schemas: `digitalocean/openapi.json`, or
+    /// `digitalocean/openapi.yaml` as DigitalOcean publishes it.
+    pub fn read(schemas: &Path) -> io::Result<Self> {
+        let json = schemas.join("digitalocean/openapi.json");
+        let yaml = json.with_extension("yaml");
+        let document = if json.exists() {
+            serde_json::from_slice(&std::fs::read(json)?)?
+        } else if yaml.exists() {
+            // The default budget is for small files.
+            let options = serde_saphyr::options! { budget: None, strict_booleans: true };
+            serde_saphyr::from_str_with_options(&std::fs::read_to_string(yaml)?, options)
+                .map_err(io::Error::other)?
+        } else {
+            let message = format!("neither {} nor {} exists", json.display(), yaml.display());
+            return Err(io::Error::new(io::ErrorKind::NotFound, message));
+        };
+        Ok(Self {
+            document: Document(document),
+            results: Mutex::default(),
+        })
     }
 
+    /// Returns the requests and responses that the document does not allow.
+    pub fn violations(&self) -> Vec<String> {
+        let results = self.results.lock().unwrap_or_else(PoisonError::into_inner);
+        results.values().flatten().cloned().collect()
+    }
+
+    /// Returns whether a call of an operation was checked.
+    pub fn has_checked(&self, operation: &str) -> bool {
+        let results = self.results.lock().unwrap_or_else(PoisonError::into_inner);
+        results.contains_key(operation)
+    }
+
+    pub(super) fn check_call(
+        &self,
+        method: &str,
+        path: &str,
+        query: &BTreeMap<String, String>,
+        body: &Json,
+        status: u16,
+        response: &Json,
+    ) {
+        let operation = format!("{method} {path}");
+        let mut results = self.results.lock().unwrap_or_else(PoisonError::into_inner);
+        let violations = results.entry(operation.clone()).or_default();
+        if let Err(error) = self.document.check_request(method, path, query, body) {
+            violations.push(format!("request `{operation}`: {error}"));
+        }
+        if let Err(error) = self.document.check_response(method, path, status, response) {
+            violations.push(format!("response to `{operation}`: {error}"));
+        }
+    }
+}
+
+#[derive(Debug)]
+struct Document(Json);
+
+impl Document {
     fn resolve<'a>(&'a self, mut node: &'a Json) -> &'a Json {
         while let Some(reference) = node["$ref"].as_str() {
             node = self
@@ -46,7 +98,7 @@ impl Contract {
             .ok_or_else(|| "there is no such operation".to_owned())
     }
 
-    pub(super) fn check_request(
+    fn check_request(
         &self,
         method: &str,
         path: &str,
@@ -68,13 +120,7 @@ impl Contract {
         self.check_body(&operation["requestBody"], body)
     }
 
-    pub(super) fn check_response(
-        &self,
-        method: &str,
-        path: &str,
-        status: u16,
-        body: &Json,
-    ) -> Checked {
+    fn check_response(&self, method: &str, path: &str, status: u16, body: &Json) -> Checked {
         let responses = &self.operation(method, path)?["responses"];
         let response = responses
             .get(status.to_string())
@@ -186,14 +232,41 @@ mod tests {
     use super::*;
 
     #[test]
+    fn reads_yaml_and_fails_without_a_document() {
+        let schemas = tempfile::tempdir().unwrap();
+        let error = Contract::read(schemas.path()).unwrap_err();
+        assert_eq!(error.kind(), io::ErrorKind::NotFound);
+
+        let folder = schemas.path().join("digitalocean");
+        let document = "paths: {/a: {get: {responses: {'204': {}}}}}";
+        std::fs::create_dir(&folder).unwrap();
+        std::fs::write(folder.join("openapi.yaml"), document).unwrap();
+        let contract = Contract::read(schemas.path()).unwrap();
+        for status in [204, 200] {
+            contract.check_call(
+                "GET",
+                "/a",
+                &BTreeMap::new(),
+                &Json::Null,
+                status,
+                &Json::Null,
+            );
+        }
+        assert_eq!(
+            contract.violations(),
+            ["response to `GET /a`: there is no status 200"]
+        );
+    }
+
+    #[test]
     fn refuses_what_a_schema_does_not_allow_or_name() {
-        let contract = Contract(
+        let document = Document(
             json!({ "named": { "properties": { "name": { "type": "string", "pattern": "^[a-z]+$" } } } }),
         );
         let alternative = |name: &str| json!({ "required": [name], "properties": { name: { "items": { "maximum": 2 } } } });
         let schema = json!({ "allOf": [{ "$ref": "#/named" }], "oneOf": [alternative("a"), alternative("b")] });
         assert_eq!(
-            contract.check(&schema, &json!({ "name": "x", "a": [2] })),
+            document.check(&schema, &json!({ "name": "x", "a": [2] })),
             Ok(())
         );
         for wrong in [
@@ -204,7 +277,7 @@ mod tests {
             json!({ "a": [], "name": null }),
             json!({ "a": [], "nmae": "x" }),
         ] {
-            assert!(contract.check(&schema, &wrong).is_err(), "{wrong}");
+            assert!(document.check(&schema, &wrong).is_err(), "{wrong}");
         }
     }
 }

@@ -23,10 +23,13 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
+use bytes::Bytes;
 use ipnet::Ipv4Net;
 use serde_json::Value as Json;
 use tokio_util::sync::DropGuard;
 
+pub use self::api::operations;
+pub use self::contract::Contract;
 pub use self::state::Config;
 use self::state::{Bucket, Shared, State, TEAM, text};
 use crate::aws::Object;
@@ -45,8 +48,7 @@ pub struct Sandbox {
 }
 
 impl Sandbox {
-    /// Starts this cloud alone. If `INFERADB_SCHEMA_DIR` has `digitalocean/openapi.json`, it checks
-    /// every call against that.
+    /// Starts this cloud alone.
     pub async fn start(config: Config) -> Result<Self, Error> {
         Self::start_at(Site::with_defaults().await?, config).await
     }
@@ -176,8 +178,28 @@ impl Sandbox {
         );
     }
 
-    /// Returns the requests and responses that the contract does not allow.
-    pub fn violations(&self) -> Vec<String> {
-        self.state.lock().violations.clone()
+    /// Deletes a bucket with its objects.
+    pub fn delete_bucket(&self, name: &str) {
+        self.state.lock().buckets.remove(name);
+    }
+
+    /// Returns the objects of a bucket by key, or `None` if it does not exist.
+    pub fn objects(&self, bucket: &str) -> Option<BTreeMap<String, Bytes>> {
+        let state = self.state.lock();
+        let bucket = state.buckets.get(bucket)?;
+        let current = |key: &String| Some((key.clone(), bucket.current(key)?.clone()));
+        Some(bucket.objects.keys().filter_map(current).collect())
+    }
+
+    /// Writes an object. Returns `None` if the bucket does not exist.
+    pub fn put_object(&self, bucket: &str, key: &str, content: Bytes) -> Option<()> {
+        let mut state = self.state.lock();
+        state.buckets.get_mut(bucket)?.write(key, Some(content));
+        Some(())
+    }
+
+    /// Checks all later calls of the API against a contract, and returns it.
+    pub fn check_against(&self, contract: Contract) -> Arc<Contract> {
+        Arc::clone(self.state.lock().contract.insert(Arc::new(contract)))
     }
 }

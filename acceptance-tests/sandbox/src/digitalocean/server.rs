@@ -15,7 +15,6 @@ use hyper::service::service_fn;
 use serde_json::{Value as Json, json};
 use tokio_util::sync::DropGuard;
 
-use super::contract::Contract;
 use super::state::{Refusal, Shared, State, id_text};
 use super::{api, spaces};
 use crate::form_encoding::pairs;
@@ -126,15 +125,8 @@ impl Server {
                 (status, json!({ "id": code, "message": message }))
             },
         );
-        if let Some(contract) = Contract::from_env() {
-            let request = contract.check_request(method, path, query, body).err();
-            state
-                .violations
-                .extend(request.map(|error| format!("request `{method} {path}`: {error}")));
-            let response = contract.check_response(method, path, status, &json).err();
-            state
-                .violations
-                .extend(response.map(|error| format!("response to `{method} {path}`: {error}")));
+        if let Some(contract) = &state.contract {
+            contract.check_call(method, path, query, body, status, &json);
         }
         let mut response = Response::builder()
             .status(status)

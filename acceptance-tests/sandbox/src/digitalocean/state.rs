@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use serde_json::Value as Json;
 
+use super::contract::Contract;
 use crate::image_factory::schematics::Schematics;
 use crate::instance_host::InstanceHost;
 pub(super) use crate::json::{items, merge, text};
@@ -119,7 +120,7 @@ pub(super) struct State {
     pub(super) busy_vpcs: BTreeMap<String, Instant>,
     pub(super) buckets: BTreeMap<String, Bucket>,
     pub(super) recent_calls: VecDeque<Instant>,
-    pub(super) violations: Vec<String>,
+    pub(super) contract: Option<Arc<Contract>>,
     pending: Vec<(Instant, Change)>,
     last_number: u32,
 }
@@ -142,7 +143,7 @@ impl State {
             busy_vpcs: BTreeMap::new(),
             buckets: BTreeMap::new(),
             recent_calls: VecDeque::new(),
-            violations: Vec::new(),
+            contract: None,
             pending: Vec::new(),
             last_number: 1,
         }

@@ -17,23 +17,22 @@ type Checked<T = ()> = Result<T, String>;
 pub(super) struct Contract(Json);
 
 impl Contract {
-    /// Returns `None` without the documents: the quickstart does not need Go. The token endpoint
-    /// has none.
-    pub(super) fn of(service: &'static str) -> Option<Arc<Self>> {
-        static LOADED: Mutex<BTreeMap<&str, Arc<Contract>>> = Mutex::new(BTreeMap::new());
-        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../.build/google-discovery");
-        if service == "oauth2" || !folder.exists() {
-            return None;
-        }
-        // A document that cannot be read has no methods, so that every call is a violation.
+    /// Returns the document of a service.
+    pub(super) fn of(service: &'static str) -> Checked<Arc<Self>> {
+        static LOADED: Mutex<BTreeMap<&str, Checked<Arc<Contract>>>> = Mutex::new(BTreeMap::new());
         let read = || {
-            serde_json::from_slice(&std::fs::read(folder.join(format!("{service}.json"))).ok()?)
-                .ok()
+            let file = format!(".build/google-discovery/{service}.json");
+            let path = Path::new(env!("CARGO_MANIFEST_DIR"))
+                .join("../..")
+                .join(&file);
+            let document =
+                std::fs::read(path).and_then(|bytes| Ok(serde_json::from_slice(&bytes)?));
+            document
+                .map(|document| Arc::new(Self(document)))
+                .map_err(|error| format!("not checked: cannot read {file}: {error}"))
         };
         let mut loaded = LOADED.lock().unwrap_or_else(PoisonError::into_inner);
-        Some(Arc::clone(loaded.entry(service).or_insert_with(|| {
-            Arc::new(Self(read().unwrap_or_default()))
-        })))
+        loaded.entry(service).or_insert_with(read).clone()
     }
 
     /// Checks a call of a method such as `instances.insert`, and its response if it has one in

@@ -245,7 +245,7 @@ impl Sandbox {
     }
 
     /// Returns the calls that the discovery documents do not allow, and those that Google would
-    /// accept although they do harm.
+    /// accept although they do harm. Without its document, a call is answered and listed here.
     pub fn violations(&self) -> Vec<String> {
         self.state.lock().violations.clone()
     }

@@ -106,9 +106,11 @@ async fn handle(
     } else {
         None
     };
-    if let Some(contract) =
-        Contract::of(service).filter(|_| !request.query.contains_key("upload_id"))
-        && let Err(error) = contract.check_call(&action, &request, json)
+    // No document describes the token endpoint or the parts of an upload.
+    if service != "oauth2"
+        && !request.query.contains_key("upload_id")
+        && let Err(error) =
+            Contract::of(service).and_then(|it| it.check_call(&action, &request, json))
     {
         state
             .lock()

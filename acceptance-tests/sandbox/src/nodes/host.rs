@@ -40,8 +40,8 @@ impl Drop for Owner {
 impl NodeHost {
     /// Creates a host whose nodes record their calls in the ledger.
     ///
-    /// If `.build/machinery` has Talos' own library for the version of a node, the library
-    /// validates its machine configs.
+    /// Talos' own library in `.build/machinery` validates the machine configs of recent versions.
+    /// Nodes also run without it, but [`NodeHost::violations`] then says so.
     pub fn new(ledger: Ledger, timing: Timing) -> Self {
         Self {
             owner: Arc::new(Owner {
@@ -60,7 +60,9 @@ impl NodeHost {
 
     /// Returns events that must not happen, such as the bootstrap of a second etcd cluster.
     pub fn violations(&self) -> Vec<String> {
-        self.runtime().state.read().violations.clone()
+        let mut violations = self.runtime().state.read().violations.clone();
+        violations.extend(self.runtime().libraries.failures());
+        violations
     }
 
     /// Returns each time when an etcd cluster with several voting members lost its quorum, such as

@@ -41,7 +41,7 @@ fn children_of(parent: u32) -> Vec<u32> {
 }
 
 #[test]
-#[ignore = "needs Python"]
+#[ignore = "needs aws"]
 fn moto_ends_when_the_sandbox_is_killed() {
     let state = tempfile::tempdir().expect("a folder");
     let mut sandbox = start(state.path(), &[]);
@@ -58,7 +58,7 @@ fn moto_ends_when_the_sandbox_is_killed() {
 }
 
 #[test]
-#[ignore = "needs Python"]
+#[ignore = "needs aws"]
 fn configures_terraform_to_use_the_provider_that_was_built() {
     let folder = tempfile::tempdir().expect("a folder");
     let provider = folder.path().join("a provider");

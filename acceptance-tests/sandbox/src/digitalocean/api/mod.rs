@@ -259,6 +259,13 @@ const ROUTES: &[Route] = &[
     ),
 ];
 
+/// Returns all operations that the sandbox has, such as `GET /v2/vpcs`.
+pub fn operations() -> impl Iterator<Item = String> {
+    ROUTES
+        .iter()
+        .map(|route| format!("{} {}", route.method, route.path))
+}
+
 /// Returns the operation, and the parameters in the path.
 pub(super) fn route<'a>(method: &str, path: &'a str) -> Option<(&'static Route, Vec<&'a str>)> {
     ROUTES

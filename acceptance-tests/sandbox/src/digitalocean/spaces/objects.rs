@@ -13,12 +13,12 @@ use crate::xml::Element;
 const MIN_PART_SIZE: usize = 5 << 20;
 
 impl Bucket {
-    fn current(&self, key: &str) -> Option<&Bytes> {
+    pub(in crate::digitalocean) fn current(&self, key: &str) -> Option<&Bytes> {
         self.objects.get(key)?.last()?.1.as_ref()
     }
 
     /// Writes an object, or deletes it.
-    fn write(&mut self, key: &str, content: Option<Bytes>) {
+    pub(in crate::digitalocean) fn write(&mut self, key: &str, content: Option<Bytes>) {
         if self.is_versioned {
             self.objects
                 .entry(key.to_owned())

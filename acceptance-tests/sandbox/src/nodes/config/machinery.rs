@@ -4,7 +4,7 @@
 //! into `.build/machinery`. Nodes with an older Talos use none of them, because the messages
 //! differ.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::DirEntry;
 use std::io::{BufRead, BufReader, Error, ErrorKind, Write};
 use std::path::{Path, PathBuf};
@@ -15,6 +15,9 @@ use serde_json::{Value, json};
 
 use super::{ConfigError, MachineConfig};
 use crate::nodes::versions;
+
+/// The oldest minor version of Talos that has a program.
+const OLDEST_MINOR: u32 = 13;
 
 struct Process {
     child: Child,
@@ -98,7 +101,10 @@ impl Machinery {
 }
 
 /// The available versions of the library, by minor version.
-pub(crate) struct Libraries(BTreeMap<u32, Machinery>);
+pub(crate) struct Libraries {
+    versions: BTreeMap<u32, Machinery>,
+    failures: Mutex<BTreeSet<String>>,
+}
 
 impl Libraries {
     /// Finds the programs that are built. The quickstart has none, because it does not need Go.
@@ -116,7 +122,18 @@ impl Libraries {
                 },
             )
         };
-        Self(programs.map(library).collect())
+        Self {
+            versions: programs.map(library).collect(),
+            failures: Mutex::default(),
+        }
+    }
+
+    /// Returns why configs were not checked by the library that should have checked them.
+    pub(crate) fn failures(&self) -> BTreeSet<String> {
+        self.failures
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .clone()
     }
 
     /// Loads a config like a node with this version of Talos: with Talos' own library if it is
@@ -126,15 +143,20 @@ impl Libraries {
         talos: &str,
         bytes: &[u8],
     ) -> Result<MachineConfig, ConfigError> {
-        if let Some(machinery) = self.0.get(&versions::minor(talos)) {
-            match machinery.load(bytes).await {
-                Ok(Ok(())) => return MachineConfig::parse(bytes),
-                Ok(Err(invalid)) => return Err(invalid),
-                Err(error) => tracing::warn!(
-                    "Talos' config library failed, so the config is checked without it: {error}"
-                ),
-            }
-        }
+        let minor = versions::minor(talos);
+        let cause = match self.versions.get(&minor) {
+            Some(machinery) => match machinery.load(bytes).await {
+                Ok(verdict) => return verdict.and_then(|()| MachineConfig::parse(bytes)),
+                Err(error) => error.to_string(),
+            },
+            None if minor < OLDEST_MINOR => return MachineConfig::load(bytes),
+            None => "it is not in .build/machinery".to_owned(),
+        };
+        let failure = format!("the library of Talos {talos} has not checked a config: {cause}");
+        self.failures
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .insert(failure);
         MachineConfig::load(bytes)
     }
 }

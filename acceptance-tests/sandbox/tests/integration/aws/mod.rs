@@ -73,7 +73,7 @@ macro_rules! cases {
     ($module:ident { $($sandbox:ident: $($name:ident)*;)* }) => {
         mod $module {
             #[test]
-            #[ignore = "needs Python"]
+            #[ignore = "needs aws"]
             fn follows_the_rules_of_aws() {
                 super::cases::run_all(stringify!($module), &[$($((super::$sandbox(), stringify!($name))),*),*]);
             }

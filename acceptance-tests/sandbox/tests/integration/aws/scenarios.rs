@@ -29,7 +29,7 @@ async fn step(sandbox: &Sandbox, account: usize, function: &'static str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Python"]
+#[ignore = "needs aws"]
 async fn the_instance_quota_counts_running_instances() {
     let sandbox = start(SandboxConfig::default()).await;
     sandbox.set_instance_quota(Some(1));
@@ -39,7 +39,7 @@ async fn the_instance_quota_counts_running_instances() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Python"]
+#[ignore = "needs aws"]
 async fn injected_faults_use_the_error_codes_of_each_service() {
     let sandbox = start(SandboxConfig::default()).await;
     let actions = [
@@ -66,7 +66,7 @@ async fn injected_faults_use_the_error_codes_of_each_service() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Python"]
+#[ignore = "needs aws"]
 async fn a_call_whose_response_is_lost_takes_effect() {
     let sandbox = start(SandboxConfig::default()).await;
     sandbox.ledger().inject(
@@ -91,7 +91,7 @@ async fn a_call_whose_response_is_lost_takes_effect() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Python"]
+#[ignore = "needs aws"]
 async fn a_call_completes_after_its_client_disconnected() {
     let sandbox = start(SandboxConfig::default()).await;
     sandbox.ledger().inject(
@@ -103,7 +103,7 @@ async fn a_call_completes_after_its_client_disconnected() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Python"]
+#[ignore = "needs aws"]
 async fn writes_can_be_delayed_like_reads() {
     let mut config = delayed_config();
     config.aws.timing.delays_writes = true;
@@ -116,7 +116,7 @@ async fn writes_can_be_delayed_like_reads() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Python"]
+#[ignore = "needs aws"]
 async fn accounts_are_separate_and_the_inventory_covers_all_of_them() {
     let sandbox = start(SandboxConfig::default()).await;
     assert_eq!(sandbox.inventory().await.expect("an inventory"), []);
@@ -147,7 +147,7 @@ async fn accounts_are_separate_and_the_inventory_covers_all_of_them() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Python"]
+#[ignore = "needs aws"]
 async fn the_control_api_injects_faults_and_lists_calls() {
     let sandbox = Arc::new(start(SandboxConfig::default()).await);
     let control = Control::start(Arc::clone(&sandbox), 0)
@@ -185,7 +185,7 @@ impl InstanceHost for Recorder {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Python"]
+#[ignore = "needs aws"]
 async fn the_instance_host_gets_user_data_and_the_ledger_does_not() {
     let host = Recorder::default();
     let ledger = Ledger::new();
@@ -222,7 +222,7 @@ async fn the_instance_host_gets_user_data_and_the_ledger_does_not() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Python"]
+#[ignore = "needs aws"]
 async fn several_sandboxes_run_at_once() {
     let one = start(SandboxConfig::default()).await;
     let two = start(SandboxConfig::default()).await;

@@ -134,7 +134,7 @@ async fn new_objects_are_neither_ready_nor_listed_and_calls_are_limited() {
 }
 
 #[tokio::test]
-#[ignore = "needs Google's discovery documents"]
+#[ignore = "needs gcp"]
 async fn reports_fields_that_google_does_not_have() {
     let project = Project::with_network().await;
     let network = json!({ "name": "m", "labels": { "a": "b" } });

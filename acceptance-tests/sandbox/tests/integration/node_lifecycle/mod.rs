@@ -265,6 +265,7 @@ impl Cluster {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs machinery"]
 async fn a_reboot_changes_the_boot_id_and_connections_hang() {
     let cluster = Cluster::new(160);
     cluster.start(10, cluster.config().as_bytes());
@@ -304,6 +305,7 @@ async fn a_reboot_changes_the_boot_id_and_connections_hang() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs machinery"]
 async fn later_boots_use_the_config_on_the_disk() {
     let cluster = Cluster::new(161);
     let mut packer = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::default());
@@ -337,6 +339,7 @@ async fn later_boots_use_the_config_on_the_disk() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs machinery"]
 async fn rejects_changes_that_require_a_reboot_in_no_reboot_mode() {
     let cluster = Cluster::new(162);
     cluster.start(10, cluster.config().as_bytes());
@@ -367,6 +370,7 @@ async fn rejects_changes_that_require_a_reboot_in_no_reboot_mode() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs machinery"]
 async fn a_worker_has_no_api_before_a_control_plane_node_signs_its_certificate() {
     let cluster = Cluster::new(163);
     cluster.start(20, cluster.worker_config().as_bytes());
@@ -387,6 +391,7 @@ async fn a_worker_has_no_api_before_a_control_plane_node_signs_its_certificate()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs machinery"]
 async fn a_call_with_a_lost_response_takes_effect() {
     let cluster = Cluster::new(164);
     cluster.start(10, cluster.config().as_bytes());
@@ -421,6 +426,7 @@ async fn a_call_with_a_lost_response_takes_effect() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs machinery"]
 async fn control_plane_nodes_join_etcd_one_at_a_time() {
     // Long enough to observe each learner.
     let cluster = Cluster::with(
@@ -477,6 +483,7 @@ async fn control_plane_nodes_join_etcd_one_at_a_time() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs machinery"]
 async fn bootstrapping_two_nodes_is_a_violation() {
     // Slow enough for the second call to arrive before the first node has data.
     let cluster = Cluster::with(
@@ -503,6 +510,7 @@ async fn bootstrapping_two_nodes_is_a_violation() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs machinery"]
 async fn terminating_an_instance_releases_its_addresses() {
     let cluster = Cluster::new(167);
     cluster.start(10, cluster.config().as_bytes());
@@ -513,6 +521,7 @@ async fn terminating_an_instance_releases_its_addresses() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs machinery"]
 async fn try_mode_restores_the_previous_config() {
     let cluster = Cluster::new(168);
     cluster.start(10, cluster.config().as_bytes());

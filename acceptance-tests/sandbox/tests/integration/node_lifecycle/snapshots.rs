@@ -36,6 +36,7 @@ async fn recover(cluster: &Cluster, number: u8, snapshot: &[u8]) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs machinery"]
 async fn a_new_node_recovers_the_objects_of_a_snapshot() {
     let cluster = Cluster::new(175);
     cluster.start(10, cluster.config().as_bytes());
@@ -78,6 +79,7 @@ async fn a_new_node_recovers_the_objects_of_a_snapshot() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs machinery"]
 async fn etcd_refuses_a_damaged_snapshot() {
     let cluster = Cluster::new(176);
     cluster.start(10, cluster.config().as_bytes());

@@ -96,6 +96,7 @@ fn exit_code(answer: &Answer) -> Option<i32> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs machinery"]
 async fn the_machine_service_upgrades_and_reboots() {
     let cluster = running_node(170, "v1.11.6").await;
     assert_eq!(
@@ -126,6 +127,7 @@ async fn the_machine_service_upgrades_and_reboots() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs machinery"]
 async fn a_node_reports_the_upgrade_while_its_installer_runs() {
     let cluster = running_node(177, "v1.12.0").await;
     cluster.ledger.inject(
@@ -138,6 +140,7 @@ async fn a_node_reports_the_upgrade_while_its_installer_runs() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs machinery"]
 async fn a_failed_installer_reboots_into_the_old_version() {
     let cluster = running_node(171, "v1.12.0").await;
     let fault = Fault::Refuse {
@@ -153,6 +156,7 @@ async fn a_failed_installer_reboots_into_the_old_version() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs machinery"]
 async fn the_lifecycle_service_installs_for_the_next_boot() {
     let cluster = running_node(172, "v1.13.9").await;
     let image = installer("v1.14.1");
@@ -205,6 +209,7 @@ async fn the_lifecycle_service_installs_for_the_next_boot() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs machinery"]
 async fn an_installer_refuses_nodes_that_are_too_old() {
     let cluster = running_node(173, "v1.13.9").await;
     let image = installer("v1.11.6");
@@ -218,6 +223,7 @@ async fn an_installer_refuses_nodes_that_are_too_old() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs machinery"]
 async fn a_fault_keeps_a_node_from_coming_back() {
     let cluster = running_node(174, "v1.13.9").await;
     cluster.ledger.inject(

@@ -67,7 +67,6 @@ pub(crate) fn assert_complete(sandbox: &Sandbox) {
 pub(crate) async fn destroy(sandbox: &Sandbox) {
     Run::new(sandbox).destroy().await.unwrap();
     assert_eq!(sandbox.inventory(), []);
-    assert_eq!(sandbox.violations(), Vec::<String>::new());
 }
 
 fn scope() -> Scope {
