@@ -1,10 +1,12 @@
-//! Simulated nodes answer like real nodes with Talos v1.8.0.
+//! Simulated nodes answer like real nodes of each recorded version. Only Talos v1.8.0 is recorded,
+//! so this test says nothing about newer versions.
 //!
 //! The test replays every scenario in `recordings` and compares the codes and messages of all
 //! calls, and the content of the most important answers. [`differences`] lists the exceptions.
 
 mod compare;
 mod differences;
+mod documentation;
 mod nodes;
 mod recording;
 mod request;
@@ -83,10 +85,20 @@ impl Replay {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn simulated_nodes_answer_like_recorded_ones() {
+#[test]
+fn simulated_nodes_answer_like_real_ones_of_each_recorded_version() {
+    for recordings in Recordings::all() {
+        println!("Talos {}", recordings.version);
+        // The end of a runtime frees the addresses for the next version.
+        tokio::runtime::Runtime::new()
+            .unwrap()
+            .block_on(Box::pin(replay_version(recordings)));
+    }
+}
+
+async fn replay_version(recordings: Recordings) {
     let mut replay = Replay {
-        recordings: Recordings::new(),
+        recordings,
         scenarios: 0,
         calls: 0,
         differences: Vec::new(),

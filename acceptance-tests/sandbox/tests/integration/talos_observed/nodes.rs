@@ -23,13 +23,14 @@ const INTERVAL: Duration = Duration::from_millis(10);
 
 pub(crate) struct Nodes {
     host: NodeHost,
+    talos: String,
     secrets: Secrets,
     octet: u8,
     addresses: BTreeMap<String, Ipv4Addr>,
     configs: BTreeMap<String, String>,
 }
 
-fn instance(name: &str, address: Ipv4Addr, user_data: &str) -> Instance {
+fn instance(name: &str, talos: &str, address: Ipv4Addr, user_data: &str) -> Instance {
     Instance {
         platform: Platform::Aws,
         instance_id: format!("i-{name}"),
@@ -39,7 +40,7 @@ fn instance(name: &str, address: Ipv4Addr, user_data: &str) -> Instance {
         user_data: UserData::new(user_data.as_bytes()),
         image_id: String::new(),
         image_name: String::new(),
-        talos_version: Some("v1.8.0".to_owned()),
+        talos_version: Some(talos.to_owned()),
         schematic: None,
         region: "us-east-1".to_owned(),
         zone: "us-east-1a".to_owned(),
@@ -131,6 +132,7 @@ impl Nodes {
         }
         Self {
             host,
+            talos: recordings.version.clone(),
             secrets: Secrets::new(&recordings.base_config("controlplane")),
             octet,
             addresses: BTreeMap::new(),
@@ -142,7 +144,8 @@ impl Nodes {
         let address = Ipv4Addr::new(127, self.octet, 0, number);
         self.addresses.insert(name.to_owned(), address);
         let config = self.secrets.fill(&self.to_simulated(user_data));
-        self.host.started(instance(name, address, &config));
+        self.host
+            .started(instance(name, &self.talos, address, &config));
     }
 
     /// Replaces recorded addresses by simulated ones.

@@ -69,16 +69,28 @@ impl Scenario {
     }
 }
 
-/// The folder with the recordings.
+/// The recordings of one version of Talos.
 pub(crate) struct Recordings {
+    pub(crate) version: String,
     folder: PathBuf,
 }
 
 impl Recordings {
-    pub(crate) fn new() -> Self {
-        Self {
-            folder: PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("recordings/v1.8.0"),
-        }
+    /// Returns the recordings of each version.
+    pub(crate) fn all() -> Vec<Self> {
+        let root = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("recordings");
+        let mut all: Vec<Self> = std::fs::read_dir(root)
+            .unwrap()
+            .map(Result::unwrap)
+            .filter(|entry| entry.path().is_dir())
+            .map(|entry| Self {
+                version: entry.file_name().into_string().unwrap(),
+                folder: entry.path(),
+            })
+            .collect();
+        assert!(!all.is_empty(), "there are no recordings");
+        all.sort_by(|a, b| a.version.cmp(&b.version));
+        all
     }
 
     fn read(&self, path: &str) -> String {
@@ -117,6 +129,7 @@ impl Recordings {
             .map(|name| {
                 let recorded: Value =
                     serde_json::from_str(&self.read(&format!("{topic}/{name}.json"))).unwrap();
+                assert_eq!(recorded["talos"], self.version, "{topic}/{name}");
                 let steps = recorded["steps"]
                     .as_array()
                     .cloned()
