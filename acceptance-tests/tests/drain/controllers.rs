@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use serde_json::{Value as Json, json};
 
-use crate::cluster::Api;
+use crate::api::Api;
 
 const INTERVAL: Duration = Duration::from_millis(50);
 

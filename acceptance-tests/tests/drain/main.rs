@@ -3,6 +3,7 @@
 
 #![allow(clippy::panic, clippy::unwrap_used, reason = "tests panic")]
 
+mod api;
 mod cluster;
 mod controllers;
 mod server;
@@ -175,7 +176,7 @@ macro_rules! with_both_servers {
             }
 
             #[tokio::test]
-            #[ignore = "needs kube-apiserver and etcd"]
+            #[ignore = "needs etcd, kube-apiserver"]
             async fn live() {
                 super::$test(super::Server::real()).await;
             }

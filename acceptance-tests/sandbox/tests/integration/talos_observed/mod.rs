@@ -280,7 +280,7 @@ async fn userdata(replay: &mut Replay) {
                     "cosi.resource.State",
                     "Get",
                     &[],
-                    request::machine_status(),
+                    nodes::machine_status(),
                     Duration::from_secs(5),
                 )
                 .await;

@@ -13,7 +13,6 @@ use sandbox::nodes::{NodeHost, Timing};
 use serde_json::Value;
 
 use super::recording::Recordings;
-use super::request;
 use crate::talos_client::{self, Answer, Credentials, Secrets};
 
 /// Timeout for state changes.
@@ -272,7 +271,7 @@ impl Nodes {
                     "cosi.resource.State",
                     "Get",
                     &[],
-                    request::machine_status(),
+                    machine_status(),
                     limit,
                 )
                 .await;
@@ -359,4 +358,15 @@ impl Nodes {
             self.host.terminated(&format!("i-{name}")).await;
         }
     }
+}
+
+/// Returns the request for a node's status.
+pub(crate) fn machine_status() -> Bytes {
+    let request = cosi::GetRequest {
+        namespace: "runtime".to_owned(),
+        r#type: "MachineStatuses.runtime.talos.dev".to_owned(),
+        id: "machine".to_owned(),
+        options: None,
+    };
+    request.encode_to_vec().into()
 }

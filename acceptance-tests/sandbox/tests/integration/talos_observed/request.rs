@@ -9,17 +9,6 @@ use serde_json::Value;
 use super::nodes::Nodes;
 use super::recording::Step;
 
-/// Returns the request for a node's status.
-pub(crate) fn machine_status() -> Bytes {
-    let request = cosi::GetRequest {
-        namespace: "runtime".to_owned(),
-        r#type: "MachineStatuses.runtime.talos.dev".to_owned(),
-        id: "machine".to_owned(),
-        options: None,
-    };
-    request.encode_to_vec().into()
-}
-
 fn duration(value: &Value) -> Option<prost_types::Duration> {
     let seconds: f64 = value.as_str()?.trim_end_matches('s').parse().ok()?;
     #[allow(
