@@ -112,7 +112,7 @@ fn printed(output: &Output) -> String {
 }
 
 #[test]
-#[ignore = "needs bash"]
+#[ignore = "needs jq"]
 fn a_copy_must_have_the_keys_that_have_not_changed() {
     for (live, copy, expected) in [
         (
@@ -259,7 +259,7 @@ fn every_metric_of_an_alert_exists_and_is_missed_if_it_disappears() {
 }
 
 #[test]
-#[ignore = "needs curl and jq"]
+#[ignore = "needs jq"]
 fn drains_wait_unless_a_recent_status_allows_them() {
     let folder = Folder::new();
     let allows = |page: &str| {
@@ -283,7 +283,7 @@ fn drains_wait_unless_a_recent_status_allows_them() {
 }
 
 #[test]
-#[ignore = "needs curl"]
+#[ignore = "needs jq"]
 fn the_gate_is_closed_while_another_region_serves() {
     let folder = Folder::new();
     folder.serve("database", "available");
@@ -329,7 +329,7 @@ fn the_gate_is_closed_while_another_region_serves() {
 }
 
 #[test]
-#[ignore = "needs curl"]
+#[ignore = "needs jq"]
 fn the_gate_waits_for_the_standby_only_after_an_outage() {
     let folder = Folder::new();
     folder.answer_publicly(503, "nyc1");
@@ -366,7 +366,7 @@ fn the_gate_waits_for_the_standby_only_after_an_outage() {
 }
 
 #[test]
-#[ignore = "needs curl"]
+#[ignore = "needs jq"]
 fn a_client_keeps_the_last_answer_of_the_gate() {
     let folder = Folder::new();
     // One round: `sleep` ends the loop.
@@ -386,7 +386,7 @@ fn a_client_keeps_the_last_answer_of_the_gate() {
 }
 
 #[test]
-#[ignore = "needs bash"]
+#[ignore = "needs jq"]
 fn only_published_files_are_served() {
     let folder = Folder::new();
     folder.write("out/state", "open\n");

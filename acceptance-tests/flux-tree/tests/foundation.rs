@@ -150,7 +150,7 @@ fn has_definitions(chart: &Path) -> bool {
 
 /// By default, Helm installs the definitions in `crds` once and never upgrades them.
 #[test]
-#[ignore = "needs flux-oracle and charts"]
+#[ignore = "needs flux-oracle, charts"]
 fn releases_upgrade_their_definitions() {
     let objects = built_objects();
     // These have the directory too, but no Go module contains them.

@@ -60,7 +60,7 @@ pub fn clusters() -> [&'static str; 3] {
 /// Returns a Git working tree with the [`MOVED`] clusters, and without a fork's own values.
 pub fn copy() -> TempDir {
     let copy = tempfile::tempdir().unwrap();
-    let paths = ".flux-inferadb.yaml .sourceignore docs/index.md flux talos terraform \
+    let paths = ".flux-inferadb.yaml .sourceignore docs/index.md flux terraform \
                  :!flux/plugins :!*/generated.auto.tfvars";
     let files = git(
         repository(),

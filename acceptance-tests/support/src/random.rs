@@ -13,20 +13,28 @@ pub fn seed(default: u64) -> u64 {
 }
 
 /// Declares two tests of a function that takes a number of random cases: `NAME::sample` with a
-/// tenth of them, and `NAME::slow`.
+/// tenth of them, and the slow `NAME::all`.
 #[macro_export]
 macro_rules! random_tests {
-    ($(#[$attribute:meta])* $name:ident, $cases:literal) => {
+    ($name:ident, $cases:literal) => {
+        $crate::random_tests!(@ $name, $cases, #[ignore = "slow"]);
+    };
+    (#[ignore = "needs machinery"] $name:ident, $cases:literal) => {
+        $crate::random_tests!(
+            @ $name, $cases, #[ignore = "slow, needs machinery"] #[ignore = "needs machinery"]
+        );
+    };
+    (@ $name:ident, $cases:literal, #[$all:meta] $(#[$sample:meta])?) => {
         mod $name {
             #[test]
-            $(#[$attribute])*
+            $(#[$sample])?
             fn sample() {
                 super::$name($cases / 10);
             }
 
             #[test]
-            #[ignore = "takes long"]
-            fn slow() {
+            #[$all]
+            fn all() {
                 super::$name($cases);
             }
         }

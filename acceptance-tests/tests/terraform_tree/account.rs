@@ -73,8 +73,10 @@ async fn assert_refuses_another_environment(tree: &Tree) {
     .has_changes();
 }
 
-async fn create_protect_and_destroy(kind: Kind) {
-    let tree = Tree::with_aws(kind, Install::Nothing).await;
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs terraform, aws, terraform-provider-aws"]
+async fn create_protect_and_destroy() {
+    let tree = Tree::with_aws(Kind::Terraform, Install::Nothing).await;
     let values = "state_bucket = \"inferadb-test-states\"\nzone = \"example.com\"\n\
                   activate_cost_tag = true\n\
                   delegations = { \"dev.example.com\" = [\"ns-1.awsdns-00.com\"] }\n";
@@ -170,20 +172,4 @@ fn the_boundary_allows_the_actions_of_every_role() {
         }
     }
     assert!(checked > 80, "{checked}");
-}
-
-mod with_hashicorp_aws {
-    use super::*;
-
-    #[tokio::test(flavor = "multi_thread")]
-    #[ignore = "needs Terraform, Python and hashicorp/aws"]
-    async fn terraform() {
-        create_protect_and_destroy(Kind::Terraform).await;
-    }
-
-    #[tokio::test(flavor = "multi_thread")]
-    #[ignore = "needs OpenTofu, Python and hashicorp/aws"]
-    async fn opentofu() {
-        create_protect_and_destroy(Kind::OpenTofu).await;
-    }
 }

@@ -15,7 +15,9 @@ use crate::tree::{Tree, copy, directories, files, read};
 const STAGING: &str = "environments/staging";
 const VALUES: &str = "terraform/environments/staging/terraform.tfvars";
 
-async fn add_and_remove_a_region() {
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow, needs terraform, aws, terraform-provider-aws, machinery"]
+async fn documented_steps_add_and_remove_a_region() {
     let page = read("docs/adding-regions.md");
     let tree = Tree::with_aws(Kind::Terraform, Install::Mirror).await;
     for directory in ["flux/clusters", "docs"] {
@@ -164,7 +166,7 @@ async fn add_and_remove_a_region() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Terraform"]
+#[ignore = "needs terraform"]
 async fn region_template_reports_missing_values() {
     let workspace = Workspace::new(
         Tool::find(Kind::Terraform).unwrap(),
@@ -189,7 +191,7 @@ async fn region_template_reports_missing_values() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Terraform"]
+#[ignore = "needs terraform"]
 async fn refuses_region_values_that_contradict_each_other() {
     let workspace = Workspace::new(
         Tool::find(Kind::Terraform).unwrap(),
@@ -245,16 +247,6 @@ fn cidr_blocks_of_all_regions_do_not_overlap() {
                 !block.contains(other) && !other.contains(block),
                 "{block} and {other} overlap"
             );
-        }
-    }
-}
-
-mod with_hashicorp_aws {
-    mod slow {
-        #[tokio::test(flavor = "multi_thread")]
-        #[ignore = "needs Terraform, Python and hashicorp/aws"]
-        async fn documented_steps_add_and_remove_a_region() {
-            crate::adding_regions::add_and_remove_a_region().await;
         }
     }
 }

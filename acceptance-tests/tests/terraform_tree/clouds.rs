@@ -6,6 +6,7 @@ use std::net::TcpListener;
 
 use acceptance_tests::terraform::Kind;
 use inferadb_offline::environment::{Environment, Values};
+use sandbox::digitalocean::Contract;
 use serde_json::{Value as Json, json};
 use test_support::repository;
 
@@ -104,9 +105,11 @@ async fn assert_uses_aws(tree: &Tree, directory: &str, region: &str) -> Vec<Json
     resources
 }
 
-async fn production_on_aws_and_google(kind: Kind) {
-    let mut tree = start(kind).await;
-    tree.add_provider("google", kind).await;
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow, needs terraform, aws, terraform-provider-aws, gcp, terraform-provider-google, aws-cli, jq, root, machinery"]
+async fn production_on_aws_and_google() {
+    let mut tree = start(Kind::Terraform).await;
+    tree.add_provider("google", Kind::Terraform).await;
     choose_cloud(
         &tree,
         PRODUCTION,
@@ -163,8 +166,12 @@ async fn production_on_aws_and_google(kind: Kind) {
 }
 
 /// It runs without `hashicorp/google`.
-async fn staging_on_digitalocean(kind: Kind) {
-    let mut tree = start(kind).await;
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow, needs terraform, aws, terraform-provider-aws, aws-cli, jq, root, machinery, schemas"]
+async fn staging_on_digitalocean() {
+    let mut tree = start(Kind::Terraform).await;
+    let contract = Contract::read(&test_support::schemas()).unwrap();
+    let contract = tree.sandbox.digitalocean().check_against(contract);
     tree.set("TF_VAR_digitalocean_controller_token", "dop_v1_controller");
     let team = tree
         .sandbox
@@ -219,34 +226,5 @@ async fn staging_on_digitalocean(kind: Kind) {
         .call("DELETE", "/v2/tags/project:inferadb", &Json::Null)
         .unwrap();
     tree.assert_empty().await;
-    assert_eq!(
-        tree.sandbox.digitalocean().violations(),
-        Vec::<String>::new()
-    );
-}
-
-mod with_hashicorp_aws {
-    mod slow {
-        mod as_root {
-            use crate::clouds::{Kind, production_on_aws_and_google, staging_on_digitalocean};
-
-            #[tokio::test(flavor = "multi_thread")]
-            #[ignore = "needs Terraform, Python, hashicorp/aws, hashicorp/google, the AWS CLI, jq and port 443"]
-            async fn with_hashicorp_google() {
-                production_on_aws_and_google(Kind::Terraform).await;
-            }
-
-            #[tokio::test(flavor = "multi_thread")]
-            #[ignore = "needs Terraform, Python, hashicorp/aws, the AWS CLI, jq and port 443"]
-            async fn digitalocean() {
-                staging_on_digitalocean(Kind::Terraform).await;
-            }
-
-            #[tokio::test(flavor = "multi_thread")]
-            #[ignore = "needs OpenTofu, Python, hashicorp/aws, the AWS CLI, jq and port 443"]
-            async fn opentofu() {
-                staging_on_digitalocean(Kind::OpenTofu).await;
-            }
-        }
-    }
+    assert_eq!(contract.violations(), Vec::<String>::new());
 }

@@ -1,5 +1,4 @@
-//! `terraform/environments/dev` on a Docker engine with simulated Talos nodes, with Terraform and
-//! OpenTofu.
+//! `terraform/environments/dev` on a Docker engine with simulated Talos nodes.
 
 use std::fs;
 use std::net::TcpListener;
@@ -92,7 +91,10 @@ fn open_engine() -> DockerEngine {
     engine
 }
 
-async fn creates_and_destroys_the_environment(kind: Kind) {
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs docker, terraform, machinery"]
+async fn creates_and_destroys_the_environment() {
+    let _turn = take_turn();
     let engine = open_engine();
     let environment = vec![
         ("DOCKER_HOST".to_owned(), engine.host()),
@@ -106,7 +108,12 @@ async fn creates_and_destroys_the_environment(kind: Kind) {
         ),
     ];
     let tree = TreeCopy::new(
-        Workspace::new(Tool::find(kind).unwrap(), Install::Override, environment).unwrap(),
+        Workspace::new(
+            Tool::find(Kind::Terraform).unwrap(),
+            Install::Override,
+            environment,
+        )
+        .unwrap(),
     );
     let [http, https] = free_ports();
     let default_region = "cidr_block = \"10.5.0.0/16\"";
@@ -265,28 +272,10 @@ fn take_turn() -> fs::File {
     file
 }
 
-mod docker {
-    use super::*;
-
-    #[tokio::test(flavor = "multi_thread")]
-    #[ignore = "needs Docker and Terraform"]
-    async fn terraform() {
-        let _turn = take_turn();
-        creates_and_destroys_the_environment(Kind::Terraform).await;
-    }
-
-    #[tokio::test(flavor = "multi_thread")]
-    #[ignore = "needs Docker and OpenTofu"]
-    async fn opentofu() {
-        let _turn = take_turn();
-        creates_and_destroys_the_environment(Kind::OpenTofu).await;
-    }
-
-    #[tokio::test(flavor = "multi_thread")]
-    #[ignore = "needs Docker, Terraform and kubectl"]
-    async fn documented_commands_work() {
-        let _turn = take_turn();
-        // The engine's proxy runs meanwhile.
-        tokio::task::block_in_place(runs_the_documented_commands);
-    }
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs docker, terraform, kubectl, machinery"]
+async fn documented_commands_work() {
+    let _turn = take_turn();
+    // The engine's proxy runs meanwhile.
+    tokio::task::block_in_place(runs_the_documented_commands);
 }

@@ -14,7 +14,7 @@ const ENVIRONMENTS: [&str; 4] = ["dev", "trial", "staging", "production"];
 
 /// Evaluates the expression of each row in each environment.
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Terraform"]
+#[ignore = "needs terraform"]
 async fn table_of_values_is_up_to_date() {
     let page = read(PAGE);
     let documented = table(

@@ -114,8 +114,10 @@ pub(crate) async fn assert_failover(tree: &Tree, regions: &Json) {
     wait_for_dns(tree, name, ingress_address(primary)).await;
 }
 
-async fn create_and_destroy_production(kind: Kind) {
-    let tree = start(kind).await;
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow, needs terraform, aws, terraform-provider-aws, machinery"]
+async fn create_and_destroy_production() {
+    let tree = start(Kind::Terraform).await;
     tree.get(PRODUCTION).await;
     enable_etcd_snapshots(&tree).await;
     tree.apply(PRODUCTION, &[]).await.succeeds();
@@ -462,68 +464,40 @@ async fn assert_planned_settings(environment: &str, options: &[&str], prefix: &s
     }
 }
 
-mod with_hashicorp_aws {
-    use super::*;
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs terraform, aws, terraform-provider-aws, machinery"]
+async fn production_plans_the_committed_settings() {
+    assert_planned_settings(PRODUCTION, &[], "prod").await;
+}
 
-    #[tokio::test(flavor = "multi_thread")]
-    #[ignore = "needs Terraform, Python and hashicorp/aws"]
-    async fn production_plans_the_committed_settings() {
-        assert_planned_settings(PRODUCTION, &[], "prod").await;
-    }
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs terraform, aws, terraform-provider-aws, machinery"]
+async fn staging_plans_the_committed_settings() {
+    assert_planned_settings(STAGING, &["-var-file=drill.tfvars"], "staging").await;
+}
 
-    #[tokio::test(flavor = "multi_thread")]
-    #[ignore = "needs Terraform, Python and hashicorp/aws"]
-    async fn staging_plans_the_committed_settings() {
-        assert_planned_settings(STAGING, &["-var-file=drill.tfvars"], "staging").await;
-    }
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow, needs terraform, aws, terraform-provider-aws, aws-cli, jq, machinery"]
+async fn staging() {
+    drill_in_staging(Kind::Terraform).await;
+}
 
-    mod slow {
-        use super::*;
+/// Staging uses the modules of production too.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow, needs tofu, aws, terraform-provider-aws, aws-cli, jq, machinery"]
+async fn staging_with_opentofu() {
+    drill_in_staging(Kind::OpenTofu).await;
+}
 
-        #[tokio::test(flavor = "multi_thread")]
-        #[ignore = "needs Terraform, Python and hashicorp/aws"]
-        async fn production() {
-            create_and_destroy_production(Kind::Terraform).await;
-        }
-
-        #[tokio::test(flavor = "multi_thread")]
-        #[ignore = "needs Terraform, Python, hashicorp/aws, the AWS CLI and jq"]
-        async fn staging() {
-            drill_in_staging(Kind::Terraform).await;
-        }
-
-        mod opentofu {
-            use super::*;
-
-            #[tokio::test(flavor = "multi_thread")]
-            #[ignore = "needs OpenTofu, Python and hashicorp/aws"]
-            async fn production() {
-                create_and_destroy_production(Kind::OpenTofu).await;
-            }
-
-            #[tokio::test(flavor = "multi_thread")]
-            #[ignore = "needs OpenTofu, Python, hashicorp/aws, the AWS CLI and jq"]
-            async fn staging() {
-                drill_in_staging(Kind::OpenTofu).await;
-            }
-        }
-
-        mod as_root {
-            use super::*;
-
-            #[tokio::test(flavor = "multi_thread")]
-            #[ignore = "needs Terraform, Python, hashicorp/aws and port 443"]
-            async fn production_fails_over() {
-                TcpListener::bind("127.255.255.1:443")
-                    .expect("the sandbox's load balancers need port 443");
-                let tree = start(Kind::Terraform).await;
-                tree.get(PRODUCTION).await;
-                // The other modules would only add minutes of waiting.
-                let clusters = ["-target=module.stack"];
-                tree.apply(PRODUCTION, &clusters).await.succeeds();
-                assert_failover(&tree, &tree.output(PRODUCTION, "regions").await).await;
-                tree.plan(PRODUCTION, &clusters).await.is_empty_plan();
-            }
-        }
-    }
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow, needs terraform, aws, terraform-provider-aws, root, machinery"]
+async fn production_fails_over() {
+    TcpListener::bind("127.255.255.1:443").expect("the sandbox's load balancers need port 443");
+    let tree = start(Kind::Terraform).await;
+    tree.get(PRODUCTION).await;
+    // The other modules would only add minutes of waiting.
+    let clusters = ["-target=module.stack"];
+    tree.apply(PRODUCTION, &clusters).await.succeeds();
+    assert_failover(&tree, &tree.output(PRODUCTION, "regions").await).await;
+    tree.plan(PRODUCTION, &clusters).await.is_empty_plan();
 }

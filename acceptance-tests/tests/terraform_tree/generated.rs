@@ -54,7 +54,7 @@ fn each_module_readme_is_up_to_date() {
 }
 
 #[test]
-#[ignore = "needs Cilium's rendered chart"]
+#[ignore = "needs cilium"]
 fn cilium_patch_is_up_to_date() {
     assert_up_to_date(
         "terraform/talos/patches/common/cilium.yaml",

@@ -1,4 +1,4 @@
-//! Tests of `terraform/`: Terraform and OpenTofu apply every module and environment in the sandbox,
+//! Tests of `terraform/`: Terraform applies every module and environment in the sandbox,
 //! and the documentation is compared with the configuration.
 
 #![allow(

@@ -108,7 +108,7 @@ async fn install_from_mirror(kind: Kind) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Terraform"]
+#[ignore = "needs terraform"]
 async fn terraform() {
     install_from_mirror(Kind::Terraform).await;
 }
@@ -129,12 +129,8 @@ fn git_does_not_ignore_lock_files() {
     );
 }
 
-mod smoke {
-    use super::*;
-
-    #[tokio::test(flavor = "multi_thread")]
-    #[ignore = "needs OpenTofu"]
-    async fn opentofu() {
-        install_from_mirror(Kind::OpenTofu).await;
-    }
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs tofu"]
+async fn opentofu() {
+    install_from_mirror(Kind::OpenTofu).await;
 }

@@ -70,17 +70,13 @@ async fn assert_sees_an_update_in_place(kind: Kind) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Terraform"]
+#[ignore = "needs terraform"]
 async fn sees_an_update_in_place() {
     assert_sees_an_update_in_place(Kind::Terraform).await;
 }
 
-mod opentofu {
-    use super::*;
-
-    #[tokio::test(flavor = "multi_thread")]
-    #[ignore = "needs OpenTofu"]
-    async fn sees_an_update_in_place() {
-        assert_sees_an_update_in_place(Kind::OpenTofu).await;
-    }
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs tofu"]
+async fn sees_an_update_in_place_with_opentofu() {
+    assert_sees_an_update_in_place(Kind::OpenTofu).await;
 }

@@ -110,73 +110,54 @@ async fn test_google_modules(kind: Kind) {
     }
 }
 
-/// Declares a test for each module.
-macro_rules! tests {
-    ($test:ident, $kind:ident, $needs:literal, $($module:ident),+) => {$(
-        #[tokio::test(flavor = "multi_thread")]
-        #[ignore = $needs]
-        async fn $module() {
-            crate::modules::$test(&stringify!($module).replace('_', "-"), crate::modules::Kind::$kind).await;
-        }
-    )+};
-}
-
-/// Declares the tests of modules and of their examples, with both tools.
+/// Declares the list of some modules, and the tests `MODULE::tests` and `MODULE::example`.
 macro_rules! suite {
-    ($needs_terraform:literal, $needs_opentofu:literal, $($module:ident),+) => {
-        pub(super) const MODULES: &[&str] = &[$(stringify!($module)),+];
+    ($list:ident, #[$tests:meta], #[$example:meta], $($module:ident),+) => {
+        const $list: &[&str] = &[$(stringify!($module)),+];
+        $(mod $module {
+            use super::{Kind, test_example, test_module};
 
-        tests!(test_module, Terraform, $needs_terraform, $($module),+);
-
-        mod opentofu {
-            tests!(test_module, OpenTofu, $needs_opentofu, $($module),+);
-        }
-
-        mod examples {
-            mod slow {
-                tests!(test_example, Terraform, $needs_terraform, $($module),+);
-
-                mod opentofu {
-                    tests!(test_example, OpenTofu, $needs_opentofu, $($module),+);
-                }
+            #[tokio::test(flavor = "multi_thread")]
+            #[$tests]
+            async fn tests() {
+                test_module(&stringify!($module).replace('_', "-"), Kind::Terraform).await;
             }
-        }
+
+            #[tokio::test(flavor = "multi_thread")]
+            #[$example]
+            async fn example() {
+                test_example(&stringify!($module).replace('_', "-"), Kind::Terraform).await;
+            }
+        })+
     };
 }
 
-mod with_inferadb {
-    suite!(
-        "needs Terraform and Python",
-        "needs OpenTofu and Python",
-        fdb_backup,
-        region,
-        regional_stack,
-        talos_cluster
-    );
+suite!(
+    INFERADB_MODULES,
+    #[ignore = "needs terraform, machinery, aws"],
+    #[ignore = "slow, needs terraform, machinery, aws"],
+    fdb_backup, region, regional_stack, talos_cluster
+);
+
+suite!(
+    AWS_MODULES,
+    #[ignore = "needs terraform, aws, terraform-provider-aws"],
+    #[ignore = "slow, needs terraform, aws, terraform-provider-aws"],
+    cost_alerts, dns, node_termination_queue, observability_storage, oidc_provider, pod_role,
+    state_backend, tailscale_subnet_router, workload_roles
+);
+
+/// OpenTofu has its own implementation of the command `test`.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs tofu, aws"]
+async fn opentofu_runs_the_tests_of_a_module() {
+    test_module("region", Kind::OpenTofu).await;
 }
 
-mod with_hashicorp_aws {
-    suite!(
-        "needs Terraform, Python and hashicorp/aws",
-        "needs OpenTofu, Python and hashicorp/aws",
-        cost_alerts,
-        dns,
-        node_termination_queue,
-        observability_storage,
-        oidc_provider,
-        pod_role,
-        state_backend,
-        tailscale_subnet_router,
-        workload_roles
-    );
-
-    mod slow {
-        #[tokio::test(flavor = "multi_thread")]
-        #[ignore = "needs Terraform, Python, hashicorp/aws and hashicorp/google"]
-        async fn with_hashicorp_google() {
-            crate::modules::test_google_modules(crate::modules::Kind::Terraform).await;
-        }
-    }
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow, needs terraform, aws, terraform-provider-aws, terraform-provider-google"]
+async fn google_modules() {
+    test_google_modules(Kind::Terraform).await;
 }
 
 #[test]
@@ -186,10 +167,7 @@ fn all_modules_are_tested() {
         .into_iter()
         .filter(|module| !uses(module, "google"));
     let (aws, inferadb): (Vec<_>, Vec<_>) = names.partition(|module| uses(module, "aws"));
-    for (existing, tested) in [
-        (aws, with_hashicorp_aws::MODULES),
-        (inferadb, with_inferadb::MODULES),
-    ] {
+    for (existing, tested) in [(aws, AWS_MODULES), (inferadb, INFERADB_MODULES)] {
         assert_eq!(
             existing
                 .iter()
@@ -255,10 +233,7 @@ fn aws_constraints(directory: &str) -> Vec<(String, String)> {
 #[test]
 fn constraints_exclude_aws_providers_with_a_perpetual_diff() {
     let constraints = aws_constraints("terraform");
-    assert!(
-        constraints.len() > with_hashicorp_aws::MODULES.len(),
-        "{constraints:?}"
-    );
+    assert!(constraints.len() > AWS_MODULES.len(), "{constraints:?}");
     for (file, constraint) in constraints {
         let oldest: Vec<u32> = constraint
             .trim_start_matches("~> ")

@@ -231,7 +231,7 @@ fn patches_are_valid_for_all_clusters() {
 }
 
 #[test]
-#[ignore = "needs Talos' machinery"]
+#[ignore = "needs machinery"]
 fn provider_applies_patches_like_talos() {
     for mut machinery in Machinery::all() {
         let version = TalosVersion::parse(&machinery.version).unwrap();
@@ -266,7 +266,7 @@ fn provider_applies_patches_like_talos() {
 }
 
 #[test]
-#[ignore = "needs Talos' machinery"]
+#[ignore = "needs machinery"]
 fn patches_for_older_clusters_are_refused_by_new_ones() {
     let mut machinery = Machinery::newest();
     let version = TalosVersion::parse(&machinery.version).unwrap();
@@ -288,7 +288,7 @@ fn patches_for_older_clusters_are_refused_by_new_ones() {
 }
 
 #[test]
-#[ignore = "needs Talos' machinery"]
+#[ignore = "needs machinery"]
 fn patches_of_an_environment_can_be_combined() {
     for mut machinery in Machinery::all() {
         let contract = machinery.minor();

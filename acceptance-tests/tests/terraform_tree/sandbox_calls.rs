@@ -7,7 +7,7 @@ use acceptance_tests::terraform::workspace::Install;
 use crate::tree::Tree;
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Terraform and Python"]
+#[ignore = "needs terraform, aws"]
 async fn budgets_tags_and_images_behave_as_on_aws() {
     let tree = Tree::start(Kind::Terraform, Install::Nothing).await;
     tree.boto3(include_str!("sandbox_calls.py")).await;

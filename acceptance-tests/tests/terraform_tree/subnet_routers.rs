@@ -60,8 +60,9 @@ fn fake_program(directory: &Path, name: &str, command: &str) {
     fs::set_permissions(path, fs::Permissions::from_mode(0o755)).unwrap();
 }
 
+/// The script runs Python, which `aws` provides.
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Terraform"]
+#[ignore = "needs terraform, aws"]
 async fn router_joins_after_its_auth_key_is_created() {
     assert_joins("null", "placement/region").await;
     assert_joins(

@@ -1,78 +1,76 @@
 //! The trial, applied from its own files. Only the CIDR block of its network changes, so that this
 //! machine answers it.
 
-mod with_hashicorp_aws {
-    use acceptance_tests::terraform::Kind;
-    use acceptance_tests::terraform::workspace::Install;
-    use serde_json::json;
+use acceptance_tests::terraform::Kind;
+use acceptance_tests::terraform::workspace::Install;
+use serde_json::json;
 
-    use crate::roles::of_type;
-    use crate::settings;
-    use crate::tree::Tree;
+use crate::roles::of_type;
+use crate::settings;
+use crate::tree::Tree;
 
-    const TRIAL: &str = "environments/trial";
+const TRIAL: &str = "environments/trial";
 
-    #[tokio::test(flavor = "multi_thread")]
-    #[ignore = "needs Terraform, Python and hashicorp/aws"]
-    async fn creates_two_nodes_that_only_the_user_reaches() {
-        let tree = Tree::with_aws(Kind::Terraform, Install::Override).await;
-        tree.replace(
-            &format!("terraform/{TRIAL}/terraform.tfvars"),
-            &[("10.6.0.0/16", &tree.cidr_blocks()[0])],
-        );
-        tree.get(TRIAL).await;
-        tree.plan(TRIAL, &["-var=allowed_client_cidrs=[]"])
-            .await
-            .fails()
-            .says(&["Add your own address"]);
-        tree.apply(TRIAL, &[]).await.succeeds();
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs terraform, aws, terraform-provider-aws, machinery"]
+async fn creates_two_nodes_that_only_the_user_reaches() {
+    let tree = Tree::with_aws(Kind::Terraform, Install::Override).await;
+    tree.replace(
+        &format!("terraform/{TRIAL}/terraform.tfvars"),
+        &[("10.6.0.0/16", &tree.cidr_blocks()[0])],
+    );
+    tree.get(TRIAL).await;
+    tree.plan(TRIAL, &["-var=allowed_client_cidrs=[]"])
+        .await
+        .fails()
+        .says(&["Add your own address"]);
+    tree.apply(TRIAL, &[]).await.succeeds();
 
-        for (kind, count) in [
-            ("instance", 2),
-            ("nat-gateway", 0),
-            ("record", 0),
-            ("auto-scaling-group", 0),
-            ("budget", 1),
-        ] {
-            assert_eq!(tree.count(kind).await, count, "{kind}");
-        }
-        let resources = tree.resources(TRIAL, "nyc1").await;
-        let [region, cluster] = ["inferadb_region", "inferadb_cluster"]
-            .map(|kind| &of_type(&resources, kind).next().unwrap()["values"]);
-        let user = json!(["127.0.0.0/8"]);
-        for list in [
-            &region["ingress_allowed_cidrs"],
-            &cluster["kubernetes_api_allowed_cidrs"],
-            &cluster["talos_api_allowed_cidrs"],
-        ] {
-            assert_eq!(*list, user);
-        }
-        assert_eq!(
-            (&region["zones"], &region["ingress_proxy_protocol"]),
-            (&json!(["us-east-1a"]), &json!(true))
-        );
-        let mut roles: Vec<_> = of_type(&resources, "aws_iam_role")
-            .map(|role| role["values"]["name"].as_str().unwrap())
-            .collect();
-        roles.sort_unstable();
-        assert_eq!(
-            roles,
-            ["trial-nyc1-ebs-csi-driver", "trial-nyc1-external-secrets"]
-        );
-
-        let output = &tree.output(TRIAL, "cluster_settings").await["nyc1"];
-        settings::assert_same(output, settings::committed("trial-nyc1"));
-        assert_eq!(output["ALLOWED_CLIENT_CIDRS"], user.to_string());
-        let address = &tree.output(TRIAL, "cluster_address").await["nyc1"];
-        assert_eq!(
-            ["DNS_RECORD", "DNS_ZONE"]
-                .map(|key| address[key].as_str().unwrap())
-                .join("."),
-            region["ingress_address"]
-        );
-
-        tree.plan(TRIAL, &[]).await.is_empty_plan();
-        tree.destroy(TRIAL, &[]).await.succeeds();
-        tree.assert_empty().await;
+    for (kind, count) in [
+        ("instance", 2),
+        ("nat-gateway", 0),
+        ("record", 0),
+        ("auto-scaling-group", 0),
+        ("budget", 1),
+    ] {
+        assert_eq!(tree.count(kind).await, count, "{kind}");
     }
+    let resources = tree.resources(TRIAL, "nyc1").await;
+    let [region, cluster] = ["inferadb_region", "inferadb_cluster"]
+        .map(|kind| &of_type(&resources, kind).next().unwrap()["values"]);
+    let user = json!(["127.0.0.0/8"]);
+    for list in [
+        &region["ingress_allowed_cidrs"],
+        &cluster["kubernetes_api_allowed_cidrs"],
+        &cluster["talos_api_allowed_cidrs"],
+    ] {
+        assert_eq!(*list, user);
+    }
+    assert_eq!(
+        (&region["zones"], &region["ingress_proxy_protocol"]),
+        (&json!(["us-east-1a"]), &json!(true))
+    );
+    let mut roles: Vec<_> = of_type(&resources, "aws_iam_role")
+        .map(|role| role["values"]["name"].as_str().unwrap())
+        .collect();
+    roles.sort_unstable();
+    assert_eq!(
+        roles,
+        ["trial-nyc1-ebs-csi-driver", "trial-nyc1-external-secrets"]
+    );
+
+    let output = &tree.output(TRIAL, "cluster_settings").await["nyc1"];
+    settings::assert_same(output, settings::committed("trial-nyc1"));
+    assert_eq!(output["ALLOWED_CLIENT_CIDRS"], user.to_string());
+    let address = &tree.output(TRIAL, "cluster_address").await["nyc1"];
+    assert_eq!(
+        ["DNS_RECORD", "DNS_ZONE"]
+            .map(|key| address[key].as_str().unwrap())
+            .join("."),
+        region["ingress_address"]
+    );
+
+    tree.plan(TRIAL, &[]).await.is_empty_plan();
+    tree.destroy(TRIAL, &[]).await.succeeds();
+    tree.assert_empty().await;
 }

@@ -75,7 +75,7 @@ pub(crate) async fn evaluate(environment: &str, expressions: &[String]) -> Vec<S
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Terraform"]
+#[ignore = "needs terraform"]
 async fn refuses_invalid_regions() {
     let (tree, directory) = only_variables("production").await;
     let plan = async |regions: &str| {
@@ -120,7 +120,7 @@ async fn refuses_invalid_regions() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Terraform"]
+#[ignore = "needs terraform"]
 async fn requires_access_to_the_apis() {
     let (tree, directory) = only_variables("production").await;
     let plan = async |cidrs: &str, option: &str| {
@@ -142,7 +142,7 @@ async fn requires_access_to_the_apis() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Terraform"]
+#[ignore = "needs terraform"]
 async fn a_drill_only_adds_a_region() {
     let (tree, directory) = only_variables("staging").await;
     let output = "output \"dns\" {\n  value = { for name in keys(local.regions) : name => local.region_values[name].has_dns_record }\n}\n";
@@ -181,7 +181,7 @@ async fn a_drill_only_adds_a_region() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Terraform"]
+#[ignore = "needs terraform"]
 async fn refuses_a_snapshot_bucket_outside_the_permissions_boundary() {
     let (tree, directory) = only_variables("staging").await;
     let bucket = |name: &str| format!("-var=etcd_snapshots={{bucket=\"{name}\"}}");
@@ -203,7 +203,7 @@ async fn refuses_a_snapshot_bucket_outside_the_permissions_boundary() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Terraform"]
+#[ignore = "needs terraform"]
 async fn terraform_and_the_plugin_agree_on_each_size() {
     let (tree, directory) = only_variables("production").await;
     let value = "[local.worker_pools.database.count, local.size.fdb_redundancy_mode, \
@@ -250,7 +250,7 @@ async fn terraform_and_the_plugin_agree_on_each_size() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Terraform"]
+#[ignore = "needs terraform"]
 async fn adapts_the_values_to_each_cloud_as_the_plugin_does() {
     let (tree, directory) = only_variables("production").await;
     tree.replace(

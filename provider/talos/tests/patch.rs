@@ -366,7 +366,7 @@ fn random_patches_have_the_same_result_as_in_talos(cases: u64) {
 }
 
 test_support::random_tests!(
-    #[ignore = "needs Talos' Go library"]
+    #[ignore = "needs machinery"]
     random_patches_have_the_same_result_as_in_talos,
     1500
 );

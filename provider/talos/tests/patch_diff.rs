@@ -225,7 +225,7 @@ fn talos_applies_the_patches_with_the_same_result(cases: u64) {
 }
 
 test_support::random_tests!(
-    #[ignore = "needs Talos' Go library"]
+    #[ignore = "needs machinery"]
     talos_applies_the_patches_with_the_same_result,
     150
 );

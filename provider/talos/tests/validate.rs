@@ -354,7 +354,7 @@ fn accepts_what_talos_accepts(cases: u64) {
 }
 
 test_support::random_tests!(
-    #[ignore = "needs Talos' Go library"]
+    #[ignore = "needs machinery"]
     accepts_what_talos_accepts,
     800
 );

@@ -29,7 +29,7 @@ async fn with_trial() -> Fork {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Terraform, Helm and Python"]
+#[ignore = "needs terraform, helm, aws"]
 async fn files_and_tools() {
     let fork = with_trial().await;
     assert_snapshot!(refusal(&fork, "flux inferadb bootstrap prod").await, @"unknown environment `prod`. Use one of: dev, production, staging, trial. [2]");
@@ -53,7 +53,7 @@ async fn files_and_tools() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Terraform, Helm and Python"]
+#[ignore = "needs terraform, helm, aws"]
 async fn credentials_account_and_quota() {
     let fork = with_trial().await;
     assert_snapshot!(refusal(&fork, &format!("unset AWS_ACCESS_KEY_ID; {TRIAL}")).await, @r"
@@ -86,7 +86,7 @@ async fn credentials_account_and_quota() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Terraform, Helm and Python"]
+#[ignore = "needs terraform, helm, aws"]
 async fn git_and_images() {
     let fork = with_trial().await;
     assert_snapshot!(refusal(&fork, &format!("GIT_PASSWORD= {TRIAL}")).await, @"Flux needs a token to read http://HOST/deploy.git. Set `GIT_PASSWORD` to a read-only token. [2]");
@@ -120,7 +120,7 @@ async fn git_and_images() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Terraform, Helm and Python"]
+#[ignore = "needs terraform, helm, aws"]
 async fn delegation_and_secrets() {
     let fork = Fork::without_terraform().await;
     let resolver = Resolver::start();

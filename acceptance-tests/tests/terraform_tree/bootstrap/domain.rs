@@ -172,26 +172,20 @@ async fn create_and_destroy_staging(kind: Kind, cloud: &str) {
     assert!(objects.iter().all(is_listed), "{output}\n{objects:#?}");
 }
 
-mod with_hashicorp_aws {
-    mod slow {
-        use super::super::*;
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow, needs terraform, aws, terraform-provider-aws, helm, machinery"]
+async fn staging_waits_for_its_delegation() {
+    create_and_destroy_staging(Kind::Terraform, "aws").await;
+}
 
-        #[tokio::test(flavor = "multi_thread")]
-        #[ignore = "needs Terraform, Python and hashicorp/aws"]
-        async fn staging_waits_for_its_delegation() {
-            create_and_destroy_staging(Kind::Terraform, "aws").await;
-        }
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow, needs terraform, aws, terraform-provider-aws, helm, machinery"]
+async fn staging_on_digitalocean() {
+    create_and_destroy_staging(Kind::Terraform, "digitalocean").await;
+}
 
-        #[tokio::test(flavor = "multi_thread")]
-        #[ignore = "needs Terraform, Python and hashicorp/aws"]
-        async fn staging_on_digitalocean() {
-            create_and_destroy_staging(Kind::Terraform, "digitalocean").await;
-        }
-
-        #[tokio::test(flavor = "multi_thread")]
-        #[ignore = "needs Terraform, Python, hashicorp/aws and hashicorp/google"]
-        async fn with_hashicorp_google() {
-            create_and_destroy_staging(Kind::Terraform, "gcp").await;
-        }
-    }
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow, needs terraform, aws, terraform-provider-aws, gcp, terraform-provider-google, helm, machinery"]
+async fn staging_on_google() {
+    create_and_destroy_staging(Kind::Terraform, "gcp").await;
 }

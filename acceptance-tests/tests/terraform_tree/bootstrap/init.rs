@@ -27,7 +27,7 @@ async fn stale_files(fork: &Fork, cluster: &str) -> Vec<String> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Terraform, Helm, kustomize and Python"]
+#[ignore = "needs terraform, helm, kustomize, aws"]
 async fn generates_everything_from_one_file() {
     let fork = Fork::without_terraform().await;
     let options = "--domain example.org --size small --no-tailscale --admin-cidrs \
@@ -76,7 +76,7 @@ async fn generates_everything_from_one_file() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Terraform, Helm, kustomize and Python"]
+#[ignore = "needs terraform, helm, kustomize, aws"]
 async fn validate_finds_each_stale_file() {
     let fork = Fork::without_terraform().await;
     fork.init("trial", "").await;
@@ -103,7 +103,7 @@ async fn validate_finds_each_stale_file() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Terraform, Helm and Python"]
+#[ignore = "needs terraform, helm, aws"]
 async fn writes_nothing_unless_all_values_are_valid() {
     let fork = Fork::without_terraform().await;
     let values = "--image-repository ghcr.io/example --allowed-client-cidrs 203.0.113.7/32 \
@@ -140,7 +140,7 @@ async fn writes_nothing_unless_all_values_are_valid() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Terraform, Helm and Python"]
+#[ignore = "needs terraform, helm, aws"]
 async fn a_region_on_another_cloud_needs_its_values_and_credentials() {
     let fork = Fork::without_terraform().await;
     let refuses = async |command: &str, message: &str| {

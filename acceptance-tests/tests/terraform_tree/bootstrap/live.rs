@@ -346,20 +346,14 @@ async fn resume_after_each_kill(kind: Kind) {
     assert_only_listed_remain(&fork, &fork.run(destroy).await.succeeds()).await;
 }
 
-mod with_schemas {
-    mod with_hashicorp_aws {
-        use super::super::*;
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs terraform, aws, terraform-provider-aws, flux-live, kubectl, kustomize, charts, schemas, helm, machinery"]
+async fn the_guide_works() {
+    follow_the_guide(Kind::Terraform).await;
+}
 
-        #[tokio::test(flavor = "multi_thread")]
-        #[ignore = "needs Terraform, Python, hashicorp/aws and the programs of flux-live"]
-        async fn the_guide_works() {
-            follow_the_guide(Kind::Terraform).await;
-        }
-
-        #[tokio::test(flavor = "multi_thread")]
-        #[ignore = "needs OpenTofu, Python, hashicorp/aws and the programs of flux-live"]
-        async fn resumes_after_a_kill_in_each_phase() {
-            resume_after_each_kill(Kind::OpenTofu).await;
-        }
-    }
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow, needs tofu, aws, terraform-provider-aws, flux-live, kubectl, kustomize, charts, schemas, helm, machinery"]
+async fn resumes_after_a_kill_in_each_phase() {
+    resume_after_each_kill(Kind::OpenTofu).await;
 }
