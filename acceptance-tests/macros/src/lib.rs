@@ -1,124 +1,77 @@
-//! The attribute that runs an acceptance test with Terraform and with OpenTofu, on the clouds that
-//! fit it.
+//! The attribute that declares where an acceptance scenario runs, and what it needs.
+
+mod scenario;
 
 use proc_macro::TokenStream;
 use quote::{format_ident, quote};
-use syn::punctuated::Punctuated;
-use syn::{Ident, ItemFn, Token, parse_macro_input};
+use syn::{ItemFn, parse_macro_input};
 
-const OPTIONS: [&str; 5] = ["any_cloud", "every_cloud", "docker", "slow", "smoke"];
-/// The fields of `clouds::Capabilities` that tests can require.
-const CAPABILITIES: &[&str] = &["groups", "zones"];
-/// The simulated clouds with their capabilities, the cheapest first. A generated test compares them
-/// with the provider's.
-const CLOUDS: [(&str, &[&str]); 3] = [
-    ("DigitalOcean", &[]),
-    ("Gcp", CAPABILITIES),
-    ("Aws", CAPABILITIES),
-];
+use self::scenario::{SIMULATED, Scenario};
 
-/// Turns `async fn NAME(kind: Kind)` into the tests `NAME::terraform` and `NAME::opentofu`.
+/// Turns `async fn NAME(kind: Kind)` into the test `NAME::CLOUD::terraform`, whose `#[ignore]` text
+/// lists its needs. In the test, `World::start` starts that cloud.
 ///
-/// These options become a part of their names, by which `cargo xtask test` selects them:
+/// A scenario runs once, on the cheapest cloud that has the capabilities that it names:
+/// DigitalOcean, then Google Cloud, then AWS.
 ///
 /// | option | meaning |
 /// | --- | --- |
-/// | `docker` | The test needs a Docker engine. |
-/// | `slow` | Only `make test-all` runs the test. |
-/// | `smoke` | `make test` runs the test with OpenTofu too, on one cloud. |
-///
-/// A test runs on AWS. One of these options declares it for each simulated cloud instead, such as
-/// `NAME::gcp::terraform`. `World::start` then starts that cloud. Add `groups` or `zones` to leave
-/// out the clouds without this capability.
-///
-/// | option | the test is about | `make test` runs it on |
-/// | --- | --- | --- |
-/// | `every_cloud` | something that each cloud does in its own way | AWS, and with `smoke` all of them |
-/// | `any_cloud` | Talos, Kubernetes or Terraform | the cloud whose simulator is the cheapest |
+/// | `backup_archive`, `groups`, `private_topology`, `root_disks`, `zones` | The cloud must have this capability. |
+/// | `aws`, `digitalocean`, `docker`, `gcp` | The scenario is about this cloud. |
+/// | `every_cloud` | Each cloud does it in its own way, so it runs on each capable simulated cloud. |
+/// | `opentofu` | OpenTofu can differ. Adds `NAME::CLOUD::opentofu` on the cheapest of the clouds. |
+/// | `slow` | Only `make test-all` runs it. |
+/// | `needs = "kubectl, jq"` | Further needs. |
 #[proc_macro_attribute]
 pub fn acceptance(options: TokenStream, function: TokenStream) -> TokenStream {
-    let options = parse_macro_input!(options with Punctuated::<Ident, Token![,]>::parse_terminated);
+    let mut scenario = Scenario::default();
+    let parser = syn::meta::parser(|option| scenario.parse_option(&option));
+    parse_macro_input!(options with parser);
     let function = parse_macro_input!(function as ItemFn);
-    let known = [&OPTIONS, CAPABILITIES].concat();
-    if let Some(unknown) = options
-        .iter()
-        .find(|option| !known.iter().any(|known| *option == known))
-    {
-        return syn::Error::new(unknown.span(), format!("expected one of {known:?}"))
-            .into_compile_error()
-            .into();
+    let name = &function.sig.ident;
+    let clouds = scenario.clouds();
+    if clouds.is_empty() {
+        let error = syn::Error::new(name.span(), "no selected cloud has these capabilities");
+        return error.into_compile_error().into();
     }
 
-    let name = &function.sig.ident;
-    let has = |wanted: &str| options.iter().any(|option| option == wanted);
-    let required: Vec<&str> = CAPABILITIES
-        .iter()
-        .copied()
-        .filter(|capability| has(capability))
-        .collect();
-    let clouds = CLOUDS
-        .iter()
-        .filter(|(_, own)| required.iter().all(|it| own.contains(it)))
-        .map(|(cloud, _)| *cloud);
-    let variants: Vec<(&str, Vec<&str>)> = if has("any_cloud") || has("every_cloud") {
-        let variant = |(index, cloud)| {
-            let is_slow = has("slow")
-                || if has("any_cloud") {
-                    index > 0
-                } else {
-                    cloud != "Aws" && !has("smoke")
-                };
-            let tier = if is_slow {
-                Some("slow")
-            } else {
-                (has("smoke") && index == 0).then_some("smoke")
-            };
-            (cloud, [cloud].into_iter().chain(tier).collect())
-        };
-        clouds.enumerate().map(variant).collect()
-    } else {
-        vec![(
-            "Aws",
-            OPTIONS.into_iter().filter(|option| has(option)).collect(),
-        )]
-    };
-
-    let comparison = (!required.is_empty()).then(|| {
-        let required = required
-            .iter()
-            .map(|capability| format_ident!("{capability}"));
-        let all = CLOUDS.map(|(cloud, _)| format_ident!("{cloud}"));
-        let selected = CLOUDS.map(|(cloud, _)| variants.iter().any(|(other, _)| *other == cloud));
-        quote! {
-            #[test]
-            fn runs_on_the_capable_clouds() {
-                let all = [#(&clouds::ProviderType::#all.descriptor().capabilities),*];
-                assert_eq!(all.map(|cloud| #(cloud.#required.is_supported())&&*), [#(#selected),*]);
-            }
-        }
-    });
-    let variants = variants.iter().map(|(cloud, modules)| {
-        let cloud = format_ident!("{cloud}");
-        let parents = modules.iter().map(|_| quote!(super::));
-        let body = quote!(#(#parents)* super::#name);
-        let [terraform, opentofu] = [quote!(Terraform), quote!(OpenTofu)].map(
-            |kind| quote!(crate::harness::world::Cloud::#cloud.run(Box::pin(#body(acceptance_tests::terraform::Kind::#kind)))),
-        );
-        let tests = quote! {
-            #[test]
-            #[ignore = "needs Terraform and Python"]
-            fn terraform() {
-                #terraform;
-            }
-
-            #[test]
-            #[ignore = "needs OpenTofu and Python"]
-            fn opentofu() {
-                #opentofu;
+    let modules = clouds.iter().enumerate().map(|(index, cloud)| {
+        let module = format_ident!("{}", cloud.option());
+        let variant = format_ident!("{}", cloud.variant);
+        let test = |kind: &str, program: &str| {
+            let test = format_ident!("{}", kind.to_lowercase());
+            let kind = format_ident!("{kind}");
+            let declaration = scenario.declaration(cloud, program);
+            quote! {
+                #[test]
+                #[ignore = #declaration]
+                fn #test() {
+                    let scenario = super::super::#name(acceptance_tests::terraform::Kind::#kind);
+                    crate::harness::cloud::Cloud::#variant.run(Box::pin(scenario));
+                }
             }
         };
-        let modules = modules.iter().rev().map(|module| format_ident!("{}", module.to_lowercase()));
-        modules.fold(tests, |tests, module| quote!(mod #module { #tests }))
+        let terraform = test("Terraform", "terraform");
+        let opentofu = (scenario.opentofu && index == 0).then(|| test("OpenTofu", "tofu"));
+        quote!(mod #module { #terraform #opentofu })
     });
-    quote!(#function mod #name { #comparison #(#variants)* }).into()
+    quote!(#function mod #name { #(#modules)* }).into()
+}
+
+/// Asserts that the capabilities by which [`macro@acceptance`] selects clouds are the provider's.
+#[proc_macro]
+pub fn assert_capabilities(_: TokenStream) -> TokenStream {
+    let assertions = SIMULATED.iter().flat_map(|cloud| {
+        scenario::CAPABILITIES.iter().map(|capability| {
+            let variant = format_ident!("{}", cloud.variant);
+            let field = format_ident!("{capability}");
+            let expected = cloud.capabilities.contains(capability);
+            let message = format!("{variant}: {capability}");
+            quote! {
+                let capabilities = &clouds::ProviderType::#variant.descriptor().capabilities;
+                assert_eq!(capabilities.#field.is_supported(), #expected, #message);
+            }
+        })
+    });
+    quote!({ #(#assertions)* }).into()
 }

@@ -41,7 +41,7 @@ async fn apply(workspace: &Workspace, configuration: &Configuration) {
     workspace.apply().await.unwrap().succeeds();
 }
 
-#[acceptance]
+#[acceptance(aws, needs = "gcp")]
 async fn killed_applies_leave_nothing_in_route_53(kind: Kind) {
     let world = World::start_on_all_clouds().await;
     for cloud in ["digitalocean", "gcp"] {
@@ -83,7 +83,7 @@ async fn killed_applies_leave_nothing_in_route_53(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn a_record_of_somebody_else_is_neither_changed_nor_deleted(kind: Kind) {
     let world = World::start_on_all_clouds().await;
     let record = "{'Name': 'api.inferadb.com', 'Type': 'A', 'TTL': 60, 'ResourceRecords': \
@@ -110,7 +110,7 @@ async fn a_record_of_somebody_else_is_neither_changed_nor_deleted(kind: Kind) {
     );
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn a_region_on_another_cloud_backs_up_to_s3_and_restores_from_it(kind: Kind) {
     const BACKUP: &str = "inferadb_fdb_backup.demo";
     const BUCKET: &str =

@@ -23,7 +23,7 @@ async fn boundary(world: &World, role_arn: &str) -> String {
         .await
 }
 
-#[acceptance(smoke)]
+#[acceptance(aws)]
 async fn creates_updates_and_destroys(kind: Kind) {
     let world = World::start().await;
     let with = |settings: &str, boundary: Option<&str>| {
@@ -108,7 +108,9 @@ async fn creates_updates_and_destroys(kind: Kind) {
 }
 
 fn with_replica(world: &World, replica: &str) -> Configuration {
-    Configuration::backup(world.cidr()).with(|it| it.backup = Some(replica.to_owned()))
+    world
+        .backup()
+        .with(|it| it.backup = Some(replica.to_owned()))
 }
 
 const NEAR: &str = "replica {\n    provider_region = \"us-west-1\"\n  }";
@@ -116,7 +118,7 @@ const FAR: &str = "replica {\n    provider_region = \"eu-west-2\"\n  }";
 const FAR_BY_NAME: &str =
     "replica {\n    provider_region = \"eu-west-2\"\n    name            = \"inferadb-far\"\n  }";
 
-#[acceptance]
+#[acceptance(aws)]
 async fn keeps_the_bucket_of_a_removed_replica_until_the_destroy(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &with_replica(&world, NEAR));
@@ -241,7 +243,7 @@ async fn resumes_after_each_error(kind: Kind, to: &str, calls: &[(&str, &str)]) 
     }
 }
 
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn resumes_the_removal_of_a_replica(kind: Kind) {
     let calls = [
         ("s3", "DeleteBucketReplication"),
@@ -252,7 +254,7 @@ async fn resumes_the_removal_of_a_replica(kind: Kind) {
     resumes_after_each_error(kind, "", &calls).await;
 }
 
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn resumes_the_change_of_a_replica(kind: Kind) {
     let calls = [
         ("s3", "PutBucketTagging"),
@@ -263,10 +265,11 @@ async fn resumes_the_change_of_a_replica(kind: Kind) {
     resumes_after_each_error(kind, FAR_BY_NAME, &calls).await;
 }
 
-#[acceptance]
+#[acceptance(backup_archive)]
 async fn warns_about_a_short_retention(kind: Kind) {
     let world = World::start().await;
-    let configuration = Configuration::backup(world.cidr())
+    let configuration = world
+        .backup()
         .with(|it| it.backup = Some("archive_after_days = 7\n  retention_days = 30".to_owned()));
     let workspace = world.workspace(kind, &configuration);
     workspace
@@ -287,10 +290,10 @@ async fn put_object(world: &World, bucket: &str) {
         .await;
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn deletes_objects_only_with_force_destroy(kind: Kind) {
     let world = World::start().await;
-    let configuration = Configuration::backup(world.cidr());
+    let configuration = world.backup();
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let bucket = world.inventory().await.of("bucket")[0].id.clone();
@@ -311,10 +314,10 @@ async fn deletes_objects_only_with_force_destroy(kind: Kind) {
 }
 
 /// S3 only accepts the whole set of tags, and may not know a bucket everywhere yet.
-#[acceptance]
+#[acceptance(aws)]
 async fn keeps_all_tags_if_s3_does_not_show_them(kind: Kind) {
     let world = World::start().await;
-    let configuration = Configuration::backup(world.cidr());
+    let configuration = world.backup();
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let protected = configuration

@@ -1,19 +1,21 @@
 //! The vendors' Go clients read a region that the provider has created, and change objects of their
 //! own.
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 
-use crate::harness::world::{Cloud, World};
+use crate::harness::cloud::Cloud;
+use crate::harness::world::World;
 
 /// Runs the tests in `oracles/cloud-clients` with this prefix.
-async fn run_go_tests(cloud: Cloud, prefix: &str) {
-    let world = World::start_on(cloud).await;
+async fn run_go_tests(kind: Kind, prefix: &str) {
+    let world = World::start().await;
     let configuration = world
         .backup()
         .with_cluster(|it| (it.control_plane, it.workers) = (1, 1));
-    let mut workspace = world.workspace(Kind::Terraform, &configuration);
+    let mut workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
-    if cloud == Cloud::Gcp {
+    if world.cloud() == Cloud::Gcp {
         workspace.set(
             "SANDBOX_GOOGLE_CREDENTIALS",
             world.gcp().credentials().to_string(),
@@ -36,17 +38,12 @@ async fn run_go_tests(cloud: Cloud, prefix: &str) {
     world.assert_empty().await;
 }
 
-#[test]
-#[ignore = "needs Terraform and godo"]
-fn digitalocean() {
-    Cloud::DigitalOcean.run(Box::pin(run_go_tests(
-        Cloud::DigitalOcean,
-        "TestDigitalOcean",
-    )));
+#[acceptance(digitalocean, needs = "cloud-clients")]
+async fn godo_works(kind: Kind) {
+    run_go_tests(kind, "TestDigitalOcean").await;
 }
 
-#[test]
-#[ignore = "needs Terraform and Google's Go client"]
-fn gcp() {
-    Cloud::Gcp.run(Box::pin(run_go_tests(Cloud::Gcp, "TestGoogle")));
+#[acceptance(gcp, needs = "cloud-clients")]
+async fn googles_client_works(kind: Kind) {
+    run_go_tests(kind, "TestGoogle").await;
 }

@@ -1,4 +1,4 @@
-//! What only DigitalOcean does. Tests with `any_cloud` or `every_cloud` cover the rest.
+//! What only DigitalOcean does. Tests with `every_cloud` or without a cloud cover the rest.
 
 use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Workspace};
@@ -8,7 +8,8 @@ use serde_json::{Value as Json, json};
 use crate::harness::assertions;
 use crate::harness::configuration::Configuration;
 use crate::harness::imports::import;
-use crate::harness::world::{Cloud, World};
+use crate::harness::kubernetes;
+use crate::harness::world::World;
 
 const CLUSTER: &str = r#"
   ingress                      = true
@@ -17,9 +18,9 @@ const CLUSTER: &str = r#"
   talos_api_allowed_cidrs      = ["192.0.2.0/24", "127.0.0.1/32"]
 "#;
 
-#[acceptance]
+#[acceptance(digitalocean, opentofu)]
 async fn imports_all_resources_and_scales_behind_a_firewall(kind: Kind) {
-    let world = World::start_on(Cloud::DigitalOcean).await;
+    let world = World::start().await;
     let configuration = world.backup().with_cluster(|it| (it.control_plane, it.extra) = (1, CLUSTER.to_owned())).with(|it| {
         it.provider_extra = world.image_factory_setting();
         it.region_extra =
@@ -77,9 +78,9 @@ async fn imports_all_resources_and_scales_behind_a_firewall(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(digitalocean)]
 async fn restores_a_snapshot_from_spaces(kind: Kind) {
-    let world = World::start_on(Cloud::DigitalOcean).await;
+    let world = World::start().await;
     let configuration = |version: &str, extra: &str| {
         world
             .region()
@@ -123,9 +124,9 @@ async fn restores_a_snapshot_from_spaces(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(digitalocean)]
 async fn the_plan_says_what_to_use_instead(kind: Kind) {
-    let world = World::start_on(Cloud::DigitalOcean).await;
+    let world = World::start().await;
     let region = |extra: &str| world.region().with(|it| it.region_extra = extra.to_owned());
     let cluster = |extra: &str| {
         world
@@ -216,7 +217,7 @@ fn with_token(world: &World, token: &str) -> Configuration {
 }
 
 async fn assert_initialized(workspace: &Workspace) {
-    let nodes = assertions::kubernetes_object(workspace, "/api/v1/nodes").await;
+    let nodes = kubernetes::get(workspace, "/api/v1/nodes").await;
     let has_id = |node: &&Json| {
         node["spec"]["providerID"]
             .as_str()
@@ -235,9 +236,9 @@ async fn assert_initialized(workspace: &Workspace) {
     assert!(!nodes.to_string().contains("uninitialized"), "{nodes}");
 }
 
-#[acceptance]
+#[acceptance(digitalocean)]
 async fn the_controller_gets_its_token_and_a_destroy_deletes_only_own_volumes(kind: Kind) {
-    let world = World::start_on(Cloud::DigitalOcean).await;
+    let world = World::start().await;
     let workspace = world.workspace(kind, &with_token(&world, "dop_first"));
     workspace.apply().await.unwrap().succeeds();
     assert_initialized(&workspace).await;
@@ -271,7 +272,7 @@ async fn the_controller_gets_its_token_and_a_destroy_deletes_only_own_volumes(ki
         .unwrap()
         .succeeds()
         .warns(&["rollout restart"]);
-    let secret = assertions::kubernetes_object(
+    let secret = kubernetes::get(
         &workspace,
         "/api/v1/namespaces/kube-system/secrets/digitalocean",
     )
@@ -315,9 +316,9 @@ async fn the_controller_gets_its_token_and_a_destroy_deletes_only_own_volumes(ki
     world.assert_empty().await;
 }
 
-#[acceptance(slow)]
+#[acceptance(digitalocean, slow)]
 async fn a_running_cluster_gets_the_controller_and_can_be_imported(kind: Kind) {
-    let world = World::start_on(Cloud::DigitalOcean).await;
+    let world = World::start().await;
     let first = world.workspace(
         kind,
         &world

@@ -1,4 +1,4 @@
-//! What only Google Cloud does. Tests with `any_cloud` or `every_cloud` cover the rest.
+//! What only Google Cloud does. Tests with `every_cloud` or without a cloud cover the rest.
 
 use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
@@ -7,7 +7,8 @@ use serde_json::Value as Json;
 
 use crate::harness::assertions;
 use crate::harness::imports::import;
-use crate::harness::world::{Cloud, World};
+use crate::harness::kubernetes;
+use crate::harness::world::World;
 
 const RESTRICTED: &str = r#"
   kubernetes_api_allowed_cidrs = ["127.0.0.1/32", "192.0.2.0/24"]
@@ -20,9 +21,9 @@ fn pool(extra: &str) -> String {
     )
 }
 
-#[acceptance]
+#[acceptance(gcp)]
 async fn hides_user_data_and_still_imports_all_resources(kind: Kind) {
-    let world = World::start_on(Cloud::Gcp).await;
+    let world = World::start().await;
     let extra = format!("ingress = true\n extensions = [\"siderolabs/iscsi-tools\"]\n{RESTRICTED}");
     let configuration = world.backup().with_cluster(|it| (it.control_plane, it.workers, it.extra) = (1, 1, extra)).with(|it| {
         it.region_extra =
@@ -33,7 +34,7 @@ async fn hides_user_data_and_still_imports_all_resources(kind: Kind) {
     assert_eq!(world.gcp().instances_with_user_data(), [""; 0]);
     let kubeconfig = assertions::credentials(&first, "kubeconfig").await;
     assert_eq!(
-        assertions::node_objects_with(&kubeconfig).await,
+        kubernetes::node_names_with(&kubeconfig).await,
         world.node_ids().await
     );
 
@@ -98,13 +99,13 @@ async fn hides_user_data_and_still_imports_all_resources(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance(slow)]
+#[acceptance(gcp, slow)]
 async fn rolls_a_spot_pool_in_a_private_region(kind: Kind) {
     for endpoint in [
         String::new(),
         format!("public_endpoint = true\n{RESTRICTED}"),
     ] {
-        let world = World::start_on(Cloud::Gcp).await;
+        let world = World::start().await;
         let configuration = |size: u32| {
             let extra = format!(
                 "ingress = true\n{endpoint}{}",
@@ -144,9 +145,9 @@ async fn rolls_a_spot_pool_in_a_private_region(kind: Kind) {
     }
 }
 
-#[acceptance(slow)]
+#[acceptance(gcp, slow)]
 async fn restores_a_snapshot_from_cloud_storage(kind: Kind) {
-    let world = World::start_on(Cloud::Gcp).await;
+    let world = World::start().await;
     let configuration = |version: &str, extra: &str| {
         world
             .region()
@@ -191,9 +192,9 @@ async fn restores_a_snapshot_from_cloud_storage(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(gcp)]
 async fn the_plan_says_what_to_use_instead(kind: Kind) {
-    let world = World::start_on(Cloud::Gcp).await;
+    let world = World::start().await;
     let region = |extra: &str| world.region().with(|it| it.region_extra = extra.to_owned());
     let cluster = |extra: &str| {
         region("topology = \"private\"").with_cluster(|it| it.extra = extra.to_owned())

@@ -1,6 +1,6 @@
 //! Tests of the provider with Terraform and OpenTofu, against the sandbox and Docker engines.
 //!
-//! `cluster/lifecycle.rs` is a good start. `#[acceptance]` runs a test once with each tool.
+//! `cluster/lifecycle.rs` is a good start. `#[acceptance]` selects the cloud of a scenario.
 
 #![allow(
     clippy::assigning_clones,
@@ -17,6 +17,7 @@ mod backup;
 mod cloud_clients;
 mod cluster;
 mod digitalocean;
+mod digitalocean_contract;
 mod documentation;
 mod gcp;
 mod groups;

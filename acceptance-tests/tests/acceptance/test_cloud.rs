@@ -66,7 +66,7 @@ async fn passes_and_leaves_nothing(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance(any_cloud, slow)]
+#[acceptance(slow)]
 async fn cleans_up_after_ctrl_c_and_after_a_failed_destroy(kind: Kind) {
     let world = World::start().await;
     let (workspace, account) = ask(&world, kind).await;

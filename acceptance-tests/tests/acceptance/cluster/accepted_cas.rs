@@ -15,7 +15,8 @@ use talos::secrets::SecretsBundle;
 use talos::version::TalosVersion;
 use tokio::time::Instant;
 
-use crate::harness::assertions::{cluster, patch_kubernetes_object};
+use crate::harness::assertions::cluster;
+use crate::harness::kubernetes;
 use crate::harness::world::World;
 
 /// Returns an operation with the client certificates of `own`, which also trusts the servers of
@@ -41,7 +42,7 @@ fn operation(own: &SecretsBundle, other: &SecretsBundle, api_server: &str) -> Op
     }
 }
 
-#[acceptance(any_cloud)]
+#[acceptance]
 async fn workers_accept_the_cas_that_trustd_had_when_they_last_asked(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(
@@ -88,7 +89,7 @@ async fn workers_accept_the_cas_that_trustd_had_when_they_last_asked(kind: Kind)
             .unwrap();
     }
     let token = json!({ "name": "token", "projected": { "sources": [{ "configMap": { "name": "kube-root-ca.crt" } }] } });
-    patch_kubernetes_object(
+    kubernetes::patch(
         &workspace,
         "/api/v1/namespaces/apps/pods/operator-1",
         &json!({ "spec": { "volumes": [token] } }),

@@ -10,13 +10,14 @@ use serde_json::{Value as Json, json};
 use talos::credentials::{admin_kubeconfig, expiry};
 use talos::secrets::SecretsBundle;
 
-use crate::harness::assertions::{self, cluster};
+use crate::harness::assertions::cluster;
 use crate::harness::configuration::Configuration;
+use crate::harness::kubernetes;
 use crate::harness::world::World;
 
 /// Returns a configuration with one control-plane node and one worker.
 fn small(world: &World) -> Configuration {
-    Configuration::cluster(world.cidr()).with_cluster(|it| {
+    world.cluster().with_cluster(|it| {
         it.control_plane = 1;
         it.workers = 1;
     })
@@ -27,7 +28,7 @@ fn with_credentials(configuration: Configuration) -> Configuration {
     configuration.with_cluster(|it| it.extra = "credentials_in_state = true".to_owned())
 }
 
-#[acceptance]
+#[acceptance(opentofu)]
 async fn accepts_unknown_values_that_turn_out_unchanged(kind: Kind) {
     let world = World::start().await;
     // `terraform_data` stands for a data source that is read during the apply.
@@ -74,7 +75,7 @@ async fn accepts_unknown_values_that_turn_out_unchanged(kind: Kind) {
 
 /// Terraform plans an update before it destroys or replaces a resource, and ends if that plan has
 /// an error.
-#[acceptance(slow)]
+#[acceptance(opentofu, slow)]
 async fn destroys_whatever_the_configuration_asks_for(kind: Kind) {
     let world = World::start().await;
     let old = small(&world).with_cluster(|it| "1.33.5".clone_into(&mut it.kubernetes_version));
@@ -154,20 +155,13 @@ async fn accepts_talos_versions_without_v(kind: Kind) {
 #[acceptance(slow)]
 async fn the_talosconfig_names_the_existing_nodes(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(
-        kind,
-        &with_credentials(Configuration::cluster(world.cidr())),
-    );
+    let workspace = world.workspace(kind, &with_credentials(world.cluster()));
     workspace.apply().await.unwrap().succeeds();
     let before = cluster(&workspace).await;
     let instance = before["nodes"]["control-plane-1"]["instance_id"]
         .as_str()
         .unwrap();
-    assertions::ec2(
-        &world,
-        &format!("terminate_instances(InstanceIds=['{instance}'])"),
-    )
-    .await;
+    world.terminate_instance(instance).await;
     workspace.apply().await.unwrap().succeeds();
 
     let after = cluster(&workspace).await;
@@ -268,7 +262,7 @@ async fn renews_credentials_that_expire_soon(kind: Kind) {
         "it is valid for a year"
     );
     assert_eq!(
-        assertions::node_objects_with(renewed).await.len(),
+        kubernetes::node_names_with(renewed).await.len(),
         2,
         "the new kubeconfig works"
     );
@@ -277,18 +271,19 @@ async fn renews_credentials_that_expire_soon(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn keeps_tags_for_kubernetes_and_omits_null_tags(kind: Kind) {
     let world = World::start().await;
     let tags = |tags: &str| {
-        let configuration = Configuration::region(world.cidr())
+        let configuration = world
+            .region()
             .with(|it| it.region_extra = format!("tags = {{ {tags} }}"));
         format!(
             "{}\nresource \"terraform_data\" \"build\" {{}}\n",
             configuration.hcl()
         )
     };
-    let workspace = world.workspace(kind, &Configuration::region(world.cidr()));
+    let workspace = world.workspace(kind, &world.region());
     // AWS' load balancer controller finds subnets by the first tag. The second one is unknown in
     // the plan, and then null.
     let role = "\"kubernetes.io/role/elb\" = \"1\"";

@@ -9,8 +9,9 @@ use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::ledger::{Call, Fault, Injection, Matcher};
 use serde_json::{Value as Json, json};
 
-use crate::harness::assertions::{self, cluster};
+use crate::harness::assertions::cluster;
 use crate::harness::configuration::Configuration;
+use crate::harness::kubernetes;
 use crate::harness::world::{World, was_applied};
 
 /// Returns the configuration with this patch for all nodes.
@@ -84,7 +85,7 @@ async fn stops_at_the_first_node(kind: Kind, patch: &Json, pod: &str, reason: &s
             "only the first node is changed, also by a second apply"
         );
     }
-    let nodes = assertions::node_objects(&workspace).await;
+    let nodes = kubernetes::node_names(&workspace).await;
     assert_eq!(nodes.len(), 5, "the Kubernetes API responds");
 
     workspace.write("main.tf", &world.cluster().hcl()).unwrap();
@@ -102,7 +103,7 @@ async fn stops_at_the_first_node(kind: Kind, patch: &Json, pod: &str, reason: &s
     finish(&world, &workspace).await;
 }
 
-#[acceptance(any_cloud)]
+#[acceptance]
 async fn an_unknown_api_server_flag_breaks_only_the_first_node(kind: Kind) {
     let patch = json!({ "apiVersion": "v1alpha1", "kind": "KubeAPIServerConfig", "extraArgs": { "no-such-flag": "1" } });
     stops_at_the_first_node(
@@ -142,7 +143,7 @@ async fn an_unknown_feature_gate_of_the_scheduler_breaks_only_the_first_node(kin
     .await;
 }
 
-#[acceptance(any_cloud, slow)]
+#[acceptance(slow)]
 async fn a_missing_kubelet_image_breaks_only_the_first_node(kind: Kind) {
     let patch = json!({ "apiVersion": "v1alpha1", "kind": "KubeletConfig", "image": "ghcr.io/siderolabs/missing:v1.36.8" });
     stops_at_the_first_node(
@@ -155,7 +156,7 @@ async fn a_missing_kubelet_image_breaks_only_the_first_node(kind: Kind) {
 }
 
 /// The settings change, but not what Talos makes of them.
-#[acceptance(any_cloud, slow)]
+#[acceptance(slow)]
 async fn an_argument_that_equals_the_default_of_talos_starts_no_new_pod(kind: Kind) {
     let world = World::start().await;
     let configuration = world
@@ -178,7 +179,7 @@ async fn an_argument_that_equals_the_default_of_talos_starts_no_new_pod(kind: Ki
 
 /// Without an API server, the controller manager and the scheduler crash too, and wait before they
 /// start again.
-#[acceptance(any_cloud, slow)]
+#[acceptance(slow)]
 async fn repairs_a_single_control_plane_node_without_an_api_server(kind: Kind) {
     let world = World::start().await;
     let configuration = world.cluster().with_cluster(|it| it.control_plane = 1);
@@ -199,7 +200,7 @@ async fn repairs_a_single_control_plane_node_without_an_api_server(kind: Kind) {
 
     workspace.apply().await.unwrap().succeeds();
     assert_eq!(
-        assertions::node_objects(&workspace).await.len(),
+        kubernetes::node_names(&workspace).await.len(),
         3,
         "the Kubernetes API responds"
     );
@@ -234,7 +235,7 @@ async fn reverts_a_config_that_an_interrupted_apply_has_applied(kind: Kind) {
     finish(&world, &workspace).await;
 }
 
-#[acceptance(any_cloud, slow)]
+#[acceptance(slow)]
 async fn reverts_a_config_that_an_interrupted_apply_has_staged(kind: Kind) {
     let world = World::start().await;
     let file =
@@ -257,7 +258,8 @@ async fn reverts_a_config_that_an_interrupted_apply_has_staged(kind: Kind) {
     finish(&world, &workspace).await;
 }
 
-#[acceptance(slow)]
+/// It needs a config without `nodeIP`, which the provider sets on DigitalOcean.
+#[acceptance(gcp, slow)]
 async fn keeps_a_kubernetes_version_that_was_upgraded_with_talosctl(kind: Kind) {
     let world = World::start().await;
     let workspace = create_cluster(kind, &world).await;
@@ -309,7 +311,7 @@ async fn keeps_a_kubernetes_version_that_was_upgraded_with_talosctl(kind: Kind) 
     finish(&world, &workspace).await;
 }
 
-#[acceptance(any_cloud)]
+#[acceptance]
 async fn reverts_a_config_that_was_changed_with_talosctl(kind: Kind) {
     let world = World::start().await;
     let workspace = create_cluster(kind, &world).await;
@@ -333,7 +335,7 @@ async fn reverts_a_config_that_was_changed_with_talosctl(kind: Kind) {
     finish(&world, &workspace).await;
 }
 
-#[acceptance(any_cloud, slow)]
+#[acceptance(slow)]
 async fn starts_the_kubelet_again_after_talos_has_given_up(kind: Kind) {
     let world = World::start().await;
     let nodes = world.nodes().unwrap().clone();
@@ -348,7 +350,7 @@ async fn starts_the_kubelet_again_after_talos_has_given_up(kind: Kind) {
     finish(&world, &workspace).await;
 }
 
-#[acceptance(any_cloud)]
+#[acceptance]
 async fn changes_reserved_labels_and_taints_without_a_reboot(kind: Kind) {
     let world = World::start().await;
     let with = |pool: &str, workers| {
@@ -376,9 +378,7 @@ async fn changes_reserved_labels_and_taints_without_a_reboot(kind: Kind) {
         .with_kubernetes(&worker, |_, name| name.to_owned())
         .unwrap();
     let path = format!("/api/v1/nodes/{name}");
-    let labels = async || {
-        assertions::kubernetes_object(&workspace, &path).await["metadata"]["labels"].clone()
-    };
+    let labels = async || kubernetes::get(&workspace, &path).await["metadata"]["labels"].clone();
     assert_eq!(labels().await["node-role.kubernetes.io/db"], "a");
 
     let pool =
@@ -395,7 +395,7 @@ async fn changes_reserved_labels_and_taints_without_a_reboot(kind: Kind) {
         (&Json::Null, &json!("b"))
     );
     assert!(
-        assertions::taints(&workspace)
+        kubernetes::taints(&workspace)
             .await
             .contains(&"web:NoSchedule".to_owned())
     );
@@ -421,7 +421,7 @@ async fn changes_reserved_labels_and_taints_without_a_reboot(kind: Kind) {
     world.ledger().withdraw(injection);
     workspace.plan().await.unwrap().has_changes();
     workspace.apply_plan().await.unwrap().succeeds();
-    let node = assertions::kubernetes_object(
+    let node = kubernetes::get(
         &workspace,
         "/api/v1/nodes?labelSelector=node-role.kubernetes.io/web",
     )

@@ -6,8 +6,8 @@ use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::ledger::{Fault, Injection, Matcher};
 use serde_json::{Value as Json, json};
 
-use crate::harness::assertions;
 use crate::harness::configuration::Configuration;
+use crate::harness::kubernetes;
 use crate::harness::world::World;
 
 const UNKNOWN_FLAG: &str = "unknown flag: --no-such-flag";
@@ -52,7 +52,7 @@ async fn recovers_without_the_patch(world: &World, workspace: &Workspace) {
         world.node_ids().await.is_superset(&machines),
         "no node is replaced"
     );
-    assert_eq!(assertions::node_objects(workspace).await.len(), 2);
+    assert_eq!(kubernetes::node_names(workspace).await.len(), 2);
     workspace.plan().await.unwrap().is_empty_plan();
     world.assert_valid_nodes();
 }
@@ -65,7 +65,7 @@ async fn fails_to_create(kind: Kind, patch: Json, words: &[&str]) {
     recovers_without_the_patch(&world, &workspace).await;
 }
 
-#[acceptance(any_cloud)]
+#[acceptance]
 async fn an_api_server_that_never_started_is_repaired(kind: Kind) {
     fails_to_create(
         kind,
@@ -85,7 +85,7 @@ async fn a_scheduler_that_never_started_is_repaired(kind: Kind) {
     .await;
 }
 
-#[acceptance(any_cloud, slow)]
+#[acceptance(slow)]
 async fn a_kubelet_that_never_started_is_repaired(kind: Kind) {
     fails_to_create(
         kind,
@@ -95,12 +95,12 @@ async fn a_kubelet_that_never_started_is_repaired(kind: Kind) {
     .await;
 }
 
-#[acceptance(any_cloud, slow)]
+#[acceptance(slow)]
 async fn an_etcd_that_never_started_is_repaired(kind: Kind) {
     fails_to_create(kind, unknown_etcd_flag(), &["`etcd`", UNKNOWN_ETCD_FLAG]).await;
 }
 
-#[acceptance(any_cloud, slow)]
+#[acceptance(slow)]
 async fn an_etcd_that_crashes_after_an_update_is_repaired(kind: Kind) {
     let world = World::start().await;
     let workspace = before_an_update(kind, &world, unknown_etcd_flag()).await;
@@ -140,7 +140,7 @@ async fn a_stuck_kubelet_is_restarted_if_an_earlier_apply_has_corrected_the_conf
     );
 }
 
-#[acceptance(any_cloud, slow)]
+#[acceptance(slow)]
 async fn a_valid_change_succeeds_although_containers_cannot_be_listed(kind: Kind) {
     let world = World::start().await;
     let workspace = before_an_update(kind, &world, flag("KubeAPIServerConfig", "event-ttl")).await;
@@ -164,7 +164,7 @@ async fn a_valid_change_succeeds_although_containers_cannot_be_listed(kind: Kind
     assert_eq!(world.ledger().count(&Matcher::talos("ServiceRestart")), 0);
 }
 
-#[acceptance(any_cloud, slow)]
+#[acceptance(slow)]
 async fn names_the_missing_image_that_keeps_nodes_from_being_ready(kind: Kind) {
     const FLANNEL: &str = "ghcr.io/siderolabs/flannel";
     let world = World::start().await;

@@ -4,24 +4,21 @@ use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Workspace};
 use serde_json::{Value as Json, json};
 
-use crate::harness::assertions;
 use crate::harness::configuration::Configuration;
 use crate::harness::world::World;
 
-const REGION: &str = "test/aws/us-east-1/nyc1";
-
 /// Returns a configuration that only reads, and outputs everything.
-fn reader(configuration: &Configuration, backup: &str) -> String {
+fn reader(configuration: &Configuration, region_id: &str, backup: &str) -> String {
     let hcl = configuration.hcl();
     let provider = &hcl[..hcl.find("resource \"inferadb_region\"").unwrap()];
     format!(
         r#"{provider}
 data "inferadb_region" "nyc1" {{
-  id = "{REGION}"
+  id = "{region_id}"
 }}
 
 data "inferadb_fdb_backup" "demo" {{
-  id = "{REGION}/{backup}"
+  id = "{region_id}/{backup}"
 }}
 
 output "region" {{
@@ -34,7 +31,7 @@ output "backup" {{
 
 check "healthy" {{
   data "inferadb_cluster" "demo" {{
-    id = "{REGION}/demo"
+    id = "{region_id}/demo"
   }}
 
   assert {{
@@ -63,10 +60,11 @@ fn assert_same(resource: &Json, data: &Json, except: &[&str]) {
     }
 }
 
-#[acceptance(smoke)]
+#[acceptance]
 async fn data_sources_read_what_another_configuration_manages(kind: Kind) {
     let world = World::start().await;
-    let configuration = Configuration::cluster(world.cidr())
+    let configuration = world
+        .cluster()
         .with_cluster(|it| it.control_plane = 1)
         .with(|it| it.backup = Some(String::new()));
     let owner = world.workspace(kind, &configuration);
@@ -76,11 +74,12 @@ async fn data_sources_read_what_another_configuration_manages(kind: Kind) {
     let cluster = attributes("inferadb_cluster.demo").await;
     let backup = attributes("inferadb_fdb_backup.demo").await;
 
+    let region_id = world.region_id();
     let other = world.workspace(kind, &configuration);
     other
         .write(
             "main.tf",
-            &reader(&configuration, backup["name"].as_str().unwrap()),
+            &reader(&configuration, &region_id, backup["name"].as_str().unwrap()),
         )
         .unwrap();
     let before = world.ledger().newest();
@@ -99,7 +98,7 @@ async fn data_sources_read_what_another_configuration_manages(kind: Kind) {
     );
 
     let described = format!(
-        "data \"inferadb_cluster\" \"described\" {{\n  id = \"{REGION}/demo\"\n}}\n\n\
+        "data \"inferadb_cluster\" \"described\" {{\n  id = \"{region_id}/demo\"\n}}\n\n\
          output \"cluster\" {{\n  value = data.inferadb_cluster.described\n}}\n"
     );
     other.write("cluster.tf", &described).unwrap();
@@ -144,11 +143,7 @@ async fn data_sources_read_what_another_configuration_manages(kind: Kind) {
     let instance = cluster["nodes"]["general-1"]["instance_id"]
         .as_str()
         .unwrap();
-    assertions::ec2(
-        &world,
-        &format!("stop_instances(InstanceIds=['{instance}'])"),
-    )
-    .await;
+    world.stop_instance(instance).await;
     other
         .plan()
         .await
@@ -157,11 +152,7 @@ async fn data_sources_read_what_another_configuration_manages(kind: Kind) {
     let instance = cluster["nodes"]["control-plane-0"]["instance_id"]
         .as_str()
         .unwrap();
-    assertions::ec2(
-        &world,
-        &format!("terminate_instances(InstanceIds=['{instance}'])"),
-    )
-    .await;
+    world.terminate_instance(instance).await;
     other
         .plan()
         .await
@@ -174,6 +165,6 @@ async fn data_sources_read_what_another_configuration_manages(kind: Kind) {
         .await
         .unwrap()
         .fails()
-        .says(&["Region `test/aws/us-east-1/nyc1` does not exist"]);
+        .says(&[&format!("Region `{region_id}` does not exist")]);
     world.assert_empty().await;
 }

@@ -2,18 +2,20 @@
 
 use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
+use sandbox::Object;
 use sandbox::ledger::Matcher;
 use serde_json::json;
 
 use crate::harness::assertions;
-use crate::harness::configuration::Configuration;
+use crate::harness::cloud::Cloud;
 use crate::harness::imports::import_region_and_cluster;
+use crate::harness::kubernetes;
 use crate::harness::signals::Signal;
 use crate::harness::world::World;
 
 /// Returns a configuration whose nodes have disks of this size and type.
 fn with_disks(world: &World, size: u32, disk_type: &str) -> String {
-    let configuration = Configuration::cluster(world.cidr()).with_cluster(|it| it.workers = 1);
+    let configuration = world.cluster().with_cluster(|it| it.workers = 1);
     let disk =
         format!("machine_type = \"medium\"\n disk_size = {size}\n disk_type = \"{disk_type}\"");
     let worker = disk.replace("medium", "large");
@@ -25,12 +27,27 @@ fn with_disks(world: &World, size: u32, disk_type: &str) -> String {
 
 /// Returns size and type of each volume.
 async fn volumes(world: &World) -> serde_json::Value {
+    if world.cloud() == Cloud::Gcp {
+        let describe = |instance: &Object| {
+            let path = format!("{}/disks/{}", instance.region, instance.name);
+            let disk = world.gcp().call("GET", &path, &json!(null)).unwrap();
+            let size: u32 = disk["sizeGb"].as_str().unwrap().parse().unwrap();
+            json!([size, disk["type"].as_str().unwrap().rsplit('/').next()])
+        };
+        return world
+            .inventory()
+            .await
+            .of("instance")
+            .into_iter()
+            .map(describe)
+            .collect();
+    }
     let script = "volumes = boto3.client('ec2').describe_volumes()['Volumes']
 print(json.dumps(sorted([volume['Size'], volume['VolumeType']] for volume in volumes if volume['State'] == 'in-use')))";
     serde_json::from_str(&world.run_boto3(script).await).unwrap()
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn disks_grow_in_place_and_never_shrink(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &world.region());
@@ -88,7 +105,7 @@ async fn disks_grow_in_place_and_never_shrink(kind: Kind) {
     assert_eq!(world.inventory().await.machines(), machines);
     assertions::etcd_kept_its_quorum(&world);
     assert_eq!(
-        assertions::cordoned_nodes(&workspace).await,
+        kubernetes::cordoned_nodes(&workspace).await,
         Vec::<String>::new()
     );
     workspace.plan().await.unwrap().is_empty_plan();
@@ -108,12 +125,12 @@ async fn disks_grow_in_place_and_never_shrink(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance(slow)]
+#[acceptance(root_disks, slow)]
 async fn a_larger_disk_and_a_patch_take_one_reboot(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &world.region());
     workspace
-        .write("main.tf", &with_disks(&world, 50, "gp3"))
+        .write("main.tf", &with_disks(&world, 50, "pd-ssd"))
         .unwrap();
     workspace.apply().await.unwrap().succeeds();
     let machines = world.inventory().await.machines();
@@ -125,7 +142,7 @@ async fn a_larger_disk_and_a_patch_take_one_reboot(kind: Kind) {
     workspace
         .write(
             "main.tf",
-            &with_disks(&world, 80, "gp3").replace("control_plane {", &patch),
+            &with_disks(&world, 80, "pd-ssd").replace("control_plane {", &patch),
         )
         .unwrap();
     workspace
@@ -137,7 +154,12 @@ async fn a_larger_disk_and_a_patch_take_one_reboot(kind: Kind) {
     workspace.apply_plan().await.unwrap().succeeds();
     assert_eq!(
         volumes(&world).await,
-        json!([[80, "gp3"], [80, "gp3"], [80, "gp3"], [80, "gp3"]])
+        json!([
+            [80, "pd-ssd"],
+            [80, "pd-ssd"],
+            [80, "pd-ssd"],
+            [80, "pd-ssd"]
+        ])
     );
     for id in &machines {
         assert_eq!(world.nodes().unwrap().boots(id), 2, "{id} reboots once");
@@ -147,7 +169,7 @@ async fn a_larger_disk_and_a_patch_take_one_reboot(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn disks_use_the_key_of_the_user(kind: Kind) {
     const KEYS: &str = "
 volumes = boto3.client('ec2').describe_volumes()['Volumes']

@@ -7,59 +7,13 @@ use acceptance_tests::terraform::{Kind, Outcome};
 use sandbox::ledger::{Call, Fault, Injection, Matcher, Plane};
 use serde_json::Value as Json;
 
-use crate::harness::assertions;
-use crate::harness::configuration::Configuration;
-use crate::harness::policies::{
-    NETWORKS, SNAPSHOTS, allow_only, assert_calls_equal, documented_policy,
+use super::snapshot_bucket::{
+    BUCKET, KEY, create_bucket, delete_bucket, objects, restored_from, with_snapshots,
 };
+use crate::harness::assertions;
+use crate::harness::kubernetes;
+use crate::harness::policies::{NETWORKS, SNAPSHOTS, allow_only, assert_calls_equal};
 use crate::harness::world::{World, is_change, was_applied};
-
-const BUCKET: &str = "inferadb-test-etcd";
-pub(super) const KEY: &str = "aws {\nkms_key_arn = \
-                              \"arn:aws:kms:us-west-2:123456789012:key/12345678-1234-1234-1234-123456789012\"\n\
-                              }";
-
-/// Creates the bucket in another region than the cluster. From then on, only what the documented
-/// policy allows is possible.
-pub(super) async fn create_bucket(world: &World) {
-    let location = "CreateBucketConfiguration={'LocationConstraint': 'us-west-2'}";
-    world
-        .run_boto3(&format!(
-            "boto3.client('s3', 'us-west-2').create_bucket(Bucket='{BUCKET}', {location})"
-        ))
-        .await;
-    // What the S3 console sets for "AWS managed key".
-    let key = "'SSEAlgorithm': 'aws:kms', 'KMSMasterKeyID': \
-               'arn:aws:kms:us-west-2:123456789012:alias/aws/s3'";
-    let rules = format!("{{'Rules': [{{'ApplyServerSideEncryptionByDefault': {{{key}}}}}]}}");
-    let encryption = format!("Bucket='{BUCKET}', ServerSideEncryptionConfiguration={rules}");
-    world
-        .run_boto3(&format!(
-            "boto3.client('s3', 'us-west-2').put_bucket_encryption({encryption})"
-        ))
-        .await;
-    world.aws().set_policy(Some(documented_policy()));
-}
-
-pub(super) async fn delete_bucket(world: &World) {
-    world.aws().set_policy(None);
-    let script = format!(
-        "bucket = boto3.resource('s3', 'us-west-2').Bucket('{BUCKET}')\nbucket.objects.delete()\n\
-         bucket.delete()"
-    );
-    world.run_boto3(&script).await;
-    world.assert_empty().await;
-}
-
-/// Returns the keys of all snapshots, and of all objects with secrets.
-pub(super) async fn objects(world: &World) -> (Vec<String>, Vec<String>) {
-    let script = format!(
-        "pages = boto3.client('s3', 'us-west-2').list_objects_v2(Bucket='{BUCKET}')\n\
-         print(json.dumps(sorted(object['Key'] for object in pages.get('Contents', []))))"
-    );
-    let keys: Vec<String> = serde_json::from_str(&world.run_boto3(&script).await).unwrap();
-    keys.into_iter().partition(|key| key.ends_with(".snapshot"))
-}
 
 /// Returns the number of incomplete uploads.
 async fn uploads(world: &World) -> String {
@@ -93,15 +47,6 @@ async fn has_no_secrets(world: &World, key: &str, outcome: &Outcome) {
     }
 }
 
-pub(super) fn with_snapshots(configuration: Configuration, settings: &str) -> Configuration {
-    configuration.with_cluster(|it| {
-        // Before the upgrades.
-        (it.talos_version, it.kubernetes_version) = ("v1.13.9".to_owned(), "1.35.4".to_owned());
-        it.workers = 1;
-        it.extra = format!("etcd_snapshots {{\n    bucket = \"{BUCKET}\"\n    prefix = \"etcd\"\n    {settings}\n  }}");
-    })
-}
-
 /// Asserts that there was one snapshot, and that it was complete before the first change to a node.
 #[track_caller]
 fn one_snapshot_came_first(calls: &[Call]) {
@@ -126,16 +71,13 @@ fn one_snapshot_came_first(calls: &[Call]) {
     );
 }
 
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn takes_a_snapshot_before_each_change(kind: Kind) {
     let world = World::start().await;
     create_bucket(&world).await;
     let settings = format!("keep = 2\n    {KEY}");
-    let created = with_snapshots(Configuration::cluster(world.cidr()), &settings);
-    let workspace = world.workspace(
-        kind,
-        &with_snapshots(Configuration::cluster(world.cidr()), ""),
-    );
+    let created = with_snapshots(world.cluster(), &settings);
+    let workspace = world.workspace(kind, &with_snapshots(world.cluster(), ""));
     workspace.apply().await.unwrap().fails().says(&[
         "`inferadb-test-etcd` has no customer managed KMS key",
         "`aws.kms_key_arn`",
@@ -194,14 +136,7 @@ async fn takes_a_snapshot_before_each_change(kind: Kind) {
     delete_bucket(&world).await;
 }
 
-pub(super) fn restored_from(configuration: &Configuration, key: &str) -> Configuration {
-    let block = format!("restore_from {{\n    bucket = \"{BUCKET}\"\n    key    = \"{key}\"\n  }}");
-    configuration
-        .clone()
-        .with_cluster(|it| it.extra = format!("{}\n  {block}", it.extra))
-}
-
-#[acceptance]
+#[acceptance(aws)]
 async fn restores_a_destroyed_cluster(kind: Kind) {
     let world = World::start().await;
     create_bucket(&world).await;
@@ -210,11 +145,8 @@ async fn restores_a_destroyed_cluster(kind: Kind) {
     nodes.set_etcd_size(9 << 20);
     // The policy for the integration would also allow calls to the bucket.
     allow_only(&world, &[NETWORKS, SNAPSHOTS]);
-    let old = with_snapshots(
-        Configuration::cluster(world.cidr()),
-        &format!("keep = 1\n    {KEY}"),
-    )
-    .with_cluster(|it| it.extra += "\n  cloud_integration = false");
+    let old = with_snapshots(world.cluster(), &format!("keep = 1\n    {KEY}"))
+        .with_cluster(|it| it.extra += "\n  cloud_integration = false");
     let mut workspace = world.workspace(kind, &old);
     workspace.apply().await.unwrap().succeeds();
     // The next snapshot deletes this one.
@@ -283,10 +215,10 @@ async fn restores_a_destroyed_cluster(kind: Kind) {
 
     let state = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     let budget = "/apis/policy/v1/namespaces/default/poddisruptionbudgets/app-survivor";
-    let budget: Json = assertions::kubernetes_object(&workspace, budget).await;
+    let budget: Json = kubernetes::get(&workspace, budget).await;
     assert_eq!(budget["metadata"]["name"], "app-survivor");
     assert_eq!(
-        assertions::node_objects(&workspace).await.len(),
+        kubernetes::node_names(&workspace).await.len(),
         4,
         "the nodes of the old cluster are gone"
     );
@@ -312,12 +244,12 @@ async fn restores_a_destroyed_cluster(kind: Kind) {
     delete_bucket(&world).await;
 }
 
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn a_resumed_restore_keeps_the_new_nodes_of_a_spot_pool(kind: Kind) {
     let world = World::start().await;
     create_bucket(&world).await;
     world.aws().set_policy(None);
-    let old = with_snapshots(Configuration::cluster(world.cidr()), KEY).with_cluster(|it| {
+    let old = with_snapshots(world.cluster(), KEY).with_cluster(|it| {
         (it.control_plane, it.workers) = (1, 0);
         it.extra += "\nworker_pool {\nname = \"spot\"\ncount = 1\nmachine_type = \"large\"\n\
                      zones = [\"us-east-1a\"]\nspot {}\n}";
@@ -351,7 +283,7 @@ async fn a_resumed_restore_keeps_the_new_nodes_of_a_spot_pool(kind: Kind) {
         .inject(finish, Injection::Fault(refusal), Some(1));
     workspace.apply().await.unwrap().fails().says(&["Not now"]);
     let machines = world.inventory().await.machines();
-    let names = assertions::node_objects(&workspace).await;
+    let names = kubernetes::node_names(&workspace).await;
     assert_eq!(
         (machines.len(), names.len()),
         (2, 2),
@@ -362,7 +294,7 @@ async fn a_resumed_restore_keeps_the_new_nodes_of_a_spot_pool(kind: Kind) {
     assert_eq!(
         (
             world.inventory().await.machines(),
-            assertions::node_objects(&workspace).await
+            kubernetes::node_names(&workspace).await
         ),
         (machines, names)
     );
@@ -375,7 +307,7 @@ async fn a_resumed_restore_keeps_the_new_nodes_of_a_spot_pool(kind: Kind) {
 async fn recovers_from_a_lost_quorum(kind: Kind) {
     let world = World::start().await;
     create_bucket(&world).await;
-    let configuration = with_snapshots(Configuration::cluster(world.cidr()), KEY);
+    let configuration = with_snapshots(world.cluster(), "");
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let upgraded = configuration.with_cluster(|it| it.kubernetes_version = "1.36.1".to_owned());
@@ -384,11 +316,7 @@ async fn recovers_from_a_lost_quorum(kind: Kind) {
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     for name in ["control-plane-0", "control-plane-1"] {
         let instance = cluster["nodes"][name]["instance_id"].as_str().unwrap();
-        world
-            .run_boto3(&format!(
-                "boto3.client('ec2').terminate_instances(InstanceIds=['{instance}'])"
-            ))
-            .await;
+        world.terminate_instance(instance).await;
     }
     let folder = format!("s3://{BUCKET}/etcd/{}/", cluster["id"].as_str().unwrap());
     workspace.apply().await.unwrap().fails().says(&[
@@ -407,10 +335,10 @@ async fn recovers_from_a_lost_quorum(kind: Kind) {
         .unwrap()
         .succeeds();
     workspace.plan().await.unwrap().is_empty_plan();
-    assert_eq!(assertions::node_objects(&workspace).await.len(), 4);
+    assert_eq!(kubernetes::node_names(&workspace).await.len(), 4);
     // The snapshot is from before the upgrade.
     let kube_proxy = "/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy";
-    let kube_proxy: Json = assertions::kubernetes_object(&workspace, kube_proxy).await;
+    let kube_proxy: Json = kubernetes::get(&workspace, kube_proxy).await;
     assert_eq!(
         kube_proxy["spec"]["template"]["spec"]["containers"][0]["image"],
         "registry.k8s.io/kube-proxy:v1.36.1"
@@ -439,18 +367,15 @@ async fn put_damaged_copy(
     key
 }
 
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn refuses_snapshots_that_cannot_be_read(kind: Kind) {
     let world = World::start().await;
     create_bucket(&world).await;
-    let configuration = with_snapshots(Configuration::cluster(world.cidr()), KEY);
+    let configuration = with_snapshots(world.cluster(), KEY);
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let (_, secrets) = objects(&world).await;
-    let elsewhere = with_snapshots(
-        Configuration::cluster(world.cidr()),
-        &KEY.replace("us-west-2", "us-east-1"),
-    );
+    let elsewhere = with_snapshots(world.cluster(), &KEY.replace("us-west-2", "us-east-1"));
     workspace.write("main.tf", &elsewhere.hcl()).unwrap();
     workspace.plan().await.unwrap().fails().says(&[
         "is in `us-east-1`",

@@ -2,28 +2,33 @@
 //! ones.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Workspace};
-use sandbox::ledger::{Call, Injection, Matcher};
-use sandbox::{DiskImageSize, SandboxConfig};
+use sandbox::ledger::{Call, Matcher};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
 
 use crate::harness::assertions::{self, cluster};
+use crate::harness::cloud::Cloud;
 use crate::harness::configuration::Configuration;
-use crate::harness::imports::import_region_and_cluster;
 use crate::harness::policies::{IMAGES, INTEGRATION, NETWORKS, allow_only, assert_calls_equal};
 use crate::harness::world::World;
 
-/// Schematic of the official AMIs since v1.12.
-const OFFICIAL: &str = "10e276a06c1f86b182757a962258ac00655d3425e5957f617bdc82f06894e39b";
+/// Returns the schematic of the official images. The AMIs have an extension since v1.12.
+fn official() -> &'static str {
+    if Cloud::selected() == Cloud::Aws {
+        "10e276a06c1f86b182757a962258ac00655d3425e5957f617bdc82f06894e39b"
+    } else {
+        "376567988ad370138ad8b2698212367b8edcb69b5fd68c80be1f2ec7d603b4ba"
+    }
+}
 
 /// Returns a configuration with one control-plane node and these workers, and the sandbox' Image
 /// Factory.
-fn small(world: &World, workers: u32, extensions: &[&str]) -> Configuration {
-    Configuration::cluster(world.cidr())
+pub(super) fn small(world: &World, workers: u32, extensions: &[&str]) -> Configuration {
+    world
+        .cluster()
         .with(|it| it.provider_extra = world.image_factory_setting())
         .with_cluster(|it| {
             (it.control_plane, it.workers) = (1, workers);
@@ -60,23 +65,23 @@ async fn schematics(world: &World) -> BTreeSet<String> {
 }
 
 /// Asserts that all nodes run the schematic in the state, which is not the official one.
-async fn assert_extended(world: &World, workspace: &Workspace) {
+pub(super) async fn assert_extended(world: &World, workspace: &Workspace) {
     let schematic = cluster(workspace).await["schematic_id"]
         .as_str()
         .unwrap()
         .to_owned();
-    assert_ne!(schematic, OFFICIAL);
+    assert_ne!(schematic, official());
     assert_eq!(schematics(world).await, [schematic].into());
 }
 
 /// Returns the number of registered images, and of their snapshots.
-async fn images(world: &World) -> (usize, usize) {
+pub(super) async fn images(world: &World) -> (usize, usize) {
     let inventory = world.inventory().await;
     (inventory.of("image").len(), inventory.of("snapshot").len())
 }
 
 /// Returns the instances whose installer has run after a request.
-fn installed_after(world: &World, number: u64) -> Vec<String> {
+pub(super) fn installed_after(world: &World, number: u64) -> Vec<String> {
     let is_install = |call: &Call| Matcher::node("install").matches(call);
     world
         .ledger()
@@ -87,14 +92,14 @@ fn installed_after(world: &World, number: u64) -> Vec<String> {
         .collect()
 }
 
-async fn finish(world: &World, workspace: &Workspace) {
+pub(super) async fn finish(world: &World, workspace: &Workspace) {
     workspace.plan().await.unwrap().is_empty_plan();
     assertions::one_etcd_cluster(world).await;
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn changes_extensions_of_a_running_cluster(kind: Kind) {
     let world = World::start().await;
     allow_only(&world, &[NETWORKS, INTEGRATION, IMAGES]);
@@ -109,7 +114,7 @@ async fn changes_extensions_of_a_running_cluster(kind: Kind) {
         &small(&world, 1, &[]).with_cluster(|it| it.control_plane = 3),
     );
     workspace.apply().await.unwrap().succeeds();
-    assert_eq!(schematics(&world).await, [OFFICIAL.to_owned()].into());
+    assert_eq!(schematics(&world).await, [official().to_owned()].into());
     let existing = instances(&workspace).await;
 
     workspace
@@ -180,7 +185,7 @@ async fn changes_extensions_of_a_running_cluster(kind: Kind) {
     let plan = workspace.plan().await.unwrap().has_changes();
     plan.warns(&["Change extensions of 5 nodes to those of the official images"]);
     workspace.apply_plan().await.unwrap().succeeds();
-    assert_eq!(schematics(&world).await, [OFFICIAL.to_owned()].into());
+    assert_eq!(schematics(&world).await, [official().to_owned()].into());
     assert_eq!(
         images(&world).await,
         (1, 1),
@@ -197,94 +202,6 @@ async fn changes_extensions_of_a_running_cluster(kind: Kind) {
     );
     finish(&world, &workspace).await;
     assert_calls_equal(&world, IMAGES);
-}
-
-/// Creates a cluster with nodes of two architectures, and imports it into another state.
-async fn creates_and_imports(kind: Kind, encrypts_disks: bool) {
-    let mut config = SandboxConfig {
-        disk_images: DiskImageSize::Small,
-        ..SandboxConfig::default()
-    };
-    config.aws.encrypts_disks = encrypts_disks;
-    let world = World::start_with(config).await;
-    let configuration = small(
-        &world,
-        1,
-        &["siderolabs/iscsi-tools", "siderolabs/util-linux-tools"],
-    )
-    .with_cluster(|it| "m6g.large".clone_into(&mut it.worker_type));
-    let first = world.workspace(kind, &configuration);
-    first.apply().await.unwrap().succeeds();
-    assert_extended(&world, &first).await;
-    assert_eq!(images(&world).await, (2, 2), "one for each architecture");
-    assert_eq!(installed_after(&world, 0), Vec::<String>::new());
-    first.plan().await.unwrap().is_empty_plan();
-
-    let second = first.copy().unwrap();
-    import_region_and_cluster(&second).await;
-    second.plan().await.unwrap().is_empty_plan();
-    let created = cluster(&first).await;
-    let imported = cluster(&second).await;
-    assert_eq!(
-        (&imported["extensions"], &imported["schematic_id"]),
-        (&created["extensions"], &created["schematic_id"])
-    );
-    finish(&world, &second).await;
-}
-
-#[acceptance(slow)]
-async fn creates_and_imports_if_disks_are_not_encrypted(kind: Kind) {
-    creates_and_imports(kind, false).await;
-}
-
-#[acceptance(slow)]
-async fn creates_and_imports_if_disks_are_encrypted(kind: Kind) {
-    creates_and_imports(kind, true).await;
-}
-
-/// The last block of the image is beyond 10 GiB.
-#[acceptance(slow)]
-async fn uploads_an_image_of_the_real_size(kind: Kind) {
-    let world = World::start_with(SandboxConfig::default()).await;
-    let mut workspace = world.workspace(kind, &small(&world, 0, &["siderolabs/iscsi-tools"]));
-    workspace.allow(Duration::from_mins(20));
-    workspace.apply().await.unwrap().succeeds();
-    assert_extended(&world, &workspace).await;
-    let sizes = "print([it['VolumeSize'] for it in \
-                 boto3.client('ec2').describe_snapshots(OwnerIds=['self'])['Snapshots']])";
-    assert_eq!(world.run_boto3(sizes).await, "[11]");
-}
-
-/// Whoever can create snapshots, such as a storage driver, can give one the description of the
-/// provider's.
-#[acceptance]
-async fn nodes_boot_from_no_image_or_snapshot_without_the_tags(kind: Kind) {
-    const UNTAG: &str = "
-ec2 = boto3.client('ec2')
-[image] = ec2.describe_images(Owners=['self'])['Images']
-snapshot = image['BlockDeviceMappings'][0]['Ebs']['SnapshotId']
-ec2.delete_tags(Resources=[image['ImageId'], snapshot], Tags=[{'Key': tag['Key']} for tag in image['Tags']])
-print(image['ImageId'])";
-    let world = World::start().await;
-    let workspace = world.workspace(kind, &small(&world, 0, &["siderolabs/gvisor"]));
-    workspace.apply().await.unwrap().succeeds();
-    let image = world.run_boto3(UNTAG).await;
-    workspace
-        .write("main.tf", &small(&world, 1, &["siderolabs/gvisor"]).hcl())
-        .unwrap();
-    workspace
-        .apply()
-        .await
-        .unwrap()
-        .fails()
-        .says(&[&image, "does not belong to this resource"]);
-    world
-        .run_boto3(&format!(
-            "boto3.client('ec2').deregister_image(ImageId='{image}')"
-        ))
-        .await;
-    workspace.apply().await.unwrap().succeeds();
-    assert_eq!(world.aws().created()["StartSnapshot"], 2);
 }
 
 /// Unit tests cover the rule for each kind of redirect.
@@ -311,98 +228,6 @@ async fn refuses_an_image_factory_that_redirects_to_http(kind: Kind) {
         .fails()
         .says(&["redirects to `storage.invalid` without HTTPS"]);
     server.abort();
-}
-
-#[acceptance(slow)]
-async fn resumes_an_upload_after_the_provider_was_killed(kind: Kind) {
-    let world = World::start().await;
-    let configuration = small(&world, 0, &["siderolabs/iscsi-tools"]);
-    let requests = [
-        ("ebs", "StartSnapshot"),
-        ("ebs", "PutSnapshotBlock"),
-        ("ebs", "CompleteSnapshot"),
-        ("ec2", "RegisterImage"),
-    ];
-    for (service, action) in requests {
-        eprintln!("killed at {service}:{action}");
-        let workspace = world.workspace(kind, &configuration);
-        world
-            .kill_provider_at(&workspace, Matcher::cloud(service, action))
-            .await;
-        workspace.apply().await.unwrap().succeeds();
-        assert_eq!(images(&world).await, (1, 1));
-        assert_extended(&world, &workspace).await;
-        finish(&world, &workspace).await;
-    }
-    let created = world.aws().created();
-    assert_eq!(
-        (created["StartSnapshot"], created["RegisterImage"]),
-        (4, 4),
-        "each upload was resumed"
-    );
-}
-
-#[acceptance(slow)]
-async fn uploads_one_image_for_all_nodes(kind: Kind) {
-    let world = World::start().await;
-    let with = |workers: u32| {
-        small(&world, workers, &["siderolabs/gvisor"]).with_cluster(|it| {
-            it.extra = format!(
-                "{}\n  tags = {{ note = \"{}\" }}",
-                it.extra,
-                "x".repeat(256)
-            )
-        })
-    };
-    let workspace = world.workspace(kind, &with(0));
-    for (service, action) in [
-        ("ebs", "StartSnapshot"),
-        ("ebs", "CompleteSnapshot"),
-        ("ec2", "RegisterImage"),
-    ] {
-        world.ledger().inject(
-            Matcher::cloud(service, action),
-            Injection::LoseAnswer,
-            Some(1),
-        );
-    }
-    workspace.apply().await.unwrap().succeeds();
-    let created = world.aws().created();
-    assert_eq!((created["StartSnapshot"], created["RegisterImage"]), (1, 1));
-
-    let before = world.ledger().newest();
-    workspace.write("main.tf", &with(1).hcl()).unwrap();
-    workspace.apply().await.unwrap().succeeds();
-    let calls = world.ledger().calls_after(before);
-    assert!(
-        calls.iter().all(|call| call.service != "image-factory"),
-        "the Image Factory is needed only once"
-    );
-    assert_eq!(images(&world).await, (1, 1));
-    assert_extended(&world, &workspace).await;
-    finish(&world, &workspace).await;
-}
-
-#[acceptance(slow)]
-async fn replaces_and_deletes_disabled_images(kind: Kind) {
-    let world = World::start().await;
-    let with = |workers: u32| small(&world, workers, &["siderolabs/gvisor"]);
-    let disable = "ec2 = boto3.client('ec2')\nfor image in \
-                   ec2.describe_images(Owners=['self'])['Images']: \
-                   ec2.disable_image(ImageId=image['ImageId'])";
-    let workspace = world.workspace(kind, &with(0));
-    workspace.apply().await.unwrap().succeeds();
-    world.run_boto3(disable).await;
-    workspace.write("main.tf", &with(1).hcl()).unwrap();
-    workspace.apply().await.unwrap().succeeds();
-    assert_eq!(
-        images(&world).await,
-        (1, 1),
-        "the snapshot has another image"
-    );
-    assert_extended(&world, &workspace).await;
-    world.run_boto3(disable).await;
-    finish(&world, &workspace).await;
 }
 
 #[acceptance(slow)]
@@ -460,7 +285,7 @@ async fn the_next_boot_never_has_extensions_that_were_removed_again(kind: Kind) 
     assert_eq!(nodes.boots(&node), 1, "the node was not rebooted");
     workspace.plan().await.unwrap().is_empty_plan();
     nodes.power_cycle(&node);
-    assert_eq!(schematics(&world).await, [OFFICIAL.to_owned()].into());
+    assert_eq!(schematics(&world).await, [official().to_owned()].into());
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
 }
@@ -492,7 +317,7 @@ async fn plans_refuse_invalid_extensions(kind: Kind) {
     ]);
 
     let both = small(&world, 0, &["siderolabs/gvisor"]).with_cluster(|it| {
-        it.extra = format!("{}\n  schematic_id = \"{OFFICIAL}\"", it.extra);
+        it.extra = format!("{}\n  schematic_id = \"{}\"", it.extra, official());
     });
     workspace.write("main.tf", &both.hcl()).unwrap();
     workspace

@@ -7,11 +7,12 @@ use acceptance_tests::terraform::Kind;
 use sandbox::ledger::{Call, Matcher};
 
 use crate::harness::assertions;
+use crate::harness::cloud::Cloud;
 use crate::harness::configuration::large_manifest;
-use crate::harness::world::{Cloud, World, was_applied};
+use crate::harness::world::{World, was_applied};
 
-async fn creates_scales_and_destroys(kind: Kind, cloud: Cloud) {
-    let world = World::start_on(cloud).await;
+async fn creates_scales_and_destroys(kind: Kind) {
+    let world = World::start().await;
     let configuration = world.cluster();
     let workspace = world.workspace(kind, &configuration);
 
@@ -39,7 +40,7 @@ async fn creates_scales_and_destroys(kind: Kind, cloud: Cloud) {
         .filter(|(_, node)| node["role"] == "control-plane")
         .filter_map(|(_, node)| node["zone"].as_str())
         .collect();
-    let expected = if [Cloud::Aws, Cloud::Gcp].contains(&cloud) {
+    let expected = if [Cloud::Aws, Cloud::Gcp].contains(&world.cloud()) {
         3
     } else {
         1
@@ -95,18 +96,18 @@ async fn creates_scales_and_destroys(kind: Kind, cloud: Cloud) {
     world.assert_empty().await;
 }
 
-#[acceptance(every_cloud, smoke)]
+#[acceptance(every_cloud, opentofu)]
 async fn creates_scales_and_destroys_in_the_sandbox(kind: Kind) {
-    creates_scales_and_destroys(kind, Cloud::selected()).await;
+    creates_scales_and_destroys(kind).await;
 }
 
 #[acceptance(docker)]
 async fn creates_scales_and_destroys_on_docker(kind: Kind) {
-    creates_scales_and_destroys(kind, Cloud::Docker).await;
+    creates_scales_and_destroys(kind).await;
 }
 
-async fn applies_a_patch_in_place(kind: Kind, cloud: Cloud) {
-    let world = World::start_on(cloud).await;
+async fn applies_a_patch_in_place(kind: Kind) {
+    let world = World::start().await;
     let configuration = world.cluster();
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
@@ -148,18 +149,18 @@ async fn applies_a_patch_in_place(kind: Kind, cloud: Cloud) {
     world.assert_empty().await;
 }
 
-#[acceptance(any_cloud)]
+#[acceptance]
 async fn applies_patches_in_place(kind: Kind) {
-    applies_a_patch_in_place(kind, Cloud::selected()).await;
+    applies_a_patch_in_place(kind).await;
 }
 
 #[acceptance(docker, slow)]
 async fn applies_patches_in_place_on_docker(kind: Kind) {
-    applies_a_patch_in_place(kind, Cloud::Docker).await;
+    applies_a_patch_in_place(kind).await;
 }
 
-async fn reboots_for_a_patch(kind: Kind, cloud: Cloud) {
-    let world = World::start_on(cloud).await;
+async fn reboots_for_a_patch(kind: Kind) {
+    let world = World::start().await;
     let configuration = world.cluster().with_cluster(|it| it.workers = 1);
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
@@ -207,14 +208,14 @@ async fn reboots_for_a_patch(kind: Kind, cloud: Cloud) {
     world.assert_empty().await;
 }
 
-#[acceptance(any_cloud)]
+#[acceptance]
 async fn reboots_one_node_at_a_time(kind: Kind) {
-    reboots_for_a_patch(kind, Cloud::selected()).await;
+    reboots_for_a_patch(kind).await;
 }
 
 #[acceptance(docker, slow)]
 async fn restarts_one_container_at_a_time_on_docker(kind: Kind) {
-    reboots_for_a_patch(kind, Cloud::Docker).await;
+    reboots_for_a_patch(kind).await;
 }
 
 #[acceptance(slow)]
@@ -280,24 +281,22 @@ async fn creates_clusters_with_the_oldest_and_the_newest_talos(kind: Kind) {
     }
 }
 
-#[acceptance(slow)]
+#[acceptance(zones, slow)]
 async fn creates_nodes_in_the_configured_zones(kind: Kind) {
     let world = World::start().await;
-    let pool = "worker_pool {\n name = \"edge\"\n count = 2\n machine_type = \"small\"\n zones = [\"us-east-1c\", \"us-east-1b\"]\n }";
-    let configuration = world
-        .cluster()
-        .with_cluster(|it| it.extra = pool.to_owned());
+    let pool = |letters: &str| {
+        let zones = world.cloud().zones(letters);
+        format!("worker_pool {{\nname = \"edge\"\ncount = 2\nmachine_type = \"small\"\n{zones}\n}}")
+    };
+    let configuration = world.cluster().with_cluster(|it| it.extra = pool("cb"));
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
-    assert_eq!(cluster["nodes"]["edge-0"]["zone"], "us-east-1b");
-    assert_eq!(cluster["nodes"]["edge-1"]["zone"], "us-east-1c");
+    assert_eq!(cluster["nodes"]["edge-0"]["zone"], world.cloud().zone('b'));
+    assert_eq!(cluster["nodes"]["edge-1"]["zone"], world.cloud().zone('c'));
 
     // The order of the zones does not matter.
-    let reordered = pool.replace(
-        "[\"us-east-1c\", \"us-east-1b\"]",
-        "[\"us-east-1b\", \"us-east-1c\"]",
-    );
+    let reordered = pool("bc");
     workspace
         .write(
             "main.tf",
@@ -309,7 +308,7 @@ async fn creates_nodes_in_the_configured_zones(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn refuses_disks_that_no_node_boots_from(kind: Kind) {
     let world = World::start().await;
     let configuration = world.cluster().with_cluster(|it| {

@@ -8,6 +8,8 @@ mod data_sources;
 mod disks;
 mod etcd_snapshots;
 mod extensions;
+mod image_uploads;
 mod lifecycle;
 mod network_access;
 mod restores;
+mod snapshot_bucket;

@@ -8,7 +8,6 @@ use acceptance_tests::terraform::Kind;
 use sandbox::SandboxConfig;
 use sandbox::ledger::{Call, Matcher};
 
-use crate::harness::configuration::Configuration;
 use crate::harness::world::World;
 
 /// Prints the CIDR blocks that can reach port 6443 of the API load balancer.
@@ -50,11 +49,11 @@ for reservation in boto3.client("ec2").describe_instances()["Reservations"]:
         .collect()
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn nodes_can_always_reach_the_kubernetes_api(kind: Kind) {
     let world = World::start().await;
     let cluster = |workers: u32, ranges: &str| {
-        Configuration::cluster(world.cidr()).with_cluster(|it| {
+        world.cluster().with_cluster(|it| {
             it.control_plane = 1;
             it.workers = workers;
             it.extra = format!("kubernetes_api_allowed_cidrs = [{ranges}]");
@@ -91,13 +90,13 @@ async fn nodes_can_always_reach_the_kubernetes_api(kind: Kind) {
 }
 
 /// Instances get their public address last.
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn a_resumed_creation_allows_instances_that_were_just_created(kind: Kind) {
     let mut config = SandboxConfig::default();
     config.aws.timing.instance_pending = Duration::from_secs(4);
     config.aws.timing.public_address_after = Duration::from_secs(2);
     let world = World::start_with(config).await;
-    let configuration = Configuration::cluster(world.cidr()).with_cluster(|it| {
+    let configuration = world.cluster().with_cluster(|it| {
         (it.control_plane, it.workers) = (1, 1);
         it.extra = "kubernetes_api_allowed_cidrs = [\"127.0.0.1/32\"]".to_owned();
     });
@@ -113,11 +112,11 @@ async fn a_resumed_creation_allows_instances_that_were_just_created(kind: Kind) 
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn plans_count_targets_of_the_ingress_load_balancer(kind: Kind) {
     let world = World::start().await;
     let cluster = |workers: u32, ingress: bool| {
-        Configuration::cluster(world.cidr()).with_cluster(|it| {
+        world.cluster().with_cluster(|it| {
             it.workers = workers;
             it.extra = format!("ingress = {ingress}");
         })
@@ -135,13 +134,14 @@ async fn plans_count_targets_of_the_ingress_load_balancer(kind: Kind) {
     }
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn plans_count_firewall_rules(kind: Kind) {
     let world = World::start().await;
     let cidrs: Vec<String> = (0..31)
         .map(|number| format!("\"10.0.{number}.0/24\""))
         .collect();
-    let configuration = Configuration::region(world.cidr())
+    let configuration = world
+        .region()
         .with(|it| it.region_extra = format!("ingress_allowed_cidrs = [{}]", cidrs.join(", ")));
     let workspace = world.workspace(kind, &configuration);
     workspace
@@ -162,7 +162,7 @@ async fn plans_count_firewall_rules(kind: Kind) {
         .warns(&["needs 62 rules", "default quota is 60"]);
     world.ledger().withdraw(denial);
 
-    let restricted = Configuration::cluster(world.cidr()).with_cluster(|it| {
+    let restricted = world.cluster().with_cluster(|it| {
         it.workers = 240;
         it.extra = "kubernetes_api_allowed_cidrs = [\"10.0.0.0/8\"]".to_owned();
     });
@@ -174,7 +174,7 @@ async fn plans_count_firewall_rules(kind: Kind) {
     ]);
 }
 
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn allows_the_new_address_of_a_restarted_node(kind: Kind) {
     const RESTART: &str = r#"
 ec2 = boto3.client("ec2")
@@ -186,7 +186,7 @@ while "PublicIpAddress" not in ec2.describe_instances(**node)["Reservations"][0]
     time.sleep(0.1)
 "#;
     let world = World::start().await;
-    let configuration = Configuration::cluster(world.cidr()).with_cluster(|it| {
+    let configuration = world.cluster().with_cluster(|it| {
         it.control_plane = 1;
         it.workers = 1;
         it.extra = "kubernetes_api_allowed_cidrs = [\"127.0.0.1/32\"]".to_owned();
@@ -211,18 +211,19 @@ while "PublicIpAddress" not in ec2.describe_instances(**node)["Reservations"][0]
 }
 
 /// Together, the old and the new rules exceed the quota.
-#[acceptance]
+#[acceptance(aws)]
 async fn replaces_many_cidr_blocks_at_once(kind: Kind) {
     let world = World::start().await;
     let allowing = |first: u32| {
         let cidrs: Vec<String> = (first..first + 20)
             .map(|number| format!("\"10.0.{number}.0/24\""))
             .collect();
-        Configuration::region(world.cidr())
+        world
+            .region()
             .with(|it| it.region_extra = format!("ingress_allowed_cidrs = [{}]", cidrs.join(", ")))
             .hcl()
     };
-    let workspace = world.workspace(kind, &Configuration::region(world.cidr()));
+    let workspace = world.workspace(kind, &world.region());
     for first in [0, 100] {
         workspace.write("main.tf", &allowing(first)).unwrap();
         workspace.apply().await.unwrap().succeeds();
@@ -232,14 +233,14 @@ async fn replaces_many_cidr_blocks_at_once(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn deregisters_a_worker_before_it_terminates_it(kind: Kind) {
     const DRAINING: Duration = Duration::from_secs(4);
     let mut config = SandboxConfig::default();
     config.aws.timing.deregistration = DRAINING;
     let world = World::start_with(config).await;
     let cluster = |workers: u32| {
-        Configuration::cluster(world.cidr()).with_cluster(|it| {
+        world.cluster().with_cluster(|it| {
             it.control_plane = 1;
             it.workers = workers;
             it.extra = "ingress = true".to_owned();

@@ -8,17 +8,17 @@ use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::ledger::Matcher;
 use serde_json::json;
 
-use super::etcd_snapshots::{
+use super::snapshot_bucket::{
     KEY, create_bucket, delete_bucket, objects, restored_from, with_snapshots,
 };
-use crate::harness::assertions;
 use crate::harness::configuration::Configuration;
-use crate::harness::world::{Cloud, World};
+use crate::harness::kubernetes;
+use crate::harness::world::World;
 
 const REPLACE: &str = "-replace=inferadb_cluster.demo";
 
 fn one_node(world: &World, kubernetes: &str) -> Configuration {
-    with_snapshots(world.cluster(), &format!("keep = 1\n{KEY}")).with_cluster(|it| {
+    with_snapshots(world.cluster(), "keep = 1").with_cluster(|it| {
         (it.control_plane, it.workers) = (1, 0);
         it.kubernetes_version = kubernetes.to_owned();
     })
@@ -99,9 +99,7 @@ async fn an_abandoned_restore_leaves_the_snapshots_alone(kind: Kind) {
         .await
         .fails()
         .says(&["has an unfinished restore", "`restore_from`", "destroy"]);
-    abandon_at(Matcher::cloud("ec2", "RunInstances"))
-        .await
-        .succeeds();
+    abandon_at(world.cloud().creation()).await.succeeds();
     assert_eq!(world.inventory().await.machines().len(), 1);
 
     // Takes a snapshot, and deletes all others in its folder.
@@ -132,7 +130,7 @@ fn find(bucket: &Path, name: &str) -> Vec<String> {
 
 #[acceptance(docker)]
 async fn restores_a_destroyed_cluster_from_a_directory(kind: Kind) {
-    let world = World::start_on(Cloud::Docker).await;
+    let world = World::start().await;
     let directory = tempfile::tempdir().unwrap();
     let bucket = format!("bucket = \"{}\"", directory.path().display());
     let cluster = |control_plane: u32, settings: &str, restore: &str| {
@@ -171,7 +169,7 @@ async fn restores_a_destroyed_cluster_from_a_directory(kind: Kind) {
     workspace.apply().await.unwrap().succeeds();
     let object = "/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy";
     let labels = json!({ "metadata": { "labels": { "survives": "yes" } } });
-    assertions::patch_kubernetes_object(&workspace, object, &labels).await;
+    kubernetes::patch(&workspace, object, &labels).await;
     // The removal of control-plane nodes takes a snapshot.
     workspace
         .write("main.tf", &cluster(1, &bucket, "").hcl())
@@ -194,11 +192,11 @@ async fn restores_a_destroyed_cluster_from_a_directory(kind: Kind) {
     workspace.apply().await.unwrap().succeeds();
     workspace.plan().await.unwrap().is_empty_plan();
     assert_eq!(
-        assertions::kubernetes_object(&workspace, object).await["metadata"]["labels"]["survives"],
+        kubernetes::get(&workspace, object).await["metadata"]["labels"]["survives"],
         "yes"
     );
     assert_eq!(
-        assertions::node_objects(&workspace).await.len(),
+        kubernetes::node_names(&workspace).await.len(),
         1,
         "the nodes of the old cluster are gone"
     );

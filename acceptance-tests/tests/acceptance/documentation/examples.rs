@@ -7,7 +7,9 @@ use acceptance_tests::terraform::tool::repository;
 use acceptance_tests::terraform::workspace::Install;
 use acceptance_tests::terraform::{Kind, Workspace};
 
-use crate::harness::world::tool;
+use crate::harness::configuration::Configuration;
+use crate::harness::kubernetes;
+use crate::harness::world::{World, tool};
 
 /// Returns all Terraform code on a page.
 fn code(page: &str) -> String {
@@ -17,7 +19,7 @@ fn code(page: &str) -> String {
         .collect()
 }
 
-#[acceptance(smoke)]
+#[acceptance(opentofu)]
 async fn tests_a_configuration_with_mocks(kind: Kind) {
     let workspace = Workspace::new(tool(kind), Install::Override, Vec::new()).unwrap();
     workspace
@@ -50,82 +52,75 @@ async fn tests_a_configuration_with_mocks(kind: Kind) {
     );
 }
 
-mod with_hashicorp_kubernetes {
-    use super::{Kind, Workspace, acceptance, code, fs};
-    use crate::harness::assertions;
-    use crate::harness::configuration::Configuration;
-    use crate::harness::world::World;
-
-    fn write(workspace: &Workspace, configuration: &Configuration, page: &str) {
-        let hcl = configuration.hcl();
-        // kubernetes.tf has the required providers.
-        workspace
-            .write(
-                "main.tf",
-                &hcl[hcl.find("provider \"inferadb\"").unwrap()..],
-            )
-            .unwrap();
-        workspace
-            .write("kubernetes.tf", include_str!("kubernetes.tf"))
-            .unwrap();
-        workspace
-            .write("example.tf", &code(page).replace("prod_nyc1", "demo"))
-            .unwrap();
-    }
-
-    fn install_provider(workspace: &Workspace) {
-        let (_, path) = workspace
-            .exports()
-            .into_iter()
-            .find(|(name, _)| name == "TF_CLI_CONFIG_FILE")
-            .unwrap();
-        let program = test_support::program("terraform-provider-kubernetes");
-        let entry = format!(
-            "dev_overrides {{\n\"hashicorp/kubernetes\" = \"{}\"",
-            program.parent().unwrap().display()
-        );
-        fs::write(
-            &path,
-            fs::read_to_string(&path)
-                .unwrap()
-                .replace("dev_overrides {", &entry),
+fn write(workspace: &Workspace, configuration: &Configuration, page: &str) {
+    let hcl = configuration.hcl();
+    // kubernetes.tf has the required providers.
+    workspace
+        .write(
+            "main.tf",
+            &hcl[hcl.find("provider \"inferadb\"").unwrap()..],
         )
         .unwrap();
-    }
+    workspace
+        .write("kubernetes.tf", include_str!("kubernetes.tf"))
+        .unwrap();
+    workspace
+        .write("example.tf", &code(page).replace("prod_nyc1", "demo"))
+        .unwrap();
+}
 
-    #[acceptance(slow)]
-    async fn manages_objects_while_the_cluster_changes(kind: Kind) {
-        let world = World::start().await;
-        let tagged = |value: &str| {
-            world.cluster().with_cluster(|it| {
-                (it.control_plane, it.workers) = (1, 0);
-                it.extra = format!("tags = {{ step = \"{value}\" }}");
-            })
-        };
-        let workspace = world.workspace(kind, &world.region());
-        install_provider(&workspace);
-        let reference = "ephemeral-resources/kubeconfig.md";
-        let guide = "guides/cluster-access.md";
-        for (step, page) in [
-            ("create", reference),
-            ("update", reference),
-            ("guide", guide),
-        ] {
-            write(&workspace, &tagged(step), page);
-            workspace.apply().await.unwrap().succeeds();
-        }
+fn install_provider(workspace: &Workspace) {
+    let (_, path) = workspace
+        .exports()
+        .into_iter()
+        .find(|(name, _)| name == "TF_CLI_CONFIG_FILE")
+        .unwrap();
+    let program = test_support::program("terraform-provider-kubernetes");
+    let entry = format!(
+        "dev_overrides {{\n\"hashicorp/kubernetes\" = \"{}\"",
+        program.parent().unwrap().display()
+    );
+    fs::write(
+        &path,
+        fs::read_to_string(&path)
+            .unwrap()
+            .replace("dev_overrides {", &entry),
+    )
+    .unwrap();
+}
 
-        let replace = [
-            "apply",
-            "-auto-approve",
-            "-target=inferadb_cluster.demo",
-            "-replace=inferadb_cluster.demo",
-        ];
-        workspace.run(&replace).await.unwrap().succeeds();
+#[acceptance(opentofu, slow, needs = "terraform-provider-kubernetes")]
+async fn manages_objects_while_the_cluster_changes(kind: Kind) {
+    let world = World::start().await;
+    let tagged = |value: &str| {
+        world.cluster().with_cluster(|it| {
+            (it.control_plane, it.workers) = (1, 0);
+            it.extra = format!("tags = {{ step = \"{value}\" }}");
+        })
+    };
+    let workspace = world.workspace(kind, &world.region());
+    install_provider(&workspace);
+    let reference = "ephemeral-resources/kubeconfig.md";
+    let guide = "guides/cluster-access.md";
+    for (step, page) in [
+        ("create", reference),
+        ("update", reference),
+        ("guide", guide),
+    ] {
+        write(&workspace, &tagged(step), page);
         workspace.apply().await.unwrap().succeeds();
-        let nodes = assertions::kubernetes_object(&workspace, "/api/v1/nodes").await;
-        assert_eq!(nodes["items"][0]["metadata"]["labels"]["team"], "platform");
-        workspace.destroy().await.unwrap().succeeds();
-        world.assert_empty().await;
     }
+
+    let replace = [
+        "apply",
+        "-auto-approve",
+        "-target=inferadb_cluster.demo",
+        "-replace=inferadb_cluster.demo",
+    ];
+    workspace.run(&replace).await.unwrap().succeeds();
+    workspace.apply().await.unwrap().succeeds();
+    let nodes = kubernetes::get(&workspace, "/api/v1/nodes").await;
+    assert_eq!(nodes["items"][0]["metadata"]["labels"]["team"], "platform");
+    workspace.destroy().await.unwrap().succeeds();
+    world.assert_empty().await;
 }

@@ -14,6 +14,7 @@
 use std::fs;
 use std::path::Path;
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::tool::repository;
 use acceptance_tests::terraform::workspace::Install;
 use acceptance_tests::terraform::{Kind, Workspace};
@@ -183,11 +184,10 @@ async fn run(workspace: &Workspace, command: &str, shown: &[String]) {
 }
 
 /// Follows a guide.
-async fn follow(guide: &str) {
+async fn follow(kind: Kind, guide: &str) {
     let guide = fs::read_to_string(repository().join("docs/guides").join(guide)).unwrap();
     let world = World::start().await;
-    let workspace =
-        Workspace::new(tool(Kind::Terraform), Install::Mirror, world.aws().env()).unwrap();
+    let workspace = Workspace::new(tool(kind), Install::Mirror, world.aws().env()).unwrap();
     workspace
         .copy_from(&repository().join("examples/quickstart"))
         .unwrap();
@@ -231,22 +231,19 @@ async fn follow(guide: &str) {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Terraform, Python and kubectl"]
-async fn upgrades() {
-    follow("upgrades.md").await;
+#[acceptance(aws, needs = "kubectl")]
+async fn upgrades(kind: Kind) {
+    follow(kind, "upgrades.md").await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Terraform, Python and kubectl"]
-async fn cluster_access() {
-    follow("cluster-access.md").await;
+#[acceptance(aws, needs = "kubectl")]
+async fn cluster_access(kind: Kind) {
+    follow(kind, "cluster-access.md").await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Terraform, Python and kubectl"]
-async fn resizing() {
-    follow("resizing.md").await;
+#[acceptance(aws, needs = "kubectl")]
+async fn resizing(kind: Kind) {
+    follow(kind, "resizing.md").await;
 }
 
 #[test]

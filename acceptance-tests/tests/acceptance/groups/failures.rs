@@ -10,11 +10,12 @@ use super::pools::{
     ONE_ZONE, PATCH, apply, assert_configured_once, assert_healthy, autoscaling, cluster, groups,
     instances, policy_with_groups, pool, scaling, wait_for_more_calls,
 };
-use crate::harness::assertions;
+use crate::harness::aws;
+use crate::harness::kubernetes;
 use crate::harness::signals::Signal;
 use crate::harness::world::World;
 
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn resumes_a_group_after_kills(kind: Kind) {
     let world = World::start().await;
     let without = cluster(&world, &[]);
@@ -104,7 +105,7 @@ async fn resumes_a_group_after_kills(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn explains_why_nodes_cannot_be_launched(kind: Kind) {
     let world = World::start().await;
     let without = |sid: &str| {
@@ -182,7 +183,7 @@ async fn explains_why_nodes_cannot_be_launched(kind: Kind) {
         "InsufficientInstanceCapacity - There is no Spot capacity available.",
     ));
     let lost = instances(&world, "spot").await;
-    assertions::ec2(
+    aws::ec2(
         &world,
         &format!("terminate_instances(InstanceIds={})", json!(lost)),
     )
@@ -214,7 +215,7 @@ async fn explains_why_nodes_cannot_be_launched(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn keeps_an_old_node_if_the_autoscaler_gives_up_on_its_replacement(kind: Kind) {
     let world = World::start().await;
     let elastic = |lines: &str| {
@@ -286,7 +287,7 @@ async fn keeps_an_old_node_if_the_autoscaler_gives_up_on_its_replacement(kind: K
         .fails()
         .says(&["Pool `elastic` shrank before its new nodes were ready"]);
     assert_eq!(instances(&world, "elastic").await, old);
-    let taints = assertions::taints(&workspace).await;
+    let taints = kubernetes::taints(&workspace).await;
     assert_eq!(
         taints
             .iter()
@@ -300,7 +301,7 @@ async fn keeps_an_old_node_if_the_autoscaler_gives_up_on_its_replacement(kind: K
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn plans_refuse_pools_that_cannot_work(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &cluster(&world, &[]));

@@ -6,8 +6,9 @@ use acceptance_tests::terraform::{Kind, Workspace};
 use super::pools::{
     ONE_ZONE, TWO_ZONES, apply, assert_healthy, autoscaling, cluster, instances, pool, scaling,
 };
+use crate::harness::cloud::Cloud;
 use crate::harness::configuration::Configuration;
-use crate::harness::world::{Cloud, World};
+use crate::harness::world::World;
 
 fn only_pool(world: &World, name: &str, lines: &[&str]) -> Configuration {
     let start_of_zones = if world.cloud() == Cloud::Gcp {

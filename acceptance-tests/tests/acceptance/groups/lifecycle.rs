@@ -12,12 +12,12 @@ use super::pools::{
     assert_metadata_is_for_the_host_network, autoscaling, cluster, groups, ingress_targets,
     instances, nodes, policy_with_groups, pool, scaling, sizes, wait_for_more_calls,
 };
-use crate::harness::assertions;
+use crate::harness::aws;
 use crate::harness::imports::import_region_and_cluster;
 use crate::harness::policies::{POOLS, assert_calls_equal, documented_policy};
 use crate::harness::world::{World, is_change};
 
-#[acceptance]
+#[acceptance(aws)]
 async fn creates_changes_and_destroys_pools(kind: Kind) {
     let world = World::start().await;
     world.aws().set_policy(Some(policy_with_groups()));
@@ -152,7 +152,7 @@ async fn creates_changes_and_destroys_pools(kind: Kind) {
         None
     );
     assert_healthy(&world, &workspace, 8).await;
-    assertions::one_tagged_security_group_per_node(&world).await;
+    aws::one_tagged_security_group_per_node(&world).await;
     assert_eq!(ingress_targets(&world).await.len(), 7);
     let inventory = world.inventory().await;
     for object in ["instance", "auto-scaling-group", "launch-template"]
@@ -223,7 +223,7 @@ async fn creates_changes_and_destroys_pools(kind: Kind) {
 }
 
 /// The sandbox reports a kubelet that is newer than an API server as a violation.
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn a_spot_pool_loses_half_of_its_nodes_during_an_upgrade(kind: Kind) {
     let world = World::start().await;
     let versions = |talos: &str, kubernetes: &str| {
@@ -253,7 +253,7 @@ async fn a_spot_pool_loses_half_of_its_nodes_during_an_upgrade(kind: Kind) {
                       it in group['Instances']])";
         let env = world.aws().env();
         world.ledger().on_answer(at, false, move |_| async move {
-            drop(assertions::python(script, env).await)
+            drop(aws::python(script, env).await)
         });
     }
     let before = world.ledger().newest();
@@ -293,7 +293,7 @@ async fn a_spot_pool_loses_half_of_its_nodes_during_an_upgrade(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn converts_imports_and_removes_pools(kind: Kind) {
     let world = World::start().await;
     let plain = cluster(&world, &[&pool("web", &["count = 2"])]);
@@ -413,7 +413,7 @@ async fn converts_imports_and_removes_pools(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn a_private_cluster_gets_the_integration_for_its_spot_pool(kind: Kind) {
     let world = World::start().await;
     let with = |integration: &str, zones: &str| {

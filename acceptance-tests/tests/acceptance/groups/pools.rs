@@ -7,8 +7,8 @@ use sandbox::kube_api::PodKind;
 use sandbox::ledger::{Call, Matcher};
 use serde_json::{Value as Json, json};
 
-use crate::harness::assertions;
 use crate::harness::configuration::Configuration;
+use crate::harness::kubernetes;
 use crate::harness::policies::{INTEGRATION, NETWORKS, POOLS, policy_for};
 use crate::harness::world::{World, was_applied};
 
@@ -94,7 +94,7 @@ pub(super) async fn instances(world: &World, pool: &str) -> BTreeSet<String> {
 }
 
 pub(super) async fn nodes(workspace: &Workspace) -> Vec<Json> {
-    assertions::kubernetes_object(workspace, "/api/v1/nodes").await["items"]
+    kubernetes::get(workspace, "/api/v1/nodes").await["items"]
         .as_array()
         .unwrap()
         .clone()

@@ -29,7 +29,7 @@ fn workspace(kind: Kind) -> Workspace {
     workspace
 }
 
-#[acceptance(smoke)]
+#[acceptance(opentofu)]
 async fn reads_the_output(kind: Kind) {
     let workspace = workspace(kind);
     let plan = workspace.plan().await.unwrap().has_changes();

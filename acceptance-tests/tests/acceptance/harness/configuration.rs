@@ -67,23 +67,6 @@ impl Configuration {
         }
     }
 
-    /// Returns a configuration with a region, and a cluster with three control-plane nodes and two
-    /// workers.
-    pub(crate) fn cluster(cidr_block: impl Into<String>) -> Self {
-        Self {
-            cluster: Some(Cluster::default()),
-            ..Self::region(cidr_block)
-        }
-    }
-
-    /// Returns a configuration with a region and a backup store.
-    pub(crate) fn backup(cidr_block: impl Into<String>) -> Self {
-        Self {
-            backup: Some(String::new()),
-            ..Self::region(cidr_block)
-        }
-    }
-
     /// Returns the configuration with a changed cluster.
     pub(crate) fn with_cluster(mut self, change: impl FnOnce(&mut Cluster)) -> Self {
         change(self.cluster.get_or_insert_default());
@@ -206,7 +189,8 @@ resource "inferadb_fdb_backup" "demo" {{
 /// Returns a patch with an inline manifest of random text, which cannot be compressed.
 pub(crate) fn large_manifest(bytes: usize) -> String {
     let noise: String = (0_u32..)
-        .flat_map(|block| hex(&Sha256::digest(block.to_be_bytes())))
+        .flat_map(|block| hex::encode(Sha256::digest(block.to_be_bytes())).into_bytes())
+        .map(char::from)
         .take(bytes)
         .collect();
     let manifest = format!(
@@ -215,11 +199,4 @@ pub(crate) fn large_manifest(bytes: usize) -> String {
     let patch =
         json!({ "cluster": { "inlineManifests": [{ "name": "noise", "contents": manifest }] } });
     format!("config_patches = [jsonencode({patch})]")
-}
-
-fn hex(digest: &[u8]) -> Vec<char> {
-    digest
-        .iter()
-        .flat_map(|byte| format!("{byte:02x}").chars().collect::<Vec<_>>())
-        .collect()
 }

@@ -2,8 +2,8 @@
 
 use acceptance_tests::terraform::{Diagnostic, Outcome, Workspace};
 
-/// Runs the import command in the errors of an apply.
-pub(crate) async fn import_as_printed(workspace: &Workspace, refused: &Outcome) {
+/// Runs the import command in the errors of an apply. Returns the address of the resource.
+async fn import_as_printed(workspace: &Workspace, refused: &Outcome) -> String {
     let errors: Vec<String> = refused.errors().iter().map(Diagnostic::text).collect();
     let command = errors
         .iter()
@@ -17,7 +17,9 @@ pub(crate) async fn import_as_printed(workspace: &Workspace, refused: &Outcome) 
     } else {
         "demo"
     };
-    import(workspace, &format!("{kind}.{label}"), id).await;
+    let address = format!("{kind}.{label}");
+    import(workspace, &address, id).await;
+    address
 }
 
 /// Imports both resources with the commands in the errors of an apply.
@@ -44,5 +46,25 @@ pub(crate) async fn import(workspace: &Workspace, resource: &str, id: &str) {
         "{}{}",
         imported.stdout,
         imported.stderr
+    );
+}
+
+/// Runs the import command in the errors of an apply that follows a kill.
+///
+/// Only a resource whose creation had finished may need that: it must be ready, and nothing may be
+/// left to do. An apply must resume every other one.
+pub(crate) async fn import_finished(workspace: &Workspace, refused: &Outcome) {
+    let address = import_as_printed(workspace, refused).await;
+    let status = workspace.attributes(&address).await.unwrap()["status"].take();
+    let target = format!("-target={address}");
+    let plan = workspace
+        .run(&["plan", "-json", "-detailed-exitcode", &target])
+        .await
+        .unwrap();
+    assert!(
+        status == "ready" && plan.code == Some(0),
+        "the apply did not resume the unfinished {address} (status {status}): {}{}",
+        refused.report(),
+        plan.report()
     );
 }

@@ -2,10 +2,13 @@
 //! configuration, and `assertions` has the assertions that several tests share.
 
 pub(crate) mod assertions;
+pub(crate) mod aws;
+pub(crate) mod cloud;
 mod command_output;
 pub(crate) mod configuration;
 pub(crate) mod engine;
 pub(crate) mod imports;
+pub(crate) mod kubernetes;
 mod out_of_band;
 pub(crate) mod policies;
 pub(crate) mod signals;

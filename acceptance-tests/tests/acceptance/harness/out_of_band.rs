@@ -3,8 +3,9 @@
 use sandbox::Object;
 use serde_json::{Value as Json, json};
 
-use super::assertions;
-use super::world::{Cloud, World};
+use super::aws;
+use super::cloud::Cloud;
+use super::world::World;
 
 impl World {
     /// Returns the path of an instance on Google Cloud.
@@ -28,11 +29,7 @@ impl World {
                 .gcp()
                 .call("DELETE", &self.instance_path(id), &Json::Null),
             _ => {
-                return assertions::ec2(
-                    self,
-                    &format!("terminate_instances(InstanceIds=['{id}'])"),
-                )
-                .await;
+                return aws::ec2(self, &format!("terminate_instances(InstanceIds=['{id}'])")).await;
             }
         };
         result.unwrap();
@@ -51,8 +48,7 @@ impl World {
                 &Json::Null,
             ),
             _ => {
-                return assertions::ec2(self, &format!("stop_instances(InstanceIds=['{id}'])"))
-                    .await;
+                return aws::ec2(self, &format!("stop_instances(InstanceIds=['{id}'])")).await;
             }
         };
         result.unwrap();
@@ -81,7 +77,7 @@ impl World {
                     &Json::Null,
                 ),
                 _ => {
-                    return assertions::balancers(
+                    return aws::balancers(
                         self,
                         &format!("elb.delete_load_balancer(LoadBalancerArn='{id}')"),
                     )
@@ -90,6 +86,20 @@ impl World {
             };
             result.unwrap();
         }
+    }
+
+    /// Removes the deletion protection from the anchor resource of the cluster on DigitalOcean.
+    pub(crate) async fn remove_deletion_protection(&self) {
+        let cloud = self.digitalocean();
+        let bucket = self.inventory().await.of("bucket")[0].name.clone();
+        let key = "cluster/demo.json";
+        let mut record: Json =
+            serde_json::from_slice(&cloud.objects(&bucket).unwrap()[key]).unwrap();
+        assert_eq!(record["protected"], true);
+        record["protected"] = false.into();
+        cloud
+            .put_object(&bucket, key, record.to_string().into())
+            .unwrap();
     }
 
     /// Limits the number of instances. `None` removes the limit.

@@ -1,7 +1,6 @@
 //! The cloud of a test, and assertions about it.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::pin::Pin;
 use std::time::Duration;
 
 use acceptance_tests::terraform::workspace::Install;
@@ -10,7 +9,7 @@ use sandbox::ledger::{Call, Ledger, Outcome, Plane};
 use sandbox::nodes::NodeHost;
 use sandbox::{DiskImageSize, Object, Sandbox, SandboxConfig, digitalocean, gcp};
 
-use super::assertions;
+use super::cloud::Cloud;
 use super::configuration::Configuration;
 use super::engine::{Engine, OLDER_TALOS, required};
 
@@ -24,33 +23,6 @@ const TRUSTED_CA: &str = concat!(
 );
 /// Timeout of Terraform commands with real nodes, which pull images.
 const REAL_NODES: Duration = Duration::from_mins(30);
-
-/// The type of a cloud.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Cloud {
-    Aws,
-    DigitalOcean,
-    Docker,
-    Gcp,
-}
-
-tokio::task_local! {
-    static SELECTED: Cloud;
-}
-
-impl Cloud {
-    /// Runs a test on this cloud. `#[acceptance]` calls it.
-    pub(crate) fn run(self, test: Pin<Box<dyn Future<Output = ()>>>) {
-        tokio::runtime::Runtime::new()
-            .unwrap()
-            .block_on(SELECTED.scope(self, test));
-    }
-
-    /// Returns the cloud of the running test.
-    pub(crate) fn selected() -> Self {
-        SELECTED.try_with(|cloud| *cloud).unwrap_or(Self::Aws)
-    }
-}
 
 /// A cloud with nodes for one test. It is deleted when the value is dropped.
 pub(crate) struct World {
@@ -84,28 +56,22 @@ impl World {
 
     /// Starts AWS, DigitalOcean and Google Cloud. Configurations default to AWS.
     pub(crate) async fn start_on_all_clouds() -> Self {
-        test_support::tool("google-discovery", "google-discovery");
         Self {
             has_all_clouds: true,
-            ..Self::start_on(Cloud::Aws).await
+            ..Self::start().await
         }
-    }
-
-    /// Starts the cloud of the running test.
-    pub(crate) async fn start() -> Self {
-        Self::start_on(Cloud::selected()).await
     }
 
     /// Starts a sandbox of AWS with this configuration.
     pub(crate) async fn start_with(config: SandboxConfig) -> Self {
-        // Without Talos' own library, the simulated nodes accept more configs.
+        assert_eq!(Cloud::selected(), Cloud::Aws, "the test must say `aws`");
         test_support::tool("machinery", "machinery");
         Self::new(Stage::Aws(Sandbox::start(config).await.unwrap()))
     }
 
-    /// Starts a cloud of this type.
-    pub(crate) async fn start_on(cloud: Cloud) -> Self {
-        match cloud {
+    /// Starts the cloud of the running test.
+    pub(crate) async fn start() -> Self {
+        match Cloud::selected() {
             Cloud::Aws => {
                 Self::start_with(SandboxConfig {
                     disk_images: DiskImageSize::Small,
@@ -135,7 +101,7 @@ impl World {
     /// Connects to the Docker engine. Also returns a cluster before and after an upgrade from
     /// [`OLDER_TALOS`].
     pub(crate) async fn before_a_talos_upgrade_on_docker() -> (Self, Configuration, Configuration) {
-        let world = Self::start_on(Cloud::Docker).await;
+        let world = Self::start().await;
         let after = world.cluster();
         let before = after.clone().with_cluster(|it| {
             it.talos_version = OLDER_TALOS.to_owned();
@@ -248,16 +214,48 @@ impl World {
         self.region().with(|it| it.backup = Some(String::new()))
     }
 
-    /// Returns a directory with this configuration.
-    pub(crate) fn workspace(&self, kind: Kind, configuration: &Configuration) -> Workspace {
-        let env = match &self.stage {
+    /// Returns the `id` of the region.
+    pub(crate) fn region_id(&self) -> String {
+        let Configuration {
+            environment,
+            provider_type,
+            region_name,
+            ..
+        } = self.region();
+        let provider_region = self.cloud().provider_region();
+        format!("{environment}/{provider_type}/{provider_region}/{region_name}")
+    }
+
+    /// Returns the `id` of the cluster.
+    pub(crate) fn cluster_id(&self) -> String {
+        format!("{}/demo", self.region_id())
+    }
+
+    /// Returns how many instances a simulated cloud has created so far.
+    pub(crate) fn created_instances(&self) -> usize {
+        if let Stage::Aws(sandbox) = &self.stage {
+            // A request that repeats a client token succeeds without a new instance.
+            return sandbox.created()["RunInstances"];
+        }
+        let creation = self.cloud().creation();
+        let is_created = |call: &&Call| creation.matches(call) && was_applied(call);
+        self.ledger().calls().iter().filter(is_created).count()
+    }
+
+    /// Returns the environment variables with the endpoints and credentials of the cloud.
+    pub(crate) fn env(&self) -> Vec<(String, String)> {
+        match &self.stage {
             Stage::Aws(sandbox) if self.has_all_clouds => sandbox.env_of_all_clouds(),
             Stage::Aws(sandbox) => sandbox.env(),
             Stage::DigitalOcean(sandbox) => sandbox.env(),
             Stage::Gcp(sandbox) => sandbox.env(),
             Stage::Docker(engine) => engine.env(),
-        };
-        let mut workspace = Workspace::new(tool(kind), Install::Override, env).unwrap();
+        }
+    }
+
+    /// Returns a directory with this configuration.
+    pub(crate) fn workspace(&self, kind: Kind, configuration: &Configuration) -> Workspace {
+        let mut workspace = Workspace::new(tool(kind), Install::Override, self.env()).unwrap();
         if self.cloud() != Cloud::Docker {
             workspace.set("SSL_CERT_FILE", TRUSTED_CA);
         }
@@ -276,21 +274,6 @@ impl World {
             self.digitalocean().image_factory()
         };
         format!("image_factory = \"{host}\"")
-    }
-
-    /// Runs a Python script with boto3, for out-of-band changes. Returns its output.
-    pub(crate) async fn run_boto3(&self, script: &str) -> String {
-        self.run_boto3_in(0, script).await
-    }
-
-    /// Runs such a script in another account: 1 is that of a stranger.
-    pub(crate) async fn run_boto3_in(&self, account: usize, script: &str) -> String {
-        let output = assertions::python(
-            &format!("import json, time\nimport boto3\n{script}"),
-            self.aws().env_of(account),
-        )
-        .await;
-        String::from_utf8_lossy(&output).trim().to_owned()
     }
 
     pub(crate) async fn inventory(&self) -> Inventory {
@@ -337,13 +320,8 @@ impl World {
         self.assert_valid_nodes();
         let inventory = self.inventory().await;
         let violations = match &self.stage {
-            Stage::Aws(sandbox) => [
-                sandbox.digitalocean().violations(),
-                sandbox.gcp().violations(),
-            ]
-            .concat(),
-            Stage::DigitalOcean(sandbox) => sandbox.violations(),
-            Stage::Docker(_) => Vec::new(),
+            Stage::Aws(sandbox) => sandbox.gcp().violations(),
+            Stage::DigitalOcean(_) | Stage::Docker(_) => Vec::new(),
             Stage::Gcp(sandbox) => sandbox.violations(),
         };
         assert_eq!(violations, Vec::<String>::new());

@@ -6,15 +6,17 @@ use sandbox::ledger::Matcher;
 use serde_json::{Value as Json, json};
 
 use crate::harness::assertions::{self, cluster};
+use crate::harness::aws;
 use crate::harness::configuration::Configuration;
 use crate::harness::imports::import_region_and_cluster;
+use crate::harness::kubernetes;
 use crate::harness::policies::documented_policy;
 use crate::harness::world::World;
 
 const CLUSTER_TAG: &str = "kubernetes.io/cluster/test-nyc1-demo";
 
 fn configuration(world: &World, extra: &str) -> Configuration {
-    Configuration::cluster(world.cidr()).with_cluster(|it| {
+    world.cluster().with_cluster(|it| {
         (it.control_plane, it.workers) = (1, 1);
         extra.clone_into(&mut it.extra);
     })
@@ -23,7 +25,7 @@ fn configuration(world: &World, extra: &str) -> Configuration {
 /// Asserts that the controller has initialized all nodes, with the provider IDs of the cluster's
 /// instances.
 pub(crate) async fn nodes_are_initialized(workspace: &Workspace) {
-    let objects = assertions::kubernetes_object(workspace, "/api/v1/nodes").await;
+    let objects = kubernetes::get(workspace, "/api/v1/nodes").await;
     let objects = objects["items"].as_array().unwrap();
     let cluster = cluster(workspace).await;
     for (name, node) in cluster["nodes"].as_object().unwrap() {
@@ -52,8 +54,7 @@ pub(crate) async fn nodes_are_initialized(workspace: &Workspace) {
 
 async fn controller_image(workspace: &Workspace) -> String {
     let path = "/apis/apps/v1/namespaces/kube-system/daemonsets/cloud-controller-manager-aws";
-    assertions::kubernetes_object(workspace, path).await["spec"]["template"]["spec"]["containers"]
-        [0]["image"]
+    kubernetes::get(workspace, path).await["spec"]["template"]["spec"]["containers"][0]["image"]
         .to_string()
 }
 
@@ -68,7 +69,7 @@ async fn profiles(world: &World) -> Json {
     serde_json::from_str(&world.run_boto3(script).await).unwrap()
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn initializes_nodes_and_follows_the_kubernetes_version(kind: Kind) {
     let world = World::start().await;
     let at = |version: &str| {
@@ -78,7 +79,7 @@ async fn initializes_nodes_and_follows_the_kubernetes_version(kind: Kind) {
     workspace.apply().await.unwrap().succeeds();
     nodes_are_initialized(&workspace).await;
     assert_eq!(
-        assertions::node_objects(&workspace).await,
+        kubernetes::node_names(&workspace).await,
         world.inventory().await.machines()
     );
     assert!(
@@ -100,7 +101,7 @@ async fn initializes_nodes_and_follows_the_kubernetes_version(kind: Kind) {
     assert_eq!(tagged("subnet"), ["shared"; 3]);
     assert!(tagged("volume").is_empty() && tagged("load-balancer").is_empty());
     assert_eq!(
-        ["elb", "internal-elb"].map(|role| assertions::subnets_with_role(&inventory, role).len()),
+        ["elb", "internal-elb"].map(|role| aws::subnets_with_role(&inventory, role).len()),
         [3, 0]
     );
 
@@ -128,9 +129,7 @@ async fn initializes_nodes_and_follows_the_kubernetes_version(kind: Kind) {
     workspace.plan().await.unwrap().is_empty_plan();
 
     // The region outlives the cluster.
-    workspace
-        .write("main.tf", &Configuration::region(world.cidr()).hcl())
-        .unwrap();
+    workspace.write("main.tf", &world.region().hcl()).unwrap();
     workspace.apply().await.unwrap().succeeds();
     assert!(
         world
@@ -148,19 +147,30 @@ async fn initializes_nodes_and_follows_the_kubernetes_version(kind: Kind) {
 async fn drained_nodes_are_excluded_from_the_load_balancers_of_services(kind: Kind) {
     const LABEL: &str = "node.kubernetes.io/exclude-from-external-load-balancers";
     let world = World::start().await;
-    let workspace = world.workspace(kind, &configuration(&world, ""));
+    let integration = world.cloud().integration();
+    let workspace = world.workspace(kind, &configuration(&world, integration));
     workspace.apply().await.unwrap().succeeds();
     let worker = cluster(&workspace).await["nodes"]["general-0"]["instance_id"]
         .as_str()
         .unwrap()
         .to_owned();
+    let name = world
+        .nodes()
+        .unwrap()
+        .with_kubernetes(&worker, |_, name| name.to_owned())
+        .unwrap();
     let label = async || {
-        assertions::kubernetes_object(&workspace, &format!("/api/v1/nodes/{worker}")).await["metadata"]["labels"][LABEL].clone()
+        kubernetes::get(&workspace, &format!("/api/v1/nodes/{name}")).await["metadata"]["labels"]
+            [LABEL]
+            .clone()
     };
 
     let reboots = r#"config_patches = [yamlencode({ machine = { env = { A = "b" } } })]"#;
     workspace
-        .write("main.tf", &configuration(&world, reboots).hcl())
+        .write(
+            "main.tf",
+            &configuration(&world, &[integration, reboots].concat()).hcl(),
+        )
         .unwrap();
     world
         .kill_provider_at(
@@ -175,7 +185,7 @@ async fn drained_nodes_are_excluded_from_the_load_balancers_of_services(kind: Ki
     assert_eq!(label().await, Json::Null);
 }
 
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn instance_profiles_change_in_place(kind: Kind) {
     const BOUNDARY: &str = "arn:aws:iam::123456789012:policy/boundary";
     let world = World::start().await;
@@ -303,7 +313,7 @@ pub(crate) async fn remaining_kinds(world: &World) -> Vec<String> {
         .collect()
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn destroy_deletes_volumes_if_that_was_applied_before(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &configuration(&world, ""));
@@ -320,9 +330,7 @@ async fn destroy_deletes_volumes_if_that_was_applied_before(kind: Kind) {
     workspace.apply().await.unwrap().succeeds();
     world.assert_unchanged_since(before);
 
-    workspace
-        .write("main.tf", &Configuration::region(world.cidr()).hcl())
-        .unwrap();
+    workspace.write("main.tf", &world.region().hcl()).unwrap();
     workspace
         .plan()
         .await
@@ -338,7 +346,7 @@ async fn destroy_deletes_volumes_if_that_was_applied_before(kind: Kind) {
     );
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn the_plan_reports_what_would_keep_nodes_from_working(kind: Kind) {
     let world = World::start().await;
     let plan = async |configuration: Configuration| {
@@ -357,7 +365,7 @@ async fn the_plan_reports_what_would_keep_nodes_from_working(kind: Kind) {
         .fails()
         .says(&["`delete_volumes` has no effect without `cloud_integration`"]);
 
-    world.aws().set_instance_quota(Some(5));
+    world.set_instance_quota(Some(5));
     let pool = "worker_pool {\nname = \"spot\"\nmachine_type = \"large\"\ncount = 3\nspot {\n\
                 on_demand_base = 1\n}\n}";
     plan(configuration(&world, pool))

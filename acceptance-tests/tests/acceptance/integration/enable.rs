@@ -9,13 +9,14 @@ use super::cloud_controller::{
 };
 use super::pod_roles::{AWS, BACKUP, assume, create_role};
 use crate::harness::assertions::{self, cluster};
+use crate::harness::aws;
 use crate::harness::configuration::Configuration;
 use crate::harness::imports::import_region_and_cluster;
 use crate::harness::policies::documented_policy;
 use crate::harness::world::World;
 
 fn configuration(world: &World, talos: &str, enabled: bool) -> Configuration {
-    Configuration::cluster(world.cidr()).with_cluster(|it| {
+    world.cluster().with_cluster(|it| {
         talos.clone_into(&mut it.talos_version);
         "1.35.4".clone_into(&mut it.kubernetes_version);
         it.workers = 1;
@@ -39,7 +40,7 @@ async fn is_enabled(world: &World, workspace: &Workspace) {
     assertions::etcd_kept_its_quorum(world);
     assertions::valid_configs(world);
     nodes_are_initialized(workspace).await;
-    assertions::one_tagged_security_group_per_node(world).await;
+    aws::one_tagged_security_group_per_node(world).await;
     workspace.plan().await.unwrap().is_empty_plan();
     let cluster = cluster(workspace).await;
     assert_eq!(cluster["previous_issuer_url"], cluster["endpoint"]);
@@ -55,7 +56,7 @@ async fn is_enabled(world: &World, workspace: &Workspace) {
 }
 
 /// With Talos v1.13, the issuers are an argument of the API server.
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn enables_it_in_place_and_destroys_all_but_volumes(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &configuration(&world, "v1.13.9", false));
@@ -121,7 +122,7 @@ async fn enables_it_in_place_and_destroys_all_but_volumes(kind: Kind) {
 }
 
 /// Since Talos v1.14, the issuers have a document of their own.
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn resumes_after_kills_and_cannot_be_reverted_once_the_issuer_has_changed(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &configuration(&world, "v1.14.1", false));
@@ -164,7 +165,7 @@ async fn resumes_after_kills_and_cannot_be_reverted_once_the_issuer_has_changed(
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn requires_talos_1_13(kind: Kind) {
     let world = World::start().await;
     let small = |talos, enabled| {

@@ -13,7 +13,7 @@ use crate::harness::world::World;
 
 /// Returns a cluster with one node.
 fn configuration(world: &World, extra: &str) -> Configuration {
-    Configuration::cluster(world.cidr()).with_cluster(|it| {
+    world.cluster().with_cluster(|it| {
         (it.control_plane, it.workers) = (1, 0);
         extra.clone_into(&mut it.extra);
     })
@@ -63,7 +63,7 @@ pub(crate) async fn assume(
 pub(crate) const BACKUP: (&str, &str) = ("velero", "backup");
 pub(crate) const AWS: &str = "sts.amazonaws.com";
 
-#[acceptance]
+#[acceptance(aws)]
 async fn pods_assume_roles(kind: Kind) {
     let world = World::start().await;
     world.aws().set_policy(Some(documented_policy()));
@@ -128,7 +128,7 @@ async fn pods_assume_roles(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn accounts_without_public_buckets_use_another_web_server(kind: Kind) {
     let world = World::start().await;
     world.aws().set_public_buckets_blocked(true);
@@ -174,7 +174,7 @@ async fn accounts_without_public_buckets_use_another_web_server(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn imports_the_issuer_with_the_cluster(kind: Kind) {
     let world = World::start().await;
     // An import does not find pools without nodes.
@@ -203,7 +203,7 @@ async fn imports_the_issuer_with_the_cluster(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn resumes_the_issuer_after_the_provider_was_killed(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &configuration(&world, ""));

@@ -6,8 +6,8 @@ use acceptance_tests::terraform::Kind;
 use sandbox::ledger::{Fault, Injection, Matcher};
 
 use crate::harness::assertions;
-use crate::harness::configuration::Configuration;
-use crate::harness::world::{Cloud, World};
+use crate::harness::cloud::Cloud;
+use crate::harness::world::World;
 
 async fn resumes_with_a_higher_quota(kind: Kind, lifecycle: &str) {
     let world = World::start().await;
@@ -94,7 +94,7 @@ async fn resumes_the_creation_of_a_protected_cluster(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn destroys_a_cluster_that_is_protected_but_unfinished(kind: Kind) {
     let world = World::start().await;
     let protected = world.cluster().with_cluster(|cluster| {
@@ -137,10 +137,10 @@ async fn destroys_everything_after_a_quota_error(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn shows_the_clouds_message_for_a_missing_permission(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(kind, &Configuration::region(world.cidr()));
+    let workspace = world.workspace(kind, &world.region());
     let denied = world
         .aws()
         .deny("elasticloadbalancing", "CreateLoadBalancer");

@@ -8,14 +8,15 @@ use sandbox::docker_engine;
 use sandbox::ledger::Matcher;
 
 use crate::harness::assertions;
+use crate::harness::cloud::Cloud;
 use crate::harness::signals::Signal;
-use crate::harness::world::{Cloud, World};
+use crate::harness::world::World;
 
 /// Maximum time until an interrupted apply stops.
 const ENDS_WITHIN: Duration = Duration::from_secs(2);
 
-async fn stops_quickly_and_resumes((kind, cloud): (Kind, Cloud), at: Matcher) {
-    let world = World::start_on(cloud).await;
+async fn stops_quickly_and_resumes(kind: Kind, at: Matcher) {
+    let world = World::start().await;
     let workspace = world.workspace(kind, &world.cluster());
     let (outcome, sent) = world
         .signal_at(
@@ -49,21 +50,17 @@ async fn stops_quickly_and_resumes((kind, cloud): (Kind, Cloud), at: Matcher) {
 
 #[acceptance]
 async fn stops_within_two_seconds_during_the_creation_of_instances(kind: Kind) {
-    stops_quickly_and_resumes(
-        (kind, Cloud::Aws),
-        Matcher::cloud("ec2", "RunInstances").after(2),
-    )
-    .await;
+    stops_quickly_and_resumes(kind, Cloud::selected().creation().after(2)).await;
 }
 
 #[acceptance(slow)]
 async fn stops_within_two_seconds_after_the_bootstrap(kind: Kind) {
-    stops_quickly_and_resumes((kind, Cloud::Aws), Matcher::talos("Bootstrap")).await;
+    stops_quickly_and_resumes(kind, Matcher::talos("Bootstrap")).await;
 }
 
 #[acceptance(docker, slow)]
 async fn stops_within_two_seconds_during_the_creation_of_containers(kind: Kind) {
     // After the two load balancers and two nodes.
     let at = Matcher::cloud(docker_engine::SERVICE, "POST /containers/create").after(3);
-    stops_quickly_and_resumes((kind, Cloud::Docker), at).await;
+    stops_quickly_and_resumes(kind, at).await;
 }

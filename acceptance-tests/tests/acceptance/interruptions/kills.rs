@@ -1,5 +1,5 @@
 //! If Terraform or the provider is killed at any time, the next apply resumes without creating
-//! anything twice.
+//! anything twice. Only a finished resource that the state does not have yet needs an import.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -12,9 +12,9 @@ use sandbox::ledger::{Call, Matcher, Outcome};
 
 use crate::harness::assertions;
 use crate::harness::configuration::Configuration;
-use crate::harness::imports::import_as_printed;
+use crate::harness::imports::import_finished;
 use crate::harness::signals::Signal;
-use crate::harness::world::{Cloud, World, is_change};
+use crate::harness::world::{World, is_change};
 
 /// Maximum time until the provider stops after Terraform was killed.
 const PROVIDER_TIMEOUT: Duration = Duration::from_secs(1);
@@ -22,12 +22,12 @@ const PROVIDER_TIMEOUT: Duration = Duration::from_secs(1);
 /// Kills the process at up to ten requests that are evenly spread over the apply, from the first to
 /// the last. `which` selects some of them, so that several tests can share them.
 async fn resumes_after_kills(
-    (kind, cloud): (Kind, Cloud),
+    kind: Kind,
     signal: Signal,
     which: impl Fn(usize) -> bool,
     configuration: impl Fn(&World) -> Configuration,
 ) {
-    let world = World::start_on(cloud).await;
+    let world = World::start().await;
     let configuration = configuration(&world);
     let ledger = world.ledger();
 
@@ -89,13 +89,13 @@ async fn resumes_after_kills(
 
         let existing = world.inventory().await.machines();
         let mut second = workspace.apply().await.unwrap();
-        // OpenTofu does not always write its state at once. If it is killed, it can lose finished
-        // resources: the region, and then the cluster in it. Each needs an import.
+        // A kill can come after a resource is finished, and before the state has it. OpenTofu does
+        // not always write its state at once, so it can lose both the region and the cluster.
         for _ in 0..2 {
             if second.code == Some(0) {
                 break;
             }
-            import_as_printed(&workspace, &second).await;
+            import_finished(&workspace, &second).await;
             second = workspace.apply().await.unwrap();
         }
         assert_eq!(second.code, Some(0), "{place}: {}", second.report());
@@ -168,7 +168,7 @@ async fn resumes_after_a_kill_at_every_change(kind: Kind) {
             (Some(_), _) => {}
             (None, Some(0)) => break,
             // The provider was killed after it had finished a resource.
-            (None, _) => import_as_printed(&workspace, &outcome).await,
+            (None, _) => import_finished(&workspace, &outcome).await,
         }
     }
     assert!(killed.lock().unwrap().len() > 10);
@@ -198,8 +198,8 @@ fn odd(point: usize) -> bool {
 
 /// If the provider is killed during an update, Terraform loses its private state, which contains
 /// the cluster's secrets.
-async fn resumes_an_update_after_a_kill(kind: Kind, cloud: Cloud) {
-    let world = World::start_on(cloud).await;
+async fn resumes_an_update_after_a_kill(kind: Kind) {
+    let world = World::start().await;
     let configuration = world.cluster();
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
@@ -227,64 +227,40 @@ async fn resumes_an_update_after_a_kill(kind: Kind, cloud: Cloud) {
     world.assert_empty().await;
 }
 
-#[acceptance(any_cloud)]
+#[acceptance]
 async fn resumes_an_update_after_the_provider_was_killed(kind: Kind) {
-    resumes_an_update_after_a_kill(kind, Cloud::selected()).await;
+    resumes_an_update_after_a_kill(kind).await;
 }
 
 #[acceptance(docker, slow)]
 async fn resumes_an_update_on_docker_after_the_provider_was_killed(kind: Kind) {
-    resumes_an_update_after_a_kill(kind, Cloud::Docker).await;
+    resumes_an_update_after_a_kill(kind).await;
 }
 
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn resumes_a_region_after_the_provider_was_killed(kind: Kind) {
-    resumes_after_kills(
-        (kind, Cloud::Aws),
-        Signal::KillProvider,
-        even,
-        World::region,
-    )
-    .await;
+    resumes_after_kills(kind, Signal::KillProvider, even, World::region).await;
 }
 
 #[acceptance(slow)]
 async fn resumes_a_region_after_terraform_was_killed(kind: Kind) {
-    resumes_after_kills(
-        (kind, Cloud::Aws),
-        Signal::KillTerraform,
-        odd,
-        World::region,
-    )
-    .await;
+    resumes_after_kills(kind, Signal::KillTerraform, odd, World::region).await;
 }
 
 #[acceptance(every_cloud, slow)]
 async fn resumes_a_cluster_after_the_provider_was_killed(kind: Kind) {
-    resumes_after_kills(
-        (kind, Cloud::selected()),
-        Signal::KillProvider,
-        even,
-        World::cluster,
-    )
-    .await;
+    resumes_after_kills(kind, Signal::KillProvider, even, World::cluster).await;
 }
 
-#[acceptance(slow)]
+#[acceptance(opentofu, slow)]
 async fn resumes_a_cluster_after_terraform_was_killed(kind: Kind) {
-    resumes_after_kills(
-        (kind, Cloud::Aws),
-        Signal::KillTerraform,
-        odd,
-        World::cluster,
-    )
-    .await;
+    resumes_after_kills(kind, Signal::KillTerraform, odd, World::cluster).await;
 }
 
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn resumes_a_backup_store_after_the_provider_was_killed(kind: Kind) {
     resumes_after_kills(
-        (kind, Cloud::Aws),
+        kind,
         Signal::KillProvider,
         |point| point % 3 == 0,
         World::backup,
@@ -294,30 +270,18 @@ async fn resumes_a_backup_store_after_the_provider_was_killed(kind: Kind) {
 
 #[acceptance(docker, slow)]
 async fn resumes_a_cluster_on_docker_after_the_provider_was_killed(kind: Kind) {
-    resumes_after_kills(
-        (kind, Cloud::Docker),
-        Signal::KillProvider,
-        even,
-        World::cluster,
-    )
-    .await;
+    resumes_after_kills(kind, Signal::KillProvider, even, World::cluster).await;
 }
 
 #[acceptance(docker, slow)]
 async fn resumes_a_cluster_on_docker_after_terraform_was_killed(kind: Kind) {
-    resumes_after_kills(
-        (kind, Cloud::Docker),
-        Signal::KillTerraform,
-        odd,
-        World::cluster,
-    )
-    .await;
+    resumes_after_kills(kind, Signal::KillTerraform, odd, World::cluster).await;
 }
 
 #[acceptance(docker, slow)]
 async fn resumes_a_backup_store_on_docker_after_the_provider_was_killed(kind: Kind) {
     resumes_after_kills(
-        (kind, Cloud::Docker),
+        kind,
         Signal::KillProvider,
         |point| point % 3 == 0,
         World::backup,
@@ -325,10 +289,10 @@ async fn resumes_a_backup_store_on_docker_after_the_provider_was_killed(kind: Ki
     .await;
 }
 
-#[acceptance]
+#[acceptance(opentofu)]
 async fn resumes_a_region_that_was_killed_halfway(kind: Kind) {
     resumes_after_kills(
-        (kind, Cloud::Aws),
+        kind,
         Signal::KillTerraform,
         |point| point == 5,
         World::region,
@@ -336,10 +300,10 @@ async fn resumes_a_region_that_was_killed_halfway(kind: Kind) {
     .await;
 }
 
-#[acceptance(every_cloud, smoke)]
+#[acceptance(every_cloud, opentofu)]
 async fn resumes_a_cluster_that_was_killed_halfway(kind: Kind) {
     resumes_after_kills(
-        (kind, Cloud::selected()),
+        kind,
         Signal::KillProvider,
         |point| point == 4,
         World::cluster,
@@ -350,7 +314,7 @@ async fn resumes_a_cluster_that_was_killed_halfway(kind: Kind) {
 #[acceptance]
 async fn resumes_a_backup_store_that_was_killed_halfway(kind: Kind) {
     resumes_after_kills(
-        (kind, Cloud::Aws),
+        kind,
         Signal::KillProvider,
         |point| point == 6,
         World::backup,

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Workspace};
-use sandbox::ledger::Matcher;
+use sandbox::ledger::{Fault, Injection, Matcher};
 
 use super::repair::hang;
 use super::replacement::{each, is_complete};
@@ -60,7 +60,7 @@ async fn reverts_after_a_node_left_etcd(
     is_complete(&world, &workspace).await;
 }
 
-#[acceptance(slow)]
+#[acceptance(zones, slow)]
 async fn reverts_a_replacement_that_was_killed_after_a_node_left_etcd(kind: Kind) {
     let kill = async |world: &World, workspace: &Workspace| {
         world
@@ -70,16 +70,23 @@ async fn reverts_a_replacement_that_was_killed_after_a_node_left_etcd(kind: Kind
     reverts_after_a_node_left_etcd(kind, kill).await;
 }
 
-#[acceptance(slow)]
+#[acceptance(zones, slow)]
 async fn reverts_a_replacement_that_failed_after_a_node_left_etcd(kind: Kind) {
     let fail = async |world: &World, workspace: &Workspace| {
-        let denied = world.aws().deny("ec2", "TerminateInstances");
+        let fault = Fault::Refuse {
+            code: "forbidden".to_owned(),
+            message: "Instances must stay.".to_owned(),
+        };
+        let denied =
+            world
+                .ledger()
+                .inject(world.cloud().termination(), Injection::Fault(fault), None);
         workspace
             .apply()
             .await
             .unwrap()
             .fails()
-            .says(&["TerminateInstances"]);
+            .says(&["instances.delete", "Instances must stay."]);
         world.ledger().withdraw(denied);
     };
     reverts_after_a_node_left_etcd(kind, fail).await;
@@ -88,11 +95,12 @@ async fn reverts_a_replacement_that_failed_after_a_node_left_etcd(kind: Kind) {
 fn two_workers(world: &World, [zone, machine_type, team]: [&str; 3]) -> Configuration {
     world.cluster().with_cluster(|it| {
         (it.control_plane, it.workers) = (1, 0);
-        it.control_plane_extra = "zones = [\"us-east-1b\"]".to_owned();
+        it.control_plane_extra = world.cloud().zones("b");
+        let zones = world.cloud().zones(zone);
         it.extra = format!(
             "tags = {{ team = \"{team}\" }}\ntimeouts {{\nupdate = \"100s\"\n}}\nworker_pool {{\n\
              name = \"w\"\ncount = 2\nmachine_type = \"{machine_type}\"\n\
-             zones = [\"us-east-1{zone}\"]\n}}"
+             {zones}\n}}"
         );
     })
 }
@@ -113,7 +121,7 @@ async fn change_with_dead_workers(
     (world, workspace, dead)
 }
 
-#[acceptance(slow)]
+#[acceptance(zones, slow)]
 async fn moves_dead_workers_to_another_zone(kind: Kind) {
     let (world, workspace, dead) = change_with_dead_workers(kind, ["b", "small", "one"]).await;
     assert!(world.inventory().await.machines().is_disjoint(&dead));
@@ -121,19 +129,19 @@ async fn moves_dead_workers_to_another_zone(kind: Kind) {
         each(&cluster(&workspace).await, "zone")
             .into_values()
             .collect::<Vec<_>>(),
-        ["us-east-1b"; 3]
+        vec![world.cloud().zone('b'); 3]
     );
     is_complete(&world, &workspace).await;
 }
 
-#[acceptance(slow)]
+#[acceptance(zones, slow)]
 async fn gives_dead_workers_another_machine_type(kind: Kind) {
     let (world, workspace, dead) = change_with_dead_workers(kind, ["a", "large", "one"]).await;
     assert!(world.inventory().await.machines().is_disjoint(&dead));
     is_complete(&world, &workspace).await;
 }
 
-#[acceptance(slow)]
+#[acceptance(zones, slow)]
 async fn dead_workers_do_not_hold_up_a_change_of_tags(kind: Kind) {
     let (world, workspace, dead) = change_with_dead_workers(kind, ["a", "small", "two"]).await;
     let inventory = world.inventory().await;

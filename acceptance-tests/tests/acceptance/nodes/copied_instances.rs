@@ -5,8 +5,7 @@ use std::collections::BTreeSet;
 use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 
-use crate::harness::assertions;
-use crate::harness::configuration::Configuration;
+use crate::harness::aws;
 use crate::harness::world::World;
 
 /// Copies an instance as "Launch more like this" in the EC2 console does: with its tags, but
@@ -31,10 +30,10 @@ async fn copy(world: &World, instance: &str) -> BTreeSet<String> {
     copies.split(',').map(str::to_owned).collect()
 }
 
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn copies_are_reported_and_left_alone(kind: Kind) {
     let world = World::start().await;
-    let configuration = Configuration::cluster(world.cidr()).with_cluster(|it| {
+    let configuration = world.cluster().with_cluster(|it| {
         it.control_plane = 1;
         it.workers = 1;
     });
@@ -73,7 +72,7 @@ async fn copies_are_reported_and_left_alone(kind: Kind) {
     );
 
     // A copy does not take the place of a lost node.
-    assertions::ec2(
+    aws::ec2(
         &world,
         &format!(
             "terminate_instances(InstanceIds=['{}'])",
@@ -114,7 +113,7 @@ async fn copies_are_reported_and_left_alone(kind: Kind) {
         "nothing was deleted"
     );
     let ids: Vec<String> = copies.iter().map(|copy| format!("'{copy}'")).collect();
-    assertions::ec2(
+    aws::ec2(
         &world,
         &format!("terminate_instances(InstanceIds=[{}])", ids.join(", ")),
     )

@@ -6,7 +6,8 @@ use serde_json::Value as Json;
 
 use crate::harness::assertions;
 use crate::harness::configuration::Configuration;
-use crate::harness::world::{Cloud, World};
+use crate::harness::kubernetes;
+use crate::harness::world::World;
 
 fn small_cluster(world: &World) -> Configuration {
     world.cluster().with_cluster(|it| {
@@ -17,12 +18,12 @@ fn small_cluster(world: &World) -> Configuration {
 
 #[acceptance(docker)]
 async fn a_removed_control_plane_container_is_recreated_on_its_disks(kind: Kind) {
-    let world = World::start_on(Cloud::Docker).await;
+    let world = World::start().await;
     let workspace = world.workspace(kind, &small_cluster(&world));
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     let kubeconfig = assertions::credentials(&workspace, "kubeconfig").await;
-    let nodes = assertions::node_objects_with(&kubeconfig).await;
+    let nodes = kubernetes::node_names_with(&kubeconfig).await;
     world.docker().docker(&[
         "rm",
         "--force",
@@ -42,7 +43,7 @@ async fn a_removed_control_plane_container_is_recreated_on_its_disks(kind: Kind)
     let repaired = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     assert_eq!(repaired["endpoint"], cluster["endpoint"]);
     assert_eq!(
-        assertions::node_objects_with(&kubeconfig).await,
+        kubernetes::node_names_with(&kubeconfig).await,
         nodes,
         "etcd has its data, and the old kubeconfig works"
     );
@@ -53,7 +54,7 @@ async fn a_removed_control_plane_container_is_recreated_on_its_disks(kind: Kind)
 
 #[acceptance(docker, slow)]
 async fn a_stopped_container_is_started(kind: Kind) {
-    let world = World::start_on(Cloud::Docker).await;
+    let world = World::start().await;
     let workspace = world.workspace(kind, &small_cluster(&world));
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
@@ -91,7 +92,7 @@ async fn a_recreated_worker_is_not_cordoned(kind: Kind) {
 /// With Talos v1.14.1, the new node has the address of the lost one, but another name.
 #[acceptance(docker, slow)]
 async fn a_recreated_worker_leaves_no_kubernetes_node_behind(kind: Kind) {
-    let world = World::start_on(Cloud::Docker).await;
+    let world = World::start().await;
     recreates_a_cordoned_worker(kind, &world, &small_cluster(&world)).await;
 }
 
@@ -99,7 +100,7 @@ async fn recreates_a_cordoned_worker(kind: Kind, world: &World, configuration: &
     let workspace = world.workspace(kind, configuration);
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
-    let nodes = assertions::kubernetes_object(&workspace, "/api/v1/nodes").await;
+    let nodes = kubernetes::get(&workspace, "/api/v1/nodes").await;
     let is_worker = |node: &&Json| {
         node["metadata"]["labels"]
             .get("node-role.kubernetes.io/control-plane")
@@ -113,8 +114,8 @@ async fn recreates_a_cordoned_worker(kind: Kind, world: &World, configuration: &
         .unwrap()["metadata"]["name"]
         .as_str()
         .unwrap();
-    assertions::cordon(&workspace, worker).await;
-    assert_eq!(assertions::cordoned_nodes(&workspace).await, [worker]);
+    kubernetes::cordon(&workspace, worker).await;
+    assert_eq!(kubernetes::cordoned_nodes(&workspace).await, [worker]);
     world.docker().docker(&[
         "rm",
         "--force",
@@ -124,8 +125,8 @@ async fn recreates_a_cordoned_worker(kind: Kind, world: &World, configuration: &
     ]);
 
     workspace.apply().await.unwrap().succeeds();
-    assert!(assertions::cordoned_nodes(&workspace).await.is_empty());
-    assert_eq!(assertions::node_objects(&workspace).await.len(), 2);
+    assert!(kubernetes::cordoned_nodes(&workspace).await.is_empty());
+    assert_eq!(kubernetes::node_names(&workspace).await.len(), 2);
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
 }
@@ -134,7 +135,7 @@ async fn recreates_a_cordoned_worker(kind: Kind, world: &World, configuration: &
 /// targets counts as a stop by hand.
 #[acceptance(docker)]
 async fn load_balancers_restart_with_the_engine(kind: Kind) {
-    let world = World::start_on(Cloud::Docker).await;
+    let world = World::start().await;
     let workspace = world.workspace(kind, &small_cluster(&world));
     workspace.apply().await.unwrap().succeeds();
     let inventory = world.inventory().await;
@@ -155,7 +156,7 @@ async fn load_balancers_restart_with_the_engine(kind: Kind) {
 
 #[acceptance(docker)]
 async fn refuses_new_kubernetes_versions_with_cgroup_v1(kind: Kind) {
-    let world = World::start_on(Cloud::Docker).await;
+    let world = World::start().await;
     world.docker().way.report_cgroups(1);
     let workspace = world.workspace(kind, &small_cluster(&world));
     workspace.plan().await.unwrap().fails().says(&[

@@ -2,12 +2,12 @@
 
 use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
-use sandbox::ledger::Matcher;
 
 use super::replacement::{each, is_complete, surge};
-use crate::harness::assertions::{self, cluster};
+use crate::harness::assertions::cluster;
 use crate::harness::configuration::Configuration;
-use crate::harness::world::{Cloud, World};
+use crate::harness::kubernetes;
+use crate::harness::world::World;
 
 fn with_generations(world: &World, generations: &str) -> Configuration {
     world.cluster().with_cluster(|it| {
@@ -66,7 +66,10 @@ async fn a_killed_replacement_is_not_repeated(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &with_generations(&world, "general-0 = 1"));
     workspace.apply().await.unwrap().succeeds();
-    for (generation, action) in [(2, "RunInstances"), (3, "TerminateInstances")] {
+    for (generation, request) in [
+        (2, world.cloud().creation()),
+        (3, world.cloud().termination()),
+    ] {
         let old = each(&cluster(&workspace).await, "instance_id");
         workspace
             .write(
@@ -74,18 +77,16 @@ async fn a_killed_replacement_is_not_repeated(kind: Kind) {
                 &with_generations(&world, &format!("general-0 = {generation}")).hcl(),
             )
             .unwrap();
-        world
-            .kill_provider_at(&workspace, Matcher::cloud("ec2", action))
-            .await;
+        world.kill_provider_at(&workspace, request.clone()).await;
         workspace.apply().await.unwrap().succeeds();
         assert_ne!(
             each(&cluster(&workspace).await, "instance_id")["general-0"],
             old["general-0"]
         );
         assert_eq!(
-            world.aws().created()["RunInstances"],
+            world.created_instances(),
             1 + generation,
-            "killed at {action}"
+            "killed at {request:?}"
         );
         is_complete(&world, &workspace).await;
     }
@@ -93,7 +94,7 @@ async fn a_killed_replacement_is_not_repeated(kind: Kind) {
 
 #[acceptance(docker, slow)]
 async fn replaces_a_container(kind: Kind) {
-    let world = World::start_on(Cloud::Docker).await;
+    let world = World::start().await;
     let workspace = world.workspace(kind, &with_generations(&world, ""));
     workspace.apply().await.unwrap().succeeds();
     let old = each(&cluster(&workspace).await, "instance_id");
@@ -111,12 +112,12 @@ async fn replaces_a_container(kind: Kind) {
     assert_eq!(
         (
             world.inventory().await.machines().len(),
-            assertions::node_objects(&workspace).await.len()
+            kubernetes::node_names(&workspace).await.len()
         ),
         (2, 2)
     );
     assert_eq!(
-        assertions::cordoned_nodes(&workspace).await,
+        kubernetes::cordoned_nodes(&workspace).await,
         Vec::<String>::new()
     );
     workspace.plan().await.unwrap().is_empty_plan();

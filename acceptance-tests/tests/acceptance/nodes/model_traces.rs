@@ -9,22 +9,22 @@ use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Workspace};
 use clouds::tags::{INDEX, POOL};
 use planner_model::{Apply, Config, Fault, Id, Nodes, Operation, Plans};
-use sandbox::ledger::{Call, Matcher};
+use sandbox::ledger::Matcher;
 
 use super::repair::hang;
 use super::replacement::{each, is_complete};
-use crate::harness::assertions::{cluster, ec2};
+use crate::harness::assertions::cluster;
 use crate::harness::configuration::Configuration;
 use crate::harness::world::{World, was_applied};
 
-/// The operations to compare, and their requests.
+/// The operations to compare, and their requests on Google Cloud, the cheapest cloud with zones.
 const REQUESTS: [(Operation, &str); 6] = [
-    (Operation::Create, "RunInstances"),
-    (Operation::Start, "StartInstances"),
+    (Operation::Create, "instances.insert"),
+    (Operation::Start, "instances.start"),
     (Operation::Reboot, "Reboot"),
     (Operation::LeaveEtcd, "EtcdLeaveCluster"),
     (Operation::LeaveEtcd, "EtcdRemoveMemberByID"),
-    (Operation::Terminate, "TerminateInstances"),
+    (Operation::Terminate, "instances.delete"),
 ];
 
 /// Stands for a member that another one removes. The request has only its ID in etcd.
@@ -42,15 +42,7 @@ struct Replay {
 }
 
 fn configuration(world: &World, config: Config) -> Configuration {
-    let zones = |letters: &str| {
-        format!(
-            "zones = {:?}",
-            letters
-                .chars()
-                .map(|it| format!("us-east-1{it}"))
-                .collect::<Vec<_>>()
-        )
-    };
+    let zones = |letters: &str| world.cloud().zones(letters);
     let machine_type = |nodes: Nodes| ["medium", "large"][usize::from(nodes.machine_type)];
     let pool = config.main_pool.as_str();
     let disk = format!("disk_size = {}", 50 + config.disk);
@@ -101,17 +93,6 @@ fn node_name(pool: &str, index: &str) -> String {
             pool
         }
     )
-}
-
-fn requested_tag<'a>(call: &'a Call, tag: &str) -> &'a str {
-    let key = call
-        .detail
-        .as_object()
-        .unwrap()
-        .iter()
-        .find(|(_, value)| value.as_str() == Some(tag));
-    key.and_then(|(key, _)| call.detail[key.replace(".Key", ".Value")].as_str())
-        .unwrap_or_default()
 }
 
 /// The machines of one step are created at the same time.
@@ -241,15 +222,12 @@ impl Replay {
                 let (operation, request) = REQUESTS
                     .into_iter()
                     .find(|(_, request)| *request == call.action)?;
+                let instance =
+                    || &self.names[call.detail["Name"].as_str().unwrap_or(&call.service)];
                 let name = match request {
-                    "RunInstances" => {
-                        node_name(requested_tag(call, POOL), requested_tag(call, INDEX))
-                    }
+                    "instances.insert" => instance().trim_end_matches('\'').to_owned(),
                     "EtcdRemoveMemberByID" => ABSENT.to_owned(),
-                    _ => self.names[call.detail["InstanceId.1"]
-                        .as_str()
-                        .unwrap_or(&call.service)]
-                    .clone(),
+                    _ => instance().clone(),
                 };
                 Some((operation, name))
             });
@@ -268,20 +246,8 @@ impl Replay {
         self.model = fault(id).strike(&self.model).later();
         let (instance, _) = self.names.iter().find(|(_, name)| *name == node).unwrap();
         match fault(id) {
-            Fault::Stops(_) => {
-                ec2(
-                    &self.world,
-                    &format!("stop_instances(InstanceIds=['{instance}'])"),
-                )
-                .await
-            }
-            Fault::Vanishes(_) => {
-                ec2(
-                    &self.world,
-                    &format!("terminate_instances(InstanceIds=['{instance}'])"),
-                )
-                .await
-            }
+            Fault::Stops(_) => self.world.stop_instance(instance).await,
+            Fault::Vanishes(_) => self.world.terminate_instance(instance).await,
             _ => {
                 hang(&self.world, &self.workspace, &[node], 11).await;
                 self.dead = Some(id);
@@ -296,7 +262,7 @@ impl Replay {
             .model
             .machines
             .iter()
-            .map(|it| (it.id.node().to_string(), format!("us-east-1{}", it.zone)));
+            .map(|it| (it.id.node().to_string(), self.world.cloud().zone(it.zone)));
         assert_eq!(
             each(&cluster(&self.workspace).await, "zone"),
             zones.collect::<BTreeMap<_, _>>()
@@ -311,7 +277,7 @@ impl Replay {
     }
 }
 
-#[acceptance(slow)]
+#[acceptance(root_disks, zones, slow)]
 async fn reverts_two_changes_after_the_only_member_has_left(kind: Kind) {
     let mut replay = Replay::create(kind, 1, 1).await;
     replay
@@ -323,7 +289,7 @@ async fn reverts_two_changes_after_the_only_member_has_left(kind: Kind) {
     replay.finish(&[]).await;
 }
 
-#[acceptance(slow)]
+#[acceptance(root_disks, zones, slow)]
 async fn reverts_a_replacement_while_the_second_member_joins(kind: Kind) {
     let mut replay = Replay::create(kind, 1, 0).await;
     replay
@@ -332,7 +298,7 @@ async fn reverts_a_replacement_while_the_second_member_joins(kind: Kind) {
     replay.finish(&[]).await;
 }
 
-#[acceptance(slow)]
+#[acceptance(root_disks, zones, slow)]
 async fn reverts_a_smaller_control_plane(kind: Kind) {
     let mut replay = Replay::create(kind, 3, 0).await;
     replay
@@ -341,7 +307,7 @@ async fn reverts_a_smaller_control_plane(kind: Kind) {
     replay.finish(&[]).await;
 }
 
-#[acceptance(slow)]
+#[acceptance(root_disks, zones, slow)]
 async fn resumes_both_upgrades_with_other_workers(kind: Kind) {
     let mut replay = Replay::create(kind, 3, 1).await;
     replay
@@ -350,49 +316,49 @@ async fn resumes_both_upgrades_with_other_workers(kind: Kind) {
     replay.finish(&["Talos", "Kubernetes", "worker type"]).await;
 }
 
-#[acceptance(slow)]
+#[acceptance(root_disks, zones, slow)]
 async fn gives_up_a_rename_for_other_zones(kind: Kind) {
     let mut replay = Replay::create(kind, 1, 2).await;
     replay.apply(&["rename"], Some(Operation::Terminate)).await;
     replay.finish(&["worker zones"]).await;
 }
 
-#[acceptance(slow)]
+#[acceptance(root_disks, zones, slow)]
 async fn resumes_a_rotation_with_more_workers(kind: Kind) {
     let mut replay = Replay::create(kind, 1, 1).await;
     replay.apply(&["CAs"], Some(Operation::Terminate)).await;
     replay.finish(&["CAs", "more workers"]).await;
 }
 
-#[acceptance(slow)]
+#[acceptance(root_disks, zones, slow)]
 async fn repairs_a_dead_member_before_the_others_reboot(kind: Kind) {
     let mut replay = Replay::create(kind, 3, 0).await;
     replay.strike(Fault::Dies, "control-plane-1").await;
     replay.finish(&["reboot patch"]).await;
 }
 
-#[acceptance(slow)]
+#[acceptance(root_disks, zones, slow)]
 async fn replaces_a_member_after_another_has_vanished(kind: Kind) {
     let mut replay = Replay::create(kind, 3, 0).await;
     replay.strike(Fault::Vanishes, "control-plane-2").await;
     replay.finish(&["control-plane generation"]).await;
 }
 
-#[acceptance(slow)]
+#[acceptance(root_disks, zones, slow)]
 async fn grows_the_disks_with_a_stopped_worker(kind: Kind) {
     let mut replay = Replay::create(kind, 1, 2).await;
     replay.strike(Fault::Stops, "general-1").await;
     replay.finish(&["disk"]).await;
 }
 
-#[acceptance(slow)]
+#[acceptance(root_disks, zones, slow)]
 async fn resumes_a_creation_with_another_kubernetes(kind: Kind) {
     let mut replay = Replay::start(kind, 1, 1).await;
     replay.apply(&[], Some(Operation::Create)).await;
     replay.finish(&["Kubernetes"]).await;
 }
 
-#[acceptance(slow)]
+#[acceptance(root_disks, zones, slow)]
 async fn destroys_a_cluster_in_the_middle_of_a_replacement(kind: Kind) {
     let mut replay = Replay::create(kind, 1, 1).await;
     replay

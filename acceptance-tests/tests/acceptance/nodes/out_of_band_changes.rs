@@ -3,7 +3,7 @@
 use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Workspace};
 
-use crate::harness::assertions;
+use crate::harness::kubernetes;
 use crate::harness::world::World;
 
 /// Creates a cluster. Returns the ID of the instance of node `general-0`.
@@ -27,7 +27,7 @@ async fn assert_repaired(world: &World, workspace: &Workspace) {
     workspace.apply_plan().await.unwrap().succeeds();
     assert_eq!(world.inventory().await.machines().len(), 5);
     assert_eq!(
-        assertions::node_objects(workspace).await.len(),
+        kubernetes::node_names(workspace).await.len(),
         5,
         "Kubernetes nodes of lost machines are deleted"
     );
@@ -132,7 +132,7 @@ async fn recreates_a_deleted_api_load_balancer(kind: Kind) {
         "the instances stay the same"
     );
     assert_eq!(
-        assertions::node_objects_with(after["kubeconfig"].as_str().unwrap())
+        kubernetes::node_names_with(after["kubeconfig"].as_str().unwrap())
             .await
             .len(),
         5,
@@ -158,13 +158,7 @@ async fn refuses_to_repair_a_lost_quorum_but_allows_a_destroy(kind: Kind) {
         world.terminate_instance(instance).await;
     }
     // Drift that the apply cannot repair either.
-    let group = cluster["anchor_id"].as_str().unwrap();
-    let tag = "inferadb.com/deletion-protection";
-    assertions::ec2(
-        &world,
-        &format!("delete_tags(Resources=['{group}'], Tags=[{{'Key': '{tag}'}}])"),
-    )
-    .await;
+    world.remove_deletion_protection().await;
     let lost = workspace.apply().await.unwrap().fails();
     lost.says(&[
         "has lost its etcd quorum",

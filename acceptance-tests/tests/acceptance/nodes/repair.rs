@@ -7,9 +7,13 @@ use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Workspace};
 
 use crate::harness::assertions;
-use crate::harness::world::{Cloud, World};
+use crate::harness::aws;
+use crate::harness::cloud::Cloud;
+use crate::harness::kubernetes;
+use crate::harness::world::World;
 
-/// Makes nodes hang, and their status checks fail for this long. Returns their instance IDs.
+/// Makes nodes hang for this long. On AWS, their status checks fail. The other clouds have none, so
+/// Kubernetes reports them. Returns their instance IDs.
 pub(super) async fn hang(
     world: &World,
     workspace: &Workspace,
@@ -24,11 +28,16 @@ pub(super) async fn hang(
             .to_owned()
     };
     let ids: BTreeSet<String> = names.iter().map(id).collect();
+    let nodes = world.nodes().unwrap();
     for id in &ids {
-        world.nodes().unwrap().power_off(id);
-        world
-            .aws()
-            .set_impaired(id, Some(SystemTime::now() - Duration::from_mins(minutes)));
+        let name = nodes.with_kubernetes(id, |_, name| name.to_owned());
+        nodes.power_off(id);
+        if world.cloud() == Cloud::Aws {
+            let since = SystemTime::now() - Duration::from_mins(minutes);
+            world.aws().set_impaired(id, Some(since));
+        } else {
+            kubernetes::report_unresponsive(workspace, &name.unwrap(), minutes).await;
+        }
     }
     ids
 }
@@ -66,23 +75,23 @@ async fn replaces_an_unhealthy_node(kind: Kind, name: &str) {
     );
     assert_eq!(repaired.len(), 5);
     assertions::etcd_kept_its_quorum(&world);
-    assert_eq!(assertions::node_objects(&workspace).await.len(), 5);
+    assert_eq!(kubernetes::node_names(&workspace).await.len(), 5);
     workspace.plan().await.unwrap().is_empty_plan();
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn replaces_an_unhealthy_worker(kind: Kind) {
     replaces_an_unhealthy_node(kind, "general-0").await;
 }
 
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn replaces_an_unhealthy_control_plane_node(kind: Kind) {
     replaces_an_unhealthy_node(kind, "control-plane-1").await;
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn replaces_nothing_if_several_nodes_are_unhealthy(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &world.cluster());
@@ -109,7 +118,7 @@ async fn replaces_nothing_if_several_nodes_are_unhealthy(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance(any_cloud, slow)]
+#[acceptance(slow)]
 async fn a_node_that_rebooted_as_a_learner_joins_etcd_again(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &world.cluster());
@@ -134,7 +143,7 @@ async fn a_node_that_rebooted_as_a_learner_joins_etcd_again(kind: Kind) {
         .warns(&["Reboot 1 node to join etcd again: control-plane-1"]);
     workspace.apply_plan().await.unwrap().succeeds();
     assert_eq!(world.inventory().await.machines(), machines);
-    assert!(assertions::cordoned_nodes(&workspace).await.is_empty());
+    assert!(kubernetes::cordoned_nodes(&workspace).await.is_empty());
     assertions::etcd_kept_its_quorum(&world);
     workspace.plan().await.unwrap().is_empty_plan();
     workspace.destroy().await.unwrap().succeeds();
@@ -144,7 +153,7 @@ async fn a_node_that_rebooted_as_a_learner_joins_etcd_again(kind: Kind) {
 /// Talos cannot delete the etcd data of a container.
 #[acceptance(docker, slow)]
 async fn replaces_a_container_that_can_never_vote_in_etcd(kind: Kind) {
-    let world = World::start_on(Cloud::Docker).await;
+    let world = World::start().await;
     let nodes = world
         .nodes()
         .expect("only simulated nodes can strand a learner");
@@ -173,7 +182,7 @@ async fn replaces_a_container_that_can_never_vote_in_etcd(kind: Kind) {
 }
 
 /// Terraform plans again during the apply, and the second plan must be the same.
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn nodes_that_fail_after_the_plan_are_in_the_next_one(kind: Kind) {
     let world = World::start().await;
     let configuration = world.cluster().with_cluster(|it| it.control_plane = 1);
@@ -190,7 +199,7 @@ async fn nodes_that_fail_after_the_plan_are_in_the_next_one(kind: Kind) {
         id("general-0"),
         Some(SystemTime::now() - Duration::from_mins(11)),
     );
-    assertions::ec2(
+    aws::ec2(
         &world,
         &format!("terminate_instances(InstanceIds=['{}'])", id("general-1")),
     )
@@ -245,7 +254,7 @@ async fn a_repair_during_an_upgrade_leaves_a_worker_available(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance(any_cloud, slow)]
+#[acceptance(slow)]
 async fn replaces_a_node_that_kubernetes_reports_as_unresponsive(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(
@@ -263,14 +272,14 @@ async fn replaces_a_node_that_kubernetes_reports_as_unresponsive(kind: Kind) {
         .unwrap();
     nodes.power_off(id);
 
-    assertions::report_unresponsive(&workspace, &name, 9).await;
+    kubernetes::report_unresponsive(&workspace, &name, 9).await;
     workspace
         .plan()
         .await
         .unwrap()
         .is_empty_plan()
         .warns(&["1 of 3 nodes of cluster `demo` do not respond"]);
-    assertions::report_unresponsive(&workspace, &name, 11).await;
+    kubernetes::report_unresponsive(&workspace, &name, 11).await;
     workspace
         .plan()
         .await
@@ -283,7 +292,7 @@ async fn replaces_a_node_that_kubernetes_reports_as_unresponsive(kind: Kind) {
         !repaired.contains(id) && repaired.len() == 3,
         "{repaired:?}"
     );
-    assert_eq!(assertions::node_objects(&workspace).await.len(), 3);
+    assert_eq!(kubernetes::node_names(&workspace).await.len(), 3);
     workspace.plan().await.unwrap().is_empty_plan();
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;

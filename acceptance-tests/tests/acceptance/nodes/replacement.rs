@@ -4,11 +4,13 @@ use std::collections::BTreeMap;
 
 use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Workspace};
-use sandbox::ledger::{Call, Matcher};
+use sandbox::ledger::Call;
 use serde_json::Value as Json;
 
 use crate::harness::assertions::{self, cluster};
+use crate::harness::cloud::Cloud;
 use crate::harness::configuration::Configuration;
+use crate::harness::kubernetes;
 use crate::harness::signals::Signal;
 use crate::harness::world::{World, was_applied};
 
@@ -29,11 +31,11 @@ pub(super) async fn is_complete(world: &World, workspace: &Workspace) {
         instances.values().cloned().collect()
     );
     assert_eq!(
-        assertions::node_objects(workspace).await.len(),
+        kubernetes::node_names(workspace).await.len(),
         instances.len()
     );
     assert_eq!(
-        assertions::cordoned_nodes(workspace).await,
+        kubernetes::cordoned_nodes(workspace).await,
         Vec::<String>::new()
     );
     world.assert_valid_nodes();
@@ -46,16 +48,9 @@ pub(super) fn surge(calls: &[Call], before: usize) -> usize {
     let mut existing = before;
     let mut most = before;
     for call in calls.iter().filter(|call| was_applied(call)) {
-        if ["RunInstances", "POST /v2/droplets", "instances.insert"].contains(&call.action.as_str())
-        {
+        if Cloud::selected().creation().matches(call) {
             existing += 1;
-        } else if [
-            "TerminateInstances",
-            "DELETE /v2/droplets/{droplet_id}",
-            "instances.delete",
-        ]
-        .contains(&call.action.as_str())
-        {
+        } else if Cloud::selected().termination().matches(call) {
             existing -= 1;
         }
         most = most.max(existing);
@@ -147,7 +142,7 @@ async fn a_quota_in_the_middle_of_a_surge_stops_the_replacement(kind: Kind) {
     let old = each(&cluster(&workspace).await, "instance_id");
 
     // One of the two new nodes is allowed.
-    world.aws().set_instance_quota(Some(old.len() + 1));
+    world.set_instance_quota(Some(old.len() + 1));
     workspace
         .write("main.tf", &surging_pool(&world, "medium").hcl())
         .unwrap();
@@ -167,11 +162,11 @@ async fn a_quota_in_the_middle_of_a_surge_stops_the_replacement(kind: Kind) {
         "one node was replaced: {old:?}, {between:?}"
     );
     assert_eq!(
-        assertions::cordoned_nodes(&workspace).await,
+        kubernetes::cordoned_nodes(&workspace).await,
         Vec::<String>::new()
     );
 
-    world.aws().set_instance_quota(None);
+    world.set_instance_quota(None);
     let newest = world.ledger().newest();
     workspace.apply().await.unwrap().succeeds();
     assert_eq!(surge(&world.ledger().calls_after(newest), old.len()), 2);
@@ -234,11 +229,7 @@ async fn resumes_after_kills_while_nodes_are_replaced(kind: Kind) {
     let machines = world.inventory().await.machines();
     assert!(
         world
-            .kill_planned_apply_at(
-                &workspace,
-                Signal::KillProvider,
-                Matcher::cloud("ec2", "RunInstances")
-            )
+            .kill_planned_apply_at(&workspace, Signal::KillProvider, world.cloud().creation())
             .await
             .is_some()
     );
@@ -254,52 +245,48 @@ async fn resumes_after_kills_while_nodes_are_replaced(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance(slow)]
+#[acceptance(zones, slow)]
 async fn replaces_the_nodes_of_a_removed_zone_and_changes_taints_in_place(kind: Kind) {
     let world = World::start().await;
-    let pool = |extra: &str| {
+    let zone = |letter| world.cloud().zone(letter);
+    let pool = |zones: &str, taint: &str| {
+        let extra = format!("{}\n taints = [\"{taint}\"]", world.cloud().zones(zones));
         world.cluster().with_cluster(|it| {
             (it.control_plane, it.workers) = (1, 0);
             it.extra = format!("worker_pool {{\n name = \"edge\"\n count = 2\n machine_type = \"small\"\n {extra}\n }}");
         })
     };
-    let workspace = world.workspace(
-        kind,
-        &pool("zones = [\"us-east-1a\", \"us-east-1b\"]\n taints = [\"a=b:NoSchedule\"]"),
-    );
+    let workspace = world.workspace(kind, &pool("ab", "a=b:NoSchedule"));
     workspace.apply().await.unwrap().succeeds();
     let old = each(&cluster(&workspace).await, "instance_id");
     world
         .nodes()
         .unwrap()
         .with_kubernetes(&old["edge-0"], |kubernetes, _| {
-            kubernetes.add_volume("pv-a", "data-0", "us-east-1a");
-            kubernetes.add_volume("pv-b", "data-1", "us-east-1b");
+            kubernetes.add_volume("pv-a", "data-0", &zone('a'));
+            kubernetes.add_volume("pv-b", "data-1", &zone('b'));
         });
     workspace
-        .write(
-            "main.tf",
-            &pool("zones = [\"us-east-1a\"]\n taints = [\"a=b:NoSchedule\"]").hcl(),
-        )
+        .write("main.tf", &pool("a", "a=b:NoSchedule").hcl())
         .unwrap();
     let plan = workspace.plan().await.unwrap().fails();
-    plan.says(&["Volumes still exist in `us-east-1b`", "- `default/data-1`"]);
-    assertions::delete_kubernetes_object(&workspace, "/api/v1/persistentvolumes/pv-b").await;
+    plan.says(&[
+        &format!("Volumes still exist in `{}`", zone('b')),
+        "- `default/data-1`",
+    ]);
+    kubernetes::delete(&workspace, "/api/v1/persistentvolumes/pv-b").await;
     workspace.plan().await.unwrap().has_changes().warns(&[
         "Replace 1 node (create replacement and then destroy)",
         "edge-1",
     ]);
     workspace.apply_plan().await.unwrap().succeeds();
     let moved = cluster(&workspace).await;
-    assert_eq!(each(&moved, "zone")["edge-1"], "us-east-1a");
+    assert_eq!(each(&moved, "zone")["edge-1"], zone('a'));
     assert_eq!(each(&moved, "instance_id")["edge-0"], old["edge-0"]);
     is_complete(&world, &workspace).await;
 
     workspace
-        .write(
-            "main.tf",
-            &pool("zones = [\"us-east-1a\"]\n taints = [\"c:NoSchedule\"]").hcl(),
-        )
+        .write("main.tf", &pool("a", "c:NoSchedule").hcl())
         .unwrap();
     workspace.plan().await.unwrap().has_changes();
     workspace.apply_plan().await.unwrap().succeeds();
@@ -308,7 +295,7 @@ async fn replaces_the_nodes_of_a_removed_zone_and_changes_taints_in_place(kind: 
         each(&moved, "instance_id"),
         "the nodes stay the same"
     );
-    let taints = assertions::taints(&workspace).await;
+    let taints = kubernetes::taints(&workspace).await;
     assert_eq!(
         taints
             .iter()

@@ -6,8 +6,9 @@ use sandbox::ledger::{Call, Matcher, Plane};
 
 use crate::harness::assertions::{self, cluster};
 use crate::harness::configuration::Configuration;
+use crate::harness::kubernetes;
 use crate::harness::signals::Signal;
-use crate::harness::world::{Cloud, World, was_applied};
+use crate::harness::world::{World, was_applied};
 
 fn with_control_plane(world: &World, count: u32) -> Configuration {
     world
@@ -31,12 +32,12 @@ async fn has_control_plane(world: &World, workspace: &Workspace, count: usize) {
     );
     assert_eq!(world.inventory().await.machines().len(), count + 1);
     assert_eq!(
-        assertions::node_objects(workspace).await.len(),
+        kubernetes::node_names(workspace).await.len(),
         count + 1,
         "the deleted nodes are gone from Kubernetes"
     );
     assert_eq!(
-        assertions::cordoned_nodes(workspace).await,
+        kubernetes::cordoned_nodes(workspace).await,
         Vec::<String>::new()
     );
     assertions::one_etcd_cluster(world).await;
@@ -44,8 +45,8 @@ async fn has_control_plane(world: &World, workspace: &Workspace, count: usize) {
     workspace.plan().await.unwrap().is_empty_plan();
 }
 
-async fn resizes_the_control_plane(kind: Kind, cloud: Cloud) {
-    let world = World::start_on(cloud).await;
+async fn resizes_the_control_plane(kind: Kind) {
+    let world = World::start().await;
     let workspace = world.workspace(kind, &with_control_plane(&world, 1));
     workspace.apply().await.unwrap().succeeds();
     let first = world.inventory().await.machines();
@@ -68,12 +69,12 @@ async fn resizes_the_control_plane(kind: Kind, cloud: Cloud) {
 
 #[acceptance(every_cloud, slow)]
 async fn resizes_the_control_plane_in_the_sandbox(kind: Kind) {
-    resizes_the_control_plane(kind, Cloud::selected()).await;
+    resizes_the_control_plane(kind).await;
 }
 
 #[acceptance(docker, slow)]
 async fn resizes_the_control_plane_on_docker(kind: Kind) {
-    resizes_the_control_plane(kind, Cloud::Docker).await;
+    resizes_the_control_plane(kind).await;
 }
 
 #[acceptance(slow)]
@@ -124,12 +125,18 @@ async fn new_control_plane_nodes_join_after_an_outage_of_the_registries(kind: Ki
 
 /// The steps that take a node out of service, as the ledger names them.
 fn removal_step(call: &Call) -> Option<&'static str> {
+    // A load balancer of DigitalOcean selects its targets by a tag.
+    let is_api_tag = call.detail["ResourceId"]
+        .as_str()
+        .is_some_and(|it| it.ends_with(":api"));
     Some(match (call.plane, call.action.as_str()) {
         (Plane::Kubernetes, "patch nodes") => "cordon",
         (Plane::Talos, "EtcdForfeitLeadership") => "move leadership",
         (Plane::Talos, "EtcdLeaveCluster") => "leave etcd",
-        (Plane::Cloud, "DeregisterTargets") => "leave the load balancer",
-        (Plane::Cloud, "TerminateInstances") => "terminate",
+        (Plane::Cloud, "DELETE /v2/tags/{tag_id}/resources") if is_api_tag => {
+            "leave the load balancer"
+        }
+        (Plane::Cloud, "DELETE /v2/droplets/{droplet_id}") => "terminate",
         (Plane::Kubernetes, "delete nodes") => "delete the Node object",
         _ => return None,
     })
@@ -158,7 +165,7 @@ async fn control_plane_nodes_leave_one_at_a_time_and_in_order(kind: Kind) {
         .filter(|call| was_applied(call))
         .filter_map(removal_step)
         .collect();
-    // There is a target group for each port.
+    // A step can take several requests.
     steps.dedup();
     let of_a_node = [
         "cordon",
@@ -199,18 +206,12 @@ async fn resumes_after_kills_while_control_plane_nodes_leave(kind: Kind) {
     kill_while_shrinking(kind, Vec::new(), 3).await;
 }
 
-/// Terraform and OpenTofu share the requests.
 #[acceptance(slow)]
 async fn resumes_after_a_kill_at_any_request_while_control_plane_nodes_leave(kind: Kind) {
     // The provider refuses to create the same node more than 20 times a day.
     const KILLS_PER_CLUSTER: usize = 14;
     let requests = different_requests(&kill_while_shrinking(kind, Vec::new(), 0).await);
     eprintln!("{} different requests", requests.len());
-    let requests: Vec<Matcher> = requests
-        .into_iter()
-        .skip(kind as usize)
-        .step_by(2)
-        .collect();
     for part in requests.chunks(KILLS_PER_CLUSTER) {
         kill_while_shrinking(kind, part.to_vec(), part.len()).await;
     }

@@ -5,12 +5,12 @@ use acceptance_tests::terraform::Kind;
 use sandbox::ledger::{Call, Matcher};
 use serde_json::Value as Json;
 
-use crate::harness::assertions;
 use crate::harness::configuration::Configuration;
+use crate::harness::kubernetes;
 use crate::harness::world::{World, was_applied};
 
 fn configuration(world: &World) -> Configuration {
-    Configuration::cluster(world.cidr()).with_cluster(|it| it.control_plane = 1)
+    world.cluster().with_cluster(|it| it.control_plane = 1)
 }
 
 fn renamed(configuration: &Configuration) -> String {
@@ -39,7 +39,7 @@ async fn old_workers_stay_until_new_ones_are_ready(kind: Kind) {
     workspace
         .write("main.tf", &renamed(&configuration))
         .unwrap();
-    world.aws().set_instance_quota(Some(existing.len()));
+    world.set_instance_quota(Some(existing.len()));
     workspace
         .apply()
         .await
@@ -52,7 +52,7 @@ async fn old_workers_stay_until_new_ones_are_ready(kind: Kind) {
         ["general-0", "general-1"]
     );
 
-    world.aws().set_instance_quota(None);
+    world.set_instance_quota(None);
     let before = world.ledger().newest();
     workspace.apply().await.unwrap().succeeds();
     let calls: Vec<Call> = world
@@ -68,8 +68,8 @@ async fn old_workers_stay_until_new_ones_are_ready(kind: Kind) {
             .map(|call| call.number)
             .collect::<Vec<_>>()
     };
-    let created = numbers(Matcher::cloud("ec2", "RunInstances"));
-    let terminated = numbers(Matcher::cloud("ec2", "TerminateInstances"));
+    let created = numbers(world.cloud().creation());
+    let terminated = numbers(world.cloud().termination());
     assert_eq!((created.len(), terminated.len()), (2, 2));
     assert!(
         created.last() < terminated.first(),
@@ -77,14 +77,14 @@ async fn old_workers_stay_until_new_ones_are_ready(kind: Kind) {
     );
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     assert_eq!(workers(&cluster), ["fast-0", "fast-1"]);
-    assert_eq!(assertions::node_objects(&workspace).await.len(), 3);
+    assert_eq!(kubernetes::node_names(&workspace).await.len(), 3);
     workspace.plan().await.unwrap().is_empty_plan();
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
 }
 
 /// Load balancers refuse stopped instances.
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn replaces_stopped_workers_while_it_enables_ingress(kind: Kind) {
     let world = World::start().await;
     let configuration = configuration(&world);
@@ -94,11 +94,7 @@ async fn replaces_stopped_workers_while_it_enables_ingress(kind: Kind) {
     let instance = cluster["nodes"]["general-0"]["instance_id"]
         .as_str()
         .unwrap();
-    assertions::ec2(
-        &world,
-        &format!("stop_instances(InstanceIds=['{instance}'])"),
-    )
-    .await;
+    world.stop_instance(instance).await;
 
     workspace
         .write(

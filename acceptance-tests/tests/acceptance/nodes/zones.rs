@@ -5,8 +5,9 @@ use acceptance_tests::terraform::{Kind, Workspace};
 
 use super::replacement::{each, is_complete};
 use crate::harness::assertions::cluster;
+use crate::harness::cloud::Cloud;
 use crate::harness::configuration::Configuration;
-use crate::harness::world::{Cloud, World};
+use crate::harness::world::World;
 
 const MAJORITY: &str = "majority of etcd";
 
@@ -92,7 +93,7 @@ async fn nodes_stay_spread_when_they_grow_and_swap_a_zone(kind: Kind) {
         .warns(&[MAJORITY]);
 }
 
-#[acceptance(any_cloud, zones)]
+#[acceptance(zones)]
 async fn warns_if_one_zone_gets_the_majority_of_a_new_cluster(kind: Kind) {
     let world = World::start().await;
     world

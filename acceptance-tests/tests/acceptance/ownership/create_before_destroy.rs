@@ -78,7 +78,7 @@ async fn keeps_the_existing_one(
 #[acceptance]
 async fn a_cluster_that_cannot_exist_twice_stays(kind: Kind) {
     keeps_the_existing_one(kind, "inferadb_cluster.demo", "endpoint", |world| {
-        let configuration = Configuration::cluster(world.cidr()).with_cluster(|it| {
+        let configuration = world.cluster().with_cluster(|it| {
             it.control_plane = 1;
             it.workers = 0;
         });
@@ -93,15 +93,10 @@ async fn a_cluster_that_cannot_exist_twice_stays(kind: Kind) {
 #[acceptance]
 async fn a_region_that_cannot_exist_twice_stays(kind: Kind) {
     keeps_the_existing_one(kind, "inferadb_region.nyc1", "network_id", |world| {
-        let zones = |zones: &str| {
-            world
-                .region()
-                .with(|it| it.region_extra = format!("zones = [{zones}]"))
-        };
-        [
-            zones("\"us-east-1a\""),
-            zones("\"us-east-1a\", \"us-east-1b\""),
-        ]
+        let smaller = world
+            .region()
+            .with(|it| it.cidr_block = it.cidr_block.replace("/16", "/17"));
+        [world.region(), smaller]
     })
     .await;
 }

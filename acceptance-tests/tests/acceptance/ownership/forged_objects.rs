@@ -54,7 +54,7 @@ async fn delete_groups(world: &World, ids: &str) {
     world.run_boto3(&script).await;
 }
 
-#[acceptance(slow)]
+#[acceptance(aws)]
 async fn anchors_of_clusters_in_other_networks_are_ignored(kind: Kind) {
     const SCRIPT: &str = r#"
 real = groups["inferadb test-nyc1-demo nodes"]
@@ -101,7 +101,7 @@ forge("inferadb test-nyc1-next nodes", real, {"inferadb.com/name": "next", "infe
 }
 
 /// In an existing network, the anchor of a region is a security group too.
-#[acceptance]
+#[acceptance(aws)]
 async fn a_second_anchor_of_a_region_is_never_used(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &world.region());
@@ -135,7 +135,7 @@ async fn a_second_anchor_of_a_region_is_never_used(kind: Kind) {
 }
 
 /// The policy of control-plane nodes allows these calls, except for the deletions.
-#[acceptance]
+#[acceptance(aws)]
 async fn load_balancers_and_target_groups_with_the_same_name_are_not_adopted(kind: Kind) {
     const SQUAT: &str = r#"
 elb = boto3.client("elbv2")

@@ -5,10 +5,12 @@ use acceptance_tests::terraform::Kind;
 use serde_json::json;
 
 use crate::harness::assertions;
+use crate::harness::aws;
+use crate::harness::cloud::Cloud;
 use crate::harness::configuration::Configuration;
 use crate::harness::configuration::large_manifest;
 use crate::harness::imports::{import, import_region_and_cluster};
-use crate::harness::world::{Cloud, World};
+use crate::harness::world::World;
 
 /// A cluster with all attributes that an import must read, with patches for Talos v1.13 or earlier.
 const EVERYTHING: &str = r#"
@@ -45,14 +47,29 @@ const EVERYTHING: &str = r#"
   }
 "#;
 
+/// Returns [`EVERYTHING`] without what the cloud does not support.
+fn supported_attributes(world: &World) -> String {
+    if world.cloud() == Cloud::Aws {
+        return EVERYTHING.to_owned();
+    }
+    let lines = EVERYTHING.split_inclusive('\n');
+    let supported: String = lines
+        .filter(|line| !line.contains(" disk_") && !line.contains(" zones "))
+        .collect();
+    // Both APIs share one allow list.
+    supported
+        .replace(r#", "10.0.0.0/8""#, "")
+        .replace("m6i.xlarge", "m-2vcpu-16gb")
+}
+
 fn everything(world: &World) -> Configuration {
     world
         .cluster()
         .with(|it| it.provider_extra = "default_tags = { team = \"platform\" }".to_owned())
-        .with_cluster(|it| it.extra = in_documents(EVERYTHING))
+        .with_cluster(|it| it.extra = in_documents(&supported_attributes(world)))
 }
 
-#[acceptance(smoke)]
+#[acceptance(aws)]
 async fn imports_scales_and_destroys(kind: Kind) {
     let world = World::start().await;
     let configuration = everything(&world);
@@ -136,7 +153,7 @@ async fn imports_scales_and_destroys(kind: Kind) {
 
 #[acceptance(docker)]
 async fn the_plan_is_empty_after_an_import_on_docker(kind: Kind) {
-    let world = World::start_on(Cloud::Docker).await;
+    let world = World::start().await;
     let configuration = world.cluster().with_cluster(|it| {
         (it.control_plane, it.workers) = (1, 1);
         it.extra =
@@ -168,7 +185,7 @@ async fn the_plan_is_empty_after_an_import_on_docker(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance(any_cloud, slow)]
+#[acceptance(slow)]
 async fn imports_patches_that_were_added_after_the_creation(kind: Kind) {
     let world = World::start().await;
     let configuration = world.cluster();
@@ -261,21 +278,23 @@ async fn imports_clusters_with_the_oldest_and_the_newest_talos(kind: Kind) {
             it.control_plane = 1;
             it.workers = 1;
             if talos == "v1.8.0" {
-                it.extra = EVERYTHING.to_owned();
+                it.extra = supported_attributes(&world);
             }
         });
         let first = world.workspace(kind, &configuration);
         first.apply().await.unwrap().succeeds();
         let second = first.copy().unwrap();
-        import(&second, "inferadb_region.nyc1", "test/aws/us-east-1/nyc1").await;
-        import(
-            &second,
-            "inferadb_cluster.demo",
-            "test/aws/us-east-1/nyc1/demo",
-        )
-        .await;
+        import(&second, "inferadb_region.nyc1", &world.region_id()).await;
+        import(&second, "inferadb_cluster.demo", &world.cluster_id()).await;
         second.plan().await.unwrap().is_empty_plan();
         second.destroy().await.unwrap().succeeds();
+        // DigitalOcean keeps the names of the user's tags, because other objects may use them.
+        for tag in ["/v2/tags/cost:7", "/v2/tags/team:platform"] {
+            world
+                .digitalocean()
+                .call("DELETE", tag, &json!(null))
+                .unwrap();
+        }
         world.assert_empty().await;
     }
 }
@@ -288,13 +307,13 @@ names = [{"Name": "name", "Values": ["talos-v1.14.1-us-east-1-amd64"]}]
 images = boto3.client("ec2").describe_images(Filters=names)["Images"]
 print(next(image["ImageId"] for image in images if image["OwnerId"] != "540036508848"))
 "#;
-    String::from_utf8(assertions::python(SCRIPT, world.aws().env()).await)
+    String::from_utf8(aws::python(SCRIPT, world.aws().env()).await)
         .unwrap()
         .trim()
         .to_owned()
 }
 
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn imports_custom_images_and_large_manifests(kind: Kind) {
     let world = World::start().await;
     let image = other_image(&world).await;
@@ -307,13 +326,8 @@ async fn imports_custom_images_and_large_manifests(kind: Kind) {
     first.apply().await.unwrap().succeeds();
 
     let second = first.copy().unwrap();
-    import(&second, "inferadb_region.nyc1", "test/aws/us-east-1/nyc1").await;
-    import(
-        &second,
-        "inferadb_cluster.demo",
-        "test/aws/us-east-1/nyc1/demo",
-    )
-    .await;
+    import(&second, "inferadb_region.nyc1", &world.region_id()).await;
+    import(&second, "inferadb_cluster.demo", &world.cluster_id()).await;
     second.plan().await.unwrap().is_empty_plan();
     assert_eq!(
         second.attributes("inferadb_cluster.demo").await.unwrap()["image"],
@@ -328,18 +342,18 @@ async fn refuses_to_import_an_unfinished_cluster(kind: Kind) {
     let world = World::start().await;
     let configuration = world.cluster();
     let first = world.workspace(kind, &configuration);
-    world.aws().set_instance_quota(Some(3));
+    world.set_instance_quota(Some(3));
     first.apply().await.unwrap().fails();
-    world.aws().set_instance_quota(None);
+    world.set_instance_quota(None);
 
     let second = first.copy().unwrap();
-    import(&second, "inferadb_region.nyc1", "test/aws/us-east-1/nyc1").await;
+    import(&second, "inferadb_region.nyc1", &world.region_id()).await;
     let refused = second
         .run(&[
             "import",
             "-no-color",
             "inferadb_cluster.demo",
-            "test/aws/us-east-1/nyc1/demo",
+            &world.cluster_id(),
         ])
         .await
         .unwrap();
@@ -351,7 +365,7 @@ async fn refuses_to_import_an_unfinished_cluster(kind: Kind) {
         .join(" ")
         .replace("│ ", "");
     assert!(
-        output.contains("Cluster `test/aws/us-east-1/nyc1/demo` is unfinished")
+        output.contains(&format!("Cluster `{}` is unfinished", world.cluster_id()))
             && output.contains("resumes the creation"),
         "{output}"
     );
@@ -361,7 +375,7 @@ async fn refuses_to_import_an_unfinished_cluster(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn imports_with_a_talosconfig_if_user_data_is_denied(kind: Kind) {
     let world = World::start().await;
     let configuration = world.cluster();
@@ -370,13 +384,13 @@ async fn imports_with_a_talosconfig_if_user_data_is_denied(kind: Kind) {
     let talosconfig = assertions::credentials(&first, "talosconfig").await;
 
     let mut second = first.copy().unwrap();
-    import(&second, "inferadb_region.nyc1", "test/aws/us-east-1/nyc1").await;
+    import(&second, "inferadb_region.nyc1", &world.region_id()).await;
     let denied = world.aws().deny("ec2", "DescribeInstanceAttribute");
     let arguments = [
         "import",
         "-no-color",
         "inferadb_cluster.demo",
-        "test/aws/us-east-1/nyc1/demo",
+        &world.cluster_id(),
     ];
     let refused = second.run(&arguments).await.unwrap();
     assert_eq!(refused.code, Some(1));
@@ -415,20 +429,11 @@ async fn imports_a_cluster_with_a_stopped_node(kind: Kind) {
     let instance = cluster["nodes"]["general-0"]["instance_id"]
         .as_str()
         .unwrap();
-    assertions::ec2(
-        &world,
-        &format!("stop_instances(InstanceIds=['{instance}'])"),
-    )
-    .await;
+    world.stop_instance(instance).await;
 
     let second = first.copy().unwrap();
-    import(&second, "inferadb_region.nyc1", "test/aws/us-east-1/nyc1").await;
-    import(
-        &second,
-        "inferadb_cluster.demo",
-        "test/aws/us-east-1/nyc1/demo",
-    )
-    .await;
+    import(&second, "inferadb_region.nyc1", &world.region_id()).await;
+    import(&second, "inferadb_cluster.demo", &world.cluster_id()).await;
     second
         .plan()
         .await

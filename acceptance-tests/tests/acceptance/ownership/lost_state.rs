@@ -39,7 +39,7 @@ async fn an_apply_without_state_needs_an_import(kind: Kind) {
         .says(&["terraform import inferadb_region.LABEL "]);
     world.assert_unchanged_since(before);
 
-    import(&second, "inferadb_region.nyc1", "test/aws/us-east-1/nyc1").await;
+    import(&second, "inferadb_region.nyc1", &world.region_id()).await;
     let before = world.ledger().newest();
     second
         .apply()
@@ -57,7 +57,7 @@ async fn an_apply_without_state_needs_an_import(kind: Kind) {
         .ledger()
         .calls_after(before)
         .into_iter()
-        .filter(|call| call.action.starts_with("Delete"));
+        .filter(|call| call.action.to_lowercase().starts_with("delete"));
     assert_eq!(
         changes.count(),
         0,

@@ -3,7 +3,6 @@
 use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 
-use crate::harness::configuration::Configuration;
 use crate::harness::world::World;
 
 /// Creates a bucket whose policy denies everyone to read its tags.
@@ -20,11 +19,11 @@ s3.delete_bucket_policy(Bucket="somebody-elses")
 s3.delete_bucket(Bucket="somebody-elses")
 "#;
 
-#[acceptance]
+#[acceptance(aws)]
 async fn ignores_buckets_whose_tags_it_cannot_read(kind: Kind) {
     let world = World::start().await;
     world.run_boto3(CLOSED).await;
-    let workspace = world.workspace(kind, &Configuration::region(world.cidr()));
+    let workspace = world.workspace(kind, &world.region());
     workspace.apply().await.unwrap().succeeds();
     workspace.destroy().await.unwrap().succeeds();
     world.run_boto3(OPENED).await;
@@ -67,10 +66,10 @@ for role in boto3.client("iam").list_roles()["Roles"]:
         iam.delete_role(RoleName=role["RoleName"])
 "#;
 
-#[acceptance]
+#[acceptance(aws)]
 async fn keeps_bucket_rules_of_others(kind: Kind) {
     let world = World::start().await;
-    let configuration = Configuration::backup(world.cidr()).with(|it| {
+    let configuration = world.backup().with(|it| {
         it.backup = Some(
             "noncurrent_days = 7\n  replica {\n    provider_region = \"us-west-1\"\n  }".to_owned(),
         );
@@ -104,7 +103,7 @@ async fn keeps_bucket_rules_of_others(kind: Kind) {
     world.run_boto3(EMPTIED).await;
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn warns_about_tags_that_do_not_fit_on_a_health_check(kind: Kind) {
     let world = World::start().await;
     let region = |count: usize| {
@@ -112,7 +111,7 @@ async fn warns_about_tags_that_do_not_fit_on_a_health_check(kind: Kind) {
             .map(|number| format!("    \"team:{number}\" = \"é {number}\"\n"))
             .collect();
         let tags = tags.concat();
-        Configuration::region(world.cidr()).with(|it| {
+        world.region().with(|it| {
             it.region_extra = format!(
                 "tags = {{\n{tags}  }}\n  ingress_allowed_cidrs = [\"203.0.113.0/24\"]\n  dns {{\n    zone   = \"inferadb.com\"\n    \
                  record = \"api\"\n    health_check {{\n    }}\n  }}\n"

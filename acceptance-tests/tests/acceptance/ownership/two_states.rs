@@ -42,19 +42,14 @@ async fn second_state_must_import(
 
 #[acceptance]
 async fn a_second_state_must_import_the_region(kind: Kind) {
-    second_state_must_import(
-        kind,
-        |world| Configuration::region(world.cidr()),
-        "inferadb_region",
-    )
-    .await;
+    second_state_must_import(kind, World::region, "inferadb_region").await;
 }
 
 #[acceptance(slow)]
 async fn a_second_state_must_import_the_cluster(kind: Kind) {
     // Import the region, so that only the cluster is missing in the state.
     let world = World::start().await;
-    let first = world.workspace(kind, &Configuration::cluster(world.cidr()));
+    let first = world.workspace(kind, &world.cluster());
     first.apply().await.unwrap().succeeds();
     first.plan().await.unwrap().is_empty_plan();
     let machines = world.inventory().await.machines();
@@ -65,12 +60,12 @@ async fn a_second_state_must_import_the_cluster(kind: Kind) {
             "import",
             "-no-color",
             "inferadb_region.nyc1",
-            "test/aws/us-east-1/nyc1",
+            &world.region_id(),
         ])
         .await
         .unwrap();
     assert_eq!(import.code, Some(0), "{}{}", import.stdout, import.stderr);
-    let id = "test/aws/us-east-1/nyc1/demo";
+    let id = &world.cluster_id();
     second
         .apply()
         .await

@@ -102,7 +102,7 @@ fn assert_kept(before: &Inventory, now: &Inventory) {
 
 /// Returns a configuration with a region in the network, and a small cluster.
 fn cluster(network: &Network) -> Configuration {
-    Configuration::cluster("")
+    Configuration::region("")
         .with(|it| it.region_extra = network.block())
         .with_cluster(|it| {
             (it.control_plane, it.workers) = (1, 1);
@@ -110,7 +110,7 @@ fn cluster(network: &Network) -> Configuration {
         })
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn creates_changes_and_destroys(kind: Kind) {
     let world = World::start().await;
     let network = Network::create(&world).await;
@@ -170,7 +170,7 @@ print([range["CidrIp"] for rule in rules if rule.get("FromPort") == 443 for rang
     assert_eq!(world.inventory().await.0, before.0);
 }
 
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn a_private_region_uses_the_gateways_of_an_existing_network(kind: Kind) {
     let world = World::start().await;
     let network = Network::create(&world).await;
@@ -216,7 +216,7 @@ print(json.dumps({balancer["Scheme"]: [zone["SubnetId"] for zone in zones(balanc
     assert_eq!(world.inventory().await.0, before.0);
 }
 
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn a_killed_apply_resumes_in_an_existing_network(kind: Kind) {
     let world = World::start().await;
     let network = Network::create(&world).await;
@@ -241,7 +241,7 @@ async fn a_killed_apply_resumes_in_an_existing_network(kind: Kind) {
     }
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn the_plan_checks_an_existing_network(kind: Kind) {
     let world = World::start().await;
     let network = Network::create(&world).await;

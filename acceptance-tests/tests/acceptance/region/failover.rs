@@ -5,7 +5,6 @@ use std::time::Duration;
 use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 
-use crate::harness::configuration::Configuration;
 use crate::harness::world::World;
 
 const NAME: &str = "api.inferadb.com";
@@ -35,7 +34,7 @@ async fn resolve(world: &World) -> String {
         .unwrap_or_default()
 }
 
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn a_region_that_serves_https_only_is_healthy(kind: Kind) {
     /// Closes the node port for HTTP, as if nothing listened on it.
     const CLOSE_HTTP: &str = r#"
@@ -46,7 +45,7 @@ for group in ec2.describe_security_groups()["SecurityGroups"]:
         ec2.revoke_security_group_ingress(GroupId=group["GroupId"], IpPermissions=rules)
 "#;
     let world = World::start().await;
-    let configuration = Configuration::cluster(world.cidr())
+    let configuration = world.cluster()
         .with_cluster(|cluster| {
             cluster.control_plane = 1;
             cluster.workers = 1;

@@ -6,7 +6,6 @@ use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::SandboxConfig;
 use sandbox::ledger::{Fault, Injection, Matcher};
 
-use crate::harness::configuration::Configuration;
 use crate::harness::world::{self, World};
 
 /// Enables the PROXY protocol for HTTPS only.
@@ -16,10 +15,10 @@ elb = boto3.client("elbv2")
 elb.modify_target_group_attributes(TargetGroupArn=arn, Attributes=[{"Key": "proxy_protocol_v2.enabled", "Value": "true"}])
 "#;
 
-#[acceptance]
+#[acceptance(aws)]
 async fn creates_and_destroys(kind: Kind) {
     let world = World::start().await;
-    let configuration = Configuration::region(world.cidr()).with(|it| {
+    let configuration = world.region().with(|it| {
         it.region_extra = r#"
   dns {
     zone     = "inferadb.com"
@@ -53,10 +52,10 @@ async fn creates_and_destroys(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn deletes_an_internet_gateway_that_is_still_in_use_at_first(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(kind, &Configuration::region(world.cidr()));
+    let workspace = world.workspace(kind, &world.region());
     workspace.apply().await.unwrap().succeeds();
     let message = "The internetGateway has dependencies and cannot be deleted.".to_owned();
     let fault = Fault::Refuse {
@@ -75,7 +74,7 @@ async fn deletes_an_internet_gateway_that_is_still_in_use_at_first(kind: Kind) {
 #[acceptance]
 async fn refuses_to_replace_a_region_in_use(kind: Kind) {
     let world = World::start().await;
-    let configuration = Configuration::backup(world.cidr());
+    let configuration = world.backup();
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let before = world.ledger().newest();
@@ -121,7 +120,7 @@ async fn refuses_to_replace_a_region_in_use(kind: Kind) {
 #[acceptance]
 async fn replaces_a_region_without_a_refresh(kind: Kind) {
     let world = World::start().await;
-    let configuration = Configuration::region(world.cidr());
+    let configuration = world.region();
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     // The refresh tags the network as managed by a state.
@@ -139,13 +138,13 @@ async fn replaces_a_region_without_a_refresh(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn skips_zones_without_the_named_machine_types(kind: Kind) {
     let mut config = SandboxConfig::default();
     // One zone of `us-east-1` lacks newer machine types. Its letter differs between accounts.
     config.aws.swapped_zones = Some(("us-east-1b".to_owned(), "us-east-1e".to_owned()));
     let world = World::start_with(config).await;
-    let workspace = world.workspace(kind, &Configuration::region(world.cidr()));
+    let workspace = world.workspace(kind, &world.region());
     workspace.apply().await.unwrap().succeeds();
     let region = workspace.attributes("inferadb_region.nyc1").await.unwrap();
     assert_eq!(

@@ -5,6 +5,7 @@ use acceptance_tests::terraform::Kind;
 use sandbox::ledger::Matcher;
 
 use crate::harness::assertions;
+use crate::harness::aws;
 use crate::harness::configuration::Configuration;
 use crate::harness::imports::import;
 use crate::harness::world::{Inventory, World};
@@ -13,7 +14,9 @@ const PRIVATE: &str = "topology = \"private\"\n";
 
 /// Returns a configuration with a private region.
 fn region(world: &World, extra: &str) -> Configuration {
-    Configuration::region(world.cidr()).with(|it| it.region_extra = format!("{PRIVATE}  {extra}"))
+    world
+        .region()
+        .with(|it| it.region_extra = format!("{PRIVATE}  {extra}"))
 }
 
 /// Returns a configuration with a private region and a small cluster.
@@ -28,7 +31,7 @@ fn count(inventory: &Inventory, kind: &str) -> usize {
     inventory.of(kind).len()
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn creates_changes_and_destroys(kind: Kind) {
     let world = World::start().await;
     let configuration = cluster(&world, "ingress = true");
@@ -57,7 +60,7 @@ async fn creates_changes_and_destroys(kind: Kind) {
     // Controllers put internal load balancers into the subnets of the nodes, and public ones into
     // the others.
     let [public, internal] =
-        ["elb", "internal-elb"].map(|role| assertions::subnets_with_role(&inventory, role));
+        ["elb", "internal-elb"].map(|role| aws::subnets_with_role(&inventory, role));
     assert_eq!((public.len(), internal.len()), (3, 3));
     assert!(public.is_disjoint(&internal));
     let region = workspace.attributes("inferadb_region.nyc1").await.unwrap();
@@ -106,7 +109,7 @@ async fn creates_changes_and_destroys(kind: Kind) {
 }
 
 /// The load balancer leads to a control-plane node, which forwards calls to the others.
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn terraform_outside_the_network_uses_a_public_endpoint(kind: Kind) {
     const ALLOWED: &str = r#"public_endpoint = true
   kubernetes_api_allowed_cidrs = ["127.0.0.1/32"]
@@ -146,7 +149,7 @@ print([range["CidrIp"] for group in groups for rule in group["IpPermissions"] fo
     world.assert_empty().await;
 }
 
-#[acceptance(slow)]
+#[acceptance(private_topology, slow)]
 async fn an_apply_fails_early_without_a_route_to_the_nodes(kind: Kind) {
     let world = World::start().await;
     world.nodes().unwrap().isolate();
@@ -161,7 +164,7 @@ async fn an_apply_fails_early_without_a_route_to_the_nodes(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn a_killed_apply_resumes_in_a_private_region(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(
@@ -195,7 +198,7 @@ async fn a_killed_apply_resumes_in_a_private_region(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn a_private_region_changes_its_gateways_but_not_its_topology(kind: Kind) {
     let world = World::start().await;
     let zones = "zones = [\"us-east-1a\", \"us-east-1b\"]";
@@ -214,7 +217,7 @@ async fn a_private_region_changes_its_gateways_but_not_its_topology(kind: Kind) 
                    ec2.release_address(AllocationId=it['AllocationId'])";
     world.run_boto3(release).await;
     workspace.apply().await.unwrap().succeeds();
-    let public = Configuration::region(world.cidr()).with(|it| it.region_extra = zones.to_owned());
+    let public = world.region().with(|it| it.region_extra = zones.to_owned());
     workspace.write("main.tf", &public.hcl()).unwrap();
     workspace.plan().await.unwrap().is_empty_plan();
     workspace

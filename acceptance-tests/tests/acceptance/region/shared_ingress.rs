@@ -8,7 +8,7 @@ use acceptance_tests::terraform::{Kind, Outcome, Workspace};
 use sandbox::ledger::Matcher;
 
 use crate::groups::pools::{ingress_targets, wait_for_healthy_ingress};
-use crate::harness::assertions;
+use crate::harness::aws;
 use crate::harness::world::World;
 
 /// Writes the clusters `blue` and `green`. Those in `live` have `ingress = true`.
@@ -103,7 +103,7 @@ async fn swap(world: &World, workspace: &Workspace, live: &str, parallelism: &st
     outcome.unwrap().succeeds()
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn moves_the_ingress_in_one_apply(kind: Kind) {
     let (world, workspace) = start(kind, &["blue"]).await;
     swap(&world, &workspace, "green", "-parallelism=10").await;
@@ -111,7 +111,7 @@ async fn moves_the_ingress_in_one_apply(kind: Kind) {
     workspace.plan().await.unwrap().is_empty_plan();
 }
 
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn moves_the_ingress_one_cluster_at_a_time(kind: Kind) {
     let (world, mut workspace) = start(kind, &["blue"]).await;
     // The cluster that leaves may wait for the other without effect.
@@ -130,7 +130,7 @@ async fn moves_the_ingress_one_cluster_at_a_time(kind: Kind) {
     }
 }
 
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn each_cluster_manages_only_its_own_targets(kind: Kind) {
     let (world, workspace) = start(kind, &["blue", "green"]).await;
     workspace.plan().await.unwrap().is_empty_plan();
@@ -138,7 +138,7 @@ async fn each_cluster_manages_only_its_own_targets(kind: Kind) {
     let group = "[group['TargetGroupArn'] for group in \
                  elb.describe_target_groups()['TargetGroups'] if group['Port'] == 30443][0]";
     let green = worker(&workspace, "green").await;
-    assertions::balancers(
+    aws::balancers(
         &world,
         &format!("elb.deregister_targets(TargetGroupArn={group}, Targets=[{{'Id': '{green}'}}])"),
     )

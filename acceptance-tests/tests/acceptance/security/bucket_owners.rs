@@ -18,7 +18,7 @@ s3.put_bucket_policy(Bucket="mistyped", Policy=json.dumps({"Version": "2012-10-1
 const COUNT_OBJECTS: &str =
     "print(boto3.client('s3').list_objects_v2(Bucket='mistyped')['KeyCount'])";
 
-#[acceptance]
+#[acceptance(aws)]
 async fn a_bucket_of_another_account_needs_its_owner_in_the_configuration(kind: Kind) {
     let world = World::start().await;
     world.run_boto3_in(1, OPEN_BUCKET).await;

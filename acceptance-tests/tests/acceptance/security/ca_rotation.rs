@@ -9,7 +9,9 @@ use serde_json::Value as Json;
 
 use super::short_lived_credentials::{CONSUMER, talos_client};
 use crate::harness::assertions::{self, cluster};
-use crate::harness::world::{Cloud, World};
+use crate::harness::cloud::Cloud;
+use crate::harness::kubernetes;
+use crate::harness::world::World;
 
 fn parse(cluster: &Json, attribute: &str) -> Json {
     serde_saphyr::from_str(cluster[attribute].as_str().unwrap()).unwrap()
@@ -20,7 +22,7 @@ fn parse(cluster: &Json, attribute: &str) -> Json {
 async fn assert_refused(old: &Json, new: &Json, cloud: Cloud) {
     let mut kubeconfig = parse(new, "kubeconfig");
     kubeconfig["users"] = parse(old, "kubeconfig")["users"].take();
-    let refusal = assertions::kubernetes_refusal(&kubeconfig.to_string()).await;
+    let refusal = kubernetes::refusal(&kubeconfig.to_string()).await;
     assert!(refusal.is_some(), "Kubernetes accepts the old certificate");
 
     let mut current = parse(new, "talosconfig");
@@ -57,10 +59,7 @@ async fn assert_accepted(workspace: &Workspace, state: &Json, nodes: usize) {
         ]
     };
     for kubeconfig in both("kubeconfig") {
-        assert_eq!(
-            assertions::node_objects_with(&kubeconfig).await.len(),
-            nodes
-        );
+        assert_eq!(kubernetes::node_names_with(&kubeconfig).await.len(), nodes);
     }
     for talosconfig in both("talosconfig") {
         talos_client(&talosconfig).version().await.unwrap();
@@ -68,8 +67,8 @@ async fn assert_accepted(workspace: &Workspace, state: &Json, nodes: usize) {
 }
 
 /// Rotates the CAs, and kills one apply at each of these requests.
-async fn rotates(kind: Kind, cloud: Cloud, control_plane: u32, kills: &[Matcher]) {
-    let world = World::start_on(cloud).await;
+async fn rotates(kind: Kind, control_plane: u32, kills: &[Matcher]) {
+    let world = World::start().await;
     let before = world.cluster().with_cluster(|it| {
         (it.control_plane, it.workers) = (control_plane, 1);
         it.extra = "credentials_in_state = true".to_owned();
@@ -114,9 +113,9 @@ async fn rotates(kind: Kind, cloud: Cloud, control_plane: u32, kills: &[Matcher]
         "the user data of old machines has the old CAs"
     );
     assert_eq!(machines.len(), old_machines.len());
-    if cloud == Cloud::Aws {
+    if world.cloud() != Cloud::Docker {
         assert_eq!(
-            world.aws().created()["RunInstances"],
+            world.created_instances(),
             2 * machines.len(),
             "each node is replaced once"
         );
@@ -124,41 +123,34 @@ async fn rotates(kind: Kind, cloud: Cloud, control_plane: u32, kills: &[Matcher]
     assertions::etcd_kept_its_quorum(&world);
     assertions::valid_configs(&world);
     assert_accepted(&workspace, &new, machines.len()).await;
-    assert_refused(&old, &new, cloud).await;
+    assert_refused(&old, &new, world.cloud()).await;
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
 }
 
 #[acceptance(every_cloud)]
 async fn rotates_the_cas(kind: Kind) {
-    rotates(kind, Cloud::selected(), 1, &[]).await;
+    rotates(kind, 1, &[]).await;
 }
 
 #[acceptance(slow)]
 async fn resumes_a_killed_rotation(kind: Kind) {
     let config = Matcher::talos("ApplyConfiguration");
-    let run = Matcher::cloud("ec2", "RunInstances");
+    let run = Cloud::selected().creation();
     // While the new CAs are added, the control plane is replaced, the worker is replaced, and the
     // old CAs are removed.
-    rotates(
-        kind,
-        Cloud::Aws,
-        1,
-        &[config.clone(), run.clone(), run, config],
-    )
-    .await;
+    rotates(kind, 1, &[config.clone(), run.clone(), run, config]).await;
 }
 
 #[acceptance(docker, slow)]
 async fn rotates_the_cas_of_containers(kind: Kind) {
-    rotates(kind, Cloud::Docker, 3, &[]).await;
+    rotates(kind, 3, &[]).await;
 }
 
 #[acceptance(docker, slow)]
 async fn resumes_a_killed_rotation_of_containers(kind: Kind) {
     rotates(
         kind,
-        Cloud::Docker,
         3,
         &[Matcher::action("POST /containers/create").after(1)],
     )

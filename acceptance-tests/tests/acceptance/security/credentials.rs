@@ -12,7 +12,6 @@ use serde_json::Value as Json;
 use talos::client::{Client, ErrorKind, Identity};
 
 use crate::harness::assertions;
-use crate::harness::configuration::Configuration;
 use crate::harness::world::World;
 
 fn decode(folder: &Path, name: &str, value: &Json) -> PathBuf {
@@ -33,19 +32,21 @@ fn openssl(arguments: &[&str]) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
-#[acceptance]
+#[acceptance(needs = "openssl")]
 async fn credentials_are_signed_by_the_clusters_cas(kind: Kind) {
     let world = World::start().await;
-    let configuration = Configuration::cluster(world.cidr()).with_cluster(|it| {
+    let configuration = world.cluster().with_cluster(|it| {
         it.control_plane = 1;
         it.extra = "credentials_in_state = true".to_owned();
     });
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
-    let config = assertions::machine_configs(&world)
-        .await
-        .values()
+    let config = world
+        .nodes()
+        .unwrap()
+        .configs()
+        .iter()
         .map(|config| assertions::parsed_config(config))
         .find(|config| config["machine"]["type"] == "controlplane")
         .unwrap();
@@ -109,11 +110,12 @@ async fn credentials_are_signed_by_the_clusters_cas(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance(slow)]
+#[acceptance(opentofu, slow)]
 async fn credentials_leave_the_state_if_the_setting_is_unknown_in_the_plan(kind: Kind) {
     let world = World::start().await;
     let configuration = |extra: &str| {
-        Configuration::cluster(world.cidr())
+        world
+            .cluster()
             .with_cluster(|it| (it.control_plane, it.workers, it.extra) = (1, 1, extra.to_owned()))
     };
     let workspace = world.workspace(kind, &configuration("credentials_in_state = true"));
@@ -164,7 +166,7 @@ async fn a_talosconfig_works_only_for_its_own_cluster(kind: Kind) {
     let world = World::start().await;
     let one_node = |pods: &str| {
         let extra = format!("credentials_in_state = true\n  pod_cidr = \"{pods}\"");
-        Configuration::cluster(world.cidr()).with_cluster(|it| {
+        world.cluster().with_cluster(|it| {
             it.control_plane = 1;
             it.workers = 0;
             it.extra = extra;

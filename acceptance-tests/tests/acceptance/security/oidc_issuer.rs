@@ -81,7 +81,7 @@ pub(super) async fn tamper(world: &World) {
     world.run_boto3(&[FIND, TAMPER].concat()).await;
 }
 
-#[acceptance(slow)]
+#[acceptance(aws)]
 async fn what_others_add_is_drift_that_the_apply_removes(kind: Kind) {
     let (world, workspace) = start(kind, "").await;
     let intact = world.run_boto3(&[FIND, PRINT_TRUST].concat()).await;
@@ -112,7 +112,7 @@ async fn what_others_add_is_drift_that_the_apply_removes(kind: Kind) {
     workspace.plan().await.unwrap().is_empty_plan();
 }
 
-#[acceptance(slow)]
+#[acceptance(aws)]
 async fn a_destroy_keeps_the_bucket_while_iam_trusts_it(kind: Kind) {
     let (world, workspace) = start(kind, "").await;
     refuse_once(&world, "iam", "DeleteOpenIDConnectProvider");
@@ -148,7 +148,7 @@ async fn a_destroy_keeps_the_bucket_while_iam_trusts_it(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn iam_trusts_no_bucket_name_that_the_account_does_not_have(kind: Kind) {
     let (world, workspace) = start(kind, "cloud_integration = false").await;
     workspace
@@ -181,7 +181,7 @@ async fn iam_trusts_no_bucket_name_that_the_account_does_not_have(kind: Kind) {
     assert!(cluster(&workspace).await["nodes"]["control-plane-0"].is_object());
 }
 
-#[acceptance(slow)]
+#[acceptance(aws, slow)]
 async fn another_url_after_a_failed_creation_deletes_the_first_issuer(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &one_node(&world, ""));

@@ -6,7 +6,6 @@ use acceptance_tests::terraform::Kind;
 use acceptance_tests::terraform::tool::repository;
 use serde_json::{Value as Json, json};
 
-use crate::harness::configuration::Configuration;
 use crate::harness::policies::{
     BACKUPS, BOUNDARY, DNS, IMAGES, INTEGRATION, NETWORKS, POOLS, PRIVATE, SNAPSHOTS,
     policy_with_boundary,
@@ -100,10 +99,11 @@ fn boundary() -> Json {
     serde_json::from_str(&policy).unwrap()
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn neither_terraforms_role_nor_the_roles_that_it_creates_reach_production(kind: Kind) {
     let world = World::start().await;
-    let production = Configuration::backup(world.cidr())
+    let production = world
+        .backup()
         .with(|it| "production".clone_into(&mut it.environment))
         .with_cluster(|it| {
             (it.control_plane, it.workers) = (1, 0);

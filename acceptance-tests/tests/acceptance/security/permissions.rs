@@ -105,7 +105,7 @@ async fn apply(workspace: &Workspace, configuration: &Configuration) {
 
 /// Returns a cluster with two nodes.
 fn small(world: &World, extra: &str) -> Configuration {
-    Configuration::cluster(world.cidr()).with_cluster(|it| {
+    world.cluster().with_cluster(|it| {
         (it.control_plane, it.workers) = (1, 1);
         extra.clone_into(&mut it.extra);
     })
@@ -122,7 +122,7 @@ async fn change_worker(world: &World, workspace: &Workspace, script: &str) {
         .await;
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn the_policies_for_regions_and_clusters_equal_the_calls(kind: Kind) {
     let world = World::start().await;
     // It could be a backup store.
@@ -167,7 +167,7 @@ async fn the_policies_for_regions_and_clusters_equal_the_calls(kind: Kind) {
             "dns {{\nzone = \"inferadb.com\"\nfailover = \"PRIMARY\"\nhealth_check {{\n\
              path = \"{path}\"\n}}\n}}"
         );
-        Configuration::region(world.cidr()).with(|it| {
+        world.region().with(|it| {
             it.region_extra = format!("{network}\ningress_proxy_protocol = {single}\n{dns}")
         })
     };
@@ -191,7 +191,7 @@ async fn the_policies_for_regions_and_clusters_equal_the_calls(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn the_policy_for_the_cloud_integration_equals_the_calls(kind: Kind) {
     let world = World::start().await;
     let without = small(&world, "cloud_integration = false");
@@ -236,7 +236,7 @@ async fn the_policy_for_the_cloud_integration_equals_the_calls(kind: Kind) {
 }
 
 /// Elastic Load Balancing looks up the account's attributes and addresses as the user.
-#[acceptance]
+#[acceptance(aws)]
 async fn creating_a_load_balancer_needs_permissions_of_ec2(kind: Kind) {
     let world = World::start().await;
     let mut policy = documented_policy();
@@ -247,7 +247,7 @@ async fn creating_a_load_balancer_needs_permissions_of_ec2(kind: Kind) {
             .retain(|action| action != "ec2:DescribeAddresses");
     }
     world.aws().set_policy(Some(policy));
-    let workspace = world.workspace(kind, &Configuration::region(world.cidr()));
+    let workspace = world.workspace(kind, &world.region());
     workspace
         .apply()
         .await

@@ -12,10 +12,8 @@ use sandbox::cli_config;
 use serde_json::{Value as Json, json};
 use talos::credentials::talosconfig_nodes;
 
-use crate::harness::configuration::Configuration;
 use crate::harness::world::World;
 
-const ID: &str = "test/aws/us-east-1/nyc1/demo";
 const OTHER_CLUSTER: &str = "
 apiVersion: v1
 kind: Config
@@ -50,16 +48,18 @@ async fn run(
     }
 }
 
-#[acceptance]
+#[acceptance(needs = "kubectl")]
 async fn kubectl_renews_an_expired_certificate(kind: Kind) {
     let world = World::start().await;
-    let configuration = Configuration::cluster(world.cidr())
+    let configuration = world
+        .cluster()
         .with_cluster(|it| (it.control_plane, it.workers) = (3, 1));
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let folder = tempfile::tempdir().unwrap();
     let home = folder.path();
-    let cloud = world.aws().env();
+    let cloud = world.env();
+    let id = world.cluster_id();
     let provider = cli_config::provider().unwrap();
     let kubectl = test_support::program("kubectl");
     let provider =
@@ -71,17 +71,17 @@ async fn kubectl_renews_an_expired_certificate(kind: Kind) {
     fs::create_dir(home.join(".kube")).unwrap();
     fs::write(home.join(".kube/config"), OTHER_CLUSTER).unwrap();
     provider(format!(
-        "kubeconfig {ID} --group viewers --output .kube/config"
+        "kubeconfig {id} --group viewers --output .kube/config"
     ))
     .await;
     let summary = provider(format!(
-        "kubeconfig {ID} --renew --ttl 1m --output .kube/config --json"
+        "kubeconfig {id} --renew --ttl 1m --output .kube/config --json"
     ))
     .await;
     let expected = json!({ "file": ".kube/config", "context": "admin@demo", "otherContexts": 2, "expires": null });
     assert_eq!(serde_json::from_str::<Json>(&summary).unwrap(), expected);
     // It expires after the first certificate of `--renew`.
-    provider(format!("kubeconfig {ID} --ttl 1m --output static")).await;
+    provider(format!("kubeconfig {id} --ttl 1m --output static")).await;
     assert_eq!(
         kubectl("config get-contexts --output name", &[])
             .await
@@ -119,7 +119,7 @@ async fn kubectl_renews_an_expired_certificate(kind: Kind) {
 
     // `talosctl health` refuses more than one node.
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
-    let talosconfig = provider(format!("talosconfig {ID}")).await;
+    let talosconfig = provider(format!("talosconfig {id}")).await;
     assert_eq!(
         talosconfig_nodes(&talosconfig).unwrap(),
         [cluster["nodes"]["control-plane-0"]["private_ip"]
@@ -127,7 +127,7 @@ async fn kubectl_renews_an_expired_certificate(kind: Kind) {
             .unwrap()]
     );
     // `flux inferadb status` reads the numbers in this message.
-    let health: Json = serde_json::from_str(&provider(format!("health {ID}")).await).unwrap();
+    let health: Json = serde_json::from_str(&provider(format!("health {id}")).await).unwrap();
     assert_eq!(
         health["EtcdHealthy"],
         json!({ "status": "True", "message": "3 of 3 members are healthy." })
@@ -144,9 +144,8 @@ async fn kubectl_renews_an_expired_certificate(kind: Kind) {
         );
         tokio::time::sleep(Duration::from_secs(5)).await;
     }
-    let no_cloud = [("AWS_EC2_METADATA_DISABLED".to_owned(), "true".to_owned())];
     assert!(
-        kubectl(nodes, &no_cloud)
+        kubectl(nodes, &[])
             .await
             .unwrap_err()
             .contains("getting credentials")

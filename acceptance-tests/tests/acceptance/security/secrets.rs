@@ -11,7 +11,9 @@ use serde_json::Value as Json;
 use tokio::sync::watch;
 
 use crate::harness::assertions;
-use crate::harness::world::{Cloud, World};
+use crate::harness::aws;
+use crate::harness::cloud::Cloud;
+use crate::harness::world::World;
 
 /// Paths of the secrets in a control-plane config.
 const PLACES: &[&str] = &[
@@ -111,8 +113,8 @@ fn without_sensitive(values: &Json, sensitive: &Json) -> Json {
     }
 }
 
-async fn does_not_leak_secrets(kind: Kind, cloud: Cloud) {
-    let world = World::start_on(cloud).await;
+async fn does_not_leak_secrets(kind: Kind) {
+    let world = World::start().await;
     let configuration = world.cluster();
     let mut workspace = world.workspace(kind, &configuration);
     workspace.set("TF_LOG", "TRACE");
@@ -182,18 +184,15 @@ async fn does_not_leak_secrets(kind: Kind, cloud: Cloud) {
         ));
     }
 
-    if cloud == Cloud::Gcp {
+    if world.cloud() == Cloud::Gcp {
         assert_eq!(
             world.gcp().instances_with_user_data(),
             Vec::<String>::new(),
             "viewers of the project can read user data"
         );
     }
-    let configs: Vec<String> = match (cloud, world.nodes()) {
-        (Cloud::Aws, _) => assertions::machine_configs(&world)
-            .await
-            .into_values()
-            .collect(),
+    let configs: Vec<String> = match (world.cloud(), world.nodes()) {
+        (Cloud::Aws, _) => aws::machine_configs(&world).await.into_values().collect(),
         (_, Some(nodes)) => nodes.configs(),
         // The configs of real nodes are not available here.
         (_, None) => return,
@@ -232,10 +231,10 @@ async fn does_not_leak_secrets(kind: Kind, cloud: Cloud) {
 
 #[acceptance(docker, slow)]
 async fn does_not_leak_secrets_on_docker(kind: Kind) {
-    does_not_leak_secrets(kind, Cloud::Docker).await;
+    does_not_leak_secrets(kind).await;
 }
 
-#[acceptance(every_cloud, smoke)]
+#[acceptance(every_cloud)]
 async fn does_not_leak_secrets_in_the_sandbox(kind: Kind) {
-    does_not_leak_secrets(kind, Cloud::selected()).await;
+    does_not_leak_secrets(kind).await;
 }

@@ -16,8 +16,8 @@ use talos::client::{Client, ErrorKind, Identity};
 use talos::credentials::expiry;
 use time::{Duration, OffsetDateTime};
 
-use crate::harness::assertions;
 use crate::harness::configuration::Configuration;
+use crate::harness::kubernetes;
 use crate::harness::world::World;
 
 /// Writes the values to files, as a provider would use them: Terraform accepts ephemeral values in
@@ -52,7 +52,7 @@ resource "terraform_data" "consumer" {
 "#;
 
 fn small(world: &World) -> Configuration {
-    Configuration::cluster(world.cidr()).with_cluster(|it| {
+    world.cluster().with_cluster(|it| {
         it.control_plane = 1;
         it.workers = 1;
     })
@@ -84,7 +84,7 @@ async fn assert_reader(talosconfig: &str) {
     );
 }
 
-#[acceptance(smoke)]
+#[acceptance(opentofu)]
 async fn ephemeral_credentials_work(kind: Kind) {
     let world = World::start().await;
     let configuration = format!("{}{CONSUMER}", small(&world).hcl());
@@ -105,7 +105,7 @@ async fn ephemeral_credentials_work(kind: Kind) {
     let kubeconfig = read("kubeconfig");
     let key = read("key");
     let talosconfig = read("talosconfig");
-    assert_eq!(assertions::node_objects_with(&kubeconfig).await.len(), 2);
+    assert_eq!(kubernetes::node_names_with(&kubeconfig).await.len(), 2);
     assert!(kubeconfig.contains(&read("host")));
     assert!(
         lifetime(&kubeconfig) > Duration::minutes(50) && lifetime(&kubeconfig) <= Duration::HOUR
@@ -144,7 +144,7 @@ async fn ephemeral_credentials_work(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance(slow)]
+#[acceptance(opentofu, slow)]
 async fn a_cluster_without_control_plane_can_be_destroyed(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &small(&world));
@@ -154,11 +154,7 @@ async fn a_cluster_without_control_plane_can_be_destroyed(kind: Kind) {
     let instance = cluster["nodes"]["control-plane-0"]["instance_id"]
         .as_str()
         .unwrap();
-    assertions::ec2(
-        &world,
-        &format!("terminate_instances(InstanceIds=['{instance}'])"),
-    )
-    .await;
+    world.terminate_instance(instance).await;
     if kind == Kind::Terraform {
         // OpenTofu's plan succeeds, because it does not open the ephemeral resources here.
         workspace
@@ -197,25 +193,27 @@ fn mode(path: &Path) -> u32 {
 
 #[acceptance]
 async fn commands_issue_credentials_to_people(kind: Kind) {
-    const ID: &str = "test/aws/us-east-1/nyc1/demo";
     let world = World::start().await;
     let workspace = world.workspace(kind, &small(&world));
     workspace.apply().await.unwrap().succeeds();
-    let env = world.aws().env();
+    let env = world.env();
+    let id: &str = &world.cluster_id();
+    let other = format!("{}/other", world.region_id());
+    let missing = format!("error: Cluster `{other}` does not exist");
 
-    let printed = run(&workspace, &env, &["kubeconfig", ID]).await;
+    let printed = run(&workspace, &env, &["kubeconfig", id]).await;
     assert_eq!(
         (printed.status.code(), stderr(&printed)),
         (Some(0), String::new())
     );
     let kubeconfig = String::from_utf8(printed.stdout).unwrap();
-    assert_eq!(assertions::node_objects_with(&kubeconfig).await.len(), 2);
+    assert_eq!(kubernetes::node_names_with(&kubeconfig).await.len(), 2);
     assert!(lifetime(&kubeconfig) <= Duration::HOUR);
 
     let path = workspace.path().join("talosconfig");
     let arguments = [
         "talosconfig",
-        "test/aws/us-east-1/nyc1/demo",
+        id,
         "--role",
         "os:reader",
         "--ttl",
@@ -239,18 +237,14 @@ async fn commands_issue_credentials_to_people(kind: Kind) {
     assert_reader(&fs::read_to_string(&path).unwrap()).await;
 
     for (arguments, code, expected) in [
+        (&["kubeconfig", other.as_str()][..], 1, missing.as_str()),
         (
-            &["kubeconfig", "test/aws/us-east-1/nyc1/other"][..],
-            1,
-            "error: Cluster `test/aws/us-east-1/nyc1/other` does not exist",
-        ),
-        (
-            &["kubeconfig", ID, "--ttl", "soon"],
+            &["kubeconfig", id, "--ttl", "soon"],
             2,
             "`soon` is not a duration between `1m` and `8760h`",
         ),
         (
-            &["talosconfig", ID, "--role", "admin"],
+            &["talosconfig", id, "--role", "admin"],
             2,
             "Talos has no role `admin`. Use `os:admin`",
         ),

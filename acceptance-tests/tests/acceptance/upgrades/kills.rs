@@ -10,7 +10,7 @@ use super::talos_in_place::{
     all, assert_available, configuration, create, finish, installed_after, instances, versions,
     wait_until_ready,
 };
-use crate::harness::assertions;
+use crate::harness::kubernetes;
 use crate::harness::signals::Signal;
 use crate::harness::world::World;
 
@@ -98,7 +98,7 @@ async fn resumes_after_kills(kind: Kind, signal: Signal, which: impl Fn(usize, &
         );
         assert_available(&nodes.take_availability(), 1);
         assert!(
-            assertions::cordoned_nodes(&workspace).await.is_empty(),
+            kubernetes::cordoned_nodes(&workspace).await.is_empty(),
             "{place}"
         );
         workspace.plan().await.unwrap().is_empty_plan();
@@ -114,21 +114,14 @@ async fn resumes_after_the_provider_was_killed_during_a_reboot(kind: Kind) {
     .await;
 }
 
-// The next two tests share the requests, as do Terraform and OpenTofu: each request is a kill point
-// once.
+// The next two tests share the requests: each request is a kill point once.
 
 #[acceptance(slow)]
 async fn resumes_after_the_provider_was_killed_at_any_request(kind: Kind) {
-    resumes_after_kills(kind, Signal::KillProvider, |index, _| {
-        index % 4 == 2 * kind as usize
-    })
-    .await;
+    resumes_after_kills(kind, Signal::KillProvider, |index, _| index % 2 == 0).await;
 }
 
 #[acceptance(slow)]
 async fn resumes_after_terraform_was_killed_at_any_request(kind: Kind) {
-    resumes_after_kills(kind, Signal::KillTerraform, |index, _| {
-        index % 4 == 2 * kind as usize + 1
-    })
-    .await;
+    resumes_after_kills(kind, Signal::KillTerraform, |index, _| index % 2 == 1).await;
 }

@@ -10,7 +10,8 @@ use tokio::sync::watch;
 
 use crate::harness::assertions::{self, cluster};
 use crate::harness::configuration::Configuration;
-use crate::harness::world::{Cloud, World, was_applied};
+use crate::harness::kubernetes;
+use crate::harness::world::{World, was_applied};
 
 /// An object that another tool manages after the bootstrap.
 const INLINE_OBJECT: &str = "/api/v1/namespaces/kube-system/configmaps/cilium-config";
@@ -36,7 +37,7 @@ async fn upgrade(workspace: &Workspace, configuration: &Configuration, version: 
 async fn runs(world: &World, workspace: &Workspace, version: &str) {
     let cluster = cluster(workspace).await;
     assert_eq!(cluster["kubernetes_version"], version);
-    let nodes = assertions::kubernetes_object(workspace, "/api/v1/nodes").await;
+    let nodes = kubernetes::get(workspace, "/api/v1/nodes").await;
     let kubelets: BTreeSet<&str> = nodes["items"]
         .as_array()
         .unwrap()
@@ -64,7 +65,7 @@ async fn runs(world: &World, workspace: &Workspace, version: &str) {
             assert!(!images.is_empty() && images.iter().all(fits), "{images:?}");
         }
     }
-    let proxy = assertions::kubernetes_object(workspace, KUBE_PROXY).await;
+    let proxy = kubernetes::get(workspace, KUBE_PROXY).await;
     let image = &proxy["spec"]["template"]["spec"]["containers"][0]["image"];
     assert_eq!(
         image,
@@ -89,8 +90,8 @@ fn config_changes(calls: &[Call]) -> Vec<&Call> {
 }
 
 /// Upgrades a cluster by two minor versions, one after the other.
-async fn upgrades_two_minor_versions(kind: Kind, cloud: Cloud) {
-    let world = World::start_on(cloud).await;
+async fn upgrades_two_minor_versions(kind: Kind) {
+    let world = World::start().await;
     let inline = json!({
         "apiVersion": "v1",
         "kind": "ConfigMap",
@@ -103,7 +104,7 @@ async fn upgrades_two_minor_versions(kind: Kind, cloud: Cloud) {
     });
     let workspace = world.workspace(kind, &at(&configuration, "1.34.2"));
     workspace.apply().await.unwrap().succeeds();
-    assertions::patch_kubernetes_object(
+    kubernetes::patch(
         &workspace,
         INLINE_OBJECT,
         &json!({ "data": { "version": "managed by Flux" } }),
@@ -144,7 +145,7 @@ async fn upgrades_two_minor_versions(kind: Kind, cloud: Cloud) {
         }
         workspace.plan().await.unwrap().is_empty_plan();
     }
-    let kept = assertions::kubernetes_object(&workspace, INLINE_OBJECT).await;
+    let kept = kubernetes::get(&workspace, INLINE_OBJECT).await;
     assert_eq!(
         kept["data"]["version"], "managed by Flux",
         "inline manifests are not applied again"
@@ -153,14 +154,14 @@ async fn upgrades_two_minor_versions(kind: Kind, cloud: Cloud) {
     finish(&world, &workspace).await;
 }
 
-#[acceptance(any_cloud)]
+#[acceptance]
 async fn upgrades_two_minor_versions_in_the_sandbox(kind: Kind) {
-    upgrades_two_minor_versions(kind, Cloud::selected()).await;
+    upgrades_two_minor_versions(kind).await;
 }
 
 #[acceptance(docker, slow)]
 async fn upgrades_two_minor_versions_on_docker(kind: Kind) {
-    upgrades_two_minor_versions(kind, Cloud::Docker).await;
+    upgrades_two_minor_versions(kind).await;
 }
 
 /// Applies the configuration, and kills the provider when it has sent this many configs. Each one
@@ -186,7 +187,9 @@ async fn kill_after(world: &World, workspace: &Workspace, configs: u32) {
 #[acceptance(slow)]
 async fn resumes_an_upgrade_after_the_provider_was_killed(kind: Kind) {
     let world = World::start().await;
-    let configuration = world.cluster();
+    let configuration = world
+        .cluster()
+        .with_cluster(|it| it.extra = world.cloud().integration().to_owned());
     let workspace = world.workspace(kind, &at(&configuration, "1.32.9"));
     workspace.apply().await.unwrap().succeeds();
     workspace
@@ -215,7 +218,7 @@ async fn resumes_an_upgrade_after_the_provider_was_killed(kind: Kind) {
     finish(&world, &workspace).await;
 }
 
-#[acceptance(any_cloud, slow)]
+#[acceptance(slow)]
 async fn a_missing_image_stops_the_upgrade_before_it_changes_a_node(kind: Kind) {
     let world = World::start().await;
     let configuration = world.cluster();
@@ -237,7 +240,7 @@ async fn a_missing_image_stops_the_upgrade_before_it_changes_a_node(kind: Kind) 
     finish(&world, &workspace).await;
 }
 
-#[acceptance(any_cloud)]
+#[acceptance]
 async fn refuses_feature_gates_that_the_new_version_has_removed(kind: Kind) {
     let world = World::start().await;
     let configuration =
@@ -294,7 +297,7 @@ async fn stops_at_the_first_api_server_that_does_not_start(kind: Kind) {
     );
     assert_eq!(cluster(&workspace).await["kubernetes_version"], "1.35.4");
     assert_eq!(
-        assertions::node_objects(&workspace).await.len(),
+        kubernetes::node_names(&workspace).await.len(),
         5,
         "the cluster still serves"
     );

@@ -1,4 +1,4 @@
-//! Talos upgrades on AWS, where nodes install the new version themselves.
+//! Talos upgrades on instances, where nodes install the new version themselves.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -11,6 +11,7 @@ use sandbox::nodes::{Availability, NodeHost};
 
 use crate::harness::assertions::{self, cluster};
 use crate::harness::configuration::Configuration;
+use crate::harness::kubernetes;
 use crate::harness::world::World;
 
 const CONTROL_PLANE: &str = "control-plane";
@@ -120,7 +121,7 @@ pub(crate) fn installed_after(world: &World, number: u64) -> Vec<String> {
 
 pub(crate) async fn finish(world: &World, workspace: &Workspace) {
     workspace.plan().await.unwrap().is_empty_plan();
-    assert!(assertions::cordoned_nodes(workspace).await.is_empty());
+    assert!(kubernetes::cordoned_nodes(workspace).await.is_empty());
     assertions::one_etcd_cluster(world).await;
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
@@ -231,7 +232,7 @@ async fn stops_if_an_installer_refuses(kind: Kind, from: &str, to: &str, reason:
     );
     assert_eq!(running["control-plane-2"], from);
     assert!(
-        assertions::cordoned_nodes(&workspace).await.is_empty(),
+        kubernetes::cordoned_nodes(&workspace).await.is_empty(),
         "the node is available again"
     );
 
@@ -258,7 +259,7 @@ async fn stops_if_an_installer_refuses_after_the_request(kind: Kind) {
     .await;
 }
 
-#[acceptance(any_cloud, slow)]
+#[acceptance(slow)]
 async fn stops_if_an_installer_refuses_before_the_drain(kind: Kind) {
     stops_if_an_installer_refuses(
         kind,
@@ -269,7 +270,7 @@ async fn stops_if_an_installer_refuses_before_the_drain(kind: Kind) {
     .await;
 }
 
-#[acceptance(any_cloud)]
+#[acceptance]
 async fn names_the_disruption_budget_that_blocks_a_drain(kind: Kind) {
     let world = World::start().await;
     let nodes = world.nodes().unwrap();
@@ -299,7 +300,7 @@ async fn names_the_disruption_budget_that_blocks_a_drain(kind: Kind) {
         ("v1.14.1", "v1.13.9")
     );
     assert!(
-        assertions::cordoned_nodes(&workspace).await.is_empty(),
+        kubernetes::cordoned_nodes(&workspace).await.is_empty(),
         "the node accepts pods again"
     );
 
@@ -365,7 +366,7 @@ async fn stops_if_a_node_does_not_come_back(kind: Kind) {
     finish(&world, &workspace).await;
 }
 
-#[acceptance(any_cloud)]
+#[acceptance]
 async fn lists_the_steps_of_an_upgrade_that_skips_a_version(kind: Kind) {
     let world = World::start().await;
     let one =
@@ -391,7 +392,7 @@ async fn lists_the_steps_of_an_upgrade_that_skips_a_version(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance(any_cloud, slow)]
+#[acceptance(slow)]
 async fn nodes_that_are_down_count_as_unavailable(kind: Kind) {
     let world = World::start().await;
     let nodes = world.nodes().unwrap();
@@ -423,7 +424,7 @@ async fn nodes_that_are_down_count_as_unavailable(kind: Kind) {
 
 /// Talos v1.14 reserves an argument that earlier versions accept. With it, an upgraded node would
 /// have no API server.
-#[acceptance(any_cloud, slow)]
+#[acceptance(slow)]
 async fn refuses_to_upgrade_nodes_with_an_argument_that_the_new_version_reserves(kind: Kind) {
     let world = World::start().await;
     let at =

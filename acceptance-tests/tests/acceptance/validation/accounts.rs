@@ -4,13 +4,12 @@ use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 
 use super::attributes::{assert_refused, create_region};
-use crate::harness::configuration::Configuration;
 use crate::harness::world::World;
 
-#[acceptance]
+#[acceptance(aws)]
 async fn lists_the_sources_of_missing_credentials(kind: Kind) {
     let world = &World::start().await;
-    let mut workspace = world.workspace(kind, &Configuration::region(world.cidr()));
+    let mut workspace = world.workspace(kind, &world.region());
     workspace.unset("AWS_ACCESS_KEY_ID");
     workspace.unset("AWS_SECRET_ACCESS_KEY");
     workspace
@@ -22,10 +21,10 @@ async fn lists_the_sources_of_missing_credentials(kind: Kind) {
     world.assert_unchanged_since(0);
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn explains_missing_credentials_without_rust_types(kind: Kind) {
     let world = &World::start().await;
-    let mut workspace = world.workspace(kind, &Configuration::region(world.cidr()));
+    let mut workspace = world.workspace(kind, &world.region());
     for name in [
         "AWS_ACCESS_KEY_ID",
         "AWS_SECRET_ACCESS_KEY",
@@ -59,12 +58,12 @@ async fn explains_missing_credentials_without_rust_types(kind: Kind) {
     world.assert_unchanged_since(0);
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn refuses_accounts_that_are_not_allowed(kind: Kind) {
     assert_refused(
         kind,
         |world| {
-            Configuration::region(world.cidr()).with(|it| {
+            world.region().with(|it| {
                 "allowed_account_ids = [\"999999999999\"]".clone_into(&mut it.provider_extra)
             })
         },
@@ -73,12 +72,13 @@ async fn refuses_accounts_that_are_not_allowed(kind: Kind) {
     .await;
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn refuses_invalid_account_ids(kind: Kind) {
     assert_refused(
         kind,
         |world| {
-            Configuration::region(world.cidr())
+            world
+                .region()
                 .with(|it| "allowed_account_ids = [\"abc\"]".clone_into(&mut it.provider_extra))
         },
         &[
@@ -90,12 +90,12 @@ async fn refuses_invalid_account_ids(kind: Kind) {
     .await;
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn refuses_invalid_role_arns(kind: Kind) {
     assert_refused(
         kind,
         |world| {
-            Configuration::region(world.cidr()).with(|it| {
+            world.region().with(|it| {
                 "aws {\n assume_role {\n role_arn = \"foo\"\n }\n }"
                     .clone_into(&mut it.provider_extra);
             })
@@ -105,10 +105,10 @@ async fn refuses_invalid_role_arns(kind: Kind) {
     .await;
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn refuses_invalid_endpoints(kind: Kind) {
     let world = &World::start().await;
-    let mut workspace = world.workspace(kind, &Configuration::region(world.cidr()));
+    let mut workspace = world.workspace(kind, &world.region());
     workspace.set("AWS_ENDPOINT_URL", "foo");
     workspace.plan().await.unwrap().fails().says(&[
         "AWS_ENDPOINT_URL",
@@ -118,7 +118,7 @@ async fn refuses_invalid_endpoints(kind: Kind) {
     world.assert_unchanged_since(0);
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn refuses_to_change_resources_of_another_account(kind: Kind) {
     let (world, mut workspace, _) = create_region(kind).await;
     let number = world.ledger().newest();
@@ -158,9 +158,9 @@ async fn refuses_to_change_resources_of_another_environment(kind: Kind) {
 #[acceptance]
 async fn refuses_regions_of_another_environment(kind: Kind) {
     let world = &World::start().await;
-    let configuration = Configuration::region(world.cidr());
+    let configuration = world.region();
     let workspace = world.workspace(kind, &configuration);
-    let backup = "resource \"inferadb_fdb_backup\" \"b\" {\n name = \"inferadb-b\"\n region_id = \"other/aws/us-east-1/nyc1\"\n}\n";
+    let backup = "resource \"inferadb_fdb_backup\" \"b\" {\n name = \"inferadb-b\"\n region_id = \"other/digitalocean/nyc1/nyc1\"\n}\n";
     workspace.write("backup.tf", backup).unwrap();
     let plan = workspace
         .plan()
@@ -178,7 +178,7 @@ async fn refuses_regions_of_another_environment(kind: Kind) {
             "import",
             "-no-color",
             "inferadb_region.nyc1",
-            "other/aws/us-east-1/nyc1",
+            "other/digitalocean/nyc1/nyc1",
         ])
         .await
         .unwrap();

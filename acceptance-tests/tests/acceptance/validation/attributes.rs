@@ -22,7 +22,7 @@ pub(super) async fn assert_refused(
 async fn refuses_an_even_number_of_control_plane_nodes(kind: Kind) {
     assert_refused(
         kind,
-        |world| Configuration::cluster(world.cidr()).with_cluster(|it| it.control_plane = 2),
+        |world| world.cluster().with_cluster(|it| it.control_plane = 2),
         &["count", "Use 1, 3, 5 or 7"],
     )
     .await;
@@ -32,7 +32,7 @@ async fn refuses_an_even_number_of_control_plane_nodes(kind: Kind) {
 async fn refuses_zero_control_plane_nodes(kind: Kind) {
     assert_refused(
         kind,
-        |world| Configuration::cluster(world.cidr()).with_cluster(|it| it.control_plane = 0),
+        |world| world.cluster().with_cluster(|it| it.control_plane = 0),
         &["count", "Use 1, 3, 5 or 7"],
     )
     .await;
@@ -43,7 +43,8 @@ async fn refuses_unknown_machine_types(kind: Kind) {
     assert_refused(
         kind,
         |world| {
-            Configuration::cluster(world.cidr())
+            world
+                .cluster()
                 .with_cluster(|it| "m99.huge".clone_into(&mut it.control_plane_type))
         },
         &["machine_type", "m99.huge"],
@@ -51,12 +52,13 @@ async fn refuses_unknown_machine_types(kind: Kind) {
     .await;
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn refuses_machine_types_that_cannot_boot_the_image(kind: Kind) {
     assert_refused(
         kind,
         |world| {
-            Configuration::cluster(world.cidr())
+            world
+                .cluster()
                 .with_cluster(|it| it.control_plane_type = "t2.medium".to_owned())
         },
         &["`t2.medium` cannot boot", "UEFI"],
@@ -68,7 +70,11 @@ async fn refuses_machine_types_that_cannot_boot_the_image(kind: Kind) {
 async fn refuses_small_networks(kind: Kind) {
     assert_refused(
         kind,
-        |_| Configuration::region("127.10.0.0/24"),
+        |world| {
+            world
+                .region()
+                .with(|it| it.cidr_block = "127.10.0.0/24".to_owned())
+        },
         &["cidr_block", "too small"],
     )
     .await;
@@ -78,7 +84,11 @@ async fn refuses_small_networks(kind: Kind) {
 async fn refuses_networks_that_overlap_the_pods(kind: Kind) {
     assert_refused(
         kind,
-        |_| Configuration::region("10.244.0.0/16"),
+        |world| {
+            world
+                .region()
+                .with(|it| it.cidr_block = "10.244.0.0/16".to_owned())
+        },
         &["cidr_block", "10.244.0.0/16", "pods"],
     )
     .await;
@@ -88,7 +98,11 @@ async fn refuses_networks_that_overlap_the_pods(kind: Kind) {
 async fn refuses_networks_that_overlap_the_services(kind: Kind) {
     assert_refused(
         kind,
-        |_| Configuration::region("10.100.0.0/16"),
+        |world| {
+            world
+                .region()
+                .with(|it| it.cidr_block = "10.100.0.0/16".to_owned())
+        },
         &["cidr_block", "10.96.0.0/12", "services"],
     )
     .await;
@@ -99,7 +113,8 @@ async fn refuses_pods_that_overlap_the_services(kind: Kind) {
     assert_refused(
         kind,
         |world| {
-            Configuration::cluster(world.cidr())
+            world
+                .cluster()
                 .with_cluster(|it| "pod_cidr = \"10.97.0.0/16\"".clone_into(&mut it.extra))
         },
         &["pod_cidr", "10.97.0.0/16", "10.96.0.0/12"],
@@ -113,7 +128,7 @@ async fn refuses_pods_that_overlap_a_planned_network(kind: Kind) {
         kind,
         |world| {
             let pods = format!("pod_cidr = \"{}\"", world.cidr());
-            Configuration::cluster(world.cidr()).with_cluster(|it| it.extra = pods)
+            world.cluster().with_cluster(|it| it.extra = pods)
         },
         &["pod_cidr", "the region's network"],
     )
@@ -125,7 +140,9 @@ async fn refuses_unknown_regions(kind: Kind) {
     assert_refused(
         kind,
         |world| {
-            Configuration::region(world.cidr()).with(|it| "mars1".clone_into(&mut it.region_name))
+            world
+                .region()
+                .with(|it| "mars1".clone_into(&mut it.region_name))
         },
         &["name", "mars1"],
     )
@@ -137,7 +154,7 @@ async fn refuses_unknown_failover_roles(kind: Kind) {
     assert_refused(
         kind,
         |world| {
-            Configuration::region(world.cidr()).with(|it| {
+            world.region().with(|it| {
                 "dns {\n zone = \"inferadb.com\"\n failover = \"TERTIARY\"\n }"
                     .clone_into(&mut it.region_extra)
             })
@@ -152,7 +169,8 @@ async fn refuses_invalid_talos_versions(kind: Kind) {
     assert_refused(
         kind,
         |world| {
-            Configuration::cluster(world.cidr())
+            world
+                .cluster()
                 .with_cluster(|it| "1.13".clone_into(&mut it.talos_version))
         },
         &["talos_version", "1.13"],
@@ -165,7 +183,8 @@ async fn refuses_invalid_kubernetes_versions(kind: Kind) {
     assert_refused(
         kind,
         |world| {
-            Configuration::cluster(world.cidr())
+            world
+                .cluster()
                 .with_cluster(|it| "latest".clone_into(&mut it.kubernetes_version))
         },
         &["kubernetes_version", "latest"],
@@ -178,7 +197,8 @@ async fn refuses_unsupported_kubernetes_versions(kind: Kind) {
     assert_refused(
         kind,
         |world| {
-            Configuration::cluster(world.cidr())
+            world
+                .cluster()
                 .with_cluster(|it| "1.29.0".clone_into(&mut it.kubernetes_version))
         },
         &["kubernetes_version", "1.32"],
@@ -186,7 +206,7 @@ async fn refuses_unsupported_kubernetes_versions(kind: Kind) {
     .await;
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn refuses_machine_configs_that_are_too_large(kind: Kind) {
     let sans: Vec<String> = (0..8000_u32)
         .map(|n| format!("\"{:08x}.example.com\"", n.wrapping_mul(2_654_435_761)))
@@ -195,7 +215,7 @@ async fn refuses_machine_configs_that_are_too_large(kind: Kind) {
         kind,
         |world| {
             let extra = format!("cert_sans = [{}]", sans.join(", "));
-            Configuration::cluster(world.cidr()).with_cluster(|it| it.extra = extra)
+            world.cluster().with_cluster(|it| it.extra = extra)
         },
         &["machine config of the control plane is too large", "16384"],
     )
@@ -211,7 +231,9 @@ async fn refuses_nulls(kind: Kind) {
         assert_refused(
             kind,
             |world| {
-                Configuration::cluster(world.cidr()).with_cluster(|it| it.extra = extra.to_owned())
+                world
+                    .cluster()
+                    .with_cluster(|it| it.extra = extra.to_owned())
             },
             &["contains null", place],
         )
@@ -220,7 +242,8 @@ async fn refuses_nulls(kind: Kind) {
     assert_refused(
         kind,
         |world| {
-            Configuration::region(world.cidr())
+            world
+                .region()
                 .with(|it| it.region_extra = "dns {\n zone = null\n }".to_owned())
         },
         &["`zone` is required", "dns.zone"],
@@ -233,7 +256,8 @@ async fn refuses_patches_that_are_not_yaml(kind: Kind) {
     assert_refused(
         kind,
         |world| {
-            Configuration::cluster(world.cidr())
+            world
+                .cluster()
                 .with_cluster(|it| "config_patches = [\"machine: [\"]".clone_into(&mut it.extra))
         },
         &["config_patches"],
@@ -246,7 +270,7 @@ async fn refuses_patches_with_unknown_fields(kind: Kind) {
     assert_refused(
         kind,
         |world| {
-            Configuration::cluster(world.cidr()).with_cluster(|it| {
+            world.cluster().with_cluster(|it| {
                 "config_patches = [yamlencode({ machine = { sysctl = { a = \"b\" } } })]"
                     .clone_into(&mut it.extra);
             })
@@ -266,7 +290,7 @@ async fn refuses_patches_whose_aliases_fill_the_memory(kind: Kind) {
         format!("config_patches = [\"a: &a \\\"${{{text}}}\\\"\\nb: [${{{aliases}}}]\\n\"]");
     assert_refused(
         kind,
-        |world| Configuration::cluster(world.cidr()).with_cluster(|it| it.extra = patch.clone()),
+        |world| world.cluster().with_cluster(|it| it.extra = patch.clone()),
         &["config_patches", "aliases repeat this text too often"],
     )
     .await;
@@ -290,7 +314,7 @@ async fn refuses_labels_and_taints_that_cost_workers_all_labels(kind: Kind) {
                 let document =
                     format!(r#"{{ apiVersion = "v1alpha1", kind = "KubeNodeConfig", {patch} }}"#);
                 let extra = format!("config_patches = [yamlencode({document})]");
-                Configuration::cluster(world.cidr()).with_cluster(|it| it.extra = extra)
+                world.cluster().with_cluster(|it| it.extra = extra)
             },
             &[
                 "Kubernetes does not accept the machine config of pool `general`",
@@ -306,7 +330,11 @@ async fn refuses_one_hostname_for_several_nodes(kind: Kind) {
     let patch = r#"config_patches = [yamlencode({ apiVersion = "v1alpha1", kind = "HostnameConfig", auto = "off", hostname = "node" })]"#;
     assert_refused(
         kind,
-        |world| Configuration::cluster(world.cidr()).with_cluster(|it| it.extra = patch.to_owned()),
+        |world| {
+            world
+                .cluster()
+                .with_cluster(|it| it.extra = patch.to_owned())
+        },
         &[
             "5 nodes have the hostname `node`",
             "the control plane and pool `general`",
@@ -315,13 +343,15 @@ async fn refuses_one_hostname_for_several_nodes(kind: Kind) {
     .await;
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn refuses_machine_types_that_some_zones_lack(kind: Kind) {
     assert_refused(
         kind,
         |world| {
             let zones = r#"zones = ["us-east-1a", "us-east-1b", "us-east-1e"]"#;
-            Configuration::cluster(world.cidr()).with(|it| it.region_extra = zones.to_owned())
+            world
+                .cluster()
+                .with(|it| it.region_extra = zones.to_owned())
         },
         &[
             "`t3.xlarge` is not available in `us-east-1e`",
@@ -331,12 +361,12 @@ async fn refuses_machine_types_that_some_zones_lack(kind: Kind) {
     .await;
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn refuses_tags_that_differ_only_in_case(kind: Kind) {
     assert_refused(
         kind,
         |world| {
-            Configuration::region(world.cidr()).with(|it| {
+            world.region().with(|it| {
                 "default_tags = { Team = \"a\" }".clone_into(&mut it.provider_extra);
                 "tags = { team = \"b\" }".clone_into(&mut it.region_extra);
             })
@@ -349,7 +379,7 @@ async fn refuses_tags_that_differ_only_in_case(kind: Kind) {
 /// Creates a region.
 pub(super) async fn create_region(kind: Kind) -> (World, Workspace, Configuration) {
     let world = World::start().await;
-    let configuration = Configuration::region(world.cidr());
+    let configuration = world.region();
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     (world, workspace, configuration)
@@ -361,7 +391,7 @@ async fn refuses_networks_that_overlap_another_region(kind: Kind) {
     let number = world.ledger().newest();
     let second = configuration.with(|it| {
         "nyc2".clone_into(&mut it.region_name);
-        "provider_region = \"us-east-1\"".clone_into(&mut it.region_extra);
+        it.region_extra = format!("provider_region = {:?}", world.cloud().provider_region());
     });
     let workspace = world.workspace(kind, &second);
     workspace
@@ -376,7 +406,7 @@ async fn refuses_networks_that_overlap_another_region(kind: Kind) {
 #[acceptance]
 async fn creates_nothing_without_the_dns_zone(kind: Kind) {
     let world = World::start().await;
-    let configuration = Configuration::region(world.cidr()).with(|it| {
+    let configuration = world.region().with(|it| {
         "dns {\n    zone   = \"nobody.example\"\n    record = \"api\"\n  }"
             .clone_into(&mut it.region_extra)
     });
@@ -396,7 +426,7 @@ async fn refuses_dns_records_that_include_the_zone(kind: Kind) {
     assert_refused(
         kind,
         |world| {
-            Configuration::region(world.cidr()).with(|it| {
+            world.region().with(|it| {
                 "dns {\n zone = \"inferadb.com\"\n record = \"api.inferadb.com\"\n }"
                     .clone_into(&mut it.region_extra);
             })
@@ -413,7 +443,8 @@ async fn refuses_dns_records_that_include_the_zone(kind: Kind) {
 #[acceptance]
 async fn warns_about_missing_dns_zones(kind: Kind) {
     let world = &World::start().await;
-    let configuration = Configuration::region(world.cidr())
+    let configuration = world
+        .region()
         .with(|it| "dns {\n zone = \"no-such-zone.example\"\n }".clone_into(&mut it.region_extra));
     let workspace = world.workspace(kind, &configuration);
     workspace
@@ -428,8 +459,8 @@ async fn warns_about_missing_dns_zones(kind: Kind) {
 #[acceptance]
 async fn refuses_two_clusters_with_the_same_name(kind: Kind) {
     let world = &World::start().await;
-    let hcl = Configuration::cluster(world.cidr()).hcl();
-    let workspace = world.workspace(kind, &Configuration::cluster(world.cidr()));
+    let hcl = world.cluster().hcl();
+    let workspace = world.workspace(kind, &world.cluster());
     let second = &hcl[hcl.find("resource \"inferadb_cluster\"").unwrap()..];
     workspace
         .write("second.tf", &second.replacen("\"demo\"", "\"second\"", 1))

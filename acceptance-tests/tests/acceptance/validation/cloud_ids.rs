@@ -20,7 +20,7 @@ fn region_with_cluster(world: &World, half: u8, region: &str, cluster: &str) -> 
         .replace("demo", cluster)
 }
 
-#[acceptance]
+#[acceptance(aws)]
 async fn refuses_the_id_of_a_planned_or_existing_cluster(kind: Kind) {
     let world = World::start().await;
     let first = region_with_cluster(&world, 0, "us", "prod-db");

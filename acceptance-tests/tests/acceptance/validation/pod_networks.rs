@@ -4,8 +4,8 @@ use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 use acceptance_tests::terraform::tool::repository;
 
-use crate::harness::assertions;
 use crate::harness::configuration::Configuration;
+use crate::harness::kubernetes;
 use crate::harness::world::World;
 
 /// Returns a cluster with blocks for four nodes, and one control-plane node.
@@ -25,7 +25,7 @@ fn pool(settings: &str) -> String {
     format!("worker_pool {{\nname = \"other\"\nmachine_type = \"large\"\n{settings}\n}}")
 }
 
-#[acceptance]
+#[acceptance(groups)]
 async fn refuses_more_nodes_than_blocks(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &world.region());
@@ -74,7 +74,7 @@ async fn refuses_more_nodes_than_blocks(kind: Kind) {
     }
 
     workspace.apply_plan().await.unwrap().succeeds();
-    let nodes = assertions::kubernetes_object(&workspace, "/api/v1/nodes").await;
+    let nodes = kubernetes::get(&workspace, "/api/v1/nodes").await;
     let mut blocks: Vec<_> = nodes["items"]
         .as_array()
         .unwrap()

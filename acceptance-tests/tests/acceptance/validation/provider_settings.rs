@@ -3,19 +3,19 @@
 use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 
-use crate::harness::configuration::Configuration;
 use crate::harness::world::World;
 
 /// AWS' SDK refuses to combine the sandbox's URL with FIPS or dual-stack endpoints.
-#[acceptance]
+#[acceptance(aws)]
 async fn the_provider_block_can_disable_types_of_endpoints(kind: Kind) {
     let world = World::start().await;
     let configured = |setting: &str| {
-        Configuration::region(world.cidr())
+        world
+            .region()
             .with(|it| it.provider_extra = format!("aws {{\n{setting}\n}}"))
             .hcl()
     };
-    let mut workspace = world.workspace(kind, &Configuration::region(world.cidr()));
+    let mut workspace = world.workspace(kind, &world.region());
     for (variable, attribute) in [
         ("AWS_USE_FIPS_ENDPOINT", "use_fips_endpoint"),
         ("AWS_USE_DUALSTACK_ENDPOINT", "use_dualstack_endpoint"),
