@@ -38,7 +38,7 @@ async fn main() -> ExitCode {
                 "main.tf",
                 &configuration(&sandbox.vpc_cidr().to_string(), version),
             )
-            .unwrap()
+            .unwrap();
     };
     configure("v1.13.9");
     workspace.apply().await.unwrap().succeeds();

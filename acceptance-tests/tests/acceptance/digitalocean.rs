@@ -183,7 +183,7 @@ async fn the_plan_says_what_to_use_instead(kind: Kind) {
         ),
         (
             world.region().with(|it| {
-                it.backup = Some("replica {\n provider_region = \"sfo1\"\n }".to_owned())
+                it.backup = Some("replica {\n provider_region = \"sfo1\"\n }".to_owned());
             }),
             ["`replica`", "`cloud_region`"],
         ),

@@ -1,6 +1,6 @@
 //! Requests to the API server, for the users and controllers of a test.
 
-use serde_json::{Value as Json, json};
+use serde_json::Value as Json;
 
 /// Requests that are not part of a drain.
 #[derive(Clone)]

@@ -181,7 +181,7 @@ impl State {
         self.objects.insert(key.clone(), object.clone());
         self.unlisted.insert(key.clone());
         self.after(self.config.listing_delay, move |state| {
-            state.unlisted.retain(|other| *other != key)
+            state.unlisted.retain(|other| *other != key);
         });
         object
     }

@@ -184,7 +184,7 @@ impl State {
         self.objects.insert(key.clone(), object.clone());
         self.hidden.unlisted.insert(key.clone());
         self.after(self.config.listing_delay, move |state| {
-            state.hidden.unlisted.retain(|other| *other != key)
+            state.hidden.unlisted.retain(|other| *other != key);
         });
         Ok(object)
     }
@@ -244,7 +244,7 @@ impl State {
     pub(super) fn occupy(&mut self, key: &str) {
         self.hidden.busy.insert(key.to_owned());
         self.later(key, |state, key| {
-            state.hidden.busy.retain(|other| other != key)
+            state.hidden.busy.retain(|other| other != key);
         });
     }
 }

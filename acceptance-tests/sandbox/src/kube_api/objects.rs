@@ -179,10 +179,10 @@ pub(super) fn pod(
     };
     match kind {
         PodKind::Plain => {
-            metadata["ownerReferences"] = owner("apps/v1", "ReplicaSet", workload, &uid())
+            metadata["ownerReferences"] = owner("apps/v1", "ReplicaSet", workload, &uid());
         }
         PodKind::DaemonSet => {
-            metadata["ownerReferences"] = owner("apps/v1", "DaemonSet", workload, &uid())
+            metadata["ownerReferences"] = owner("apps/v1", "DaemonSet", workload, &uid());
         }
         PodKind::Static => {
             let hash = format!("{:032x}", rand::random::<u128>());

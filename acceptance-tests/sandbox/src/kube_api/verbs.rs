@@ -189,7 +189,7 @@ fn update(
         "application/merge-patch+json" => patch::merge(&mut expected, &body),
         "application/strategic-merge-patch+json" => patch::strategic(&mut expected, &body),
         "application/json-patch+json" => {
-            patch::operations(&mut expected, &body).map_err(StatusError::unprocessable)?
+            patch::operations(&mut expected, &body).map_err(StatusError::unprocessable)?;
         }
         _ => return Err(StatusError::unsupported_media_type()),
     }

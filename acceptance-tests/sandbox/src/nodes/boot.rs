@@ -83,7 +83,7 @@ async fn load_config(runtime: &Runtime, id: &str) -> Result<Option<MachineConfig
     runtime.state.update(|state| {
         state
             .configs
-            .push(String::from_utf8_lossy(&config).into_owned())
+            .push(String::from_utf8_lossy(&config).into_owned());
     });
     runtime
         .libraries
@@ -111,7 +111,7 @@ fn fail(runtime: &Runtime, instance_id: String, message: String) {
         state.record_boot_failure(BootFailure {
             instance_id,
             message,
-        })
+        });
     });
 }
 

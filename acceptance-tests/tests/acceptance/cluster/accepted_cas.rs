@@ -84,7 +84,7 @@ async fn workers_accept_the_cas_that_trustd_had_when_they_last_asked(kind: Kind)
         let id = field("general-0", "instance_id");
         nodes
             .with_kubernetes(&id, |api, node| {
-                api.add_pod("apps", name, node, PodKind::Plain, [].into())
+                api.add_pod("apps", name, node, PodKind::Plain, [].into());
             })
             .unwrap();
     }

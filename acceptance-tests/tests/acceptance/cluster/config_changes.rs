@@ -68,7 +68,7 @@ async fn stops_at_the_first_node(kind: Kind, patch: &Json, pod: &str, reason: &s
     let first = instance(&cluster(&workspace).await, "control-plane-0");
 
     let broken = world.cluster().with_cluster(|it| {
-        it.control_plane_extra = format!("config_patches = [jsonencode({patch})]")
+        it.control_plane_extra = format!("config_patches = [jsonencode({patch})]");
     });
     workspace.write("main.tf", &broken.hcl()).unwrap();
     let before = world.ledger().newest();
@@ -166,7 +166,7 @@ async fn an_argument_that_equals_the_default_of_talos_starts_no_new_pod(kind: Ki
     workspace.apply().await.unwrap().succeeds();
     let patch = json!({ "apiVersion": "v1alpha1", "kind": "KubeAPIServerConfig", "extraArgs": { "profiling": "false" } });
     let patched = configuration.clone().with_cluster(|it| {
-        it.control_plane_extra = format!("config_patches = [jsonencode({patch})]")
+        it.control_plane_extra = format!("config_patches = [jsonencode({patch})]");
     });
     for configuration in [&patched, &configuration] {
         workspace.write("main.tf", &configuration.hcl()).unwrap();
@@ -344,7 +344,7 @@ async fn starts_the_kubelet_again_after_talos_has_given_up(kind: Kind) {
     world
         .ledger()
         .on_answer(Matcher::talos("ServiceStart"), false, move |_| async move {
-            nodes.set_kubelet_image(true)
+            nodes.set_kubelet_image(true);
         });
     let workspace = create_cluster(kind, &world).await;
     finish(&world, &workspace).await;

@@ -155,7 +155,7 @@ async fn a_valid_change_succeeds_although_containers_cannot_be_listed(kind: Kind
     world
         .ledger()
         .on_answer(Matcher::talos("Containers"), false, move |_| async move {
-            assert!(ledger.withdraw(outage))
+            assert!(ledger.withdraw(outage));
         });
     workspace.apply().await.unwrap().succeeds();
     let calls = world.ledger().calls();

@@ -162,7 +162,7 @@ async fn restores_a_destroyed_cluster(kind: Kind) {
     let labels = [("app".to_owned(), "survivor".to_owned())];
     nodes
         .with_kubernetes(instance, |kubernetes, _| {
-            kubernetes.add_disruption_budget("default", labels.into(), 1)
+            kubernetes.add_disruption_budget("default", labels.into(), 1);
         })
         .unwrap();
     let upgraded = old.with_cluster(|it| it.talos_version = "v1.14.1".to_owned());

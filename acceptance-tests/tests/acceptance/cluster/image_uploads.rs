@@ -138,7 +138,7 @@ async fn uploads_one_image_for_all_nodes(kind: Kind) {
                 "{}\n  tags = {{ note = \"{}\" }}",
                 it.extra,
                 "x".repeat(256)
-            )
+            );
         })
     };
     let workspace = world.workspace(kind, &with(0));

@@ -168,7 +168,7 @@ async fn reboots_for_a_patch(kind: Kind) {
 
     let file = r#"{ path = "/var/etc/note", content = "x", op = "create", permissions = 420 }"#;
     let patched = configuration.with_cluster(|it| {
-        it.extra = format!("config_patches = [yamlencode({{ machine = {{ files = [{file}] }} }})]")
+        it.extra = format!("config_patches = [yamlencode({{ machine = {{ files = [{file}] }} }})]");
     });
     workspace.write("main.tf", &patched.hcl()).unwrap();
     let plan = workspace.plan().await.unwrap().has_changes();

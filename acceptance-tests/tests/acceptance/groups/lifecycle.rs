@@ -232,10 +232,10 @@ async fn a_spot_pool_loses_half_of_its_nodes_during_an_upgrade(kind: Kind) {
             &pool("spot", &["count = 4\nmax_surge = 2", TWO_ZONES, "spot {}"]),
         ];
         let configuration = cluster(&world, &lines).with(|it| {
-            it.provider_extra = format!("image_factory = \"{}\"", world.aws().image_factory())
+            it.provider_extra = format!("image_factory = \"{}\"", world.aws().image_factory());
         });
         configuration.with_cluster(|it| {
-            (it.talos_version, it.kubernetes_version) = (talos.to_owned(), kubernetes.to_owned())
+            (it.talos_version, it.kubernetes_version) = (talos.to_owned(), kubernetes.to_owned());
         })
     };
     let old = versions("v1.13.9", "1.35.4");
@@ -253,7 +253,7 @@ async fn a_spot_pool_loses_half_of_its_nodes_during_an_upgrade(kind: Kind) {
                       it in group['Instances']])";
         let env = world.aws().env();
         world.ledger().on_answer(at, false, move |_| async move {
-            drop(aws::python(script, env).await)
+            drop(aws::python(script, env).await);
         });
     }
     let before = world.ledger().newest();
@@ -387,7 +387,7 @@ async fn converts_imports_and_removes_pools(kind: Kind) {
         .says(&["PodDisruptionBudget"]);
     assert!(instances(&world, "web").await.is_superset(&launched));
     host.with_kubernetes(any, |kubernetes, _| {
-        kubernetes.remove_disruption_budgets("default")
+        kubernetes.remove_disruption_budgets("default");
     });
     apply(&second, &plain).await;
     assert_drained_first(&world, &launched);
@@ -420,7 +420,7 @@ async fn a_private_cluster_gets_the_integration_for_its_spot_pool(kind: Kind) {
         let restricted = "public_endpoint = true\nkubernetes_api_allowed_cidrs = \
                           [\"127.0.0.1/32\"]\ntalos_api_allowed_cidrs = [\"127.0.0.1/32\"]";
         let configuration = cluster(&world, &[]).with(|it| {
-            it.region_extra = "topology = \"private\"\nsingle_nat_gateway = true".to_owned()
+            it.region_extra = "topology = \"private\"\nsingle_nat_gateway = true".to_owned();
         });
         configuration.with_cluster(|it| {
             it.workers = 0;
@@ -474,7 +474,7 @@ async fn a_private_cluster_gets_the_integration_for_its_spot_pool(kind: Kind) {
         .nodes()
         .unwrap()
         .with_kubernetes(new.first().unwrap(), |kubernetes, _| {
-            kubernetes.add_volume("pv", "data", "us-east-1b")
+            kubernetes.add_volume("pv", "data", "us-east-1b");
         });
     workspace
         .write("main.tf", &with("true", ONE_ZONE).hcl())

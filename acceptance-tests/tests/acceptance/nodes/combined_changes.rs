@@ -65,7 +65,7 @@ async fn reverts_a_replacement_that_was_killed_after_a_node_left_etcd(kind: Kind
     let kill = async |world: &World, workspace: &Workspace| {
         world
             .kill_provider_at(workspace, Matcher::talos("EtcdLeaveCluster"))
-            .await
+            .await;
     };
     reverts_after_a_node_left_etcd(kind, kill).await;
 }

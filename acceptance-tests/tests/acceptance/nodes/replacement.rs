@@ -68,7 +68,7 @@ async fn replaces_nodes_for_another_machine_type(kind: Kind, control_plane: u32)
     let old = cluster(&workspace).await;
 
     let after = before.with_cluster(|it| {
-        (it.control_plane_type, it.worker_type) = ("large".to_owned(), "medium".to_owned())
+        (it.control_plane_type, it.worker_type) = ("large".to_owned(), "medium".to_owned());
     });
     workspace.write("main.tf", &after.hcl()).unwrap();
     let plan = workspace.plan().await.unwrap().has_changes();

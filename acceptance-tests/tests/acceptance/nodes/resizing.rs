@@ -100,7 +100,7 @@ async fn new_control_plane_nodes_join_after_an_outage_of_the_registries(kind: Ki
     world
         .ledger()
         .on_answer(Matcher::talos("ServiceStart"), false, move |_| async move {
-            registry.set_kubelet_image(true)
+            registry.set_kubelet_image(true);
         });
     workspace
         .write("main.tf", &with_control_plane(&world, 3).hcl())

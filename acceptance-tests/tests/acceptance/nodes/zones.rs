@@ -36,7 +36,7 @@ fn spread(world: &World, count: u32, letters: &str) -> Configuration {
     world
         .cluster()
         .with(|it| {
-            it.region_extra = format!("provider_region = {:?}\n{}", region().0, zones("abcd"))
+            it.region_extra = format!("provider_region = {:?}\n{}", region().0, zones("abcd"));
         })
         .with_cluster(|it| {
             (it.control_plane, it.workers, it.control_plane_extra) = (count, 0, zones(letters));

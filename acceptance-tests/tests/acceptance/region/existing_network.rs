@@ -145,7 +145,7 @@ async fn creates_changes_and_destroys(kind: Kind) {
             it.region_extra = format!(
                 "{}ingress_allowed_cidrs = [\"203.0.113.0/24\"]{tags}",
                 network.block()
-            )
+            );
         })
         .with_cluster(|it| it.extra += tags);
     second.write("main.tf", &changed.hcl()).unwrap();

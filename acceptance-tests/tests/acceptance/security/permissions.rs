@@ -168,7 +168,7 @@ async fn the_policies_for_regions_and_clusters_equal_the_calls(kind: Kind) {
              path = \"{path}\"\n}}\n}}"
         );
         world.region().with(|it| {
-            it.region_extra = format!("{network}\ningress_proxy_protocol = {single}\n{dns}")
+            it.region_extra = format!("{network}\ningress_proxy_protocol = {single}\n{dns}");
         })
     };
     let workspace = world.workspace(kind, &private(false, "/old"));

@@ -249,7 +249,7 @@ async fn refuses_feature_gates_that_the_new_version_has_removed(kind: Kind) {
         "apiVersion": "v1alpha1", "kind": "KubeAPIServerConfig", "extraArgs": { "feature-gates": "HonorPVReclaimPolicy=true" }
     });
     let gated = configuration.clone().with_cluster(|it| {
-        it.control_plane_extra = format!("config_patches = [jsonencode({patch})]")
+        it.control_plane_extra = format!("config_patches = [jsonencode({patch})]");
     });
     let workspace = world.workspace(kind, &gated);
     workspace.apply().await.unwrap().succeeds();
@@ -278,7 +278,7 @@ async fn stops_at_the_first_api_server_that_does_not_start(kind: Kind) {
         .to_owned();
     let patch = json!({ "apiVersion": "v1alpha1", "kind": "KubeAPIServerConfig", "extraArgs": { "no-such-flag": "1" } });
     let broken = configuration.clone().with_cluster(|it| {
-        it.control_plane_extra = format!("config_patches = [jsonencode({patch})]")
+        it.control_plane_extra = format!("config_patches = [jsonencode({patch})]");
     });
     let before = world.ledger().newest();
     workspace

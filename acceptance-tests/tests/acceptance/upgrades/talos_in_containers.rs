@@ -219,7 +219,7 @@ async fn refuses_unsupported_upgrades(kind: Kind) {
     let before_update = world.ledger().newest();
     let same_image = before.clone().with_cluster(|it| {
         it.talos_version
-            .clone_from(&after.cluster.as_ref().unwrap().talos_version)
+            .clone_from(&after.cluster.as_ref().unwrap().talos_version);
     });
     workspace.write("main.tf", &same_image.hcl()).unwrap();
     workspace

@@ -305,7 +305,7 @@ async fn names_the_disruption_budget_that_blocks_a_drain(kind: Kind) {
     );
 
     nodes.with_kubernetes(&instances["general-0"], |kubernetes, _| {
-        kubernetes.remove_disruption_budgets("default")
+        kubernetes.remove_disruption_budgets("default");
     });
     workspace.apply().await.unwrap().succeeds();
     assert_eq!(nodes.interrupted_pods(), Vec::<String>::new());
@@ -404,7 +404,7 @@ async fn nodes_that_are_down_count_as_unavailable(kind: Kind) {
     .await;
     let down = instances(&workspace).await["general-3"].clone();
     nodes.with_kubernetes(&down, |kubernetes, node| {
-        kubernetes.set_ready(node, false, "KubeletNotReady", "PLEG is not healthy")
+        kubernetes.set_ready(node, false, "KubeletNotReady", "PLEG is not healthy");
     });
     let upgraded = configuration(&world, "v1.14.1", 4).with_cluster(|it| it.control_plane = 1);
     workspace

@@ -64,7 +64,7 @@ async fn refuses_accounts_that_are_not_allowed(kind: Kind) {
         kind,
         |world| {
             world.region().with(|it| {
-                "allowed_account_ids = [\"999999999999\"]".clone_into(&mut it.provider_extra)
+                "allowed_account_ids = [\"999999999999\"]".clone_into(&mut it.provider_extra);
             })
         },
         &["allowed_account_ids", "123456789012", "999999999999"],

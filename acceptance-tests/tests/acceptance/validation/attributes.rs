@@ -156,7 +156,7 @@ async fn refuses_unknown_failover_roles(kind: Kind) {
         |world| {
             world.region().with(|it| {
                 "dns {\n zone = \"inferadb.com\"\n failover = \"TERTIARY\"\n }"
-                    .clone_into(&mut it.region_extra)
+                    .clone_into(&mut it.region_extra);
             })
         },
         &["failover", "TERTIARY"],
@@ -408,7 +408,7 @@ async fn creates_nothing_without_the_dns_zone(kind: Kind) {
     let world = World::start().await;
     let configuration = world.region().with(|it| {
         "dns {\n    zone   = \"nobody.example\"\n    record = \"api\"\n  }"
-            .clone_into(&mut it.region_extra)
+            .clone_into(&mut it.region_extra);
     });
     let workspace = world.workspace(kind, &configuration);
     workspace

@@ -297,7 +297,7 @@ async fn resume_after_each_kill(kind: Kind) {
             Kill::AtCall(call) => {
                 fork.sandbox
                     .ledger()
-                    .on_answer(call, true, move |_| async move { killer() })
+                    .on_answer(call, true, move |_| async move { killer() });
             }
             Kill::AtOutput(text) => {
                 session.wait_for(text).await;

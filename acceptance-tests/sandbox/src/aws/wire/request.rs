@@ -90,13 +90,13 @@ impl Request {
         match request.service {
             Service::S3 => request.read_s3(path, query),
             Service::Route53 => {
-                route53_actions::name(&request.method, path).clone_into(&mut request.action)
+                route53_actions::name(&request.method, path).clone_into(&mut request.action);
             }
             Service::Ebs => {
-                ebs_actions::name(&request.method, path).clone_into(&mut request.action)
+                ebs_actions::name(&request.method, path).clone_into(&mut request.action);
             }
             Service::Budgets | Service::CostExplorer | Service::Ssm | Service::Other => {
-                request.read_other()
+                request.read_other();
             }
             _ => {
                 let body = String::from_utf8_lossy(&request.body).into_owned();

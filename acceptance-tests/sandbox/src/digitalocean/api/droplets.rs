@@ -126,7 +126,7 @@ fn boot(state: &mut State, instance: Instance) {
     if state.config.failing_kind == Some("droplet") {
         // Later than a creation, so that clients see it first.
         state.after(state.config.change_time * 20, |state| {
-            drop(state.objects.remove(&("droplet", instance.instance_id)))
+            drop(state.objects.remove(&("droplet", instance.instance_id)));
         });
         return;
     }
@@ -194,7 +194,7 @@ pub(super) fn delete(state: &mut State, id: &str, _: &Json) -> Result<Json, Refu
     tokio::spawn(state.host.terminated(id));
     let id = id.to_owned();
     state.after(state.config.change_time, move |state| {
-        drop(state.remove("droplet", &id))
+        drop(state.remove("droplet", &id));
     });
     Ok(Json::Null)
 }

@@ -92,7 +92,7 @@ pub(super) fn execute(state: &mut State, request: &Request<'_>) -> Reply {
                 .node(Element::new("AccessControlList").node(grant))));
         }
         "PutBucketVersioning" => {
-            bucket.is_versioned = request.document()?.text_of("Status") == "Enabled"
+            bucket.is_versioned = request.document()?.text_of("Status") == "Enabled";
         }
         "GetBucketVersioning" => {
             let root = Element::new("VersioningConfiguration");

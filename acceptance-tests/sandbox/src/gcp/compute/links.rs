@@ -93,7 +93,7 @@ pub(super) fn resolve(state: &State, json: &mut Json) -> Outcome<()> {
         for value in values {
             match referenced_kind(field).filter(|_| !text(value).is_empty()) {
                 Some("images") if public_image(value).is_some() => {
-                    *value = follow(state, value)["selfLink"].clone()
+                    *value = follow(state, value)["selfLink"].clone();
                 }
                 Some(kind) => {
                     require(

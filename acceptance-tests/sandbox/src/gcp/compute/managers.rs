@@ -201,7 +201,7 @@ pub(in crate::gcp) fn reconcile(state: &mut State) {
             match state.objects.get(name) {
                 None => launch(state, &manager, name),
                 Some(instance) if instance["status"] == "TERMINATED" => {
-                    instances::delete(state, name)
+                    instances::delete(state, name);
                 }
                 Some(_) => {}
             }

@@ -174,7 +174,7 @@ impl<'a> Call<'a> {
             ("disks", "resize") => disks::resize(&mut object, &body)?,
             ("instanceGroups", verb) => groups::act(state, key, &mut object, verb, &body)?,
             ("instanceGroupManagers", verb) => {
-                managers::act(state, &mut object, verb, self.request)?
+                managers::act(state, &mut object, verb, self.request)?;
             }
             ("securityPolicies", verb) => armor::act(&mut object, verb, self.request)?,
             (_, verb) => load_balancers::act(state, key, &mut object, verb, body)?,

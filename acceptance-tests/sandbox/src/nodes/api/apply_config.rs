@@ -110,7 +110,7 @@ pub(super) async fn load(
     call.runtime.state.update(|state| {
         state
             .configs
-            .push(String::from_utf8_lossy(&request.data).into_owned())
+            .push(String::from_utf8_lossy(&request.data).into_owned());
     });
     call.runtime
         .libraries

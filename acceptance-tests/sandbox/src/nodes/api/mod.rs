@@ -117,7 +117,7 @@ impl Call {
         let id = self.id.clone();
         let boot = self.boot;
         self.runtime.spawn_until_terminated(&self.id, async move {
-            runtime.shut_down(&id, boot, reboot).await
+            runtime.shut_down(&id, boot, reboot).await;
         });
     }
 }
@@ -253,10 +253,10 @@ async fn answer_route(
                 );
             }
             Err(status) => {
-                unary.extend_from_slice(&grpc::error_message(&target.name, &status, true))
+                unary.extend_from_slice(&grpc::error_message(&target.name, &status, true));
             }
             Ok(Reply::One(message)) => {
-                unary.extend_from_slice(&grpc::with_metadata(&message, true, &metadata))
+                unary.extend_from_slice(&grpc::with_metadata(&message, true, &metadata));
             }
             Ok(Reply::Many(messages)) => streams.push(
                 messages

@@ -42,7 +42,7 @@ pub(super) async fn upgrade(call: &Call) -> Result<Reply, Status> {
     let id = call.id.clone();
     let boot = call.boot;
     call.runtime.spawn_until_terminated(&call.id, async move {
-        run_sequence(&runtime, &id, boot, &installer).await
+        run_sequence(&runtime, &id, boot, &installer).await;
     });
     let message = wire::Upgrade {
         metadata: None,

@@ -42,7 +42,7 @@ pub(super) async fn run(runtime: &Runtime, id: &str) {
                     .find(|node| is_instance_of(node, &object))
                 {
                     Some(node) if object.is_uninitialized => {
-                        kubernetes.initialize_node(&object.name, &provider_id(node))
+                        kubernetes.initialize_node(&object.name, &provider_id(node));
                     }
                     None if !object.is_ready => kubernetes.delete_node(&object.name),
                     _ => is_waiting = true,

@@ -46,7 +46,7 @@ async fn a_new_node_recovers_the_objects_of_a_snapshot() {
     cluster
         .host
         .with_kubernetes(&id(10), |kubernetes, _| {
-            kubernetes.add_disruption_budget("shop", labels(), 1)
+            kubernetes.add_disruption_budget("shop", labels(), 1);
         })
         .expect("an API");
     let sent = cluster.machine(10, "EtcdSnapshot", Vec::new()).await;

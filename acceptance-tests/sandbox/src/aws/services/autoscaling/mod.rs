@@ -43,10 +43,10 @@ pub(crate) async fn execute(
     match action {
         "CreateAutoScalingGroup" => settings::create(cloud, request, key).await?,
         "UpdateAutoScalingGroup" | "SetDesiredCapacity" => {
-            settings::update(cloud, request, key).await?
+            settings::update(cloud, request, key).await?;
         }
         "DescribeAutoScalingGroups" => {
-            describe::groups(&cloud.state(), request, account, &mut result)?
+            describe::groups(&cloud.state(), request, account, &mut result)?;
         }
         "DescribeLifecycleHooks" => result.push(describe::hooks(find(&mut cloud.state(), &key)?)),
         "DescribeScalingActivities" => result.push(describe::activities(

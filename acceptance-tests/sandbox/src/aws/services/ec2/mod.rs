@@ -177,15 +177,15 @@ pub(crate) async fn execute(
             security_groups::check(cloud, request, account).await?;
         }
         "RevokeSecurityGroupIngress" => {
-            security_groups::describe_revoked(cloud, request, account).await?
+            security_groups::describe_revoked(cloud, request, account).await?;
         }
         "CreateRoute" | "ReplaceRoute" => {
-            dependencies::check_route(cloud, request, account).await?
+            dependencies::check_route(cloud, request, account).await?;
         }
         "AssociateRouteTable" => dependencies::check_association(cloud, request, account).await?,
         "DeleteSubnet" => dependencies::check_subnet(cloud, request, account).await?,
         "DeleteSecurityGroup" => {
-            dependencies::check_security_group(cloud, request, account).await?
+            dependencies::check_security_group(cloud, request, account).await?;
         }
         "DeleteVpc" => dependencies::check_vpc(cloud, request, account).await?,
         "DetachInternetGateway" => dependencies::check_detach(cloud, request, account).await?,
@@ -204,7 +204,7 @@ pub(crate) async fn execute(
         "AttachInternetGateway" => dependencies::record_attachment(cloud, request),
         "ModifyVpcEndpoint" => vpc_endpoints::add_routes(cloud, request, account).await?,
         action if client_tokens::ACTIONS.contains(&action) => {
-            client_tokens::remember(cloud, request, account, &response)
+            client_tokens::remember(cloud, request, account, &response);
         }
         _ => {}
     }

@@ -420,7 +420,7 @@ pub(crate) async fn modify_attributes(
         for (key, value) in &pairs {
             match key.as_str() {
                 "deletion_protection.enabled" => {
-                    load_balancer.deletion_protection = flag(key, value)?
+                    load_balancer.deletion_protection = flag(key, value)?;
                 }
                 "load_balancing.cross_zone.enabled" => load_balancer.cross_zone = flag(key, value)?,
                 _ => {}

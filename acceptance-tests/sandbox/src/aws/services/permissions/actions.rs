@@ -221,7 +221,7 @@ fn s3(request: &Request, account: &str) -> Vec<Permission> {
         }
         "GetObject" => all.push(Permission::new("kms:Decrypt")),
         "DeleteObjects" if !body.all("VersionId").is_empty() => {
-            all.push(Permission::new("s3:DeleteObjectVersion"))
+            all.push(Permission::new("s3:DeleteObjectVersion"));
         }
         "PutBucketReplication" => all.push(Permission::on_role(
             "iam:PassRole",

@@ -57,7 +57,7 @@ pub(super) fn allowing_statements<'p>(policy: &'p Json, permission: &Permission)
         match applies(statement, permission) {
             Some(false) => {}
             Some(true) if statement["Effect"] == "Allow" => {
-                allowing.push(statement["Sid"].as_str().unwrap_or_default())
+                allowing.push(statement["Sid"].as_str().unwrap_or_default());
             }
             _ => return Vec::new(),
         }

@@ -56,9 +56,9 @@ pub(super) async fn resolve(
             _ => Vec::new(),
         };
         if on_resources.is_empty() {
-            resolved.push(permission)
+            resolved.push(permission);
         } else {
-            resolved.extend(on_resources)
+            resolved.extend(on_resources);
         }
     }
     resolved

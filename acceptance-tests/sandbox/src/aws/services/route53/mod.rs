@@ -388,7 +388,7 @@ fn apply(records: &mut Vec<Element>, action: &str, record: &Element, errors: &mu
                 "Tried to delete resource record set {} but the values provided do not match the \
                  current values",
                 display(&own)
-            ))
+            ));
         }
         ("DELETE", Some(index)) => {
             records.remove(index);
