@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use serde_json::Value as Json;
 
+use super::contract::Contract;
 use crate::image_factory::schematics::Schematics;
 use crate::instance_host::InstanceHost;
 pub(super) use crate::json::{items, merge, text};
@@ -119,7 +120,7 @@ pub(super) struct State {
     pub(super) busy_vpcs: BTreeMap<String, Instant>,
     pub(super) buckets: BTreeMap<String, Bucket>,
     pub(super) recent_calls: VecDeque<Instant>,
-    pub(super) violations: Vec<String>,
+    pub(super) contract: Option<Arc<Contract>>,
     pending: Vec<(Instant, Change)>,
     last_number: u32,
 }
@@ -142,7 +143,7 @@ impl State {
             busy_vpcs: BTreeMap::new(),
             buckets: BTreeMap::new(),
             recent_calls: VecDeque::new(),
-            violations: Vec::new(),
+            contract: None,
             pending: Vec::new(),
             last_number: 1,
         }
@@ -156,14 +157,6 @@ impl State {
 
     pub(super) fn numeric_id(&mut self) -> u32 {
         300_000_000 + self.number()
-    }
-
-    pub(super) fn uuid(&mut self) -> String {
-        format!(
-            "{:08x}-0000-4000-8000-{:012x}",
-            rand::random::<u32>(),
-            self.number()
-        )
     }
 
     pub(super) fn all(&self, kind: &'static str) -> impl Iterator<Item = &Json> {
@@ -188,7 +181,7 @@ impl State {
         self.objects.insert(key.clone(), object.clone());
         self.unlisted.insert(key.clone());
         self.after(self.config.listing_delay, move |state| {
-            state.unlisted.retain(|other| *other != key)
+            state.unlisted.retain(|other| *other != key);
         });
         object
     }

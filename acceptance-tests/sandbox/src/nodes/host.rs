@@ -7,6 +7,7 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 
 use super::runtime::Runtime;
+use super::services::node_controller::mark_unreachable;
 use super::state::{Availability, BootFailure, Health, Node, Stage, System};
 use super::timing::Timing;
 use super::{api, boot, installer, service_accounts};
@@ -39,8 +40,8 @@ impl Drop for Owner {
 impl NodeHost {
     /// Creates a host whose nodes record their calls in the ledger.
     ///
-    /// If `.build/machinery` has Talos' own library for the version of a node, the library
-    /// validates its machine configs.
+    /// Talos' own library in `.build/machinery` validates the machine configs of recent versions.
+    /// Nodes also run without it, but [`NodeHost::violations`] then says so.
     pub fn new(ledger: Ledger, timing: Timing) -> Self {
         Self {
             owner: Arc::new(Owner {
@@ -59,7 +60,9 @@ impl NodeHost {
 
     /// Returns events that must not happen, such as the bootstrap of a second etcd cluster.
     pub fn violations(&self) -> Vec<String> {
-        self.runtime().state.read().violations.clone()
+        let mut violations = self.runtime().state.read().violations.clone();
+        violations.extend(self.runtime().libraries.failures());
+        violations
     }
 
     /// Returns each time when an etcd cluster with several voting members lost its quorum, such as
@@ -391,32 +394,4 @@ async fn boot_after_reboots(runtime: Arc<Runtime>, id: String) {
             .await;
         boot::power_on(&runtime, &id);
     }
-}
-
-/// Marks the Node object of a terminated instance as not ready, unless another node has its name by
-/// then.
-pub(crate) async fn mark_unreachable(
-    runtime: Arc<Runtime>,
-    cluster_key: String,
-    node_name: String,
-) {
-    tokio::time::sleep(runtime.timing.unreachable).await;
-    runtime.state.update(|state| {
-        if state
-            .cluster_nodes(&cluster_key)
-            .any(|node| node.node_name() == node_name)
-        {
-            return;
-        }
-        for (etcd, kubernetes) in state.etcd.iter().zip(&state.kubernetes) {
-            if etcd.cluster_key == cluster_key {
-                kubernetes.set_ready(
-                    &node_name,
-                    false,
-                    "NodeStatusUnknown",
-                    "Kubelet stopped posting node status.",
-                );
-            }
-        }
-    });
 }

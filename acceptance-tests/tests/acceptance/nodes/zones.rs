@@ -5,8 +5,9 @@ use acceptance_tests::terraform::{Kind, Workspace};
 
 use super::replacement::{each, is_complete};
 use crate::harness::assertions::cluster;
+use crate::harness::cloud::Cloud;
 use crate::harness::configuration::Configuration;
-use crate::harness::world::{Cloud, World};
+use crate::harness::world::World;
 
 const MAJORITY: &str = "majority of etcd";
 
@@ -35,7 +36,7 @@ fn spread(world: &World, count: u32, letters: &str) -> Configuration {
     world
         .cluster()
         .with(|it| {
-            it.region_extra = format!("provider_region = {:?}\n{}", region().0, zones("abcd"))
+            it.region_extra = format!("provider_region = {:?}\n{}", region().0, zones("abcd"));
         })
         .with_cluster(|it| {
             (it.control_plane, it.workers, it.control_plane_extra) = (count, 0, zones(letters));
@@ -92,7 +93,7 @@ async fn nodes_stay_spread_when_they_grow_and_swap_a_zone(kind: Kind) {
         .warns(&[MAJORITY]);
 }
 
-#[acceptance(any_cloud, zones)]
+#[acceptance(zones)]
 async fn warns_if_one_zone_gets_the_majority_of_a_new_cluster(kind: Kind) {
     let world = World::start().await;
     world

@@ -15,6 +15,7 @@ use crate::instance_host::Instance;
 use crate::kube_api::StaticPod;
 use crate::nodes::config::{Cas, MachineConfig};
 use crate::nodes::pki;
+use crate::random::uuid;
 
 /// What survives a reboot.
 #[derive(Clone, Default)]
@@ -86,6 +87,14 @@ pub(crate) struct Api {
     pub(crate) maintenance: bool,
 }
 
+/// What an API server was started with.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct TokenSettings {
+    /// It issues tokens with the first one.
+    pub(crate) issuers: Vec<String>,
+    pub(crate) audiences: Vec<String>,
+}
+
 /// A simulated node.
 pub(crate) struct Node {
     pub(crate) instance: Instance,
@@ -136,7 +145,7 @@ pub(crate) struct Node {
     pub(crate) kubelet_has_synced: bool,
     /// A container that the kubelet is deleting.
     pub(crate) deleted_container: Option<String>,
-    pub(crate) token_settings: super::tokens::TokenSettings,
+    pub(crate) token_settings: TokenSettings,
     /// Version of the kubelet that runs, such as `v1.35.4`.
     pub(crate) kubelet_version: String,
     /// Whether the Node object is ready, as far as the node knows.
@@ -181,7 +190,7 @@ impl Node {
             api_server_config: None,
             kubelet_has_synced: false,
             deleted_container: None,
-            token_settings: super::tokens::TokenSettings::default(),
+            token_settings: TokenSettings::default(),
             kubelet_version: String::new(),
             ready: None,
             has_joined: false,
@@ -437,22 +446,6 @@ impl Node {
         }
         unmet
     }
-}
-
-/// Returns a random UUID.
-pub(crate) fn uuid() -> String {
-    let mut bytes: [u8; 16] = rand::random();
-    bytes[6] = (bytes[6] & 0x0f) | 0x40;
-    bytes[8] = (bytes[8] & 0x3f) | 0x80;
-    let hex = format!("{:032x}", u128::from_be_bytes(bytes));
-    format!(
-        "{}-{}-{}-{}-{}",
-        &hex[..8],
-        &hex[8..12],
-        &hex[12..16],
-        &hex[16..20],
-        &hex[20..]
-    )
 }
 
 fn node_id() -> String {

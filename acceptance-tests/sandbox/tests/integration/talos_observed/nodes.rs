@@ -13,7 +13,6 @@ use sandbox::nodes::{NodeHost, Timing};
 use serde_json::Value;
 
 use super::recording::Recordings;
-use super::request;
 use crate::talos_client::{self, Answer, Credentials, Secrets};
 
 /// Timeout for state changes.
@@ -23,13 +22,14 @@ const INTERVAL: Duration = Duration::from_millis(10);
 
 pub(crate) struct Nodes {
     host: NodeHost,
+    talos: String,
     secrets: Secrets,
     octet: u8,
     addresses: BTreeMap<String, Ipv4Addr>,
     configs: BTreeMap<String, String>,
 }
 
-fn instance(name: &str, address: Ipv4Addr, user_data: &str) -> Instance {
+fn instance(name: &str, talos: &str, address: Ipv4Addr, user_data: &str) -> Instance {
     Instance {
         platform: Platform::Aws,
         instance_id: format!("i-{name}"),
@@ -39,7 +39,7 @@ fn instance(name: &str, address: Ipv4Addr, user_data: &str) -> Instance {
         user_data: UserData::new(user_data.as_bytes()),
         image_id: String::new(),
         image_name: String::new(),
-        talos_version: Some("v1.8.0".to_owned()),
+        talos_version: Some(talos.to_owned()),
         schematic: None,
         region: "us-east-1".to_owned(),
         zone: "us-east-1a".to_owned(),
@@ -131,6 +131,7 @@ impl Nodes {
         }
         Self {
             host,
+            talos: recordings.version.clone(),
             secrets: Secrets::new(&recordings.base_config("controlplane")),
             octet,
             addresses: BTreeMap::new(),
@@ -142,7 +143,8 @@ impl Nodes {
         let address = Ipv4Addr::new(127, self.octet, 0, number);
         self.addresses.insert(name.to_owned(), address);
         let config = self.secrets.fill(&self.to_simulated(user_data));
-        self.host.started(instance(name, address, &config));
+        self.host
+            .started(instance(name, &self.talos, address, &config));
     }
 
     /// Replaces recorded addresses by simulated ones.
@@ -269,7 +271,7 @@ impl Nodes {
                     "cosi.resource.State",
                     "Get",
                     &[],
-                    request::machine_status(),
+                    machine_status(),
                     limit,
                 )
                 .await;
@@ -356,4 +358,15 @@ impl Nodes {
             self.host.terminated(&format!("i-{name}")).await;
         }
     }
+}
+
+/// Returns the request for a node's status.
+pub(crate) fn machine_status() -> Bytes {
+    let request = cosi::GetRequest {
+        namespace: "runtime".to_owned(),
+        r#type: "MachineStatuses.runtime.talos.dev".to_owned(),
+        id: "machine".to_owned(),
+        options: None,
+    };
+    request.encode_to_vec().into()
 }
