@@ -18,8 +18,7 @@ use crate::hashicorp::{HashicorpProvider, reattach};
 use crate::tree::copy;
 
 /// Runs its arguments on a terminal.
-const ON_TERMINAL: &str =
-    "import os, pty, sys; sys.exit(os.waitstatus_to_exitcode(pty.spawn(sys.argv[1:])))";
+const ON_TERMINAL: &str = include_str!("terminal.py");
 
 pub(super) struct Fork {
     pub(super) sandbox: Sandbox,

@@ -163,10 +163,7 @@ async fn follow_the_guide(kind: Kind) {
             session.answer("/control [", "").await;
             session.answer("/dashboard [", "").await;
         } else if *command == guide[last] {
-            session.wait_for("Token that can only read").await;
-            // The prompt discards what is typed before it has turned off the echo.
-            tokio::time::sleep(std::time::Duration::from_secs(1)).await;
-            session.answer(": ", READ_TOKEN).await;
+            session.answer("Token that can only read", READ_TOKEN).await;
             session.wait_for("Apply this plan? [y/N]").await;
             assert_eq!(
                 fork.writes_after(0),
