@@ -144,7 +144,6 @@ async fn resumes_interrupted_regions_and_clusters() {
     assert_eq!(indexes, [0, 1, 2], "one of each");
 
     let id = cluster.anchor_id;
-    let ownership_id = ownership_id;
     until_completed(&account, "deletion of the cluster", |cloud, _| {
         let id = id.clone();
         let ownership_id = ownership_id.clone();
