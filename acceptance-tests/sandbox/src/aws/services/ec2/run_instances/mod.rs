@@ -1,5 +1,7 @@
 //! `RunInstances`: validation and client tokens.
 
+mod placement;
+
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -7,7 +9,8 @@ use std::time::{Duration, Instant};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 
-use super::{disks, instances, interfaces, own_images, profiles, visibility, zones};
+use self::placement::Placement;
+use super::{disks, instances, interfaces, own_images, profiles, zones};
 use crate::aws::cloud::{Cloud, caller};
 use crate::aws::state::images::{self, Image, ROOT_DEVICE};
 use crate::aws::state::instances::{Association, Instance, Phase};
@@ -293,118 +296,6 @@ async fn check_type(
         ));
     }
     Ok(())
-}
-
-/// Where the instances run.
-struct Placement {
-    subnet: String,
-    zone: String,
-    vpc: String,
-    groups: Vec<String>,
-}
-
-impl Placement {
-    async fn check(
-        cloud: &Cloud,
-        request: &Request,
-        account: &str,
-        count: usize,
-    ) -> Result<Self, AwsError> {
-        let interfaces = request.parameters.structures("NetworkInterface");
-        let mut groups: Vec<String> = request
-            .parameters
-            .list("SecurityGroupId")
-            .into_iter()
-            .map(str::to_owned)
-            .collect();
-        if !interfaces.is_empty() {
-            let both = |what: &str| {
-                AwsError::new(
-                    "InvalidParameterCombination",
-                    format!(
-                        "Network interfaces and an instance-level {what} may not be specified on \
-                         the same request"
-                    ),
-                )
-            };
-            if request.parameters.get("SubnetId").is_some() {
-                return Err(both("subnet ID"));
-            }
-            if !groups.is_empty() {
-                return Err(both("security groups"));
-            }
-        }
-        let primary = interfaces
-            .iter()
-            .find(|interface| interface.get("DeviceIndex") == Some("0"));
-        let subnet = request
-            .parameters
-            .get("SubnetId")
-            .or_else(|| primary.and_then(|primary| primary.get("SubnetId")));
-        let Some(subnet) = subnet else {
-            return Err(AwsError::new(
-                "MissingInput",
-                "No subnets found for the default VPC. Please specify a subnet.",
-            ));
-        };
-        if let Some(primary) = primary {
-            groups = primary
-                .list("SecurityGroupId")
-                .into_iter()
-                .map(str::to_owned)
-                .collect();
-        }
-        let caller = caller(request, account);
-        let response = cloud
-            .moto
-            .ec2(caller, "DescribeSubnets", &[("SubnetId.1", subnet)])
-            .await;
-        let response = response.map_err(|_| visibility::not_found(subnet))?;
-        let response = response
-            .at(&["subnetSet", "item"])
-            .cloned()
-            .unwrap_or_default();
-        let vpc = response.text_of("vpcId").to_owned();
-        if response
-            .text_of("availableIpAddressCount")
-            .parse::<usize>()
-            .is_ok_and(|free| free < count)
-        {
-            return Err(AwsError::new(
-                "InsufficientFreeAddressesInSubnet",
-                format!(
-                    "There are not enough free addresses in subnet '{subnet}' to satisfy the \
-                     requested number of instances."
-                ),
-            ));
-        }
-        for group in &groups {
-            let response = cloud
-                .moto
-                .ec2(caller, "DescribeSecurityGroups", &[("GroupId.1", group)])
-                .await;
-            let response = response.map_err(|_| visibility::not_found(group))?;
-            if response
-                .at(&["securityGroupInfo", "item", "vpcId"])
-                .map(Element::text)
-                != Some(vpc.as_str())
-            {
-                return Err(AwsError::new(
-                    "InvalidParameter",
-                    format!(
-                        "Security group {group} and subnet {subnet} belong to different networks."
-                    ),
-                ));
-            }
-        }
-        let zone = response.text_of("availabilityZone").to_owned();
-        Ok(Self {
-            subnet: subnet.to_owned(),
-            zone,
-            vpc,
-            groups,
-        })
-    }
 }
 
 fn check_metadata_options(request: &Request) -> Result<(), AwsError> {
