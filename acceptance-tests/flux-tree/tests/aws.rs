@@ -95,7 +95,7 @@ fn workloads_on_every_cloud_assume_the_documented_roles() {
                 ["ebs-csi-driver", "external-secrets"].contains(&workload.as_str())
             }),
             _ if setting("PROVIDER_TYPE") != "aws" => {
-                expected.retain(|[workload, ..]| !ONLY_ON_AWS.contains(&workload.as_str()))
+                expected.retain(|[workload, ..]| !ONLY_ON_AWS.contains(&workload.as_str()));
             }
             _ => {}
         }

@@ -141,7 +141,7 @@ fn build(cache: &str, walk: impl Fn() -> String) -> Vec<BuiltObject> {
     ]);
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(cache);
     cached(&folder, &inputs, |folder| {
-        fs::write(folder.join("objects"), walk()).unwrap()
+        fs::write(folder.join("objects"), walk()).unwrap();
     });
     let parse = |line: &str| {
         let mut line: Json = serde_json::from_str(line).unwrap();

@@ -75,7 +75,7 @@ async fn reverts_a_replacement_that_failed_after_a_node_left_etcd(kind: Kind) {
     let fail = async |world: &World, workspace: &Workspace| {
         let fault = Fault::Refuse {
             code: "forbidden".to_owned(),
-            message: "Instances must stay.".to_owned(),
+            message: "Instances must stay".to_owned(),
         };
         let denied =
             world
@@ -86,7 +86,7 @@ async fn reverts_a_replacement_that_failed_after_a_node_left_etcd(kind: Kind) {
             .await
             .unwrap()
             .fails()
-            .says(&["instances.delete", "Instances must stay."]);
+            .says(&["compute.instances.delete", "Instances must stay"]);
         world.ledger().withdraw(denied);
     };
     reverts_after_a_node_left_etcd(kind, fail).await;
