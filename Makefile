@@ -7,11 +7,6 @@ SHELL := bash
 # Ignore the caller's CLI configuration: the tasks bring their own.
 unexport TF_CLI_CONFIG_FILE
 
-# On Linux, huge pages save the compiler about a tenth of its time.
-ifneq ($(wildcard /sys/kernel/mm/transparent_hugepage),)
-export MALLOC_CONF ?= thp:always
-endif
-
 require = $(if $(shell command -v $(1)),,$(error $(1) is missing from PATH. Install $(2)))
 CHECKED_CARGO = $(call require,cargo,Rust: https://rustup.rs)$(call require,cc,a C compiler such as GCC or Clang)cargo
 XTASK = $(CHECKED_CARGO) xtask

@@ -62,7 +62,7 @@ fn fake_program(directory: &Path, name: &str, command: &str) {
 
 /// The script runs Python, which `aws` provides.
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs terraform, aws"]
+#[ignore = "needs terraform, python3"]
 async fn router_joins_after_its_auth_key_is_created() {
     assert_joins("null", "placement/region").await;
     assert_joins(

@@ -1,10 +1,11 @@
 //! What a test declares in its `#[ignore]` text, and how the runner gets it.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 
 use anyhow::{Result, bail, ensure};
-use toolbox::{Toolbox, find};
-use xshell::Shell;
+use toolbox::{Toolbox, find, run_quietly};
+use xshell::{Shell, cmd};
 
 use crate::flux;
 use crate::workspace::built;
@@ -99,12 +100,27 @@ pub(super) fn obtain(sh: &Shell, need: &str) -> Result<()> {
         ),
         "schemas" => {
             let folder = flux::schemas(sh, &built(sh, "flux-inferadb"))?;
+            download_digitalocean_contract(sh, &folder)?;
             sh.set_var("INFERADB_SCHEMA_DIR", folder);
         }
         "foundationdb" => require_foundationdb(sh)?,
         _ => {}
     }
     Toolbox::new(sh)?.provide_all(&tools_of(need))
+}
+
+/// Adds DigitalOcean's OpenAPI document to a folder of schemas that has none. The document has no
+/// releases, so it cannot be pinned.
+fn download_digitalocean_contract(sh: &Shell, schemas: &Path) -> Result<()> {
+    const URL: &str =
+        "https://api-engineering.nyc3.digitaloceanspaces.com/spec-ci/DigitalOcean-public.v2.yaml";
+    let file = schemas.join("digitalocean/openapi.yaml");
+    if file.exists() || file.with_extension("json").exists() {
+        return Ok(());
+    }
+    let curl = cmd!(sh, "curl --fail --silent --show-error --location {URL}");
+    let document = run_quietly(curl.args(["--connect-timeout", "5", "--max-time", "300"]))?;
+    Ok(sh.write_file(file, document)?)
 }
 
 fn require_foundationdb(sh: &Shell) -> Result<()> {
