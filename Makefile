@@ -30,22 +30,22 @@ help: ## List these commands
 install: ## Install the Flux plugin and the provider, from a release if there is one (FROM=source, CLOUDS=docker)
 	@scripts/install.sh
 
-quickstart: ## Create a cluster in a simulated cloud and destroy it again (KEEP=1 keeps it, CLOUD=aws or gcp)
+quickstart: linux ## Create a cluster in a simulated cloud and destroy it again (KEEP=1 keeps it, CLOUD=aws or gcp)
 	@$(BUILD_FOR_CLOUD) --bin quickstart
 	@KEEP='$(KEEP)' $(TOOLS) $(BUILT)/quickstart --cloud $(CLOUD)
 
-sandbox: ## Run the simulated clouds until Ctrl-C, for your own Terraform
+sandbox: linux ## Run the simulated clouds until Ctrl-C, for your own Terraform
 	@$(PREPARE_AWS)
 	@$(BUILD) --bin terraform-provider-inferadb --bin sandbox
 	@$(TOOLS) $(BUILT)/sandbox
 
-test: xtask ## Run the unit tests, the offline checks and the main scenarios through Terraform (TEST=part of a name)
+test: linux xtask ## Run the unit tests, the offline checks and the main scenarios through Terraform (TEST=part of a name)
 	@$(XTASK) test $(TEST)
 
 lint: xtask ## Run the linters
 	@$(XTASK) lint
 
-test-all: xtask ## Run the linters and all suites, or resume an interrupted run
+test-all: linux xtask ## Run the linters and all suites, or resume an interrupted run
 	@$(XTASK) test --all $(TEST)
 
 test-cloud: ## Test a region's life cycle in a real account, which costs money (CLOUD=aws, gcp or digitalocean)
@@ -54,6 +54,10 @@ test-cloud: ## Test a region's life cycle in a real account, which costs money (
 
 test-database: ## Test backup, restore and failover on real FoundationDB servers (TEST=restore, RECORD=1)
 	@$(XTASK) test --database $(TEST)
+
+# The sandbox uses all of 127.0.0.0/8, and /proc.
+linux:
+	@$(if $(filter Linux,$(shell uname -s)),:,$(error The sandbox needs Linux. Run this command in a container or VM))
 
 # `cargo xtask` would show no progress while it compiles.
 xtask:

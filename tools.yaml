@@ -324,13 +324,9 @@ flux-live:
   needs: [etcd, kube-apiserver, kube-controller-manager, kube-scheduler, kubectl, source-controller, kustomize-controller, kwok]
   go: { module: live/flux, package: ., tests: true }
 
+# Its release contains a version of cosign that the module excludes.
 kyverno:
   version: 1.19.1
-  installed: { arguments: [version] }
-  release:
-    url: https://github.com/kyverno/kyverno/releases/download/v{version}/kyverno-cli_v{version}_{os}_{arch}.tar.gz
-    checksums: "checksums.txt"
-    names: { amd64: x86_64 }
   go: { module: live/kyverno, package: github.com/kyverno/kyverno/cmd/cli/kubectl-kyverno }
 
 flux-policies:

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs a load test against $BASE_URL, and compares it with its baseline: acceptance-tests/load/README.md
-# Usage: load-test.sh TEST
+# Usage: run.sh TEST
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 name=${1:?Name a test of acceptance-tests/load/k6, such as engine-check.}

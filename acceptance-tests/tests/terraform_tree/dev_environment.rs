@@ -20,7 +20,7 @@ const DEV: &str = "environments/dev";
 
 fn variable(name: &str) -> String {
     std::env::var(name).unwrap_or_else(|_| {
-        panic!("{name} is not set. Run `cargo xtask test docker`, which starts the engine.")
+        panic!("{name} is not set. Run `cargo xtask test --suite=docker`, which starts the engine.")
     })
 }
 

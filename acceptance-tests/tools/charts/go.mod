@@ -1,5 +1,5 @@
 // Go modules that contain Helm charts of the GitOps tree. Go pins their versions and verifies their hashes
-// (xtask/src/tools/charts.rs).
+// (xtask/toolbox/src/recipes/charts.rs).
 module inferadb.com/acceptance-tests/tools/charts
 
 go 1.26.6

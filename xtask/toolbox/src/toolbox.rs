@@ -43,7 +43,8 @@ impl Toolbox {
         Self::new(&sh)
     }
 
-    /// If `optimize` is set, returns `.build/bench`, for which Go compiles with its usual optimizations.
+    /// If `optimize` is set, returns `.build/bench`, for which Go compiles with its usual
+    /// optimizations.
     #[must_use]
     pub fn optimized(mut self, optimize: bool) -> Self {
         if optimize {

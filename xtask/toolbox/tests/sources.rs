@@ -148,6 +148,14 @@ fn a_shim_does_not_find_itself_in_the_toolbox() {
 }
 
 #[test]
+fn a_shim_that_needs_the_home_directory_does_not_fit() {
+    let repository = Repository::new("url: http://127.0.0.1:1/widget");
+    repository.sh.set_var("HOME", repository.folder.path());
+    repository.install("widget", "[ -d ~/bin ] && echo 1.2.3");
+    assert_eq!(repository.widget().unwrap(), "conda widget==1.2.0");
+}
+
+#[test]
 fn downloads_each_kind_of_release_once() {
     for (name, content) in [
         ("widget-linux", RELEASED.to_vec()),

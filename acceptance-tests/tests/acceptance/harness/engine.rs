@@ -1,7 +1,7 @@
 //! Docker engines for tests.
 //!
-//! `cargo xtask test` starts an engine with images of simulated nodes. To run the same tests with
-//! real Talos nodes, see docs/testing-on-real-talos.md.
+//! `cargo xtask test --suite=docker` starts an engine with images of simulated nodes. To run the
+//! same tests with real Talos nodes, see docs/testing-on-real-talos.md.
 
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::{Path, PathBuf};
@@ -38,8 +38,9 @@ fn variable(name: &str) -> Option<String> {
 }
 
 pub(crate) fn required(name: &str) -> String {
-    variable(name)
-        .unwrap_or_else(|| panic!("{name} is not set. Run this test with `cargo xtask test`."))
+    variable(name).unwrap_or_else(|| {
+        panic!("{name} is not set. Run this test with `cargo xtask test --suite=docker`.")
+    })
 }
 
 /// Returns whether a failed test has left the network of this number on the engine.

@@ -46,9 +46,16 @@ pub(crate) fn fitting(sh: &Shell, tool: &Tool, programs: &[&str]) -> Result<Opti
         let pinned = Version::parse(pinned.context("`installed` needs `accepts` or a version")?)?;
         VersionReq::parse(&format!("~{}.{}", pinned.major, pinned.minor))?
     };
+    // Tests run programs outside the user's home, where the shims of some version managers fail.
+    let empty = tempfile::tempdir()?;
+    let path = std::env::join_paths(folders(sh))?;
     let fits = |program: &PathBuf| {
+        let _folder = sh.push_dir(&empty);
         // Terraform would ask its maker for the newest version.
-        let command = cmd!(sh, "{program}").env("CHECKPOINT_DISABLE", "1");
+        let command = cmd!(sh, "{program}")
+            .env("CHECKPOINT_DISABLE", "1")
+            .env("HOME", empty.path())
+            .env("PATH", &path);
         let printed = command.args(&installed.arguments).ignore_stderr().read();
         let version = printed.ok().and_then(|text| first_version(&text));
         version.is_some_and(|version| accepted.matches(&version))

@@ -18,9 +18,6 @@ use crate::manifest::{Release, arch, os, platform};
 /// Hosts that did not answer. Many tools share one, and only the first waits for it.
 static UNREACHABLE: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
 
-/// curl's exit codes for an unknown proxy, an unknown host, a refused connection and a timeout.
-const NO_ANSWER: [i32; 4] = [5, 6, 7, 28];
-
 /// A file that has not been verified yet.
 pub(crate) struct Download {
     url: String,
@@ -103,17 +100,15 @@ fn fetch(sh: &Shell, url: &str, target: &Path) -> Result<()> {
         "curl --fail --silent --show-error --location --output {target} {url}"
     )
     .args(["--proto-redir", "=https", "--connect-timeout", "5"])
-    .args(["--speed-time", "10", "--max-time", "1800"])
+    .args(["--speed-time", "15", "--max-time", "1800"])
+    .args(["--write-out", "%{http_code}"])
     .ignore_status()
     .output()?;
     if output.status.success() {
         return Ok(());
     }
-    if output
-        .status
-        .code()
-        .is_some_and(|code| NO_ANSWER.contains(&code))
-    {
+    // A download that stalls later says nothing about the next one.
+    if output.stdout == b"000" {
         unreachable().insert(host.to_owned());
     }
     bail!("{url}: {}", String::from_utf8_lossy(&output.stderr).trim())

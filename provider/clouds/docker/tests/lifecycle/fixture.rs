@@ -13,7 +13,7 @@ use zeroize::Zeroizing;
 
 fn variable(name: &str) -> String {
     std::env::var(name).unwrap_or_else(|_| {
-        panic!("{name} is not set. Run this test with `cargo xtask test docker`.")
+        panic!("{name} is not set. Run this test with `cargo xtask test --suite=docker`.")
     })
 }
 

@@ -1,5 +1,6 @@
 //! Finds and runs the programs that read a repository, such as kustomize, helm and git. The
-//! repository may be hostile, so `run` limits them and `confinement` isolates them. All calls block.
+//! repository may be hostile, so `run` limits them and `confinement` isolates them. All calls
+//! block.
 
 pub mod confinement;
 mod error;

@@ -1,5 +1,5 @@
-//! Passes to `crate::analysis::network` what is in a cluster before and after the change. That is not always
-//! what is in Git: orphaned objects stay, and suspended Kustomizations apply nothing.
+//! Passes to `crate::analysis::network` what is in a cluster before and after the change. That is
+//! not always what is in Git: orphaned objects stay, and suspended Kustomizations apply nothing.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
