@@ -37,11 +37,13 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: ./.github/actions/make-room
+      - run: xtask/scripts/make-room.sh
       - uses: ./.github/actions/setup
         with:
           cache: ${{ matrix.cache }}
-      - run: sudo --preserve-env env "PATH=$PATH" .ci/run ${{ matrix.options }} # the tests start their own Docker engine
+      - run: sudo --preserve-env env "PATH=$PATH" .ci/run "$OPTIONS" # the tests start their own Docker engine
+        env:
+          OPTIONS: ${{ matrix.options }}
       - if: always() # the cache is saved without root
         run: sudo chown -R "$USER" "$HOME"
 

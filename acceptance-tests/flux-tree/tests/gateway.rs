@@ -41,7 +41,8 @@ fn terraform_argument(cluster: &str, name: &str) -> Option<String> {
 #[ignore = "needs flux-oracle"]
 fn listeners_have_the_node_ports_of_the_load_balancers() {
     let objects = built_objects();
-    let aws = read("provider/clouds/aws/src/region/ingress.rs");
+    let on_one_line = |path| read(path).split_whitespace().collect::<Vec<_>>().join(" ");
+    let aws = on_one_line("provider/clouds/aws/src/region/ingress.rs");
     let https = aws
         .split("const HTTPS: u16 = ")
         .nth(1)
@@ -50,7 +51,7 @@ fn listeners_have_the_node_ports_of_the_load_balancers() {
         .next()
         .unwrap();
     let aws = aws.replace("HTTPS", https);
-    let docker = read("provider/clouds/docker/src/load_balancer.rs");
+    let docker = on_one_line("provider/clouds/docker/src/load_balancer.rs");
     for cluster in clusters() {
         let service = &spec(objects, cluster, "EnvoyProxy", "public")["provider"]["kubernetes"]["envoyService"];
         assert_eq!(
@@ -71,7 +72,7 @@ fn listeners_have_the_node_ports_of_the_load_balancers() {
                 "{cluster}: {port} on AWS"
             );
             assert!(
-                docker.contains(&format!("port: {port}, target_port: {node_port} ")),
+                docker.contains(&format!("port: {port}, target_port: {node_port},")),
                 "{cluster}: {port} on Docker"
             );
             // Envoy Gateway adds this to privileged ports.
