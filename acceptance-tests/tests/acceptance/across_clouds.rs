@@ -125,7 +125,9 @@ async fn a_region_on_another_cloud_backs_up_to_s3_and_restores_from_it(kind: Kin
     };
     let cluster = |version: &str, extra: &str| {
         store("force_destroy = true").with_cluster(|it| {
-            (it.control_plane, it.workers, it.kubernetes_version) = (1, 0, version.to_owned());
+            it.control_plane = 1;
+            it.workers = 0;
+            it.kubernetes_version = version.into();
             it.extra = format!("etcd_snapshots {{\n {BUCKET}\n aws {{\n {KEY}\n }}\n }}\n{extra}");
         })
     };

@@ -10,9 +10,10 @@ use crate::harness::world::World;
 /// Runs the tests in `oracles/cloud-clients` with this prefix.
 async fn run_go_tests(kind: Kind, prefix: &str) {
     let world = World::start().await;
-    let configuration = world
-        .backup()
-        .with_cluster(|it| (it.control_plane, it.workers) = (1, 1));
+    let configuration = world.backup().with_cluster(|it| {
+        it.control_plane = 1;
+        it.workers = 1;
+    });
     let mut workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     if world.cloud() == Cloud::Gcp {

@@ -21,7 +21,7 @@ const CLUSTER: &str = r#"
 #[acceptance(digitalocean, opentofu)]
 async fn imports_all_resources_and_scales_behind_a_firewall(kind: Kind) {
     let world = World::start().await;
-    let configuration = world.backup().with_cluster(|it| (it.control_plane, it.extra) = (1, CLUSTER.to_owned())).with(|it| {
+    let configuration = world.backup().with_cluster(|it| { it.control_plane = 1; it.extra = CLUSTER.into(); }).with(|it| {
         it.provider_extra = world.image_factory_setting();
         it.region_extra =
             "ingress_proxy_protocol = true\n tags = { Team = \"a/b\" }\n dns {\n zone = \"inferadb.com\"\n record = \"api\"\n }"
@@ -86,7 +86,9 @@ async fn restores_a_snapshot_from_spaces(kind: Kind) {
             .region()
             .with(|it| it.backup = Some("force_destroy = true".to_owned()))
             .with_cluster(|it| {
-                (it.control_plane, it.workers, it.kubernetes_version) = (1, 0, version.to_owned());
+                it.control_plane = 1;
+                it.workers = 0;
+                it.kubernetes_version = version.into();
                 it.extra = format!(
                     "etcd_snapshots {{\n bucket = inferadb_fdb_backup.demo.bucket\n }}\n{extra}"
                 );
@@ -211,9 +213,11 @@ fn with_token(world: &World, token: &str) -> Configuration {
     let extra = format!(
         "cloud_integration = true\n delete_volumes = true\n digitalocean {{\n controller_token = \"{token}\"\n }}"
     );
-    world
-        .cluster()
-        .with_cluster(|it| (it.control_plane, it.workers, it.extra) = (1, 1, extra))
+    world.cluster().with_cluster(|it| {
+        it.control_plane = 1;
+        it.workers = 1;
+        it.extra = extra;
+    })
 }
 
 async fn assert_initialized(workspace: &Workspace) {
@@ -321,9 +325,10 @@ async fn a_running_cluster_gets_the_controller_and_can_be_imported(kind: Kind) {
     let world = World::start().await;
     let first = world.workspace(
         kind,
-        &world
-            .cluster()
-            .with_cluster(|it| (it.control_plane, it.workers) = (1, 1)),
+        &world.cluster().with_cluster(|it| {
+            it.control_plane = 1;
+            it.workers = 1;
+        }),
     );
     first.apply().await.unwrap().succeeds();
     first

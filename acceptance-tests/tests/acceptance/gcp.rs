@@ -25,7 +25,7 @@ fn pool(extra: &str) -> String {
 async fn hides_user_data_and_still_imports_all_resources(kind: Kind) {
     let world = World::start().await;
     let extra = format!("ingress = true\n extensions = [\"siderolabs/iscsi-tools\"]\n{RESTRICTED}");
-    let configuration = world.backup().with_cluster(|it| (it.control_plane, it.workers, it.extra) = (1, 1, extra)).with(|it| {
+    let configuration = world.backup().with_cluster(|it| { it.control_plane = 1; it.workers = 1; it.extra = extra; }).with(|it| {
         it.region_extra =
             "ingress_proxy_protocol = true\n tags = { team = \"a\" }\n dns {\n zone = \"inferadb.com\"\n }".to_owned();
     });
@@ -114,7 +114,11 @@ async fn rolls_a_spot_pool_in_a_private_region(kind: Kind) {
             let region = world
                 .region()
                 .with(|it| it.region_extra = "topology = \"private\"".to_owned());
-            region.with_cluster(|it| (it.control_plane, it.workers, it.extra) = (1, 1, extra))
+            region.with_cluster(|it| {
+                it.control_plane = 1;
+                it.workers = 1;
+                it.extra = extra;
+            })
         };
         let first = world.workspace(kind, &configuration(50));
         first.apply().await.unwrap().succeeds();
@@ -153,7 +157,9 @@ async fn restores_a_snapshot_from_cloud_storage(kind: Kind) {
             .region()
             .with(|it| it.backup = Some("force_destroy = true".to_owned()))
             .with_cluster(|it| {
-                (it.control_plane, it.workers, it.kubernetes_version) = (1, 0, version.to_owned());
+                it.control_plane = 1;
+                it.workers = 0;
+                it.kubernetes_version = version.into();
                 it.extra = format!(
                     "etcd_snapshots {{\n bucket = inferadb_fdb_backup.demo.bucket\n }}\n{extra}"
                 );

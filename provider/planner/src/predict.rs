@@ -46,7 +46,10 @@ pub(crate) fn apply(spec: &Spec, observed: &mut Observation, step: &Step, number
             }
             observed.api_responds |= *action == Action::Verify;
         }
-        Step::RemoveLostMembers => (observed.lost_voters, observed.lost_learners) = (0, 0),
+        Step::RemoveLostMembers => {
+            observed.lost_voters = 0;
+            observed.lost_learners = 0;
+        }
         Step::SetTargets(targets) => {
             let targets: HashSet<&MachineId> = targets.iter().collect();
             for machine in &mut observed.machines {

@@ -47,9 +47,10 @@ async fn workers_accept_the_cas_that_trustd_had_when_they_last_asked(kind: Kind)
     let world = World::start().await;
     let workspace = world.workspace(
         kind,
-        &world
-            .cluster()
-            .with_cluster(|it| (it.control_plane, it.workers) = (1, 1)),
+        &world.cluster().with_cluster(|it| {
+            it.control_plane = 1;
+            it.workers = 1;
+        }),
     );
     workspace.apply().await.unwrap().succeeds();
     let nodes = world.nodes().unwrap();

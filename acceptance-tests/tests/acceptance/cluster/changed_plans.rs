@@ -197,7 +197,10 @@ async fn plans_know_the_credentials_of_a_changed_cluster(kind: Kind) {
     workspace.apply().await.unwrap().succeeds();
     let patch = "config_patches = [yamlencode({ machine = { sysctls = { \"vm.max_map_count\" = \
                  \"262144\" } } })]";
-    let changed = small(&world).with_cluster(|it| (it.workers, it.extra) = (2, patch.to_owned()));
+    let changed = small(&world).with_cluster(|it| {
+        it.workers = 2;
+        it.extra = patch.into();
+    });
     workspace.write("main.tf", &changed.hcl()).unwrap();
     workspace.plan().await.unwrap().has_changes();
     let plan = workspace.show_plan().await.unwrap();

@@ -159,9 +159,10 @@ async fn a_missing_kubelet_image_breaks_only_the_first_node(kind: Kind) {
 #[acceptance(slow)]
 async fn an_argument_that_equals_the_default_of_talos_starts_no_new_pod(kind: Kind) {
     let world = World::start().await;
-    let configuration = world
-        .cluster()
-        .with_cluster(|it| (it.control_plane, it.workers) = (1, 1));
+    let configuration = world.cluster().with_cluster(|it| {
+        it.control_plane = 1;
+        it.workers = 1;
+    });
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let patch = json!({ "apiVersion": "v1alpha1", "kind": "KubeAPIServerConfig", "extraArgs": { "profiling": "false" } });
@@ -354,9 +355,10 @@ async fn starts_the_kubelet_again_after_talos_has_given_up(kind: Kind) {
 async fn changes_reserved_labels_and_taints_without_a_reboot(kind: Kind) {
     let world = World::start().await;
     let with = |pool: &str, workers| {
-        let configuration = world
-            .cluster()
-            .with_cluster(|it| (it.control_plane, it.workers) = (1, workers));
+        let configuration = world.cluster().with_cluster(|it| {
+            it.control_plane = 1;
+            it.workers = workers;
+        });
         configuration.hcl().replace(
             "name         = \"general\"",
             &format!("name = \"general\"\n    {pool}"),

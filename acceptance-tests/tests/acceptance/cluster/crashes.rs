@@ -16,7 +16,8 @@ const UNKNOWN_ETCD_FLAG: &str = "flag provided but not defined: -listen-metrics-
 /// Returns a cluster with one control-plane node, which has these patches, and one worker.
 fn patched(world: &World, patches: &[Json]) -> Configuration {
     world.cluster().with_cluster(|it| {
-        (it.control_plane, it.workers) = (1, 1);
+        it.control_plane = 1;
+        it.workers = 1;
         it.control_plane_extra = format!(
             "config_patches = [for patch in {} : jsonencode(patch)]",
             json!(patches)

@@ -177,7 +177,8 @@ print(sorted(volume['KmsKeyId'].split('/')[-1] for volume in volumes if volume['
     let world = World::start().await;
     let with_key = |region: &str, key: &str| {
         world.cluster().with_cluster(|it| {
-            (it.control_plane, it.workers) = (1, 1);
+            it.control_plane = 1;
+            it.workers = 1;
             it.extra = format!(
                 "aws {{\ndisk_kms_key_arn = \"arn:aws:kms:{region}:123456789012:key/{key}\"\n}}\n\
                  worker_pool {{\nname = \"spot\"\nmachine_type = \"large\"\ncount = 1\n\

@@ -250,7 +250,8 @@ async fn a_resumed_restore_keeps_the_new_nodes_of_a_spot_pool(kind: Kind) {
     create_bucket(&world).await;
     world.aws().set_policy(None);
     let old = with_snapshots(world.cluster(), KEY).with_cluster(|it| {
-        (it.control_plane, it.workers) = (1, 0);
+        it.control_plane = 1;
+        it.workers = 0;
         it.extra += "\nworker_pool {\nname = \"spot\"\ncount = 1\nmachine_type = \"large\"\n\
                      zones = [\"us-east-1a\"]\nspot {}\n}";
     });

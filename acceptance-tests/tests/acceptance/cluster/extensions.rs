@@ -31,7 +31,8 @@ pub(super) fn small(world: &World, workers: u32, extensions: &[&str]) -> Configu
         .cluster()
         .with(|it| it.provider_extra = world.image_factory_setting())
         .with_cluster(|it| {
-            (it.control_plane, it.workers) = (1, workers);
+            it.control_plane = 1;
+            it.workers = workers;
             if !extensions.is_empty() {
                 it.extra = format!("extensions = {extensions:?}");
             }

@@ -97,7 +97,8 @@ async fn a_resumed_creation_allows_instances_that_were_just_created(kind: Kind) 
     config.aws.timing.public_address_after = Duration::from_secs(2);
     let world = World::start_with(config).await;
     let configuration = world.cluster().with_cluster(|it| {
-        (it.control_plane, it.workers) = (1, 1);
+        it.control_plane = 1;
+        it.workers = 1;
         it.extra = "kubernetes_api_allowed_cidrs = [\"127.0.0.1/32\"]".to_owned();
     });
     let workspace = world.workspace(kind, &configuration);

@@ -19,7 +19,8 @@ const REPLACE: &str = "-replace=inferadb_cluster.demo";
 
 fn one_node(world: &World, kubernetes: &str) -> Configuration {
     with_snapshots(world.cluster(), "keep = 1").with_cluster(|it| {
-        (it.control_plane, it.workers) = (1, 0);
+        it.control_plane = 1;
+        it.workers = 0;
         it.kubernetes_version = kubernetes.to_owned();
     })
 }
@@ -135,7 +136,8 @@ async fn restores_a_destroyed_cluster_from_a_directory(kind: Kind) {
     let bucket = format!("bucket = \"{}\"", directory.path().display());
     let cluster = |control_plane: u32, settings: &str, restore: &str| {
         world.cluster().with_cluster(|it| {
-            (it.control_plane, it.workers) = (control_plane, 0);
+            it.control_plane = control_plane;
+            it.workers = 0;
             it.extra = format!("etcd_snapshots {{\n{settings}\n}}\n{restore}");
         })
     };

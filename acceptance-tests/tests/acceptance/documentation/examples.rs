@@ -94,7 +94,8 @@ async fn manages_objects_while_the_cluster_changes(kind: Kind) {
     let world = World::start().await;
     let tagged = |value: &str| {
         world.cluster().with_cluster(|it| {
-            (it.control_plane, it.workers) = (1, 0);
+            it.control_plane = 1;
+            it.workers = 0;
             it.extra = format!("tags = {{ step = \"{value}\" }}");
         })
     };

@@ -235,7 +235,8 @@ async fn a_spot_pool_loses_half_of_its_nodes_during_an_upgrade(kind: Kind) {
             it.provider_extra = format!("image_factory = \"{}\"", world.aws().image_factory());
         });
         configuration.with_cluster(|it| {
-            (it.talos_version, it.kubernetes_version) = (talos.to_owned(), kubernetes.to_owned());
+            it.talos_version = talos.into();
+            it.kubernetes_version = kubernetes.into();
         })
     };
     let old = versions("v1.13.9", "1.35.4");

@@ -32,7 +32,8 @@ pub(super) fn autoscaling(min: u32, max: u32) -> String {
 /// Returns a cluster with one control-plane node, one worker in `general`, and these lines.
 pub(super) fn cluster(world: &World, lines: &[&str]) -> Configuration {
     world.cluster().with_cluster(|it| {
-        (it.control_plane, it.workers) = (1, 1);
+        it.control_plane = 1;
+        it.workers = 1;
         it.extra = format!("cloud_integration = true\n{}", lines.join("\n"));
     })
 }

@@ -17,7 +17,8 @@ const CLUSTER_TAG: &str = "kubernetes.io/cluster/test-nyc1-demo";
 
 fn configuration(world: &World, extra: &str) -> Configuration {
     world.cluster().with_cluster(|it| {
-        (it.control_plane, it.workers) = (1, 1);
+        it.control_plane = 1;
+        it.workers = 1;
         extra.clone_into(&mut it.extra);
     })
 }

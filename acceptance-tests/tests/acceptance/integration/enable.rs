@@ -169,8 +169,10 @@ async fn resumes_after_kills_and_cannot_be_reverted_once_the_issuer_has_changed(
 async fn requires_talos_1_13(kind: Kind) {
     let world = World::start().await;
     let small = |talos, enabled| {
-        configuration(&world, talos, enabled)
-            .with_cluster(|it| (it.control_plane, it.workers) = (1, 0))
+        configuration(&world, talos, enabled).with_cluster(|it| {
+            it.control_plane = 1;
+            it.workers = 0;
+        })
     };
     let workspace = world.workspace(kind, &small("v1.12.0", false));
     workspace.apply().await.unwrap().succeeds();

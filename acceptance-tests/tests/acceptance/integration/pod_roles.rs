@@ -14,7 +14,8 @@ use crate::harness::world::World;
 /// Returns a cluster with one node.
 fn configuration(world: &World, extra: &str) -> Configuration {
     world.cluster().with_cluster(|it| {
-        (it.control_plane, it.workers) = (1, 0);
+        it.control_plane = 1;
+        it.workers = 0;
         extra.clone_into(&mut it.extra);
     })
 }

@@ -98,7 +98,8 @@ async fn resumes_the_creation_of_a_protected_cluster(kind: Kind) {
 async fn destroys_a_cluster_that_is_protected_but_unfinished(kind: Kind) {
     let world = World::start().await;
     let protected = world.cluster().with_cluster(|cluster| {
-        (cluster.control_plane, cluster.workers) = (1, 0);
+        cluster.control_plane = 1;
+        cluster.workers = 0;
         cluster.extra = "deletion_protection = true".to_owned();
     });
     let workspace = world.workspace(kind, &protected);

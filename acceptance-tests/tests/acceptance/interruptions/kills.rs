@@ -117,9 +117,10 @@ async fn resumes_after_kills(
 #[acceptance(every_cloud, slow)]
 async fn resumes_after_a_kill_at_every_change(kind: Kind) {
     let world = World::start().await;
-    let configuration = world
-        .backup()
-        .with_cluster(|it| (it.control_plane, it.workers) = (1, 1));
+    let configuration = world.backup().with_cluster(|it| {
+        it.control_plane = 1;
+        it.workers = 1;
+    });
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let expected = world.inventory().await.counts();

@@ -94,7 +94,8 @@ async fn reverts_a_replacement_that_failed_after_a_node_left_etcd(kind: Kind) {
 
 fn two_workers(world: &World, [zone, machine_type, team]: [&str; 3]) -> Configuration {
     world.cluster().with_cluster(|it| {
-        (it.control_plane, it.workers) = (1, 0);
+        it.control_plane = 1;
+        it.workers = 0;
         it.control_plane_extra = world.cloud().zones("b");
         let zones = world.cloud().zones(zone);
         it.extra = format!(
@@ -165,10 +166,12 @@ async fn does_not_upgrade_nodes_that_it_replaces(kind: Kind) {
     let world = World::start().await;
     let configuration = |talos: &str, machine_type: &str| {
         world.cluster().with_cluster(|it| {
-            (it.control_plane, it.workers) = (1, 1);
-            (it.talos_version, it.kubernetes_version) = (talos.to_owned(), "1.35.4".to_owned());
-            (it.control_plane_type, it.worker_type) =
-                (machine_type.to_owned(), machine_type.to_owned());
+            it.control_plane = 1;
+            it.workers = 1;
+            it.talos_version = talos.into();
+            it.kubernetes_version = "1.35.4".into();
+            it.control_plane_type = machine_type.into();
+            it.worker_type = machine_type.into();
         })
     };
     let workspace = world.workspace(kind, &configuration("v1.13.9", "small"));

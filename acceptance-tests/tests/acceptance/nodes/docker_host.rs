@@ -84,7 +84,10 @@ async fn a_recreated_worker_is_not_cordoned(kind: Kind) {
     recreates_a_cordoned_worker(
         kind,
         &world,
-        &older.with_cluster(|it| (it.control_plane, it.workers) = (1, 1)),
+        &older.with_cluster(|it| {
+            it.control_plane = 1;
+            it.workers = 1;
+        }),
     )
     .await;
 }

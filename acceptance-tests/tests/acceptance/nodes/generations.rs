@@ -11,7 +11,8 @@ use crate::harness::world::World;
 
 fn with_generations(world: &World, generations: &str) -> Configuration {
     world.cluster().with_cluster(|it| {
-        (it.control_plane, it.workers) = (1, 1);
+        it.control_plane = 1;
+        it.workers = 1;
         it.extra = format!("node_generations = {{ {generations} }}");
     })
 }

@@ -54,7 +54,8 @@ fn configuration(world: &World, config: Config) -> Configuration {
                 .clone_into(&mut it.talos_version);
             ["1.35.4", "1.36.8"][usize::from(config.kubernetes - 35)]
                 .clone_into(&mut it.kubernetes_version);
-            (it.control_plane, it.workers) = (config.control_plane.count.into(), 0);
+            it.control_plane = config.control_plane.count.into();
+            it.workers = 0;
             machine_type(config.control_plane).clone_into(&mut it.control_plane_type);
             it.control_plane_extra = format!("{disk}\n{}", zones(config.control_plane.zones));
             it.extra = [

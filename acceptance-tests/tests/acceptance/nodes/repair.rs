@@ -228,7 +228,8 @@ async fn a_repair_during_an_upgrade_leaves_a_worker_available(kind: Kind) {
     let nodes = world.nodes().unwrap();
     let with = |talos: &str| {
         world.cluster().with_cluster(|it| {
-            (it.talos_version, it.kubernetes_version) = (talos.to_owned(), "1.35.4".to_owned());
+            it.talos_version = talos.into();
+            it.kubernetes_version = "1.35.4".into();
             it.control_plane = 1;
         })
     };

@@ -68,7 +68,8 @@ async fn replaces_nodes_for_another_machine_type(kind: Kind, control_plane: u32)
     let old = cluster(&workspace).await;
 
     let after = before.with_cluster(|it| {
-        (it.control_plane_type, it.worker_type) = ("large".to_owned(), "medium".to_owned());
+        it.control_plane_type = "large".into();
+        it.worker_type = "medium".into();
     });
     workspace.write("main.tf", &after.hcl()).unwrap();
     let plan = workspace.plan().await.unwrap().has_changes();
@@ -127,7 +128,7 @@ async fn replaces_a_single_control_plane_node_and_the_workers(kind: Kind) {
 
 fn surging_pool(world: &World, machine_type: &str) -> Configuration {
     world.cluster().with_cluster(|it| {
-        (it.control_plane, it.workers) = (1, 0);
+        it.control_plane = 1; it.workers = 0;
         it.extra = format!(
             "worker_pool {{\n name = \"fast\"\n count = 4\n max_surge = 2\n machine_type = \"{machine_type}\"\n taints = [\"a=b:NoSchedule\"]\n }}"
         );
@@ -182,8 +183,10 @@ async fn resumes_after_kills_while_nodes_are_replaced(kind: Kind) {
     let with_type = |name: &str| {
         let configuration = world.cluster();
         configuration.with_cluster(|it| {
-            (it.control_plane, it.workers) = (1, 1);
-            (it.control_plane_type, it.worker_type) = (name.to_owned(), name.to_owned());
+            it.control_plane = 1;
+            it.workers = 1;
+            it.control_plane_type = name.into();
+            it.worker_type = name.into();
         })
     };
     let types = ["medium", "large"];
@@ -252,7 +255,7 @@ async fn replaces_the_nodes_of_a_removed_zone_and_changes_taints_in_place(kind: 
     let pool = |zones: &str, taint: &str| {
         let extra = format!("{}\n taints = [\"{taint}\"]", world.cloud().zones(zones));
         world.cluster().with_cluster(|it| {
-            (it.control_plane, it.workers) = (1, 0);
+            it.control_plane = 1; it.workers = 0;
             it.extra = format!("worker_pool {{\n name = \"edge\"\n count = 2\n machine_type = \"small\"\n {extra}\n }}");
         })
     };

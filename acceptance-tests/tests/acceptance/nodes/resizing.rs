@@ -11,9 +11,10 @@ use crate::harness::signals::Signal;
 use crate::harness::world::{World, was_applied};
 
 fn with_control_plane(world: &World, count: u32) -> Configuration {
-    world
-        .cluster()
-        .with_cluster(|it| (it.control_plane, it.workers) = (count, 1))
+    world.cluster().with_cluster(|it| {
+        it.control_plane = count;
+        it.workers = 1;
+    })
 }
 
 /// Asserts that the cluster has this many control-plane nodes, is healthy, and was so all the time.

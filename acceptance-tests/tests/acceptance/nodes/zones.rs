@@ -39,7 +39,9 @@ fn spread(world: &World, count: u32, letters: &str) -> Configuration {
             it.region_extra = format!("provider_region = {:?}\n{}", region().0, zones("abcd"));
         })
         .with_cluster(|it| {
-            (it.control_plane, it.workers, it.control_plane_extra) = (count, 0, zones(letters));
+            it.control_plane = count;
+            it.workers = 0;
+            it.control_plane_extra = zones(letters);
             it.extra = format!(
                 "worker_pool {{\nname = \"w\"\ncount = {count}\nmachine_type = \"small\"\n{}\n}}",
                 zones(letters)

@@ -29,9 +29,10 @@ const CLUSTER: &str =
 const REGION: &str = "data \"inferadb_region\" \"nyc1\" {\n  id = \"test/aws/us-east-1/nyc1\"\n}\n";
 
 fn one_node(world: &World) -> Configuration {
-    world
-        .cluster()
-        .with_cluster(|it| (it.control_plane, it.workers) = (1, 0))
+    world.cluster().with_cluster(|it| {
+        it.control_plane = 1;
+        it.workers = 0;
+    })
 }
 
 /// Applies a configuration that has only a data source.

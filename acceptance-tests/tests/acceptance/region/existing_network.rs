@@ -105,7 +105,8 @@ fn cluster(network: &Network) -> Configuration {
     Configuration::region("")
         .with(|it| it.region_extra = network.block())
         .with_cluster(|it| {
-            (it.control_plane, it.workers) = (1, 1);
+            it.control_plane = 1;
+            it.workers = 1;
             it.extra = "ingress = true".to_owned();
         })
 }

@@ -22,7 +22,8 @@ fn region(world: &World, extra: &str) -> Configuration {
 /// Returns a configuration with a private region and a small cluster.
 fn cluster(world: &World, extra: &str) -> Configuration {
     region(world, "single_nat_gateway = true").with_cluster(|it| {
-        (it.control_plane, it.workers) = (1, 1);
+        it.control_plane = 1;
+        it.workers = 1;
         it.extra = extra.to_owned();
     })
 }

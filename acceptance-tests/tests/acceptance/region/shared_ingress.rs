@@ -17,7 +17,11 @@ fn write(world: &World, workspace: &Workspace, live: &[&str]) {
         let ingress = format!("ingress = {}", live.contains(&name));
         let hcl = world
             .cluster()
-            .with_cluster(|it| (it.control_plane, it.workers, it.extra) = (1, 1, ingress))
+            .with_cluster(|it| {
+                it.control_plane = 1;
+                it.workers = 1;
+                it.extra = ingress;
+            })
             .hcl();
         let cluster = &hcl[hcl.find("resource \"inferadb_cluster\"").unwrap()..];
         workspace

@@ -30,9 +30,11 @@ async fn a_bucket_of_another_account_needs_its_owner_in_the_configuration(kind: 
     let since = world.ledger().newest();
     let with = |block: &str, settings: &str| {
         let extra = format!("{block} {{\nbucket = \"mistyped\"\n{settings}\n}}");
-        let configuration = world
-            .cluster()
-            .with_cluster(|it| (it.control_plane, it.workers, it.extra) = (1, 0, extra));
+        let configuration = world.cluster().with_cluster(|it| {
+            it.control_plane = 1;
+            it.workers = 0;
+            it.extra = extra;
+        });
         configuration
             .with(|it| it.backup = Some("replica {\nprovider_region = \"us-west-1\"\n}".to_owned()))
     };

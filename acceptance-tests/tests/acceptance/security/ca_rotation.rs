@@ -70,7 +70,8 @@ async fn assert_accepted(workspace: &Workspace, state: &Json, nodes: usize) {
 async fn rotates(kind: Kind, control_plane: u32, kills: &[Matcher]) {
     let world = World::start().await;
     let before = world.cluster().with_cluster(|it| {
-        (it.control_plane, it.workers) = (control_plane, 1);
+        it.control_plane = control_plane;
+        it.workers = 1;
         it.extra = "credentials_in_state = true".to_owned();
     });
     let workspace = world.workspace(kind, &before);

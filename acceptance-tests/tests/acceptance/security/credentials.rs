@@ -114,9 +114,11 @@ async fn credentials_are_signed_by_the_clusters_cas(kind: Kind) {
 async fn credentials_leave_the_state_if_the_setting_is_unknown_in_the_plan(kind: Kind) {
     let world = World::start().await;
     let configuration = |extra: &str| {
-        world
-            .cluster()
-            .with_cluster(|it| (it.control_plane, it.workers, it.extra) = (1, 1, extra.to_owned()))
+        world.cluster().with_cluster(|it| {
+            it.control_plane = 1;
+            it.workers = 1;
+            it.extra = extra.into();
+        })
     };
     let workspace = world.workspace(kind, &configuration("credentials_in_state = true"));
     workspace.apply().await.unwrap().succeeds();

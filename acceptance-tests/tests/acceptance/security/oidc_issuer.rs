@@ -42,9 +42,11 @@ iam.update_open_id_connect_provider_thumbprint(OpenIDConnectProviderArn=provider
 "#;
 
 fn one_node(world: &World, extra: &str) -> Configuration {
-    world
-        .cluster()
-        .with_cluster(|it| (it.control_plane, it.workers, it.extra) = (1, 0, extra.to_owned()))
+    world.cluster().with_cluster(|it| {
+        it.control_plane = 1;
+        it.workers = 0;
+        it.extra = extra.into();
+    })
 }
 
 async fn start(kind: Kind, extra: &str) -> (World, Workspace) {

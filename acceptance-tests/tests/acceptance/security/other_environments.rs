@@ -106,7 +106,8 @@ async fn neither_terraforms_role_nor_the_roles_that_it_creates_reach_production(
         .backup()
         .with(|it| "production".clone_into(&mut it.environment))
         .with_cluster(|it| {
-            (it.control_plane, it.workers) = (1, 0);
+            it.control_plane = 1;
+            it.workers = 0;
             "cloud_integration = true".clone_into(&mut it.extra);
         });
     let workspace = world.workspace(kind, &production);

@@ -106,7 +106,8 @@ async fn apply(workspace: &Workspace, configuration: &Configuration) {
 /// Returns a cluster with two nodes.
 fn small(world: &World, extra: &str) -> Configuration {
     world.cluster().with_cluster(|it| {
-        (it.control_plane, it.workers) = (1, 1);
+        it.control_plane = 1;
+        it.workers = 1;
         extra.clone_into(&mut it.extra);
     })
 }

@@ -51,9 +51,10 @@ async fn run(
 #[acceptance(needs = "kubectl")]
 async fn kubectl_renews_an_expired_certificate(kind: Kind) {
     let world = World::start().await;
-    let configuration = world
-        .cluster()
-        .with_cluster(|it| (it.control_plane, it.workers) = (3, 1));
+    let configuration = world.cluster().with_cluster(|it| {
+        it.control_plane = 3;
+        it.workers = 1;
+    });
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let folder = tempfile::tempdir().unwrap();

@@ -243,8 +243,10 @@ async fn a_missing_image_stops_the_upgrade_before_it_changes_a_node(kind: Kind) 
 #[acceptance]
 async fn refuses_feature_gates_that_the_new_version_has_removed(kind: Kind) {
     let world = World::start().await;
-    let configuration =
-        at(&world.cluster(), "1.35.4").with_cluster(|it| (it.control_plane, it.workers) = (1, 1));
+    let configuration = at(&world.cluster(), "1.35.4").with_cluster(|it| {
+        it.control_plane = 1;
+        it.workers = 1;
+    });
     let patch = json!({
         "apiVersion": "v1alpha1", "kind": "KubeAPIServerConfig", "extraArgs": { "feature-gates": "HonorPVReclaimPolicy=true" }
     });

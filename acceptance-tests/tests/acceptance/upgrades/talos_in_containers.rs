@@ -188,7 +188,8 @@ async fn upgrades_talos_and_kubernetes_in_the_supported_order(kind: Kind) {
         let (world, before, after) = World::before_a_talos_upgrade_on_docker().await;
         let at = |configuration: Configuration, version: &str| {
             configuration.with_cluster(|it| {
-                (it.control_plane, it.workers) = (1, 1);
+                it.control_plane = 1;
+                it.workers = 1;
                 version.clone_into(&mut it.kubernetes_version);
             })
         };
@@ -209,7 +210,10 @@ async fn upgrades_talos_and_kubernetes_in_the_supported_order(kind: Kind) {
 async fn refuses_unsupported_upgrades(kind: Kind) {
     let (world, before, after) = World::before_a_talos_upgrade_on_docker().await;
     let one = |configuration: Configuration| {
-        configuration.with_cluster(|it| (it.control_plane, it.workers) = (1, 0))
+        configuration.with_cluster(|it| {
+            it.control_plane = 1;
+            it.workers = 0;
+        })
     };
     let before = one(before);
     let after = one(after);

@@ -9,7 +9,10 @@ use crate::harness::world::World;
 fn region_with_cluster(world: &World, half: u8, region: &str, cluster: &str) -> String {
     let configuration = world
         .cluster()
-        .with_cluster(|it| (it.control_plane, it.workers) = (1, 0))
+        .with_cluster(|it| {
+            it.control_plane = 1;
+            it.workers = 0;
+        })
         .with(|it| {
             it.cidr_block = format!("${{cidrsubnet(\"{}\", 1, {half})}}", world.cidr());
             it.region_extra = "provider_region = \"us-east-1\"".to_owned();

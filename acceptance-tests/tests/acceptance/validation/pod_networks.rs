@@ -11,7 +11,8 @@ use crate::harness::world::World;
 /// Returns a cluster with blocks for four nodes, and one control-plane node.
 fn cluster(world: &World, workers: u32, extra: &str) -> Configuration {
     world.cluster().with_cluster(|it| {
-        (it.control_plane, it.workers) = (1, workers);
+        it.control_plane = 1;
+        it.workers = workers;
         it.talos_version = "v1.13.9".to_owned();
         it.extra = format!("pod_cidr = \"10.244.0.0/22\"\n{extra}");
     })

@@ -115,7 +115,8 @@ impl Request {
         if self.headers.contains_key("x-amz-account-id")
             && let Some((action, bucket)) = s3_actions::on_tags(&self.method, &decode_path(path))
         {
-            (self.action, self.bucket) = (action.to_owned(), bucket.to_owned());
+            self.action = action.into();
+            self.bucket = bucket.into();
             return;
         }
         let host = self

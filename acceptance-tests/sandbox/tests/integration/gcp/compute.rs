@@ -111,7 +111,9 @@ async fn new_objects_are_neither_ready_nor_listed_and_calls_are_limited() {
     let project = Project::start().await;
     let hour = Duration::from_hours(1);
     project.0.configure(|it| {
-        (it.change_time, it.listing_delay, it.rate_limit) = (hour, hour, (1, hour));
+        it.change_time = hour;
+        it.listing_delay = hour;
+        it.rate_limit = (1, hour);
     });
     let insert = "POST /compute/v1/projects/inferadb-sandbox/global/networks";
     assert!(

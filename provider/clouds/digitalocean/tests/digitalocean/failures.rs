@@ -60,7 +60,10 @@ async fn waits_for_the_rate_limit_and_resumes_after_the_droplet_limit() {
 #[tokio::test]
 async fn a_deletion_between_two_pages_hides_no_other_object() {
     let sandbox = std::sync::Arc::new(start().await);
-    sandbox.configure(|config| (config.page_size, config.listing_delay) = (2, Duration::ZERO));
+    sandbox.configure(|config| {
+        config.page_size = 2;
+        config.listing_delay = Duration::ZERO;
+    });
     for name in ["a", "b", "c", "d"] {
         sandbox
             .call(

@@ -129,7 +129,10 @@ impl GroupApi for Gcp {
                 .record
                 .groups
                 .entry(group.id.clone())
-                .and_modify(|limits| (limits.min, limits.autoscaled) = (0, false));
+                .and_modify(|limits| {
+                    limits.min = 0;
+                    limits.autoscaled = false;
+                });
         };
         let clusters = anchors::list(self, Cluster, CACHED).await?;
         let Some(cluster) = clusters

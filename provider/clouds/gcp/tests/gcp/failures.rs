@@ -27,7 +27,10 @@ async fn retries_rate_limits_and_reports_failed_operations() {
     sandbox.configure(|config| config.failing_kind = Some("images"));
     let error = run.apply().await.unwrap_err().to_string();
     assert!(error.starts_with("compute.images.create"), "{error}");
-    sandbox.configure(|config| (config.failing_kind, config.instance_quota) = (None, Some(0)));
+    sandbox.configure(|config| {
+        config.failing_kind = None;
+        config.instance_quota = Some(0);
+    });
     assert!(matches!(run.apply().await, Err(Error::Quota { .. })));
     destroy(&sandbox).await;
 }

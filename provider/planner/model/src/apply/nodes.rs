@@ -93,7 +93,10 @@ impl Executor {
                     .provider
                     .next_config(&self.world, id.pool, &running, trust);
                 if running.needs_reboot_for(&next) || change.may_reboot() {
-                    self.reboot(id, |it| (it.config, it.record.config) = (next, None))
+                    self.reboot(id, |it| {
+                        it.config = next;
+                        it.record.config = None;
+                    })
                 } else {
                     self.configure(id, next)
                 }
@@ -133,7 +136,10 @@ impl Executor {
             Action::RejoinEtcd => {
                 self.wait_for_quorum()?;
                 self.provider.started.push(id);
-                self.reboot(id, |it| (it.member, it.record.config) = (Member::No, None))
+                self.reboot(id, |it| {
+                    it.member = Member::No;
+                    it.record.config = None;
+                })
             }
             Action::Remove(_) => self.remove(id),
             Action::Discard => {

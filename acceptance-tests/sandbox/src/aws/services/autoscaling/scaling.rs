@@ -58,8 +58,9 @@ pub(crate) async fn run(cloud: Arc<Cloud>) {
 /// Returns a request of Auto Scaling to another service.
 fn request(group: &Group, action: &str, pairs: &[(&str, &str)]) -> Request {
     let mut request = group.origin.clone();
-    (request.service, request.service_name, request.action) =
-        (Service::Ec2, "ec2".to_owned(), action.to_owned());
+    request.service = Service::Ec2;
+    request.service_name = "ec2".into();
+    request.action = action.into();
     request.parameters = Parameters::of(action, EC2_VERSION, pairs);
     // moto finds the service in the signature.
     let signature = request

@@ -205,7 +205,9 @@ fn set_size(parameters: &Parameters, group: &mut Group) -> Result<(), AwsError> 
              size:{max}"
         )));
     }
-    (group.min, group.max, group.desired) = (min, max, desired);
+    group.min = min;
+    group.max = max;
+    group.desired = desired;
     Ok(())
 }
 

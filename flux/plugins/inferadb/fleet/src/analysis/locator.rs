@@ -374,7 +374,8 @@ fn line_of(document: &Node, path: &[PathSegment]) -> (usize, bool) {
         let Some((next_line, next)) = next else {
             return (line, false);
         };
-        (line, node) = (next_line, next);
+        line = next_line;
+        node = next;
     }
     (line, !path.is_empty())
 }

@@ -54,7 +54,8 @@ impl Glob {
                 && from < text.len()
             {
                 star = Some((after, from + 1));
-                (token, at) = (after, from + 1);
+                token = after;
+                at = from + 1;
             } else {
                 return false;
             }

@@ -79,7 +79,8 @@ pub(super) fn split(template: &str) -> Result<Vec<Segment>> {
             let Some((after, trims)) = strip_right(after) else {
                 return invalid("a comment must fill its `<< >>`");
             };
-            (rest, trims_next) = (after, trims);
+            rest = after;
+            trims_next = trims;
             continue;
         }
         let mut lexer = Lexer {

@@ -78,7 +78,8 @@ impl<'a> Failover<'a> {
         let mut was_switch = None;
         match &state.operation {
             Some(Operation::Failover { started, is_switch }) => {
-                (failover.started, was_switch) = (Some(*started), Some(*is_switch));
+                failover.started = Some(*started);
+                was_switch = Some(*is_switch);
                 if !state.is_locked && (*is_switch || assignment.role == Role::Active) {
                     return Ok(failover);
                 }

@@ -142,7 +142,8 @@ fn authority() -> std::result::Result<(Secret, Secret), rcgen::Error> {
     );
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign];
-    (params.not_before, params.not_after) = (now - Duration::hours(1), now + Duration::days(3650));
+    params.not_before = now - Duration::hours(1);
+    params.not_after = now + Duration::days(3650);
     Ok((
         params.self_signed(&key)?.pem().into(),
         key.serialize_pem().into(),

@@ -41,7 +41,8 @@ impl<'a> Session<'a> {
 
     /// Continues as the same user in another region.
     pub(super) fn move_to(&mut self, target: &'a Target) -> Result<()> {
-        (self.target, self.client) = (target, Client::new(target)?);
+        self.client = Client::new(target)?;
+        self.target = target;
         Ok(())
     }
 

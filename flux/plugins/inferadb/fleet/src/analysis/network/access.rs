@@ -131,10 +131,8 @@ pub(super) fn compare(
             }
             affected_ingress.insert(to);
             let is_outside = matches!(destination.endpoint.kind, Kind::Block(_));
-            (affects_internet, affects_cluster) = (
-                affects_internet || is_outside,
-                affects_cluster || !is_outside,
-            );
+            affects_internet = affects_internet || is_outside;
+            affects_cluster = affects_cluster || !is_outside;
             let exists =
                 |side: usize| source.endpoint.exists[side] && destination.endpoint.exists[side];
             if halves

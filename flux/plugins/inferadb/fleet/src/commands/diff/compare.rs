@@ -358,7 +358,8 @@ fn add_failure(
         last.subject == subject && last.failure.as_ref().is_some_and(|one| one.error == error)
     };
     if let Some(last) = changes.not_compared.pop_if(is_same) {
-        (side, objects) = ("both revisions", objects + last.objects);
+        side = "both revisions";
+        objects += last.objects;
     }
     let problem = match &applier.outcome {
         _ if applier.is_release() => format!("is not rendered in {side}"),
