@@ -21,7 +21,11 @@ const CLUSTER: &str = r#"
 #[acceptance(digitalocean, opentofu)]
 async fn imports_all_resources_and_scales_behind_a_firewall(kind: Kind) {
     let world = World::start().await;
-    let configuration = world.backup().with_cluster(|it| { it.control_plane = 1; it.extra = CLUSTER.into(); }).with(|it| {
+    let configuration = world.backup().with_cluster(|it| {
+        it.control_plane = 1;
+        it.extra = CLUSTER.into();
+    });
+    let configuration = configuration.with(|it| {
         it.provider_extra = world.image_factory_setting();
         it.region_extra =
             "ingress_proxy_protocol = true\n tags = { Team = \"a/b\" }\n dns {\n zone = \"inferadb.com\"\n record = \"api\"\n }"

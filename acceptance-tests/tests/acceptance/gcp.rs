@@ -25,7 +25,12 @@ fn pool(extra: &str) -> String {
 async fn hides_user_data_and_still_imports_all_resources(kind: Kind) {
     let world = World::start().await;
     let extra = format!("ingress = true\n extensions = [\"siderolabs/iscsi-tools\"]\n{RESTRICTED}");
-    let configuration = world.backup().with_cluster(|it| { it.control_plane = 1; it.workers = 1; it.extra = extra; }).with(|it| {
+    let configuration = world.backup().with_cluster(|it| {
+        it.control_plane = 1;
+        it.workers = 1;
+        it.extra = extra;
+    });
+    let configuration = configuration.with(|it| {
         it.region_extra =
             "ingress_proxy_protocol = true\n tags = { team = \"a\" }\n dns {\n zone = \"inferadb.com\"\n }".to_owned();
     });

@@ -72,7 +72,8 @@ pub(super) async fn objects(world: &World) -> (Vec<String>, Vec<String>) {
 pub(super) fn with_snapshots(configuration: Configuration, settings: &str) -> Configuration {
     configuration.with_cluster(|it| {
         // Before the upgrades.
-        it.talos_version = "v1.13.9".into(); it.kubernetes_version = "1.35.4".into();
+        it.talos_version = "v1.13.9".into();
+        it.kubernetes_version = "1.35.4".into();
         it.workers = 1;
         it.extra = format!("etcd_snapshots {{\n    bucket = \"{BUCKET}\"\n    prefix = \"etcd\"\n    {settings}\n  }}");
     })

@@ -128,7 +128,8 @@ async fn replaces_a_single_control_plane_node_and_the_workers(kind: Kind) {
 
 fn surging_pool(world: &World, machine_type: &str) -> Configuration {
     world.cluster().with_cluster(|it| {
-        it.control_plane = 1; it.workers = 0;
+        it.control_plane = 1;
+        it.workers = 0;
         it.extra = format!(
             "worker_pool {{\n name = \"fast\"\n count = 4\n max_surge = 2\n machine_type = \"{machine_type}\"\n taints = [\"a=b:NoSchedule\"]\n }}"
         );
@@ -255,7 +256,8 @@ async fn replaces_the_nodes_of_a_removed_zone_and_changes_taints_in_place(kind: 
     let pool = |zones: &str, taint: &str| {
         let extra = format!("{}\n taints = [\"{taint}\"]", world.cloud().zones(zones));
         world.cluster().with_cluster(|it| {
-            it.control_plane = 1; it.workers = 0;
+            it.control_plane = 1;
+            it.workers = 0;
             it.extra = format!("worker_pool {{\n name = \"edge\"\n count = 2\n machine_type = \"small\"\n {extra}\n }}");
         })
     };

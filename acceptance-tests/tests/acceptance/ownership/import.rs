@@ -155,7 +155,8 @@ async fn imports_scales_and_destroys(kind: Kind) {
 async fn the_plan_is_empty_after_an_import_on_docker(kind: Kind) {
     let world = World::start().await;
     let configuration = world.cluster().with_cluster(|it| {
-        it.control_plane = 1; it.workers = 1;
+        it.control_plane = 1;
+        it.workers = 1;
         it.extra =
             "ingress = true\n config_patches = [yamlencode({ machine = { sysctls = { \"vm.max_map_count\" = \"262144\" } } })]"
                 .to_owned();

@@ -116,7 +116,7 @@ async fn git_and_images() {
     fork.run("flux inferadb init trial --git-url http://127.0.0.1:1/deploy.git")
         .await
         .succeeds();
-    assert_snapshot!(refusal(&fork, TRIAL).await, @"cannot reach http://127.0.0.1:1/deploy.git/info/refs?service=git-upload-pack: io: Connection refused (os error 111). Check the network and `HTTPS_PROXY`. [3]");
+    assert_snapshot!(refusal(&fork, TRIAL).await, @"cannot reach http://127.0.0.1:1/deploy.git/info/refs?service=git-upload-pack: Connection refused (os error 111). Check the network and `HTTPS_PROXY`. [3]");
 }
 
 #[tokio::test(flavor = "multi_thread")]
