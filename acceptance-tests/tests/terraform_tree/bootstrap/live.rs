@@ -188,9 +188,8 @@ async fn follow_the_guide(kind: Kind) {
     ] {
         assert!(transcript.contains(expected), "{expected}");
     }
-    let mut waits = transcript.split("resources. Waiting for ").skip(1);
     assert!(
-        waits.any(|wait| !wait.starts_with("aws_") && !wait.starts_with("inferadb_")),
+        transcript.contains("resources. step "),
         "the provider's progress is not shown"
     );
     let images = cluster
