@@ -18,6 +18,7 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
 use super::Target;
+use super::verifier::require_name;
 use crate::certificates;
 use crate::duration::short;
 use crate::secret::Secret;
@@ -62,13 +63,13 @@ impl<'a> Client<'a> {
         let Target { url, address, .. } = target;
         let name = ServerName::try_from(url.name().to_owned())
             .map_err(|_| Error::new(format!("`{}` is not a host name", url.host)))?;
-        // reqwest asks no resolver for an IP address, so it would ignore the option.
-        if url.is_tls && matches!(name, ServerName::IpAddress(_)) && url.host != address.host {
-            return Err(Error::new("`--connect-to` cannot replace an IP address")
-                .next("Use a host name in `--url`."));
-        }
-        let tls =
+        let mut tls =
             tls_config(target.trusted.clone()).map_err(|error| Error::new(error.to_string()))?;
+        // reqwest asks no resolver for an IP address, so requests must name the other address.
+        if url.is_tls && matches!(name, ServerName::IpAddress(_)) {
+            tls.enable_sni = false;
+            require_name(&mut tls, target.trusted.clone(), name.clone())?;
+        }
         let http = reqwest::Client::builder()
             .tls_backend_preconfigured(tls.clone())
             .dns_resolver(ConnectTo(address.name().to_owned()))
@@ -117,7 +118,7 @@ impl<'a> Client<'a> {
     ) -> Result<Response> {
         let Target { url, address, .. } = self.target;
         // The certificate must have the name in the URL, wherever the connection goes.
-        let location = if url.is_tls {
+        let location = if url.is_tls && matches!(self.name, ServerName::DnsName(_)) {
             format!("https://{}:{}{path}", url.host, address.port())
         } else {
             format!("{address}{path}")

@@ -5,6 +5,7 @@ mod client;
 mod requests;
 mod target;
 mod test_data;
+mod verifier;
 
 use std::time::{Duration, Instant};
 
