@@ -8,8 +8,8 @@ use super::hosting::READ_TOKEN;
 use super::live_cluster::LiveCluster;
 
 const INSTALL: &str = "flux inferadb bootstrap trial --only flux --yes";
-const VERSIONS: &str =
-    "get secrets,configmaps,fluxinstances -n flux-system -o jsonpath={..resourceVersion}";
+const VERSIONS: &str = "get secrets,configmaps,fluxinstances -n flux-system \
+                        -o jsonpath={.items[*].metadata.resourceVersion}";
 
 pub(super) async fn assert_refuses_or_repairs(fork: &Fork, cluster: &LiveCluster) {
     // Flux would revert the changes below.
