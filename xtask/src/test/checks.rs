@@ -1,6 +1,6 @@
 //! The suites that nextest does not run.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use toolbox::run_quietly;
@@ -15,8 +15,12 @@ pub(super) fn flux_without_schemas(sh: &Shell) -> Result<()> {
 }
 
 pub(super) fn flux_with_schemas(sh: &Shell) -> Result<()> {
-    let plugin = built(sh, "flux-inferadb");
-    flux::validate(sh, &plugin, Some(&flux::schemas(sh, &plugin)?))
+    flux::validate(sh, &built(sh, "flux-inferadb"), Some(&schemas(sh)?))
+}
+
+/// Returns the folder that the runner has prepared for the need `schemas`.
+fn schemas(sh: &Shell) -> Result<PathBuf> {
+    Ok(sh.var("INFERADB_SCHEMA_DIR")?.into())
 }
 
 pub(super) fn documentation_tests(sh: &Shell) -> Result<()> {
@@ -25,7 +29,7 @@ pub(super) fn documentation_tests(sh: &Shell) -> Result<()> {
 
 pub(super) fn flux_live(sh: &Shell) -> Result<()> {
     let root = &sh.current_dir();
-    let definitions = flux::schemas(sh, &built(sh, "flux-inferadb"))?.join("crd-manifests");
+    let definitions = schemas(sh)?.join("crd-manifests");
     let run = |repository: &Path, clusters: &str| {
         cmd!(
             sh,
