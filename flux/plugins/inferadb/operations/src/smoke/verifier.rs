@@ -66,3 +66,29 @@ impl ServerCertVerifier for FixedName {
         self.standard.supported_verify_schemes()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_required_address_counts_not_the_connected_one() {
+        let required = "192.0.2.1";
+        let connected = "127.0.0.1";
+        for (subject, is_accepted) in [(required, true), (connected, false)] {
+            let issued = rcgen::generate_simple_self_signed([subject.to_owned()]).unwrap();
+            let mut trusted = RootCertStore::empty();
+            trusted.add(issued.cert.der().clone()).unwrap();
+            let crypto = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
+            let standard = WebPkiServerVerifier::builder_with_provider(trusted.into(), crypto);
+            let verifier = FixedName {
+                standard: standard.build().unwrap(),
+                name: required.try_into().unwrap(),
+            };
+            let peer = connected.try_into().unwrap();
+            let result =
+                verifier.verify_server_cert(issued.cert.der(), &[], &peer, &[], UnixTime::now());
+            assert_eq!(result.is_ok(), is_accepted, "{subject}: {result:?}");
+        }
+    }
+}
