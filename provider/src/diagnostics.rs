@@ -37,13 +37,20 @@ pub(crate) fn lookup_error(attribute: &str, summary: &str, error: &Error) -> Dia
 }
 
 fn diagnostic(summary: &str, error: &Error, next_run: &str) -> Diagnostic {
-    // These are the same for all operations.
-    let summary = match error {
-        Error::MissingCredentials { cloud, .. } => format!("No credentials for {cloud}"),
-        Error::Unreachable { endpoint, .. } => format!("Cannot reach {endpoint}"),
-        _ => summary.to_owned(),
+    // The first two summaries are the same for all operations.
+    let diagnostic = match error {
+        Error::MissingCredentials { cloud, .. } => {
+            Diagnostic::error(format!("No credentials for {cloud}")).code("unauthorized")
+        }
+        Error::Unreachable { endpoint, .. } => {
+            Diagnostic::error(format!("Cannot reach {endpoint}")).code("unreachable")
+        }
+        Error::Denied { .. } | Error::Credentials { .. } => {
+            Diagnostic::error(summary).code("unauthorized")
+        }
+        _ => Diagnostic::error(summary),
     };
-    Diagnostic::error(summary).detail(detail(error, next_run).trim_end())
+    diagnostic.detail(detail(error, next_run).trim_end())
 }
 
 fn detail(error: &Error, next_run: &str) -> String {

@@ -21,6 +21,7 @@ pub struct Diagnostic {
     pub(crate) detail: String,
     pub(crate) path: Path,
     pub(crate) is_bug: bool,
+    code: Option<&'static str>,
 }
 
 /// The severity of a [`Diagnostic`].
@@ -50,6 +51,7 @@ impl Diagnostic {
             detail: String::new(),
             path: Path::root(),
             is_bug: false,
+            code: None,
         }
     }
 
@@ -74,6 +76,19 @@ impl Diagnostic {
     pub fn bug(mut self) -> Self {
         self.is_bug = true;
         self
+    }
+
+    /// Names the kind of the problem for programs, which must not depend on the wording.
+    /// Terraform's protocol has no field for it.
+    #[must_use]
+    pub fn code(mut self, code: &'static str) -> Self {
+        self.code = Some(code);
+        self
+    }
+
+    /// Returns the code.
+    pub fn code_text(&self) -> Option<&'static str> {
+        self.code
     }
 
     /// Returns the severity.

@@ -25,6 +25,9 @@ const TIMEOUT: Duration = Duration::from_mins(2);
 ///
 /// Terraform starts the program without arguments.
 ///
+/// With `INFERADB_ERROR_FORMAT=json`, each error is a line of JSON with `kind`, `summary` and
+/// `detail`.
+///
 /// Exit codes: 0 for success, 1 if the command fails, 2 if its arguments are invalid.
 #[derive(Debug, Parser)]
 #[command(name = "terraform-provider-inferadb", version, max_term_width = 120)]
@@ -90,12 +93,14 @@ pub(crate) async fn run(connectors: Connectors) -> ExitCode {
     {
         Ok(()) => ExitCode::SUCCESS,
         Err(errors) => {
+            let is_json =
+                std::env::var_os("INFERADB_ERROR_FORMAT").is_some_and(|format| format == "json");
             for error in errors {
-                print(&format!(
-                    "error: {}\n\n{}",
-                    error.summary(),
-                    error.detail_text()
-                ));
+                print(&if is_json {
+                    as_json(&error)
+                } else {
+                    as_text(&error)
+                });
             }
             ExitCode::FAILURE
         }
@@ -143,7 +148,23 @@ fn timeout() -> Diagnostics {
         "The cloud or the nodes did not respond within {} minutes. Try again.",
         TIMEOUT.as_secs() / 60
     );
-    Diagnostic::error("Timeout").detail(detail).into()
+    Diagnostic::error("Timeout")
+        .code("unreachable")
+        .detail(detail)
+        .into()
+}
+
+fn as_text(error: &Diagnostic) -> String {
+    format!("error: {}\n\n{}", error.summary(), error.detail_text())
+}
+
+fn as_json(error: &Diagnostic) -> String {
+    serde_json::json!({
+        "kind": error.code_text().unwrap_or("other"),
+        "summary": error.summary(),
+        "detail": error.detail_text(),
+    })
+    .to_string()
 }
 
 fn print(message: &str) {
@@ -153,6 +174,19 @@ fn print(message: &str) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn errors_have_the_kinds_that_the_plugin_reads() {
+        let kind = |errors: Diagnostics| {
+            let line = as_json(errors.iter().next().unwrap());
+            serde_json::from_str::<serde_json::Value>(&line).unwrap()["kind"].take()
+        };
+        assert_eq!(kind(timeout()), "unreachable");
+        assert_eq!(
+            kind(Diagnostic::error("Cluster `a` does not exist").into()),
+            "other"
+        );
+    }
 
     #[test]
     fn arguments_are_valid() {

@@ -127,12 +127,16 @@ async fn kubectl_renews_an_expired_certificate(kind: Kind) {
             .as_str()
             .unwrap()]
     );
-    // `flux inferadb status` reads the numbers in this message.
+    // `flux inferadb status` reads these fields.
     let health: Json = serde_json::from_str(&provider(format!("health {id}")).await).unwrap();
     assert_eq!(
         health["EtcdHealthy"],
-        json!({ "status": "True", "message": "3 of 3 members are healthy." })
+        json!({
+            "status": "True", "message": "3 of 3 members are healthy.",
+            "members": { "healthy": 3, "expected": 3 },
+        })
     );
+    assert_eq!(health["NodesReady"]["has_missing_nodes"], false);
 
     let deadline = Instant::now() + Duration::from_mins(3);
     while kubectl(&format!("--kubeconfig static {nodes}"), &[])

@@ -120,6 +120,7 @@ pub(crate) async fn read_secrets(
 
 pub(crate) fn missing_cluster(id: &MemberId, account: &str) -> Diagnostics {
     Diagnostic::error(format!("Cluster `{id}` does not exist"))
+        .code("missing-cluster")
         .detail(format!(
             "Account `{account}` has no resource in `{}` with the tags of cluster `{}` in region \
              `{}`, environment `{}`.",

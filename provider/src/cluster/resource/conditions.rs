@@ -63,6 +63,10 @@ pub(super) struct Health {
     pub(super) talos_versions: BTreeMap<String, String>,
     /// Version of the Kubernetes API server, such as `1.35.4`.
     pub(super) kubernetes_version: Option<String>,
+    /// How many members of etcd are healthy, and how many there should be.
+    etcd_members: Option<(usize, usize)>,
+    /// Whether `NodesReady` has a cause that no Node object shows.
+    has_missing_nodes: bool,
 }
 
 impl Health {
@@ -161,6 +165,13 @@ impl Health {
             )),
         };
         let groups = groups.unwrap_or_default().groups;
+        let has_missing_nodes = nodes
+            .as_ref()
+            .is_ok_and(|nodes| has_missing_nodes(&cluster.machines, &groups, nodes));
+        let etcd_members = etcd
+            .as_ref()
+            .ok()
+            .map(|etcd| (etcd.healthy, count.max(etcd.members)));
         let conditions = [
             ("NodesReady", ready),
             ("EtcdHealthy", etcd_healthy(count, etcd)),
@@ -190,6 +201,8 @@ impl Health {
                 .into_iter()
                 .map(|(name, condition)| (name.to_owned(), condition.into()))
                 .collect(),
+            etcd_members,
+            has_missing_nodes,
             talos_versions,
             kubernetes_version: api
                 .ok()
@@ -210,7 +223,31 @@ pub(crate) async fn conditions_as_json(
             serde_json::json!({ "status": status.as_str(), "message": message.as_str() }),
         ))
     });
-    Ok(conditions.collect())
+    let mut json: serde_json::Value = conditions.collect();
+    if let Some((healthy, expected)) = health.etcd_members {
+        json["EtcdHealthy"]["members"] =
+            serde_json::json!({ "healthy": healthy, "expected": expected });
+    }
+    json["NodesReady"]["has_missing_nodes"] = health.has_missing_nodes.into();
+    Ok(json)
+}
+
+fn has_missing_nodes(
+    machines: &[Machine],
+    groups: &[Group],
+    nodes: &BTreeMap<String, Node>,
+) -> bool {
+    let is_missing = |machine: &Machine| {
+        machine.status == MachineStatus::Stopped || kubernetes_node(machine, nodes).is_none()
+    };
+    let is_short = |group: &Group| ready_nodes(group, nodes) < group.size.min as usize;
+    machines.iter().any(is_missing) || groups.iter().any(is_short)
+}
+
+fn ready_nodes(group: &Group, nodes: &BTreeMap<String, Node>) -> usize {
+    let is_ready =
+        |machine: &&GroupMachine| launched_node(machine, nodes).is_some_and(|node| node.ready);
+    group.machines.iter().filter(is_ready).count()
 }
 
 /// Returns the URL of the Kubernetes API. Without a load balancer, it is that of a control-plane
@@ -257,9 +294,7 @@ fn nodes_ready(
     let mut ready = machines.len() - problems.len();
     let mut total = machines.len();
     for group in groups {
-        let is_ready =
-            |machine: &&GroupMachine| launched_node(machine, nodes).is_some_and(|node| node.ready);
-        let count = group.machines.iter().filter(is_ready).count();
+        let count = ready_nodes(group, nodes);
         let min = group.size.min as usize;
         ready += count;
         total += group.machines.len().max(min);
