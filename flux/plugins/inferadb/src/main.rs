@@ -8,6 +8,7 @@ use std::process::ExitCode;
 
 use clap::{CommandFactory as _, Parser, Subcommand};
 use inferadb_environment::new_region::{self, NewRegionArgs};
+use inferadb_operations::Log;
 use inferadb_terminal::{Status, output};
 
 /// Deploy and operate InferaDB. Build, check and compare the clusters of a Flux repository offline,
@@ -25,6 +26,9 @@ use inferadb_terminal::{Status, output};
 struct Cli {
     #[command(subcommand)]
     command: Command,
+    /// Print each program and request to standard error, without secrets
+    #[arg(long, global = true, display_order = 1000)]
+    verbose: bool,
 }
 
 #[derive(Debug, Subcommand)]
@@ -63,8 +67,14 @@ fn main() -> ExitCode {
             };
         }
     };
+    let transcript_name = match &cli.command {
+        Command::Operations(command) => command.transcript_name(),
+        Command::Fleet(_) => None,
+        Command::NewRegion(_) => Some("new-region"),
+    };
+    let log = Log::start(cli.verbose, transcript_name, &arguments);
     let status = match &cli.command {
-        Command::Operations(command) => inferadb_operations::run(command),
+        Command::Operations(command) => inferadb_operations::run(command, &log),
         Command::Fleet(command) => inferadb_fleet::run(command, inferadb_environment::RULES),
         Command::NewRegion(args) => new_region::run(args),
     };

@@ -8,6 +8,7 @@ use crate::commands::{
     backup, bootstrap, chaos, destroy, drill, failback, failover, init, kubeconfig, restore,
     secrets, smoke, status, support_bundle,
 };
+use crate::log::Log;
 
 /// The commands for running clusters.
 #[expect(missing_docs, reason = "the help of each command is on its arguments")]
@@ -30,8 +31,30 @@ pub enum Command {
     Destroy(destroy::DestroyArgs),
 }
 
+impl Command {
+    /// Returns the name of its transcript, if it changes something.
+    pub fn transcript_name(&self) -> Option<&'static str> {
+        match self {
+            Self::Status(_) | Self::SupportBundle(_) => None,
+            Self::Secrets(args) => (!args.is_list()).then_some("secrets"),
+            Self::Backup(args) => (!args.is_list()).then_some("backup"),
+            Self::Init(_) => Some("init"),
+            Self::Bootstrap(_) => Some("bootstrap"),
+            Self::Smoke(_) => Some("smoke"),
+            Self::Kubeconfig(_) => Some("kubeconfig"),
+            Self::Talosconfig(_) => Some("talosconfig"),
+            Self::Failover(_) => Some("failover"),
+            Self::Failback(_) => Some("failback"),
+            Self::Restore(_) => Some("restore"),
+            Self::Drill(_) => Some("drill"),
+            Self::Chaos(_) => Some("chaos"),
+            Self::Destroy(_) => Some("destroy"),
+        }
+    }
+}
+
 /// Runs a command, and prints its error if it fails.
-pub fn run(command: &Command) -> Status {
+pub fn run(command: &Command, log: &Log) -> Status {
     let result = match tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
@@ -44,10 +67,15 @@ pub fn run(command: &Command) -> Status {
         }
         Err(error) => Err(Error::new(format!("cannot start: {error}"))),
     };
-    result.unwrap_or_else(|error| {
+    let status = result.unwrap_or_else(|error| {
+        if let Some(path) = log.transcript() {
+            output::print_note(&format!("the transcript is in `{}`", path.display()));
+        }
         output::print_error(&error.to_string());
         error.status()
-    })
+    });
+    tracing::debug!("result: {status:?}");
+    status
 }
 
 async fn dispatch(command: &Command) -> Result<Status> {

@@ -5,7 +5,7 @@
 //! (`provider`), and then uses their API (`kubernetes`). kubectl's current context is never used.
 //! Results go to standard output (`output`), and progress to standard error (`progress`). `init`,
 //! `bootstrap` and `destroy` work on a whole environment (`deployment`), with `terraform`.
-//! `recovery` has the procedures for the `database`.
+//! `recovery` has the procedures for the `database`. `log` writes the transcript.
 
 mod certificates;
 mod cli;
@@ -15,6 +15,7 @@ mod deployment;
 pub mod duration;
 pub mod fleet;
 pub mod kubernetes;
+mod log;
 pub mod output;
 pub mod process;
 pub mod progress;
@@ -31,3 +32,4 @@ mod status;
 mod terraform;
 
 pub use cli::{Command, run};
+pub use log::Log;

@@ -120,6 +120,18 @@ pub fn one_line(text: &str, limit: usize) -> String {
     }
 }
 
+/// Returns the start of an answer, for the log. It ends between words, because half a secret would
+/// not be redacted.
+pub(crate) fn excerpt(text: &str) -> String {
+    const LIMIT: usize = 8192;
+    if text.len() <= LIMIT {
+        return text.to_owned();
+    }
+    let (start, _) = text.split_at(text.floor_char_boundary(LIMIT));
+    let words = start.trim_end_matches(|c: char| !c.is_whitespace() && c != ',');
+    format!("{words}… ({} bytes)", text.len())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -7,11 +7,13 @@ use std::path::Path;
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
-use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::error::{Error, ErrorKind, Result};
+use inferadb_terminal::process::command_line;
 use tokio::io::{AsyncBufReadExt as _, AsyncRead, AsyncWriteExt as _, BufReader};
 use tokio::process::{Child, ChildStdin, Command};
 
 use crate::duration::short;
+use crate::output::excerpt;
 use crate::secret::Secret;
 
 const DEFAULT_TIMEOUT: Duration = Duration::from_mins(3);
@@ -24,7 +26,11 @@ pub struct Program {
     command: Command,
     input: Option<Secret>,
     timeout: Duration,
+    parse_error: ErrorParser,
 }
+
+/// Returns the error that a program describes on standard error, if it does so in a known format.
+pub type ErrorParser = fn(&str) -> Option<Error>;
 
 /// A line that a program has printed.
 pub enum Line<'a> {
@@ -41,6 +47,7 @@ impl Program {
             command: Command::new(program),
             input: None,
             timeout: DEFAULT_TIMEOUT,
+            parse_error: |_| None,
         }
     }
 
@@ -79,7 +86,7 @@ impl Program {
     /// Sets the standard input. Defaults to none.
     pub fn input(self, input: Secret) -> Self {
         Self {
-            input: Some(input),
+            input: Some(input.conceal()),
             ..self
         }
     }
@@ -87,6 +94,14 @@ impl Program {
     /// Sets the timeout. Defaults to 3 minutes.
     pub fn timeout(self, timeout: Duration) -> Self {
         Self { timeout, ..self }
+    }
+
+    /// Sets how its errors are read. Defaults to quoting the last lines.
+    pub fn errors(self, parse_error: ErrorParser) -> Self {
+        Self {
+            parse_error,
+            ..self
+        }
     }
 
     /// Runs the program, and returns its standard output. An error never includes that.
@@ -125,6 +140,7 @@ impl Program {
     }
 
     fn spawn(&mut self) -> Result<Child> {
+        tracing::debug!("run {}", command_line(self.command.as_std()));
         let input = if self.input.is_some() {
             Stdio::piped()
         } else {
@@ -160,8 +176,16 @@ impl Program {
     }
 
     fn check(&self, status: ExitStatus, messages: &str) -> Result<()> {
+        tracing::debug!(
+            "`{}` ended with {status}\n{}",
+            self.name(),
+            excerpt(messages)
+        );
         if status.success() {
             return Ok(());
+        }
+        if let Some(error) = (self.parse_error)(messages) {
+            return Err(error.context(format!("`{}` failed", self.name())));
         }
         let lines: Vec<&str> = messages
             .lines()
@@ -176,7 +200,9 @@ impl Program {
         } else {
             last.trim_start_matches("error: ").to_owned()
         };
-        Err(Error::new(format!("`{}` failed: {cause}", self.name())))
+        Err(Error::new(format!("`{}` failed: {cause}", self.name()))
+            .with_kind(status.code().map_or(ErrorKind::Other, ErrorKind::Exit))
+            .with_answer(messages))
     }
 
     /// Returns the file name, with the subcommand if the first argument is one.

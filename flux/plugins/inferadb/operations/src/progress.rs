@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use backon::{BackoffBuilder as _, ExponentialBuilder};
 use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
-use inferadb_terminal::output::{escape_line, print_message};
+use inferadb_terminal::output::{SCREEN, escape_line, print_message};
 use inferadb_terminal::progress::LiveLine;
 use tokio::task::JoinHandle;
 
@@ -45,7 +45,7 @@ impl Step {
             is_live,
             live: LiveLine::default(),
         });
-        line.show();
+        line.show_change();
         let shown = Arc::clone(&line);
         let ticker = tokio::spawn(async move {
             loop {
@@ -68,7 +68,7 @@ impl Step {
             detail.clone(),
         );
         if previous != detail {
-            self.line.show();
+            self.line.show_change();
         }
     }
 
@@ -93,6 +93,7 @@ impl Step {
 
     /// Prints the result of a step that takes no time.
     pub fn done(summary: &str) {
+        tracing::info!(target: SCREEN, "✓ {summary}");
         let has_colors = LiveLine::is_supported()
             && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty());
         let mark = if has_colors {
@@ -112,23 +113,34 @@ impl Drop for Step {
 }
 
 impl Line {
+    fn show_change(&self) {
+        // Other lines are logged when they are printed.
+        if self.is_live {
+            tracing::info!(target: SCREEN, "{}", self.text());
+        }
+        self.show();
+    }
+
     fn show(&self) {
+        if self.is_live {
+            self.live.show(&self.text());
+        } else {
+            print_message(&self.text());
+        }
+    }
+
+    fn text(&self) -> String {
         let detail = self
             .detail
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
             .clone();
         let separator = if detail.is_empty() { "" } else { ": " };
-        let text = escape_line(&format!(
+        escape_line(&format!(
             "► {}{}{separator}{detail}",
             self.title,
             self.elapsed()
-        ));
-        if self.is_live {
-            self.live.show(&text);
-        } else {
-            print_message(&text);
-        }
+        ))
     }
 
     fn elapsed(&self) -> String {

@@ -6,6 +6,7 @@ use std::io::{IsTerminal as _, Write as _};
 use dialoguer::Password;
 use dialoguer::console::Term;
 use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::output::SCREEN;
 
 use crate::secret::Secret;
 
@@ -20,7 +21,10 @@ pub async fn ask(question: &str, option: &str) -> Result<String> {
     }
     let _ = write!(std::io::stderr().lock(), "{question} ");
     match tokio::task::spawn_blocking(|| std::io::stdin().lines().next()).await {
-        Ok(Some(Ok(answer))) => Ok(answer.trim().to_owned()),
+        Ok(Some(Ok(answer))) => {
+            tracing::info!(target: SCREEN, "{question} {answer}");
+            Ok(answer.trim().to_owned())
+        }
         _ => Err(Error::new("cancelled")),
     }
 }
@@ -43,7 +47,7 @@ pub async fn ask_secret(question: &str) -> Result<Option<Secret>> {
         .map_err(|_| Error::new("cancelled"))?
         .map_err(|error| Error::new(format!("cannot read the answer: {error}")))?;
     let answer = answer.expose().trim();
-    Ok((!answer.is_empty()).then(|| answer.to_owned().into()))
+    Ok((!answer.is_empty()).then(|| Secret::from(answer.to_owned()).conceal()))
 }
 
 /// Returns the user's terminal, even if standard error goes to a log.

@@ -1,19 +1,32 @@
 //! Text that must not be shown.
 
+use std::sync::{Mutex, PoisonError};
+
 use rand::distr::{Alphanumeric, SampleString as _};
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer};
 use zeroize::Zeroizing;
+
+static CONCEALED: Mutex<Vec<Secret>> = Mutex::new(Vec::new());
 
 /// A password, key or token. It cannot be printed or serialized by accident, and its memory is
 /// wiped.
-#[derive(Clone, Default, Deserialize, PartialEq, Eq)]
-#[serde(transparent)]
+#[derive(Clone, Default, PartialEq, Eq)]
 pub struct Secret(Zeroizing<String>);
 
 impl Secret {
     /// Returns random letters and digits.
     pub fn random(length: usize) -> Self {
         Alphanumeric.sample_string(&mut rand::rng(), length).into()
+    }
+
+    /// Keeps the text out of the log, even if a server or a program quotes it.
+    #[must_use]
+    pub(crate) fn conceal(self) -> Self {
+        let mut concealed = CONCEALED.lock().unwrap_or_else(PoisonError::into_inner);
+        if !concealed.contains(&self) {
+            concealed.push(self.clone());
+        }
+        self
     }
 
     /// Returns the text.
@@ -26,4 +39,18 @@ impl From<String> for Secret {
     fn from(text: String) -> Self {
         Self(Zeroizing::new(text))
     }
+}
+
+impl<'de> Deserialize<'de> for Secret {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        String::deserialize(deserializer).map(|text| Self::from(text).conceal())
+    }
+}
+
+/// Returns the secrets that this process has parsed, asked for or passed to a program.
+pub(crate) fn concealed() -> Vec<Secret> {
+    CONCEALED
+        .lock()
+        .unwrap_or_else(PoisonError::into_inner)
+        .clone()
 }

@@ -10,7 +10,27 @@ use crate::Status;
 pub struct Error {
     problem: String,
     next_step: Option<String>,
-    status: Status,
+    kind: ErrorKind,
+    answer: Option<String>,
+}
+
+/// What a program can know about an error. Messages are only for people.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ErrorKind {
+    /// None of the others.
+    Other,
+    /// A server does not answer. Trying again can help.
+    Unreachable,
+    /// An object or its kind does not exist.
+    NotFound,
+    /// An object exists already, or has changed since it was read.
+    Conflict,
+    /// Credentials are missing or refused.
+    Unauthorized,
+    /// The cloud account has no such cluster.
+    MissingCluster,
+    /// Another program has ended with this exit code.
+    Exit(i32),
 }
 
 /// The result of a command or of one of its steps.
@@ -22,16 +42,14 @@ impl Error {
         Self {
             problem: problem.into(),
             next_step: None,
-            status: Status::Failure,
+            kind: ErrorKind::Other,
+            answer: None,
         }
     }
 
     /// Creates an error with exit code 3, for a server that does not answer. Trying again can help.
     pub fn unreachable(problem: impl Into<String>) -> Self {
-        Self {
-            status: Status::Unreachable,
-            ..Self::new(problem)
-        }
+        Self::new(problem).with_kind(ErrorKind::Unreachable)
     }
 
     /// Creates the error for a file. `verb` is what failed, such as `read`.
@@ -44,6 +62,21 @@ impl Error {
     pub fn next(self, step: impl Into<String>) -> Self {
         Self {
             next_step: Some(step.into()),
+            ..self
+        }
+    }
+
+    /// Sets the kind.
+    #[must_use]
+    pub fn with_kind(self, kind: ErrorKind) -> Self {
+        Self { kind, ..self }
+    }
+
+    /// Keeps what a server or another program has said.
+    #[must_use]
+    pub fn with_answer(self, answer: impl Into<String>) -> Self {
+        Self {
+            answer: Some(answer.into()),
             ..self
         }
     }
@@ -67,9 +100,22 @@ impl Error {
         self.next_step.as_deref()
     }
 
+    /// Returns the kind.
+    pub fn kind(&self) -> ErrorKind {
+        self.kind
+    }
+
+    /// Returns what a server or another program has said, without any words of ours.
+    pub fn answer(&self) -> Option<&str> {
+        self.answer.as_deref()
+    }
+
     /// Returns how the command ends.
     pub fn status(&self) -> Status {
-        self.status
+        match self.kind {
+            ErrorKind::Unreachable => Status::Unreachable,
+            _ => Status::Failure,
+        }
     }
 }
 

@@ -5,10 +5,14 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 pub use crate::escape::{escape_line, escape_lines};
 
+/// The `tracing` target of what the user sees anyway.
+pub const SCREEN: &str = "inferadb_screen";
+
 static IS_INCOMPLETE: AtomicBool = AtomicBool::new(false);
 
 /// Prints a result. If the reader has closed the pipe, it does not need the rest.
 pub fn print(text: &str) {
+    tracing::info!(target: SCREEN, "{text}");
     let mut out = std::io::stdout().lock();
     let written = out.write_all(text.as_bytes()).and_then(|()| out.flush());
     if let Err(error) = written
@@ -41,6 +45,7 @@ pub fn print_note(message: &str) {
 
 /// Prints to standard error, with control characters escaped.
 pub fn print_message(message: &str) {
+    tracing::info!(target: SCREEN, "{message}");
     let _ = writeln!(std::io::stderr().lock(), "{}", escape_lines(message));
 }
 

@@ -8,6 +8,7 @@
 )]
 
 mod bootstrap;
+mod connection;
 mod credentials;
 mod database;
 mod help;
@@ -15,4 +16,5 @@ mod live;
 mod secrets;
 mod smoke;
 mod status;
+mod transcript;
 mod workspace;

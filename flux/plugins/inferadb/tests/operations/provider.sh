@@ -29,6 +29,10 @@ done
 name=${id##*/}
 [ ! -e "$name.hangs" ] || exec sleep 600
 [ ! -e "$name.error" ] || { cat "$name.error" >&2 && exit 1; }
-# shellcheck disable=SC2016 # The backticks are part of the message.
-[ -e "$name.$1" ] || { printf 'error: Cluster `%s` does not exist\n\nThe account has no such resource.\n' "$id" >&2 && exit 1; }
+if [ ! -e "$name.$1" ]; then
+  [ "$INFERADB_ERROR_FORMAT" = json ]
+  # shellcheck disable=SC2016 # The backticks are part of the message.
+  printf '{"kind": "missing-cluster", "summary": "Cluster `%s` does not exist", "detail": ""}\n' "$id" >&2
+  exit 1
+fi
 cat "$name.$1"

@@ -31,12 +31,7 @@ fn a_cluster_that_does_not_answer_is_a_row() {
         &ca,
     );
     workspace.add_credentials("prod-stopped", "https://127.0.0.1:1", &ca);
-    workspace.set_condition(
-        "prod-stopped",
-        "EtcdHealthy",
-        "False",
-        "1 of 3 members are healthy.",
-    );
+    workspace.set_healthy_members("prod-stopped", 1);
     workspace.write("provider/prod-slowcloud.hangs", "");
     workspace.write(
         "provider/prod-loggedout.error",
@@ -99,4 +94,34 @@ fn a_watch_follows_changes_until_nobody_reads_it() {
     assert!(states.any(|state| state == "unreachable"));
     drop(states);
     assert!(watch.wait().unwrap().success());
+}
+
+#[test]
+fn only_the_kind_of_an_error_says_that_a_cluster_is_missing() {
+    let workspace = Workspace::new();
+    workspace.add_cluster("prod-nyc1", &[]);
+    let missing = r#"{"kind": "missing-cluster", "summary": "Other words", "detail": ""}"#;
+    let other = r#"{"kind": "new", "summary": "Cluster `a` does not exist", "detail": ""}"#;
+    for (messages, state) in [
+        (missing, "not-found"),
+        (other, "unreachable"),
+        (&format!("{missing}\n{other}"), "unreachable"),
+        ("error: Cluster `a` does not exist", "unreachable"),
+    ] {
+        workspace.write("provider/prod-nyc1.error", messages);
+        let json = workspace.run("status -o json").json();
+        assert_eq!(json["clusters"][0]["state"], state, "{messages}");
+    }
+}
+
+#[test]
+fn an_unknown_role_is_not_active() {
+    let workspace = Workspace::new();
+    for role in ["", "Standby", "stand-by", "active "] {
+        workspace.add_cluster("prod-nyc1", &[("DATABASE_ROLE", role)]);
+        workspace
+            .run("status")
+            .exits(2)
+            .says("not `active` or `standby`");
+    }
 }

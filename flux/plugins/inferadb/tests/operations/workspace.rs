@@ -79,15 +79,23 @@ impl Workspace {
             &format!("provider/{name}.kubeconfig"),
             &kubeconfig.to_string(),
         );
-        self.set_condition(name, "EtcdHealthy", "True", "3 of 3 members are healthy.");
+        self.set_healthy_members(name, 3);
         kubeconfig.to_string()
     }
 
-    pub(crate) fn set_condition(&self, cluster: &str, name: &str, status: &str, message: &str) {
-        self.write(
-            &format!("provider/{cluster}.health"),
-            &json!({ name: { "status": status, "message": message } }).to_string(),
-        );
+    /// Sets how many of etcd's three members are healthy.
+    pub(crate) fn set_healthy_members(&self, cluster: &str, healthy: usize) {
+        let health = json!({ "EtcdHealthy": {
+            "status": if healthy == 3 { "True" } else { "False" },
+            "message": format!("{healthy} of 3 members are healthy."),
+            "members": { "healthy": healthy, "expected": 3 },
+        } });
+        self.write(&format!("provider/{cluster}.health"), &health.to_string());
+    }
+
+    /// Returns the transcripts of all commands so far.
+    pub(crate) fn transcripts(&self) -> String {
+        self.shell("cat home/.local/state/flux-inferadb/*.log")
     }
 
     /// Adds a cluster with a name such as `staging-nyc1`.

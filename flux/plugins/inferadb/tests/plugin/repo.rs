@@ -166,6 +166,7 @@ impl Repo {
         command
             .env("KUSTOMIZE", program("kustomize"))
             .env("FLUX_INFERADB_CACHE", self.cache())
+            .env("XDG_STATE_HOME", self.cache())
             .env("NO_COLOR", "1");
         command
             .env_remove("INFERADB_SCHEMA_DIR")

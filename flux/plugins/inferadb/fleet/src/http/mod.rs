@@ -159,6 +159,7 @@ impl Client {
             headers.insert(AUTHORIZATION, header(authorization)?);
         }
         let attempt = || {
+            tracing::debug!("GET {}", without_credentials(url));
             let response = self.transport.get(url, headers.clone())?;
             match response.status {
                 429 | 500.. => Err(Failure::Busy(Box::new(response))),

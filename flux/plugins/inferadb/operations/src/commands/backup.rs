@@ -9,7 +9,7 @@ use serde::Serialize;
 
 use crate::database::{Backup, Bucket, Timestamp};
 use crate::duration;
-use crate::fleet::{Fleet, RepositoryArgs};
+use crate::fleet::{AccessArgs, Fleet, RepositoryArgs};
 use crate::output::{OutputArgs, Report, Table, bytes};
 use crate::progress::{Poll, Step, wait_until};
 use crate::recovery::{Plan, Region};
@@ -19,6 +19,12 @@ use crate::recovery::{Plan, Region};
 pub struct BackupArgs {
     #[command(subcommand)]
     command: Command,
+}
+
+impl BackupArgs {
+    pub(crate) fn is_list(&self) -> bool {
+        matches!(self.command, Command::List(_))
+    }
 }
 
 #[derive(Debug, Subcommand)]
@@ -48,6 +54,8 @@ struct ListArgs {
     output: OutputArgs,
     #[command(flatten)]
     repository: RepositoryArgs,
+    #[command(flatten)]
+    access: AccessArgs,
 }
 
 /// Wait until all commits so far can be restored, such as before a risky change.
@@ -72,6 +80,8 @@ struct NowArgs {
     output: OutputArgs,
     #[command(flatten)]
     repository: RepositoryArgs,
+    #[command(flatten)]
+    access: AccessArgs,
 }
 
 #[derive(Serialize)]
@@ -104,7 +114,7 @@ pub(crate) async fn run(args: &BackupArgs) -> Result<Status> {
 }
 
 async fn list(args: &ListArgs) -> Result<Status> {
-    let fleet = Fleet::open(&args.repository)?;
+    let fleet = Fleet::open(&args.repository)?.with_access(&args.access)?;
     let cluster = fleet.cluster(&args.cluster)?;
     let bucket = Bucket::of(
         fleet.region(
@@ -146,7 +156,7 @@ async fn list(args: &ListArgs) -> Result<Status> {
 }
 
 async fn now(args: &NowArgs) -> Result<Status> {
-    let fleet = Fleet::open(&args.repository)?;
+    let fleet = Fleet::open(&args.repository)?.with_access(&args.access)?;
     let cluster = fleet.cluster(&args.cluster)?;
     let bucket = Bucket::of(cluster, cluster)?;
     let region = Region::connect(cluster).await?;

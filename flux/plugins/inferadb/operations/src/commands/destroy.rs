@@ -85,10 +85,12 @@ pub(crate) async fn run(args: &DestroyArgs) -> Result<Status> {
                 &step,
             )
             .await?;
-        let plan = terraform
-            .plan(&["-destroy".to_owned()])
-            .await
-            .map_err(|error| explain_protection(&deployment, error))?;
+        let plan = match terraform.plan(&["-destroy".to_owned()]).await {
+            Err(_) if terraform.is_protected().await == Ok(true) => {
+                return Err(protected(&deployment));
+            }
+            plan => plan?,
+        };
         resources.extend(
             plan.changes
                 .iter()
@@ -145,10 +147,7 @@ pub(crate) async fn run(args: &DestroyArgs) -> Result<Status> {
     })
 }
 
-fn explain_protection(deployment: &Deployment, error: Error) -> Error {
-    if !error.problem().contains("deletion_protection") {
-        return error;
-    }
+fn protected(deployment: &Deployment) -> Error {
     let name = deployment.name();
     let folder = deployment.environment.terraform_folder();
     Error::new(format!("{name} is protected from deletion")).next(format!(

@@ -49,7 +49,7 @@ struct Outcome<'a> {
 }
 
 pub(crate) async fn run(args: &FailbackArgs) -> Result<Status> {
-    let fleet = Fleet::open(&args.common.repository)?;
+    let fleet = Fleet::open(&args.common.repository)?.with_access(&args.common.access)?;
     let active = Region::connect(fleet.active(&args.environment)?).await?;
     // With roles that are out of date, it would empty the wrong database.
     let branch = Branch::fetch(&fleet, &active).await?;

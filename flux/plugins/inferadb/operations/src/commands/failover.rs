@@ -71,7 +71,7 @@ struct Outcome {
 }
 
 pub(crate) async fn run(args: &FailoverArgs) -> Result<Status> {
-    let fleet = Fleet::open(&args.common.repository)?;
+    let fleet = Fleet::open(&args.common.repository)?.with_access(&args.common.access)?;
     let cluster = fleet.region(&args.environment, &args.to)?;
     let environment = open_environment(&fleet, &args.environment).await?;
     let others = fleet

@@ -61,7 +61,7 @@ struct Outcome {
 }
 
 pub(crate) async fn run(args: &RestoreArgs) -> Result<Status> {
-    let fleet = Fleet::open(&args.common.repository)?;
+    let fleet = Fleet::open(&args.common.repository)?.with_access(&args.common.access)?;
     let cluster @ Cluster { environment, .. } = fleet.cluster(&args.cluster)?;
     let Some(time) = &args.to else {
         return abort(&args.common, &Region::connect(cluster).await?).await;

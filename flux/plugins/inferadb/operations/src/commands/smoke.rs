@@ -4,7 +4,7 @@ use clap::Args;
 use inferadb_terminal::Status;
 use inferadb_terminal::error::Result;
 
-use crate::fleet::{Fleet, RepositoryArgs};
+use crate::fleet::{AccessArgs, Fleet, RepositoryArgs};
 use crate::output::OutputArgs;
 use crate::progress::Step;
 use crate::smoke::{self, Target, TargetArgs};
@@ -36,11 +36,13 @@ pub struct SmokeArgs {
     #[command(flatten)]
     repository: RepositoryArgs,
     #[command(flatten)]
+    access: AccessArgs,
+    #[command(flatten)]
     target: TargetArgs,
 }
 
 pub(crate) async fn run(args: &SmokeArgs) -> Result<Status> {
-    let fleet = Fleet::open(&args.repository)?;
+    let fleet = Fleet::open(&args.repository)?.with_access(&args.access)?;
     let cluster = fleet.cluster(&args.cluster)?;
     let step = Step::start(format!("Testing {}", cluster.name));
     let target = Target::of(cluster, &args.target).await?;

@@ -11,7 +11,7 @@ use inferadb_terminal::output::escape_lines;
 use time::OffsetDateTime;
 
 use crate::duration::{self, format_time};
-use crate::fleet::{Fleet, RepositoryArgs};
+use crate::fleet::{AccessArgs, Fleet, RepositoryArgs};
 use crate::output::{OutputArgs, Report as _, count};
 use crate::progress::Step;
 use crate::provider::Provider;
@@ -58,10 +58,12 @@ pub struct StatusArgs {
     output: OutputArgs,
     #[command(flatten)]
     repository: RepositoryArgs,
+    #[command(flatten)]
+    access: AccessArgs,
 }
 
 pub(crate) async fn run(args: &StatusArgs) -> Result<Status> {
-    let fleet = Fleet::open(&args.repository)?;
+    let fleet = Fleet::open(&args.repository)?.with_access(&args.access)?;
     let clusters = fleet.select(args.environment.as_deref())?;
     let provider = Provider::locate()?;
     let mut monitors: Vec<Monitor<'_>> = clusters

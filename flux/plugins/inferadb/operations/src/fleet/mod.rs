@@ -1,6 +1,9 @@
 //! The clusters of the repository, as their committed settings describe them. Finding a cluster
 //! needs no Terraform state.
 
+mod access;
+mod role;
+
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -9,6 +12,9 @@ use clouds::ProviderType;
 use inferadb_environment::Environment;
 use inferadb_terminal::error::{Error, Result};
 use serde::Deserialize;
+
+pub use access::{AccessArgs, KubeconfigContext};
+pub use role::Role;
 
 const CLUSTERS: &str = "flux/clusters";
 const SETTINGS: &str = "cluster-settings.yaml";
@@ -61,6 +67,10 @@ pub struct Cluster {
     pub gcp_project: Option<String>,
     /// The folder that Flux syncs.
     pub folder: PathBuf,
+    /// The role that Git gives it.
+    pub role: Role,
+    /// The credentials from `--kubeconfig`, which replace those from the cloud.
+    pub kubeconfig: Option<KubeconfigContext>,
     settings: BTreeMap<String, String>,
 }
 
@@ -87,6 +97,20 @@ impl Fleet {
         }
         clusters.sort_by(|a, b| a.name.cmp(&b.name));
         Ok(Self { root, clusters })
+    }
+
+    /// Gives clusters their credentials from `--kubeconfig`.
+    pub fn with_access(mut self, access: &AccessArgs) -> Result<Self> {
+        let names: Vec<&str> = self
+            .clusters
+            .iter()
+            .map(|cluster| cluster.name.as_str())
+            .collect();
+        let mut contexts = access.contexts(&names)?;
+        for cluster in &mut self.clusters {
+            cluster.kubeconfig = contexts.remove(&cluster.name);
+        }
+        Ok(self)
     }
 
     /// Returns the cluster with this short name.
@@ -213,6 +237,11 @@ impl Cluster {
         let provider_type = name("PROVIDER_TYPE")?.parse().map_err(|why: String| {
             Error::new(format!("`{}` has no valid `PROVIDER_TYPE`", path.display())).next(why)
         })?;
+        let role = data
+            .get("DATABASE_ROLE")
+            .map_or("", String::as_str)
+            .parse()
+            .map_err(|error: Error| error.context(path.display()))?;
         Ok(Self {
             name: name("CLUSTER_NAME")?,
             environment: name("ENVIRONMENT")?,
@@ -231,6 +260,8 @@ impl Cluster {
             },
             provider_type,
             folder,
+            role,
+            kubeconfig: None,
             settings: data,
         })
     }
@@ -250,7 +281,7 @@ impl Cluster {
 
     /// Whether Git gives the cluster a locked copy of the database, which serves no requests.
     pub fn is_standby(&self) -> bool {
-        self.setting("DATABASE_ROLE") == Some("standby")
+        self.role == Role::Standby
     }
 
     /// Returns a setting, unless it is missing or empty.

@@ -3,18 +3,17 @@
 use std::time::Duration;
 
 use error_causes::root_cause;
-use inferadb_terminal::error::{Error, Result};
-use k8s_openapi::api::core::v1::Pod;
-use kube::api::{Api, AttachParams, AttachedProcess};
-use tokio::io::{AsyncRead, AsyncReadExt as _};
+use inferadb_terminal::error::{Error, ErrorKind, Result};
+use kube::api::AttachParams;
+use kube::client::Connection;
 use tokio::time::timeout;
 
+use super::streams::{self, Finished, Interruption};
 use super::{Kubernetes, Object, kinds};
 use crate::duration::short;
-use crate::output::one_line;
+use crate::output::{excerpt, one_line};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(15);
-const MAX_OUTPUT_BYTES: u64 = 64 << 20;
 
 /// A container in any of the pods with a label.
 #[derive(Clone, Copy, Debug)]
@@ -59,35 +58,69 @@ impl Kubernetes {
         command: &[&str],
         limit: Duration,
     ) -> Result<String> {
-        let api: Api<Pod> = Api::namespaced(self.client.clone(), container.namespace);
         let seconds = limit.as_secs().to_string();
         let limited = [&["timeout", &seconds], command].concat();
-        let options = AttachParams::default().container(container.name);
-        let mut problem = format!("no pod of `{}` runs", container.label.1);
+        let program = command.first().unwrap_or(&"");
+        let mut failure = Error::unreachable(format!("no pod of `{}` runs", container.label.1));
         // The pods of a lost node still look as if they ran.
         for pod in self.pods(container).await? {
-            problem = match timeout(
-                CONNECT_TIMEOUT,
-                Box::pin(api.exec(pod.name(), limited.clone(), &options)),
-            )
-            .await
-            {
-                Ok(Ok(process)) => {
-                    return finish(process, command.first().unwrap_or(&""), limit).await;
+            let place = format!("{}: {}/{}", self.name, pod.name(), container.name);
+            tracing::debug!("{place}: run {}", command.join(" "));
+            match Box::pin(self.start(container, pod.name(), &limited)).await {
+                Ok(connection) => {
+                    return Box::pin(finish(connection, &place, program, limit)).await;
                 }
-                Ok(Err(error)) => format!(
-                    "cannot reach the pod `{}`: {}",
-                    pod.name(),
-                    root_cause(&error)
-                ),
-                Err(_) => format!("the pod `{}` does not answer", pod.name()),
-            };
+                Err(error) => failure = error,
+            }
+            tracing::debug!("{place}: {failure}");
         }
-        Err(Error::unreachable(problem))
+        Err(failure)
+    }
+
+    async fn start(
+        &self,
+        container: Container<'_>,
+        pod: &str,
+        command: &[&str],
+    ) -> Result<Connection> {
+        let options = AttachParams::default().container(container.name);
+        let request = kube::core::Request::new(kinds::POD.path(Some(container.namespace)))
+            .exec(pod, command.iter().copied(), &options)
+            .map_err(|error| Error::new(format!("invalid request for `{pod}`: {error}")))?;
+        let client = self.session.client().await;
+        let mut answer = timeout(CONNECT_TIMEOUT, client.connect(request.clone())).await;
+        if matches!(&answer, Ok(Err(kube::Error::Api(status))) if status.code == 401) {
+            let client = self.session.renew(&client).await?;
+            answer = timeout(CONNECT_TIMEOUT, client.connect(request)).await;
+        }
+        match answer {
+            Ok(Ok(connection)) => Ok(connection),
+            // Not an outage: a failover must not take it for a lost database.
+            Ok(Err(kube::Error::Api(status))) if matches!(status.code, 401 | 403) => {
+                Err(Error::new(format!(
+                    "cannot run programs in the pod `{pod}`: {}",
+                    status.message
+                ))
+                .with_kind(ErrorKind::Unauthorized)
+                .next("Use the credentials of an admin."))
+            }
+            Ok(Err(error)) => Err(Error::unreachable(format!(
+                "cannot reach the pod `{pod}`: {}",
+                root_cause(&error)
+            ))),
+            Err(_) => Err(Error::unreachable(format!(
+                "the pod `{pod}` does not answer"
+            ))),
+        }
     }
 }
 
-async fn finish(mut process: AttachedProcess, program: &str, limit: Duration) -> Result<String> {
+async fn finish(
+    connection: Connection,
+    place: &str,
+    program: &str,
+    limit: Duration,
+) -> Result<String> {
     let too_slow = || {
         Error::unreachable(format!(
             "`{program}` did not finish within {}",
@@ -95,42 +128,43 @@ async fn finish(mut process: AttachedProcess, program: &str, limit: Duration) ->
         ))
     };
     let lost = || Error::unreachable(format!("the connection to `{program}` was lost"));
-    let output = read(process.stdout());
-    let messages = read(process.stderr());
-    let status = process.take_status();
-    let all = async {
-        tokio::try_join!(output, messages, async {
-            status.ok_or(())?.await.ok_or(())
-        })
+    let finished = match timeout(
+        limit + CONNECT_TIMEOUT,
+        streams::read(connection.into_stream()),
+    )
+    .await
+    {
+        Ok(Ok(finished)) => Ok(finished),
+        Ok(Err(Interruption::Lost)) => Err(lost()),
+        Ok(Err(Interruption::TooMuchOutput)) => {
+            Err(Error::new(format!("`{program}` printed too much")))
+        }
+        Err(_) => Err(too_slow()),
     };
-    let (output, messages, status) = timeout(limit + CONNECT_TIMEOUT, all)
-        .await
-        .map_err(|_| too_slow())?
-        .map_err(|()| lost())?;
-    let status = serde_json::to_value(status).unwrap_or_default();
-    match status["details"]["causes"][0]["message"].as_str() {
-        _ if status["status"] == "Success" => Ok(output),
-        Some("124") => Err(too_slow()),
+    let Finished {
+        code,
+        output,
+        messages,
+    } = finished.inspect_err(|error| tracing::debug!("{place}: {error}"))?;
+    tracing::debug!(
+        "{place}: `{program}` ended with {code}\n{}\n{}",
+        excerpt(output.trim()),
+        excerpt(&messages)
+    );
+    match code {
+        0 => Ok(output),
+        124 => Err(too_slow()),
         // The container has ended.
-        None | Some("137" | "143") => Err(lost()),
-        Some(code) => {
+        137 | 143 => Err(lost()),
+        _ => {
             let cause = if messages.trim().is_empty() {
                 format!("exit code {code}")
             } else {
                 one_line(&messages, 400)
             };
-            Err(Error::new(format!("`{program}` failed: {cause}")))
+            Err(Error::new(format!("`{program}` failed: {cause}"))
+                .with_kind(ErrorKind::Exit(code))
+                .with_answer(messages))
         }
     }
-}
-
-async fn read(stream: Option<impl AsyncRead + Unpin>) -> std::result::Result<String, ()> {
-    let mut bytes = Vec::new();
-    stream
-        .ok_or(())?
-        .take(MAX_OUTPUT_BYTES)
-        .read_to_end(&mut bytes)
-        .await
-        .map_err(drop)?;
-    Ok(String::from_utf8_lossy(&bytes).into_owned())
 }

@@ -3,15 +3,18 @@
 mod exec;
 pub mod kinds;
 mod object;
+mod session;
+mod streams;
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use error_causes::root_cause;
 use http::{Method, Request, StatusCode, header};
 use http_body_util::BodyExt as _;
-use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::error::{Error, ErrorKind, Result};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ListMeta;
 use kube::client::Body;
-use kube::config::{KubeConfigOptions, Kubeconfig};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use time::OffsetDateTime;
@@ -19,22 +22,24 @@ use zeroize::Zeroizing;
 
 use crate::duration::{format_time, short};
 use crate::fleet::Cluster;
-use crate::output::one_line;
+use crate::output::{excerpt, one_line};
 use crate::provider::Provider;
 use crate::secret::Secret;
 pub(crate) use exec::Container;
 pub use kinds::Kind;
 pub use object::{Condition, Object};
+use session::{Session, Source};
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 const PAGE_SIZE: u32 = 500;
 const FIELD_MANAGER: &str = "flux-inferadb";
 
-/// The API of a cluster. Each request has a timeout.
+/// The API of a cluster. Each request has a timeout, and credentials renew.
 #[derive(Clone)]
 pub struct Kubernetes {
-    client: kube::Client,
-    server: String,
+    session: Arc<Session>,
+    /// What the log calls the cluster.
+    name: String,
 }
 
 /// An answer with any status.
@@ -46,40 +51,49 @@ pub struct Response {
 }
 
 impl Kubernetes {
-    /// Gets an admin's credentials with the user's credentials for the cloud. It sends no request
-    /// to the cluster yet.
-    pub async fn connect(provider: &Provider, cluster: &Cluster) -> Result<Self> {
-        Self::from_kubeconfig(&provider.kubeconfig(cluster).await?).await
+    /// Uses the cluster's context from `--kubeconfig`. Without one, it gets an admin's credentials
+    /// with the user's credentials for the cloud.
+    pub async fn connect(cluster: &Cluster) -> Result<Self> {
+        let Some(context) = &cluster.kubeconfig else {
+            let source = Source::Cloud(Provider::locate()?, Box::new(cluster.clone()));
+            return Self::open(source, &cluster.name).await;
+        };
+        let api = Self::open(Source::File(context.clone()), &cluster.name).await?;
+        // With swapped files, a command would empty the wrong database.
+        let settings = api
+            .get(kinds::CONFIG_MAP, Some("flux-system"), "cluster-settings")
+            .await?;
+        match settings
+            .as_ref()
+            .and_then(|settings| settings.text("/data/CLUSTER_NAME"))
+        {
+            Some(name) if name == cluster.name => Ok(api),
+            name => Err(Error::new(format!(
+                "the context `{}` of `{}` leads to {}, not to {}",
+                context.name,
+                context.file.display(),
+                name.unwrap_or("a cluster without settings"),
+                cluster.name
+            ))
+            .next("Correct `--kubeconfig`.")),
+        }
     }
 
     /// Uses the context of a kubeconfig that the provider has issued.
     pub async fn from_kubeconfig(kubeconfig: &Secret) -> Result<Self> {
-        // The parser's message would quote the key.
-        let invalid = || {
-            Error::new("the provider printed an invalid kubeconfig")
-                .next("Check that it has the plugin's version.")
-        };
-        let kubeconfig = Kubeconfig::from_yaml(kubeconfig.expose()).map_err(|_| invalid())?;
-        let mut config =
-            kube::Config::from_custom_kubeconfig(kubeconfig, &KubeConfigOptions::default())
-                .await
-                .map_err(|_| invalid())?;
-        // A 503 is often the answer that a command looks for, and waits repeat their requests
-        // anyway.
-        config.default_retry = false;
-        let server = config
-            .cluster_url
-            .to_string()
-            .trim_end_matches('/')
-            .to_owned();
-        let client = kube::Client::try_from(config)
-            .map_err(|error| Error::new(format!("cannot connect to {server}: {error}")))?;
-        Ok(Self { client, server })
+        Self::open(Source::Text(kubeconfig.clone()), "cluster").await
+    }
+
+    async fn open(source: Source, name: &str) -> Result<Self> {
+        Ok(Self {
+            session: Arc::new(Session::open(source).await?),
+            name: name.to_owned(),
+        })
     }
 
     /// Returns the URL of the API.
     pub fn server(&self) -> &str {
-        &self.server
+        &self.session.server
     }
 
     /// Returns an object, or `None` if it or its kind does not exist.
@@ -111,7 +125,9 @@ impl Kubernetes {
     ) -> Result<Vec<Object>> {
         #[derive(Deserialize)]
         struct Page {
-            metadata: Value,
+            metadata: ListMeta,
+            // It can be null. Without it, the answer is no list, rather than an empty one.
+            #[serde(deserialize_with = "Option::deserialize")]
             items: Option<Vec<Object>>,
         }
         let path = kind.path(namespace);
@@ -123,7 +139,7 @@ impl Kubernetes {
         {
             let page: Page = parse(&path, &body)?;
             objects.extend(page.items.into_iter().flatten());
-            match page.metadata["continue"].as_str() {
+            match page.metadata.continue_.as_deref() {
                 // The token is URL-safe Base64.
                 Some(token) if !token.is_empty() => token.clone_into(&mut next),
                 _ => break,
@@ -222,6 +238,41 @@ impl Kubernetes {
         path: &str,
         body: Option<(&str, &Value)>,
     ) -> Result<Response> {
+        // Logged first, because a change can take effect without an answer.
+        if method != Method::GET {
+            let shown = body
+                .filter(|_| !path.contains("/secrets"))
+                .map(|(_, body)| excerpt(&body.to_string()));
+            tracing::debug!(
+                "{}: {method} {path} {}",
+                self.name,
+                shown.unwrap_or_default()
+            );
+        }
+        let client = self.session.client().await;
+        let mut response = self.exchange(&client, &method, path, body).await;
+        // The API has not acted on such a request, so any method can be repeated.
+        if response
+            .as_ref()
+            .is_ok_and(|response| response.status == StatusCode::UNAUTHORIZED)
+        {
+            let client = self.session.renew(&client).await?;
+            response = self.exchange(&client, &method, path, body).await;
+        }
+        let outcome = response
+            .as_ref()
+            .map_or_else(Error::problem, |response| response.status.as_str());
+        tracing::debug!("{}: {method} {path} -> {outcome}", self.name);
+        response
+    }
+
+    async fn exchange(
+        &self,
+        client: &kube::Client,
+        method: &Method,
+        path: &str,
+        body: Option<(&str, &Value)>,
+    ) -> Result<Response> {
         let request = Request::builder().method(method).uri(path);
         let request = match body {
             Some((content_type, body)) => request
@@ -232,19 +283,19 @@ impl Kubernetes {
         let request = request
             .map_err(|error| Error::new(format!("invalid request for `{path}`: {error}")))?;
         let exchange = async {
-            let (head, body) = self.client.send(request).await?.into_parts();
+            let (head, body) = client.send(request).await?.into_parts();
             let body = body.collect().await?.to_bytes();
             Ok::<_, kube::Error>(Response {
                 status: head.status,
                 body: String::from_utf8_lossy(&body).into_owned().into(),
             })
         };
-        let problem = match tokio::time::timeout(REQUEST_TIMEOUT, exchange).await {
+        let problem = match tokio::time::timeout(REQUEST_TIMEOUT, Box::pin(exchange)).await {
             Ok(Ok(response)) => return Ok(response),
-            Ok(Err(error)) => format!("cannot reach {}: {}", self.server, root_cause(&error)),
+            Ok(Err(error)) => format!("cannot reach {}: {}", self.server(), root_cause(&error)),
             Err(_) => format!(
                 "{} did not answer within {}",
-                self.server,
+                self.server(),
                 short(REQUEST_TIMEOUT)
             ),
         };
@@ -263,17 +314,16 @@ fn check(method: &Method, path: &str, response: Response) -> Result<Zeroizing<St
     }
     let details: Value = serde_json::from_str(&body).unwrap_or_default();
     let message = one_line(details["message"].as_str().unwrap_or(&body), 400);
-    let problem = format!(
-        "{method} {} answered {}: {message}",
-        without_query(path),
-        status.as_u16()
-    );
-    let is_temporary = status.is_server_error() || status == StatusCode::TOO_MANY_REQUESTS;
-    Err(if is_temporary {
-        Error::unreachable(problem)
-    } else {
-        Error::new(problem)
-    })
+    let answer = format!("{}: {message}", status.as_u16());
+    let kind = match status.as_u16() {
+        401 | 403 => ErrorKind::Unauthorized,
+        404 => ErrorKind::NotFound,
+        409 => ErrorKind::Conflict,
+        429 | 500.. => ErrorKind::Unreachable,
+        _ => ErrorKind::Other,
+    };
+    let problem = format!("{method} {} answered {answer}", without_query(path));
+    Err(Error::new(problem).with_kind(kind).with_answer(answer))
 }
 
 fn parse<T: serde::de::DeserializeOwned>(path: &str, body: &str) -> Result<T> {

@@ -3,6 +3,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use inferadb_terminal::error::{Error, Result};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use time::OffsetDateTime;
@@ -62,6 +63,16 @@ impl Object {
     /// Returns a string.
     pub fn text(&self, pointer: &str) -> Option<&str> {
         self.0.pointer(pointer)?.as_str()
+    }
+
+    /// Returns a string without which the caller cannot do the right thing.
+    pub fn required(&self, pointer: &str) -> Result<&str> {
+        self.text(pointer).ok_or_else(|| {
+            Error::new(format!(
+                "`{}` has no text at `{pointer}`",
+                self.qualified_name()
+            ))
+        })
     }
 
     /// Returns a whole number.

@@ -14,6 +14,14 @@ pub struct Health(BTreeMap<String, Condition>);
 struct Condition {
     status: String,
     message: String,
+    members: Option<Members>,
+    has_missing_nodes: Option<bool>,
+}
+
+#[derive(Deserialize)]
+struct Members {
+    healthy: usize,
+    expected: usize,
 }
 
 impl Health {
@@ -27,12 +35,13 @@ impl Health {
 
     /// Returns how many members of etcd are healthy, and how many there should be.
     pub fn etcd_members(&self) -> Option<(usize, usize)> {
-        let (healthy, total) = self
-            .0
-            .get("EtcdHealthy")?
-            .message
-            .strip_suffix(" members are healthy.")?
-            .split_once(" of ")?;
-        Some((healthy.parse().ok()?, total.parse().ok()?))
+        let members = self.0.get("EtcdHealthy")?.members.as_ref()?;
+        Some((members.healthy, members.expected))
+    }
+
+    /// Returns why nodes are not ready, unless the Node objects show all of it.
+    pub fn missing_nodes(&self) -> Option<&str> {
+        let is_shown = self.0.get("NodesReady")?.has_missing_nodes == Some(false);
+        self.problem("NodesReady").filter(|_| !is_shown)
     }
 }

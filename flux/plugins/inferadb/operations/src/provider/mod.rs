@@ -1,6 +1,7 @@
 //! The provider's binary. It has the clouds' SDKs, so everything that needs a cloud's API is one of
 //! its commands.
 
+mod error;
 mod health;
 mod locate;
 
@@ -32,7 +33,10 @@ impl Provider {
 
     /// Prepares a command, such as `kubeconfig`.
     pub fn command(&self, name: &str) -> Program {
-        Program::new(&self.path).arg(name)
+        Program::new(&self.path)
+            .arg(name)
+            .env("INFERADB_ERROR_FORMAT", "json")
+            .errors(error::parse)
     }
 
     /// Prepares a command that calls the cloud of a cluster. Google's credentials do not select a
@@ -44,8 +48,7 @@ impl Provider {
         }
     }
 
-    /// Returns an admin's kubeconfig. It lasts longer than the longest wait of a command, and is
-    /// not stored.
+    /// Returns an admin's kubeconfig. It is not stored.
     pub async fn kubeconfig(&self, cluster: &Cluster) -> Result<Secret> {
         self.command_for(cluster, "kubeconfig")
             .args([&cluster.id(), "--ttl", "3h"])
@@ -63,11 +66,4 @@ impl Provider {
         serde_json::from_str(conditions.expose())
             .map_err(|error| Error::new(format!("the provider printed invalid JSON: {error}")))
     }
-}
-
-/// Whether a command of the provider has failed because the account has no such cluster.
-pub fn is_missing_cluster(error: &Error) -> bool {
-    error.problem().lines().next().is_some_and(|summary| {
-        summary.contains("Cluster `") && summary.ends_with("` does not exist")
-    })
 }

@@ -7,7 +7,7 @@ use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::print_message;
 use serde::Serialize;
 
-use crate::fleet::RepositoryArgs;
+use crate::fleet::{AccessArgs, RepositoryArgs};
 use crate::output::{OutputArgs, Report};
 use crate::{duration, prompt};
 
@@ -26,6 +26,8 @@ pub(crate) struct RecoveryArgs {
     pub(crate) output: OutputArgs,
     #[command(flatten)]
     pub(crate) repository: RepositoryArgs,
+    #[command(flatten)]
+    pub(crate) access: AccessArgs,
 }
 
 /// What a command is about to do.

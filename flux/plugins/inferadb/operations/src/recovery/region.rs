@@ -10,7 +10,6 @@ use crate::duration::{before, short};
 use crate::fleet::Cluster;
 use crate::kubernetes::Kubernetes;
 use crate::progress::{Poll, Step, wait_until};
-use crate::provider::Provider;
 
 /// During an outage, every second of waiting for the lost region counts.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(30);
@@ -26,9 +25,8 @@ impl Region {
     /// Connects to the Kubernetes API. This needs nothing of another region, and no Terraform
     /// state.
     pub(crate) async fn connect(cluster: &Cluster) -> Result<Self> {
-        let provider = Provider::locate()?;
         let api = before(Instant::now() + CONNECT_TIMEOUT, async {
-            let api = Kubernetes::connect(&provider, cluster).await?;
+            let api = Kubernetes::connect(cluster).await?;
             api.read("/version").await.map(|_| api)
         });
         Ok(Self {

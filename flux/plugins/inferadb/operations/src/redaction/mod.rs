@@ -10,8 +10,10 @@ mod values;
 use aho_corasick::AhoCorasick;
 use inferadb_terminal::error::{Error, Result};
 use serde_json::Value;
+use zeroize::Zeroizing;
 
 use crate::kubernetes::{Kubernetes, Object, kinds};
+use crate::secret::Secret;
 use patterns::Patterns;
 
 const MARK: &str = "[redacted]";
@@ -34,11 +36,27 @@ pub(crate) async fn read_secrets(api: &Kubernetes) -> Result<Vec<Object>> {
 
 impl Redactor {
     pub(crate) fn new(secrets: &[Object]) -> Result<Self> {
-        let failed = |error: &dyn std::error::Error| {
-            Error::new(format!("cannot search for secrets: {error}"))
-        };
         let patterns = Patterns::new().map_err(|error| failed(&error))?;
-        let values = values::spellings(secrets, &patterns);
+        Self::with(&values::of_secrets(secrets), patterns)
+    }
+
+    /// Also finds the values of environment variables whose names promise a secret.
+    pub(crate) fn for_process(secrets: &[Secret]) -> Result<Self> {
+        let patterns = Patterns::new().map_err(|error| failed(&error))?;
+        let variables = std::env::vars_os()
+            .filter(|(name, _)| patterns.is_secret_name(&name.to_string_lossy()))
+            .map(|(_, value)| value.into_encoded_bytes());
+        let values: Vec<_> = secrets
+            .iter()
+            .map(|secret| secret.expose().as_bytes().to_vec())
+            .chain(variables)
+            .map(Zeroizing::new)
+            .collect();
+        Self::with(&values, patterns)
+    }
+
+    fn with(values: &[Zeroizing<Vec<u8>>], patterns: Patterns) -> Result<Self> {
+        let values = values::spellings(values, &patterns);
         Ok(Self {
             values: AhoCorasick::new(values.iter().map(|value| value.as_bytes()))
                 .map_err(|error| failed(&error))?,
@@ -107,6 +125,10 @@ impl Redactor {
             self.json(field);
         }
     }
+}
+
+fn failed(error: &dyn std::error::Error) -> Error {
+    Error::new(format!("cannot search for secrets: {error}"))
 }
 
 #[cfg(test)]
@@ -207,6 +229,14 @@ mod tests {
             (
                 "\x1b[3mtoken\x1b[0m\x1b[2m=\x1b[0mabc d",
                 "\x1b[3mtoken\x1b[0m\x1b[2m=\x1b[0m[redacted] d",
+            ),
+            (
+                "`a/secret' is `0123456789abcdef'",
+                "`a/secret' is `[redacted]'",
+            ),
+            (
+                "set a/secret 0123456789abcdef; commit",
+                "set a/secret [redacted]; commit",
             ),
             ("a -----BEGIN EC PRIVATE KEY-----\nMHc\n", "a [redacted]"),
             (

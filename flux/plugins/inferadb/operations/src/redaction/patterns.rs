@@ -20,6 +20,8 @@ impl Patterns {
         let value = r#"\\"(.*?)\\"|"((?:[^"\\\n]|\\.)*)"|'([^'\n]*)'|((?:Bearer |Basic )?[^ \t\r\n"'&,;\x1b]+)"#;
         let secrets = [
             &format!(r#"{NAME}{COLORS}\\?["']?[:=]{COLORS} ?(?:{value})"#),
+            // A key of the database, as fdbcli prints and sets it.
+            &format!(r"/{NAME}(?:' is `| )([0-9A-Za-z+/=]{{16,}})"),
             // Without its end, the rest of the text may be the key.
             r"(?s)(-----BEGIN [A-Z ]*PRIVATE KEY-----.*?(?:-----END [A-Z ]*PRIVATE KEY-----|\z))",
             r"(eyJ[A-Za-z0-9_-]{8,}\.[A-Za-z0-9_-]{8,}\.[A-Za-z0-9_-]*)",

@@ -17,30 +17,39 @@ const LONGEST_VALUE: usize = 8192;
 /// The shortest word of a file that can be random.
 const SHORTEST_WORD: usize = 16;
 
-pub(super) fn spellings(secrets: &[Object], patterns: &Patterns) -> Vec<Zeroizing<String>> {
-    let mut spellings = Vec::new();
+pub(super) fn of_secrets(secrets: &[Object]) -> Vec<Zeroizing<Vec<u8>>> {
+    let mut values = Vec::new();
     for secret in secrets {
         let keys = secret.0["data"]
             .as_object()
             .into_iter()
             .flat_map(|data| data.keys());
-        for value in keys
-            .filter(|key| !PUBLIC_KEYS.contains(&key.as_str()))
-            .filter_map(|key| secret.secret_value(key))
-        {
-            let parts = std::str::from_utf8(&value)
-                .map(|text| parts(text, patterns))
-                .unwrap_or_default();
-            let values = parts
-                .iter()
-                .map(|part| part.as_bytes())
-                .chain([value.as_slice()]);
-            spellings.extend(
-                values
-                    .filter(|value| (SHORTEST_VALUE..=LONGEST_VALUE).contains(&value.len()))
-                    .flat_map(encodings),
-            );
-        }
+        values.extend(
+            keys.filter(|key| !PUBLIC_KEYS.contains(&key.as_str()))
+                .filter_map(|key| secret.secret_value(key)),
+        );
+    }
+    values
+}
+
+pub(super) fn spellings(
+    values: &[Zeroizing<Vec<u8>>],
+    patterns: &Patterns,
+) -> Vec<Zeroizing<String>> {
+    let mut spellings = Vec::new();
+    for value in values {
+        let parts = std::str::from_utf8(value)
+            .map(|text| parts(text, patterns))
+            .unwrap_or_default();
+        let values = parts
+            .iter()
+            .map(|part| part.as_bytes())
+            .chain([value.as_slice()]);
+        spellings.extend(
+            values
+                .filter(|value| (SHORTEST_VALUE..=LONGEST_VALUE).contains(&value.len()))
+                .flat_map(encodings),
+        );
     }
     spellings.sort_by(|a, b| a.as_str().cmp(b));
     spellings.dedup();

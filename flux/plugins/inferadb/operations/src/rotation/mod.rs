@@ -10,12 +10,11 @@ mod restart;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use inferadb_terminal::error::Result;
+use inferadb_terminal::error::{ErrorKind, Result};
 
 use crate::duration::before;
 use crate::fleet::Cluster;
 use crate::kubernetes::Kubernetes;
-use crate::provider::{self, Provider};
 pub(crate) use consumers::{Consumers, Inventory};
 
 const READ_TIMEOUT: Duration = Duration::from_secs(45);
@@ -30,13 +29,10 @@ pub(crate) struct Site<'a> {
 impl<'a> Site<'a> {
     /// Reads clusters concurrently. One that does not exist, such as a standby between drills, is
     /// left out.
-    pub(crate) async fn read_all(
-        provider: &Provider,
-        clusters: &[&'a Cluster],
-    ) -> Vec<Result<Self>> {
+    pub(crate) async fn read_all(clusters: &[&'a Cluster]) -> Vec<Result<Self>> {
         let read = async |cluster: &&'a Cluster| {
             let site = before(tokio::time::Instant::now() + READ_TIMEOUT, async {
-                let api = Kubernetes::connect(provider, cluster).await?;
+                let api = Kubernetes::connect(cluster).await?;
                 Ok(Self {
                     cluster,
                     inventory: Inventory::read(&api).await?,
@@ -44,7 +40,7 @@ impl<'a> Site<'a> {
                 })
             });
             match site.await {
-                Err(error) if provider::is_missing_cluster(&error) => None,
+                Err(error) if error.kind() == ErrorKind::MissingCluster => None,
                 site => Some(
                     site.map_err(|error| error.context(format!("cannot read `{}`", cluster.name))),
                 ),
@@ -55,11 +51,5 @@ impl<'a> Site<'a> {
             .into_iter()
             .flatten()
             .collect()
-    }
-
-    /// Gets new credentials, because a rotation can outlast them.
-    pub(crate) async fn reconnect(&mut self, provider: &Provider) -> Result<()> {
-        self.api = Kubernetes::connect(provider, self.cluster).await?;
-        Ok(())
     }
 }

@@ -136,14 +136,18 @@ impl SecretStore {
 
     /// Creates a key. Returns `false`, and changes nothing, if it exists.
     pub async fn create(&self, key: &str, properties: &Properties) -> Result<bool> {
-        Ok(self
+        let answer = self
             .command("create", key)
             .input(encode(properties)?)
             .output()
-            .await?
-            .expose()
-            .trim()
-            == "true")
+            .await?;
+        answer.expose().trim().parse().map_err(|_| {
+            Error::new(format!(
+                "the provider did not say whether it created `{}`",
+                self.name(key)
+            ))
+            .next("Check that it has the plugin's version.")
+        })
     }
 
     /// Stores a new version of an existing key.

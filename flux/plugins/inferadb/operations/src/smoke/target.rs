@@ -11,7 +11,6 @@ use rustls::RootCertStore;
 use crate::certificates;
 use crate::fleet::Cluster;
 use crate::kubernetes::{Kubernetes, Object, kinds};
-use crate::provider::Provider;
 
 /// The only issuer whose certificates clients trust by themselves.
 const PUBLIC_ISSUER: &str = "letsencrypt-production";
@@ -195,7 +194,7 @@ struct Gateway {
 
 impl Gateway {
     async fn read(cluster: &Cluster) -> Result<Self> {
-        let api = Kubernetes::connect(&Provider::locate()?, cluster).await?;
+        let api = Kubernetes::connect(cluster).await?;
         let secret = api
             .get(kinds::SECRET, Some(GATEWAY_NAMESPACE), GATEWAY_SECRET)
             .await?

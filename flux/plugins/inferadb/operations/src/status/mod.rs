@@ -13,27 +13,24 @@ mod text;
 use std::path::Path;
 use std::time::Duration;
 
-use inferadb_terminal::error::Error;
+use inferadb_terminal::error::{Error, ErrorKind};
 use tokio::time::Instant;
 
 use crate::duration::before;
 use crate::fleet::Cluster;
 use crate::kubernetes::{Kubernetes, Object, UNREACHABLE_ADVICE};
-use crate::provider::{self, Provider};
+use crate::provider::Provider;
 use crate::redaction::{Redactor, read_secrets};
 use model::Severity;
 pub(crate) use model::{ClusterStatus, FleetStatus, State};
 use snapshot::Snapshot;
-
-/// Well before the credentials expire.
-const RECONNECT_AFTER: Duration = Duration::from_hours(1);
 
 /// Checks one cluster, as often as needed. It keeps its credentials between checks.
 pub(crate) struct Monitor<'a> {
     root: &'a Path,
     provider: &'a Provider,
     cluster: &'a Cluster,
-    connection: Option<(Kubernetes, Instant)>,
+    connection: Option<Kubernetes>,
 }
 
 impl<'a> Monitor<'a> {
@@ -62,10 +59,13 @@ impl<'a> Monitor<'a> {
             ..Default::default()
         };
         let mut secrets = Vec::new();
-        let (health, observed) = tokio::join!(
-            before(deadline, provider.health(cluster)),
-            Box::pin(self.observe(deadline))
-        );
+        let health = async {
+            match cluster.kubeconfig {
+                Some(_) => Err(Error::new("`--kubeconfig` gives no access to Talos")),
+                None => before(deadline, provider.health(cluster)).await,
+            }
+        };
+        let (health, observed) = tokio::join!(health, Box::pin(self.observe(deadline)));
         match observed {
             Ok((api, snapshot)) => {
                 diagnosis::diagnose(cluster, &snapshot, &health, &mut status);
@@ -87,7 +87,7 @@ impl<'a> Monitor<'a> {
                     None => State::Healthy,
                 };
             }
-            Err(Unobserved::Credentials(error)) if provider::is_missing_cluster(&error) => {
+            Err(Unobserved::Credentials(error)) if error.kind() == ErrorKind::MissingCluster => {
                 status.state = State::NotFound;
             }
             Err(Unobserved::Credentials(error)) => status.error("Credentials", error.to_string()),
@@ -103,20 +103,16 @@ impl<'a> Monitor<'a> {
     }
 
     async fn observe(&mut self, deadline: Instant) -> Result<(Kubernetes, Snapshot), Unobserved> {
-        let recent = self
-            .connection
-            .take()
-            .filter(|(_, since)| since.elapsed() < RECONNECT_AFTER);
-        let (api, since) = if let Some(connection) = recent {
-            connection
-        } else {
-            let api = before(deadline, Kubernetes::connect(self.provider, self.cluster)).await;
-            (api.map_err(Unobserved::Credentials)?, Instant::now())
+        let api = match self.connection.take() {
+            Some(api) => api,
+            None => before(deadline, Kubernetes::connect(self.cluster))
+                .await
+                .map_err(Unobserved::Credentials)?,
         };
         let snapshot = Snapshot::read(&api, deadline)
             .await
             .map_err(Unobserved::Api)?;
-        self.connection = Some((api.clone(), since));
+        self.connection = Some(api.clone());
         Ok((api, snapshot))
     }
 }

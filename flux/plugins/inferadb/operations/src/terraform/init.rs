@@ -32,7 +32,9 @@ impl Terraform {
         match init().await {
             // Each build of the provider has its own checksum. The other providers stay locked.
             Err(error)
-                if error.problem().contains(SOURCE) && error.problem().contains("checksum") =>
+                if error.answer().is_some_and(|answer| {
+                    answer.contains(SOURCE) && answer.contains("checksum")
+                }) =>
             {
                 self.command("providers")
                     .args(["lock", "-no-color", &format!("-fs-mirror={MIRROR}"), SOURCE])

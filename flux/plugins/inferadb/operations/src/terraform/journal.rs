@@ -10,6 +10,7 @@ use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::process::command_line;
 use serde_json::json;
 use time::OffsetDateTime;
 use tokio::io::{AsyncReadExt as _, AsyncSeekExt as _, AsyncWriteExt as _};
@@ -107,6 +108,11 @@ impl Journal {
         .await
         .map_err(failed)?;
         let mut tail = Tail::open(&self.path).await?;
+        tracing::debug!(
+            "run {} >>{}",
+            command_line(command.as_std()),
+            self.path.display()
+        );
         let mut child = command
             .spawn()
             .map_err(|error| Error::new(format!("cannot run Terraform: {error}")))?;
@@ -133,6 +139,7 @@ impl Journal {
                 }
             }
         };
+        tracing::debug!("Terraform ended with {status}");
         // Without an exit code, it was killed and has released no lock.
         if status.code().is_some() {
             note(json!({ "type": "command_exit" }))

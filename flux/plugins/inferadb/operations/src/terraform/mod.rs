@@ -9,6 +9,7 @@ mod init;
 mod journal;
 mod plan;
 mod recovery;
+mod state;
 mod tool;
 
 use std::path::{Path, PathBuf};
@@ -23,6 +24,7 @@ use events::{Event, Progress};
 use journal::Journal;
 pub(crate) use plan::{Change, Plan};
 pub(crate) use recovery::Adoption;
+use state::State;
 pub(crate) use tool::Tool;
 
 /// Timeout of a command that changes nothing. The first one downloads providers.
@@ -105,35 +107,35 @@ impl Terraform {
         })
     }
 
-    /// Returns the state, or null if there is none. It contains secrets.
-    async fn state(&self) -> Result<Json> {
+    async fn state(&self) -> Result<State> {
         let state = self.command("state").arg("pull").output().await?;
-        Ok(serde_json::from_str(state.expose()).unwrap_or_default())
+        State::parse(state.expose())
     }
 
     /// Returns the value of an output, or null.
     pub(crate) async fn output(&self, name: &str) -> Result<Json> {
-        Ok(self.state().await?["outputs"][name]["value"].clone())
+        Ok(self
+            .state()
+            .await?
+            .output(name)
+            .cloned()
+            .unwrap_or_default())
     }
 
     /// Whether the state has `KIND.NAME["KEY"]` in the root module.
     pub(crate) async fn has_instance(&self, kind: &str, name: &str, key: &str) -> Result<bool> {
-        let state = self.state().await?;
-        let mut resources = state["resources"].as_array().into_iter().flatten();
-        let resource =
-            resources.find(|it| it["module"].is_null() && it["type"] == kind && it["name"] == name);
-        Ok(resource
-            .and_then(|it| it["instances"].as_array())
-            .is_some_and(|all| all.iter().any(|it| it["index_key"] == key)))
+        Ok(self.state().await?.has_instance(kind, name, key))
+    }
+
+    /// Whether `deletion_protection` keeps a resource of the state from being deleted.
+    pub(crate) async fn is_protected(&self) -> Result<bool> {
+        Ok(self.state().await?.is_protected())
     }
 
     /// Copies a local state into the backend, unless that already has one.
     pub(crate) async fn push_state(&self, file: &Path, step: &Step) -> Result<()> {
         self.unlock(step).await?;
-        if self.state().await?["resources"]
-            .as_array()
-            .is_some_and(|resources| !resources.is_empty())
-        {
+        if !self.state().await?.is_empty() {
             return Ok(());
         }
         // `init` may have written an empty state with another lineage.

@@ -8,5 +8,5 @@ mod run;
 mod search;
 
 pub use error::ProcessError;
-pub use run::{Scratch, delay_signals, handle_signals, large_output, output};
+pub use run::{Scratch, command_line, delay_signals, handle_signals, large_output, output};
 pub use search::{find, find_on_path, path_from_env, search_path};

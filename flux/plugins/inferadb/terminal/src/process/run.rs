@@ -149,6 +149,14 @@ pub fn large_output(command: &mut Command, input: Stdio) -> Result<Vec<u8>> {
     output_within(command, input, None, GIT_LIMITS)
 }
 
+/// Returns a program with its arguments. Unlike `Debug`, it leaves out the environment, which has
+/// the secrets.
+pub fn command_line(command: &Command) -> String {
+    let words = std::iter::once(command.get_program()).chain(command.get_args());
+    let words: Vec<_> = words.map(std::ffi::OsStr::to_string_lossy).collect();
+    words.join(" ")
+}
+
 fn output_within(
     command: &mut Command,
     input: Stdio,
@@ -156,6 +164,7 @@ fn output_within(
     limits: Limits,
 ) -> Result<Vec<u8>> {
     let program = command.get_program().to_string_lossy().into_owned();
+    tracing::debug!("run {}", command_line(command));
     command
         .stdin(input)
         .stdout(Stdio::piped())
@@ -215,16 +224,12 @@ fn output_within(
     if status.is_some_and(|status| status.success()) {
         return Ok(output);
     }
-    let arguments: Vec<_> = command
-        .get_args()
-        .map(std::ffi::OsStr::to_string_lossy)
-        .collect();
     let message = match String::from_utf8_lossy(&error).trim() {
         "" => status.map(|status| status.to_string()).unwrap_or_default(),
         message => message.to_owned(),
     };
     Err(ProcessError::Failed {
-        command: format!("{program} {}", arguments.join(" ")),
+        command: command_line(command),
         message,
     })
 }

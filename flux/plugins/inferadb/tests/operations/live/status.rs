@@ -62,13 +62,9 @@ fn faults_of_nodes(cluster: &Cluster) {
         &upgraded,
         "! Nodes: they run Talos v1.14.1 and v1.14.2",
     );
-    cluster
-        .workspace
-        .set_condition(NAME, "EtcdHealthy", "False", "2 of 3 members are healthy.");
+    cluster.workspace.set_healthy_members(NAME, 2);
     assert_reported(cluster, "✗ etcd: 2 of 3 members are healthy.");
-    cluster
-        .workspace
-        .set_condition(NAME, "EtcdHealthy", "True", "3 of 3 members are healthy.");
+    cluster.workspace.set_healthy_members(NAME, 3);
 }
 
 fn faults_of_workloads(cluster: &Cluster) {

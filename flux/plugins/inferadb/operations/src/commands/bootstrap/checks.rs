@@ -221,7 +221,7 @@ fn quotas(cluster: &Cluster, account: &Account) -> Result<()> {
 /// Whether Flux is installed and can read the repository. A cluster that is not complete yet does
 /// not answer, and has no Flux.
 async fn has_flux(run: &Run<'_>, cluster: &Cluster) -> Result<bool> {
-    let Ok(kubernetes) = Kubernetes::connect(&run.deployment.provider, cluster).await else {
+    let Ok(kubernetes) = Kubernetes::connect(cluster).await else {
         return Ok(false);
     };
     let Ok(Some(instance)) = kubernetes

@@ -6,8 +6,7 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use inferadb_terminal::Status;
-use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::error::{Error, ErrorKind, Result};
 use serde_json::{Value as Json, json};
 
 use super::Run;
@@ -137,14 +136,9 @@ pub(super) async fn install(
             )
             .await?;
         let apply = async || match kubernetes.apply(kinds::FLUX_INSTANCE, &instance).await {
-            Err(error)
-                if error.status() == Status::Failure
-                    && error.problem().contains("answered 404") =>
-            {
-                Ok(Poll::Pending(
-                    "the kind FluxInstance is not served yet".to_owned(),
-                ))
-            }
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(Poll::Pending(
+                "the kind FluxInstance is not served yet".to_owned(),
+            )),
             result => result.map(|_| Poll::Done(())),
         };
         wait_until(&step, TIMEOUT, apply).await?;
@@ -225,7 +219,7 @@ async fn install_operator(
         ])
         .args([
             "--version",
-            source.text("/spec/ref/tag").unwrap_or_default(),
+            source.required("/spec/ref/tag")?,
             "--namespace",
             NAMESPACE,
             "--create-namespace",
@@ -239,7 +233,7 @@ async fn install_operator(
             "--kubeconfig",
         ])
         .arg(kubeconfig.path())
-        .args(["--", source.text("/spec/url").unwrap_or_default()]);
+        .args(["--", source.required("/spec/url")?]);
     // These would send Helm to another cluster.
     let variables = std::env::vars_os().map(|(name, _)| name);
     for variable in variables

@@ -170,7 +170,7 @@ pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
     }
     for cluster in &run.clusters {
         if run.includes(Phase::Flux) || run.includes(Phase::Ready) {
-            let kubernetes = Kubernetes::connect(&deployment.provider, cluster).await?;
+            let kubernetes = Kubernetes::connect(cluster).await?;
             if run.includes(Phase::Flux) {
                 Box::pin(flux::install(&run, cluster, &kubernetes, &checked.git)).await?;
             }
@@ -199,7 +199,7 @@ pub(crate) async fn install_flux(
     cluster: &Cluster,
     timeout: Duration,
 ) -> Result<()> {
-    let kubernetes = Kubernetes::connect(&deployment.provider, cluster).await?;
+    let kubernetes = Kubernetes::connect(cluster).await?;
     if kubernetes
         .get(kinds::KUSTOMIZATION, Some(flux::NAMESPACE), "database")
         .await?

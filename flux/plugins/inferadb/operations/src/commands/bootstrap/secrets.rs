@@ -91,7 +91,7 @@ async fn check_no_master_key(run: &Run<'_>, store: &SecretStore) -> Result<()> {
             continue;
         }
         let read = async {
-            Kubernetes::connect(&deployment.provider, cluster)
+            Kubernetes::connect(cluster)
                 .await?
                 .get(kinds::SECRET, Some("inferadb"), SECRET)
                 .await

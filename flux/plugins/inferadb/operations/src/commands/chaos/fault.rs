@@ -150,7 +150,7 @@ impl Fault {
                 &timer.0,
             )
             .await?;
-        let uid = timer.text("/metadata/uid").unwrap_or_default();
+        let uid = timer.required("/metadata/uid")?;
         self.label_pods(region, Some(uid)).await?;
         let mut policy = Object::new(kinds::CILIUM_POLICY, namespace, NAME, self.policy(uid));
         policy.0["metadata"]["ownerReferences"] =

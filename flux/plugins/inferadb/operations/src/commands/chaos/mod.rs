@@ -89,7 +89,7 @@ pub(crate) async fn run(ChaosArgs { experiment }: &ChaosArgs) -> Result<Status> 
     | Experiment::DisconnectTailscale(args)
     | Experiment::KillProcess { args, .. }
     | Experiment::LoseZone { args, .. }) = experiment;
-    let fleet = Fleet::open(&args.common.repository)?;
+    let fleet = Fleet::open(&args.common.repository)?.with_access(&args.common.access)?;
     let cluster = fleet.cluster(&args.cluster)?;
     if cluster.environment == "production" && !args.allow_production {
         return Err(

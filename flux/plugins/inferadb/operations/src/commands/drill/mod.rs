@@ -62,7 +62,8 @@ struct Outcome {
 }
 
 pub(crate) async fn run(args: &DrillArgs) -> Result<Status> {
-    let deployment = Deployment::open(args.common.repository.root()?, ENVIRONMENT).await?;
+    let mut deployment = Deployment::open(args.common.repository.root()?, ENVIRONMENT).await?;
+    deployment.fleet = deployment.fleet.with_access(&args.common.access)?;
     let (home, away) = regions(&deployment)?;
     let infrastructure = Infrastructure::open(&deployment, &away.region).await?;
     let home = Region::connect(home).await?;

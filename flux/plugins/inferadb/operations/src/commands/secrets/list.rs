@@ -98,7 +98,7 @@ pub(super) async fn run(args: &ListArgs) -> Result<Status> {
 async fn read(provider: &Provider, fleet: &Fleet, environment: &str) -> Result<List> {
     let store = SecretStore::new(provider, fleet, environment)?;
     let clusters = fleet.environment(environment)?;
-    let (stored, sites) = tokio::join!(store.list(), Site::read_all(provider, &clusters));
+    let (stored, sites) = tokio::join!(store.list(), Site::read_all(&clusters));
     let mut errors = Vec::new();
     let stored = match stored {
         Ok(stored) => stored,

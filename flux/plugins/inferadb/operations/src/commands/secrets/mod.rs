@@ -18,6 +18,12 @@ pub struct SecretsArgs {
     action: Action,
 }
 
+impl SecretsArgs {
+    pub(crate) fn is_list(&self) -> bool {
+        matches!(self.action, Action::List(_))
+    }
+}
+
 #[derive(Debug, Subcommand)]
 enum Action {
     List(list::ListArgs),

@@ -115,8 +115,8 @@ pub(super) async fn run(args: &RotateArgs) -> Result<Status> {
     {
         Account::check_credentials(&provider, cluster, Some(account)).await?;
     }
-    let (stored, sites) = tokio::join!(store.get(entry.key), Site::read_all(&provider, &clusters));
-    let mut sites: Vec<Site<'_>> = sites.into_iter().collect::<Result<_>>()?;
+    let (stored, sites) = tokio::join!(store.get(entry.key), Site::read_all(&clusters));
+    let sites: Vec<Site<'_>> = sites.into_iter().collect::<Result<_>>()?;
     let stored = stored?.filter(|_| !sites.is_empty()).ok_or_else(|| {
         Error::new(format!(
             "found no cluster of `{environment}` with the secret `{}`",
@@ -161,7 +161,6 @@ pub(super) async fn run(args: &RotateArgs) -> Result<Status> {
 
     let rollout = Rollout {
         args,
-        provider: &provider,
         store: &store,
         properties: &properties,
     };
@@ -179,7 +178,7 @@ pub(super) async fn run(args: &RotateArgs) -> Result<Status> {
         let next = format!(
             "Run `flux inferadb status {environment}` to see why, and then this command again."
         );
-        outcomes = Box::pin(rollout.run(&mut sites, &targets, version))
+        outcomes = Box::pin(rollout.run(&sites, &targets, version))
             .await
             .map_err(|error| error.next(next))?;
         if outcomes.iter().any(|outcome| outcome.failure().is_some()) {
@@ -216,7 +215,6 @@ pub(super) async fn run(args: &RotateArgs) -> Result<Status> {
 /// The steps for each version of a key.
 struct Rollout<'a> {
     args: &'a RotateArgs,
-    provider: &'a Provider,
     store: &'a SecretStore,
     properties: &'a [String],
 }
@@ -267,7 +265,7 @@ impl Rollout<'_> {
 
     async fn run(
         &self,
-        sites: &mut [Site<'_>],
+        sites: &[Site<'_>],
         targets: &[Target],
         version: &Properties,
     ) -> Result<Vec<Outcome>> {
@@ -276,7 +274,6 @@ impl Rollout<'_> {
         self.store.put(&self.args.key, version).await?;
         step.finish(format!("Stored {name}"));
         for site in sites {
-            site.reconnect(self.provider).await?;
             let consumers = self.consumers(site);
             site.deliver(&consumers, version, self.args.timeout)
                 .await

@@ -14,7 +14,7 @@ use time::OffsetDateTime;
 use tokio::time::Instant;
 
 use crate::duration::{self, before, format_time};
-use crate::fleet::{Fleet, RepositoryArgs};
+use crate::fleet::{AccessArgs, Fleet, RepositoryArgs};
 use crate::kubernetes::Kubernetes;
 use crate::output::{OutputArgs, Report, count};
 use crate::progress::Step;
@@ -59,6 +59,8 @@ pub struct SupportBundleArgs {
     output: OutputArgs,
     #[command(flatten)]
     repository: RepositoryArgs,
+    #[command(flatten)]
+    access: AccessArgs,
 }
 
 #[derive(Serialize)]
@@ -93,7 +95,7 @@ impl Report for Bundle {
 }
 
 pub(crate) async fn run(args: &SupportBundleArgs) -> Result<Status> {
-    let fleet = Fleet::open(&args.repository)?;
+    let fleet = Fleet::open(&args.repository)?.with_access(&args.access)?;
     let cluster = fleet.cluster(&args.cluster)?;
     let provider = Provider::locate()?;
     let name = format!(
@@ -110,7 +112,7 @@ pub(crate) async fn run(args: &SupportBundleArgs) -> Result<Status> {
     let step = Step::start(format!("Collecting from {}", cluster.name));
     let deadline = Instant::now() + args.timeout;
     let connect = async {
-        let api = Kubernetes::connect(&provider, cluster).await?;
+        let api = Kubernetes::connect(cluster).await?;
         // Without the Secrets, their values could not be removed.
         let secrets = read_secrets(&api).await?;
         Ok((api, secrets))

@@ -62,10 +62,7 @@ fn report_gaps(snapshot: &Snapshot, status: &mut ClusterStatus) {
 }
 
 fn without_request(error: &Error) -> &str {
-    error
-        .problem()
-        .split_once(" answered ")
-        .map_or(error.problem(), |(_, answer)| answer)
+    error.answer().unwrap_or(error.problem())
 }
 
 fn subject(kind: Kind, object: &Object) -> String {

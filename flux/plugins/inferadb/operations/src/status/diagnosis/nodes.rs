@@ -103,12 +103,7 @@ pub(in crate::status) fn report_machines(health: &Health, status: &mut ClusterSt
         }
     }
     // Nodes that Kubernetes knows are reported one by one.
-    let is_about_instances = |cause: &&str| {
-        ["is stopped", "is not registered", "pool `"]
-            .iter()
-            .any(|text| cause.contains(text))
-    };
-    if let Some(cause) = health.problem("NodesReady").filter(is_about_instances) {
+    if let Some(cause) = health.missing_nodes() {
         status.error("Instances", cause);
     }
     if let Some(cause) = health.problem("CertificatesValid") {

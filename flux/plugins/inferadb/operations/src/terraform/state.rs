@@ -1,0 +1,123 @@
+//! What the commands read from Terraform's state.
+
+use std::collections::BTreeMap;
+
+use inferadb_terminal::error::{Error, Result};
+use serde::Deserialize;
+use serde_json::Value as Json;
+
+/// It has no `Debug`, because outputs and attributes can be secrets.
+#[derive(Default, Deserialize)]
+pub(super) struct State {
+    #[serde(default)]
+    outputs: BTreeMap<String, Output>,
+    resources: Vec<Resource>,
+}
+
+#[derive(Deserialize)]
+struct Output {
+    value: Json,
+}
+
+#[derive(Deserialize)]
+struct Resource {
+    module: Option<String>,
+    mode: String,
+    #[serde(rename = "type")]
+    kind: String,
+    name: String,
+    instances: Vec<Instance>,
+}
+
+#[derive(Deserialize)]
+struct Instance {
+    #[serde(default)]
+    index_key: Json,
+    #[serde(default)]
+    attributes: Json,
+}
+
+impl State {
+    /// Parses the output of `state pull`. Only no output means no state: what counts as empty can
+    /// be overwritten.
+    pub(super) fn parse(text: &str) -> Result<Self> {
+        if text.trim().is_empty() {
+            return Ok(Self::default());
+        }
+        // The parser's message could quote a secret.
+        serde_json::from_str(text).map_err(|_| {
+            Error::new("`state pull` printed no valid state")
+                .next("If a script wraps Terraform, set `TF_BIN` to the program itself.")
+        })
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.resources.is_empty()
+    }
+
+    pub(super) fn output(&self, name: &str) -> Option<&Json> {
+        self.outputs.get(name).map(|output| &output.value)
+    }
+
+    pub(super) fn has_instance(&self, kind: &str, name: &str, key: &str) -> bool {
+        self.resources
+            .iter()
+            .filter(|resource| {
+                resource.module.is_none() && resource.kind == kind && resource.name == name
+            })
+            .flat_map(|resource| &resource.instances)
+            .any(|instance| instance.index_key == key)
+    }
+
+    /// The provider protects a resource once its creation has finished.
+    pub(super) fn is_protected(&self) -> bool {
+        self.resources
+            .iter()
+            .filter(|resource| resource.mode == "managed" && resource.kind.starts_with("inferadb_"))
+            .flat_map(|resource| &resource.instances)
+            .any(|Instance { attributes, .. }| {
+                attributes["deletion_protection"] == true && attributes["status"] != "unfinished"
+            })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn what_is_not_understood_is_not_empty() {
+        assert!(State::parse("\n").unwrap().is_empty());
+        assert!(State::parse(r#"{"resources": []}"#).unwrap().is_empty());
+        for text in [
+            "Using Terraform 1.11\n{}",
+            "{}",
+            "null",
+            r#"{"resources": [{"#,
+        ] {
+            assert!(State::parse(text).is_err(), "{text}");
+        }
+    }
+
+    #[test]
+    fn only_finished_resources_of_the_provider_are_protected() {
+        for (kind, protection, status, expected) in [
+            ("inferadb_cluster", true, "ready", true),
+            ("inferadb_cluster", false, "ready", false),
+            ("inferadb_cluster", true, "unfinished", false),
+            ("google_compute_instance", true, "ready", false),
+        ] {
+            let attributes = json!({ "deletion_protection": protection, "status": status });
+            let state = json!({ "resources": [{
+                "mode": "managed", "type": kind, "name": "a", "instances": [{ "attributes": attributes }],
+            }] });
+            assert_eq!(
+                State::parse(&state.to_string()).unwrap().is_protected(),
+                expected,
+                "{state}"
+            );
+        }
+    }
+}
