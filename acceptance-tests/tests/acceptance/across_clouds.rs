@@ -25,12 +25,12 @@ fn with_dns(region: Configuration, record: &str, extra: &str) -> Configuration {
     })
 }
 
-/// Returns the name, role and address of each A record, and the address of each health check.
+/// Returns the name, weight and address of each A record, and the address of each health check.
 async fn route53(world: &World) -> Json {
     let script = format!(
         "{ZONE}\n\
          sets = route53.list_resource_record_sets(HostedZoneId=zone)['ResourceRecordSets']\n\
-         records = [[it['Name'], it.get('Failover'), it['ResourceRecords'][0]['Value']] for it in sets if it['Type'] == 'A']\n\
+         records = [[it['Name'], it.get('Weight'), it['ResourceRecords'][0]['Value']] for it in sets if it['Type'] == 'A']\n\
          print(json.dumps([records, [it['HealthCheckConfig']['IPAddress'] for it in route53.list_health_checks()['HealthChecks']]]))"
     );
     serde_json::from_str(&world.run_boto3(&script).await).unwrap()
@@ -55,7 +55,7 @@ async fn killed_applies_leave_nothing_in_route_53(kind: Kind) {
         let address = &state["ingress_address"];
         assert_eq!(
             route53(&world).await,
-            json!([[["api.inferadb.com.", "PRIMARY", address]], [address]])
+            json!([[["api.inferadb.com.", 255, address]], [address]])
         );
 
         let imported = workspace.copy().unwrap();
@@ -74,7 +74,7 @@ async fn killed_applies_leave_nothing_in_route_53(kind: Kind) {
         apply(&workspace, &dns("api", "")).await;
         assert_eq!(
             route53(&world).await,
-            json!([[["api.inferadb.com.", null, address]], []])
+            json!([[["api.inferadb.com.", 1, address]], []])
         );
         apply(&workspace, &dns("api", PRIMARY)).await;
         workspace.destroy().await.unwrap().succeeds();
@@ -176,6 +176,64 @@ async fn a_region_on_another_cloud_backs_up_to_s3_and_restores_from_it(kind: Kin
     )
     .await;
     assert_eq!(world.ledger().count(&Matcher::node("restore")), 1);
+    workspace.destroy().await.unwrap().succeeds();
+    world.assert_empty().await;
+}
+
+#[acceptance(aws)]
+async fn one_primary_shares_its_name_with_several_secondaries(kind: Kind) {
+    let world = World::start_on_all_clouds().await;
+    let first = with_dns(region(&world, "digitalocean"), "api", PRIMARY);
+    let workspace = world.workspace(kind, &first);
+    let add = |name: &str, cloud: &str, settings: &str, role: &str| {
+        let text = format!(
+            r#"resource "inferadb_region" "{name}" {{
+                 name          = "{name}"
+                 provider_type = "{cloud}"
+                 {settings}
+                 dns {{
+                   provider_type = "aws"
+                   zone          = "inferadb.com"
+                   record        = "api"
+                   failover      = "{role}"
+                 }}
+               }}"#
+        );
+        workspace.write(&format!("{name}.tf"), &text).unwrap();
+    };
+    let private = "cidr_block = \"10.50.0.0/16\"\ntopology = \"private\"\npublic_ingress = true\nzones = [\"eu-west-2a\"]";
+    add(
+        "sfo1",
+        "digitalocean",
+        "cidr_block = \"10.20.0.0/16\"",
+        "SECONDARY",
+    );
+    add("lon1", "aws", private, "SECONDARY");
+    workspace.apply().await.unwrap().succeeds();
+    workspace.plan().await.unwrap().is_empty_plan();
+
+    // The primary has no cluster, so it fails its health check.
+    let answers = world.aws().aws().resolve("api.inferadb.com").await.unwrap();
+    assert_eq!(answers.len(), 2, "{answers:?}");
+    for (name, public_subnets) in [("sfo1", 0), ("lon1", 1)] {
+        let state = workspace
+            .attributes(&format!("inferadb_region.{name}"))
+            .await
+            .unwrap();
+        assert!(answers.contains(&state["ingress_address"].as_str().unwrap().parse().unwrap()));
+        assert_eq!(
+            state["public_subnet_ids"].as_object().unwrap().len(),
+            public_subnets
+        );
+    }
+
+    add("lon1", "aws", private, "PRIMARY");
+    workspace
+        .apply()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["is already the PRIMARY record"]);
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
 }

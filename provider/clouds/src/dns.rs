@@ -65,7 +65,7 @@ pub struct DnsZone {
     pub name_servers: Vec<String>,
 }
 
-/// Role of a record in a failover pair.
+/// Role of a record among those that share a name. Only one is the primary.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Failover {
     /// Returned while it is healthy.

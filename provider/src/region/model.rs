@@ -108,6 +108,9 @@ pub(crate) struct RegionModel {
     /// IDs of the subnets by availability zone.
     #[attr(computed)]
     pub(crate) subnet_ids: Value<BTreeMap<String, Value<String>>>,
+    /// IDs of the subnets of a private region that can have public addresses, by availability zone.
+    #[attr(computed)]
+    pub(crate) public_subnet_ids: Value<BTreeMap<String, Value<String>>>,
     /// Public addresses of the NAT gateways, from which the nodes of a private region connect to
     /// the internet.
     #[attr(computed)]
@@ -169,10 +172,10 @@ pub(crate) struct Dns {
     /// Name of the record in the zone, such as `api`. Leave it empty for the zone's apex.
     #[attr(optional, default = "", validate = validators::dns_record)]
     pub(crate) record: Value<String>,
-    /// Failover role of the region, `PRIMARY` or `SECONDARY`, if two regions share the record. DNS
-    /// returns the secondary region while the primary region is unhealthy. A region is unhealthy if
-    /// no worker accepts connections on node port 30443, or if `health_check` fails. Defaults to a
-    /// record without failover. Only supported in Route 53.
+    /// Failover role of the region, `PRIMARY` or `SECONDARY`, if regions share the record. One is
+    /// the primary. While it is unhealthy, DNS returns a healthy secondary region. A region is
+    /// unhealthy if no worker accepts connections on node port 30443, or if `health_check` fails.
+    /// Defaults to a record without failover. Only supported in Route 53.
     #[attr(optional, validate = validators::failover)]
     pub(crate) failover: Value<String>,
     /// HTTPS health check of the ingress load balancer, for `failover`. Without `failover`, the

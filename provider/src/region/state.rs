@@ -48,6 +48,11 @@ pub(super) fn applied(
         },
         network_id: non_empty(&existing.network_id),
         subnet_ids: subnet_ids(&existing.subnets),
+        public_subnet_ids: if plan.public_subnet_ids.is_unknown() {
+            subnet_ids(&existing.public_subnets)
+        } else {
+            plan.public_subnet_ids.clone()
+        },
         nat_addresses: if plan.nat_addresses.is_unknown() {
             list_value(&existing.nat_addresses)
         } else {
@@ -84,6 +89,7 @@ pub(super) fn refreshed(state: &RegionModel, existing: &RegionState, status: &st
         network: refreshed_network(state, existing),
         cidr_block: cidr_block(state, existing),
         subnet_ids: subnet_ids(&existing.subnets),
+        public_subnet_ids: subnet_ids(&existing.public_subnets),
         ingress_address: ingress_address(existing),
         ingress_allowed_cidrs: refreshed_cidrs(state, existing),
         ingress_proxy_protocol: refreshed_proxy_protocol(state, existing),

@@ -17,7 +17,7 @@ async fn change_secondary(world: &World, action: &str) {
         r#"
 route53 = boto3.client("route53")
 zone = route53.list_hosted_zones_by_name(DNSName="inferadb.com")["HostedZones"][0]["Id"]
-record = {{"Name": "{NAME}", "Type": "A", "TTL": 60, "SetIdentifier": "other", "Failover": "SECONDARY"}}
+record = {{"Name": "{NAME}", "Type": "A", "TTL": 60, "SetIdentifier": "other", "Weight": 0}}
 record["ResourceRecords"] = [{{"Value": "{SECONDARY}"}}]
 changes = [{{"Action": "{action}", "ResourceRecordSet": record}}]
 route53.change_resource_record_sets(HostedZoneId=zone, ChangeBatch={{"Changes": changes}})

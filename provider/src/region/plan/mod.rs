@@ -182,6 +182,16 @@ pub(super) async fn update(
     {
         plan.subnet_ids = Value::unknown();
     }
+    let public_subnets = prior
+        .public_subnet_ids
+        .known()
+        .map(std::collections::BTreeMap::len);
+    if config.network.is_null()
+        && topology(plan) == Some(Topology::Private)
+        && public_subnets != plan.zones.known().map(Vec::len)
+    {
+        plan.public_subnet_ids = Value::unknown();
+    }
     Ok(())
 }
 

@@ -1,17 +1,19 @@
 //! The Route 53 record that points to a region's ingress load balancer.
 
 use aws_sdk_elasticloadbalancingv2::types::LoadBalancer;
-use aws_sdk_route53::types::{AliasTarget, ResourceRecordSet, ResourceRecordSetFailover, RrType};
+use aws_sdk_route53::types::{AliasTarget, ResourceRecordSet, RrType};
 use clouds::{AnchorResource, DnsSpec, DnsState, RegionSpec, ResourceKind, Result, Scope};
 
 use super::health_check;
-use super::record_sets::{check_conflicts, describe, fqdn, invalid, records, remove, write};
+use super::record_sets::{
+    check_conflicts, describe, fqdn, invalid, records, remove, weight, write,
+};
 use crate::call::Api;
 use crate::client::Aws;
 use crate::naming::normalize_domain;
 use crate::{anchors, tags};
 
-/// Returns the identifier that distinguishes the records of a failover pair.
+/// Returns the identifier that distinguishes the records that share a name.
 fn set_identifier(scope: &Scope) -> String {
     format!("inferadb {}-{}", scope.environment, scope.region)
 }
@@ -82,6 +84,13 @@ pub(crate) async fn ensure(
         ]);
         anchors::update_tags(aws, ResourceKind::Region, &anchor.id, &tags, &[]).await?;
     }
+    // Route 53 itself would accept a second primary record.
+    let identified: Vec<_> = existing
+        .iter()
+        .filter(|set| set.set_identifier().is_some())
+        .cloned()
+        .collect();
+    check_conflicts(&identified, &set_identifier(&spec.scope), &fqdn, dns)?;
     let health_check_id = match &dns.health_check {
         Some(check) => Some(
             health_check::ensure(
@@ -132,10 +141,9 @@ fn desired_record(
             .name(fqdn)
             .r#type(RrType::A)
             .alias_target(target);
-        if let Some(failover) = dns.failover {
-            let role = ResourceRecordSetFailover::from(failover.as_str());
+        if dns.failover.is_some() {
             record = record
-                .failover(role)
+                .weight(weight(dns.failover))
                 .set_identifier(set_identifier(&spec.scope));
             // Simple alias records have no health check.
             record = record.set_health_check_id(health_check_id.map(str::to_owned));

@@ -9,12 +9,14 @@ use clouds::{DnsSpec, DnsState, Error, ExternalRecord, Result};
 
 use super::health_check;
 use super::hosted_zone::hosted_zone;
-use super::record_sets::{check_conflicts, describe, fqdn, invalid, records, remove, write};
+use super::record_sets::{
+    check_conflicts, describe, fqdn, invalid, records, remove, weight, write,
+};
 use crate::client::Aws;
 use crate::naming;
 use crate::tags::Tags;
 
-/// That of a load balancer, which the other record of a failover pair can be an alias of.
+/// That of a load balancer, which the other records of the name can be an alias of.
 const TTL_SECONDS: i64 = 60;
 
 fn set_identifier(record: &ExternalRecord) -> String {
@@ -49,13 +51,9 @@ pub(crate) async fn apply(
         .name(&fqdn)
         .r#type(RrType::A)
         .ttl(TTL_SECONDS)
-        .set_identifier(&identifier);
-    let desired = match spec.failover {
-        Some(role) => desired
-            .failover(role.as_str().into())
-            .set_health_check_id(check.clone()),
-        None => desired.weight(1),
-    };
+        .set_identifier(&identifier)
+        .weight(weight(spec.failover))
+        .set_health_check_id(spec.failover.and(check.clone()));
     let desired = ResourceRecord::builder()
         .value(address)
         .build()

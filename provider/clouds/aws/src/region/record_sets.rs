@@ -4,8 +4,7 @@ use std::time::Duration;
 
 use aws_sdk_route53::error::BuildError;
 use aws_sdk_route53::types::{
-    Change, ChangeAction, ChangeBatch, ChangeStatus, ResourceRecordSet, ResourceRecordSetFailover,
-    RrType,
+    Change, ChangeAction, ChangeBatch, ChangeStatus, ResourceRecordSet, RrType,
 };
 use clouds::{DnsSpec, DnsState, Error, Failover, HealthCheckSpec, Result};
 
@@ -18,6 +17,24 @@ use crate::naming::normalize_domain;
 
 /// Timeout for a change to reach all name servers, which usually takes up to 60 seconds.
 const SYNC_TIMEOUT: Duration = Duration::from_mins(10);
+
+/// Returns the weight of a record with a set identifier.
+///
+/// Route 53's failover policy allows only one secondary record. Weights behave alike for any
+/// number: a record with the weight 0 only answers while those with another weight are unhealthy.
+pub(super) const fn weight(role: Option<Failover>) -> i64 {
+    match role {
+        Some(Failover::Primary) => 255,
+        Some(Failover::Secondary) => 0,
+        None => 1,
+    }
+}
+
+fn role(record: &ResourceRecordSet) -> Option<Failover> {
+    [Failover::Primary, Failover::Secondary]
+        .into_iter()
+        .find(|role| record.weight() == Some(weight(Some(*role))))
+}
 
 /// Returns the full name of a record.
 pub(super) fn fqdn(name: &str, zone: &str) -> String {
@@ -78,17 +95,16 @@ pub(super) fn check_conflicts(
         .iter()
         .filter(|set| set.set_identifier() != Some(identifier))
     {
-        match (set.set_identifier(), set.failover(), dns.failover) {
+        match (set.set_identifier(), role(set), dns.failover) {
             (None, _, _) => {
                 let message = "the zone already has an A record with this name: delete it, or \
                                choose another `record`";
                 return Err(not_owned(message.to_owned()));
             }
-            (Some(other), Some(role), Some(own)) if role.as_str() == own.as_str() => {
+            (Some(other), Some(Failover::Primary), Some(Failover::Primary)) => {
                 return Err(not_owned(format!(
-                    "the record with ID `{other}` is already the {} record of this name: change \
-                     `failover`, or choose another `record`",
-                    own.as_str()
+                    "the record with ID `{other}` is already the PRIMARY record of this name: \
+                     change `failover`, or choose another `record`"
                 )));
             }
             (Some(_), Some(_), Some(_)) => {}
@@ -122,7 +138,7 @@ fn matches(actual: &ResourceRecordSet, desired: &ResourceRecordSet) -> bool {
     };
     target(actual) == target(desired)
         && actual.resource_records() == desired.resource_records()
-        && actual.failover() == desired.failover()
+        && actual.weight() == desired.weight()
         && actual.set_identifier() == desired.set_identifier()
         && actual.health_check_id() == desired.health_check_id()
 }
@@ -257,18 +273,14 @@ pub(super) async fn describe(
     let checks = health_check::list(aws, owner).await?;
     let check = match record.health_check_id() {
         Some(id) => checks.iter().find(|check| check.id() == id),
-        None if record.failover().is_none() => checks.first(),
+        None if role(record).is_none() => checks.first(),
         None => None,
     };
-    let failover = record.failover().map(|role| match role {
-        ResourceRecordSetFailover::Secondary => Failover::Secondary,
-        _ => Failover::Primary,
-    });
     Ok(DnsState {
         zone_id,
         fqdn: normalize_domain(record.name()),
         zone,
-        failover,
+        failover: role(record),
         health_check: check
             .and_then(|check| check.health_check_config())
             .map(|config| HealthCheckSpec {

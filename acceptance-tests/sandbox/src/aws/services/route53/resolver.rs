@@ -1,4 +1,4 @@
-//! DNS answers of Route 53. Failover records follow real health checks.
+//! DNS answers of Route 53. Weighted records follow real health checks.
 
 use std::net::Ipv4Addr;
 use std::sync::Arc;
@@ -22,30 +22,24 @@ use crate::xml::Element;
 /// Timeout of a health check. Route 53 allows four seconds to connect and two to respond.
 const LIMIT: Duration = Duration::from_secs(2);
 
-/// Returns the addresses of a name.
+/// Returns all addresses with which Route 53 can answer for a name.
+///
+/// Source: Route 53 Developer Guide, "How Amazon Route 53 chooses records when health checking is
+/// configured".
 pub(crate) async fn resolve(cloud: &Arc<Cloud>, name: &str) -> Result<Vec<Ipv4Addr>, Error> {
     let name = format!("{}.", name.trim_end_matches('.'));
-    let mut primary = None;
-    let mut secondary = None;
+    let mut ranked = Vec::new();
     for record in records(cloud, &name).await? {
-        match record.text_of("Failover") {
-            "PRIMARY" => primary = Some(record),
-            "SECONDARY" => secondary = Some(record),
-            _ => return Ok(addresses(&record)),
-        }
+        // Health comes before weight. If no record is healthy, all count as healthy.
+        let rank = (
+            is_healthy(cloud, &record).await?,
+            record.text_of("Weight") != "0",
+        );
+        ranked.push((rank, record));
     }
-    let chosen = match (primary, secondary) {
-        (Some(primary), Some(secondary)) => {
-            // If neither is healthy, Route 53 returns the primary record.
-            if !is_healthy(cloud, &primary).await? && is_healthy(cloud, &secondary).await? {
-                Some(secondary)
-            } else {
-                Some(primary)
-            }
-        }
-        (one, other) => one.or(other),
-    };
-    Ok(chosen.as_ref().map(addresses).unwrap_or_default())
+    let best = ranked.iter().map(|(rank, _)| *rank).max();
+    let chosen = ranked.iter().filter(|(rank, _)| Some(*rank) == best);
+    Ok(chosen.flat_map(|(_, record)| addresses(record)).collect())
 }
 
 /// Returns the A records of a name in the sandbox's own account.
