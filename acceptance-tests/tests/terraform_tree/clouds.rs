@@ -140,6 +140,7 @@ async fn production_on_aws_and_google() {
             .all(|node| node["public_ip"].is_null())
     );
     assert_eq!(of_type(&sfo1, "google_compute_instance").count(), 2);
+    assert_eq!(of_type(&sfo1, "google_compute_firewall").count(), 1);
     // Replication sends Tailscale's packets from pods, whose MTU leaves room for VXLAN and
     // WireGuard.
     let networks = tree

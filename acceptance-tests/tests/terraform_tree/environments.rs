@@ -295,8 +295,8 @@ async fn assert_controllers_find_the_spot_pool(tree: &Tree, resources: &[Json], 
     }
 }
 
-/// Asserts that only the ingress of a region is public, and that its subnet routers can reach the
-/// APIs.
+/// Asserts that only the ingress and the subnet routers of a region are public, and that the
+/// routers can reach the APIs.
 fn assert_private(resources: &[Json]) {
     let [region, cluster] = ["inferadb_region", "inferadb_cluster"]
         .map(|kind| of_type(resources, kind).next().unwrap());
@@ -323,6 +323,14 @@ fn assert_private(resources: &[Json]) {
             "{list}"
         );
     }
+    let public_subnets = region["values"]["public_subnet_ids"].as_object().unwrap();
+    let relays = of_type(resources, "aws_instance").filter(|router| {
+        router["values"]["associate_public_ip_address"] == true
+            && public_subnets
+                .values()
+                .any(|id| *id == router["values"]["subnet_id"])
+    });
+    assert_eq!(relays.count(), 2, "other regions cannot reach the relays");
     let is_router = json!("module.tailscale.aws_instance.this");
     assert!(
         cluster["depends_on"]

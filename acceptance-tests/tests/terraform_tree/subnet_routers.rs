@@ -20,7 +20,7 @@ async fn user_data(gcp: &str) -> String {
     let template = repository().join("terraform/modules/tailscale-subnet-router/start.sh.tftpl");
     let configuration = format!(
         "output \"user_data\" {{\n  value = templatefile({template:?}, {{ hostname = \"test-a\", auth_key_secret = \"test/key\", \
-         routes = \"10.10.0.0/16\", tags = \"tag:subnet-router\", gcp = {gcp} }})\n}}\n",
+         routes = \"10.10.0.0/16\", tags = \"tag:subnet-router\", relay_port = 40000, gcp = {gcp} }})\n}}\n",
         template = template.display().to_string()
     );
     workspace.write("main.tf", &configuration).unwrap();
@@ -150,6 +150,7 @@ async fn assert_joins(gcp: &str, logged: &str) {
         "--secret-id test/key",
         "--advertise-routes=10.10.0.0/16",
         "--hostname=test-a",
+        "set --relay-server-port=40000",
     ] {
         assert!(log.contains(argument), "{argument}: {log}");
     }

@@ -117,6 +117,19 @@ async fn refuses_invalid_regions() {
     plan(&format!("{{fra1={nyc1}}}"))
         .await
         .says(&["Use nyc1, sfo1", "adding-regions"]);
+
+    let london = r#"merge(module.sfo1.region, { name = "lon1" }), module.sfo1.region"#;
+    tree.replace(
+        &format!("terraform/{directory}/regions.tf"),
+        &[("module.sfo1.region", london)],
+    );
+    let three = format!(
+        "-var=regions={{nyc1={nyc1},sfo1={sfo1},lon1={}}}",
+        region(50, "SECONDARY")
+    );
+    tree.plan(directory, &[&three, "-var=active_region=lon1"])
+        .await
+        .succeeds();
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -165,7 +178,7 @@ async fn a_drill_only_adds_a_region() {
         .succeeds();
     assert_eq!(
         tree.output(directory, "dns").await,
-        json!({ "nyc1": true, "lon1": true, "sfo1": false })
+        json!({ "nyc1": true, "lon1": true, "sfo1": true })
     );
     tree.plan(directory, &[&regions("sfo1"), drill])
         .await

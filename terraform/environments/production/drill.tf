@@ -7,8 +7,8 @@ resource "terraform_data" "drill" {
 }
 
 locals {
-  # Route 53 allows one secondary record.
-  drill_is_secondary = length(var.drill_regions) == 1 && join(",", [for region in values(var.regions) : coalesce(region.failover, "NONE")]) == "PRIMARY"
+  # A record without failover cannot share its name.
+  drill_is_secondary = contains(values(var.regions)[*].failover, "PRIMARY")
 
   region_values = merge(
     { for name, region in var.regions : name => merge(region, { has_dns_record = true }) },

@@ -4,7 +4,7 @@ locals {
   # Independent of `failover`, so that a promotion changes no DNS record.
   active_region = try(coalesce(concat([var.active_region], [for name, region in var.regions : name if region.failover != "SECONDARY"], keys(var.regions))...), null)
 
-  # One name for all regions. It points to the secondary while the primary is unhealthy.
+  # One name for all regions. It points to a healthy secondary while the primary is unhealthy.
   dns = {
     for name, region in local.region_values : name => {
       provider_type = "aws"

@@ -5,7 +5,7 @@ variable "allowed_account_ids" {
 }
 
 variable "regions" {
-  description = "Regions to create, by their names in `regions.tf`. The CIDR blocks of networks, pods and services must not overlap with those of any region. `failover` is `PRIMARY` or `SECONDARY`. `force_destroy` deletes volumes, backups, logs, traces and metrics with the region. Apply it before you remove the region. Set `talos_patches` to `until-v1.13` for a cluster that was created with Talos v1.13 or earlier. Set `oidc_issuer_url` if your account blocks public buckets. `restore_from` is the etcd snapshot from which a new cluster is created. Raise a number in `node_generations` to replace that node, and `ca_generation` to rotate the CAs."
+  description = "Regions to create, by their names in `regions.tf`. The CIDR blocks of networks, pods and services must not overlap with those of any region. `failover` is `PRIMARY` in one region, and `SECONDARY` in the others. `force_destroy` deletes volumes, backups, logs, traces and metrics with the region. Apply it before you remove the region. Set `talos_patches` to `until-v1.13` for a cluster that was created with Talos v1.13 or earlier. Set `oidc_issuer_url` if your account blocks public buckets. `restore_from` is the etcd snapshot from which a new cluster is created. Raise a number in `node_generations` to replace that node, and `ca_generation` to rotate the CAs."
   type = map(object({
     cidr_block       = string
     pod_cidr         = string
@@ -53,9 +53,9 @@ variable "regions" {
       alltrue([for region in values(var.regions) : region.failover == null || try(contains(["PRIMARY", "SECONDARY"], region.failover), false)]) &&
       length([for region in values(var.regions) : region if region.failover == null]) <= (length(var.regions) == 1 ? 1 : 0) &&
       length([for region in values(var.regions) : region if region.failover == "PRIMARY"]) <= 1 &&
-      length([for region in values(var.regions) : region if region.failover == "SECONDARY"]) <= (length([for region in values(var.regions) : region if region.failover == "PRIMARY"]))
+      (!contains(values(var.regions)[*].failover, "SECONDARY") || contains(values(var.regions)[*].failover, "PRIMARY"))
     )
-    error_message = "Failover needs one `PRIMARY` and at most one `SECONDARY` region. A single region can omit `failover`. A third region needs its own DNS name (docs/adding-regions.md)."
+    error_message = "Failover needs one `PRIMARY` region, and `SECONDARY` in all others. A single region can omit `failover`."
   }
 }
 

@@ -108,7 +108,7 @@ module "observability" {
 }
 
 # Two routers per region, in different zones. They route to nodes and to the API load balancer: pods and services are in Cilium's
-# tunnel.
+# tunnel. They also relay the replication, for which they need public addresses (ADR 0104).
 module "tailscale" {
   source   = "../../modules/tailscale-subnet-router"
   for_each = var.tailscale == null ? {} : local.aws_regions
@@ -116,8 +116,7 @@ module "tailscale" {
   name                 = "${local.environment}-${each.key}"
   provider_region      = each.value.aws_region
   network_id           = module.region[each.key].network_id
-  subnet_ids           = { for zone in slice(each.value.zones, 0, 2) : zone => module.region[each.key].subnet_ids[zone] }
-  public               = false
+  subnet_ids           = { for zone in slice(each.value.zones, 0, 2) : zone => module.region[each.key].public_subnet_ids[zone] }
   permissions_boundary = local.permissions_boundary
   routes               = [local.region_values[each.key].cidr_block]
   advertised_tags      = ["tag:subnet-router-${local.environment}"]

@@ -1,5 +1,9 @@
 # Separate instances instead of pods, so that the network is reachable while the cluster is down.
 
+locals {
+  relay_port = 40000
+}
+
 resource "google_service_account" "this" {
   account_id   = "ts-${var.name}"
   display_name = "Tailscale subnet routers of ${var.name}"
@@ -41,6 +45,19 @@ resource "aws_iam_role_policy" "auth_key" {
   })
 }
 
+# Direct connections, and the peer relay. That forwards only for devices that the tailnet's policy names.
+resource "google_compute_firewall" "this" {
+  name          = "${var.name}-router"
+  network       = var.network_id
+  source_ranges = ["0.0.0.0/0"]
+  target_tags   = ["${var.name}-router"]
+
+  allow {
+    protocol = "udp"
+    ports    = [41641, local.relay_port]
+  }
+}
+
 # Tailscale uses the first router that is online.
 resource "google_compute_instance" "this" {
   for_each = var.subnet_ids
@@ -50,6 +67,7 @@ resource "google_compute_instance" "this" {
   machine_type              = var.machine_type
   can_ip_forward            = true
   allow_stopping_for_update = true
+  tags                      = google_compute_firewall.this.target_tags
 
   boot_disk {
     initialize_params {
@@ -61,6 +79,9 @@ resource "google_compute_instance" "this" {
 
   network_interface {
     subnetwork = each.value
+
+    # A public address: other regions cannot reach a relay behind Cloud NAT.
+    access_config {}
   }
 
   service_account {
@@ -78,6 +99,7 @@ resource "google_compute_instance" "this" {
     auth_key_secret = var.auth_key_secret
     routes          = join(",", var.routes)
     tags            = join(",", var.advertised_tags)
+    relay_port      = local.relay_port
     gcp             = { aws_region = var.aws_region, role_arn = aws_iam_role.this.arn }
   })
 

@@ -8,6 +8,11 @@ variable "name" {
   }
 }
 
+variable "network_id" {
+  description = "ID of the network: the output `network_id` of the module `region`."
+  type        = string
+}
+
 variable "subnet_ids" {
   description = "Subnet of each zone that gets a router. Use two entries of the output `subnet_ids` of the module `region`, so that access survives the loss of a zone."
   type        = map(string)

@@ -38,6 +38,11 @@ output "subnet_ids" {
   value       = inferadb_region.this.subnet_ids
 }
 
+output "public_subnet_ids" {
+  description = "IDs of the subnets of a private region that can have public addresses, by zone."
+  value       = inferadb_region.this.public_subnet_ids
+}
+
 output "nat_addresses" {
   description = "Public addresses of the NAT gateways of a private region."
   value       = inferadb_region.this.nat_addresses

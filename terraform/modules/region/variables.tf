@@ -121,7 +121,7 @@ variable "ports" {
 ################################################################################
 
 variable "dns" {
-  description = "DNS record for the ingress load balancer in the existing zone `zone`. `provider_type` is the cloud of the zone, and defaults to the region's. For failover between two regions, give both the same record and set `failover` to `PRIMARY` and `SECONDARY`. The primary needs a `health_check`."
+  description = "DNS record for the ingress load balancer in the existing zone `zone`. `provider_type` is the cloud of the zone, and defaults to the region's. For failover between regions, give all the same record, and set `failover` to `PRIMARY` in one and `SECONDARY` in the others. The primary needs a `health_check`."
   type = object({
     provider_type = optional(string)
     zone          = string

@@ -1,5 +1,9 @@
 # Separate instances instead of pods, so that the network is reachable while the cluster is down.
 
+locals {
+  relay_port = 40000
+}
+
 # AWS' parameter for the latest Amazon Linux image.
 data "aws_ssm_parameter" "image" {
   region = var.provider_region
@@ -27,6 +31,17 @@ resource "aws_vpc_security_group_ingress_rule" "wireguard" {
   ip_protocol       = "udp"
   from_port         = 41641
   to_port           = 41641
+}
+
+# The peer relay forwards only for devices that the tailnet's policy names, and cannot decrypt their packets.
+resource "aws_vpc_security_group_ingress_rule" "relay" {
+  region            = var.provider_region
+  security_group_id = aws_security_group.this.id
+  description       = "Peer relay"
+  cidr_ipv4         = "0.0.0.0/0"
+  ip_protocol       = "udp"
+  from_port         = local.relay_port
+  to_port           = local.relay_port
 }
 
 resource "aws_vpc_security_group_egress_rule" "all" {
@@ -105,6 +120,7 @@ resource "aws_instance" "this" {
     auth_key_secret = var.auth_key_secret
     routes          = join(",", var.routes)
     tags            = join(",", var.advertised_tags)
+    relay_port      = local.relay_port
     gcp             = null
   })
 

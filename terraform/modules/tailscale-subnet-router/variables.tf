@@ -25,7 +25,7 @@ variable "network_id" {
 }
 
 variable "subnet_ids" {
-  description = "Subnets that get a router each. The keys are arbitrary, such as the zone. Use two subnets from the output `subnet_ids` of the module `region`, so that access survives the loss of a zone."
+  description = "Subnets that get a router each. The keys are arbitrary, such as the zone. Use two subnets from the output `subnet_ids` or, in a private region, `public_subnet_ids` of the module `region`, so that access survives the loss of a zone."
   type        = map(string)
 
   validation {
@@ -35,7 +35,7 @@ variable "subnet_ids" {
 }
 
 variable "public" {
-  description = "Whether the routers have public addresses. Set it to `false` for the subnets of a private region."
+  description = "Whether the routers have public addresses. Without them, they cannot relay for other regions."
   type        = bool
   default     = true
 }

@@ -6,6 +6,7 @@ mock_provider "google" {}
 
 variables {
   name            = "production-sfo1"
+  network_id      = "projects/example-project/global/networks/example"
   subnet_ids      = { us-west1-a = "projects/example-project/regions/us-west1/subnetworks/example" }
   routes          = ["10.20.0.0/16"]
   auth_key_secret = "inferadb/production/tailscale-router"
@@ -21,6 +22,10 @@ run "create" {
   assert {
     condition     = strcontains(google_compute_instance.this["us-west1-a"].metadata_startup_script, "AWS_ROLE_ARN='${aws_iam_role.this.arn}'")
     error_message = "The routers must assume their role."
+  }
+  assert {
+    condition     = anytrue([for port in one(google_compute_firewall.this.allow).ports : strcontains(google_compute_instance.this["us-west1-a"].metadata_startup_script, "--relay-server-port=${port}")])
+    error_message = "The port of the peer relay must be open."
   }
 }
 

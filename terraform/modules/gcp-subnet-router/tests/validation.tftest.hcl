@@ -6,6 +6,7 @@ mock_provider "google" {}
 
 variables {
   name            = "production-sfo1"
+  network_id      = "projects/example-project/global/networks/example"
   subnet_ids      = { us-west1-a = "projects/example-project/regions/us-west1/subnetworks/example" }
   routes          = ["10.20.0.0/16"]
   auth_key_secret = "inferadb/production/tailscale-router"

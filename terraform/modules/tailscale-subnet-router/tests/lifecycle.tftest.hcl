@@ -34,6 +34,10 @@ run "create" {
     condition     = alltrue([for router in aws_instance.this : strcontains(router.user_data, "--advertise-routes='10.10.0.0/16,10.244.0.0/16'")])
     error_message = "All routes must be advertised."
   }
+  assert {
+    condition     = alltrue([for router in aws_instance.this : strcontains(router.user_data, "--relay-server-port=${aws_vpc_security_group_ingress_rule.relay.from_port}")])
+    error_message = "The port of the peer relay must be open."
+  }
 }
 
 run "plan_without_changes" {
