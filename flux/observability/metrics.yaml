@@ -37,6 +37,7 @@ fdb-status:
     fdb_dr_lag_seconds: []
     fdb_fault_tolerance_availability_nodes: []
     fdb_fault_tolerance_data_nodes: []
+    fdb_fenced: []
     fdb_heartbeat_age_seconds: []
     fdb_least_free_disk_ratio: []
     fdb_read_probe_success: []
@@ -56,6 +57,12 @@ region-gate:
   scraped_by: PodMonitor inferadb/region-gate
   gauges:
     region_gate_open: []
+tailscale:
+  version: v1.102.3
+  source: tailscale/tailscale, wgengine/magicsock/magicsock.go
+  scraped_by: PodMonitor fdb-dr/dr-agent
+  counters:
+    tailscaled_inbound_bytes_total: [path]
 fdb-operator:
   version: v2.33.0
   source: FoundationDB/fdb-kubernetes-operator, internal/metrics/metrics.go
@@ -83,6 +90,7 @@ kube-state-metrics:
     kube_node_labels: [node, label_topology_kubernetes_io_zone, label_node_kubernetes_io_lifecycle]
     kube_node_status_condition: [node, condition, status]
     kube_pod_info: [namespace, pod, pod_ip, node]
+    kube_secret_info: [namespace, secret]
     kube_statefulset_replicas: [namespace, statefulset]
     kube_statefulset_status_replicas_ready: [namespace, statefulset]
 kubelet:

@@ -327,7 +327,7 @@ fn flagger_does_not_copy_the_cluster_file_or_the_client_certificate() {
 
 #[test]
 #[ignore = "needs flux-oracle"]
-fn a_standby_cluster_has_nothing_of_engine_and_control() {
+fn a_standby_cluster_has_only_the_secrets_of_engine_and_control() {
     let objects = built_objects();
     for cluster in clusters() {
         let active = find(objects, cluster, "ConfigMap", "cluster-settings")["data"]["DATABASE_ROLE"]
@@ -340,7 +340,7 @@ fn a_standby_cluster_has_nothing_of_engine_and_control() {
         for service in SERVICES {
             let of_service = |built: &BuiltObject| {
                 built.namespace() == "inferadb"
-                    && built.kind() != "MetricTemplate"
+                    && !["ExternalSecret", "MetricTemplate"].contains(&built.kind())
                     && built.name().split('-').any(|word| word == service)
             };
             let expected = active || service == "dashboard";

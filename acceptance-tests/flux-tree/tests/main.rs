@@ -27,6 +27,7 @@ mod observability;
 mod oracle;
 mod quotas;
 mod sizes;
+mod standby;
 mod tree;
 mod trial;
 mod versions;

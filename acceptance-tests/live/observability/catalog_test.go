@@ -214,8 +214,12 @@ func TestWrongQueriesAreReported(t *testing.T) {
 // Without `honorLabels`, Prometheus renames an emitter's own `namespace` to `exported_namespace`.
 func TestMonitorsGiveTheLabelsOfTheCatalog(t *testing.T) {
 	for name, e := range catalog {
-		require.True(t, clusters()[active].scrapes(e), name)
-		for _, endpoint := range field[[]object](clusters()[active][e.ScrapedBy], "spec", "podMetricsEndpoints") {
+		c := clusters()[active]
+		if !c.scrapes(e) {
+			c = clusters()[standby]
+		}
+		require.True(t, c.scrapes(e), name)
+		for _, endpoint := range field[[]object](c[e.ScrapedBy], "spec", "podMetricsEndpoints") {
 			for metric, own := range e.metrics() {
 				collides := slices.ContainsFunc(own, func(label string) bool { return slices.Contains(targetLabels, label) })
 				assert.True(t, !collides || endpoint["honorLabels"] == true, metric)

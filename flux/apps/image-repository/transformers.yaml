@@ -5,6 +5,8 @@ metadata:
 imageTag:
   name: ghcr.io/inferadb/engine
   newName: ${IMAGE_REPOSITORY}/engine
+fieldSpecs: # in addition to containers
+  - path: spec/template/spec/volumes[]/image/reference
 ---
 apiVersion: builtin
 kind: ImageTagTransformer
@@ -13,6 +15,8 @@ metadata:
 imageTag:
   name: ghcr.io/inferadb/control
   newName: ${IMAGE_REPOSITORY}/control
+fieldSpecs: # in addition to containers
+  - path: spec/template/spec/volumes[]/image/reference
 ---
 apiVersion: builtin
 kind: ImageTagTransformer
@@ -21,3 +25,5 @@ metadata:
 imageTag:
   name: ghcr.io/inferadb/dashboard
   newName: ${IMAGE_REPOSITORY}/dashboard
+fieldSpecs: # in addition to containers
+  - path: spec/template/spec/volumes[]/image/reference

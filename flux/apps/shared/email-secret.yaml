@@ -5,6 +5,7 @@ metadata:
   namespace: inferadb
   labels:
     app.kubernetes.io/component: control
+    inferadb.com/standby: keep
 spec:
   refreshInterval: 1h
   secretStoreRef:

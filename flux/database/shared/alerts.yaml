@@ -95,3 +95,14 @@ spec:
             description: A failover would lose these commits.
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
             runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/replication.md
+        - alert: FoundationDBFenced
+          expr: max(fdb_fenced) == 1
+          for: 5m
+          labels:
+            severity: critical
+            incident: replication
+          annotations:
+            summary: The database of ${CLUSTER_NAME} has locked itself, because another region has newer data.
+            description: It can neither serve nor take over. Do not unlock it.
+            dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
+            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/replication.md

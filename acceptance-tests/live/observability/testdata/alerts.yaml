@@ -98,6 +98,9 @@ FoundationDBDiskFilling:
 FoundationDBFaultToleranceLost:
   fires: fdb_fault_tolerance_availability_nodes = 0
   silent: fdb_fault_tolerance_availability_nodes = 0 for 15m
+FoundationDBFenced:
+  fires: fdb_fenced = 1
+  silent: fdb_fenced = 1 for 3m
 FoundationDBMutationsPilingUp:
   fires: fdb_system_keys_bytes = 6e9
   silent: fdb_system_keys_bytes = 5e9
@@ -116,6 +119,9 @@ FoundationDBReplicationBehind:
 FoundationDBReplicationLost:
   fires: fdb_dr_lag_seconds = absent
   silent: fdb_dr_lag_seconds = absent for 3m
+FoundationDBReplicationRelayed:
+  fires: tailscaled_inbound_bytes_total{path="derp"} = 20000
+  silent: tailscaled_inbound_bytes_total{path="derp"} = 100
 FoundationDBReplicationStale:
   fires: fdb_heartbeat_age_seconds = absent
   silent: fdb_heartbeat_age_seconds = 50
@@ -209,6 +215,15 @@ ServiceUnavailable:
 SpotFallbackOverBudget:
   fires: container_cpu_allocation{node="general-a"} = 14
   silent: container_cpu_allocation{node="spot-a"} = 14
+StandbyArtifactMissing:
+  fires: kube_deployment_status_replicas_available{deployment="artifact-copy"} = absent
+  silent: kube_deployment_status_replicas_available{deployment="artifact-copy"} = 0 for 10m
+StandbyImagesMissing:
+  fires: kube_daemonset_status_number_unavailable{daemonset="standby-images"} = 1
+  silent: kube_daemonset_status_number_unavailable{daemonset="cilium"} = 1
+StandbySecretMissing:
+  fires: kube_secret_info = absent
+  silent: externalsecret_status_condition = 1
 StatefulSetDegraded:
   fires: kube_statefulset_status_replicas_ready = 1
   silent: kube_statefulset_status_replicas_ready = 1 for 10m

@@ -1,10 +1,12 @@
 # The standby database is locked, so engine and control could never become ready. Kubernetes deletes what Flagger created with
-# each Canary.
+# each Canary. Their secrets and images stay, so that a failover needs neither the secret store nor the registry.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
+resources:
+  - ../../../components/standby-readiness
 patches:
   - target:
-      labelSelector: app.kubernetes.io/component in (engine, control)
+      labelSelector: app.kubernetes.io/component in (engine, control), inferadb.com/standby != keep
     patch: |
       $patch: delete
       apiVersion: v1

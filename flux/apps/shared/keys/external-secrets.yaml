@@ -5,6 +5,7 @@ metadata:
   namespace: inferadb
   labels:
     app.kubernetes.io/component: engine
+    inferadb.com/standby: keep
 spec:
   refreshInterval: 1h
   secretStoreRef:
@@ -21,6 +22,7 @@ metadata:
   namespace: inferadb
   labels:
     app.kubernetes.io/component: control
+    inferadb.com/standby: keep
 spec:
   refreshInterval: 1h
   secretStoreRef:
@@ -38,6 +40,7 @@ metadata:
   namespace: inferadb
   labels:
     app.kubernetes.io/component: control
+    inferadb.com/standby: keep
 spec:
   refreshInterval: 1h
   secretStoreRef:

@@ -51,3 +51,39 @@ spec:
           - op: add
             path: /spec/template/spec/containers/0/resources/limits/memory
             value: 1Gi
+      - target:
+          kind: Deployment
+          name: source-controller
+        # A new pod starts with the last artifact, if infrastructure/shared/operations/artifact-copy has saved it.
+        patch: |
+          apiVersion: apps/v1
+          kind: Deployment
+          metadata:
+            name: source-controller
+          spec:
+            template:
+              spec:
+                initContainers:
+                  - name: restore-artifact
+                    image: fluxcd/source-controller # the operator adds its registry and version
+                    workingDir: /data
+                    command: [sh, -c]
+                    args:
+                      - |
+                        mkdir -p gitrepository/flux-system/flux-system
+                        cp ../artifact-copy/*.tar.gz gitrepository/flux-system/flux-system || true
+                    resources:
+                      requests: { cpu: 5m, memory: 8Mi }
+                      limits: { memory: 64Mi }
+                    securityContext:
+                      allowPrivilegeEscalation: false
+                      readOnlyRootFilesystem: true
+                      runAsNonRoot: true
+                      capabilities: { drop: [ALL] }
+                      seccompProfile: { type: RuntimeDefault }
+                    volumeMounts:
+                      - { name: data, mountPath: /data }
+                      - { name: artifact-copy, mountPath: /artifact-copy, readOnly: true }
+                volumes:
+                  - { name: data, emptyDir: {} }
+                  - { name: artifact-copy, configMap: { name: artifact-copy, optional: true } }

@@ -31,3 +31,15 @@ spec:
             description: A failover would lose all commits since the last one.
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
             runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/replication.md
+        - alert: FoundationDBReplicationRelayed
+          expr: |
+            sum(rate(tailscaled_inbound_bytes_total{path="derp"}[5m])) > sum(rate(tailscaled_inbound_bytes_total[5m])) / 2
+            or absent(tailscaled_inbound_bytes_total)
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: The replication to ${CLUSTER_NAME} uses Tailscale's public relays, or its path is unknown.
+            description: These relays limit the bandwidth, so the standby can fall behind.
+            dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
+            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/replication.md

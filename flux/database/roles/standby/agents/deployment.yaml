@@ -166,8 +166,9 @@ spec:
                   key: client_secret
             - name: TS_AUTHKEY
               value: $(CLIENT_SECRET)?ephemeral=true&preauthorized=true
+            # Without --shields-up, which also hides the peer relays. The tailnet's policy admits nobody to this tag.
             - name: TS_EXTRA_ARGS
-              value: --accept-routes --shields-up --advertise-tags=tag:fdb-dr-${ENVIRONMENT}
+              value: --accept-routes --advertise-tags=tag:fdb-dr-${ENVIRONMENT}
             - name: TS_USERSPACE
               value: "false"
             - name: TS_KUBE_SECRET # no state: each start is a new device
@@ -176,6 +177,11 @@ spec:
               value: "false"
             - name: TS_DEBUG_FIREWALL_MODE
               value: nftables
+            - name: TS_ENABLE_METRICS
+              value: "true"
+          ports:
+            - name: metrics
+              containerPort: 9002
           resources:
             requests:
               cpu: 100m

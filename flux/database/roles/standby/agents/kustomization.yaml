@@ -7,3 +7,4 @@ resources:
   - credentials.yaml
   - deployment.yaml
   - network-policies.yaml
+  - pod-monitor.yaml
