@@ -75,7 +75,11 @@ fn main() -> ExitCode {
     let log = Log::start(cli.verbose, transcript_name, &arguments);
     let status = match &cli.command {
         Command::Operations(command) => inferadb_operations::run(command, &log),
-        Command::Fleet(command) => inferadb_fleet::run(command, inferadb_environment::RULES),
+        Command::Fleet(command) => inferadb_fleet::run(
+            command,
+            inferadb_environment::RULES,
+            inferadb_environment::GUARDED_SETTINGS,
+        ),
         Command::NewRegion(args) => new_region::run(args),
     };
     if output::is_incomplete() {

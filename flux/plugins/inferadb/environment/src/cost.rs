@@ -12,6 +12,8 @@ const HOURS_PER_MONTH: f64 = 730.0;
 const SECONDS_PER_DAY: f64 = 86_400.0;
 /// The provider's default, in GiB.
 const DISK_SIZE: f64 = 50.0;
+/// The subnet routers of a region, each with a public address.
+const ROUTERS: f64 = 2.0;
 
 /// Something that a cloud bills.
 #[derive(Clone, Debug, PartialEq)]
@@ -184,7 +186,8 @@ impl Environment {
         let routers = router_type
             .filter(|_| values.has_tailscale(self))
             .map(|machine_type| {
-                let pool = json!({ "machine_type": machine_type, "count": 2, "disk_size": 10 });
+                let pool =
+                    json!({ "machine_type": machine_type, "count": ROUTERS, "disk_size": 10 });
                 Pool::new(&pool, cloud, &Json::Null)
             });
         nodes
@@ -373,6 +376,11 @@ impl Environment {
         let has_public_endpoint =
             values.has_public_endpoint() || self.variable("public_endpoint") == true;
         let public_balancers = if has_public_endpoint { 2.0 } else { 1.0 };
+        let routers = if values.has_tailscale(self) {
+            ROUTERS
+        } else {
+            0.0
+        };
         Ok(match cloud {
             ProviderType::Gcp => vec![
                 (
@@ -398,9 +406,14 @@ impl Environment {
                     "instance behind Cloud NAT",
                     "hour",
                     "nat_instance",
-                    instances,
+                    instances - routers,
                 ),
-                ("public IPv4 address", "hour", "public_address", 1.0),
+                (
+                    "public IPv4 address",
+                    "hour",
+                    "public_address",
+                    1.0 + routers,
+                ),
                 (
                     "GB through Cloud NAT",
                     "gb",
@@ -431,7 +444,7 @@ impl Environment {
                 // A private region has three zones. A public one has one zone, and an address for
                 // each node.
                 let addresses = if gateways > 0.0 {
-                    gateways + 3.0 * public_balancers
+                    gateways + routers + 3.0 * public_balancers
                 } else {
                     2.0 + instances
                 };

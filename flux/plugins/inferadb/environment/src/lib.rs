@@ -31,7 +31,7 @@ pub use generated::GeneratedFile;
 pub use images::{Image, SERVICES};
 pub use placement::Placement;
 pub use prices::Prices;
-pub use rules::RULES;
+pub use rules::{GUARDED_SETTINGS, RULES};
 pub use size::Size;
 pub use values::{Format, SETTINGS, Setting, Values};
 

@@ -28,6 +28,7 @@ mod rotation;
 pub mod secret;
 pub mod secret_store;
 pub mod smoke;
+pub mod standby;
 mod status;
 mod terraform;
 

@@ -13,6 +13,7 @@ mod credentials;
 mod database;
 mod help;
 mod live;
+mod ready_standby;
 mod secrets;
 mod smoke;
 mod status;

@@ -99,26 +99,13 @@ impl Environment {
     }
 
     /// Returns an error if the environment cannot have another region.
-    pub(super) fn check_supports(&self, region: &str) -> Result<()> {
+    pub(super) fn check_supports_regions(&self) -> Result<()> {
         if self.known_regions().is_none() {
             let path = self.regions_file.path.clone();
             let environment = self.name.clone();
             return Err(RegionError::OwnRegions { path, environment }.into());
         }
-        let existing = self.regions()?;
-        if existing.len() > 1 && !existing.iter().any(|one| one.name == region) {
-            let regions = existing
-                .iter()
-                .map(|one| format!("`{}`", one.name))
-                .collect::<Vec<_>>()
-                .join(" and ");
-            return Err(RegionError::TooManyRegions {
-                environment: self.name.clone(),
-                regions,
-            }
-            .into());
-        }
-        Ok(())
+        self.regions().map(drop)
     }
 
     /// Describes where the environment already uses the name of a region.

@@ -51,14 +51,6 @@ pub(super) enum RegionError {
     )]
     OtherPartition { region: String, existing: String },
     #[error(
-        "environment `{environment}` already has the regions {regions}, and Route 53 failover \
-         supports two. See docs/adding-regions.md."
-    )]
-    TooManyRegions {
-        environment: String,
-        regions: String,
-    },
-    #[error(
         "`{path}` sets `regions`, so Terraform would ignore a new region in `terraform.tfvars`. \
          Move `regions` to `terraform.tfvars`."
     )]

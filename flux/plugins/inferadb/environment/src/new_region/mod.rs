@@ -46,7 +46,7 @@ fn add_region(args: &NewRegionArgs) -> Result<Status> {
     let name = args.name.as_str();
     region::check_name(name)?;
     let environment = Environment::find(&root, &args.environment)?;
-    environment.check_supports(name)?;
+    environment.check_supports_regions()?;
     let clusters = cluster_settings::read_all(&tree, &args.repository.cluster_folders)?;
     let template = cluster_settings::find_template(&clusters, &environment.name)?;
     let cluster_folder = template.folder_in(name)?;

@@ -62,10 +62,20 @@ fn steps(environment: &Environment, region: &Region) -> Vec<Step> {
             Vec::new(),
         );
     }
+    if environment.name == "production" {
+        add("Add the region to the dashboards, and create its heartbeat check: docs/observability.md".to_owned(), Vec::new());
+    }
     add(
         "Commit and push the files. Then create the region, with its secrets and Flux.".to_owned(),
         vec![format!(
             "flux inferadb bootstrap {} {name}",
+            environment.name
+        )],
+    );
+    add(
+        "Start the replication to the new standby.".to_owned(),
+        vec![format!(
+            "flux inferadb failback {} --region {name}",
             environment.name
         )],
     );

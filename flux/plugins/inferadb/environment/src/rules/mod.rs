@@ -1,9 +1,19 @@
-//! The rules of `validate` that are about InferaDB's environments.
+//! The rules of `validate` and `diff` that are about InferaDB's environments.
 
 mod active_regions;
 mod generated_files;
 
+use inferadb_fleet::GuardedSetting;
 use inferadb_fleet::checks::Rule;
+
+/// The settings whose change `diff` warns about.
+pub static GUARDED_SETTINGS: &[GuardedSetting] = &[GuardedSetting {
+    config_map: "cluster-settings",
+    key: "DATABASE_ROLE",
+    warning: "A commit moves no data, so this can stop the only region that has the newest. Merge \
+              it only if `flux inferadb failover` wrote it. To undo a failover, do not revert it: \
+              follow docs/runbooks/region-failover.md",
+}];
 
 /// The rules that `validate` checks besides those for any Flux repository.
 pub static RULES: &[Rule] = &[

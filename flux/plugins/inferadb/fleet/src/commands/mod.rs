@@ -13,15 +13,21 @@ use inferadb_terminal::{Status, output, process};
 
 use crate::checks::Rule;
 use crate::cli::Command;
+pub use diff::GuardedSetting;
 pub use fleet_builder::find_repository;
 
-/// Runs a command, and prints its error if it fails. `validate` also checks `extra_rules`.
-pub fn run(command: &Command, extra_rules: &'static [Rule]) -> Status {
+/// Runs a command, and prints its error if it fails. `validate` also checks `extra_rules`, and
+/// `diff` warns about changes of `guarded`.
+pub fn run(
+    command: &Command,
+    extra_rules: &'static [Rule],
+    guarded: &'static [GuardedSetting],
+) -> Status {
     process::handle_signals();
     let result = match command {
         Command::Build(args) => build::run(args),
         Command::Graph(args) => graph::run(args),
-        Command::Diff(args) => diff::run(args),
+        Command::Diff(args) => diff::run(args, guarded),
         Command::Validate(args) => validate::run(args, extra_rules),
         Command::Schemas(args) => schemas::run(args),
         Command::Doctor(args) => doctor::run(args),

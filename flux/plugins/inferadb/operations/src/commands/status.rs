@@ -15,7 +15,7 @@ use crate::fleet::{AccessArgs, Fleet, RepositoryArgs};
 use crate::output::{OutputArgs, Report as _, count};
 use crate::progress::Step;
 use crate::provider::Provider;
-use crate::status::{FleetStatus, Monitor, State};
+use crate::status::{FleetStatus, Monitor, State, compare_copies};
 
 const CLEAR_SCREEN: &str = "\x1b[H\x1b[2J";
 
@@ -93,7 +93,8 @@ pub(crate) async fn run(args: &StatusArgs) -> Result<Status> {
 }
 
 async fn check(monitors: &mut [Monitor<'_>], timeout: Duration) -> FleetStatus {
-    let clusters = join_all(monitors.iter_mut().map(|monitor| monitor.check(timeout))).await;
+    let mut clusters = join_all(monitors.iter_mut().map(|monitor| monitor.check(timeout))).await;
+    compare_copies(&mut clusters);
     FleetStatus {
         time: format_time(OffsetDateTime::now_utc()),
         clusters,

@@ -71,6 +71,10 @@ impl Sample {
         self.metrics.get(metric).copied()
     }
 
+    pub(crate) fn whole_number(&self, metric: &str) -> Option<u64> {
+        self.number(metric)?.to_string().parse().ok()
+    }
+
     /// Whether a metric exists and is above zero.
     pub(crate) fn is(&self, metric: &str) -> bool {
         self.number(metric).is_some_and(|value| value > 0.0)

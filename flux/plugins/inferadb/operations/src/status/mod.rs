@@ -3,6 +3,7 @@
 //!
 //! Nothing here fails or outlasts its timeout. What cannot be found out is a problem of its own.
 
+mod copies;
 mod diagnosis;
 mod model;
 mod monitoring;
@@ -21,7 +22,7 @@ use crate::fleet::Cluster;
 use crate::kubernetes::{Kubernetes, Object, UNREACHABLE_ADVICE};
 use crate::provider::Provider;
 use crate::redaction::{Redactor, read_secrets};
-use model::Severity;
+pub(crate) use copies::compare_copies;
 pub(crate) use model::{ClusterStatus, FleetStatus, State};
 use snapshot::Snapshot;
 
@@ -56,6 +57,7 @@ impl<'a> Monitor<'a> {
         let mut status = ClusterStatus {
             name: cluster.name.clone(),
             environment: cluster.environment.clone(),
+            region: cluster.region.clone(),
             ..Default::default()
         };
         let mut secrets = Vec::new();
@@ -80,12 +82,7 @@ impl<'a> Monitor<'a> {
                 secrets = tokio::join!(read, revision::diagnose(root, &snapshot, end, &mut status))
                     .0
                     .unwrap_or_default();
-                status.problems.sort_by_key(|problem| problem.severity);
-                status.state = match status.problems.first().map(|problem| problem.severity) {
-                    Some(Severity::Error) => State::Degraded,
-                    Some(Severity::Warning) => State::Warning,
-                    None => State::Healthy,
-                };
+                status.conclude();
             }
             Err(Unobserved::Credentials(error)) if error.kind() == ErrorKind::MissingCluster => {
                 status.state = State::NotFound;

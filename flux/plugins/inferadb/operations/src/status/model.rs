@@ -5,6 +5,9 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
+use crate::fleet::Role;
+use crate::standby::Gap;
+
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct FleetStatus {
@@ -17,6 +20,7 @@ pub(crate) struct FleetStatus {
 pub(crate) struct ClusterStatus {
     pub(crate) name: String,
     pub(crate) environment: String,
+    pub(crate) region: String,
     pub(crate) state: State,
     pub(crate) nodes: Option<Ratio>,
     pub(crate) etcd: Option<Etcd>,
@@ -73,12 +77,32 @@ pub(crate) struct Revision {
 #[derive(Default, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Database {
-    pub(crate) role: Option<String>,
+    pub(crate) role: Option<Role>,
     pub(crate) health: DatabaseHealth,
     /// How far the standby is behind. Only the active region knows it.
     pub(crate) replication_lag_seconds: Option<u64>,
     /// The age of the latest point that can be restored.
     pub(crate) backup_age_seconds: Option<u64>,
+    /// The start of the data's random identity, which all its copies share.
+    pub(crate) identity: Option<String>,
+    /// The counter that each promotion and restore raises.
+    pub(crate) epoch: Option<u64>,
+    /// Whether it knows of newer data, and stays locked.
+    pub(crate) fenced: Option<bool>,
+    /// How a standby gets most of its data.
+    pub(crate) replication_path: Option<ReplicationPath>,
+    /// What a standby lacks to serve requests.
+    pub(crate) standby_gaps: Option<Vec<Gap>>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum ReplicationPath {
+    Direct,
+    /// Through a subnet router of the environment.
+    PeerRelay,
+    /// Through Tailscale's DERP servers.
+    PublicRelay,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
@@ -113,6 +137,16 @@ pub(crate) enum Severity {
 }
 
 impl ClusterStatus {
+    /// Derives the state of a cluster that has answered from its problems.
+    pub(super) fn conclude(&mut self) {
+        self.problems.sort_by_key(|problem| problem.severity);
+        self.state = match self.problems.first().map(|problem| problem.severity) {
+            Some(Severity::Error) => State::Degraded,
+            Some(Severity::Warning) => State::Warning,
+            None => State::Healthy,
+        };
+    }
+
     pub(super) fn error(&mut self, subject: impl Into<String>, cause: impl Into<String>) {
         self.problems.push(Problem {
             severity: Severity::Error,

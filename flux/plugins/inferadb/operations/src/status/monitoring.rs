@@ -1,19 +1,23 @@
-//! Firing alerts and error budgets, from Prometheus through the API server's proxy.
+//! Alerts, error budgets and the replication's path, from Prometheus through the API server's proxy.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use inferadb_terminal::error::{Error, Result};
 use serde_json::Value;
 
-use super::model::ClusterStatus;
+use super::model::{ClusterStatus, ReplicationPath};
 use crate::kubernetes::Kubernetes;
 
 const API: &str = "/api/v1/namespaces/monitoring/services/prometheus-operated:9090/proxy/api/v1";
+/// `topk(1, sum(rate(tailscaled_inbound_bytes_total[5m])) by (path) > 0)`
+const BUSIEST_PATH: &str =
+    "query?query=topk(1,sum(rate(tailscaled_inbound_bytes_total%5B5m%5D))by(path)%3E0)";
 
 /// The answers of Prometheus' API.
 pub(super) struct Monitoring {
     alerts: Value,
     budgets: Value,
+    path: Value,
 }
 
 impl Monitoring {
@@ -26,13 +30,19 @@ impl Monitoring {
             })
             .transpose()
         };
-        let (alerts, budgets) = tokio::try_join!(
+        let (alerts, budgets, path) = tokio::try_join!(
             read("alerts"),
-            read("query?query=slo:period_error_budget_remaining:ratio")
+            read("query?query=slo:period_error_budget_remaining:ratio"),
+            read(BUSIEST_PATH)
         )?;
         Ok(alerts
             .zip(budgets)
-            .map(|(alerts, budgets)| Self { alerts, budgets }))
+            .zip(path)
+            .map(|((alerts, budgets), path)| Self {
+                alerts,
+                budgets,
+                path,
+            }))
     }
 
     pub(super) fn report(&self, status: &mut ClusterStatus) {
@@ -60,6 +70,9 @@ impl Monitoring {
                 _ => status.warning(format!("Alert {name}"), summary),
             }
         }
+        if let Some(database) = &mut status.database {
+            database.replication_path = replication_path(&self.path);
+        }
         status.error_budgets = Some(
             items(&self.budgets["data"]["result"])
                 .filter_map(budget)
@@ -70,6 +83,16 @@ impl Monitoring {
 
 fn items(list: &Value) -> impl Iterator<Item = &Value> {
     list.as_array().into_iter().flatten()
+}
+
+/// The names are those of `Path` in tailscale/tailscale, wgengine/magicsock/magicsock.go.
+fn replication_path(answer: &Value) -> Option<ReplicationPath> {
+    match answer["data"]["result"][0]["metric"]["path"].as_str()? {
+        "direct_ipv4" | "direct_ipv6" => Some(ReplicationPath::Direct),
+        "peer_relay_ipv4" | "peer_relay_ipv6" => Some(ReplicationPath::PeerRelay),
+        "derp" => Some(ReplicationPath::PublicRelay),
+        _ => None,
+    }
 }
 
 fn budget(sample: &Value) -> Option<(String, f64)> {
@@ -97,6 +120,7 @@ mod tests {
         };
         let sample = |[id, value]: &[&str; 2]| json!({ "metric": { "sloth_id": id }, "value": [1.5, value] });
         let monitoring = Monitoring {
+            path: Value::Null,
             alerts: json!({ "data": { "alerts": alerts.iter().map(alert).collect::<Value>() } }),
             budgets: json!({ "data": { "result": budgets.iter().map(sample).collect::<Value>() } }),
         };
@@ -138,6 +162,16 @@ prod-nyc1
   ! Alert TargetDown: Why.
 ";
         assert_eq!(text(&alerts, &budgets), expected);
+    }
+
+    #[test]
+    fn an_unknown_path_is_not_direct() {
+        let path = |name: &str| {
+            replication_path(&json!({ "data": { "result": [{ "metric": { "path": name } }] } }))
+        };
+        assert_eq!(path("derp"), Some(ReplicationPath::PublicRelay));
+        assert_eq!(path("peer_relay_ipv4"), Some(ReplicationPath::PeerRelay));
+        assert_eq!(path("new"), None);
     }
 
     #[test]

@@ -10,7 +10,9 @@ use tokio::time::Instant;
 use super::monitoring::Monitoring;
 use crate::database::Sample;
 use crate::duration::before;
+use crate::fleet::Role;
 use crate::kubernetes::{Kind, Kubernetes, Object, kinds};
+use crate::standby::{self, Readiness};
 
 const LISTED: &[Kind] = &[
     kinds::NODE,
@@ -44,6 +46,8 @@ pub(super) struct Snapshot {
     pub(super) database_ca: Result<Option<Object>>,
     pub(super) database: Result<Sample>,
     pub(super) monitoring: Result<Option<Monitoring>>,
+    /// `None` unless the cluster is a standby.
+    pub(super) standby: Option<Result<Readiness>>,
     lists: BTreeMap<&'static str, Result<Vec<Object>>>,
 }
 
@@ -54,12 +58,20 @@ impl Snapshot {
         // Unlike `/readyz`, it does not wait for etcd.
         before(deadline, api.read("/version")).await?;
         let list = async |kind: &Kind| (kind.name, before(deadline, api.list(*kind, None)).await);
-        let (readiness, settings, database_ca, database, monitoring, lists) = tokio::join!(
+        let settings = async {
+            let read = api.get(kinds::CONFIG_MAP, Some("flux-system"), "cluster-settings");
+            let settings = before(deadline, read).await;
+            let standby = match &settings {
+                Ok(Some(settings)) if role(settings) == Ok(Role::Standby) => {
+                    Some(before(deadline, async { Ok(standby::readiness(api).await) }).await)
+                }
+                _ => None,
+            };
+            (settings, standby)
+        };
+        let (readiness, (settings, standby), database_ca, database, monitoring, lists) = tokio::join!(
             before(deadline, api.send(Method::GET, "/readyz?verbose", None)),
-            before(
-                deadline,
-                api.get(kinds::CONFIG_MAP, Some("flux-system"), "cluster-settings")
-            ),
+            settings,
             before(
                 deadline,
                 api.get(kinds::SECRET, Some("cert-manager"), "foundationdb-ca")
@@ -75,6 +87,7 @@ impl Snapshot {
             database_ca,
             database,
             monitoring,
+            standby,
             lists: lists.into_iter().collect(),
         })
     }
@@ -104,4 +117,8 @@ impl Snapshot {
             .filter_map(|(kind, error)| Some((kind, error?)))
             .collect()
     }
+}
+
+pub(super) fn role(settings: &Object) -> Result<Role> {
+    settings.required("/data/DATABASE_ROLE")?.parse()
 }

@@ -4,7 +4,8 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use super::model::{
-    ClusterStatus, Database, DatabaseHealth, Etcd, FleetStatus, Ratio, Revision, Severity, State,
+    ClusterStatus, Database, DatabaseHealth, Etcd, FleetStatus, Ratio, ReplicationPath, Revision,
+    Severity, State,
 };
 use crate::duration::{parse_time, short, until};
 use crate::output::{Report, Table, one_line};
@@ -22,6 +23,8 @@ const HEADINGS: &[&str] = &[
     "BACKUP",
     "CERTS",
 ];
+const COPY_HEADINGS: &[&str] = &["CLUSTER", "IDENTITY", "EPOCH", "PATH", "SERVICES"];
+const BUDGET_HEADINGS: &[&str] = &["CLUSTER", "REMAINING ERROR BUDGETS"];
 const MAX_PROBLEMS: usize = 8;
 const MAX_CAUSE: usize = 300;
 
@@ -32,14 +35,11 @@ impl Report for FleetStatus {
             table.row(&row(cluster));
         }
         let mut text = table.text();
-        let rows: Vec<Vec<String>> = self.clusters.iter().filter_map(error_budgets).collect();
-        if !rows.is_empty() {
-            let mut budgets = Table::new(&["CLUSTER", "REMAINING ERROR BUDGETS"]);
-            for cells in &rows {
-                budgets.row(cells);
-            }
-            let _ = write!(text, "\n{}", budgets.text());
-        }
+        text += &section(COPY_HEADINGS, self.clusters.iter().filter_map(copy));
+        text += &section(
+            BUDGET_HEADINGS,
+            self.clusters.iter().filter_map(error_budgets),
+        );
         for cluster in self
             .clusters
             .iter()
@@ -65,6 +65,44 @@ impl Report for FleetStatus {
         }
         text
     }
+}
+
+/// Returns a table after an empty line, or nothing if it has no rows.
+fn section(headings: &[&str], rows: impl Iterator<Item = Vec<String>>) -> String {
+    let mut rows = rows.peekable();
+    if rows.peek().is_none() {
+        return String::new();
+    }
+    let mut table = Table::new(headings);
+    rows.for_each(|cells| table.row(&cells));
+    format!("\n{}", table.text())
+}
+
+fn copy(cluster: &ClusterStatus) -> Option<Vec<String>> {
+    let database = cluster.database.as_ref()?;
+    let epoch = database.epoch.map(|epoch| epoch.to_string());
+    let path = database.replication_path.map(|path| match path {
+        ReplicationPath::Direct => "direct",
+        ReplicationPath::PeerRelay => "peer relay",
+        ReplicationPath::PublicRelay => "public relay",
+    });
+    let services = database.standby_gaps.as_ref().map(|gaps| {
+        if gaps.is_empty() {
+            "prepared"
+        } else {
+            "not prepared"
+        }
+    });
+    let cells = [
+        database.identity.as_deref(),
+        epoch.as_deref(),
+        path,
+        services,
+    ];
+    cells.iter().any(Option::is_some).then(|| {
+        let cells = cells.map(|cell| cell.unwrap_or("-").to_owned());
+        std::iter::once(cluster.name.clone()).chain(cells).collect()
+    })
 }
 
 fn row(cluster: &ClusterStatus) -> Vec<String> {
@@ -154,6 +192,7 @@ fn revision(revision: &Revision) -> String {
 
 fn database(database: &Database) -> String {
     let health = match database.health {
+        _ if database.fenced == Some(true) => "fenced",
         DatabaseHealth::Healthy => "healthy",
         DatabaseHealth::Degraded => "degraded",
         DatabaseHealth::Unavailable => "unavailable",

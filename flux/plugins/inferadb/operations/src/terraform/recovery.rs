@@ -223,6 +223,7 @@ fn import_id(
             change.planned("project")?,
             change.planned("email")?
         ),
+        "google_compute_firewall" => format!("{}/{}", change.planned("project")?, name?),
         "google_compute_instance" => format!(
             "{}/{}/{}",
             change.planned("project")?,

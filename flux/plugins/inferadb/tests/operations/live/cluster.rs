@@ -106,13 +106,13 @@ impl Cluster {
             kubelet,
             server: Mutex::new(server),
         };
-        cluster.install_definitions();
+        cluster.install_definitions(CUSTOM_KINDS);
         cluster.add_baseline();
         cluster
     }
 
-    fn install_definitions(&self) {
-        for kind in CUSTOM_KINDS {
+    pub(super) fn install_definitions(&self, kinds: &[Kind]) {
+        for kind in kinds {
             let group = kind.api_version.split('/').next().unwrap();
             let file =
                 test_support::schemas().join(format!("crd-manifests/{group}/{}.yaml", kind.plural));
@@ -127,7 +127,7 @@ impl Cluster {
                 ))
                 .unwrap();
         }
-        for kind in CUSTOM_KINDS {
+        for kind in kinds {
             let is_served = || {
                 self.runtime
                     .block_on(self.api.read(&kind.path(None)))
@@ -203,6 +203,25 @@ impl Cluster {
             &json!({ "app.kubernetes.io/name": "fdb-status" }),
         );
         self.set_database(HEALTHY_DATABASE);
+    }
+
+    /// Writes what the pods of a service account in `flux-system` get into a folder, and returns
+    /// the URL of the API.
+    pub(super) fn mount_service_account(&self, name: &str, folder: &str) -> String {
+        let path = format!("/api/v1/namespaces/flux-system/serviceaccounts/{name}/token");
+        let body = json!({ "spec": {} });
+        let request = self
+            .api
+            .write("POST".parse().unwrap(), &path, "application/json", &body);
+        let answer = self.runtime.block_on(request).unwrap();
+        let server = self.server.lock().unwrap();
+        self.workspace.write(
+            &format!("{folder}/token"),
+            answer.text("/status/token").unwrap(),
+        );
+        self.workspace
+            .write(&format!("{folder}/ca.crt"), &server.certificates());
+        server.url()
     }
 
     /// Adds a commit to the branch that Flux follows.

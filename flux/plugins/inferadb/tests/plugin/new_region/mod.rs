@@ -302,6 +302,43 @@ fn prints_a_patch_in_a_dry_run() {
     assert_eq!(files(&other), files(&repo));
 }
 
+#[test]
+#[ignore = "needs kustomize"]
+fn adds_a_third_region_as_another_standby() {
+    let repo = tree();
+    let production = || inferadb_environment::Environment::open(repo.path(), "production").unwrap();
+    let cost = || {
+        production()
+            .estimate(&inferadb_environment::Values::default())
+            .unwrap()
+            .total()
+    };
+    let cost_of_two = cost();
+    let ran = repo.run(&["new-region", "lon1", "--provider=aws", "--env=production"]);
+    assert_success(&ran);
+    assert!(ran.out.contains("failback production --region lon1"));
+    assert_eq!(production().regions()["lon1"]["failover"], "SECONDARY");
+    assert!((1.4..=1.5).contains(&(cost() / cost_of_two)));
+    let london = settings(&repo, "prod-lon1");
+    assert_eq!(london["DATABASE_ROLE"], "standby");
+    assert_eq!(london["ACTIVE_REGION_DNS"], "10.210.0.10");
+
+    for file in production().with_active_region("lon1").unwrap() {
+        file.write(repo.path()).unwrap();
+    }
+    for (region, role) in [("nyc1", "standby"), ("sfo1", "standby"), ("lon1", "active")] {
+        let text = read(
+            &repo,
+            &format!("flux/clusters/prod-{region}/cluster-settings.yaml"),
+        );
+        assert!(
+            text.contains(&format!("DATABASE_ROLE: \"{role}\"")),
+            "{text}"
+        );
+        assert!(text.contains("10.250.0.10"), "{text}");
+    }
+}
+
 /// The existing region becomes the primary, and the new one uses the same module as in another
 /// environment.
 #[test]
@@ -379,7 +416,7 @@ fn adds_regions_with_any_names() {
                     name,
                 ]);
                 prop_assert_eq!(ran.code, 0, "{}", ran.err);
-                // An environment has two regions at most. Keep the CIDR blocks in use.
+                // Blocks in other files of variables are in use too.
                 let values = "terraform/environments/staging/terraform.tfvars";
                 repo.write(
                     &format!("terraform/environments/staging/earlier-{name}.tfvars"),

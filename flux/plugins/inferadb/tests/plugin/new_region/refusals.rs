@@ -79,15 +79,6 @@ fn refuses_environments_that_do_not_support_the_region() {
         &["lon1", "--provider=docker", "--env=dev"],
         &["terraform/environments/dev/regions.tf", "defines its own"],
     );
-    refuses(
-        &repo,
-        &["lon1", "--provider=aws", "--env=production"],
-        &[
-            "`nyc1` and `sfo1`",
-            "supports two",
-            "docs/adding-regions.md",
-        ],
-    );
     for (arguments, message) in [
         (
             "lon1 --provider=docker --env=staging",

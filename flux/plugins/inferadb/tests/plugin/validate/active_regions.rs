@@ -29,3 +29,35 @@ fn reports_two_active_regions_in_one_environment() {
         ],
     );
 }
+
+#[test]
+#[ignore = "needs kustomize"]
+fn diff_warns_when_a_role_changes() {
+    let repo = Repo::new(&[]);
+    let set = |cluster: &str, data: &str| {
+        repo.write(
+            &format!("clusters/{cluster}/settings.yaml"),
+            &config_map("cluster-settings", data),
+        );
+    };
+    set("a", "DATABASE_ROLE: active");
+    repo.commit();
+    set("new", "DATABASE_ROLE: standby");
+    for (data, warnings) in [
+        ("DATABASE_ROLE: active, A: b", 0),
+        ("DATABASE_ROLE: standby", 1),
+        ("A: b", 1),
+    ] {
+        set("a", data);
+        for options in [&[][..], &["--output=markdown"], &["--output=json"]] {
+            let ran = repo.run(&[&["diff", "HEAD"], options].concat());
+            assert_eq!(
+                ran.out.matches("ROLE changes").count(),
+                warnings,
+                "{}{}",
+                ran.out,
+                ran.err
+            );
+        }
+    }
+}

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::changes::{Change, ChangeKind, ClusterChanges, Failure, NotCompared};
 use super::deletions::{DataKinds, Deletions, Verdict, Verdicts};
+use super::guarded_settings::GuardedSetting;
 use super::ignored_metadata::IgnoredMetadata;
 use super::images::image_changes;
 use super::inputs::Inputs;
@@ -19,6 +20,7 @@ const NEW: &str = "the new revision";
 
 /// What is the same for all clusters.
 pub(super) struct Rules {
+    pub(super) guarded: &'static [GuardedSetting],
     pub(super) ignored: IgnoredMetadata,
     pub(super) data: DataKinds,
     pub(super) rejections: Rejections,
@@ -79,6 +81,10 @@ impl Comparison<'_> {
                     title_of(id)
                 )
             }));
+            let guarded = self.rules.guarded.iter();
+            changes
+                .notes
+                .extend(guarded.filter_map(|setting| setting.check(before, after)));
             self.add_resumed(&mut changes);
             self.add_redirection(&mut changes);
             self.add_conflicts(&mut changes);

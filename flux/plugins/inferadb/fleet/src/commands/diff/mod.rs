@@ -8,6 +8,7 @@ mod changes;
 mod compare;
 mod deletions;
 mod formats;
+mod guarded_settings;
 mod ignored_metadata;
 mod images;
 mod inputs;
@@ -38,12 +39,13 @@ use crate::schemas::SchemaFolder;
 use changes::Report;
 use compare::{Comparison, Rules};
 use deletions::DataKinds;
+pub use guarded_settings::GuardedSetting;
 use ignored_metadata::IgnoredMetadata;
 use inputs::Inputs;
 use rejections::Rejections;
 use side::{Revision, Side};
 
-pub(super) fn run(args: &DiffArgs) -> Result<Status> {
+pub(super) fn run(args: &DiffArgs, guarded: &'static [GuardedSetting]) -> Result<Status> {
     let builder = FleetBuilder::new(&args.render)?;
     let releases = releases::renderer(
         &args.releases,
@@ -69,6 +71,7 @@ pub(super) fn run(args: &DiffArgs) -> Result<Status> {
     let has_all_clusters =
         !is_selection || (has_all(&old_tree, &old_clusters) && has_all(&new_tree, &new_clusters));
     let rules = Rules {
+        guarded,
         ignored: IgnoredMetadata::new(&args.strip),
         data: DataKinds::read(&old_tree, &new_tree)?,
         rejections: Rejections::new(

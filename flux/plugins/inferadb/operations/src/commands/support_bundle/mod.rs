@@ -20,7 +20,7 @@ use crate::output::{OutputArgs, Report, count};
 use crate::progress::Step;
 use crate::provider::Provider;
 use crate::redaction::{Redactor, read_secrets};
-use crate::status::Monitor;
+use crate::status::{Monitor, compare_copies};
 use archive::Archive;
 use contents::Collector;
 
@@ -122,9 +122,10 @@ pub(crate) async fn run(args: &SupportBundleArgs) -> Result<Status> {
         .map_err(|error| error.context(format!("cannot read `{}`", cluster.name)))?;
     let redactor = Redactor::new(&secrets)?;
     let mut collector = Collector::new(&api, &redactor, archive, deadline);
-    let status = Monitor::new(&fleet.root, &provider, cluster)
+    let mut status = Monitor::new(&fleet.root, &provider, cluster)
         .check(STATUS_TIMEOUT.min(args.timeout / 2))
         .await;
+    compare_copies(std::slice::from_mut(&mut status));
     collector
         .add_json(
             "status.json",

@@ -5,25 +5,25 @@ use std::time::Duration;
 
 use crate::database::{MAX_BACKUP_LAG, Sample};
 use crate::duration::{short, since};
-use crate::fleet::Cluster;
+use crate::fleet::{Cluster, Role};
 use crate::kubernetes::kinds;
 use crate::recovery::is_pinned;
+use crate::standby;
 use crate::status::model::{ClusterStatus, Database, DatabaseHealth};
-use crate::status::snapshot::Snapshot;
+use crate::status::snapshot::{Snapshot, role};
 
 const MAX_SAMPLE_AGE: Duration = Duration::from_mins(3);
 const MAX_REPLICATION_LAG: Duration = Duration::from_mins(1);
 const MIN_FREE_DISK: f64 = 0.2;
 
 pub(super) fn diagnose(cluster: &Cluster, snapshot: &Snapshot, status: &mut ClusterStatus) {
-    let role = snapshot
-        .settings
-        .iter()
-        .flatten()
-        .find_map(|settings| settings.text("/data/DATABASE_ROLE"));
-    if let (Some(role), Some(wanted)) = (role, cluster.setting("DATABASE_ROLE"))
-        && role != wanted
-    {
+    let role = snapshot.settings.iter().flatten().find_map(|settings| {
+        role(settings)
+            .inspect_err(|error| status.error("Database", error.to_string()))
+            .ok()
+    });
+    let wanted = cluster.role;
+    if let Some(role) = role.filter(|role| *role != wanted) {
         status.warning(
             "Database",
             format!("its role is {role}, but {wanted} in this checkout"),
@@ -36,7 +36,7 @@ pub(super) fn diagnose(cluster: &Cluster, snapshot: &Snapshot, status: &mut Clus
         );
     }
     let mut database = Database {
-        role: role.map(str::to_owned),
+        role,
         ..Database::default()
     };
     match &snapshot.database {
@@ -63,6 +63,16 @@ pub(super) fn diagnose(cluster: &Cluster, snapshot: &Snapshot, status: &mut Clus
             "Database",
             format!("its state is unknown: {}", error.problem()),
         ),
+    }
+    match &snapshot.standby {
+        Some(Ok(readiness)) => {
+            for gap in &readiness.gaps {
+                status.error("Standby", format!("{gap}. {}", standby::ADVICE));
+            }
+            database.standby_gaps = Some(readiness.gaps.clone());
+        }
+        Some(Err(error)) => status.error("Standby", format!("not checked: {}", error.problem())),
+        None => {}
     }
     status.database = Some(database);
 }
@@ -93,7 +103,17 @@ fn read(cluster: &Cluster, sample: &Sample, database: &mut Database, status: &mu
         );
     }
 
-    let is_standby = database.role.as_deref() == Some("standby");
+    database.identity = sample
+        .whole_number("fdb_identity")
+        .map(|identity| format!("{identity:08x}"));
+    database.epoch = sample.whole_number("fdb_epoch");
+    database.fenced = sample.whole_number("fdb_fenced").map(|flag| flag > 0);
+    if database.fenced == Some(true) {
+        // `copies` reports it. Its lock, and the end of its backup and replication, are intended.
+        return;
+    }
+
+    let is_standby = database.role == Some(Role::Standby);
     if !is_standby && sample.is("fdb_database_locked") {
         status.error(
             "Database",

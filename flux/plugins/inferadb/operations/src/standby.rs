@@ -1,0 +1,194 @@
+//! Whether a standby could serve without the secret store, the registry and the Git host.
+
+use std::fmt;
+
+use futures_util::future::try_join_all;
+use inferadb_terminal::error::{Error, Result};
+use k8s_openapi::api::apps::v1::DaemonSetStatus;
+use serde::{Deserialize as _, Serialize};
+
+use crate::kubernetes::{Kubernetes, Object, kinds};
+
+const SERVICES: Option<&str> = Some("inferadb");
+const FLUX: Option<&str> = Some("flux-system");
+const IMAGES: &str = "standby-images";
+/// The next step for any gap.
+pub const ADVICE: &str = "Follow docs/runbooks/standby-not-ready.md.";
+
+/// What stands between a standby and serving requests, apart from its database.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Readiness {
+    /// Empty if it is ready.
+    pub gaps: Vec<Gap>,
+}
+
+/// Something that a standby is not known to have.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Gap {
+    /// What it is part of.
+    pub need: Need,
+    /// Whether it is certain.
+    pub state: GapState,
+    /// The details, for people.
+    pub cause: String,
+}
+
+/// What engine and control need to start.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Need {
+    /// The Secrets from the store.
+    Secrets,
+    /// Their images, on the nodes.
+    Images,
+    /// Flux' copy of the repository, and the controllers that apply it.
+    Artifact,
+}
+
+/// What is known about a gap.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub enum GapState {
+    /// The standby does not have it.
+    Missing,
+    /// It could not be checked.
+    Unknown,
+}
+
+impl Readiness {
+    /// Whether it has everything.
+    pub fn is_ready(&self) -> bool {
+        self.gaps.is_empty()
+    }
+
+    /// Fails with all gaps.
+    pub fn check(&self, cluster: &str) -> Result<()> {
+        if self.is_ready() {
+            return Ok(());
+        }
+        let gaps: String = self.gaps.iter().map(|gap| format!("\n  - {gap}")).collect();
+        Err(Error::new(format!("{cluster} is not ready to take over:{gaps}")).next(ADVICE))
+    }
+}
+
+impl fmt::Display for Gap {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let need = match self.need {
+            Need::Secrets => "its secrets",
+            Need::Images => "its images",
+            Need::Artifact => "Flux' artifact",
+        };
+        match self.state {
+            GapState::Missing => f.write_str(&self.cause),
+            GapState::Unknown => write!(f, "cannot check {need}: {}", self.cause),
+        }
+    }
+}
+
+/// Checks a cluster that has the role `standby`. It changes nothing.
+pub async fn readiness(api: &Kubernetes) -> Readiness {
+    let (secrets, images, artifact) = tokio::join!(
+        Box::pin(missing_secrets(api)),
+        Box::pin(missing_images(api)),
+        Box::pin(missing_artifact(api))
+    );
+    let mut gaps = Vec::new();
+    for (need, missing) in [
+        (Need::Secrets, secrets),
+        (Need::Images, images),
+        (Need::Artifact, artifact),
+    ] {
+        let (state, causes) = match missing {
+            Ok(causes) => (GapState::Missing, causes),
+            Err(error) => (GapState::Unknown, vec![error.problem().to_owned()]),
+        };
+        gaps.extend(causes.into_iter().map(|cause| Gap { need, state, cause }));
+    }
+    Readiness { gaps }
+}
+
+/// Looks at the Secrets themselves. Their ExternalSecrets are not ready while the store is down,
+/// which must not stop a failover.
+async fn missing_secrets(api: &Kubernetes) -> Result<Vec<String>> {
+    let sources = api.list(kinds::EXTERNAL_SECRET, SERVICES).await?;
+    let mut causes = Vec::new();
+    for service in ["engine", "control"] {
+        let of_service = sources
+            .iter()
+            .filter(|source| source.label("app.kubernetes.io/component") == Some(service));
+        let results = try_join_all(of_service.map(|source| missing_secret(api, source))).await?;
+        if results.is_empty() {
+            causes.push(format!("it has no ExternalSecret for {service}"));
+        }
+        causes.extend(results.into_iter().flatten());
+    }
+    Ok(causes)
+}
+
+async fn missing_secret(api: &Kubernetes, source: &Object) -> Result<Option<String>> {
+    let name = source.text("/spec/target/name").unwrap_or(source.name());
+    let Some(secret) = api.get(kinds::SECRET, SERVICES, name).await? else {
+        return Ok(Some(format!("the Secret `{name}` does not exist")));
+    };
+    let keys: Vec<&str> = match source.0["spec"]["target"]["template"]["data"].as_object() {
+        Some(template) => template.keys().map(String::as_str).collect(),
+        None => source
+            .items("/spec/data")
+            .iter()
+            .filter_map(|entry| entry["secretKey"].as_str())
+            .collect(),
+    };
+    let missing = keys.iter().find(|key| secret.secret_value(key).is_none());
+    Ok(missing.map(|key| format!("the Secret `{name}` has no key `{key}`")))
+}
+
+async fn missing_images(api: &Kubernetes) -> Result<Vec<String>> {
+    let Some(holder) = api.get(kinds::DAEMON_SET, SERVICES, IMAGES).await? else {
+        return Ok(vec![format!("the DaemonSet `{IMAGES}` does not exist")]);
+    };
+    let status = DaemonSetStatus::deserialize(&holder.0["status"])
+        .ok()
+        .filter(|_| holder.is_observed())
+        .ok_or_else(|| Error::new(format!("the DaemonSet `{IMAGES}` has no current status")))?;
+    // A ready pod of the previous release has other images. The API omits a count of zero.
+    let ready = status
+        .number_ready
+        .min(status.updated_number_scheduled.unwrap_or(0));
+    let nodes = status.desired_number_scheduled;
+    Ok(if nodes > 0 && ready >= nodes {
+        Vec::new()
+    } else {
+        vec![format!(
+            "{ready} of {nodes} nodes have the images of engine and control"
+        )]
+    })
+}
+
+/// Ignores the condition `Ready` of the source: Flux applies its artifact while the Git host is
+/// down.
+async fn missing_artifact(api: &Kubernetes) -> Result<Vec<String>> {
+    let mut causes = Vec::new();
+    let source = api.get(kinds::GIT_REPOSITORY, FLUX, "flux-system").await?;
+    if source.is_none_or(|source| source.text("/status/artifact/digest").is_none()) {
+        causes.push("Flux has no artifact of the repository".to_owned());
+    }
+    for name in ["source-controller", "kustomize-controller"] {
+        let controller = api.get(kinds::DEPLOYMENT, FLUX, name).await?;
+        if controller.and_then(|it| it.number("/status/readyReplicas")) < Some(1) {
+            causes.push(format!("no pod of {name} is ready"));
+        }
+    }
+    for name in ["database", "apps"] {
+        let problem = match api.get(kinds::KUSTOMIZATION, FLUX, name).await? {
+            None => "does not exist",
+            Some(it) if it.is("/spec/suspend") => "is suspended",
+            Some(it) => match it.condition("Ready").map(|ready| ready.reason) {
+                Some("ArtifactFailed") => "cannot download the artifact",
+                Some("BuildFailed") => "cannot build the artifact",
+                _ => continue,
+            },
+        };
+        causes.push(format!("the Kustomization `{name}` {problem}"));
+    }
+    Ok(causes)
+}

@@ -1,0 +1,208 @@
+//! The real source-controller keeps its artifact when it gets a new pod while the Git host is down.
+
+use std::fs;
+use std::io::{BufRead as _, BufReader, Read as _, Write as _};
+use std::net::{TcpListener, TcpStream};
+use std::path::Path;
+use std::process::{Child, Command, Stdio};
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use inferadb_operations::kubernetes::{Kind, Object, kinds};
+use serde_json::{Value, json};
+use test_support::api_server::wait_until;
+use test_support::{program, repository};
+
+use super::cluster::{Cluster, NAME};
+use crate::workspace::Run;
+
+const MANIFESTS: &str = "flux/infrastructure/shared/operations/artifact-copy";
+const SOURCE: &str = "flux-system/flux-system";
+const COPY: &str = "flux-system/artifact-copy";
+const SOURCES: &str = "source.toolkit.fluxcd.io/v1";
+const RBAC: &str = "rbac.authorization.k8s.io/v1";
+
+fn read(path: &str) -> String {
+    fs::read_to_string(repository().join(path)).unwrap()
+}
+
+/// Answers in Git's smart protocol, unless the repository has a file named `down`.
+fn answer_git(folder: &Path, mut stream: &TcpStream) -> Option<()> {
+    let mut reader = BufReader::new(stream);
+    let lines = reader.by_ref().lines().map_while(Result::ok);
+    let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
+    if folder.join("down").exists() {
+        return write!(stream, "HTTP/1.0 503 Down\r\n\r\n").ok();
+    }
+    let length = head
+        .iter()
+        .find_map(|line| line.strip_prefix("Content-Length: "));
+    let mut body = vec![0; length.map_or(0, |length| length.parse().unwrap())];
+    reader.read_exact(&mut body).ok()?;
+    let mut git = Command::new("git");
+    git.args(["upload-pack", "--stateless-rpc"]);
+    write!(stream, "HTTP/1.0 200 OK\r\n\r\n").ok()?;
+    if body.is_empty() {
+        git.arg("--advertise-refs");
+        write!(stream, "001e# service=git-upload-pack\n0000").ok()?;
+    }
+    let mut git = git
+        .arg(folder)
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .spawn()
+        .ok()?;
+    git.stdin.take()?.write_all(&body).ok()?;
+    stream.write_all(&git.wait_with_output().ok()?.stdout).ok()
+}
+
+/// A pod of source-controller, with new volumes.
+struct Pod(Child);
+
+impl Pod {
+    fn start(cluster: &Cluster) -> Self {
+        let workspace = &cluster.workspace;
+        workspace.shell("rm -rf pod && mkdir -p pod/data pod/artifact-copy");
+        if let Some(copy) = cluster.get(kinds::CONFIG_MAP, COPY) {
+            for (name, content) in copy.0["binaryData"].as_object().unwrap() {
+                let content = STANDARD.decode(content.as_str().unwrap()).unwrap();
+                fs::write(workspace.path("pod/artifact-copy").join(name), content).unwrap();
+            }
+        }
+        workspace.shell(&format!("cd pod/data\n{}", init_script()));
+        let address = TcpListener::bind("127.0.0.1:0")
+            .unwrap()
+            .local_addr()
+            .unwrap();
+        let controller = Command::new(program("source-controller"))
+            .args(["--metrics-addr=0", "--health-addr=0", "--storage-path"])
+            .arg(workspace.path("pod/data"))
+            .arg(format!("--storage-addr={address}"))
+            .arg(format!("--storage-adv-addr={address}"))
+            .env(
+                "KUBECONFIG",
+                workspace.path(&format!("provider/{NAME}.kubeconfig")),
+            )
+            .spawn();
+        Self(controller.unwrap())
+    }
+}
+
+impl Drop for Pod {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
+fn init_script() -> String {
+    let instance: Object = serde_saphyr::from_str(&read(
+        "flux/clusters/prod-sfo1/flux-system/flux-instance.yaml",
+    ))
+    .unwrap();
+    let patches = instance.items("/spec/kustomize/patches");
+    let patch = patches
+        .iter()
+        .find(|patch| patch["target"]["name"] == "source-controller");
+    let patch: Object = serde_saphyr::from_str(patch.unwrap()["patch"].as_str().unwrap()).unwrap();
+    patch
+        .text("/spec/template/spec/initContainers/0/args/0")
+        .unwrap()
+        .to_owned()
+}
+
+/// Returns the source after the controller has handled a request.
+fn reconcile(cluster: &Cluster, url: &str, request: &str) -> Object {
+    let source = json!({
+        "metadata": { "annotations": { "reconcile.fluxcd.io/requestedAt": request } },
+        "spec": { "interval": "1h", "url": url, "ref": { "name": "refs/heads/main" } },
+    });
+    cluster.put(kinds::GIT_REPOSITORY, SOURCE, source);
+    let source = || cluster.get(kinds::GIT_REPOSITORY, SOURCE).unwrap();
+    wait_until("the source is reconciled", || {
+        let source = source();
+        let has_result = source.is_ready() || source.condition("FetchFailed").is_some();
+        (has_result && source.text("/status/lastHandledReconcileAt") == Some(request))
+            .then_some(())
+            .ok_or(source.0["status"].to_string())
+    });
+    source()
+}
+
+#[test]
+#[ignore = "needs etcd, kube-apiserver, source-controller, jq, schemas"]
+fn the_artifact_survives_a_new_pod_without_the_git_host() {
+    let cluster = Cluster::start();
+    let workspace = &cluster.workspace;
+    cluster.delete(kinds::GIT_REPOSITORY, SOURCE);
+    cluster.install_definitions(&[
+        kinds::HELM_REPOSITORY,
+        kinds::OCI_REPOSITORY,
+        Kind::new(SOURCES, "Bucket", "buckets"),
+        Kind::new(SOURCES, "HelmChart", "helmcharts"),
+    ]);
+    let access = [
+        Kind::new("v1", "ServiceAccount", "serviceaccounts"),
+        Kind::new(RBAC, "Role", "roles"),
+        Kind::new(RBAC, "RoleBinding", "rolebindings"),
+    ];
+    for (text, kind) in read(&format!("{MANIFESTS}/rbac.yaml"))
+        .split("---\n")
+        .zip(access)
+    {
+        cluster.put(kind, COPY, serde_saphyr::from_str::<Value>(text).unwrap());
+    }
+    let api = cluster.mount_service_account("artifact-copy", "account");
+    let path = format!(
+        "{}:{}",
+        program("jq").parent().unwrap().display(),
+        std::env::var("PATH").unwrap()
+    );
+    let copy = || {
+        Run::of(
+            Command::new("bash")
+                .arg(repository().join(MANIFESTS).join("copy-artifact.sh"))
+                .args([&api, "account"])
+                .env("PATH", &path)
+                .current_dir(workspace.path("")),
+        )
+    };
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("http://{}/deploy", listener.local_addr().unwrap());
+    let folder = workspace.path("");
+    std::thread::spawn(move || {
+        for stream in listener.incoming().flatten() {
+            answer_git(&folder, &stream);
+        }
+    });
+
+    let pod = Pod::start(&cluster);
+    workspace.shell("git add flux");
+    // The second commit has the content of the first.
+    let [_, commit] = [(); 2].map(|()| {
+        let commit = cluster.commit();
+        reconcile(&cluster, &url, &commit);
+        copy().exits(0).says(&format!("Saved {commit}"));
+        commit
+    });
+    copy().exits(0).hides(&["Saved"]);
+    let saved = cluster.get(kinds::CONFIG_MAP, COPY).unwrap();
+    assert_eq!(saved.0["binaryData"].as_object().unwrap().len(), 1);
+
+    workspace.write("down", "");
+    drop(pod);
+    let pod = Pod::start(&cluster);
+    let source = reconcile(&cluster, &url, "new pod");
+    assert!(!source.is_ready());
+    let artifact = source.text("/status/artifact/url").unwrap();
+    let files = workspace.shell(&format!("curl --silent --fail {artifact} | tar -tz"));
+    assert!(files.contains("cluster-settings.yaml"), "{files}");
+
+    // Whoever can write the copy must not decide what Flux applies.
+    let forged = json!({ "binaryData": { format!("{commit}.tar.gz"): "YQ==" } });
+    cluster.put(kinds::CONFIG_MAP, COPY, forged);
+    drop(pod);
+    let _pod = Pod::start(&cluster);
+    reconcile(&cluster, &url, "forged copy");
+    copy().exits(1).says("Flux has no artifact");
+}
