@@ -4,7 +4,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use inferadb_terminal::error::{Error, Result};
-use serde_json::Value as Json;
 
 use super::events::Event;
 use super::{Change, Plan, Terraform};
@@ -145,7 +144,7 @@ impl Terraform {
     }
 
     async fn untaint(&self, step: &Step) -> Result<()> {
-        for address in tainted(&self.state().await?) {
+        for address in self.state().await?.tainted(&PROTECTED) {
             let untainted = self
                 .change_state(&["untaint", "-no-color", &address], step)
                 .await?;
@@ -343,30 +342,9 @@ fn is_own_lock(output: &str, host: &str, killed: &[i64]) -> bool {
         && created.is_some_and(|created| is_in_window(created.unix_timestamp()))
 }
 
-fn tainted(state: &Json) -> Vec<String> {
-    let address = |resource: &Json| {
-        let module = resource["module"]
-            .as_str()
-            .filter(|module| PROTECTED.iter().any(|prefix| module.starts_with(prefix)))?;
-        let instance = &resource["instances"][0];
-        let address = format!(
-            "{module}.{}.{}",
-            resource["type"].as_str()?,
-            resource["name"].as_str()?
-        );
-        (instance["status"] == "tainted" && instance["index_key"].is_null()).then_some(address)
-    };
-    state["resources"]
-        .as_array()
-        .into_iter()
-        .flatten()
-        .filter_map(address)
-        .collect()
-}
-
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{Value as Json, json};
 
     use super::*;
 

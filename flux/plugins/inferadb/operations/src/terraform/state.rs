@@ -31,6 +31,7 @@ struct Resource {
 
 #[derive(Deserialize)]
 struct Instance {
+    status: Option<String>,
     #[serde(default)]
     index_key: Json,
     #[serde(default)]
@@ -67,6 +68,19 @@ impl State {
             })
             .flat_map(|resource| &resource.instances)
             .any(|instance| instance.index_key == key)
+    }
+
+    /// Returns the addresses of the tainted resources without an index in these modules.
+    pub(super) fn tainted(&self, modules: &[&str]) -> Vec<String> {
+        let address = |resource: &Resource| {
+            let module = resource.module.as_ref()?;
+            let instance = resource.instances.first()?;
+            let matches = modules.iter().any(|prefix| module.starts_with(prefix))
+                && instance.status.as_deref() == Some("tainted")
+                && instance.index_key.is_null();
+            matches.then(|| format!("{module}.{}.{}", resource.kind, resource.name))
+        };
+        self.resources.iter().filter_map(address).collect()
     }
 
     /// The provider protects a resource once its creation has finished.
