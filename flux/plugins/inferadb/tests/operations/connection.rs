@@ -38,7 +38,11 @@ struct Api {
 fn serve(workspace: &Workspace, name: &'static str, behavior: Behavior) -> Value {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
-    workspace.add_cluster(name, &[]);
+    let backups = "blobstore://@s3.us-east-1.amazonaws.com/prod-nyc1?bucket=a&region=us-east-1";
+    workspace.add_cluster(
+        name,
+        &[("FDB_BACKUP_BUCKET", "a"), ("FDB_BACKUP_URL", backups)],
+    );
     let kubeconfig = workspace.add_credentials(name, &url, "");
     let mut api = Api {
         name,

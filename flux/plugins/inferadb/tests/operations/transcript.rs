@@ -31,7 +31,7 @@ fn only_changing_commands_write_a_private_transcript() {
         "drill",
         "backup now a",
         "secrets rotate engine",
-        "new-region lon1",
+        "new-region lon1 --provider aws --env a",
     ] {
         let run = workspace.run(command).exits(2).hides(&["DEBUG"]);
         let transcripts = workspace.transcripts();
