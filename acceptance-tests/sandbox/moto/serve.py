@@ -25,6 +25,9 @@ from moto.core import responses
 from moto.iam.responses import IamResponse
 from moto.moto_api._internal import mock_random
 from moto.moto_server.werkzeug_app import DomainDispatcherApplication, MotoRequestHandler, create_backend_app
+from moto.s3.exceptions import InvalidBucketState
+from moto.s3.models import S3Backend
+from moto.secretsmanager.models import SecretsManagerBackend
 from werkzeug.serving import make_server
 from werkzeug.test import Client
 
@@ -48,6 +51,26 @@ def change_audiences(add):
 
 IamResponse.add_client_id_to_open_id_connect_provider = change_audiences(add=True)
 IamResponse.remove_client_id_from_open_id_connect_provider = change_audiences(add=False)
+
+
+def put_object_lock_configuration(backend, bucket_name, lock_enabled, mode=None, days=None, years=None):
+    """moto refuses a bucket with objects (S3 user guide, "Enable Object Lock on an existing S3 bucket")."""
+    bucket = backend.get_bucket(bucket_name)
+    if not bucket.is_versioned:
+        raise InvalidBucketState("Versioning must be 'Enabled' on the bucket to apply a Object Lock configuration")
+    bucket.object_lock_enabled |= lock_enabled
+    bucket.default_lock_mode = mode
+    bucket.default_lock_days = days
+    bucket.default_lock_years = years
+
+
+def get_secret_value(backend, secret_id, version_id, version_stage, original=SecretsManagerBackend.get_secret_value):
+    """moto's default does not follow a moved label (Secrets Manager API reference, `GetSecretValue`)."""
+    return original(backend, secret_id, version_id, version_stage or (None if version_id else "AWSCURRENT"))
+
+
+S3Backend.put_object_lock_configuration = put_object_lock_configuration
+SecretsManagerBackend.get_secret_value = get_secret_value
 
 #: A call to each service that the sandbox uses.
 CALLS = {

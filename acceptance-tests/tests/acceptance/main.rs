@@ -14,6 +14,7 @@
 
 mod across_clouds;
 mod backup;
+mod backup_protection;
 mod cloud_clients;
 mod cluster;
 mod digitalocean;

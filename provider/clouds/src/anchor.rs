@@ -80,6 +80,11 @@ impl AnchorResource {
         self.tags.get(tags::PROTECTED).map(String::as_str) == Some("true")
     }
 
+    /// Returns whether [`tags::KEPT`] is set.
+    pub fn is_kept(&self) -> bool {
+        self.kind == ResourceKind::Backup && self.tags.contains_key(tags::KEPT)
+    }
+
     /// Returns whether [`AnchorTag::Restoring`] is set.
     pub fn is_restoring(&self) -> bool {
         self.tags.get(tags::COMPLETION).map(String::as_str) == Some(tags::RESTORING)
@@ -126,8 +131,8 @@ pub enum AnchorTag {
     Restoring(bool),
     /// Sets or removes the deletion protection.
     Protected(bool),
-    /// Sets or removes an entry of [`AnchorResource::tags`] that refers to objects on another
-    /// cloud.
+    /// Sets or removes an entry of [`AnchorResource::tags`], such as one that refers to objects on
+    /// another cloud.
     Note {
         /// Starts with [`tags::PREFIX`].
         key: &'static str,

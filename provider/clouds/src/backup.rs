@@ -28,6 +28,24 @@ pub trait BackupApi: Send + Sync {
     ) -> Result<()>;
 }
 
+/// Who can delete a locked version of an object.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LockMode {
+    /// Only who has the permission to bypass or remove the lock.
+    Governance,
+    /// Nobody.
+    Compliance,
+}
+
+/// The lock that each new version of an object gets.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Lock {
+    /// Who can delete the version.
+    pub mode: LockMode,
+    /// Days after it was written.
+    pub days: u32,
+}
+
 /// Desired state of a backup store.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BackupSpec {
@@ -37,6 +55,8 @@ pub struct BackupSpec {
     pub name: String,
     /// Days to keep replaced and deleted object versions.
     pub noncurrent_days: u32,
+    /// Mode of [`BackupSpec::lock`], on clouds that have locks.
+    pub lock_mode: LockMode,
     /// Days until incomplete multipart uploads are aborted.
     pub abort_incomplete_days: u32,
     /// Days until objects move to the archive storage class.
@@ -49,6 +69,16 @@ pub struct BackupSpec {
     pub tags: BTreeMap<String, String>,
 }
 
+impl BackupSpec {
+    /// Returns the lock, which lasts as long as old versions are kept.
+    pub const fn lock(&self) -> Lock {
+        Lock {
+            mode: self.lock_mode,
+            days: self.noncurrent_days,
+        }
+    }
+}
+
 /// Desired state of the replica bucket.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReplicaSpec {
@@ -56,6 +86,8 @@ pub struct ReplicaSpec {
     pub provider_region: String,
     /// Name of the bucket.
     pub name: String,
+    /// Another account that owns the bucket. The provider then neither creates nor changes it.
+    pub account_id: Option<String>,
     /// Policy that limits the permissions of the role that replicates (on AWS the ARN).
     pub permissions_boundary: Option<String>,
 }
@@ -77,6 +109,8 @@ pub struct BackupState {
     pub tls_only: bool,
     /// Days to keep replaced and deleted object versions.
     pub noncurrent_days: Option<u32>,
+    /// The lock of new versions.
+    pub lock: Option<Lock>,
     /// Days until incomplete multipart uploads are aborted.
     pub abort_incomplete_days: Option<u32>,
     /// Days until objects move to the archive storage class.
@@ -100,6 +134,10 @@ pub struct ReplicaState {
     pub provider_region: String,
     /// Role that the replication uses (on AWS the ARN).
     pub role: String,
+    /// [`ReplicaSpec::account_id`].
+    pub account_id: Option<String>,
+    /// The ways in which the replica is less protected than the bucket, for people.
+    pub drift: Vec<String>,
     /// [`ReplicaSpec::permissions_boundary`].
     pub permissions_boundary: Option<String>,
 }

@@ -31,6 +31,12 @@ pub struct Capabilities {
     pub separate_api_firewalls: Support,
     /// Backup stores with TLS, versioning and lifecycle rules.
     pub durable_backups: Support,
+    /// Locks that keep versions of backups from being deleted.
+    pub backup_locks: Support,
+    /// Locks that nobody can bypass.
+    pub compliance_locks: Support,
+    /// Backup stores that outlive their region.
+    pub kept_backups: Support,
     /// An archive storage class for backups.
     pub backup_archive: Support,
     /// Replicas of backup stores in a second region.

@@ -43,7 +43,7 @@ pub use anchor::{
     AnchorApi, AnchorResource, AnchorTag, OwnershipId, ResourceKind, Scope, check_no_members,
 };
 pub use apply_context::{ApplyContext, Progress, StateObserver};
-pub use backup::{BackupApi, BackupSpec, BackupState, ReplicaSpec, ReplicaState};
+pub use backup::{BackupApi, BackupSpec, BackupState, Lock, LockMode, ReplicaSpec, ReplicaState};
 pub use bytes::Bytes;
 pub use capabilities::{Capabilities, Support};
 pub use cloud::{Cloud, capability_mismatches};

@@ -28,8 +28,17 @@ pub trait SecretApi: Send + Sync {
     /// Creates a secret. Returns `false`, and changes nothing, if it exists.
     async fn create_secret(&self, name: &str, value: &str) -> Result<bool>;
 
-    /// Adds a version to an existing secret, and makes it the current one.
-    async fn update_secret(&self, name: &str, value: &str) -> Result<()>;
+    /// Returns the ID of the current version, or `None` if the secret does not exist.
+    async fn secret_version(&self, name: &str) -> Result<Option<String>>;
+
+    /// Replaces a version of a secret, and returns the ID of the new one. Returns `None`, and keeps
+    /// the current version, if that is not `replaces`.
+    async fn update_secret(
+        &self,
+        name: &str,
+        value: &str,
+        replaces: &str,
+    ) -> Result<Option<String>>;
 
     /// Makes the cloud keep copies of a secret in these regions, in addition to those that have
     /// one.

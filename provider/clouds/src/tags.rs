@@ -24,6 +24,8 @@ pub const OWNERSHIP_ID: &str = "inferadb.com/claim";
 pub const COMPLETION: &str = "inferadb.com/state";
 /// Whether the resource must not be deleted. On anchors.
 pub const PROTECTED: &str = "inferadb.com/deletion-protection";
+/// Marks a backup store that a destroy has kept, and that no state manages. On anchors.
+pub const KEPT: &str = "inferadb.com/kept";
 /// Creation time in milliseconds since 1970, to prefer the older of two. On anchors.
 pub const CREATED: &str = "inferadb.com/created";
 /// Name of the cluster. On all of its objects.

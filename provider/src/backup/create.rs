@@ -4,6 +4,7 @@ use clouds::{AnchorResource, AnchorTag, BackupState, Cloud, OwnershipId, Resourc
 use tf_provider::{ApplyContext, Diagnostic, Diagnostics, path};
 
 use super::BackupResource;
+use super::kept;
 use super::model::BackupModel;
 use super::plan::check_bucket_name;
 use super::state::{REGION_ID_TAG, applied, member_id, region_id, spec};
@@ -43,6 +44,7 @@ pub(super) async fn create(
     let noted = anchor
         .as_ref()
         .and_then(|anchor| anchor.tags.get(REGION_ID_TAG));
+    let was_kept = anchor.as_ref().is_some_and(AnchorResource::is_kept);
     let anchor = backup_anchor(&id, &ownership_id, &backup);
     let region = plan
         .region_id
@@ -67,6 +69,10 @@ pub(super) async fn create(
         .tag_anchor(&anchor, &AnchorTag::Finished)
         .await
         .map_err(failed)?;
+    // Last, so that the next apply can adopt it again after an interruption.
+    if was_kept {
+        kept::mark(cloud, &anchor, false).await.map_err(failed)?;
+    }
     Ok(applied(&id, &plan, &backup, &ownership_id, READY))
 }
 
@@ -94,7 +100,7 @@ async fn check_region(
     )
 }
 
-/// Adopts the existing bucket with a new ownership ID, if there is an unfinished one.
+/// Adopts the existing bucket with a new ownership ID, if there is an unfinished or kept one.
 ///
 /// If this create is part of a replacement, Terraform has already removed the backup store from the
 /// state. The checkpoints add it again before anything can fail.

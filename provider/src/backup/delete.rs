@@ -4,6 +4,7 @@ use clouds::{OwnershipId, ResourceKind};
 use tf_provider::{ApplyContext, Diagnostic, Diagnostics, path};
 
 use super::BackupResource;
+use super::kept;
 use super::model::BackupModel;
 use super::plan::check_protection;
 use super::state::{member_id, replacement_key};
@@ -33,7 +34,8 @@ pub(super) async fn delete(
         .await?;
     let cloud = &*connection.cloud;
     let summary = format!("Cannot delete backup store `{id}`");
-    let force = prior.force_destroy.known() == Some(&true);
+    let keeps = prior.keep_backups.known() == Some(&true);
+    let force = prior.force_destroy.known() == Some(&true) && !keeps;
     let failed = |error: clouds::Error| delete_error(&summary, &error, force);
 
     let ownership_id = OwnershipId(prior.ownership_id.as_str().unwrap_or_default().to_owned());
@@ -49,11 +51,11 @@ pub(super) async fn delete(
         return Ok(());
     };
     deletion_protection::check_tag(anchor)?;
-    cloud
-        .delete_backup(&anchor.id, &ownership_id, force)
-        .await
-        .map_err(failed)?;
-    Ok(())
+    let result = match cloud.delete_backup(&anchor.id, &ownership_id, force).await {
+        Err(clouds::Error::NotEmpty { .. }) if keeps => kept::mark(cloud, anchor, true).await,
+        result => result,
+    };
+    Ok(result.map_err(failed)?)
 }
 
 fn delete_error(summary: &str, error: &clouds::Error, force: bool) -> Diagnostic {

@@ -91,6 +91,7 @@ pub(super) fn new_state(id: &MemberId) -> BackupModel {
         region_id: id.region.to_string().into(),
         deletion_protection: false.into(),
         force_destroy: false.into(),
+        keep_backups: false.into(),
         id: id.to_string().into(),
         environment: id.region.environment.as_str().into(),
         ..Default::default()

@@ -6,12 +6,14 @@
 //! | `plan` | plans, and checks of several attributes or in the cloud |
 //! | `create`, `update`, `delete`, `read`, `import` | the operations |
 //! | `data_source` | the data source of the same name |
+//! | `kept` | backup stores that a destroy has kept |
 //! | `state` | conversions between the model and the cloud |
 
 mod create;
 mod data_source;
 mod delete;
 mod import;
+mod kept;
 mod model;
 mod plan;
 mod read;

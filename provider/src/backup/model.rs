@@ -11,6 +11,9 @@ use crate::cloud_blocks::AwsReplica;
 /// access, for TLS connections only. On Google Cloud and DigitalOcean, it is a private bucket with
 /// versioning. On Docker, it is a container for tests, without versioning, encryption and TLS.
 ///
+/// Versions of objects are locked: with S3 Object Lock on AWS, and with a retention policy on Google
+/// Cloud. DigitalOcean has no locks, so a key that can write to the bucket can destroy its backups.
+///
 /// Pass `url` to `fdbbackup start -d`. FoundationDB also needs credentials for the bucket. On AWS,
 /// the Terraform module `workload-roles` in the InferaDB repository creates an IAM role for it. On
 /// Docker, an access key is in the container's environment variables.
@@ -18,8 +21,8 @@ use crate::cloud_blocks::AwsReplica;
 /// To delete old backups, run `fdbbackup expire`, which keeps everything that a restore needs.
 /// `retention_days` deletes objects by age alone.
 ///
-/// If the bucket contains objects, set `force_destroy = true` and apply it before you destroy the
-/// backup store.
+/// If the bucket contains objects, set `force_destroy` or `keep_backups` and apply it before you
+/// destroy the backup store.
 #[derive(Model, Clone, Debug, Default, PartialEq)]
 pub(crate) struct BackupModel {
     /// Name of the bucket: 3 to 63 lower-case letters, digits and hyphens. It must be unique among
@@ -34,10 +37,17 @@ pub(crate) struct BackupModel {
     /// those of `region_id`.
     #[attr(optional, requires_replace, validate = crate::ids::check_bucket_location)]
     pub(crate) cloud_region: Value<String>,
-    /// Days to keep replaced and deleted versions of objects, from 1 to 3650. Not supported on
-    /// Docker.
-    #[attr(optional, default = 7, validate = validators::days)]
+    /// Days to keep replaced and deleted versions of objects, from 1 to 3650. Each version is also
+    /// locked for this long after it is written. Use at least the retention of your backups. Not
+    /// supported on Docker.
+    #[attr(optional, default = 30, validate = validators::days)]
     pub(crate) noncurrent_days: Value<i64>,
+    /// Who can delete a locked version: in `governance` mode only who may bypass the lock, and in
+    /// `compliance` mode nobody, including the account's root user. A change applies to new
+    /// versions. Defaults to `governance` on AWS and Google Cloud. `compliance` is only supported
+    /// on AWS.
+    #[attr(optional, validate = validators::lock_mode)]
+    pub(crate) lock_mode: Value<String>,
     /// Days to keep incomplete uploads, from 1 to 3650. Not supported on Docker.
     #[attr(optional, default = 7, validate = validators::days)]
     pub(crate) abort_incomplete_days: Value<i64>,
@@ -55,9 +65,14 @@ pub(crate) struct BackupModel {
     #[attr(optional, default = false)]
     pub(crate) deletion_protection: Value<bool>,
     /// Whether a destroy also deletes the objects in the bucket, its replica and its former
-    /// replicas. Apply this before the destroy.
+    /// replicas. It bypasses locks in `governance` mode. Apply this before the destroy.
     #[attr(optional, default = false)]
     pub(crate) force_destroy: Value<bool>,
+    /// Whether a destroy keeps a backup store that contains objects, with its replicas, even with
+    /// `force_destroy`. The next backup store with the same `name` and `region_id` adopts it. Apply
+    /// this before the destroy. Only supported on AWS.
+    #[attr(optional, default = false)]
+    pub(crate) keep_backups: Value<bool>,
     /// Tags for all cloud resources of the backup store. They override the provider's
     /// `default_tags`.
     #[attr(optional, validate = crate::tags::check)]
@@ -127,6 +142,11 @@ pub(crate) struct Replica {
     /// Name of the replica bucket. Defaults to the bucket's name with `-replica` at the end.
     #[attr(optional, computed, validate = validators::bucket)]
     pub(crate) name: Value<String>,
+    /// Another account that owns the replica bucket. Create the bucket there first, with the module
+    /// `fdb-backup-replica`: the provider never changes or deletes it. Defaults to a bucket that the
+    /// provider creates in its own account.
+    #[attr(optional, validate = validators::account_id)]
+    pub(crate) account_id: Value<String>,
     /// Settings for a bucket in S3.
     #[block]
     pub(crate) aws: Value<AwsReplica>,

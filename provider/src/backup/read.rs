@@ -53,9 +53,17 @@ pub(super) async fn read(
         deletion_protection: deletion_protection::refresh(anchor, &state.deletion_protection),
         ..state
     };
-    let mut state = refreshed(&id, &state, &existing, ownership::status(anchor));
+    // A failed create has not finished adopting it.
+    let status = match state.status.as_str() {
+        Some(ownership::UNFINISHED) if anchor.is_kept() => ownership::UNFINISHED,
+        _ => ownership::status(anchor),
+    };
+    let mut state = refreshed(&id, &state, &existing, status);
     if let Value::Known(drift) = &mut state.drift {
         drift.extend(missing_tag.map(Value::from));
+        if anchor.is_kept() {
+            drift.push("it is marked as kept, so another state can adopt it".into());
+        }
     }
     Ok(Some(state))
 }

@@ -1,9 +1,12 @@
 //! Conversions between the model and the backup store in the cloud.
 
-use clouds::{BackupSpec, BackupState, OwnershipId, ProviderType, ReplicaSpec, ReplicaState};
+use clouds::{
+    BackupSpec, BackupState, LockMode, OwnershipId, ProviderType, ReplicaSpec, ReplicaState,
+};
 use tf_provider::{Diagnostic, Value, path};
 
 use super::model::{BackupModel, Replica};
+use super::validators::{COMPLIANCE, GOVERNANCE};
 use crate::cloud_blocks::{Setting, Settings};
 use crate::ids::{IdError, MemberId, RegionId, bucket_location};
 use crate::ownership::{READY, ReplacementKey};
@@ -60,6 +63,11 @@ pub(super) fn spec(id: &MemberId, plan: &BackupModel) -> Result<BackupSpec, Diag
         scope: id.region.scope(),
         name: id.name.clone(),
         noncurrent_days: required(&plan.noncurrent_days, "noncurrent_days")?,
+        lock_mode: match &plan.lock_mode {
+            Value::Unknown(_) => return Err(unknown_at_apply("lock_mode")),
+            Value::Known(mode) if mode == COMPLIANCE => LockMode::Compliance,
+            Value::Known(_) | Value::Null => LockMode::Governance,
+        },
         abort_incomplete_days: required(&plan.abort_incomplete_days, "abort_incomplete_days")?,
         archive_after_days: optional(&plan.archive_after_days, "archive_after_days")?,
         retention_days: optional(&plan.retention_days, "retention_days")?,
@@ -99,6 +107,7 @@ fn replica_spec(id: &MemberId, block: &Value<Replica>) -> Result<Option<ReplicaS
     Ok(Some(ReplicaSpec {
         provider_region: provider_region.to_owned(),
         name: name.to_owned(),
+        account_id: replica.account_id.known().cloned(),
         permissions_boundary,
     }))
 }
@@ -199,6 +208,11 @@ pub(super) fn refreshed(
         host: non_empty(&existing.host),
         url: url(id, &existing.host),
         noncurrent_days: stored(existing.noncurrent_days, &state.noncurrent_days),
+        lock_mode: match existing.lock.map(|lock| lock.mode) {
+            Some(LockMode::Compliance) => COMPLIANCE.into(),
+            Some(LockMode::Governance) if !state.lock_mode.is_null() => GOVERNANCE.into(),
+            _ => Value::Null,
+        },
         abort_incomplete_days: stored(existing.abort_incomplete_days, &state.abort_incomplete_days),
         archive_after_days: count(existing.archive_after_days),
         retention_days: count(existing.retention_days),
@@ -218,14 +232,13 @@ pub(super) fn refreshed(
     }
 }
 
-fn drift(id: &MemberId, existing: &BackupState) -> Vec<&'static str> {
-    let has_settings = id
-        .region
-        .cloud_region
-        .descriptor()
-        .capabilities
-        .bucket_security
-        .is_supported();
+fn drift<'a>(id: &MemberId, existing: &'a BackupState) -> Vec<&'a str> {
+    let capabilities = &id.region.cloud_region.descriptor().capabilities;
+    let has_settings = capabilities.bucket_security.is_supported();
+    let is_locked = existing
+        .lock
+        .is_some_and(|lock| Some(lock.days) == existing.noncurrent_days);
+    let of_replica = existing.replica.iter().flat_map(|replica| &replica.drift);
     [
         (existing.versioning, "versioning is disabled"),
         (
@@ -240,9 +253,14 @@ fn drift(id: &MemberId, existing: &BackupState) -> Vec<&'static str> {
             existing.tls_only || !has_settings,
             "connections without TLS are allowed",
         ),
+        (
+            is_locked || !capabilities.backup_locks.is_supported(),
+            "new objects are not locked for `noncurrent_days`",
+        ),
     ]
     .into_iter()
     .filter_map(|(is_correct, problem)| (!is_correct).then_some(problem))
+    .chain(of_replica.map(String::as_str))
     .collect()
 }
 
@@ -279,6 +297,7 @@ fn refreshed_replica(
             .unwrap_or(&existing.provider_region)
             .into(),
         name: existing.bucket.as_str().into(),
+        account_id: existing.account_id.clone().into(),
         aws,
     })
 }
@@ -312,6 +331,11 @@ mod tests {
             encrypted: true,
             public_access_blocked: true,
             tls_only: true,
+            noncurrent_days: Some(30),
+            lock: Some(clouds::Lock {
+                mode: LockMode::Governance,
+                days: 30,
+            }),
             ..BackupState::default()
         };
         assert_eq!(drift(&id(), &protected), Vec::<&str>::new());
@@ -332,12 +356,13 @@ mod tests {
             bucket: "b-replica".into(),
             provider_region: "us-west-1".into(),
             role: "r".into(),
-            permissions_boundary: None,
+            ..ReplicaState::default()
         };
         let state = |region: &str| {
             Value::Known(Replica {
                 provider_region: region.into(),
                 name: "b-replica".into(),
+                account_id: Value::Null,
                 aws: Value::Null,
             })
         };

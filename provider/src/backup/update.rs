@@ -4,6 +4,7 @@ use clouds::{AnchorTag, OwnershipId, ResourceKind};
 use tf_provider::{ApplyContext, Diagnostics};
 
 use super::BackupResource;
+use super::kept;
 use super::model::BackupModel;
 use super::state::{applied, member_id, spec};
 use crate::deletion_protection;
@@ -50,6 +51,9 @@ pub(super) async fn update(
     deletion_protection::apply(cloud, anchor, &plan.deletion_protection)
         .await
         .map_err(failed)?;
+    if anchor.is_kept() {
+        kept::mark(cloud, anchor, false).await.map_err(failed)?;
+    }
     if !anchor.finished {
         cloud
             .tag_anchor(anchor, &AnchorTag::Finished)

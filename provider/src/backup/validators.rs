@@ -7,6 +7,10 @@ type Validation = Result<(), String>;
 /// Maximum number of days. S3 allows more, but then it is probably a typo.
 const MAX_DAYS: i64 = 3650;
 
+/// Values of `lock_mode`.
+pub(super) const GOVERNANCE: &str = "governance";
+pub(super) const COMPLIANCE: &str = "compliance";
+
 /// Prefixes and suffixes of bucket names that S3 reserves (S3 user guide, "General purpose bucket
 /// naming rules"). It also reserves `.mrap`, which contains a dot.
 const RESERVED_PREFIXES: &[&str] = &["xn--", "sthree-", "amzn-s3-demo-"];
@@ -50,6 +54,24 @@ pub(super) fn bucket(name: &str) -> Validation {
         ));
     }
     Ok(())
+}
+
+pub(super) fn lock_mode(mode: &str) -> Validation {
+    if [GOVERNANCE, COMPLIANCE].contains(&mode) {
+        Ok(())
+    } else {
+        Err(format!(
+            "Use `{GOVERNANCE}` or `{COMPLIANCE}`, not `{mode}`."
+        ))
+    }
+}
+
+pub(super) fn account_id(id: &str) -> Validation {
+    if id.len() == 12 && id.bytes().all(|byte| byte.is_ascii_digit()) {
+        Ok(())
+    } else {
+        Err(format!("Use the 12 digits of an AWS account, not `{id}`."))
+    }
 }
 
 pub(super) fn region_id(id: &str) -> Validation {

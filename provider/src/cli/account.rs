@@ -71,7 +71,13 @@ pub(super) async fn describe(cloud: &dyn Cloud, args: &AccountArgs) -> clouds::R
                 .into_iter()
                 .filter(|anchor| anchor.scope.environment == *environment);
             resources.extend(anchors.map(|anchor| {
-                json!({ "kind": clouds::tags::kind_name(kind), "name": anchor.name, "id": anchor.id, "region": anchor.scope.region })
+                json!({
+                    "kind": clouds::tags::kind_name(kind),
+                    "name": anchor.name,
+                    "id": anchor.id,
+                    "region": anchor.scope.region,
+                    "is_kept": anchor.is_kept(),
+                })
             }));
         }
     }

@@ -3,6 +3,7 @@
 mod account;
 mod credentials;
 mod health;
+mod kept_backups;
 mod secrets;
 
 use std::io::{self, Write};
@@ -20,6 +21,8 @@ use crate::provider_data::ProviderData;
 
 /// Timeout of a command.
 const TIMEOUT: Duration = Duration::from_mins(2);
+/// A month of backups has over 100,000 objects.
+const DELETE_TIMEOUT: Duration = Duration::from_hours(1);
 
 /// The Terraform provider `inferadb`, and commands that give you access to its clusters.
 ///
@@ -41,6 +44,7 @@ enum Command {
     Health(health::HealthArgs),
     Account(account::AccountArgs),
     Secrets(secrets::SecretsArgs),
+    DeleteKeptBackups(kept_backups::DeleteArgs),
 }
 
 fn cluster_id(text: &str) -> Result<String, String> {
@@ -84,9 +88,13 @@ pub(crate) async fn run(connectors: Connectors) -> ExitCode {
             };
         }
     };
-    match tokio::time::timeout(TIMEOUT, Box::pin(execute(connectors, &cli.command)))
+    let limit = match cli.command {
+        Command::DeleteKeptBackups(_) => DELETE_TIMEOUT,
+        _ => TIMEOUT,
+    };
+    match tokio::time::timeout(limit, Box::pin(execute(connectors, &cli.command)))
         .await
-        .unwrap_or_else(|_| Err(timeout()))
+        .unwrap_or_else(|_| Err(timeout(limit)))
     {
         Ok(()) => ExitCode::SUCCESS,
         Err(errors) => {
@@ -123,6 +131,11 @@ async fn execute(connectors: Connectors, command: &Command) -> Result<(), Diagno
                 .map_err(|error| read_error("Cannot read the account", &error))?;
             format!("{account:#}\n").into()
         }
+        Command::DeleteKeptBackups(args) => {
+            let cloud = provider.connection(&args.cloud_region).await?.cloud;
+            kept_backups::delete(&*cloud, args).await?;
+            String::new().into()
+        }
         Command::Secrets(args) => {
             secrets::run(&*provider.connection(&args.cloud_region).await?.cloud, args).await?
         }
@@ -138,10 +151,10 @@ async fn execute(connectors: Connectors, command: &Command) -> Result<(), Diagno
     })
 }
 
-fn timeout() -> Diagnostics {
+fn timeout(limit: Duration) -> Diagnostics {
     let detail = format!(
         "The cloud or the nodes did not respond within {} minutes. Try again.",
-        TIMEOUT.as_secs() / 60
+        limit.as_secs() / 60
     );
     Diagnostic::error("Timeout").detail(detail).into()
 }

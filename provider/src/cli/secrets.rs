@@ -33,8 +33,11 @@ enum Action {
     Get { name: String },
     /// Create a secret from standard input, unless it exists. Prints `true` if it was created
     Create { name: String },
-    /// Store standard input as the new version of an existing secret
-    Put { name: String },
+    /// Print the ID of a secret's current version, or nothing if it does not exist
+    Version { name: String },
+    /// Replace a version with standard input, and print the new ID. Prints and changes nothing if
+    /// that version is no longer the current one
+    Put { name: String, version: String },
     /// Keep copies of a secret in other regions of the cloud
     Replicate {
         name: String,
@@ -54,6 +57,7 @@ pub(super) async fn run(
             message: "this cloud has no secret store".to_owned(),
         })
     })?;
+    let id_or_nothing = |id: Option<String>| Zeroizing::new(id.unwrap_or_default());
     let output = match &args.action {
         Action::List { prefix } => store.list_secrets(prefix).await.map(|secrets| {
             let seconds = |time| OffsetDateTime::from(time).unix_timestamp();
@@ -67,10 +71,11 @@ pub(super) async fn run(
             .create_secret(name, &read_value().await?)
             .await
             .map(|is_new| Zeroizing::new(format!("{is_new}\n"))),
-        Action::Put { name } => store
-            .update_secret(name, &read_value().await?)
+        Action::Version { name } => store.secret_version(name).await.map(id_or_nothing),
+        Action::Put { name, version } => store
+            .update_secret(name, &read_value().await?, version)
             .await
-            .map(|()| Zeroizing::default()),
+            .map(id_or_nothing),
         Action::Replicate { name, regions } => store
             .replicate_secret(name, regions)
             .await

@@ -12,7 +12,8 @@
 //! | no | creation was interrupted | resumes it, with a new ownership ID | sets `status` to `unfinished` |
 //! | yes | creation was complete once, so a state may manage it | fails, and shows how to import it | sets `status` to `ready` |
 //!
-//! Only a resource that was never finished is adopted, or deleted with its region.
+//! Only a resource that was never finished is adopted, or deleted with its region. A backup store
+//! that a destroy has kept is also adopted.
 //!
 //! Tags can be copied. [`lookup`] decides which of the objects with the right tags is the anchor.
 
@@ -44,7 +45,7 @@ pub(crate) const fn status(anchor: &AnchorResource) -> &'static str {
 pub(crate) enum Decision<'a> {
     /// No resource exists: create one.
     New,
-    /// The resource was never finished: adopt it.
+    /// The resource was never finished, or a destroy has kept it: adopt it.
     Adopt {
         /// The anchor to adopt.
         anchor: &'a AnchorResource,
@@ -90,7 +91,7 @@ pub(crate) fn decide<'a>(anchors: &'a [AnchorResource], scope: &Scope, name: &st
     let mut existing = existing.into_iter();
     match existing.next() {
         None => Decision::New,
-        Some(anchor) if anchor.finished => Decision::Finished(anchor),
+        Some(anchor) if anchor.finished && !anchor.is_kept() => Decision::Finished(anchor),
         Some(anchor) => Decision::Adopt {
             anchor,
             duplicates: existing.cloned().collect(),
@@ -230,6 +231,10 @@ pub(crate) fn existing_warning(
                 finished_earlier(anchor),
                 how_to_manage(anchor, import_id)
             ),
+        ),
+        (Decision::Adopt { anchor, .. }, _) if anchor.is_kept() => (
+            format!("This apply adopts {}", name(anchor)),
+            "An earlier destroy has kept it. Its backups expire like new ones.".to_owned(),
         ),
         (Decision::Adopt { anchor, .. }, AdoptionOutcome::Resumes(outcome)) => {
             let reason = if is_in_own_state {

@@ -90,7 +90,7 @@ pub(super) async fn members(
 ) -> clouds::Result<Vec<AnchorResource>> {
     let mut members = ownership::clusters(cloud, region).await?;
     members.extend(cloud.anchors(ResourceKind::Backup).await?);
-    members.retain(|anchor| anchor.scope == region.scope);
+    members.retain(|anchor| anchor.scope == region.scope && !anchor.is_kept());
     Ok(members)
 }
 

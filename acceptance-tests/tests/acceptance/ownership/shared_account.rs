@@ -36,6 +36,7 @@ const RULES: &str = r#"
 s3 = boto3.client("s3")
 s3.create_bucket(Bucket="archive-of-others")
 s3.put_bucket_versioning(Bucket="archive-of-others", VersioningConfiguration={"Status": "Enabled"})
+s3.put_object_lock_configuration(Bucket="archive-of-others", ObjectLockConfiguration={"ObjectLockEnabled": "Enabled"})
 time.sleep(1)
 bucket = "inferadb-test-fdb-backup"
 found = s3.get_bucket_lifecycle_configuration(Bucket=bucket)["Rules"]

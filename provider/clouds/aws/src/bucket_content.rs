@@ -75,8 +75,15 @@ pub(crate) async fn delete(
     Ok(())
 }
 
+/// What a deletion does about locks in governance mode.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Locks {
+    Respect,
+    Bypass,
+}
+
 /// Deletes all versions and delete markers.
-pub(crate) async fn delete_all(aws: &Aws, region: &str, bucket: &str) -> Result<()> {
+pub(crate) async fn delete_all(aws: &Aws, region: &str, bucket: &str, locks: Locks) -> Result<()> {
     let client = &client(aws, region).await?;
     let object = format!("the objects of bucket `{bucket}`");
     for _ in 0..MAX_PAGES {
@@ -125,6 +132,7 @@ pub(crate) async fn delete_all(aws: &Aws, region: &str, bucket: &str) -> Result<
                 client
                     .delete_objects()
                     .bucket(bucket)
+                    .set_bypass_governance_retention((locks == Locks::Bypass).then_some(true))
                     .delete(delete.clone())
                     .send()
             })

@@ -11,8 +11,37 @@ use crate::call::{Api, random_token};
 use crate::client::Aws;
 use crate::inventory::pages;
 
+const CURRENT: &str = "AWSCURRENT";
+/// Label of the last version that was added. Without a label, it would become current at once.
+const PROPOSED: &str = "INFERADB_PROPOSED";
+
+struct Version {
+    id: Option<String>,
+    value: Zeroizing<String>,
+}
+
 fn describe(name: &str) -> String {
     format!("secret `{name}`")
+}
+
+async fn current(aws: &Aws, name: &str) -> Result<Option<Version>> {
+    let client = &aws.clients().secrets_manager;
+    let response = aws
+        .call(
+            Api::SecretsManager,
+            "secretsmanager:GetSecretValue",
+            describe(name),
+        )
+        .send(|| client.get_secret_value().secret_id(name).send())
+        .await;
+    match response {
+        Ok(response) => Ok(Some(Version {
+            id: response.version_id,
+            value: Zeroizing::new(response.secret_string.unwrap_or_default()),
+        })),
+        Err(failure) if failure.is(&["ResourceNotFoundException"]) => Ok(None),
+        Err(failure) => Err(failure.into()),
+    }
 }
 
 #[async_trait]
@@ -56,22 +85,11 @@ impl SecretApi for Aws {
     }
 
     async fn read_secret(&self, name: &str) -> Result<Option<Zeroizing<String>>> {
-        let client = &self.clients().secrets_manager;
-        let call = self.call(
-            Api::SecretsManager,
-            "secretsmanager:GetSecretValue",
-            describe(name),
-        );
-        match call
-            .send(|| client.get_secret_value().secret_id(name).send())
-            .await
-        {
-            Ok(response) => Ok(Some(Zeroizing::new(
-                response.secret_string.unwrap_or_default(),
-            ))),
-            Err(failure) if failure.is(&["ResourceNotFoundException"]) => Ok(None),
-            Err(failure) => Err(failure.into()),
-        }
+        Ok(current(self, name).await?.map(|version| version.value))
+    }
+
+    async fn secret_version(&self, name: &str) -> Result<Option<String>> {
+        Ok(current(self, name).await?.and_then(|version| version.id))
     }
 
     async fn create_secret(&self, name: &str, value: &str) -> Result<bool> {
@@ -99,7 +117,12 @@ impl SecretApi for Aws {
         }
     }
 
-    async fn update_secret(&self, name: &str, value: &str) -> Result<()> {
+    async fn update_secret(
+        &self,
+        name: &str,
+        value: &str,
+        replaces: &str,
+    ) -> Result<Option<String>> {
         let client = &self.clients().secrets_manager;
         let token = random_token();
         self.call(
@@ -113,10 +136,37 @@ impl SecretApi for Aws {
                 .secret_id(name)
                 .secret_string(value)
                 .client_request_token(&token)
+                .version_stages(PROPOSED)
                 .send()
         })
         .await?;
-        Ok(())
+        // The token is the ID of the version. The label only moves if `replaces` has it (API
+        // reference, `UpdateSecretVersionStage`).
+        let moved = self
+            .call(
+                Api::SecretsManager,
+                "secretsmanager:UpdateSecretVersionStage",
+                describe(name),
+            )
+            .send(|| {
+                client
+                    .update_secret_version_stage()
+                    .secret_id(name)
+                    .version_stage(CURRENT)
+                    .remove_from_version_id(replaces)
+                    .move_to_version_id(&token)
+                    .send()
+            })
+            .await;
+        let Err(failure) = moved else {
+            return Ok(Some(token));
+        };
+        match self.secret_version(name).await? {
+            // The response to an earlier attempt was lost.
+            Some(id) if id == token => Ok(Some(token)),
+            Some(id) if id != replaces => Ok(None),
+            _ => Err(failure.into()),
+        }
     }
 
     async fn replicate_secret(&self, name: &str, regions: &[String]) -> Result<()> {

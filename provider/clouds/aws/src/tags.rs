@@ -13,6 +13,8 @@ pub(crate) const DNS_ZONE: &str = "inferadb.com/dns-zone";
 pub(crate) const DNS_RECORD: &str = "inferadb.com/dns-record";
 /// `PROVIDER_REGION/BUCKET` of the replica. On the bucket.
 pub(crate) const REPLICA: &str = "inferadb.com/replica";
+/// `ACCOUNT/PROVIDER_REGION/BUCKET` of a replica that another account owns. On the bucket.
+pub(crate) const EXTERNAL_REPLICA: &str = "inferadb.com/external-replica";
 /// Prefix of a key that ends with the bucket of a former replica, which may still exist. The value
 /// is its region. On the bucket.
 pub(crate) const FORMER_REPLICA: &str = "inferadb.com/former-replica/";

@@ -1,17 +1,24 @@
-//! Backup stores: a private bucket with versioning and lifecycle rules.
+//! Backup stores: a private bucket with versioning, lifecycle rules and a retention policy.
+//!
+//! With versioning, a retention policy still lets FoundationDB replace and delete objects, but
+//! keeps their versions (Cloud Storage docs, "Bucket Lock").
 
 use async_trait::async_trait;
 use clouds::ResourceKind::Backup;
 use clouds::gcp::ARCHIVE_CLASS;
-use clouds::{ApplyContext, BackupApi, BackupSpec, BackupState, Error, OwnershipId, Result};
+use clouds::{
+    ApplyContext, BackupApi, BackupSpec, BackupState, Error, Lock, LockMode, OwnershipId, Result,
+};
 use http::Method;
 use serde_json::{Value, json};
 
 use crate::anchors::{self, Anchor, Record};
 use crate::client::Gcp;
-use crate::failure::deleted;
+use crate::failure::{deleted, if_exists};
 use crate::rest::items;
 use crate::storage::StorageBucket;
+
+const SECONDS_PER_DAY: u64 = 86_400;
 
 /// Lifecycle rules have no IDs, so those of these forms count as the provider's. Other rules stay
 /// as they are.
@@ -74,11 +81,24 @@ fn settings(spec: &BackupSpec, current: &Value) -> Value {
         own.iter()
             .filter_map(|(form, days)| days.map(|days| form.json(days))),
     );
+    let period = u64::from(spec.lock().days) * SECONDS_PER_DAY;
     json!({
         "versioning": { "enabled": true },
         "iamConfiguration": StorageBucket::private_access(),
         "lifecycle": { "rule": rules },
+        "retentionPolicy": { "retentionPeriod": period.to_string() },
         "labels": spec.tags,
+    })
+}
+
+/// A policy that somebody has locked only protects more, and cannot be unlocked.
+fn lock(bucket: &Value) -> Option<Lock> {
+    let period = bucket["retentionPolicy"]["retentionPeriod"].as_str()?;
+    let seconds: u64 = period.parse().ok()?;
+    let days = (seconds / SECONDS_PER_DAY).try_into().ok()?;
+    seconds.is_multiple_of(SECONDS_PER_DAY).then_some(Lock {
+        mode: LockMode::Governance,
+        days,
     })
 }
 
@@ -96,6 +116,7 @@ fn describe(cloud: &Gcp, anchor: &Anchor, bucket: &Value) -> BackupState {
         encrypted: true,
         public_access_blocked: bucket["iamConfiguration"]["publicAccessPrevention"] == "enforced",
         noncurrent_days: days(Rule::Noncurrent),
+        lock: lock(bucket),
         abort_incomplete_days: days(Rule::AbortIncomplete),
         archive_after_days: days(Rule::Archive),
         retention_days: days(Rule::Retention),
@@ -209,7 +230,15 @@ impl BackupApi for Gcp {
             return Ok(());
         };
         if anchor.is_live(self).await? {
-            StorageBucket::new(self, anchor_id).destroy(force).await?;
+            let bucket = StorageBucket::new(self, anchor_id);
+            if force {
+                // No request can bypass a retention policy.
+                let request = bucket
+                    .request("storage.buckets.update", Method::PATCH)
+                    .json(&json!({ "retentionPolicy": null }));
+                if_exists(request.send().await)?;
+            }
+            bucket.destroy(force).await?;
         }
         anchor.delete(self).await
     }

@@ -46,6 +46,15 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
             "A load balancer on DigitalOcean has one allow list for all its ports.",
         ),
         durable_backups: Support::Supported,
+        backup_locks: Support::Unsupported(
+            "Spaces has no Object Lock. To use S3, set `cloud_region`.",
+        ),
+        compliance_locks: Support::Unsupported(
+            "Spaces has no Object Lock. To use S3, set `cloud_region`.",
+        ),
+        kept_backups: Support::Unsupported(
+            "A backup store cannot outlive its region. To use S3, set `cloud_region`.",
+        ),
         backup_archive: Support::Unsupported(
             "Spaces cannot move objects to another storage class.",
         ),

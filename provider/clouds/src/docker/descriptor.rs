@@ -46,6 +46,9 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         internal_firewall: Support::Unsupported("Docker has no firewall."),
         separate_api_firewalls: NO_FIREWALL,
         durable_backups: NO_DURABLE_BACKUPS,
+        backup_locks: NO_DURABLE_BACKUPS,
+        compliance_locks: NO_DURABLE_BACKUPS,
+        kept_backups: NO_DURABLE_BACKUPS,
         backup_archive: NO_DURABLE_BACKUPS,
         backup_replicas: NO_DURABLE_BACKUPS,
         bucket_security: Support::Unsupported(

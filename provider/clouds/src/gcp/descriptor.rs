@@ -44,6 +44,13 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         ),
         separate_api_firewalls: Support::Supported,
         durable_backups: Support::Supported,
+        backup_locks: Support::Supported,
+        compliance_locks: Support::Unsupported(
+            "The provider does not lock retention policies. To use S3, set `cloud_region`.",
+        ),
+        kept_backups: Support::Unsupported(
+            "A backup store cannot outlive its region. To use S3, set `cloud_region`.",
+        ),
         backup_archive: Support::Supported,
         backup_replicas: Support::Unsupported(
             "The provider does not replicate buckets in Cloud Storage. To use S3, set \

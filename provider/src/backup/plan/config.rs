@@ -5,6 +5,7 @@ use tf_provider::{Diagnostic, Diagnostics, path};
 
 use crate::backup::model::BackupModel;
 use crate::backup::state::member_id;
+use crate::backup::validators::COMPLIANCE;
 use crate::capabilities;
 use crate::deletion_protection;
 
@@ -22,6 +23,16 @@ pub(in crate::backup) fn validate(config: &BackupModel, diagnostics: &mut Diagno
                      ({retention}). Decrease or remove `archive_after_days`."
                 ))
                 .at(path!("archive_after_days")),
+        );
+    }
+    if config.lock_mode.as_str() == Some(COMPLIANCE)
+        && config.force_destroy.known() == Some(&true)
+        && config.keep_backups.known() != Some(&true)
+    {
+        diagnostics.push(
+            Diagnostic::warning("`force_destroy` cannot delete locked objects")
+                .detail("In `compliance` mode, a destroy fails until the last lock has ended.")
+                .at(path!("force_destroy")),
         );
     }
     let Some(region) = member_id(config).ok().map(|id| id.region) else {
@@ -59,7 +70,17 @@ pub(in crate::backup) fn validate(config: &BackupModel, diagnostics: &mut Diagno
 /// Refuses attributes that the cloud does not support.
 fn check_capabilities(cloud: ProviderType, config: &BackupModel, diagnostics: &mut Diagnostics) {
     let supported = &cloud.descriptor().capabilities;
+    let locks = match config.lock_mode.as_str() {
+        Some(COMPLIANCE) => supported.compliance_locks,
+        _ => supported.backup_locks,
+    };
     for (support, is_set, attribute) in [
+        (locks, !config.lock_mode.is_null(), path!("lock_mode")),
+        (
+            supported.kept_backups,
+            config.keep_backups.known() == Some(&true),
+            path!("keep_backups"),
+        ),
         (
             supported.durable_backups,
             !config.noncurrent_days.is_null(),
@@ -207,6 +228,7 @@ mod tests {
             replica: Value::Known(Replica {
                 provider_region: region.into(),
                 name: Value::Null,
+                account_id: Value::Null,
                 aws: Value::Null,
             }),
             ..model(None, None)

@@ -88,7 +88,10 @@ pub(super) fn plan_former_replicas(
     if let Some((region, name)) = &after {
         check_location(prior, region, name)?;
     }
-    if before == after && plan.replica.is_unknown() == prior.replica.is_unknown() {
+    if before == after
+        && owner(prior) == owner(plan)
+        && plan.replica.is_unknown() == prior.replica.is_unknown()
+    {
         return Ok(());
     }
     plan.former_replicas = Value::unknown();
@@ -99,6 +102,10 @@ pub(super) fn plan_former_replicas(
         cx.warn(warning);
     }
     Ok(())
+}
+
+fn owner(model: &BackupModel) -> Option<&Value<String>> {
+    model.replica.known().map(|replica| &replica.account_id)
 }
 
 /// Returns the cloud's region and the bucket name of the replica, if both are known.
@@ -160,7 +167,9 @@ fn new_replica_warning(prior: &BackupModel, plan: &BackupModel) -> Option<Diagno
 }
 
 fn kept_bucket_warning(prior: &BackupModel, plan: &BackupModel) -> Option<Diagnostic> {
-    let (region, bucket) = location(prior)?;
+    // The bucket of another account does not become a former replica.
+    let is_own = owner(prior)?.is_null();
+    let (region, bucket) = location(prior).filter(|_| is_own)?;
     let name = prior.name.as_str().unwrap_or_default();
     let change = match (&plan.replica, location(plan)) {
         (Value::Null, _) => {
@@ -206,6 +215,7 @@ mod tests {
             replica: Value::Known(Replica {
                 provider_region: region.into(),
                 name: name.into(),
+                account_id: Value::Null,
                 aws: Value::Null,
             }),
             replication_role: "arn:aws:iam::123456789012:role/r".into(),

@@ -207,3 +207,45 @@ pub(crate) fn on_tags<'p>(method: &Method, path: &'p str) -> Option<(&'static st
         .position(|known| known == method)?;
     Some((TAGS[column], bucket))
 }
+
+/// Operations of S3 whose permissions have other names.
+const PERMISSIONS: &[(&str, &str)] = &[
+    ("CompleteMultipartUpload", "s3:PutObject"),
+    ("CreateMultipartUpload", "s3:PutObject"),
+    ("DeleteBucketReplication", "s3:PutReplicationConfiguration"),
+    ("DeleteObjects", "s3:DeleteObject"),
+    ("GetBucketEncryption", "s3:GetEncryptionConfiguration"),
+    (
+        "GetBucketLifecycleConfiguration",
+        "s3:GetLifecycleConfiguration",
+    ),
+    ("GetBucketReplication", "s3:GetReplicationConfiguration"),
+    (
+        "GetObjectLockConfiguration",
+        "s3:GetBucketObjectLockConfiguration",
+    ),
+    ("GetPublicAccessBlock", "s3:GetBucketPublicAccessBlock"),
+    ("HeadBucket", "s3:ListBucket"),
+    ("ListBuckets", "s3:ListAllMyBuckets"),
+    ("ListMultipartUploads", "s3:ListBucketMultipartUploads"),
+    ("ListObjectVersions", "s3:ListBucketVersions"),
+    ("ListObjectsV2", "s3:ListBucket"),
+    ("PutBucketEncryption", "s3:PutEncryptionConfiguration"),
+    (
+        "PutBucketLifecycleConfiguration",
+        "s3:PutLifecycleConfiguration",
+    ),
+    ("PutBucketReplication", "s3:PutReplicationConfiguration"),
+    (
+        "PutObjectLockConfiguration",
+        "s3:PutBucketObjectLockConfiguration",
+    ),
+    ("PutPublicAccessBlock", "s3:PutBucketPublicAccessBlock"),
+    ("UploadPart", "s3:PutObject"),
+];
+
+/// Returns the name of an action in policies.
+pub(crate) fn permission(action: &str) -> String {
+    let renamed = PERMISSIONS.iter().find(|(name, _)| *name == action);
+    renamed.map_or_else(|| format!("s3:{action}"), |(_, name)| (*name).to_owned())
+}

@@ -119,6 +119,11 @@ pub(in crate::gcp) fn delete(state: &mut State, request: &Request, key: &str) ->
     if request.parameter("generation").is_empty() {
         retire(state, split(key).0, index);
     } else {
+        // Docs, "Bucket Lock". No object of a test gets older than a retention period.
+        if state.get(&format!("b/{}", split(key).0))?["retentionPolicy"].is_object() {
+            let message = "The object is subject to the bucket's retention policy.";
+            return Err(Refusal::new(403, "retentionPolicyNotMet", message));
+        }
         state.hidden.blobs.remove(index);
     }
     Ok(Json::Null)

@@ -1,6 +1,8 @@
 //! Backup stores. The bucket is the anchor.
 
 mod lifecycle;
+mod lock;
+mod protection;
 mod replication;
 mod security;
 
@@ -11,7 +13,8 @@ use clouds::{
 };
 
 use self::lifecycle::Lifecycle;
-use self::replication::Replicas;
+use self::protection::Protection;
+use self::replication::{ExternalReplica, Replicas};
 use super::client::Aws;
 use super::inventory::{CACHED, FRESH};
 use super::s3_endpoint::host;
@@ -34,6 +37,10 @@ pub(crate) async fn apply(
 ) -> Result<BackupState> {
     let name = spec.name.as_str();
     let common = tags::common(&spec.scope, name, &spec.tags);
+    let external = spec.replica.as_ref().and_then(ExternalReplica::of);
+    if let Some(external) = &external {
+        external.check(aws, spec.noncurrent_days).await?;
+    }
     let anchor = ensure_anchor(aws, spec, cx, &common).await?;
     let progress = Progress::new(BackupState::default(), cx.observer);
     progress.update(|state| {
@@ -62,13 +69,17 @@ pub(crate) async fn apply(
         anchors::update_tags(aws, ResourceKind::Backup, name, &set, &removed).await?;
     }
     if let Some(replica) = replica_spec {
-        let state = replication::ensure(aws, name, replica, &common, lifecycle_of(spec)).await?;
+        let state =
+            replication::ensure(aws, name, replica, &common, lifecycle_of(spec), spec.lock())
+                .await?;
         progress.update(|backup| backup.replica = Some(state));
     }
+    // After the replica's lock, because S3 cannot replicate a locked object to a bucket without one.
+    lock::ensure(aws, aws.region(), name, spec.lock()).await?;
     let (set, removed) = tags::difference(&anchor.tags, &spec.tags);
     if !set.is_empty() || !removed.is_empty() {
         let removed: Vec<&str> = removed.iter().map(String::as_str).collect();
-        if let Some(replica) = replica_spec {
+        if let Some(replica) = replica_spec.filter(|_| external.is_none()) {
             bucket::update_tags(aws, &replica.provider_region, &replica.name, &set, &removed)
                 .await?;
         }
@@ -113,9 +124,8 @@ async fn ensure_anchor(
             &spec.name,
             cx.ownership_id,
         );
-        if let Some(replica) = &spec.replica {
-            all.insert(tags::REPLICA.to_owned(), replication::tag_value(replica));
-        }
+        let (replica_tags, _) = Replicas::default().changes(spec.replica.as_ref(), &[]);
+        all.extend(replica_tags);
         let tags = bucket::ensure(aws, aws.region(), &spec.name, &all).await?;
         anchors::from_tags(ResourceKind::Backup, &spec.name, tags).ok_or_else(not_owned)?
     };
@@ -142,11 +152,14 @@ pub(crate) async fn read(aws: &Aws, id: &str) -> Result<Option<BackupState>> {
 /// Returns the backup store of an anchor.
 async fn describe(aws: &Aws, anchor: &AnchorResource) -> Result<BackupState> {
     let name = anchor.id.as_str();
-    let (security, lifecycle, (replica, former_replicas)) = tokio::try_join!(
-        security::read(aws, aws.region(), name),
-        lifecycle::read(aws, aws.region(), name),
-        replication::read(aws, name, Replicas::from_tags(&anchor.tags)),
-    )?;
+    let protection = Protection::read(aws, aws.region(), name).await?;
+    let replicas = Replicas::from_tags(&anchor.tags);
+    let (replica, former_replicas) = replication::read(aws, name, replicas, &protection).await?;
+    let Protection {
+        security,
+        lifecycle,
+        lock,
+    } = protection;
     Ok(BackupState {
         bucket: name.to_owned(),
         host: host(aws),
@@ -155,6 +168,7 @@ async fn describe(aws: &Aws, anchor: &AnchorResource) -> Result<BackupState> {
         public_access_blocked: security.public_access_blocked,
         tls_only: security.tls_only,
         noncurrent_days: lifecycle.noncurrent,
+        lock,
         abort_incomplete_days: lifecycle.abort_incomplete,
         archive_after_days: lifecycle.archive_after,
         retention_days: lifecycle.retention,
@@ -205,7 +219,7 @@ pub(crate) async fn delete(
         replication::delete_bucket(aws, id, region, name, force).await?;
     }
     if force {
-        objects::delete_all(aws, aws.region(), id).await?;
+        lock::delete_all_versions(aws, aws.region(), id).await?;
     }
     // Delete the anchor last, because it leads to the other objects.
     bucket::delete(aws, aws.region(), id).await

@@ -160,6 +160,6 @@ pub(crate) async fn delete(aws: &Aws, anchor: &AnchorResource) -> Result<()> {
             ),
         });
     }
-    bucket_content::delete_all(aws, aws.region(), &name).await?;
+    bucket_content::delete_all(aws, aws.region(), &name, bucket_content::Locks::Respect).await?;
     bucket::delete(aws, aws.region(), &name).await
 }

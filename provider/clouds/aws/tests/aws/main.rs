@@ -17,3 +17,4 @@ mod fixture;
 mod interrupted_applies;
 mod permissions;
 mod region;
+mod secrets;

@@ -18,6 +18,7 @@ async fn backup_store_lifecycle() {
         scope: scope("test-backup"),
         name: "inferadb-test-docker-life".to_owned(),
         noncurrent_days: 7,
+        lock_mode: clouds::LockMode::Governance,
         abort_incomplete_days: 1,
         archive_after_days: None,
         retention_days: None,

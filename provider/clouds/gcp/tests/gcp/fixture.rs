@@ -157,6 +157,7 @@ impl Run {
             scope: scope(),
             name: BUCKET.to_owned(),
             noncurrent_days: 7,
+            lock_mode: clouds::LockMode::Governance,
             abort_incomplete_days: 3,
             archive_after_days: Some(30),
             retention_days: Some(90),

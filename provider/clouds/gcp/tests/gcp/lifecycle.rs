@@ -241,6 +241,7 @@ async fn stores_objects_in_parts_and_keeps_old_versions() {
         ],
         [7, 30, 90].map(Some)
     );
+    assert_eq!(state.lock.map(|lock| lock.days), Some(7));
     let bucket = run.cloud.bucket(BUCKET, None).await.unwrap();
     let key = "a b/c+d%2F?";
     for content in [Vec::new(), b"abc".repeat(3 << 20)] {

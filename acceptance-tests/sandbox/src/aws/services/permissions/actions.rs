@@ -5,6 +5,7 @@
 use super::super::ec2::profiles;
 use super::policy::Permission;
 use crate::aws::wire::request::{Request, Service};
+use crate::aws::wire::s3_actions;
 
 /// Permissions of EC2 that load balancer actions need, because Elastic Load Balancing calls EC2 as
 /// the user.
@@ -36,34 +37,6 @@ const LOAD_BALANCERS: &[(&str, &[&str])] = &[
         ],
     ),
     ("SetSubnets", &["ec2:DescribeSubnets"]),
-];
-
-/// Operations of S3 whose permissions have other names.
-const S3: &[(&str, &str)] = &[
-    ("CompleteMultipartUpload", "s3:PutObject"),
-    ("CreateMultipartUpload", "s3:PutObject"),
-    ("DeleteBucketReplication", "s3:PutReplicationConfiguration"),
-    ("DeleteObjects", "s3:DeleteObject"),
-    ("GetBucketEncryption", "s3:GetEncryptionConfiguration"),
-    (
-        "GetBucketLifecycleConfiguration",
-        "s3:GetLifecycleConfiguration",
-    ),
-    ("GetBucketReplication", "s3:GetReplicationConfiguration"),
-    ("GetPublicAccessBlock", "s3:GetBucketPublicAccessBlock"),
-    ("HeadBucket", "s3:ListBucket"),
-    ("ListBuckets", "s3:ListAllMyBuckets"),
-    ("ListMultipartUploads", "s3:ListBucketMultipartUploads"),
-    ("ListObjectVersions", "s3:ListBucketVersions"),
-    ("ListObjectsV2", "s3:ListBucket"),
-    ("PutBucketEncryption", "s3:PutEncryptionConfiguration"),
-    (
-        "PutBucketLifecycleConfiguration",
-        "s3:PutLifecycleConfiguration",
-    ),
-    ("PutBucketReplication", "s3:PutReplicationConfiguration"),
-    ("PutPublicAccessBlock", "s3:PutBucketPublicAccessBlock"),
-    ("UploadPart", "s3:PutObject"),
 ];
 
 /// Returns the permissions that a request needs. The first is that of the action itself.
@@ -189,13 +162,13 @@ fn autoscaling(request: &Request) -> Vec<Permission> {
 
 fn s3(request: &Request, account: &str) -> Vec<Permission> {
     let action = request.action.as_str();
-    let renamed = S3
-        .iter()
-        .find(|(name, _)| *name == action)
-        .map(|(_, permission)| (*permission).to_owned());
-    let mut all = vec![Permission::new(
-        renamed.unwrap_or_else(|| format!("s3:{action}")),
-    )];
+    let mut all = vec![Permission::new(s3_actions::permission(action))];
+    if request
+        .headers
+        .contains_key("x-amz-bypass-governance-retention")
+    {
+        all.push(Permission::new("s3:BypassGovernanceRetention"));
+    }
     let body = request.tree();
     match action {
         "CreateBucket" => {

@@ -1,5 +1,6 @@
 //! S3: validation of buckets, regions, and the requirements of deletion and replication.
 
+mod lock;
 pub(crate) mod owners;
 mod policy;
 pub(crate) mod public;
@@ -43,6 +44,7 @@ pub(crate) const REVIEWED: &[&str] = &[
     "GetBucketTagging",
     "GetBucketVersioning",
     "GetObject",
+    "GetObjectLockConfiguration",
     "GetPublicAccessBlock",
     "HeadBucket",
     "ListBuckets",
@@ -59,6 +61,7 @@ pub(crate) const REVIEWED: &[&str] = &[
     "PutBucketTagging",
     "PutBucketVersioning",
     "PutObject",
+    "PutObjectLockConfiguration",
     "PutPublicAccessBlock",
     "TagResource",
     "UntagResource",
@@ -85,6 +88,7 @@ pub(crate) async fn execute(
     owners::check_acls(cloud, request, account).await?;
     check_policy(cloud, request, account).await?;
     uploads::check(cloud, request)?;
+    lock::check(cloud, request, account).await?;
     match request.action.as_str() {
         "CreateBucket" => create(cloud, request, account).await,
         "DeleteBucket" => delete(cloud, request, account).await,
@@ -192,7 +196,7 @@ async fn check_policy(cloud: &Cloud, request: &Request, account: &str) -> Result
 }
 
 /// Names of root elements that moto gets wrong.
-const ROOTS: [(&str, &str); 11] = [
+const ROOTS: [(&str, &str); 12] = [
     ("GetBucketVersioning", "VersioningConfiguration"),
     ("GetBucketTagging", "Tagging"),
     ("GetBucketEncryption", "ServerSideEncryptionConfiguration"),
@@ -200,6 +204,7 @@ const ROOTS: [(&str, &str); 11] = [
     ("GetBucketLifecycleConfiguration", "LifecycleConfiguration"),
     ("GetBucketReplication", "ReplicationConfiguration"),
     ("GetBucketOwnershipControls", "OwnershipControls"),
+    ("GetObjectLockConfiguration", "ObjectLockConfiguration"),
     ("ListBuckets", "ListAllMyBucketsResult"),
     ("ListObjectVersions", "ListVersionsResult"),
     ("ListObjectsV2", "ListBucketResult"),

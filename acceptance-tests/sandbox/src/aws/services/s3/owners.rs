@@ -7,6 +7,7 @@ use serde_json::Value as Json;
 use crate::aws::cloud::{Cloud, caller};
 use crate::aws::wire::request::Request;
 use crate::aws::wire::response::AwsError;
+use crate::aws::wire::s3_actions;
 use crate::aws::wire::wildcards::glob;
 use crate::xml::Element;
 
@@ -71,7 +72,7 @@ fn allows(policy: &Json, account: &str, action: &str) -> bool {
                             &statement["Principal"]["AWS"],
                             &format!("arn:aws:iam::{account}:root"),
                         ))
-                    && matches(&statement["Action"], &format!("s3:{action}"))
+                    && matches(&statement["Action"], &s3_actions::permission(action))
             })
 }
 

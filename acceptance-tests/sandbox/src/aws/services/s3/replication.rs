@@ -4,6 +4,7 @@ use std::time::Instant;
 
 use http::Method;
 
+use super::lock;
 use super::uploads::invalid_request;
 use crate::aws::cloud::{Cloud, caller};
 use crate::aws::moto::Caller;
@@ -49,7 +50,16 @@ pub(super) async fn put_replication(
             .next()
             .unwrap_or_default()
             .to_owned();
-        match is_versioned(cloud, caller, &bucket).await {
+        let owner = cloud
+            .state()
+            .buckets
+            .get(&bucket)
+            .map(|bucket| bucket.account.clone());
+        let owner = Caller {
+            account: owner.as_deref().unwrap_or(account),
+            ..caller
+        };
+        match is_versioned(cloud, owner, &bucket).await {
             Ok(true) => {}
             Ok(false) => {
                 return Err(invalid_request(
@@ -57,6 +67,14 @@ pub(super) async fn put_replication(
                 ));
             }
             Err(_) => return Err(invalid_request("Destination bucket must exist.")),
+        }
+        // S3 user guide, "Using Object Lock with S3 Replication". The error is not documented.
+        if lock::is_enabled(cloud, caller, &request.bucket).await
+            && !lock::is_enabled(cloud, owner, &bucket).await
+        {
+            return Err(invalid_request(
+                "Destination bucket must have Object Lock enabled.",
+            ));
         }
     }
     for rule in config.all("Rule") {

@@ -3,22 +3,25 @@
 //! Delete markers are replicated too. `fdbbackup expire` therefore frees the space in both buckets,
 //! and both keep the deleted files as noncurrent versions until the lifecycle rules remove them.
 
+mod external;
 mod replicas;
 mod role;
 mod rule;
 
 use std::collections::BTreeMap;
 
-use clouds::{Error, ReplicaSpec, ReplicaState, Result};
+use clouds::{Error, Lock, ReplicaSpec, ReplicaState, Result};
 
-pub(crate) use self::replicas::{Replicas, tag_value};
+pub(crate) use self::external::ExternalReplica;
+pub(crate) use self::replicas::Replicas;
 use self::role::{delete_role, ensure_role, read_boundary, role_name, write_policy};
 use self::rule::{
     invalid_request, read_configuration, target, unmanaged, with_rules, write_configuration,
     write_rule,
 };
 use super::lifecycle::{self, Lifecycle};
-use super::{objects, security};
+use super::protection::Protection;
+use super::{lock, objects, security};
 use crate::bucket;
 use crate::call::Api;
 use crate::client::Aws;
@@ -46,15 +49,13 @@ pub(crate) async fn ensure(
     spec: &ReplicaSpec,
     common: &Tags,
     settings: Lifecycle,
+    lock: Lock,
 ) -> Result<ReplicaState> {
     let all = replica_tags(common, source);
-    let (tags, role) = tokio::try_join!(
-        bucket::ensure(aws, &spec.provider_region, &spec.name, &all),
+    let ((), role) = tokio::try_join!(
+        ensure_bucket(aws, source, spec, &all, settings, lock),
         ensure_role(aws, source, spec.permissions_boundary.as_deref(), &all)
     )?;
-    if !belongs_to(&tags, source) {
-        return Err(not_a_replica(&spec.name, source));
-    }
     // Replication to the previous bucket continues until the new rule is active.
     let previous = target(aws, source)
         .await?
@@ -63,21 +64,43 @@ pub(crate) async fn ensure(
     let both: Vec<&str> = std::iter::once(spec.name.as_str())
         .chain(previous.as_deref())
         .collect();
-    let ((), (), ()) = tokio::try_join!(
-        write_policy(aws, source, &both),
-        security::ensure(aws, &spec.provider_region, &spec.name),
-        lifecycle::ensure(aws, &spec.provider_region, &spec.name, settings),
-    )?;
+    let other_account = spec.account_id.as_deref();
+    write_policy(aws, source, &both, other_account).await?;
     write_rule(aws, source, &spec.name, &role).await?;
     if previous.is_some() {
-        write_policy(aws, source, &[&spec.name]).await?;
+        write_policy(aws, source, &[&spec.name], other_account).await?;
     }
     Ok(ReplicaState {
         bucket: spec.name.clone(),
         provider_region: spec.provider_region.clone(),
         role,
+        account_id: spec.account_id.clone(),
+        drift: Vec::new(),
         permissions_boundary: spec.permissions_boundary.clone(),
     })
+}
+
+/// Creates or corrects a replica bucket, unless another account owns it.
+async fn ensure_bucket(
+    aws: &Aws,
+    source: &str,
+    spec: &ReplicaSpec,
+    all: &Tags,
+    settings: Lifecycle,
+    lock: Lock,
+) -> Result<()> {
+    if spec.account_id.is_some() {
+        return Ok(());
+    }
+    let region = &spec.provider_region;
+    if !belongs_to(&bucket::ensure(aws, region, &spec.name, all).await?, source) {
+        return Err(not_a_replica(&spec.name, source));
+    }
+    tokio::try_join!(
+        security::ensure(aws, region, &spec.name),
+        lifecycle::ensure(aws, region, &spec.name, settings),
+    )?;
+    lock::ensure(aws, region, &spec.name, lock).await
 }
 
 fn not_a_replica(name: &str, source: &str) -> Error {
@@ -98,9 +121,10 @@ pub(crate) async fn read(
     aws: &Aws,
     source: &str,
     replicas: Replicas,
+    protection: &Protection,
 ) -> Result<(Option<ReplicaState>, Vec<String>)> {
     let recorded = replicas.all();
-    if recorded.is_empty() {
+    if recorded.is_empty() && !replicas.has_current() {
         return Ok((None, Vec::new()));
     }
     let (rule_target, missing) =
@@ -109,24 +133,38 @@ pub(crate) async fn read(
         .into_iter()
         .filter(|(name, _)| !missing.contains(name))
         .collect();
+    let external = replicas.external.as_ref();
+    let is_external = |bucket: &str| external.is_some_and(|external| external.bucket == bucket);
     let (bucket, role) = match (rule_target, &replicas.current) {
-        (Some((bucket, role)), _) if existing.contains_key(&bucket) => (bucket, role),
+        (Some((bucket, role)), _) if existing.contains_key(&bucket) || is_external(&bucket) => {
+            (bucket, role)
+        }
         (_, Some((_, bucket))) => (bucket.clone(), String::new()),
         _ => Default::default(),
     };
-    let permissions_boundary = if existing.contains_key(&bucket) {
-        read_boundary(aws, source).await?
-    } else {
-        None
-    };
-    let replica = existing
-        .remove(&bucket)
-        .map(|provider_region| ReplicaState {
+    let replica = if let Some(provider_region) = existing.remove(&bucket) {
+        let own = Protection::read(aws, &provider_region, &bucket).await?;
+        Some(ReplicaState {
             bucket,
             provider_region,
             role,
-            permissions_boundary,
-        });
+            account_id: None,
+            drift: own.drift_from(protection),
+            permissions_boundary: read_boundary(aws, source).await?,
+        })
+    } else if let Some(external) = external {
+        let days = protection.lock.map_or(1, |lock| lock.days);
+        Some(ReplicaState {
+            bucket: external.bucket.clone(),
+            provider_region: external.region.clone(),
+            role,
+            account_id: Some(external.account_id.clone()),
+            drift: Vec::from_iter(external.problem(aws, days).await?),
+            permissions_boundary: read_boundary(aws, source).await?,
+        })
+    } else {
+        None
+    };
     let mut former: Vec<String> = existing
         .into_iter()
         .map(|(name, region)| format!("{region}/{name}"))
@@ -212,7 +250,7 @@ pub(crate) async fn delete_bucket(
         _ => return Ok(()),
     }
     if force {
-        objects::delete_all(aws, region, name).await?;
+        lock::delete_all_versions(aws, region, name).await?;
     }
     bucket::delete(aws, region, name).await
 }

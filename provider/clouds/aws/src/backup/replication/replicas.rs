@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use clouds::ReplicaSpec;
 
+use super::external::ExternalReplica;
 use crate::tags::{self, Tags};
 
 /// Replica buckets of a backup store.
@@ -11,12 +12,14 @@ use crate::tags::{self, Tags};
 pub(crate) struct Replicas {
     /// Region and name of the current one.
     pub(crate) current: Option<(String, String)>,
+    /// The current one, if another account owns it. It is never a former one.
+    pub(super) external: Option<ExternalReplica>,
     /// Regions of former ones by name.
     former: BTreeMap<String, String>,
 }
 
 /// Returns the value of [`tags::REPLICA`].
-pub(crate) fn tag_value(replica: &ReplicaSpec) -> String {
+fn tag_value(replica: &ReplicaSpec) -> String {
     format!("{}/{}", replica.provider_region, replica.name)
 }
 
@@ -38,16 +41,19 @@ impl Replicas {
         });
         Self {
             current: current.map(|(region, name)| (region.to_owned(), name.to_owned())),
+            external: anchor
+                .get(tags::EXTERNAL_REPLICA)
+                .and_then(|value| ExternalReplica::from_tag(value)),
             former: former.collect(),
         }
     }
 
     /// Returns whether there is a current replica.
     pub(crate) const fn has_current(&self) -> bool {
-        self.current.is_some()
+        self.current.is_some() || self.external.is_some()
     }
 
-    /// Returns the regions of all replicas by name. Bucket names are unique.
+    /// Returns the regions of this account's replicas by name. Bucket names are unique.
     pub(crate) fn all(&self) -> BTreeMap<String, String> {
         let current = self
             .current
@@ -65,6 +71,14 @@ impl Replicas {
     ) -> (Tags, Vec<String>) {
         let mut set = Tags::new();
         let mut removed = Vec::new();
+        match replica.and_then(ExternalReplica::of) {
+            external if external == self.external => {}
+            Some(external) => {
+                set.insert(tags::EXTERNAL_REPLICA.to_owned(), external.tag());
+            }
+            None => removed.push(tags::EXTERNAL_REPLICA.to_owned()),
+        }
+        let replica = replica.filter(|replica| replica.account_id.is_none());
         match replica {
             Some(replica) => {
                 set.insert(tags::REPLICA.to_owned(), tag_value(replica));
@@ -104,6 +118,7 @@ mod tests {
         ReplicaSpec {
             provider_region: provider_region.to_owned(),
             name: name.to_owned(),
+            account_id: None,
             permissions_boundary: None,
         }
     }

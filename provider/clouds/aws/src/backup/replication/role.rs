@@ -51,11 +51,18 @@ pub(crate) async fn read_boundary(aws: &Aws, source: &str) -> Result<Option<Stri
         .map(str::to_owned))
 }
 
-/// Allows the role to replicate to these buckets.
-pub(crate) async fn write_policy(aws: &Aws, source: &str, replicas: &[&str]) -> Result<()> {
+/// Allows the role to replicate to these buckets, of this account or of `other_account`.
+pub(crate) async fn write_policy(
+    aws: &Aws,
+    source: &str,
+    replicas: &[&str],
+    other_account: Option<&str>,
+) -> Result<()> {
     let Identity { partition, account } = aws.identity().await?;
     let arn = |bucket: &str| format!("arn:{partition}:s3:::{bucket}");
-    // From S3's user guide, for a source and a destination with the same owner.
+    let owners = other_account.map_or_else(|| json!(account), |other| json!([account, other]));
+    // From S3's user guide, "Setting up permissions for live replication" and "Using Object Lock
+    // with S3 Replication".
     let policy = json!({
         "Version": "2012-10-17",
         "Statement": [
@@ -66,7 +73,13 @@ pub(crate) async fn write_policy(aws: &Aws, source: &str, replicas: &[&str]) -> 
             },
             {
                 "Effect": "Allow",
-                "Action": ["s3:GetObjectVersionForReplication", "s3:GetObjectVersionAcl", "s3:GetObjectVersionTagging"],
+                "Action": [
+                    "s3:GetObjectLegalHold",
+                    "s3:GetObjectRetention",
+                    "s3:GetObjectVersionAcl",
+                    "s3:GetObjectVersionForReplication",
+                    "s3:GetObjectVersionTagging",
+                ],
                 "Resource": format!("{}/*", arn(source)),
             },
             {
@@ -74,7 +87,7 @@ pub(crate) async fn write_policy(aws: &Aws, source: &str, replicas: &[&str]) -> 
                 "Action": ["s3:ReplicateObject", "s3:ReplicateDelete", "s3:ReplicateTags"],
                 "Resource": replicas.iter().map(|replica| format!("{}/*", arn(replica))).collect::<Vec<_>>(),
                 // If a replica is deleted, any account can take its name.
-                "Condition": { "StringEquals": { "s3:ResourceAccount": account } },
+                "Condition": { "StringEquals": { "s3:ResourceAccount": owners } },
             },
         ],
     })

@@ -1,0 +1,134 @@
+//! What keeps backups from being lost: locks, a replica in another account, and `keep_backups`.
+
+use std::process::Output;
+
+use acceptance_macros::acceptance;
+use acceptance_tests::terraform::Kind;
+
+use crate::harness::configuration::Configuration;
+use crate::harness::world::World;
+
+const ADDRESS: &str = "inferadb_fdb_backup.demo";
+const BUCKET: &str = "inferadb-test-fdb-backup";
+
+const HELPERS: &str = r#"
+east = boto3.client("s3")
+west = boto3.client("s3", region_name="us-west-1")
+bucket = "inferadb-test-fdb-backup"
+replica = bucket + "-replica"
+
+def lock(client, name, days):
+    rule = {"Rule": {"DefaultRetention": {"Mode": "GOVERNANCE", "Days": days}}} if days else {}
+    configuration = {"ObjectLockEnabled": "Enabled"} | rule
+    client.put_object_lock_configuration(Bucket=name, ObjectLockConfiguration=configuration)
+"#;
+
+const ATTACK: &str = r#"
+for client, name in [(east, bucket), (west, replica)]:
+    version = client.put_object(Bucket=name, Key="log", Body=b"commits")["VersionId"]
+    client.put_object(Bucket=name, Key="log", Body=b"ransom")
+    client.delete_object(Bucket=name, Key="log")
+    client.delete_objects(Bucket=name, Delete={"Objects": [{"Key": "log", "VersionId": version}]})
+    print(client.get_object(Bucket=name, Key="log", VersionId=version)["Body"].read().decode())
+"#;
+
+const EXTERNAL_REPLICA: &str = r#"
+west.create_bucket(Bucket=replica, CreateBucketConfiguration={"LocationConstraint": "us-west-1"})
+west.put_bucket_versioning(Bucket=replica, VersioningConfiguration={"Status": "Enabled"})
+lock(west, replica, 30)
+statement = {"Effect": "Allow", "Principal": {"AWS": "arn:aws:iam::123456789012:root"},
+             "Action": "s3:GetBucketObjectLockConfiguration", "Resource": "arn:aws:s3:::" + replica}
+west.put_bucket_policy(Bucket=replica, Policy=json.dumps({"Version": "2012-10-17", "Statement": [statement]}))
+"#;
+
+fn with(world: &World, settings: &str, replica: &str) -> Configuration {
+    let body = format!("{settings}\nreplica {{\nprovider_region = \"us-west-1\"\n{replica}\n}}");
+    world.backup().with(|it| it.backup = Some(body))
+}
+
+async fn run_in(world: &World, account: usize, script: &str) -> String {
+    world
+        .run_boto3_in(account, &[HELPERS, script].concat())
+        .await
+}
+
+async fn delete_kept(world: &World) -> Output {
+    tokio::process::Command::new(test_support::built("terraform-provider-inferadb"))
+        .args(["delete-kept-backups", "aws/us-east-1", BUCKET])
+        .envs(world.env())
+        .output()
+        .await
+        .unwrap()
+}
+
+#[acceptance(aws)]
+async fn backups_survive_an_attack_and_a_destroy(kind: Kind) {
+    let world = World::start().await;
+    let settings = "keep_backups = true\nforce_destroy = true";
+    let workspace = world.workspace(kind, &with(&world, settings, ""));
+    workspace.apply().await.unwrap().succeeds();
+    for change in [
+        "lock(east, bucket, 1); lock(west, replica, 1)",
+        "lock(west, replica, None)",
+        "west.delete_bucket_lifecycle(Bucket=replica)",
+    ] {
+        run_in(&world, 0, change).await;
+        workspace.plan().await.unwrap().has_changes();
+        workspace.apply_plan().await.unwrap().succeeds();
+    }
+    assert_eq!(run_in(&world, 0, ATTACK).await, "commits\ncommits");
+
+    workspace.destroy().await.unwrap().succeeds();
+    let inventory = world.inventory().await;
+    assert_eq!(inventory.of("bucket").len(), 2);
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .has_changes()
+        .warns(&["An earlier destroy has kept it"]);
+    workspace.apply_plan().await.unwrap().succeeds();
+    workspace.plan().await.unwrap().is_empty_plan();
+    let count = "print(len(east.list_object_versions(Bucket=bucket)['Versions']))";
+    assert_eq!(run_in(&world, 0, count).await, "2");
+
+    let refusal = delete_kept(&world).await.stderr;
+    assert!(String::from_utf8_lossy(&refusal).contains("A state may manage it"));
+    workspace.destroy().await.unwrap().succeeds();
+    let deletion = delete_kept(&world).await;
+    assert!(deletion.status.success(), "{deletion:?}");
+    world.assert_empty().await;
+}
+
+#[acceptance(aws)]
+async fn replicates_to_a_locked_bucket_of_another_account(kind: Kind) {
+    let world = World::start().await;
+    let settings = "lock_mode = \"compliance\"";
+    let workspace = world.workspace(
+        kind,
+        &with(&world, settings, "account_id = \"210987654321\""),
+    );
+    workspace
+        .apply()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["does not exist", "module `fdb-backup-replica`"]);
+
+    run_in(&world, 1, EXTERNAL_REPLICA).await;
+    workspace.apply().await.unwrap().succeeds();
+    workspace.plan().await.unwrap().is_empty_plan();
+    let backup = workspace.attributes(ADDRESS).await.unwrap();
+    assert!(backup["replication_role"].is_string(), "{backup}");
+
+    for (change, problem) in [
+        ("lock(west, replica, 1)", "instead of 30"),
+        ("west.delete_bucket_policy(Bucket=replica)", "denies access"),
+    ] {
+        run_in(&world, 1, change).await;
+        workspace.apply().await.unwrap().fails().says(&[problem]);
+    }
+    workspace.destroy().await.unwrap().succeeds();
+    run_in(&world, 1, "west.delete_bucket(Bucket=replica)").await;
+    world.assert_empty().await;
+}
