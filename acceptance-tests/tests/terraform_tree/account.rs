@@ -145,6 +145,8 @@ fn the_boundary_allows_the_actions_of_every_role() {
     };
     let modules = directories("terraform/modules")
         .into_iter()
+        // Its policy is that of a bucket in another account.
+        .filter(|module| module != "fdb-backup-replica")
         .map(|module| format!("terraform/modules/{module}/main.tf"));
     let provider = [
         "integration/control-plane-policy.json",

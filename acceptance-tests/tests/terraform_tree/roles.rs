@@ -1,6 +1,6 @@
 //! The IAM roles of an applied environment.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::process::Stdio;
 use std::time::Duration;
@@ -12,6 +12,13 @@ use tokio::process::Command;
 
 use crate::page::{table, without_backticks};
 use crate::tree::{Tree, read};
+
+const READ_BACKUPS: [&str; 4] = [
+    "s3:GetObject",
+    "s3:GetObjectVersion",
+    "s3:ListBucket",
+    "s3:ListBucketVersions",
+];
 
 pub(crate) fn of_type<'r>(resources: &'r [Json], kind: &'r str) -> impl Iterator<Item = &'r Json> {
     resources
@@ -68,6 +75,7 @@ pub(crate) fn assert_documented_roles(resources: &[Json], prefix: &str) {
 pub(crate) fn assert_limited_permissions(resources: &[Json]) {
     let policies: Vec<&Json> = of_type(resources, "aws_iam_role_policy").collect();
     assert!(policies.len() >= 10, "{policies:#?}");
+    assert_cannot_destroy_backups(&policies);
     let all = policies
         .into_iter()
         .flat_map(|policy| statements(&policy["values"]["policy"]));
@@ -120,6 +128,29 @@ pub(crate) fn assert_limited_permissions(resources: &[Json]) {
     }
 }
 
+/// Asserts that only the expiry job hides backups, and that nobody deletes or unlocks a version.
+fn assert_cannot_destroy_backups(policies: &[&Json]) {
+    let mut changes = BTreeSet::new();
+    for policy in policies.iter().map(|policy| &policy["values"]) {
+        let mut grants = statements(&policy["policy"]);
+        grants.retain(|grant| grant["Resource"].to_string().contains("-fdb-backup"));
+        let actions = grants
+            .iter()
+            .flat_map(|it| it["Action"].as_array().unwrap());
+        for action in actions.map(|action| action.as_str().unwrap()) {
+            if !READ_BACKUPS.contains(&action) {
+                changes.insert(format!("{} {action}", policy["name"].as_str().unwrap()));
+            }
+        }
+    }
+    let expected = [
+        "fdb-backup s3:PutObject",
+        "fdb-expiry s3:DeleteObject",
+        "fdb-expiry s3:PutObject",
+    ];
+    assert_eq!(Vec::from_iter(changes), expected);
+}
+
 /// Asserts that the backup agents of a region can read the replica among the resources of the
 /// `other` region, and that no role can do more with a replica.
 pub(crate) fn assert_reads_the_other_replica(resources: &[Json], other: &[Json]) {
@@ -138,21 +169,17 @@ pub(crate) fn assert_reads_the_other_replica(resources: &[Json], other: &[Json])
         role.ends_with("-fdb-backup") && grant["Effect"] == "Allow",
         "{role}: {grant}"
     );
-    assert_eq!(grant["Action"], json!(["s3:GetObject", "s3:ListBucket"]));
-    assert_eq!(
-        grant["Condition"]["StringEquals"]["aws:RequestedRegion"],
-        backup["replica"]["provider_region"]
-    );
+    assert_eq!(grant["Action"], json!(READ_BACKUPS));
     let pattern = grant["Resource"][0].as_str().unwrap();
     assert_eq!(grant["Resource"], json!([pattern, format!("{pattern}/*")]));
-    let (start, end) = pattern
-        .strip_prefix("arn:aws:s3:::")
+    let (environment, end) = pattern
+        .strip_prefix("arn:aws:s3:::*")
         .unwrap()
         .split_once('*')
         .unwrap();
     let bucket = backup["replica_bucket"].as_str().unwrap();
     assert!(
-        bucket.starts_with(start) && bucket.ends_with(end),
+        bucket.contains(environment) && bucket.ends_with(end),
         "{pattern} does not match {bucket}"
     );
 }

@@ -36,6 +36,7 @@ data:
   FDB_VOLUME_SIZE: "64Gi"
   FDB_BACKUP_BUCKET: "inferadb-production-sfo1-fdb-backup"
   FDB_BACKUP_URL: "blobstore://@s3.us-west-2.amazonaws.com/production-sfo1?bucket=inferadb-production-sfo1-fdb-backup&region=us-west-2&secure_connection=1"
+  FDB_BACKUP_REPLICATED: "true"
   FDB_BACKUP_SNAPSHOT_SECONDS: "86400"
   FDB_BACKUP_RETENTION_DAYS: "30"
   TLS_ISSUER: "letsencrypt-production"

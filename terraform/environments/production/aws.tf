@@ -71,8 +71,10 @@ module "workload_roles" {
   backup_bucket        = module.stack[each.key].backup_bucket
   etcd_snapshot_bucket = try(var.etcd_snapshots.bucket, null)
 
-  # A pattern, so that adding a region, as a drill does, changes no role of another.
-  backup_replica_buckets = ["${var.bucket_prefix}-${local.environment}-*-fdb-backup-replica"]
+  # A pattern, so that adding a region, as a drill does, changes no role of another. The replicas of a lost account have
+  # another prefix.
+  backup_replica_buckets = ["*-${local.environment}-*-fdb-backup-replica"]
+  backup_replica_owner   = try(var.backup.replica_account_id, null)
 }
 
 module "node_termination_queue" {

@@ -91,6 +91,7 @@ module "stack" {
   backup = var.backup == null ? null : merge(var.backup, {
     bucket_prefix        = var.bucket_prefix
     permissions_boundary = local.permissions_boundary
+    keep_backups         = var.keep_backups
     force_destroy        = var.backup.force_destroy || local.region_values[each.key].force_destroy
   })
 

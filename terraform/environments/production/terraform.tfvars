@@ -35,7 +35,7 @@ machine_types = {
 }
 
 fdb_redundancy_mode = "three_data_hall"
-backup              = { noncurrent_days = 7 }
+backup              = { noncurrent_days = 30 }
 
 # `flux inferadb init production --size small` selects one. docs/cost-estimation.md says what each survives.
 sizes = {

@@ -197,14 +197,22 @@ variable "sizes" {
 }
 
 variable "backup" {
-  description = "Buckets for FoundationDB backups, or `null` for none. See the module `fdb-backup`."
+  description = "Buckets for FoundationDB backups, or `null` for none. See the module `fdb-backup`. `replica_account_id` is a second account for the replicas: docs/backups.md."
   type = object({
     noncurrent_days    = number
+    lock_mode          = optional(string)
     archive_after_days = optional(number)
     retention_days     = optional(number)
     replicate          = optional(bool, true)
+    replica_account_id = optional(string)
     force_destroy      = optional(bool, false)
   })
+}
+
+variable "keep_backups" {
+  description = "Whether a destroy keeps buckets that contain backups, even with `force_destroy`. `flux inferadb destroy` sets it."
+  type        = bool
+  default     = false
 }
 
 variable "etcd_snapshots" {

@@ -35,7 +35,7 @@ machine_types = {
 }
 
 fdb_redundancy_mode = "double"
-backup              = { noncurrent_days = 7 }
+backup              = { noncurrent_days = 30 }
 
 talos_version      = "v1.14.1"
 kubernetes_version = "1.36.8"

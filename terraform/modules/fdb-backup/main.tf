@@ -9,12 +9,14 @@ resource "inferadb_fdb_backup" "this" {
   cloud_region = var.cloud_region
 
   noncurrent_days       = var.noncurrent_days
+  lock_mode             = var.lock_mode
   abort_incomplete_days = var.abort_incomplete_days
   archive_after_days    = var.archive_after_days
   retention_days        = var.retention_days
 
   deletion_protection = var.deletion_protection
   force_destroy       = var.force_destroy
+  keep_backups        = var.keep_backups
   tags                = var.tags
 
   dynamic "replica" {
@@ -23,6 +25,7 @@ resource "inferadb_fdb_backup" "this" {
     content {
       provider_region = replica.value.provider_region
       name            = replica.value.name
+      account_id      = replica.value.account_id
 
       dynamic "aws" {
         for_each = replica.value.permissions_boundary[*]

@@ -45,14 +45,20 @@ variable "cloud_region" {
 ################################################################################
 
 variable "noncurrent_days" {
-  description = "Days to keep replaced and deleted objects."
+  description = "Days to keep replaced and deleted objects, and to lock each new version. Use at least the retention of your backups."
   type        = number
-  default     = 7
+  default     = 30
 
   validation {
     condition     = var.noncurrent_days >= 1 && var.noncurrent_days <= 3650 && floor(var.noncurrent_days) == var.noncurrent_days
     error_message = "`noncurrent_days` must be a whole number from 1 to 3650."
   }
+}
+
+variable "lock_mode" {
+  description = "Who can delete a locked version: in `governance` mode only who may bypass the lock, and in `compliance` mode nobody. Defaults to `governance` on clouds with locks."
+  type        = string
+  default     = null
 }
 
 variable "abort_incomplete_days" {
@@ -94,10 +100,11 @@ variable "retention_days" {
 }
 
 variable "replica" {
-  description = "Replica of the bucket in a second region. `provider_region` is the cloud's name of the region or a predefined name such as `sfo1`. `name` defaults to `NAME-replica`. `permissions_boundary` is the ARN of the policy that limits the permissions of the replication role."
+  description = "Replica of the bucket in a second region. `provider_region` is the cloud's name of the region or a predefined name such as `sfo1`. `name` defaults to `NAME-replica`. `account_id` is another account, in which the module `fdb-backup-replica` has created the bucket. `permissions_boundary` is the ARN of the policy that limits the permissions of the replication role."
   type = object({
     provider_region      = string
     name                 = optional(string)
+    account_id           = optional(string)
     permissions_boundary = optional(string)
   })
   default = null
@@ -137,6 +144,12 @@ variable "force_destroy" {
     condition     = !(var.force_destroy && var.deletion_protection)
     error_message = "`force_destroy` cannot be combined with `deletion_protection`. Set one of them to `false`."
   }
+}
+
+variable "keep_backups" {
+  description = "Keeps a backup store that contains objects when it is destroyed, even with `force_destroy`. The next apply adopts it. Apply it before you destroy the backup store."
+  type        = bool
+  default     = false
 }
 
 variable "tags" {

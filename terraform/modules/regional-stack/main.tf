@@ -32,6 +32,7 @@ locals {
   aws_region = local.is_on_aws ? var.region.provider_region : var.region.aws_region
   # Null is the region's own cloud.
   bucket_region = local.is_on_aws || local.aws_region == null ? null : "aws/${local.aws_region}"
+  has_replica   = var.region.backup_replica_region != null && try(var.backup.replicate, false)
 }
 
 module "cluster" {
@@ -94,16 +95,19 @@ module "backup" {
   region_id             = local.region.id
   cloud_region          = local.bucket_region
   noncurrent_days       = var.backup.noncurrent_days
+  lock_mode             = var.backup.lock_mode
   abort_incomplete_days = var.backup.abort_incomplete_days
   archive_after_days    = var.backup.archive_after_days
   retention_days        = var.backup.retention_days
   force_destroy         = var.backup.force_destroy
+  keep_backups          = var.backup.keep_backups
   deletion_protection   = var.deletion_protection
   tags                  = var.tags
 
-  replica = var.region.backup_replica_region == null || !var.backup.replicate ? null : {
+  replica = !local.has_replica ? null : {
     provider_region      = var.region.backup_replica_region
     name                 = var.backup.replica_name
+    account_id           = var.backup.replica_account_id
     permissions_boundary = var.backup.permissions_boundary
   }
 }

@@ -108,6 +108,8 @@ output "cluster_settings" {
       FDB_NODES_AVAILABLE  = tostring(try(var.worker_pools.database.count - 1, 0))
       FDB_BACKUP_BUCKET    = var.backup == null ? "" : one(module.backup[*].bucket)
       FDB_BACKUP_URL       = var.backup == null ? "" : one(module.backup[*].url)
+
+      FDB_BACKUP_REPLICATED = tostring(local.has_replica)
     },
   )
 }

@@ -352,13 +352,16 @@ variable "backup" {
   type = object({
     name                  = optional(string)
     bucket_prefix         = optional(string, "inferadb")
-    noncurrent_days       = optional(number, 7)
+    noncurrent_days       = optional(number, 30)
+    lock_mode             = optional(string)
     abort_incomplete_days = optional(number, 7)
     archive_after_days    = optional(number)
     retention_days        = optional(number)
     replicate             = optional(bool, true)
     permissions_boundary  = optional(string)
     replica_name          = optional(string)
+    replica_account_id    = optional(string)
+    keep_backups          = optional(bool, false)
     force_destroy         = optional(bool, false)
   })
   default = {}
@@ -474,6 +477,11 @@ variable "settings" {
   validation {
     condition     = var.backup == null || try(var.backup.retention_days == null || var.backup.retention_days > tonumber(var.settings["FDB_BACKUP_RETENTION_DAYS"]), true)
     error_message = "`backup.retention_days` must be greater than `FDB_BACKUP_RETENTION_DAYS`. Otherwise the bucket deletes backups that FoundationDB still needs."
+  }
+
+  validation {
+    condition     = try(var.backup.noncurrent_days >= tonumber(var.settings["FDB_BACKUP_RETENTION_DAYS"]), true)
+    error_message = "`backup.noncurrent_days` must be at least `FDB_BACKUP_RETENTION_DAYS`. Otherwise a pod could destroy backups within their retention."
   }
 }
 

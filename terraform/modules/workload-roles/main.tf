@@ -16,7 +16,7 @@ locals {
     var.dns_zone == null ? {} : { cert-manager = { namespace = "cert-manager", name = "cert-manager" } },
     var.autoscaling ? { cluster-autoscaler = { namespace = "cluster-autoscaler", name = "cluster-autoscaler" } } : {},
     var.etcd_snapshot_bucket == null ? {} : { etcd-snapshots = { namespace = "etcd-snapshots", name = "etcd-snapshots" } },
-    var.backup_bucket == null ? {} : { fdb-backup = { namespace = "inferadb", name = "fdb-backup" } },
+    var.backup_bucket == null ? {} : { for name in ["fdb-backup", "fdb-expiry"] : name => { namespace = "inferadb", name = name } },
   )
 
   statements = {
@@ -136,33 +136,43 @@ locals {
       },
     ]
 
-    fdb-backup = concat(local.backup_statements, [
-      for index, bucket in var.backup_replica_buckets : {
-        Sid       = "ReadReplica${index}"
-        Action    = ["s3:GetObject", "s3:ListBucket"]
-        Resource  = ["${local.s3}:${bucket}", "${local.s3}:${bucket}/*"]
-        Condition = { StringEquals = { "s3:ResourceAccount" = local.account, "aws:RequestedRegion" = var.provider_region } }
-      }
-    ])
+    # apple/foundationdb 7.3.79, fdbclient/BackupContainerFileSystem.actor.cpp: only `fdbbackup expire` and `delete` delete.
+    fdb-backup = concat(
+      [
+        local.read_backups,
+        { Sid = "Write", Action = ["s3:PutObject"], Resource = ["${local.backup_bucket}/*"], Condition = local.in_own_account },
+      ],
+      [
+        for index, bucket in var.backup_replica_buckets : merge(local.read_backups, {
+          Sid       = "ReadReplica${index}"
+          Resource  = ["${local.s3}:${bucket}", "${local.s3}:${bucket}/*"]
+          Condition = { StringEquals = { "s3:ResourceAccount" = coalesce(var.backup_replica_owner, local.account) } }
+        })
+      ],
+    )
 
-    # The operator runs `fdbbackup` itself.
+    # `s3:DeleteObject` only hides an object. No role can delete a version, or bypass its lock.
+    fdb-expiry = [
+      local.read_backups,
+      { Sid = "Hide", Action = ["s3:DeleteObject"], Resource = ["${local.backup_bucket}/*"], Condition = local.in_own_account },
+      {
+        Sid       = "RecordExpiry"
+        Action    = ["s3:PutObject"]
+        Resource  = ["${local.backup_bucket}/data/*/properties/*"]
+        Condition = local.in_own_account
+      },
+    ]
   }
 
-  # apple/foundationdb 7.3.79, fdbclient/S3BlobStore.actor.cpp. If the bucket is deleted, any account can take its name.
-  backup_statements = [
-    {
-      Sid       = "List"
-      Action    = ["s3:ListBucket"]
-      Resource  = local.backup_bucket
-      Condition = { StringEquals = { "s3:ResourceAccount" = local.account } }
-    },
-    {
-      Sid       = "Objects"
-      Action    = ["s3:DeleteObject", "s3:GetObject", "s3:PutObject"]
-      Resource  = "${local.backup_bucket}/*"
-      Condition = { StringEquals = { "s3:ResourceAccount" = local.account } }
-    },
-  ]
+  # If a bucket is deleted, any account can take its name.
+  in_own_account = { StringEquals = { "s3:ResourceAccount" = local.account } }
+
+  read_backups = {
+    Sid       = "Read"
+    Action    = ["s3:GetObject", "s3:GetObjectVersion", "s3:ListBucket", "s3:ListBucketVersions"]
+    Resource  = [local.backup_bucket, "${local.backup_bucket}/*"]
+    Condition = local.in_own_account
+  }
 
   # Without a zone or a bucket, its role does not exist.
   dns_zone             = coalesce(var.dns_zone, "none")

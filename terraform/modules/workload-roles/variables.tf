@@ -73,7 +73,7 @@ variable "autoscaling" {
 }
 
 variable "backup_bucket" {
-  description = "Name of the bucket for FoundationDB backups, or `null` for no role `fdb-backup`. It must be known during plan."
+  description = "Name of the bucket for FoundationDB backups, or `null` for no roles `fdb-backup` and `fdb-expiry`. It must be known during plan."
   type        = string
   default     = null
 
@@ -84,15 +84,21 @@ variable "backup_bucket" {
 }
 
 variable "backup_replica_buckets" {
-  description = "Names of the replicas of other regions' backup buckets, in which `*` matches any text. The role `fdb-backup` can read those in `provider_region`, but not change them."
+  description = "Names of the replicas of backup buckets, in which `*` matches any text. The role `fdb-backup` can read them, but not change them."
   type        = list(string)
   default     = []
   nullable    = false
 
   validation {
-    condition     = alltrue([for name in var.backup_replica_buckets : can(regex("^[a-z0-9][a-z0-9.*-]{1,61}[a-z0-9]$", name))])
+    condition     = alltrue([for name in var.backup_replica_buckets : can(regex("^[a-z0-9*][a-z0-9.*-]{1,61}[a-z0-9]$", name))])
     error_message = "`backup_replica_buckets` must contain names of buckets, not ARNs or URLs."
   }
+}
+
+variable "backup_replica_owner" {
+  description = "ID of the AWS account that must own `backup_replica_buckets`. Defaults to the account of the cluster."
+  type        = string
+  default     = null
 }
 
 variable "etcd_snapshot_bucket" {

@@ -168,3 +168,11 @@ run "refuses_an_id_that_is_too_long_for_google_cloud" {
   }
   expect_failures = [var.region]
 }
+
+run "versions_for_less_than_the_retention" {
+  command = plan
+  variables {
+    backup = { noncurrent_days = 29 }
+  }
+  expect_failures = [var.settings]
+}

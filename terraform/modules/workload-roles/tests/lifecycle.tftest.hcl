@@ -17,7 +17,7 @@ variables {
 
 run "create" {
   assert {
-    condition     = keys(output.arns) == ["cert-manager", "cluster-autoscaler", "ebs-csi-driver", "etcd-snapshots", "external-secrets", "fdb-backup"]
+    condition     = keys(output.arns) == ["cert-manager", "cluster-autoscaler", "ebs-csi-driver", "etcd-snapshots", "external-secrets", "fdb-backup", "fdb-expiry"]
     error_message = "Each workload must have a role: ${jsonencode(output.arns)}"
   }
 }

@@ -1,0 +1,11 @@
+# The second account, in the region's `backup_replica_region`.
+provider "aws" {
+  region = "us-west-2"
+}
+
+module "replica" {
+  source = "../.."
+
+  source_bucket     = "inferadb-production-nyc1-fdb-backup"
+  source_account_id = "210987654321"
+}
