@@ -11,7 +11,9 @@
 mod apps;
 mod architectures;
 mod aws;
+mod backup_bucket;
 mod backup_credentials;
+mod backup_scripts;
 mod clouds;
 mod clusters;
 mod database;

@@ -45,3 +45,12 @@ if [[ $name != "$noted_name" || ${drift#-} -gt 1000 || $((time - noted_time)) -g
   publish noted "$name $offset $time"
 fi
 publish previous "$time-$version"
+
+# `restore` compares the fingerprint, because the data is useless without its master key.
+if [ -s "$MASTER_KEY_FINGERPRINT_FILE" ]; then
+  note="$name $(<"$MASTER_KEY_FINGERPRINT_FILE")"
+  if ! grep --quiet --no-messages --fixed-strings "$note" noted-key; then
+    timeout 30 perl "$(dirname "$0")/backup-files.pl" note-key "$(backup_url "$name")" >/dev/null
+    publish noted-key "$note"
+  fi
+fi

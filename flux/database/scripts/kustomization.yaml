@@ -1,11 +1,16 @@
-# The scripts run in FoundationDB's image, which has bash, curl, dig, jq, ncat and tini. Set `namespace` where you include this.
+# The scripts run in FoundationDB's image, which has bash, curl, dig, jq, ncat, perl and tini. Set `namespace` where you include this.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 configMapGenerator:
   - name: fdb-scripts
     files:
+      - Backup.pm
+      - Blocks.pm
+      - Bucket.pm
       - backup-agent.sh
+      - backup-check.pl
       - backup-expiry.sh
+      - backup-files.pl
       - backup-timeline.sh
       - backup.sh
       - cluster-files.sh

@@ -43,6 +43,21 @@ spec:
             description: Its first snapshot has not finished.
             dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
             runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-restore.md#repair-a-backup-that-is-behind
+        # The check runs daily, for at most two hours. This also covers one that is suspended or cannot start.
+        - alert: FoundationDBBackupCheckFailed
+          expr: |
+            time() - max(
+              kube_cronjob_status_last_successful_time{cronjob="fdb-backup-check"} or kube_cronjob_created{cronjob="fdb-backup-check"}
+            ) > 26 * 3600
+          for: 5m
+          labels:
+            severity: critical
+            incident: backup
+          annotations:
+            summary: The backups in the bucket of ${CLUSTER_NAME} and its replica have not passed their daily check.
+            description: Files may be missing, hidden or overwritten. Read the log of the last Job of fdb-backup-check.
+            dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
+            runbook_url: https://github.com/inferadb/deploy/blob/main/docs/runbooks/fdb-restore.md#investigate-a-failed-check
         - alert: FoundationDBRestoreTestFailed
           expr: fdb_restore_test_success == 0
           for: 5m

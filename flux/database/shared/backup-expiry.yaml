@@ -1,3 +1,12 @@
+# Only this role can delete backups.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: fdb-expiry
+  namespace: inferadb
+  annotations:
+    eks.amazonaws.com/role-arn: arn:aws:iam::${ACCOUNT_ID}:role/${ENVIRONMENT}-${REGION}-fdb-expiry
+---
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -38,8 +47,12 @@ spec:
               image: docker.io/foundationdb/fdb-kubernetes-monitor:7.3.79
               command: [tini, -g, --, bash, /scripts/backup-expiry.sh, "--days=${FDB_BACKUP_RETENTION_DAYS}"]
               env:
+                - name: DATABASE_ROLE
+                  value: ${DATABASE_ROLE}
                 - name: FDB_BACKUP_URL
                   value: ${FDB_BACKUP_URL}
+                - name: TMPDIR
+                  value: /scratch
                 - name: FDB_TLS_CERTIFICATE_FILE
                   value: /var/run/fdb-tls/tls.crt
                 - name: FDB_TLS_KEY_FILE
@@ -57,11 +70,14 @@ spec:
                   drop: [ALL]
               volumeMounts:
                 - { name: scripts, mountPath: /scripts, readOnly: true }
+                - { name: scratch, mountPath: /scratch }
                 - { name: fdb-tls, mountPath: /var/run/fdb-tls, readOnly: true }
           volumes:
             - name: scripts
               configMap:
                 name: fdb-scripts
+            - name: scratch
+              emptyDir: { sizeLimit: 4Gi }
             - name: fdb-tls
               secret:
                 secretName: fdb-tools-tls

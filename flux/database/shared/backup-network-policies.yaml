@@ -7,7 +7,7 @@ metadata:
 spec:
   endpointSelector:
     matchExpressions:
-      - { key: app.kubernetes.io/name, operator: In, values: [fdb-backup-agent, fdb-backup-expiry, fdb-restore-test] }
+      - { key: app.kubernetes.io/name, operator: In, values: [fdb-backup-agent, fdb-backup-check, fdb-backup-expiry, fdb-restore-test] }
   egress:
     - toEntities: [world]
       toPorts:

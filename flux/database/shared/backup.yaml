@@ -53,6 +53,10 @@ spec:
               value: /var/run/fdb/cluster-file
             - name: FDB_NETWORK_OPTION_TRACE_LOG_GROUP
               value: fdb-tools
+            - name: TMPDIR
+              value: /scratch
+            - name: MASTER_KEY_FINGERPRINT_FILE
+              value: /var/run/master-key/fingerprint
             - name: FDB_TLS_CERTIFICATE_FILE
               value: /var/run/fdb-tls/tls.crt
             - name: FDB_TLS_KEY_FILE
@@ -72,6 +76,8 @@ spec:
             - { name: scripts, mountPath: /scripts, readOnly: true }
             - { name: timeline, mountPath: /timeline }
             - { name: fdb-cluster-file, mountPath: /var/run/fdb, readOnly: true }
+            - { name: scratch, mountPath: /scratch }
+            - { name: master-key-fingerprint, mountPath: /var/run/master-key, readOnly: true }
             - { name: fdb-tls, mountPath: /var/run/fdb-tls, readOnly: true }
             - { name: tmp, mountPath: /tmp }
         - name: timeline
@@ -108,6 +114,12 @@ spec:
         - name: fdb-cluster-file
           configMap:
             name: inferadb-fdb-config # written by the operator
+        - name: scratch
+          emptyDir: { sizeLimit: 4Gi }
+        - name: master-key-fingerprint
+          secret:
+            secretName: master-key-fingerprint
+            optional: true
         - name: fdb-tls
           secret:
             secretName: fdb-tools-tls

@@ -6,10 +6,12 @@ resources:
   - alerts.yaml
   - backup.yaml
   - backup-alerts.yaml
+  - backup-check.yaml
   - backup-expiry.yaml
   - backup-network-policies.yaml
   - disruption-budgets.yaml
   - drain-guard.yaml
+  - master-key-fingerprint.yaml
   - region-gate-access.yaml
   - region-gate-alerts.yaml
   - replication-source.yaml
@@ -24,5 +26,13 @@ patches:
   - path: resources.yaml
     target:
       kind: FoundationDBCluster
+  # Replaces the service account of the component.
+  - target:
+      kind: CronJob
+      name: fdb-backup-expiry
+    patch: |
+      - op: replace
+        path: /spec/jobTemplate/spec/template/spec/serviceAccountName
+        value: fdb-expiry
   - path: cluster.yaml
   - path: region-gate.yaml

@@ -77,6 +77,9 @@ FoundationDBBackupAgentsDown:
 FoundationDBBackupBehind:
   fires: fdb_backup_lag_seconds = 1000
   silent: fdb_backup_lag_seconds = 800
+FoundationDBBackupCheckFailed:
+  fires: kube_cronjob_status_last_successful_time{cronjob="fdb-backup-check"} = now-27h
+  silent: kube_cronjob_status_last_successful_time{cronjob="fdb-backup-check"} = now-25h
 FoundationDBBackupNotExpired:
   fires: kube_cronjob_status_last_successful_time{cronjob="fdb-backup-expiry"} = now-5d
   silent: kube_cronjob_status_last_successful_time{cronjob="fdb-backup-expiry"} = now-3d
