@@ -41,7 +41,7 @@ struct ListArgs {
     /// Cluster that reads the bucket, such as `prod-nyc1`
     #[arg(value_name = "CLUSTER")]
     cluster: String,
-    /// Region whose backups to read [default: that of the cluster]
+    /// Region whose backups to read, or `s3://BUCKET` [default: that of the cluster]
     #[arg(long, value_name = "REGION")]
     from: Option<String>,
     #[command(flatten)]
@@ -106,13 +106,7 @@ pub(crate) async fn run(args: &BackupArgs) -> Result<Status> {
 async fn list(args: &ListArgs) -> Result<Status> {
     let fleet = Fleet::open(&args.repository)?;
     let cluster = fleet.cluster(&args.cluster)?;
-    let bucket = Bucket::of(
-        fleet.region(
-            &cluster.environment,
-            args.from.as_ref().unwrap_or(&cluster.region),
-        )?,
-        cluster,
-    )?;
+    let bucket = Bucket::select(&fleet, cluster, args.from.as_deref())?;
     let step = Step::start(format!("Reading {}", bucket.name));
     let backups = Region::connect(cluster)
         .await?

@@ -5,7 +5,7 @@ use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
 use serde::Serialize;
 
-use crate::database::Timestamp;
+use crate::database::{Bucket, Timestamp};
 use crate::fleet::{Cluster, Fleet};
 use crate::output::Report;
 use crate::recovery::{Plan, RecoveryArgs, Region, Request, Restore, Role, resumable};
@@ -36,12 +36,15 @@ pub struct RestoreArgs {
     /// Time with a zone, such as `2027-01-15T09:30:00Z`, or `latest`
     #[arg(long, value_name = "TIME", required_unless_present = "abort")]
     to: Option<String>,
-    /// Region whose backups to read [default: that of the cluster]
+    /// Region whose backups to read, or `s3://BUCKET` [default: that of the cluster]
     #[arg(long, value_name = "REGION")]
     from: Option<String>,
     /// Backup to read [default: the newest that covers the time]
     #[arg(long, value_name = "NAME")]
     backup: Option<String>,
+    /// Restore although the cluster has another master key than the backup
+    #[arg(long)]
+    ignore_master_key: bool,
     /// Stop the restore that is under way
     #[arg(long, conflicts_with_all = ["to", "from", "backup"])]
     abort: bool,
@@ -109,13 +112,10 @@ fn request<'a>(
     fleet: &'a Fleet,
     cluster: &Cluster,
 ) -> Result<Request<'a>> {
-    let origin = fleet.region(
-        &cluster.environment,
-        args.from.as_ref().unwrap_or(&cluster.region),
-    )?;
+    let bucket = Bucket::select(fleet, cluster, args.from.as_deref())?;
     let time = match time {
         // In a rebuilt cluster, that is the backup of the empty database.
-        "latest" if origin.name == cluster.name && args.backup.is_none() => {
+        "latest" if bucket.is_own && args.backup.is_none() => {
             return Err(Error::new(format!(
                 "the latest backup of {} has the data that it has now",
                 cluster.name
@@ -141,7 +141,8 @@ fn request<'a>(
         .filter_map(|(name, value)| Some(format!("{name} {}", value.as_ref()?)))
         .collect();
     Ok(Request {
-        origin,
+        bucket,
+        ignores_master_key: args.ignore_master_key,
         backup: args.backup.as_deref(),
         time,
         options: options.join(" "),

@@ -1,71 +1,35 @@
 //! Backups in buckets, through a backup agent, which has the credentials.
+//!
+//! `flux/database/scripts/backup-files.pl` reads them. Unlike FoundationDB, it also sees files that
+//! are hidden or overwritten.
 
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use inferadb_terminal::error::{Error, Result};
-use serde_json::Value as Json;
+use inferadb_terminal::error::Result;
+use serde::Deserialize;
+use serde::de::{DeserializeOwned, IgnoredAny};
 
-use super::backup_status::name_in;
+use super::bucket::Bucket;
 use super::client::unexpected;
-use super::containers::{BACKUP_AGENT, CLUSTER_FILE, TIMELINE};
+use super::containers::{BACKUP_AGENT, CLUSTER_FILE};
 use super::timeline::{Point, Timeline, Timestamp};
-use crate::fleet::Cluster;
+use super::verification::Verification;
 use crate::kubernetes::Kubernetes;
 
-/// A month of logs is over 100,000 objects, which several commands list.
-const TIMEOUT: Duration = Duration::from_mins(15);
+/// A month of logs is over 100,000 objects, and a verification reads for up to ten minutes.
+const TIMEOUT: Duration = Duration::from_mins(30);
+/// The script ends sooner if a transfer makes no progress.
+const COPY_TIMEOUT: Duration = Duration::from_hours(24);
 
-/// A bucket with backups, as one cluster reaches it.
-pub(crate) struct Bucket {
-    pub(crate) name: String,
-    /// `blobstore://@HOST`
-    endpoint: String,
-    /// The parameters of the URL, except the bucket.
-    parameters: Vec<String>,
-}
-
-impl Bucket {
-    /// Returns the bucket with the backups of `origin`. For another region, it is the replica in
-    /// the reader's cloud region.
-    pub(crate) fn of(origin: &Cluster, reader: &Cluster) -> Result<Self> {
-        let parts = reader
-            .setting("FDB_BACKUP_URL")
-            .and_then(|url| url.split_once('?'));
-        let parts = parts.and_then(|(path, query)| {
-            Some((
-                path.rsplit_once('/')?.0,
-                query,
-                origin.setting("FDB_BACKUP_BUCKET")?,
-            ))
-        });
-        let (endpoint, query, bucket) = parts.ok_or_else(|| {
-            Error::new(format!("{} has no backups", origin.name))
-                .next("Only staging and production back up their database.")
-        })?;
-        Ok(Self {
-            name: if origin.name == reader.name {
-                bucket.to_owned()
-            } else {
-                format!("{bucket}-replica")
-            },
-            endpoint: endpoint.to_owned(),
-            parameters: query
-                .split('&')
-                .filter(|parameter| !parameter.starts_with("bucket="))
-                .map(str::to_owned)
-                .collect(),
-        })
-    }
-
-    pub(crate) fn url(&self, backup: &str) -> String {
-        format!(
-            "{}/{backup}?bucket={}&{}",
-            self.endpoint,
-            self.name,
-            self.parameters.join("&")
-        )
-    }
+/// A point in a backup that can be restored.
+pub(crate) struct Source {
+    pub(crate) backup: String,
+    pub(crate) url: String,
+    pub(crate) version: i64,
+    pub(crate) time: Option<Timestamp>,
+    /// [`Backup::bytes`].
+    pub(crate) bytes: u64,
 }
 
 /// Snapshots and the log of all commits between them.
@@ -119,18 +83,9 @@ pub(crate) struct Backups<'a>(pub(crate) &'a Kubernetes);
 impl Backups<'_> {
     /// Returns the names of the backups, the oldest first.
     pub(crate) async fn names(&self, bucket: &Bucket) -> Result<Vec<String>> {
-        let urls = self
-            .run(&["fdbbackup", "list", "-b", &bucket.url("")])
-            .await;
-        let urls = urls
-            .map_err(|error| error.context(format!("cannot read the bucket `{}`", bucket.name)))?;
-        let mut names: Vec<String> = urls
-            .lines()
-            .filter_map(name_in)
-            .map(str::to_owned)
-            .collect();
-        names.sort();
-        Ok(names)
+        self.script(&["list", &bucket.url("")], TIMEOUT)
+            .await
+            .map_err(|error| error.context(format!("cannot read the bucket `{}`", bucket.name)))
     }
 
     pub(crate) async fn list(&self, bucket: &Bucket) -> Result<Vec<Backup>> {
@@ -142,48 +97,66 @@ impl Backups<'_> {
     }
 
     pub(crate) async fn describe(&self, bucket: &Bucket, name: String) -> Result<Backup> {
-        // Without `--deep`, it trusts a summary that can reach a replica before the logs do.
-        let output = self
-            .run(&[
-                "fdbbackup",
-                "describe",
-                "-d",
-                &bucket.url(&name),
-                "--deep",
-                "--json",
-            ])
+        #[derive(Deserialize)]
+        struct Description {
+            versions: Option<(i64, i64)>,
+            bytes: u64,
+            timeline: Vec<String>,
+        }
+        let description: Description = self
+            .script(&["describe", &bucket.url(&name)], TIMEOUT)
             .await?;
-        let description: Json =
-            serde_json::from_str(&output).map_err(|_| unexpected("fdbbackup describe"))?;
-        let version = |key: &str| description[key]["Version"].as_i64();
-        let snapshot = description["Snapshots"]
-            .as_array()
-            .and_then(|snapshots| snapshots.last());
-        let folder = format!("--prefix=data/{name}/timeline/");
-        let list = [
-            "aws",
-            "s3api",
-            "list-objects-v2",
-            "--bucket",
-            &bucket.name,
-            &folder,
-            "--query=Contents[].Key",
-            "--output=text",
-        ];
         Ok(Backup {
-            versions: version("MinRestorablePoint")
-                .zip(version("MaxRestorablePoint"))
-                .map(|(first, last)| first..=last),
-            bytes: snapshot
-                .and_then(|snapshot| snapshot["TotalBytes"].as_u64())
-                .unwrap_or_default(),
-            timeline: Timeline::parse(&self.0.exec(TIMELINE, &list, TIMEOUT).await?),
             name,
+            versions: description.versions.map(|(first, last)| first..=last),
+            bytes: description.bytes,
+            timeline: Timeline::parse(&description.timeline.join(" ")),
         })
+    }
+
+    /// Returns the point at a time, or else the latest one, in the backup with a name, or else in
+    /// the newest continuous backup that has it.
+    pub(crate) async fn find(
+        &self,
+        bucket: &Bucket,
+        backup: Option<&str>,
+        time: Option<Timestamp>,
+    ) -> Result<Option<Source>> {
+        let mut names = self.names(bucket).await?;
+        names.retain(|name| match backup {
+            Some(wanted) => wanted == name,
+            // A `-saved` or `-recovered` copy can have older data than its name says.
+            None => name.ends_with(|last: char| last.is_ascii_digit()),
+        });
+        // Describing a backup lists all its files, so older ones are only read if they are needed.
+        for name in names.into_iter().rev() {
+            let backup = self.describe(bucket, name).await?;
+            let point = match time {
+                Some(time) => backup
+                    .at(time)
+                    .map(|point| (point.version, Some(point.time))),
+                None => backup
+                    .versions
+                    .as_ref()
+                    .map(|versions| (*versions.end(), backup.period().map(|(_, end)| end))),
+            };
+            if let Some((version, time)) = point {
+                return Ok(Some(Source {
+                    url: bucket.url(&backup.name),
+                    backup: backup.name,
+                    version,
+                    time,
+                    bytes: backup.bytes,
+                }));
+            }
+        }
+        Ok(None)
     }
 
     /// Starts a backup that ends after one snapshot.
     pub(crate) async fn start_once(&self, tag: &str, url: &str) -> Result<()> {
+        self.script::<IgnoredAny>(&["note-key", url], TIMEOUT)
+            .await?;
         self.run(&[
             "fdbbackup",
             "start",
@@ -198,19 +171,30 @@ impl Backups<'_> {
         .map(drop)
     }
 
-    /// Checks that the bucket has all files for a version.
-    pub(crate) async fn try_restore(&self, url: &str, version: i64) -> Result<()> {
-        self.run(&[
-            "fdbrestore",
-            "start",
-            "--dryrun",
-            "-r",
-            url,
-            "--version",
-            &version.to_string(),
-        ])
-        .await
-        .map(drop)
+    /// Reads the files for a version in the bucket. Fails if one is missing or corrupt.
+    pub(crate) async fn verify(&self, url: &str, version: i64) -> Result<Verification> {
+        self.script(&["verify", url, &version.to_string()], TIMEOUT)
+            .await
+            .map_err(|error| error.context("cannot verify the backup"))
+    }
+
+    /// Copies the original files for a version into a new backup in the cluster's own bucket.
+    /// Verifies that, and returns its URL.
+    pub(crate) async fn recover(&self, url: &str, version: i64) -> Result<String> {
+        #[derive(Deserialize)]
+        struct Recovered {
+            url: String,
+        }
+        self.script(&["recover", url, &version.to_string()], COPY_TIMEOUT)
+            .await
+            .map(|copy: Recovered| copy.url)
+            .map_err(|error| error.context("cannot copy the files of the backup"))
+    }
+
+    async fn script<T: DeserializeOwned>(&self, arguments: &[&str], limit: Duration) -> Result<T> {
+        let command = [&["perl", "/scripts/backup-files.pl"], arguments].concat();
+        let output = self.0.exec(BACKUP_AGENT, &command, limit).await?;
+        serde_json::from_str(&output).map_err(|_| unexpected("backup-files.pl"))
     }
 
     /// Locks the database, which must be empty. The agents restore it, and unlock it.

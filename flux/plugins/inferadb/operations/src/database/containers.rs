@@ -20,11 +20,6 @@ pub(super) const BACKUP_AGENT: Container<'_> = Container {
     label: (NAME_LABEL, "fdb-backup-agent"),
     ..SERVER
 };
-/// It has the AWS CLI.
-pub(super) const TIMELINE: Container<'_> = Container {
-    name: "timeline",
-    ..BACKUP_AGENT
-};
 pub(super) const DR_AGENT: Container<'_> = Container {
     namespace: "fdb-dr",
     label: (NAME_LABEL, "dr-agent"),

@@ -6,15 +6,18 @@
 
 mod backup_status;
 mod backups;
+mod bucket;
 mod client;
 pub(crate) mod containers;
 mod link;
 mod sample;
 mod state;
 mod timeline;
+mod verification;
 
 pub(crate) use backup_status::{BackupStatus, MAX_BACKUP_LAG};
-pub(crate) use backups::{Backup, Backups, Bucket, RestoreState};
+pub(crate) use backups::{Backup, Backups, RestoreState};
+pub(crate) use bucket::Bucket;
 pub(crate) use client::Database;
 pub(crate) use link::Link;
 pub(crate) use sample::Sample;

@@ -241,7 +241,7 @@ impl<'a> Failback<'a> {
             }
             Ok(Poll::Pending("writing a snapshot".to_owned()))
         });
-        backups.try_restore(&url, version.await?).await?;
+        backups.verify(&url, version.await?).await?;
         step.finish(format!(
             "Saved the data of {} as {name}",
             self.standby.name()

@@ -9,17 +9,16 @@ use super::options::Plan;
 use super::region::Region;
 use super::role::Role;
 use crate::database::{
-    Backup, BackupStatus, Bucket, MAX_BACKUP_LAG, Operation, Replication, RestoreProgress,
-    RestoreStage, RestoreState, State, Timestamp,
+    BackupStatus, Bucket, MAX_BACKUP_LAG, Operation, Replication, RestoreProgress, RestoreStage,
+    RestoreState, State, Timestamp,
 };
-use crate::fleet::Cluster;
 use crate::output::bytes;
 use crate::progress::{Poll, Step, wait_until};
 
 /// What the user wants to restore.
 pub(crate) struct Request<'a> {
-    /// The cluster whose backups are read.
-    pub(crate) origin: &'a Cluster,
+    pub(crate) bucket: Bucket,
+    pub(crate) ignores_master_key: bool,
     pub(crate) backup: Option<&'a str>,
     /// `None` for the latest point.
     pub(crate) time: Option<Timestamp>,
@@ -33,6 +32,8 @@ pub(crate) struct Restore<'a> {
     pub(crate) progress: RestoreProgress,
     /// Unknown when resuming.
     size: Option<u64>,
+    warnings: Vec<String>,
+    needs_recovery: bool,
     is_empty: bool,
 }
 
@@ -68,6 +69,8 @@ impl<'a> Restore<'a> {
                 role,
                 progress: progress.clone(),
                 size: None,
+                warnings: Vec::new(),
+                needs_recovery: false,
                 is_empty: state.is_empty,
             })),
             // The active region can be lost during a failback.
@@ -93,6 +96,8 @@ impl<'a> Restore<'a> {
                 role,
                 progress,
                 size: None,
+                warnings: Vec::new(),
+                needs_recovery: false,
                 is_empty,
             });
         }
@@ -117,19 +122,12 @@ impl<'a> Restore<'a> {
                 _ => (RestoreStage::Preparing, None),
             },
         };
-        let bucket = Bucket::of(request.origin, &region.cluster)?;
+        let bucket = &request.bucket;
         step.update(format!("reading {}", bucket.name));
-        let (backup, version, time) =
-            select(region, &bucket, &request).await?.ok_or_else(|| {
-                Error::new(format!(
-                    "no backup in `{}` matches `{}`",
-                    bucket.name, request.options
-                ))
-                .next(format!(
-                    "Run `flux inferadb backup list {name} --from {}`.",
-                    request.origin.region
-                ))
-            })?;
+        let backups = region.backups();
+        let source = backups.find(bucket, request.backup, request.time).await?;
+        let source = source.ok_or_else(|| no_match(name, &request))?;
+        let time = source.time;
         let newer = state.heartbeat.filter(|heartbeat| {
             request.time.is_none() && time.is_some_and(|time| *heartbeat > time)
         });
@@ -143,14 +141,13 @@ impl<'a> Restore<'a> {
                 "Promote it with `flux inferadb failover`. To go back on purpose, pass a time.",
             ));
         }
-        step.update(format!("checking the files of {}", backup.name));
-        let url = bucket.url(&backup.name);
-        region
-            .backups()
-            .try_restore(&url, version)
-            .await
-            .map_err(|error| error.next("Nothing was changed. Choose another time."))?;
-        check_capacity(region, backup.bytes).await?;
+        step.update(format!("checking the files of {}", source.backup));
+        let verification = backups.verify(&source.url, source.version).await?;
+        let mut warnings = vec![verification.summary()];
+        if !request.ignores_master_key {
+            warnings.extend(verification.check_master_key()?);
+        }
+        check_capacity(region, source.bytes).await?;
 
         let tag = format!("restore-{}", database.now().await?.0);
         let undo = undo.filter(|_| !is_empty || stage == RestoreStage::Replacing);
@@ -158,9 +155,9 @@ impl<'a> Restore<'a> {
             request: request.options,
             stage,
             tag,
-            backup: backup.name.clone(),
-            url,
-            version,
+            backup: source.backup,
+            url: source.url,
+            version: source.version,
             time,
             undo,
         };
@@ -168,7 +165,9 @@ impl<'a> Restore<'a> {
             region,
             role,
             progress,
-            size: Some(backup.bytes),
+            size: Some(source.bytes),
+            warnings,
+            needs_recovery: verification.needs_recovery(),
             is_empty,
         })
     }
@@ -189,6 +188,7 @@ impl<'a> Restore<'a> {
             .unwrap_or_default();
         let mut plan = Plan {
             title: format!("Restore {name} from the backup {backup}{size}, as of {time}."),
+            warnings: self.warnings.clone(),
             ..Plan::default()
         };
         if *stage == RestoreStage::Serving {
@@ -235,6 +235,11 @@ impl<'a> Restore<'a> {
         let backups = self.region.backups();
         if self.progress.stage == RestoreStage::Serving {
             return Ok(());
+        }
+        if self.needs_recovery {
+            self.progress.url = backups
+                .recover(&self.progress.url, self.progress.version)
+                .await?;
         }
         self.record(self.progress.stage).await?;
         clients::disconnect(region).await?;
@@ -317,41 +322,15 @@ impl<'a> Restore<'a> {
     }
 }
 
-/// Returns the newest backup that matches, with the version and its time.
-async fn select(
-    region: &Region,
-    bucket: &Bucket,
-    request: &Request<'_>,
-) -> Result<Option<(Backup, i64, Option<Timestamp>)>> {
-    let is_candidate = |name: &String| {
-        request
-            .backup
-            .map_or(!name.ends_with("-saved"), |wanted| wanted == name)
-    };
-    // Describing a backup lists all its files, so older ones are only read if they are needed.
-    for name in region
-        .backups()
-        .names(bucket)
-        .await?
-        .into_iter()
-        .rev()
-        .filter(is_candidate)
-    {
-        let backup = region.backups().describe(bucket, name).await?;
-        let point = match request.time {
-            Some(time) => backup
-                .at(time)
-                .map(|point| (point.version, Some(point.time))),
-            None => backup
-                .versions
-                .as_ref()
-                .map(|versions| (*versions.end(), backup.period().map(|(_, end)| end))),
-        };
-        if let Some((version, time)) = point {
-            return Ok(Some((backup, version, time)));
-        }
-    }
-    Ok(None)
+fn no_match(cluster: &str, request: &Request<'_>) -> Error {
+    let bucket = &request.bucket.name;
+    Error::new(format!(
+        "no backup in `{bucket}` matches `{}`",
+        request.options
+    ))
+    .next(format!(
+        "Run `flux inferadb backup list {cluster} --from s3://{bucket}`."
+    ))
 }
 
 /// Fails if the data cannot fit. Writes stop when a disk is 95% full, which would leave the restore
