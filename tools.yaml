@@ -246,6 +246,11 @@ versitygw:
 
 # ── What scripts and runbooks call
 
+age:
+  programs: [age, age-keygen]
+  installed: { arguments: [--version], accepts: ">=1.1" }
+  conda: { package: "age=1.3" }
+
 gpg:
   programs: [gpg, gpgconf]
   installed: { arguments: [--version], accepts: ">=2.2" }

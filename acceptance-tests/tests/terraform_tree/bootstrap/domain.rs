@@ -163,6 +163,17 @@ async fn create_and_destroy_staging(kind: Kind, cloud: &str) {
         .run("flux inferadb destroy staging --confirm staging")
         .await
         .succeeds();
+    assert!(output.contains("--delete-backups"), "{output}");
+    let read = backup
+        .replace("put_object", "get_object")
+        .replace(", Body=b'x'", "");
+    fork.run(&format!("{} -c \"{read}\"", python.display()))
+        .await
+        .succeeds();
+    let output = fork
+        .run("flux inferadb destroy staging --confirm staging --delete-backups")
+        .await
+        .succeeds();
     let mut objects = fork.sandbox.inventory().await.unwrap();
     // DigitalOcean keeps the names of the user's tags, because other objects may use them.
     objects.retain(|object| object.name != "project:inferadb");

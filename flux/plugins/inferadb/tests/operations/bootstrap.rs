@@ -88,6 +88,18 @@ fn generates_no_master_key_while_a_cluster_may_have_one() {
 }
 
 #[test]
+fn generates_no_master_key_while_kept_backups_need_one() {
+    let workspace = trial();
+    let account = workspace.read("provider/account");
+    let account = account.replace(r#""cluster""#, r#""backup", "is_kept": true"#);
+    workspace.write("provider/account", &account);
+    run(&workspace, "bootstrap trial --only secrets --yes")
+        .exits(2)
+        .says("need its master key");
+    assert_eq!(workspace.shell("ls provider/store"), "");
+}
+
+#[test]
 fn compares_with_the_repository_that_flux_reads() {
     let workspace = trial();
     workspace.shell(

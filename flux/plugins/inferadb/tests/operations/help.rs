@@ -17,6 +17,8 @@ fn every_command_has_examples_exit_codes_and_json() {
         "talosconfig",
         "secrets list",
         "secrets rotate",
+        "secrets export",
+        "secrets import",
         "support-bundle",
     ];
     for command in for_clusters.into_iter().chain([

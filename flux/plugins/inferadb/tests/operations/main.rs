@@ -13,6 +13,7 @@ mod database;
 mod help;
 mod live;
 mod secrets;
+mod secrets_export;
 mod smoke;
 mod status;
 mod workspace;

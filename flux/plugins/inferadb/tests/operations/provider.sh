@@ -8,10 +8,17 @@ case $1 in --version | account) exec cat "${1#--}" ;; esac
 
 if [ "$1" = secrets ]; then
   file=store/${4##*/}
+  version() { cksum <"$file" | tr ' ' -; }
   case $3 in
   get) cat "$file" 2>/dev/null || true ;;
-  put) cat >store.new && mv store.new "$file" ;;
-  create) cat >"$file" && echo true ;;
+  version) [ ! -e "$file" ] || version ;;
+  put)
+    cat >store.new
+    # What someone else has stored since the plugin read the key.
+    [ ! -e meanwhile ] || mv meanwhile "$file"
+    [ "$(version)" != "$5" ] || { mv store.new "$file" && version; }
+    ;;
+  create) if [ -e "$file" ]; then echo false; else cat >"$file" && echo true; fi ;;
   list)
     entries=''
     for file in store/*; do

@@ -9,7 +9,7 @@ use inferadb_terminal::output::print_message;
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 
-use crate::deployment::{Account, Deployment, dev_registry};
+use crate::deployment::{Account, Deployment, dev_registry, kept_backups};
 use crate::fleet::RepositoryArgs;
 use crate::output::{OutputArgs, Report, Table, count};
 use crate::progress::Step;
@@ -17,13 +17,13 @@ use crate::prompt;
 use crate::secret_store::SecretStore;
 use crate::terraform::{Adoption, Terraform};
 
-/// Delete the clusters of an environment with all their data, and list what remains.
+/// Delete the clusters of an environment, keep its backups, and list what remains.
 ///
-/// Shows what it deletes, and asks you to type the environment's name. Volumes, backups, logs and
-/// metrics are deleted too. The state bucket, the DNS zone and the secrets remain: `bootstrap` uses
-/// them again, and copies of backups need the secrets. If the command is interrupted, run it again.
+/// Shows what it deletes, and asks you to type the environment's name. Volumes, logs and metrics
+/// are deleted too. The backups, the secrets with their master key, the state bucket and the DNS
+/// zone remain, and `bootstrap` uses them again. If the command is interrupted, run it again.
 ///
-/// Exit codes: 0 for success, 1 if a network, cluster or backup store remains, 2 if the command
+/// Exit codes: 0 for success, 1 if something remains that should be deleted, 2 if the command
 /// fails or is cancelled, 3 if it cannot reach a server.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
@@ -39,6 +39,9 @@ pub struct DestroyArgs {
     /// The environment's name again, instead of typing it
     #[arg(long, value_name = "ENVIRONMENT")]
     confirm: Option<String>,
+    /// Also delete the backups, and their replicas in the same account
+    #[arg(long)]
+    delete_backups: bool,
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
@@ -46,11 +49,14 @@ pub struct DestroyArgs {
 }
 
 #[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
 struct Outcome {
     environment: String,
     /// The number of Terraform resources.
     deleted: usize,
     remaining: Vec<Remainder>,
+    /// The names of the buckets.
+    kept_backups: Vec<String>,
 }
 
 #[derive(Serialize)]
@@ -106,9 +112,10 @@ pub(crate) async fn run(args: &DestroyArgs) -> Result<Status> {
             .collect();
         let place = deployment.place(&clusters);
         print_message(&format!(
-            "This deletes {} {place}: {}, with the database, its volumes and its backups.",
+            "This deletes {} {place}: {}, with the database and its volumes.{}",
             names.join(" and "),
-            count(resources.len(), "resource")
+            count(resources.len(), "resource"),
+            describe_backups(&deployment, args)
         ));
         confirm(name, args.confirm.as_deref()).await?;
         let step = Step::start(format!("Deleting {name}"));
@@ -116,18 +123,23 @@ pub(crate) async fn run(args: &DestroyArgs) -> Result<Status> {
             dev_registry::delete(&deployment).await?;
         }
         let options = allow_deleting_data(&deployment, &terraform, &resources, &step).await?;
-        terraform
-            .apply(
-                &terraform
-                    .plan(&[options, vec!["-destroy".to_owned()]].concat())
-                    .await?,
-                &step,
-            )
+        let plan = terraform
+            .plan(&[options, vec!["-destroy".to_owned()]].concat())
             .await?;
+        if !args.delete_backups {
+            kept_backups::check_plan(&plan, name)?;
+        }
+        terraform.apply(&plan, &step).await?;
         if deployment.is_on_docker() {
             dev_registry::delete_leftovers(&deployment).await?;
         }
         step.finish(format!("Deleted {}", names.join(" and ")));
+    } else if args.delete_backups && !kept_backups::list(&deployment).await?.is_empty() {
+        print_message(&format!("This deletes all backups of {name}."));
+        confirm(name, args.confirm.as_deref()).await?;
+    }
+    if args.delete_backups {
+        kept_backups::delete(&deployment).await?;
     }
     let remaining = remaining(&deployment, &account).await?;
     let is_complete = remaining
@@ -137,6 +149,7 @@ pub(crate) async fn run(args: &DestroyArgs) -> Result<Status> {
         environment: name.to_owned(),
         deleted: resources.len(),
         remaining,
+        kept_backups: kept_backups::list(&deployment).await?.into_keys().collect(),
     })?;
     Ok(if is_complete {
         Status::Success
@@ -155,6 +168,17 @@ fn explain_protection(deployment: &Deployment, error: Error) -> Error {
         "Nothing was deleted. Set `deletion_protection = false` in `{folder}/terraform.tfvars`, \
          push it, and run `flux inferadb bootstrap {name} --only infrastructure`."
     ))
+}
+
+fn describe_backups(deployment: &Deployment, args: &DestroyArgs) -> &'static str {
+    match (
+        deployment.environment.declares("backup"),
+        args.delete_backups,
+    ) {
+        (false, _) => " It has no backups.",
+        (true, false) => " It keeps the backups and the secrets.",
+        (true, true) => " It also deletes all backups.",
+    }
 }
 
 async fn confirm(name: &str, given: Option<&str>) -> Result<()> {
@@ -191,7 +215,11 @@ async fn allow_deleting_data(
     for region in regions.values_mut().filter_map(Json::as_object_mut) {
         region.insert("force_destroy".to_owned(), json!(true));
     }
-    let options = vec![format!("-var=regions={}", Json::Object(regions))];
+    let options = vec![
+        format!("-var=regions={}", Json::Object(regions)),
+        // Also with `--delete-backups`, so that an interrupted run leaves no state that deletes them.
+        "-var=keep_backups=true".to_owned(),
+    ];
     let holds_data =
         |kind: &str| ["inferadb_cluster", "inferadb_fdb_backup", "aws_s3_bucket"].contains(&kind);
     let mut targets: Vec<&String> = resources
@@ -235,7 +263,7 @@ async fn remaining(deployment: &Deployment, account: &Account) -> Result<Vec<Rem
     for cluster in deployment.fleet.environment(name)? {
         for resource in deployment.account(cluster).await?.resources {
             let name = format!("{} ({})", resource.name, resource.id);
-            if remaining.iter().all(|listed| listed.name != name) {
+            if !resource.is_kept && remaining.iter().all(|listed| listed.name != name) {
                 remaining.push(Remainder {
                     kind: resource.kind,
                     name,
@@ -294,7 +322,7 @@ async fn remaining(deployment: &Deployment, account: &Account) -> Result<Vec<Rem
 impl Report for Outcome {
     fn text(&self) -> String {
         let name = &self.environment;
-        if self.remaining.is_empty() {
+        if self.remaining.is_empty() && self.kept_backups.is_empty() {
             return format!("Nothing of {name} remains.\n");
         }
         let mut table = Table::new(&["REMAINS", "NAME", "A MONTH"]);
@@ -333,6 +361,15 @@ impl Report for Outcome {
                  terraform/accounts/README.md."
             )
         };
+        if !self.kept_backups.is_empty() {
+            let _ = writeln!(
+                text,
+                "\nThe backups in {} remain too, with their replicas. They do not expire, and are \
+                 billed by size. They need the secret `control`. To delete them, run `flux \
+                 inferadb destroy {name} --delete-backups`.",
+                self.kept_backups.join(" and ")
+            );
+        }
         text
     }
 }

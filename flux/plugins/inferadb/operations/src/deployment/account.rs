@@ -44,6 +44,9 @@ pub(crate) struct Resource {
     pub(crate) kind: String,
     pub(crate) name: String,
     pub(crate) id: String,
+    /// Whether it is a backup store that `destroy` has kept.
+    #[serde(default)]
+    pub(crate) is_kept: bool,
 }
 
 impl Account {
@@ -86,6 +89,19 @@ impl Account {
             "Select other credentials with `AWS_PROFILE`, or correct `account` in \
              `environments/{name}.yaml`."
         )))
+    }
+
+    /// Fails unless the credentials belong to the account in the settings of these clusters.
+    pub(crate) async fn check_environment(
+        provider: &Provider,
+        clusters: &[&Cluster],
+    ) -> Result<()> {
+        for cluster in clusters {
+            if let Some(account) = cluster.setting("ACCOUNT_ID") {
+                return Self::check_credentials(provider, cluster, Some(account)).await;
+            }
+        }
+        Ok(())
     }
 
     async fn read(command: Program) -> Result<Self> {

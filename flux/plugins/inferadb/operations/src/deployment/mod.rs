@@ -2,6 +2,7 @@
 
 mod account;
 pub(crate) mod dev_registry;
+pub(crate) mod kept_backups;
 mod origin;
 mod workspace;
 

@@ -17,6 +17,16 @@ use crate::secret::Secret;
 /// The value of a key: a JSON object of strings.
 pub type Properties = BTreeMap<String, Secret>;
 
+/// Identifies one value of a key.
+pub struct VersionId(String);
+
+impl VersionId {
+    fn parse(output: &Secret) -> Option<Self> {
+        let id = output.expose().trim();
+        (!id.is_empty()).then(|| Self(id.to_owned()))
+    }
+}
+
 /// A key of the store, without its value.
 #[derive(Clone, Debug)]
 pub struct StoredKey {
@@ -146,13 +156,29 @@ impl SecretStore {
             == "true")
     }
 
-    /// Stores a new version of an existing key.
-    pub async fn put(&self, key: &str, properties: &Properties) -> Result<()> {
-        self.command("put", key)
-            .input(encode(properties)?)
-            .output()
-            .await
-            .map(drop)
+    /// Returns the value of a key, and the version that [`SecretStore::put`] replaces.
+    pub async fn get_for_update(&self, key: &str) -> Result<Option<(Properties, VersionId)>> {
+        // In this order, a change between the two reads makes `put` fail.
+        let id = self.command("version", key).output().await?;
+        Ok(self.get(key).await?.zip(VersionId::parse(&id)))
+    }
+
+    /// Replaces a version of a key. Fails if that is no longer the current one: `properties` could
+    /// then have a value that somebody has just revoked.
+    pub async fn put(
+        &self,
+        key: &str,
+        properties: &Properties,
+        replaces: &VersionId,
+    ) -> Result<VersionId> {
+        let command = self.command("put", key).arg(&replaces.0);
+        let id = command.input(encode(properties)?).output().await?;
+        VersionId::parse(&id).ok_or_else(|| {
+            Error::new(format!("someone else has changed `{}`", self.name(key))).next(
+                "Their version stays. When they have finished, run the command again if you still \
+                 need it.",
+            )
+        })
     }
 
     /// Makes sure that every region of the environment has a copy of a key.
@@ -168,12 +194,16 @@ impl SecretStore {
     }
 }
 
-fn encode(properties: &Properties) -> Result<Secret> {
-    let exposed: BTreeMap<&str, &str> = properties
+/// Returns the values in a form that can be serialized.
+pub(crate) fn expose(properties: &Properties) -> BTreeMap<&str, &str> {
+    properties
         .iter()
         .map(|(name, value)| (name.as_str(), value.expose()))
-        .collect();
-    serde_json::to_string(&exposed)
+        .collect()
+}
+
+fn encode(properties: &Properties) -> Result<Secret> {
+    serde_json::to_string(&expose(properties))
         .map(Secret::from)
         .map_err(|error| Error::new(format!("cannot write JSON: {error}")))
 }

@@ -58,6 +58,11 @@ impl Change {
         }
     }
 
+    /// Whether a boolean attribute is true in the state.
+    pub(crate) fn is_enabled(&self, attribute: &str) -> bool {
+        self.change.before[attribute] == true
+    }
+
     /// Returns the planned value of an attribute, if it is a known string.
     pub(crate) fn planned(&self, attribute: &str) -> Option<&str> {
         self.change.after[attribute].as_str()

@@ -102,6 +102,31 @@ fn stored(workspace: &Workspace, key: &str) -> Value {
 
 #[test]
 #[ignore = "needs etcd, kube-apiserver, schemas, openssl"]
+fn a_late_rotation_restores_no_revoked_key() {
+    let cluster = Cluster::start();
+    let services = Services::start(PUBLIC_NAME, "nyc1");
+    let workspace = &cluster.workspace;
+    deploy(&cluster);
+    workspace.write("values.json", r#"{"smtp_password": "planted-new-smtp"}"#);
+    for (key, options, property) in [
+        ("control", "--values values.json", "private_key"),
+        ("control", "", "smtp_password"),
+        ("foundationdb-ca", "", "key"),
+    ] {
+        let mut rotated = stored(workspace, key);
+        rotated[property] = json!("planted-by-a-colleague");
+        workspace.write("provider/meanwhile", &rotated.to_string());
+        let arguments = format!("{key} {options} --yes --timeout 5s");
+        Run::of(&mut rotate(workspace, &services, &arguments))
+            .exits(2)
+            .says("someone else has changed")
+            .hides(&SECRET);
+        assert_eq!(stored(workspace, key), rotated);
+    }
+}
+
+#[test]
+#[ignore = "needs etcd, kube-apiserver, schemas, openssl"]
 fn lists_and_rotates_keys() {
     let cluster = Cluster::start();
     let services = Services::start(PUBLIC_NAME, "nyc1");

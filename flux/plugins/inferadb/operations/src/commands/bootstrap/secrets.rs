@@ -81,13 +81,24 @@ pub(super) async fn prepare(run: &Run<'_>) -> Result<Secrets> {
 }
 
 /// Fails if a cluster has a master key that the store has lost. external-secrets would overwrite
-/// that last copy with a new one.
+/// that last copy with a new one. Also fails if kept backups need that key.
 async fn check_no_master_key(run: &Run<'_>, store: &SecretStore) -> Result<()> {
     const SECRET: &str = "control-master-key";
     let deployment = run.deployment;
     let name = store.name("control");
     for cluster in deployment.clusters()? {
-        if !deployment.account(cluster).await?.has_cluster(cluster) {
+        let account = deployment.account(cluster).await?;
+        if let Some(kept) = account.resources.iter().find(|resource| resource.is_kept) {
+            return Err(Error::new(format!(
+                "`{name}` does not exist, but the backups in `{}` need its master key",
+                kept.name
+            ))
+            .next(
+                "Nothing was changed. Bring it back with `flux inferadb secrets import`. If it is \
+                 lost, create `control` as flux/apps/README.md describes.",
+            ));
+        }
+        if !account.has_cluster(cluster) {
             continue;
         }
         let read = async {

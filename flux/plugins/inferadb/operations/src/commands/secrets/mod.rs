@@ -1,6 +1,8 @@
 //! `flux inferadb secrets`.
 
 mod change;
+mod export;
+mod import;
 mod list;
 mod rotate;
 
@@ -8,7 +10,7 @@ use clap::{Args, Subcommand};
 use inferadb_terminal::Status;
 use inferadb_terminal::error::Result;
 
-/// List and rotate the secrets in the cloud's store.
+/// List, rotate, export and import the secrets in the cloud's store.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   flux inferadb secrets list
@@ -22,11 +24,15 @@ pub struct SecretsArgs {
 enum Action {
     List(list::ListArgs),
     Rotate(Box<rotate::RotateArgs>),
+    Export(export::ExportArgs),
+    Import(import::ImportArgs),
 }
 
 pub(crate) async fn run(args: &SecretsArgs) -> Result<Status> {
     match &args.action {
         Action::List(args) => Box::pin(list::run(args)).await,
         Action::Rotate(args) => Box::pin(rotate::run(args)).await,
+        Action::Export(args) => Box::pin(export::run(args)).await,
+        Action::Import(args) => Box::pin(import::run(args)).await,
     }
 }

@@ -19,7 +19,7 @@ use crate::prompt::confirm;
 use crate::provider::Provider;
 use crate::rotation::authority::{PHASES, Rotation};
 use crate::rotation::{Consumers, Site};
-use crate::secret_store::{Properties, SecretStore};
+use crate::secret_store::{Properties, SecretStore, VersionId};
 use crate::smoke::{self, Outcome, Target, TargetArgs};
 
 /// Engine and control cache each other's keys for five minutes.
@@ -33,7 +33,7 @@ const SMOKE_PAUSE: Duration = Duration::from_secs(15);
 /// Standby regions go first. The CA of the database goes through three such phases, so that old and
 /// new pods trust each other. Control's master key cannot be rotated.
 ///
-/// If the command is interrupted, run it again.
+/// If the command is interrupted, run it again. It stops if someone else changes the secret.
 ///
 /// Exit codes: 0 for success, 1 if the smoke test fails, 2 if the command fails or refuses, 3 if it
 /// cannot reach a cluster.
@@ -109,15 +109,13 @@ pub(super) async fn run(args: &RotateArgs) -> Result<Status> {
     let store = SecretStore::new(&provider, &fleet, environment)?;
 
     let step = Step::start(format!("Reading {environment}"));
-    if let Some((cluster, account)) = clusters
-        .iter()
-        .find_map(|cluster| Some((cluster, cluster.setting("ACCOUNT_ID")?)))
-    {
-        Account::check_credentials(&provider, cluster, Some(account)).await?;
-    }
-    let (stored, sites) = tokio::join!(store.get(entry.key), Site::read_all(&provider, &clusters));
+    Account::check_environment(&provider, &clusters).await?;
+    let (stored, sites) = tokio::join!(
+        store.get_for_update(entry.key),
+        Site::read_all(&provider, &clusters)
+    );
     let mut sites: Vec<Site<'_>> = sites.into_iter().collect::<Result<_>>()?;
-    let stored = stored?.filter(|_| !sites.is_empty()).ok_or_else(|| {
+    let (stored, mut current) = stored?.filter(|_| !sites.is_empty()).ok_or_else(|| {
         Error::new(format!(
             "found no cluster of `{environment}` with the secret `{}`",
             store.name(entry.key)
@@ -176,6 +174,7 @@ pub(super) async fn run(args: &RotateArgs) -> Result<Status> {
         if let Some(phase) = phase {
             print_message(&format!("Phase {phase} of {PHASES}"));
         }
+        current = rollout.store(version, &current).await?;
         let next = format!(
             "Run `flux inferadb status {environment}` to see why, and then this command again."
         );
@@ -191,7 +190,9 @@ pub(super) async fn run(args: &RotateArgs) -> Result<Status> {
         (Some(failure), _) => {
             print_error(&format!("the clusters use the new version, but {failure}"));
         }
-        (None, Some(result)) => store.put(entry.key, &result).await?,
+        (None, Some(result)) => {
+            store.put(entry.key, &result, &current).await?;
+        }
         (None, None) => {}
     }
     let clusters = sites
@@ -265,16 +266,20 @@ impl Rollout<'_> {
         print_message("");
     }
 
+    async fn store(&self, version: &Properties, replaces: &VersionId) -> Result<VersionId> {
+        let name = self.store.name(&self.args.key);
+        let step = Step::start(format!("Storing {name}"));
+        let id = self.store.put(&self.args.key, version, replaces).await?;
+        step.finish(format!("Stored {name}"));
+        Ok(id)
+    }
+
     async fn run(
         &self,
         sites: &mut [Site<'_>],
         targets: &[Target],
         version: &Properties,
     ) -> Result<Vec<Outcome>> {
-        let name = self.store.name(&self.args.key);
-        let step = Step::start(format!("Storing {name}"));
-        self.store.put(&self.args.key, version).await?;
-        step.finish(format!("Stored {name}"));
         for site in sites {
             site.reconnect(self.provider).await?;
             let consumers = self.consumers(site);

@@ -1,0 +1,147 @@
+//! `flux inferadb secrets export`.
+
+use std::collections::BTreeMap;
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use inferadb_terminal::Status;
+use inferadb_terminal::error::{Error, Result};
+use serde::{Deserialize, Serialize};
+use tempfile::NamedTempFile;
+
+use crate::deployment::{Account, blocking};
+use crate::fleet::{Fleet, RepositoryArgs};
+use crate::output::{OutputArgs, Report};
+use crate::process::Program;
+use crate::provider::Provider;
+use crate::secret::Secret;
+use crate::secret_store::catalog::SECRETS;
+use crate::secret_store::{Properties, SecretStore, expose};
+
+/// It names a bucket of the account, so `bootstrap` derives it again.
+const NOT_EXPORTED: &str = "etcd-snapshots";
+
+/// Write the secrets of an environment to a file that only the recipients can decrypt.
+///
+/// Backups are useless without control's master key, so keep this file outside the AWS account. The
+/// command needs the program `age`, and never replaces a file.
+///
+/// Exit codes: 0 for success, 2 if the command fails, 3 if it cannot reach the store.
+#[derive(Args, Debug)]
+#[command(after_long_help = "Examples:
+  flux inferadb secrets export --env production --recipient age1… --file ~/production.age")]
+pub(super) struct ExportArgs {
+    /// Environment to read
+    #[arg(long = "env", value_name = "ENV")]
+    environment: String,
+    /// Public age or SSH key that can decrypt the file; can be repeated
+    #[arg(long = "recipient", value_name = "KEY", required = true)]
+    recipients: Vec<String>,
+    /// File to create
+    #[arg(long, value_name = "FILE")]
+    file: PathBuf,
+    #[command(flatten)]
+    output: OutputArgs,
+    #[command(flatten)]
+    repository: RepositoryArgs,
+}
+
+/// The decrypted file.
+#[derive(Deserialize, Serialize)]
+pub(super) struct Export<Value> {
+    pub(super) environment: String,
+    pub(super) secrets: BTreeMap<String, Value>,
+}
+
+#[derive(Serialize)]
+struct Exported<'a> {
+    file: &'a Path,
+    keys: Vec<&'a str>,
+}
+
+pub(super) async fn run(args: &ExportArgs) -> Result<Status> {
+    let store = open_store(&args.repository, &args.environment).await?;
+    let mut secrets = BTreeMap::new();
+    for entry in SECRETS.iter().filter(|entry| entry.key != NOT_EXPORTED) {
+        let properties = store.get(entry.key).await?.unwrap_or_default();
+        // Nobody would notice the gap before the account is lost.
+        if let Some(missing) = entry
+            .generated
+            .iter()
+            .find(|name| !properties.contains_key(**name))
+        {
+            return Err(Error::new(format!(
+                "the store has no `{missing}` in `{}`",
+                store.name(entry.key)
+            ))
+            .next(format!(
+                "Nothing was written. Run `flux inferadb bootstrap {} --only secrets`.",
+                args.environment
+            )));
+        }
+        if !properties.is_empty() {
+            secrets.insert(entry.key, properties);
+        }
+    }
+    let encrypted = encrypt(args, &secrets).await?;
+    let file = args.file.clone();
+    blocking(move || {
+        create(&file, encrypted.expose()).map_err(|error| Error::file("create", &file, error))
+    })
+    .await?;
+    args.output.print(&Exported {
+        file: &args.file,
+        keys: secrets.into_keys().collect(),
+    })?;
+    Ok(Status::Success)
+}
+
+/// Returns the store of an environment, if the credentials are for its account.
+pub(super) async fn open_store(
+    repository: &RepositoryArgs,
+    environment: &str,
+) -> Result<SecretStore> {
+    let fleet = Fleet::open(repository)?;
+    let provider = Provider::locate()?;
+    let store = SecretStore::new(&provider, &fleet, environment)?;
+    Account::check_environment(&provider, &fleet.environment(environment)?).await?;
+    Ok(store)
+}
+
+async fn encrypt(args: &ExportArgs, secrets: &BTreeMap<&str, Properties>) -> Result<Secret> {
+    let export = Export {
+        environment: args.environment.clone(),
+        secrets: secrets
+            .iter()
+            .map(|(key, properties)| ((*key).to_owned(), expose(properties)))
+            .collect(),
+    };
+    let text = serde_json::to_string(&export)
+        .map_err(|error| Error::new(format!("cannot write JSON: {error}")))?;
+    Program::new("age")
+        .args(["--encrypt", "--armor"])
+        .args(args.recipients.iter().flat_map(|key| ["--recipient", key]))
+        .input(text.into())
+        .output()
+        .await
+}
+
+/// Creates a complete file or none. An existing one may have the only copy of an earlier key.
+fn create(path: &Path, text: &str) -> std::io::Result<()> {
+    let mut file = NamedTempFile::new_in(path.parent().unwrap_or(path))?;
+    file.write_all(text.as_bytes())?;
+    file.as_file().sync_all()?;
+    file.persist_noclobber(path)?;
+    Ok(())
+}
+
+impl Report for Exported<'_> {
+    fn text(&self) -> String {
+        format!(
+            "Wrote {} to `{}`.\nCheck that you can decrypt it, and keep it outside the AWS account.\n",
+            self.keys.join(", "),
+            self.file.display()
+        )
+    }
+}

@@ -1,0 +1,111 @@
+//! `flux inferadb secrets import`.
+
+use std::io::IsTerminal as _;
+
+use clap::Args;
+use inferadb_terminal::Status;
+use inferadb_terminal::error::{Error, Result};
+use serde::Serialize;
+
+use super::export::{Export, open_store};
+use crate::deployment::blocking;
+use crate::fleet::RepositoryArgs;
+use crate::output::{OutputArgs, Report};
+use crate::secret::Secret;
+use crate::secret_store::Properties;
+use crate::secret_store::catalog::SECRETS;
+
+/// Create the secrets that the store does not have, from a decrypted export on standard input.
+///
+/// In a new account, run it before `bootstrap`, which would generate another master key. It never
+/// changes an existing secret, so it cannot bring back a key that was rotated since.
+///
+/// Exit codes: 0 for success, 2 if the command fails or the store has another master key, 3 if it
+/// cannot reach the store.
+#[derive(Args, Debug)]
+#[command(after_long_help = "Examples:
+  age --decrypt --identity key.txt production.age |
+    flux inferadb secrets import --env production")]
+pub(super) struct ImportArgs {
+    /// Environment to change
+    #[arg(long = "env", value_name = "ENV")]
+    environment: String,
+    #[command(flatten)]
+    output: OutputArgs,
+    #[command(flatten)]
+    repository: RepositoryArgs,
+}
+
+#[derive(Default, Serialize)]
+struct Imported<'a> {
+    created: Vec<&'a str>,
+    existing: Vec<&'a str>,
+}
+
+pub(super) async fn run(args: &ImportArgs) -> Result<Status> {
+    let export = blocking(|| {
+        read_export().ok_or_else(|| {
+            Error::new("standard input is not a decrypted export")
+                .next("Pipe the output of `age --decrypt` into this command.")
+        })
+    })
+    .await?;
+    if export.environment != args.environment {
+        return Err(Error::new(format!(
+            "these are the secrets of {}, not of {}",
+            export.environment, args.environment
+        ))
+        .next("Nothing was changed. Use the export of this environment."));
+    }
+    let store = open_store(&args.repository, &args.environment).await?;
+    let master_key = export
+        .secrets
+        .get("control")
+        .and_then(|control| control.get("master_key"));
+    let check_master_key = async || match store.get("control").await? {
+        Some(stored) if stored.get("master_key") != master_key => Err(Error::new(format!(
+            "`{}` has another master key",
+            store.name("control")
+        ))
+        .next("Follow \"Use the right master key\" in docs/runbooks/fdb-restore.md.")),
+        _ => Ok(()),
+    };
+    check_master_key().await?;
+
+    let mut imported = Imported::default();
+    for (key, properties) in &export.secrets {
+        if store.create(key, properties).await? {
+            imported.created.push(key);
+        } else {
+            imported.existing.push(key);
+        }
+        store.replicate(key).await?;
+    }
+    // A `bootstrap` at the same time may have been faster.
+    check_master_key().await?;
+    args.output.print(&imported)?;
+    Ok(Status::Success)
+}
+
+/// Returns no reason, because the parser's message would quote a secret.
+fn read_export() -> Option<Export<Properties>> {
+    let input = std::io::stdin();
+    if input.is_terminal() {
+        return None;
+    }
+    let text = Secret::from(std::io::read_to_string(input).ok()?);
+    let export: Export<Properties> = serde_json::from_str(text.expose()).ok()?;
+    let is_known = |key: &String| SECRETS.iter().any(|entry| entry.key == key);
+    let has_master_key = export.secrets.get("control")?.contains_key("master_key");
+    (has_master_key && export.secrets.keys().all(is_known)).then_some(export)
+}
+
+impl Report for Imported<'_> {
+    fn text(&self) -> String {
+        let line = |verb: &str, keys: &[&str]| match keys {
+            [] => String::new(),
+            _ => format!("{verb} {}.\n", keys.join(", ")),
+        };
+        line("Created", &self.created) + &line("Kept the existing", &self.existing)
+    }
+}
