@@ -8,12 +8,15 @@
 )]
 
 mod bootstrap;
+mod connection;
 mod credentials;
 mod database;
 mod help;
 mod live;
+mod ready_standby;
 mod secrets;
 mod secrets_export;
 mod smoke;
 mod status;
+mod transcript;
 mod workspace;

@@ -11,11 +11,11 @@ use inferadb_terminal::output::escape_lines;
 use time::OffsetDateTime;
 
 use crate::duration::{self, format_time};
-use crate::fleet::{Fleet, RepositoryArgs};
+use crate::fleet::{AccessArgs, Fleet, RepositoryArgs};
 use crate::output::{OutputArgs, Report as _, count};
 use crate::progress::Step;
 use crate::provider::Provider;
-use crate::status::{FleetStatus, Monitor, State};
+use crate::status::{FleetStatus, Monitor, State, compare_copies};
 
 const CLEAR_SCREEN: &str = "\x1b[H\x1b[2J";
 
@@ -58,10 +58,12 @@ pub struct StatusArgs {
     output: OutputArgs,
     #[command(flatten)]
     repository: RepositoryArgs,
+    #[command(flatten)]
+    access: AccessArgs,
 }
 
 pub(crate) async fn run(args: &StatusArgs) -> Result<Status> {
-    let fleet = Fleet::open(&args.repository)?;
+    let fleet = Fleet::open(&args.repository)?.with_access(&args.access)?;
     let clusters = fleet.select(args.environment.as_deref())?;
     let provider = Provider::locate()?;
     let mut monitors: Vec<Monitor<'_>> = clusters
@@ -91,7 +93,8 @@ pub(crate) async fn run(args: &StatusArgs) -> Result<Status> {
 }
 
 async fn check(monitors: &mut [Monitor<'_>], timeout: Duration) -> FleetStatus {
-    let clusters = join_all(monitors.iter_mut().map(|monitor| monitor.check(timeout))).await;
+    let mut clusters = join_all(monitors.iter_mut().map(|monitor| monitor.check(timeout))).await;
+    compare_copies(&mut clusters);
     FleetStatus {
         time: format_time(OffsetDateTime::now_utc()),
         clusters,
