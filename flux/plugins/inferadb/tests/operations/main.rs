@@ -15,6 +15,7 @@ mod help;
 mod live;
 mod ready_standby;
 mod secrets;
+mod secrets_export;
 mod smoke;
 mod status;
 mod transcript;
