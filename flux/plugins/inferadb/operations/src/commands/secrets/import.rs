@@ -24,7 +24,7 @@ use crate::secret_store::catalog::SECRETS;
 /// cannot reach the store.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
-  age --decrypt --identity key.txt production.age |
+  age -d -i key.txt production.age |
     flux inferadb secrets import --env production")]
 pub(super) struct ImportArgs {
     /// Environment to change
