@@ -68,7 +68,7 @@ fn a_fork_sets_its_images_and_allows_them_with_one_setting() {
             .remove("decryption");
         json!({"kustomization": kustomization, "objects": settings.to_string()})
     };
-    let jobs: Vec<Json> = active_clusters()
+    let jobs: Vec<Json> = clusters()
         .map(|cluster| (cluster, "apps"))
         .chain([("prod-nyc1", "configs")])
         .map(job)

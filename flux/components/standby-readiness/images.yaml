@@ -35,8 +35,8 @@ spec:
           value: "true"
           effect: NoSchedule
       containers:
-        - name: sleep
-          image: docker.io/foundationdb/fdb-kubernetes-monitor:7.3.79 # that of the services' init containers
+        - name: sleep # with the image of the services' init containers
+          image: docker.io/foundationdb/fdb-kubernetes-monitor:7.3.79
           command: [tini, -g, --, sleep, infinity]
           resources:
             requests:

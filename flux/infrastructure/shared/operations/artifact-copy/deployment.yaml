@@ -25,8 +25,8 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       containers:
-        - name: copy
-          image: docker.io/foundationdb/fdb-kubernetes-monitor:7.3.79 # for bash, curl and jq
+        - name: copy # the image has bash, curl and jq
+          image: docker.io/foundationdb/fdb-kubernetes-monitor:7.3.79
           workingDir: /tmp
           command: [tini, -g, --, bash, -c]
           args:
