@@ -1,0 +1,194 @@
+//! What the scripts in `flux/database/scripts`, FoundationDB's agents and Flux do by themselves.
+
+use inferadb_recovery::{Epoch, Identity, Replication, RestoreState, Stamp};
+
+use crate::bug::Bug;
+use crate::world::{Content, History, World, name};
+
+impl World {
+    /// `standby.sh` only runs the agents for the original of the data that they began to copy.
+    pub(crate) fn replicate(&mut self, site: usize) -> bool {
+        let Some(remote) = self.remote(site) else {
+            return false;
+        };
+        let source = self.sites[remote].clone();
+        let own = &self.sites[site].keys;
+        let is_original = source.has_own_stamp() && !source.is_busy() && !source.keys.is_restored;
+        if !is_original || own.source != source.keys.stamp || !own.replication.is_running() {
+            return false;
+        }
+        // A reverse replication copies no ranges, so a late start would leave a gap.
+        let is_late = own.replication == Replication::Submitted;
+        if !is_late && !source.keys.feeds.contains(&name(site)) {
+            return false;
+        }
+        self.feed(remote, site);
+        let it = &mut self.sites[site];
+        it.content = source.content.filter(|_| !is_late);
+        it.keys.stamp = source.keys.stamp;
+        it.keys.heartbeat = source.keys.heartbeat;
+        it.keys.is_empty = source.keys.is_empty;
+        it.keys.replication = Replication::Complete;
+        if !source.keys.is_locked {
+            it.echo = Some(self.now);
+            it.skew = 0;
+        }
+        true
+    }
+
+    pub(crate) fn feed(&mut self, source: usize, standby: usize) {
+        let feeds = &mut self.sites[source].keys.feeds;
+        if !feeds.contains(&name(standby)) {
+            feeds.push(name(standby));
+            feeds.sort();
+        }
+    }
+
+    /// Lets a minute pass. Complete copies are then one minute behind.
+    pub(crate) fn pass_time(&mut self) {
+        for site in self.all() {
+            if self.sites[site].keys.replication == Replication::Complete {
+                self.replicate(site);
+            }
+        }
+        self.write();
+    }
+
+    pub(crate) fn complete_restore(&mut self, site: usize) {
+        if !self.sites[site].is_up || self.sites[site].keys.restore != RestoreState::Running {
+            return;
+        }
+        let history = self.add_history(History {
+            is_backup: true,
+            ..History::default()
+        });
+        let it = &mut self.sites[site];
+        it.content = Some(Content { history, writes: 1 });
+        it.keys.stamp = Some(Stamp {
+            identity: Identity(0),
+            epoch: Epoch {
+                counter: 0,
+                region: name(0),
+            },
+        });
+        it.keys.restore = RestoreState::Completed;
+        it.keys.is_empty = false;
+        it.keys.is_locked = false;
+    }
+
+    /// Lets all agents finish their work, and runs `finish-restore.sh`.
+    pub(crate) fn catch_up(&mut self) {
+        for site in self.all() {
+            self.complete_restore(site);
+            let it = &self.sites[site];
+            let is_done =
+                it.is_up && !it.keys.is_locked && it.keys.restore == RestoreState::Completed;
+            if let Some(counter) = it.delegated.filter(|_| is_done) {
+                self.activate(site, counter, 0);
+            }
+            self.replicate(site);
+        }
+    }
+
+    /// `seen` has the histories that the person has chosen to replace.
+    pub(crate) fn activate(&mut self, site: usize, counter: u32, seen: u64) {
+        if let Some(content) = self.sites[site].content {
+            let direct = seen | 1 << content.history;
+            let earlier = self
+                .histories
+                .iter()
+                .enumerate()
+                .filter(|(id, _)| direct >> id & 1 == 1);
+            let history = self.add_history(History {
+                root: self.histories[content.history].root,
+                replaces: earlier.fold(direct, |all, (_, it)| all | it.replaces),
+                ..History::default()
+            });
+            self.sites[site].content = Some(Content { history, ..content });
+        }
+        let version = self.version(site);
+        let it = &mut self.sites[site];
+        it.keys.stamp = it
+            .keys
+            .stamp
+            .map(|stamp| stamp.in_epoch(counter, name(site)));
+        it.keys.heartbeat = Some(version);
+        it.keys.is_unreported = true;
+        it.keys.operation = None;
+        self.unlock_and_forget(site);
+    }
+
+    /// Removes the keys that were about the previous data or epoch.
+    pub(crate) fn unlock_and_forget(&mut self, site: usize) {
+        let it = &mut self.sites[site];
+        it.keys.is_locked = false;
+        it.keys.is_restored = false;
+        it.keys.fence = None;
+        it.keys.source = None;
+        it.keys.seal = None;
+        it.keys.restore = RestoreState::NotStarted;
+        it.delegated = None;
+    }
+
+    pub(crate) fn fence(&mut self, site: usize, stamp: Stamp) {
+        let it = &mut self.sites[site];
+        it.keys.fence = Some(stamp);
+        it.keys.is_locked = true;
+        if let Some(content) = it.content.filter(|_| it.has_own_stamp()) {
+            self.histories[content.history].has_yielded = true;
+        }
+    }
+
+    /// Gates exchange their epochs with the region that answers the public name, and DR agents
+    /// compare both databases. Only the agents can authenticate data with another identity.
+    pub(crate) fn exchange_epochs(&mut self, bug: Bug) {
+        for site in self.all() {
+            if let Some(public) = self.writers().first().copied() {
+                let stamps = self.sites[site]
+                    .keys
+                    .stamp
+                    .zip(self.sites[public].keys.stamp);
+                match stamps.filter(|(own, other)| own.identity == other.identity && own != other) {
+                    Some((_, other)) if matches!(bug, Bug::GateIgnoresEpochs) => {
+                        self.fence(site, other);
+                    }
+                    Some(_) => self.compare(site, public),
+                    None => {}
+                }
+            }
+            if let Some(remote) = self.remote(site) {
+                self.compare(site, remote);
+            }
+        }
+    }
+
+    fn compare(&mut self, first: usize, second: usize) {
+        if [first, second]
+            .iter()
+            .any(|site| !self.sites[*site].is_up || self.sites[*site].is_busy())
+        {
+            return;
+        }
+        for (own, other) in [(first, second), (second, first)] {
+            let keys = &self.sites[own].keys;
+            let peer = &self.sites[other].keys;
+            if let Some((stamp, newer)) = keys.stamp.zip(peer.stamp)
+                && stamp.yields_to(newer)
+                && !keys.is_fenced()
+                && !peer.is_restored
+            {
+                self.fence(own, newer);
+            }
+        }
+    }
+
+    pub(crate) fn apply_git(&mut self) {
+        for site in self
+            .sites
+            .iter_mut()
+            .filter(|site| site.is_up && !site.is_pinned)
+        {
+            site.active = self.branch;
+        }
+    }
+}

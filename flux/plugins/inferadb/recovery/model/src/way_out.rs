@@ -1,0 +1,154 @@
+//! A person who does what the messages say.
+
+use inferadb_recovery::{Action, Advice, Method, Request, way_home};
+
+use crate::actions::inner_points;
+use crate::bug::Bug;
+use crate::command::{Command, End, run};
+use crate::properties::{Checked, Rule, Violation};
+use crate::world::{World, index, name};
+
+const MAX_COMMANDS: usize = 10;
+
+/// Follows the advice, beginning with `first`. If a command succeeds and no region serves yet, the
+/// person asks for a failover to `goal`.
+pub(crate) fn follow(mut world: World, first: &Request, goal: usize, bug: Bug) -> Checked {
+    let mut request = first.clone();
+    let mut log = Vec::new();
+    let explain = |violation: Violation, log: &[(Request, Option<End>)]| {
+        let lines = log
+            .iter()
+            .map(|(request, end)| format!("\n  then {request:?}: {end:?}"));
+        Violation {
+            detail: violation.detail + &lines.collect::<String>(),
+            ..violation
+        }
+    };
+    for _ in 0..MAX_COMMANDS {
+        log.push((request.clone(), None));
+        let end = run(&mut world, &request, bug).map_err(|it| explain(it, &log))?;
+        match &end {
+            End::Done if !world.writers().is_empty() => return Ok(()),
+            End::Done => request = Request::failover(name(goal), Method::Best),
+            End::Failed => {
+                world.is_cut = false;
+                for site in &mut world.sites {
+                    site.is_bucket_broken = false;
+                }
+            }
+            End::Refused(refusal) => match &refusal.advice {
+                Advice::Run(advised) => request = advised.clone(),
+                Advice::ResumeRestore(region) => request = Request::Restore(*region),
+                Advice::Repair(region) => world.sites[index(*region)].is_up = true,
+                Advice::Choose(regions) => request = Request::failback(regions[0]),
+                Advice::Review | Advice::TakeOver | Advice::AcceptLoss | Advice::ByHand => {}
+            },
+        }
+        log.last_mut().unwrap().1 = Some(end);
+    }
+    Err(explain(
+        Rule::HasWayOut.broken("the advice leads to no serving region"),
+        &log,
+    ))
+}
+
+/// Kills a command before each step until its irreversible one, and checks that `--abort` then
+/// brings back the only writer, with all its commits.
+pub(crate) fn check_abort(start: &World, request: &Request, bug: Bug) -> Checked {
+    let abort = match request {
+        Request::Failover { to, .. } => Request::AbortFailover(*to),
+        Request::Failback { standby, .. } => Request::AbortFailback(*standby),
+        Request::Restore(region) => Request::AbortRestore(*region),
+        _ => return Ok(()),
+    };
+    let &[writer] = start.writers().as_slice() else {
+        return Ok(());
+    };
+    let content = start.sites[writer].content;
+    let history = content.map(|it| it.history);
+    // A writer with old or unrelated data rightly stays locked.
+    let is_in_order = start
+        .sites
+        .iter()
+        .all(|site| site.is_up && !site.is_busy() && site.content.map(|it| it.history) == history);
+    let Some(mut command) = Command::start(start, request, 0, bug)
+        .ok()
+        .filter(|_| is_in_order)
+    else {
+        return Ok(());
+    };
+    let mut world = start.clone();
+    while command.advance(&mut world, bug)?.is_none() {
+        let Some(step) = command.pending() else {
+            continue;
+        };
+        let mut aborted = world.clone();
+        run(&mut aborted, &abort, bug)?;
+        let is_as_before = aborted.writers() == [writer]
+            && aborted.sites[writer].content == content
+            && aborted.sites.iter().all(|site| !site.is_busy());
+        if !is_as_before {
+            return Err(
+                Rule::HasWayOut.broken(&format!("{request:?} cannot be cancelled before {step:?}"))
+            );
+        }
+        if matches!(
+            step.action,
+            Action::Commit(_) | Action::Copy(_) | Action::Restore(_)
+        ) {
+            break;
+        }
+    }
+    Ok(())
+}
+
+/// Kills a drill at every point, up to `kills` times. Its clean-up must bring all commits home.
+/// Returns the number of drills.
+pub fn check_drill(kills: u8) -> Checked<usize> {
+    let away = name(1);
+    let script = [
+        Request::failback(away),
+        Request::failover(away, Method::WithoutLoss),
+    ];
+    drill(World::new(2), &script, kills)
+}
+
+fn drill(mut world: World, script: &[Request], kills: u8) -> Checked<usize> {
+    let rule = Rule::HasWayOut;
+    let refused = |refusal| rule.broken(&format!("a drill is refused: {refusal:?}"));
+    let mut count = 1;
+    for number in 0..MAX_COMMANDS {
+        world.pass_time();
+        let next = match script.get(number) {
+            Some(request) => Some(request.clone()),
+            None => way_home(&world.observe(0), name(0), name(1)).map_err(refused)?,
+        };
+        let request = next.clone().unwrap_or(Request::EndDrill(name(0)));
+        let mut command = Command::start(&world, &request, 0, Bug::None).map_err(refused)?;
+        while command.advance(&mut world, Bug::None)?.is_none() {
+            let Some(step) = command.pending().filter(|_| kills > 0) else {
+                continue;
+            };
+            for parts in 1..=inner_points(step.action) + 1 {
+                let mut killed = world.clone();
+                command.clone().take(&mut killed, parts, Bug::None)?;
+                command.exit(&mut killed);
+                count += drill(killed, &[], kills - 1)?;
+            }
+        }
+        if next.is_none() {
+            let written = world.histories.iter().fold(0, |all, it| all | it.writes);
+            let home = &world.sites[0];
+            Rule::BoundsLoss.require(
+                home.content.is_some_and(|it| it.writes == written),
+                "a drill loses commits",
+            )?;
+            rule.require(
+                world.writers() == [0] && home.keys.feeds.is_empty(),
+                "a drill leaves something behind",
+            )?;
+            return Ok(count);
+        }
+    }
+    Err(rule.broken("a drill does not end"))
+}

@@ -1,0 +1,264 @@
+//! The state of the model. `Content` and `History` are what really happened: the rules never see
+//! them, and the properties see nothing else of the data.
+
+use std::sync::LazyLock;
+use std::time::Duration;
+
+use inferadb_recovery::{
+    Database, Epoch, Identity, Lease, Link, Name, Observation, Observed, Operation, Region,
+    Replication, RestoreState, Role, Stamp, Version,
+};
+
+/// Returns the name of a site. The public name prefers the sites in this order.
+pub fn name(site: usize) -> Name {
+    static NAMES: LazyLock<[Name; 3]> =
+        LazyLock::new(|| ["nyc1", "sfo1", "lon1"].map(|it| it.parse().unwrap()));
+    NAMES[site]
+}
+
+pub(crate) fn index(region: Name) -> usize {
+    (0..3).find(|site| name(*site) == region).unwrap()
+}
+
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub struct World {
+    pub sites: Vec<Site>,
+    /// True time, in minutes.
+    pub now: u32,
+    /// The active site according to Git.
+    pub(crate) branch: usize,
+    pub(crate) is_cut: bool,
+    pub(crate) histories: Vec<History>,
+}
+
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub struct Site {
+    /// The stored keys. [`World::observe`] adds what depends on the time and the observer.
+    pub(crate) keys: Database,
+    pub(crate) owner: Option<u8>,
+    pub(crate) delegated: Option<u32>,
+    /// `None` unless it has the whole data of one moment.
+    pub(crate) content: Option<Content>,
+    /// What a backup in its bucket has.
+    pub(crate) saved: Option<Content>,
+    /// Whether a command has given up its data while that was incomplete. Agents can still
+    /// complete it, from a source that keeps it.
+    pub(crate) is_abandoned: bool,
+    pub(crate) is_bucket_broken: bool,
+    /// When its copy was last current, unless it has had a recovery since.
+    pub echo: Option<u32>,
+    /// How many minutes its clock has been set forward since then.
+    pub skew: i32,
+    pub(crate) is_up: bool,
+    /// The active site according to its settings.
+    pub(crate) active: usize,
+    pub(crate) is_pinned: bool,
+    pub(crate) is_disconnected: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) struct Content {
+    pub(crate) history: usize,
+    /// A bit for each minute of commits.
+    pub(crate) writes: u64,
+}
+
+/// The commits of one database, from its creation, promotion or restore on.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
+pub(crate) struct History {
+    /// The first history of this data. Zero is the customers' data.
+    pub(crate) root: usize,
+    pub(crate) writes: u64,
+    /// A bit for each history that somebody has knowingly replaced by this one.
+    pub(crate) replaces: u64,
+    /// Whether it is a backup that has never served.
+    pub(crate) is_backup: bool,
+    pub(crate) has_yielded: bool,
+}
+
+impl Site {
+    pub(crate) fn new(site: usize, history: usize, active: usize) -> Self {
+        let keys = Database {
+            name: name(site),
+            stamp: Some(Stamp {
+                identity: Identity(history as u64),
+                epoch: Epoch {
+                    counter: 0,
+                    region: name(site),
+                },
+            }),
+            is_empty: true,
+            is_locked: false,
+            fence: None,
+            source: None,
+            ceiling: 0,
+            is_restored: false,
+            operation: None,
+            last_attempt: None,
+            lease: Lease::Available,
+            replication: Replication::None,
+            feeds: Vec::new(),
+            version: Version(0),
+            heartbeat: None,
+            seal: None,
+            age: None,
+            restore: RestoreState::NotStarted,
+            has_same_restore: false,
+            is_delegated: false,
+            is_unreported: false,
+        };
+        Self {
+            keys,
+            owner: None,
+            delegated: None,
+            content: Some(Content { history, writes: 0 }),
+            saved: None,
+            is_abandoned: false,
+            is_bucket_broken: false,
+            echo: None,
+            skew: 0,
+            is_up: true,
+            active,
+            is_pinned: false,
+            is_disconnected: false,
+        }
+    }
+
+    /// Whether a command keeps its scripts from acting.
+    pub(crate) fn is_busy(&self) -> bool {
+        !matches!(self.keys.operation, None | Some(Operation::EndOfDrill))
+    }
+
+    pub(crate) fn has_own_stamp(&self) -> bool {
+        self.keys
+            .stamp
+            .is_some_and(|stamp| stamp.epoch.region == self.keys.name)
+    }
+}
+
+impl World {
+    /// Returns new databases. The first one is active, and has the data of the only old backup.
+    pub fn new(sites: usize) -> Self {
+        let mut world = Self {
+            sites: (0..sites).map(|site| Site::new(site, site, 0)).collect(),
+            now: 0,
+            branch: 0,
+            is_cut: false,
+            histories: (0..sites)
+                .map(|root| History {
+                    root,
+                    ..History::default()
+                })
+                .collect(),
+        };
+        world.write();
+        world
+    }
+
+    pub(crate) fn all(&self) -> std::ops::Range<usize> {
+        0..self.sites.len()
+    }
+
+    /// The versions of two databases are years apart.
+    pub(crate) fn version(&self, site: usize) -> Version {
+        Version((u64::from(self.now) + [2, 0, 1][site] * 1_000_000) * 60_000_000)
+    }
+
+    /// Returns the site that the DR agents of another one reach.
+    pub(crate) fn remote(&self, site: usize) -> Option<usize> {
+        let remote = self.sites[site].active;
+        let has_connector = self.sites[remote].is_up && self.sites[remote].active == remote;
+        (self.sites[site].is_up && remote != site && has_connector && !self.is_cut)
+            .then_some(remote)
+    }
+
+    /// What `heartbeat.sh` and the gate allow. The gate's timers only close it more often, so the
+    /// model does without them.
+    pub(crate) fn accepts_writes(&self, site: usize) -> bool {
+        let it = &self.sites[site];
+        let has_clients = it.is_up && it.active == site && !it.is_disconnected;
+        has_clients && !it.keys.is_locked && !it.is_busy() && it.has_own_stamp()
+    }
+
+    pub fn writers(&self) -> Vec<usize> {
+        self.all()
+            .filter(|site| self.accepts_writes(*site))
+            .collect()
+    }
+
+    /// Lets a minute pass, in which clients write wherever they can.
+    pub(crate) fn write(&mut self) {
+        let minute = 1 << self.now;
+        self.now += 1;
+        for site in self.writers() {
+            let version = self.version(site);
+            let it = &mut self.sites[site];
+            it.keys.heartbeat = Some(version);
+            it.keys.is_empty = false;
+            if let Some(content) = &mut it.content {
+                content.writes |= minute;
+                self.histories[content.history].writes |= minute;
+            }
+        }
+    }
+
+    pub(crate) fn add_history(&mut self, history: History) -> usize {
+        self.histories.push(history);
+        self.histories.len() - 1
+    }
+
+    /// Returns a bit for each history of which a running site has the data.
+    pub(crate) fn visible_histories(&self) -> u64 {
+        let running = self.sites.iter().filter(|site| site.is_up);
+        running
+            .filter_map(|site| site.content)
+            .fold(0, |all, it| all | 1 << it.history)
+    }
+
+    /// Any lease counts as expired, as it can with wrong clocks or `--take-over`.
+    pub(crate) fn observe(&self, person: u8) -> Observation {
+        let region = |site: usize| {
+            let it = &self.sites[site];
+            let by_version = it.echo.map(|echo| self.now - echo);
+            let age = by_version.map(|age| age.max(age.saturating_add_signed(it.skew)));
+            let database = Database {
+                lease: if it.owner == Some(person) {
+                    Lease::Ours
+                } else {
+                    Lease::Available
+                },
+                version: self.version(site),
+                age: age.map(|minutes| Duration::from_mins(minutes.into())),
+                is_delegated: it.delegated.is_some(),
+                ..it.keys.clone()
+            };
+            let role = if it.active == site {
+                Role::Active
+            } else {
+                Role::StandbyOf(name(it.active))
+            };
+            let link = Link {
+                to: name(it.active),
+                can_reverse: true,
+            };
+            Region {
+                name: name(site),
+                role: known_if(it.is_up, role),
+                is_disconnected: known_if(it.is_up, it.is_disconnected),
+                database: known_if(it.is_up, database),
+                link: known_if(self.remote(site).is_some(), link),
+            }
+        };
+        Observation {
+            regions: self.all().map(region).collect(),
+        }
+    }
+}
+
+fn known_if<T>(condition: bool, value: T) -> Observed<T> {
+    if condition {
+        Observed::Known(value)
+    } else {
+        Observed::Unknown
+    }
+}

@@ -1,0 +1,61 @@
+//! No rule is broken within these bounds.
+
+use inferadb_recovery_model::{Bounds, Bug, check, check_drill};
+
+use crate::starts::starts;
+
+fn holds(sites: usize, commands: u8, disturbances: u8) {
+    let bounds = Bounds {
+        commands,
+        disturbances,
+    };
+    let mut states = 0;
+    let mut failures = Vec::new();
+    for (title, world) in starts(sites) {
+        match check(&world, bounds, Bug::None) {
+            Ok(count) => states += count,
+            Err(counterexample) => failures.push(format!("From {title}:\n{counterexample}")),
+        }
+    }
+    println!("{sites} regions, {bounds:?}: {states} states");
+    assert!(failures.is_empty(), "{}", failures.join("\n\n"));
+}
+
+#[test]
+fn two_regions_with_two_commands_and_a_disturbance() {
+    holds(2, 2, 1);
+}
+
+#[test]
+fn three_regions_with_a_command_and_a_disturbance() {
+    holds(3, 1, 1);
+}
+
+#[test]
+fn a_drill_that_is_killed_twice_loses_nothing() {
+    assert!(check_drill(2).unwrap() > 100);
+}
+
+#[test]
+#[ignore = "slow"]
+fn two_regions_with_three_commands_and_a_disturbance() {
+    holds(2, 3, 1);
+}
+
+#[test]
+#[ignore = "slow"]
+fn two_regions_with_two_commands_and_two_disturbances() {
+    holds(2, 2, 2);
+}
+
+#[test]
+#[ignore = "slow"]
+fn three_regions_with_two_commands_and_a_disturbance() {
+    holds(3, 2, 1);
+}
+
+#[test]
+#[ignore = "slow"]
+fn three_regions_with_a_command_and_two_disturbances() {
+    holds(3, 1, 2);
+}

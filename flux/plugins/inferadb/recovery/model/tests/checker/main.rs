@@ -1,0 +1,7 @@
+//! Runs the model checker.
+
+#![cfg(test)]
+
+mod bounds;
+mod planted_bugs;
+mod starts;

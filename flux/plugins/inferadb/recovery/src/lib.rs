@@ -1,0 +1,25 @@
+//! Decides what `failover`, `failback`, `restore` and `drill` do. It has no I/O and no clock.
+//!
+//! A [`Run`] turns an [`Observation`] of all regions into a [`Plan`], or into a [`Refusal`] with
+//! [`Advice`]. The executor takes the first step, and observes again. Start with `docs/fencing.md`,
+//! and then read `rules`. The crate in `model` checks them.
+
+mod database;
+mod loss;
+mod observation;
+mod plan;
+mod refusal;
+mod request;
+mod rules;
+mod run;
+mod stamp;
+
+pub use database::{Database, Lease, Operation, Replication, RestoreState, Stage, Version};
+pub use loss::{Doubt, Limit, Loss};
+pub use observation::{Link, Observation, Observed, Region, Role};
+pub use plan::{Action, Plan, Stake, Step};
+pub use refusal::{Advice, Reason, Refusal};
+pub use request::{Method, Request};
+pub use rules::{COMMIT_WINDOW, way_home};
+pub use run::Run;
+pub use stamp::{Epoch, Identity, Name, Stamp};

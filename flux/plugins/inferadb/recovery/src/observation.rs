@@ -1,0 +1,199 @@
+//! What is observed of all regions, and what follows from comparing them.
+
+use crate::database::Database;
+use crate::stamp::{Epoch, Name, Stamp};
+
+/// A fact, unless it could not be read or was not understood.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Observed<T> {
+    /// It was read.
+    Known(T),
+    /// It can be anything.
+    Unknown,
+}
+
+impl<T> Observed<T> {
+    /// Returns the fact, if it was read.
+    pub fn known(&self) -> Option<&T> {
+        match self {
+            Self::Known(value) => Some(value),
+            Self::Unknown => None,
+        }
+    }
+}
+
+/// What Flux runs in a region. It says nothing about the data.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Role {
+    /// Engine and control.
+    Active,
+    /// DR agents with a route to this region.
+    StandbyOf(Name),
+    /// The objects disagree, or name no region of the environment.
+    Mixed,
+}
+
+/// What the DR agents of a region reach.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct Link {
+    /// The region of the database that answers them.
+    pub to: Name,
+    /// Whether the agents for the other direction run.
+    pub can_reverse: bool,
+}
+
+/// One region of the environment.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Region {
+    /// Its name.
+    pub name: Name,
+    /// Unknown if its Kubernetes API does not answer.
+    pub role: Observed<Role>,
+    /// Whether a network policy keeps clients from its database.
+    pub is_disconnected: Observed<bool>,
+    /// It can be known without the role, through the link of a standby.
+    pub database: Observed<Database>,
+    /// Unknown if nothing answers its DR agents.
+    pub link: Observed<Link>,
+}
+
+/// All regions of an environment.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Observation {
+    /// Also those that do not answer.
+    pub regions: Vec<Region>,
+}
+
+impl Observation {
+    pub(crate) fn region(&self, name: Name) -> Option<&Region> {
+        self.regions.iter().find(|region| region.name == name)
+    }
+
+    /// Returns a database, if it has answered.
+    pub fn database(&self, name: Name) -> Option<&Database> {
+        self.region(name)?.database.known()
+    }
+
+    pub(crate) fn role(&self, name: Name) -> Option<Role> {
+        self.region(name)?.role.known().copied()
+    }
+
+    pub(crate) fn link(&self, from: Name, to: Name) -> Option<Link> {
+        let link = self.region(from)?.link.known().copied();
+        link.filter(|link| link.to == to)
+    }
+
+    pub(crate) fn is_disconnected(&self, name: Name) -> bool {
+        self.region(name)
+            .is_some_and(|region| region.is_disconnected == Observed::Known(true))
+    }
+
+    pub(crate) fn databases(&self) -> impl Iterator<Item = &Database> {
+        self.regions.iter().filter_map(|it| it.database.known())
+    }
+
+    pub(crate) fn others(&self, name: Name) -> impl Iterator<Item = &Database> {
+        self.databases().filter(move |other| other.name != name)
+    }
+
+    /// Returns the regions whose database has not answered.
+    pub fn silent(&self) -> impl Iterator<Item = Name> {
+        let is_silent = |region: &&Region| region.database.known().is_none();
+        self.regions.iter().filter(is_silent).map(|it| it.name)
+    }
+
+    /// Returns the database with the best data. The role only decides between new databases.
+    pub fn leader(&self) -> Option<&Database> {
+        let is_active = |it: &Database| self.role(it.name) == Some(Role::Active);
+        let is_accepted = |own: Stamp| {
+            let mut all = self.databases().filter_map(Database::data);
+            all.any(|other| other.identity == own.identity && other.is_established())
+        };
+        let is_candidate = |it: &&Database| {
+            it.data().is_some() || (it.is_writer() && is_active(it) && !self.is_superseded(it))
+        };
+        self.databases().filter(is_candidate).max_by_key(|it| {
+            let established = it.data().filter(|stamp| stamp.is_established());
+            (
+                self.promise(it),
+                it.data().is_some_and(is_accepted),
+                !it.is_discarded(),
+                it.data().is_some(),
+                !it.is_restored,
+                established.map(|stamp| stamp.epoch),
+                it.is_original(),
+                it.heartbeat.filter(|_| established.is_some()),
+                is_active(it),
+            )
+        })
+    }
+
+    /// Returns the epoch of an unfinished failover, unless another one has overtaken it.
+    pub(crate) fn promise(&self, database: &Database) -> Option<Epoch> {
+        let counter = database.promised_counter()?;
+        let region = database.name;
+        let is_current = self.newer_copy(database).is_none() && !database.is_discarded();
+        is_current.then_some(Epoch { counter, region })
+    }
+
+    /// Returns a database with the same data in a higher epoch.
+    pub(crate) fn newer_copy(&self, database: &Database) -> Option<&Database> {
+        let own = database.data()?;
+        let is_newer = |stamp| own.is_older_than(stamp);
+        self.others(database.name)
+            .filter(|other| !other.is_restored && other.data().is_some_and(is_newer))
+            .max_by_key(|other| (other.stamp.map(|it| it.epoch), other.is_original()))
+    }
+
+    /// Returns the stamps of all epochs that are known to have begun. That of restored data only
+    /// tells it apart from other restores.
+    pub(crate) fn stamps(&self) -> impl Iterator<Item = Stamp> {
+        self.databases().flat_map(|it| {
+            let copied = it.source.filter(|_| it.successor().is_none());
+            [it.stamp.filter(|_| !it.is_restored), it.fence, copied]
+                .into_iter()
+                .flatten()
+        })
+    }
+
+    /// Whether any region knows that a database has old data.
+    pub(crate) fn is_superseded(&self, database: &Database) -> bool {
+        let is_old = |own: Stamp| self.stamps().any(|other| own.yields_to(other));
+        database.is_fenced() || database.stamp.is_some_and(is_old)
+    }
+
+    /// Returns the highest counter that has begun or is planned, except the plans for one region.
+    pub(crate) fn highest_counter(&self, except: Option<Name>) -> u32 {
+        let planned = self.databases().flat_map(|it| {
+            let successor = it.successor().map(|stamp| stamp.epoch);
+            let successor = successor.filter(|epoch| Some(epoch.region) != except);
+            let promised = it.promised_counter().filter(|_| Some(it.name) != except);
+            let own = it.stamp.map(|stamp| stamp.epoch.counter);
+            [
+                successor.map(|it| it.counter),
+                promised,
+                own,
+                Some(it.ceiling),
+            ]
+        });
+        let begun = self.stamps().map(|stamp| stamp.epoch.counter);
+        planned.flatten().chain(begun).max().unwrap_or(0)
+    }
+
+    /// Returns the target of a failover that has handed a database over, if that has certainly not
+    /// been promoted.
+    pub(crate) fn cancellable_failover(&self, database: &Database) -> Option<Name> {
+        let planned = database.successor()?;
+        let target = self.database(planned.epoch.region)?;
+        let is_unchanged = target.data()?.is_older_than(planned)
+            && target.promised_counter().is_none()
+            && target.ceiling < planned.epoch.counter;
+        let has_rival = self
+            .others(database.name)
+            .any(|other| self.promise(other).is_some());
+        let can_resume = database.operation.is_none()
+            && !database.replication.is_running()
+            && !self.is_superseded(database);
+        (is_unchanged && can_resume && !has_rival).then_some(target.name)
+    }
+}

@@ -1,0 +1,66 @@
+//! What a person asks for.
+
+use crate::stamp::{Identity, Name};
+
+/// A command with its options.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum Request {
+    /// Makes a region the active one.
+    Failover {
+        /// The region.
+        to: Name,
+        /// How it is unlocked.
+        method: Method,
+        /// Unrelated data that the person gives up.
+        discard: Vec<Identity>,
+    },
+    /// Makes a region a standby.
+    Failback {
+        /// `None` for the only region that does not have the newest data.
+        standby: Option<Name>,
+        /// Whether a standby that replicates gets a new copy too.
+        rebuilds: bool,
+    },
+    /// Replaces the data of a region with that of a backup.
+    Restore(Name),
+    /// Cancels a failover to a region.
+    AbortFailover(Name),
+    /// Cancels the failback of a region, or of any region.
+    AbortFailback(Option<Name>),
+    /// Stops the restore of a region.
+    AbortRestore(Name),
+    /// Makes a region independent of the standby of a drill.
+    EndDrill(Name),
+}
+
+/// How a standby is unlocked.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Method {
+    /// A switch if it is possible, or else a promotion.
+    Best,
+    /// A promotion.
+    Promotion,
+    /// A promotion that needs no commit in another database.
+    WithoutLock,
+    /// A promotion that waits for the last commit, as in a drill.
+    WithoutLoss,
+}
+
+impl Request {
+    /// Returns a failover that discards nothing.
+    pub fn failover(to: Name, method: Method) -> Self {
+        Self::Failover {
+            to,
+            method,
+            discard: Vec::new(),
+        }
+    }
+
+    /// Returns a failback without options.
+    pub fn failback(standby: Name) -> Self {
+        Self::Failback {
+            standby: Some(standby),
+            rebuilds: false,
+        }
+    }
+}

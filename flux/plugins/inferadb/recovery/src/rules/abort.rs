@@ -1,0 +1,106 @@
+//! Cancels a command that has not taken its irreversible step.
+
+use super::context::{Context, Outcome, failover_to};
+use super::restore::has_rival;
+use crate::database::{Database, Operation, RestoreState, Stage};
+use crate::plan::{Action, Stake};
+use crate::refusal::{Advice, Reason};
+use crate::request::Request;
+use crate::stamp::Name;
+
+pub(super) fn failover(context: &mut Context<'_>, to: Name) -> Outcome {
+    let seen = context.seen;
+    let target = context.require(to)?;
+    if target.promised_counter().is_some() || (target.is_writer() && target.is_unreported) {
+        return Err(Reason::TooLate(to).run(failover_to(target)));
+    }
+    // It must not report success while the region that it should unlock is silent.
+    let original = target.stamp.map(|stamp| stamp.epoch.region);
+    if let Some(silent) = seen.silent().find(|silent| Some(*silent) == original) {
+        context.require(silent)?;
+    }
+    // This also stops a run that is about to commit.
+    context.lease(target)?;
+    let is_handed_over = |it: &&Database| it.successor().is_some_and(|it| it.epoch.region == to);
+    let (cancellable, superseded): (Vec<_>, Vec<_>) = seen
+        .others(to)
+        .filter(is_handed_over)
+        .partition(|other| seen.cancellable_failover(other).is_some());
+    if cancellable.is_empty() && !superseded.is_empty() {
+        let leader = seen.leader().unwrap_or(target);
+        if leader.name == to || !leader.is_writer() {
+            return Err(Reason::TooLate(to).run(failover_to(leader)));
+        }
+    }
+    for other in cancellable {
+        context.lease(other)?;
+        context.plan.add(other.name, Action::TakeBack);
+    }
+    Ok(())
+}
+
+pub(super) fn failback(context: &mut Context<'_>, standby: Option<Name>) -> Outcome {
+    let names = context.seen.regions.iter().map(|region| region.name);
+    for name in names.filter(|name| standby.is_none_or(|standby| standby == *name)) {
+        let database = context.require(name)?;
+        match database.operation {
+            Some(Operation::Failback(Stage::Intact)) => {
+                context.lease(database)?;
+                context.plan.add(name, Action::Finish);
+            }
+            None | Some(Operation::Failback(_)) if !database.is_intact() => {
+                return Err(Reason::TooLate(name).run(Request::failback(name)));
+            }
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
+pub(super) fn restore(context: &mut Context<'_>, name: Name) -> Outcome {
+    let seen = context.seen;
+    let database = context.require(name)?;
+    let too_late = || Reason::TooLate(name).advise(Advice::ResumeRestore(name));
+    let Some(Operation::Restore {
+        stage,
+        was_writer,
+        may_serve,
+    }) = database.operation
+    else {
+        let is_complete = database.is_unreported && database.has_same_restore;
+        return if is_complete { Err(too_late()) } else { Ok(()) };
+    };
+    if stage == Stage::Cleared && database.restore == RestoreState::Completed {
+        return Err(too_late());
+    }
+    context.lease(database)?;
+    if stage == Stage::Intact {
+        context.reconnect(name);
+        let resumes = was_writer && !seen.is_superseded(database) && !has_rival(seen, database);
+        let action = if resumes {
+            Action::Resume
+        } else {
+            Action::Finish
+        };
+        context.plan.add(name, action);
+        return Ok(());
+    }
+    context.plan.stakes.push(Stake::StaysIncomplete(name));
+    if stage == Stage::Cleared {
+        context.begin(database, |stage| Operation::Restore {
+            stage,
+            was_writer,
+            may_serve,
+        });
+    }
+    if !seen.is_disconnected(name) {
+        context.plan.add(name, Action::Disconnect);
+    }
+    if database.restore == RestoreState::Running {
+        context.plan.add(name, Action::AbortRestore);
+    }
+    if database.restore == RestoreState::Running || !database.is_locked {
+        context.plan.add(name, Action::Lock);
+    }
+    Ok(())
+}

@@ -1,0 +1,57 @@
+//! Brings the data back from the temporary region of a drill.
+
+use super::context::{Context, Outcome, failover_to, unreadable};
+use crate::database::{Database, Operation, Replication};
+use crate::observation::{Observation, Role};
+use crate::plan::Action;
+use crate::refusal::{Reason, Refusal};
+use crate::request::{Method, Request};
+use crate::stamp::Name;
+
+/// Returns the next command that leads to `home` as the active region, from any point of a drill.
+/// None of them needs to lose a commit.
+pub fn way_home(seen: &Observation, home: Name, away: Name) -> Result<Option<Request>, Refusal> {
+    let own = Context::new(seen, &[]).require(home)?;
+    Context::check_no_restore(own)?;
+    if is_active(seen, own) {
+        let is_ending = own.operation == Some(Operation::EndOfDrill);
+        return Ok(is_ending.then_some(Request::EndDrill(home)));
+    }
+    let other = seen.database(away).ok_or_else(|| unreadable(away))?;
+    let is_ready = own.follows(other)
+        && own.replication == Replication::Complete
+        && own.operation.is_none()
+        && seen.role(home) == Some(Role::StandbyOf(away));
+    Ok(Some(if seen.cancellable_failover(own).is_some() {
+        Request::AbortFailover(away)
+    } else if seen.leader().is_some_and(|leader| leader.name == home) {
+        failover_to(own)
+    } else if !is_active(seen, other) {
+        Request::failover(away, Method::WithoutLoss)
+    } else if is_ready {
+        failover_to(own)
+    } else {
+        Request::failback(home)
+    }))
+}
+
+fn is_active(seen: &Observation, database: &Database) -> bool {
+    database.is_writer()
+        && !seen.is_superseded(database)
+        && seen.role(database.name) == Some(Role::Active)
+        && seen
+            .others(database.name)
+            .all(|other| seen.promise(other).is_none())
+}
+
+/// The drill deletes its region after this, so `home` must have the newest data.
+pub(super) fn end(context: &mut Context<'_>, home: Name) -> Outcome {
+    let database = context.require(home)?;
+    if !is_active(context.seen, database) {
+        let leader = context.seen.leader().unwrap_or(database);
+        return Err(Reason::NotServing(leader.name).run(failover_to(leader)));
+    }
+    context.lease(database)?;
+    context.once(home, Action::RemoveStandbys);
+    Ok(())
+}

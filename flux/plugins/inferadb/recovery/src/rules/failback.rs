@@ -1,0 +1,144 @@
+//! Makes a region a standby. The data decides which region is the source.
+
+use super::context::{Context, Outcome, failover_to, unreadable};
+use crate::database::{Database, Operation, Stage};
+use crate::observation::{Observation, Role};
+use crate::plan::{Action, Stake};
+use crate::refusal::{Advice, Reason, Refusal};
+use crate::request::Request;
+use crate::stamp::{Name, Stamp};
+
+pub(super) fn plan(context: &mut Context<'_>, standby: Option<Name>, rebuilds: bool) -> Outcome {
+    let seen = context.seen;
+    let (source, data) = serving_source(context)?;
+    let standby = context.require(choose(seen, source, standby)?)?;
+    let name = standby.name;
+    Context::check_no_restore(standby)?;
+
+    let has_started = context.has_taken(|action| matches!(action, Action::Copy(_)));
+    let is_idle = matches!(
+        standby.operation,
+        None | Some(Operation::Failback(Stage::Cleared))
+    );
+    let keeps_copy = has_started || (standby.follows(source) && is_idle && !rebuilds);
+    if !keeps_copy {
+        check_can_delete(seen, source, standby)?;
+    }
+    // A copy can take hours, and must not delay a failover to another standby. So the source is
+    // only leased to change it, and `Copy` checks it again.
+    context.lease(standby)?;
+    let data = establish(context, source, data)?;
+    context.plan.stakes.push(Stake::Follows(name, data));
+    if !keeps_copy {
+        context.fence(standby, data, &[]);
+    }
+    if seen.role(name) != Some(Role::StandbyOf(source.name)) {
+        context.plan.add(name, Action::Pin(source.name));
+    }
+    context.reconnect(name);
+    if !keeps_copy {
+        context.once(name, Action::AwaitLink(source.name));
+        let has_begun = match standby.operation {
+            Some(Operation::Failback(Stage::Cleared)) => !standby.replication.is_running(),
+            operation => matches!(operation, Some(Operation::Failback(_))),
+        };
+        if !has_begun {
+            context.begin(standby, Operation::Failback);
+        }
+        context.save(standby);
+        context.plan.add(name, Action::Copy(data));
+    }
+    if !keeps_copy || standby.operation.is_some() {
+        context.plan.add(name, Action::Finish);
+    }
+    context.once(name, Action::AwaitCopy(source.name));
+    Ok(())
+}
+
+/// Returns the region with the newest data, which must be the active one.
+fn serving_source<'a>(context: &Context<'a>) -> Result<(&'a Database, Stamp), Refusal> {
+    let seen = context.seen;
+    let Some((leader, data)) = seen.leader().and_then(|it| Some((it, it.stamp?))) else {
+        return Err(no_data(seen));
+    };
+    let name = leader.name;
+    if let Some(original) = seen.silent().find(|silent| *silent == data.epoch.region) {
+        return Err(unreadable(original));
+    }
+    context.require(name)?;
+    Context::check_no_restore(leader)?;
+    context.check_no_rival(leader)?;
+    context.check_identity(leader, &[])?;
+    if let Some(target) = seen
+        .cancellable_failover(leader)
+        .filter(|_| leader.is_locked)
+    {
+        return Err(Reason::Unfinished(target).run(Request::AbortFailover(target)));
+    }
+    if leader.operation == Some(Operation::EndOfDrill) {
+        return Err(Reason::Unfinished(name).run(Request::EndDrill(name)));
+    }
+    if !leader.is_writer() || seen.is_superseded(leader) || seen.role(name) != Some(Role::Active) {
+        return Err(match seen.silent().next() {
+            Some(silent) => unreadable(silent),
+            None => Reason::NotServing(name).run(failover_to(leader)),
+        });
+    }
+    Ok((leader, data))
+}
+
+fn no_data(seen: &Observation) -> Refusal {
+    let active = seen
+        .databases()
+        .max_by_key(|it| seen.role(it.name) == Some(Role::Active));
+    match (seen.silent().next(), active) {
+        (Some(silent), _) => unreadable(silent),
+        (None, Some(active)) => Reason::NoCopy(active.name).run(Request::Restore(active.name)),
+        (None, None) => Reason::NoStandbyChosen.advise(Advice::Choose(Vec::new())),
+    }
+}
+
+fn choose(seen: &Observation, source: &Database, wanted: Option<Name>) -> Result<Name, Refusal> {
+    let names = seen.regions.iter().map(|region| region.name);
+    let others: Vec<Name> = names.filter(|name| *name != source.name).collect();
+    match (wanted, others.as_slice()) {
+        (Some(name), _) if name == source.name => {
+            Err(Reason::HasNewestData(name).advise(Advice::Choose(others)))
+        }
+        (Some(name), _) | (None, &[name]) => Ok(name),
+        (None, _) => Err(Reason::NoStandbyChosen.advise(Advice::Choose(others))),
+    }
+}
+
+fn check_can_delete(seen: &Observation, source: &Database, standby: &Database) -> Outcome {
+    if !standby.is_intact() || standby.is_empty {
+        return Ok(());
+    }
+    if standby.stamp.is_none() {
+        return Err(Reason::Unstamped(standby.name).advise(Advice::ByHand));
+    }
+    // One at a time, so that an intact copy remains if the source is lost meanwhile.
+    let is_copying = |other: &&Database| other.follows(source) && !other.is_intact();
+    match seen.others(standby.name).find(is_copying) {
+        Some(other) => Err(Reason::Unfinished(other.name).run(Request::failback(other.name))),
+        None => Ok(()),
+    }
+}
+
+/// Raises the counter of data that gets its first standby. A rebuilt region then yields to a copy.
+fn establish(context: &mut Context<'_>, source: &Database, data: Stamp) -> Result<Stamp, Refusal> {
+    if data.is_established() {
+        return Ok(data);
+    }
+    // The source may itself be rebuilt, and the silent region may have the real data.
+    if let Some(silent) = context.seen.silent().next() {
+        return Err(unreadable(silent));
+    }
+    context.lease(source)?;
+    let counter = context.seen.highest_counter(None).saturating_add(1);
+    let established = data.in_epoch(counter, source.name);
+    context
+        .plan
+        .add(source.name, Action::Establish(established));
+    Ok(established)
+}

@@ -1,0 +1,60 @@
+//! Bounds the loss of a promotion. It never compares the clocks of two regions.
+
+use std::time::Duration;
+
+use crate::database::{Database, Replication};
+use crate::loss::{Doubt, Loss};
+use crate::observation::Observation;
+
+/// How long after its observation a promotion can begin. A loss that still grows includes this.
+pub const COMMIT_WINDOW: Duration = Duration::from_secs(10);
+
+/// Returns the original of which a database has a copy.
+pub(super) fn source_of<'a>(seen: &'a Observation, copy: &Database) -> Option<&'a Database> {
+    seen.others(copy.name)
+        .find(|other| other.is_original() && other.stamp == copy.stamp && !copy.is_restored)
+}
+
+/// A removed standby shares its log with the backup, and so gets new heartbeats after a gap.
+pub(super) fn has_gap(copy: &Database, source: &Database) -> bool {
+    let has_ended_itself =
+        copy.promised_counter().is_some() && copy.replication != Replication::Complete;
+    !has_ended_itself && !source.feeds.contains(&copy.name)
+}
+
+/// Returns why the age of a copy says nothing about the loss.
+pub(super) fn doubt(seen: &Observation, copy: &Database) -> Option<Doubt> {
+    let source = source_of(seen, copy);
+    let original = source.unwrap_or(copy);
+    let successor = original.successor().filter(|_| original.is_locked);
+    if copy.is_restored {
+        Some(Doubt::Restored)
+    } else if seen.is_superseded(copy)
+        || successor.is_some_and(|stamp| stamp.epoch.region != copy.name)
+        || (copy.is_original() && seen.silent().next().is_some())
+    {
+        Some(Doubt::LaterEpoch)
+    } else if source.is_some_and(|source| has_gap(copy, source)) {
+        Some(Doubt::Gap)
+    } else {
+        None
+    }
+}
+
+/// Returns how far a copy is behind.
+pub(super) fn measure(seen: &Observation, copy: &Database) -> Loss {
+    if copy.is_original() {
+        return Loss::None;
+    }
+    let growing = |age: Duration| age.saturating_add(COMMIT_WINDOW);
+    let bound = match source_of(seen, copy).zip(copy.heartbeat) {
+        None => copy.age.map(growing),
+        Some((source, heartbeat)) => match source.seal.filter(|_| source.is_locked) {
+            Some(seal) if heartbeat >= seal => return Loss::None,
+            Some(seal) => seal.since(heartbeat),
+            // The copy is read after its source, so it can be ahead.
+            None => Some(growing(source.version.since(heartbeat).unwrap_or_default())),
+        },
+    };
+    bound.map_or(Loss::Unbounded(Doubt::UnknownAge), Loss::AtMost)
+}

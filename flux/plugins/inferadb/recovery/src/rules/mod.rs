@@ -1,0 +1,41 @@
+//! The rules of each command. A rule looks at what exists, so the next run finishes a killed one.
+
+mod abort;
+mod context;
+mod drill;
+mod failback;
+mod failover;
+mod loss;
+mod restore;
+
+use crate::observation::Observation;
+use crate::plan::{Plan, Step};
+use crate::refusal::Refusal;
+use crate::request::Request;
+use context::Context;
+pub use drill::way_home;
+pub use loss::COMMIT_WINDOW;
+
+pub(crate) fn decide(
+    request: &Request,
+    seen: &Observation,
+    taken: &[Step],
+) -> Result<Plan, Refusal> {
+    let mut context = Context::new(seen, taken);
+    match request {
+        Request::Failover {
+            to,
+            method,
+            discard,
+        } => failover::plan(&mut context, *to, *method, discard),
+        Request::Failback { standby, rebuilds } => {
+            failback::plan(&mut context, *standby, *rebuilds)
+        }
+        Request::Restore(region) => restore::plan(&mut context, *region),
+        Request::AbortFailover(region) => abort::failover(&mut context, *region),
+        Request::AbortFailback(region) => abort::failback(&mut context, *region),
+        Request::AbortRestore(region) => abort::restore(&mut context, *region),
+        Request::EndDrill(region) => drill::end(&mut context, *region),
+    }?;
+    Ok(context.plan)
+}

@@ -1,0 +1,110 @@
+//! Replaces the data of a region with that of a backup.
+
+use super::context::{Context, Outcome, failover_to};
+use crate::database::{Database, Operation, RestoreState, Stage};
+use crate::observation::{Observation, Role};
+use crate::plan::{Action, Stake};
+use crate::refusal::Reason;
+use crate::request::Request;
+use crate::stamp::{Name, Stamp};
+
+pub(super) fn plan(context: &mut Context<'_>, name: Name) -> Outcome {
+    let seen = context.seen;
+    let database = context.require(name)?;
+    if seen.promise(database).is_some() {
+        return Err(Reason::Unfinished(name).run(failover_to(database)));
+    }
+    if !database.has_same_restore {
+        Context::check_no_restore(database)?;
+    }
+    context.lease(database)?;
+    // Clients may already use the data. A second restore would delete their commits.
+    if database.operation.is_none() && database.is_unreported && database.has_same_restore {
+        context.reconnect(name);
+        if let Some(stamp) = database.stamp.filter(|_| database.is_writer()) {
+            for other in seen.others(name) {
+                context.fence(other, stamp, &[]);
+            }
+        }
+        return Ok(());
+    }
+
+    let (stage, was_writer, may_serve) = match database.operation {
+        Some(Operation::Restore {
+            stage,
+            was_writer,
+            may_serve,
+        }) => (Some(stage), was_writer, may_serve),
+        _ => (None, database.is_writer(), is_active(seen, database)),
+    };
+    let operation = |stage| Operation::Restore {
+        stage,
+        was_writer,
+        may_serve,
+    };
+    let progress = match stage {
+        Some(Stage::Cleared) => database.restore,
+        Some(Stage::Intact) => RestoreState::NotStarted,
+        Some(Stage::Incomplete) | None => {
+            if !context.has_taken(|action| matches!(action, Action::Begin(..))) {
+                Context::check_no_restore(database)?;
+                context.begin(database, operation);
+            }
+            RestoreState::NotStarted
+        }
+    };
+    match progress {
+        RestoreState::Aborted => {
+            return Err(Reason::RestoreAborted(name).run(Request::AbortRestore(name)));
+        }
+        RestoreState::NotStarted => {
+            // `fdbrestore` needs the database unlocked and empty. Its own lock then takes over.
+            if !seen.is_disconnected(name) {
+                context.plan.add(name, Action::Disconnect);
+            }
+            context.save(database);
+            context
+                .plan
+                .add(name, Action::Restore(operation(Stage::Cleared)));
+            context.plan.add(name, Action::Reconnect);
+        }
+        RestoreState::Running | RestoreState::Completed => context.reconnect(name),
+    }
+
+    let serves = may_serve && !has_rival(seen, database);
+    let counter = seen.highest_counter(None).saturating_add(1);
+    if progress != RestoreState::Completed {
+        if serves && !database.is_delegated {
+            context.plan.add(name, Action::Delegate(counter));
+        }
+        context.plan.add(name, Action::AwaitRestore);
+    }
+    if serves {
+        context.plan.stakes.push(Stake::ServesBackup(name));
+        context.plan.add(name, Action::Activate(counter));
+    } else {
+        context.plan.add(name, Action::Park(counter));
+    }
+    Ok(())
+}
+
+/// Whether role and epochs agree that a region is the active one. It may have been rebuilt.
+fn is_active(seen: &Observation, database: &Database) -> bool {
+    let established = seen.stamps().filter(|stamp| stamp.is_established());
+    let latest = established.map(|stamp| stamp.epoch).max();
+    let is_last = latest.is_none_or(|epoch| epoch.region == database.name);
+    let is_current = database.is_writer() && !seen.is_superseded(database);
+    seen.role(database.name) == Some(Role::Active)
+        && (is_current || (is_last && database.successor().is_none()))
+}
+
+/// Whether another region is active, is about to be, or has been since the restore began.
+pub(super) fn has_rival(seen: &Observation, database: &Database) -> bool {
+    let has_begun = matches!(database.operation, Some(Operation::Restore { .. }));
+    let is_later = |stamp: Stamp| has_begun && stamp.epoch.counter > database.ceiling;
+    seen.others(database.name).any(|other| {
+        (other.is_writer() && other.data().is_some())
+            || seen.promise(other).is_some()
+            || (!other.is_restored && other.data().is_some_and(is_later))
+    })
+}
