@@ -94,7 +94,7 @@ impl Folder {
                 self.write(event, &(time - seconds * 1000).to_string());
             }
         }
-        let variables = r#"REGION=nyc1 PUBLIC_URL=$url/api DATABASE_URL=$url/database INTERNET_URLS="$url/down $url/internet""#;
+        let variables = r#"REGION=nyc1 PUBLIC_URL=$url/api EPOCH_URL=$url/epoch DATABASE_URL=$url/database INTERNET_URLS="$url/down $url/internet""#;
         let output = self.bash(&format!(
             r#"{variables} bash "$flux/database/scripts/region-gate.sh" out"#
         ));
@@ -154,7 +154,7 @@ fn export(state: &str) -> String {
     let status =
         format!("$flux/plugins/inferadb/tests/operations/database/recordings/status-{state}.json");
     let output = Folder::new().bash(&format!(
-        r#"HEARTBEAT=$(($(date +%s) - 90))000 jq -rf "$flux/database/scripts/status.jq" "{status}""#
+        r#"STAMP=deadbeef00000000.3.nyc1 FENCED=0 HEARTBEAT=$(($(date +%s) - 90))000 jq -rf "$flux/database/scripts/status.jq" "{status}""#
     ));
     assert!(output.status.success(), "{}", printed(&output));
     printed(&output)
@@ -178,7 +178,7 @@ fn the_exporter_tells_the_recorded_states_apart() {
         (
             "active",
             "database_locked=0 backup_running=1 backup_restorable=1 dr_complete_copy=0 \
-             commit_probe_success=1",
+             commit_probe_success=1 identity=3735928559 epoch=3 fenced=0",
         ),
         (
             "standby",

@@ -212,7 +212,7 @@ fn only_the_health_check_is_served_for_other_names() {
 /// own, whatever that contains.
 #[test]
 #[ignore = "needs flux-oracle"]
-fn all_routes_but_the_health_check_admit_only_allowed_clients() {
+fn all_routes_but_the_health_check_and_the_epoch_admit_only_allowed_clients() {
     let objects = built_objects();
     for cluster in clusters() {
         let allowed: Vec<String> =
@@ -227,7 +227,18 @@ fn all_routes_but_the_health_check_admit_only_allowed_clients() {
             .map(|built| (built.kustomization.as_str(), &built.object["spec"]))
             .collect();
         // `apps` depends on `configs`, so no route exists before the policy.
-        assert_eq!(actual, [("configs", &closed), ("apps", &open)], "{cluster}");
+        let epoch = json!({"targetRefs": target("HTTPRoute", "fdb-epoch"), "authorization": {"defaultAction": "Allow"}});
+        let mut expected = vec![("configs", &closed), ("apps", &open)];
+        if ["staging", "production"].contains(&setting(cluster, "ENVIRONMENT").as_str()) {
+            expected.insert(1, ("database", &epoch));
+            let rules = items(&spec(objects, cluster, "HTTPRoute", "fdb-epoch")["rules"]);
+            assert_eq!(
+                rules.map(|rule| &rule["matches"]).collect::<Vec<_>>(),
+                [&json!([{"method": "GET", "path": {"type": "Exact", "value": "/epoch"}}])],
+                "{cluster}"
+            );
+        }
+        assert_eq!(actual, expected, "{cluster}");
 
         let gateways: Vec<_> = of_kind(objects, cluster, "Gateway")
             .iter()

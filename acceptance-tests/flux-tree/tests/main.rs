@@ -18,6 +18,7 @@ mod clouds;
 mod clusters;
 mod database;
 mod database_scripts;
+mod fencing_scripts;
 mod foundation;
 mod gateway;
 mod image_updates;

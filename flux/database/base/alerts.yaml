@@ -37,7 +37,7 @@ spec:
               max(fdb_database_available) and max(fdb_data_healthy) and max(fdb_least_free_disk_ratio) and max(fdb_system_keys_bytes)
               and max(fdb_fault_tolerance_availability_nodes) and max(fdb_fault_tolerance_data_nodes)
               and max(fdb_coordinators_unreachable) and max(fdb_read_probe_success) and max(fdb_commit_probe_success)
-              and max(fdb_backup_workers) and max(fdb_backup_running) and max(fdb_dr_complete_copy)
+              and max(fdb_backup_workers) and max(fdb_backup_running) and max(fdb_dr_complete_copy) and max(fdb_fenced)
             )
           for: 15m
           labels:

@@ -74,8 +74,10 @@ spec:
             - { name: tmp, mountPath: /tmp }
         - name: heartbeat
           image: docker.io/foundationdb/fdb-kubernetes-monitor:7.3.79
-          command: [tini, -g, --, bash, /scripts/every.sh, "1", /scripts/heartbeat.sh, /public]
+          command: [tini, -g, --, bash, /scripts/every.sh, "1", /scripts/heartbeat.sh, /public, /epochs]
           env:
+            - name: REGION
+              value: ${REGION}
             - name: FDB_CLUSTER_FILE
               value: /var/run/fdb/cluster-file
             - name: FDB_NETWORK_OPTION_TRACE_LOG_GROUP
@@ -105,6 +107,7 @@ spec:
             - { name: fdb-cluster-file, mountPath: /var/run/fdb, readOnly: true }
             - { name: fdb-tls, mountPath: /var/run/fdb-tls, readOnly: true }
             - { name: tmp, mountPath: /tmp }
+            - { name: epochs, mountPath: /epochs }
         - name: http
           image: docker.io/foundationdb/fdb-kubernetes-monitor:7.3.79
           command: [tini, -g, --, ncat, --listen, --keep-open, "8080", --exec, /bin/bash /scripts/serve.sh /public]
@@ -135,6 +138,8 @@ spec:
           configMap:
             name: fdb-scripts
         - name: public
+          emptyDir: { medium: Memory, sizeLimit: 1Mi }
+        - name: epochs
           emptyDir: { medium: Memory, sizeLimit: 1Mi }
         - name: tmp
           emptyDir: { sizeLimit: 64Mi }

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Writes the cluster files of this region and of the active one into DIRECTORY. A file that cannot be fetched keeps its content.
-# Then tells the active region that this one has not been promoted.
+# Then runs standby.sh.
 #
 # The coordinators' names in the remote file only resolve in the active region, so their addresses go into DIRECTORY/hosts. The
 # file itself must stay unchanged: a restarted coordinator takes the list of its peers from the first client that asks.
@@ -45,8 +45,4 @@ hosts=$(printf '%s\n' '127.0.0.1 localhost' "${resolved[@]}")
 [ "$(<hosts)" = "$hosts" ] || echo "$hosts" >hosts
 publish remote.cluster "$content"
 
-checked=$(now)
-keys=$(as_admin "get $lock_key; get $operation_key" local.cluster)
-if has_key "$lock_key" "$keys" && ! has_key "$operation_key" "$keys"; then
-  as_admin "set $standby_key $checked" remote.cluster >/dev/null
-fi
+exec bash "$(dirname "$0")/standby.sh" .

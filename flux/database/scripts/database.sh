@@ -41,3 +41,8 @@ backup_name() { # URL
 }
 
 backup_status() { timeout 30 fdbbackup status -C "$FDB_CLUSTER_FILE" --json; }
+
+# Prints the commands that make restored data unrelated to its original, so that it can never lock that.
+new_identity() { # REGION
+  echo "begin; set inferadb-deploy/stamp $(openssl rand -hex 8).0.$1; clear inferadb-deploy/secret; commit"
+}

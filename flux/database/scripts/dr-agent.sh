@@ -2,12 +2,12 @@
 # Runs dr_agent, and restarts it when a cluster file changes: it reads them only once. It exits if the agent does.
 # Usage: dr-agent.sh SOURCE_FILE DESTINATION_FILE
 set -euo pipefail
-pause=${CHECK_SECONDS:-5}
-
-until [ -s "$1" ] && [ -s "$2" ]; do sleep "$pause"; done
+pause=${CHECK_SECONDS:-1}
 
 trap 'kill "${agent:-}" 2>/dev/null || true' EXIT
 while true; do
+  # standby.sh empties a file while this direction must not run.
+  until [ -s "$1" ] && [ -s "$2" ]; do sleep "$pause"; done
   started_with=$(cat "$1" "$2")
   dr_agent --source "$1" --destination "$2" &
   agent=$!

@@ -20,10 +20,16 @@ configMapGenerator:
       - dr-verify.sh
       - drain-guard.sh
       - every.sh
+      - exchange-epochs.sh
+      - fencing.sh
+      - finish-restore.sh
+      - guarded.sh
       - heartbeat.sh
       - region-gate.sh
       - restore-test.sh
       - serve.sh
+      - standby.sh
+      - state.sh
       - status.jq
       - status.sh
     options:

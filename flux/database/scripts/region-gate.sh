@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Writes `open` or `closed` into DIRECTORY/state. ../README.md has the rules. If it cannot decide, the state stays as it is, or
+# Writes `open` or `closed` into DIRECTORY/state. docs/fencing.md has the rules. If it cannot decide, the state stays as it is, or
 # missing. Usage: region-gate.sh DIRECTORY
 set -euo pipefail
 # shellcheck source=flux/database/scripts/database.sh
@@ -20,13 +20,27 @@ within() { [ -e ".$2" ] && [ $(($(now) - $(<".$2"))) -lt $(($1 * 1000)) ]; } # S
 
 [ -n "${PUBLIC_URL:-}" ] || decide open 'there is no public name'
 
-request=(curl --silent --max-time 4 --output /dev/null --dump-header -)
-[ "${VERIFY_CERTIFICATE:-true}" = true ] || request+=(--insecure)
+fetch=(curl --silent --max-time 4)
+[ "${VERIFY_CERTIFICATE:-true}" = true ] || fetch+=(--insecure)
+request=("${fetch[@]}" --output /dev/null --dump-header -)
 
 headers=$("${request[@]}" "$PUBLIC_URL" | tr -d '\r') || headers=''
 read -r _ code _ <<<"$headers"
 server=$(sed -n 's/^inferadb-region: *//Ip' <<<"$headers")
-if [[ $code == 200 && -n $server && $server != "$REGION" ]]; then
+
+# Both regions learn the other's epoch, whichever of them DNS prefers. The gate only carries the signed stamps.
+exchange() { "${fetch[@]}" --fail --max-filesize 1024 --header "inferadb-epoch: ${2%% *}" "$1" | tr -cd 'a-z0-9. -'; } # URL ANSWER
+other='' verdict=unknown
+if [[ -n $server && $server != "$REGION" ]] && own=$(exchange "$EPOCH_URL" none); then
+  other=$(exchange "${PUBLIC_URL%/*}/epoch" "$own") && answer=$(exchange "$EPOCH_URL" "$other") && verdict=${answer#* }
+fi
+if [ "$verdict" = newer ]; then
+  record other-region
+  decide closed "$server has a higher epoch"
+elif [[ $verdict == older && $other == *."$server".* ]]; then
+  # That region locks itself now. Yielding to it would leave its old data in service.
+  rm -f .other-region
+elif [[ $code == 200 && -n $server && $server != "$REGION" ]]; then
   record other-region
   decide closed "$server serves $PUBLIC_URL"
 fi
@@ -67,4 +81,4 @@ if [ "$database" != available ] && within 300 outage; then
   decide closed "$reason"
 fi
 rm -f .outage
-decide open "no other region serves $PUBLIC_URL"
+decide open "no region with newer or unrelated data serves $PUBLIC_URL"

@@ -40,5 +40,6 @@ backup_agent -C "$empty" &
 processes+=($!)
 
 fdbrestore start --dest-cluster-file "$empty" -r "$url" --version "$version" --waitfordone
+as_admin "$(new_identity restore-test)" "$empty" >/dev/null
 sample_copy "$empty" "$work/restored"
 compare_samples "$work/before" "$work/after" "$work/restored"

@@ -1,6 +1,8 @@
 # Turns `status json` into Prometheus metrics. Fields: apple/foundationdb 7.3.79, fdbclient/Schemas.cpp, and `getLayerStatus` in
 # fdbbackup/backup.actor.cpp. Agents write `layers` themselves, and their entries expire two minutes after they stop.
 def flag: if . then 1 else 0 end;
+def from_hex: reduce explode[] as $digit (0; . * 16 + $digit - (if $digit < 97 then 48 else 87 end));
+def stamp: env.STAMP // "" | select(test("^[0-9a-f]{16}[.][0-9]+[.]")) | split(".");
 
 ([.client.coordinators.coordinators[]? | select(.reachable | not)] | length) as $unreachable
 | {
@@ -14,6 +16,9 @@ def flag: if . then 1 else 0 end;
   fdb_commit_probe_success: (.cluster.latency_probe.commit_seconds | flag)
 } + if .client.database_status.available then .cluster | {
   fdb_database_locked: (.database_lock_state.locked | flag),
+  fdb_identity: ((stamp[0][:8] | from_hex) // null),
+  fdb_epoch: ((stamp[1] | tonumber) // null),
+  fdb_fenced: ((env.FENCED | values | tonumber) // null),
   fdb_data_healthy: (.data.state.healthy | flag),
   # What FoundationDB calls a zone is a node here.
   fdb_fault_tolerance_availability_nodes: .fault_tolerance.max_zone_failures_without_losing_availability,

@@ -12,6 +12,7 @@ resources:
   - disruption-budgets.yaml
   - drain-guard.yaml
   - master-key-fingerprint.yaml
+  - epoch-exchange.yaml
   - region-gate-access.yaml
   - region-gate-alerts.yaml
   - replication-source.yaml
@@ -35,4 +36,8 @@ patches:
         path: /spec/jobTemplate/spec/template/spec/serviceAccountName
         value: fdb-expiry
   - path: cluster.yaml
+  - path: epoch-container.yaml
+    target:
+      kind: Deployment
+      name: fdb-status
   - path: region-gate.yaml

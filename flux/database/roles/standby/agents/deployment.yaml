@@ -60,7 +60,7 @@ spec:
       containers:
         - name: agent
           image: docker.io/foundationdb/fdb-kubernetes-monitor:7.3.79
-          command: [tini, -g, --, bash, /scripts/dr-agent.sh, /var/run/fdb/remote.cluster, /var/run/fdb/local.cluster]
+          command: [tini, -g, --, bash, /scripts/dr-agent.sh, /var/run/fdb/source.cluster, /var/run/fdb/local.cluster]
           env:
             - name: FDB_NETWORK_OPTION_TRACE_LOG_GROUP
               value: fdb-tools
@@ -91,7 +91,7 @@ spec:
             - { name: tmp, mountPath: /tmp }
         - name: reverse-agent # idle until `fdbdr switch`, which requires it
           image: docker.io/foundationdb/fdb-kubernetes-monitor:7.3.79
-          command: [tini, -g, --, bash, /scripts/dr-agent.sh, /var/run/fdb/local.cluster, /var/run/fdb/remote.cluster]
+          command: [tini, -g, --, bash, /scripts/dr-agent.sh, /var/run/fdb/local.cluster, /var/run/fdb/destination.cluster]
           env:
             - name: FDB_NETWORK_OPTION_TRACE_LOG_GROUP
               value: fdb-tools
