@@ -16,7 +16,10 @@ mod http;
 mod kubelet;
 mod server;
 
+use std::io::{Read as _, Write as _};
+use std::net::{SocketAddr, TcpStream};
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use serde_json::json;
 
@@ -57,6 +60,7 @@ struct State {
     name: String,
     region: String,
     fault: Option<Fault>,
+    epochs: Option<SocketAddr>,
     control: Control,
     engine: Engine,
 }
@@ -70,6 +74,7 @@ impl Services {
             name: name.to_owned(),
             region: region.to_owned(),
             fault: None,
+            epochs: None,
             control,
             engine,
         };
@@ -101,6 +106,11 @@ impl Services {
         region.clone_into(&mut self.state.lock().unwrap().region);
     }
 
+    /// Sets the pod that answers `/epoch`.
+    pub fn forward_epochs(&self, pod: Option<SocketAddr>) {
+        self.state.lock().unwrap().epochs = pod;
+    }
+
     /// Returns how many users, organizations and vaults exist.
     pub fn records(&self) -> usize {
         self.state.lock().unwrap().control.records()
@@ -121,6 +131,12 @@ impl State {
     /// Does what the gateway's routes do.
     fn route(&mut self, request: &Request) -> Response {
         let no_pod = || Response::text(503, "no healthy upstream");
+        if request.path == "/epoch" {
+            return self
+                .epochs
+                .and_then(|pod| forward_epoch(pod, request))
+                .unwrap_or_else(no_pod);
+        }
         if request.path == "/healthz" {
             let response = if self.fault == Some(Fault::EngineDown) {
                 no_pod()
@@ -158,4 +174,20 @@ impl State {
             _ => Response::text(404, ""),
         }
     }
+}
+
+fn forward_epoch(pod: SocketAddr, request: &Request) -> Option<Response> {
+    let timeout = Duration::from_secs(3);
+    let mut stream = TcpStream::connect_timeout(&pod, timeout).ok()?;
+    stream.set_read_timeout(Some(timeout)).ok()?;
+    let claim = request.header("inferadb-epoch")?;
+    write!(
+        stream,
+        "GET /epoch HTTP/1.1\r\ninferadb-epoch: {claim}\r\n\r\n"
+    )
+    .ok()?;
+    let mut answer = String::new();
+    stream.read_to_string(&mut answer).ok()?;
+    let (head, body) = answer.split_once("\r\n\r\n")?;
+    Some(Response::text(head.split(' ').nth(1)?.parse().ok()?, body))
 }

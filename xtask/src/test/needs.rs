@@ -30,6 +30,7 @@ const OTHER_NEEDS: [(&str, &[&str]); 6] = [
     (
         "foundationdb",
         &[
+            "age",
             "aws-cli",
             "jq",
             "kustomize",

@@ -101,7 +101,7 @@ pub(super) const SUITES: &[Suite] = &[
     Suite {
         name: "model-traces",
         tier: Tier::Ci,
-        description: "the model checker's traces, through the real provider",
+        description: "the model checkers' traces, through the real provider and plugin",
         content: Content::RustTests,
     },
     Suite {

@@ -155,8 +155,15 @@ async fn now(args: &NowArgs) -> Result<Status> {
     let bucket = Bucket::of(cluster, cluster)?;
     let region = Region::connect(cluster).await?;
     let state = region.state().await?;
-    if let Some(operation) = &state.operation {
-        return Err(region.busy(operation));
+    if state.operation.is_some() {
+        return Err(Error::new(format!(
+            "a command for the database of {} is not finished",
+            cluster.name
+        ))
+        .next(format!(
+            "Run `flux inferadb failover {} --to {} --dry-run`, which names it.",
+            cluster.environment, cluster.region
+        )));
     }
     if state.is_locked {
         return Err(

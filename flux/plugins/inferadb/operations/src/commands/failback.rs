@@ -1,16 +1,19 @@
 //! `flux inferadb failback`.
 
 use clap::Args;
+use inferadb_recovery::{Action, Limit, Request, Stake};
 use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::output::print_warning;
 use serde::Serialize;
 
-use crate::deployment::open_environment;
-use crate::fleet::{Cluster, Fleet};
+use super::abort;
+use crate::database::Bucket;
+use crate::fleet::Fleet;
 use crate::output::Report;
-use crate::recovery::{Branch, Failback, RecoveryArgs, Region, resumable};
+use crate::recovery::{Branch, LeaseArgs, RecoveryArgs, Region, Regions, Session, resumable};
 
-/// Make a region a standby of the active one.
+/// Make a region a standby of the one with the newest data.
 ///
 /// Use it after a promotion, after a restore, and for a new region. It saves the region's own data
 /// as a backup, empties its database, starts the replication, and waits for a current copy. A
@@ -36,6 +39,11 @@ pub struct FailbackArgs {
     /// Copy all data again, even if the replication runs
     #[arg(long)]
     rebuild: bool,
+    /// Cancel a failback that has not deleted data yet
+    #[arg(long, conflicts_with = "rebuild")]
+    abort: bool,
+    #[command(flatten)]
+    lease: LeaseArgs,
     #[command(flatten)]
     common: RecoveryArgs,
 }
@@ -50,61 +58,97 @@ struct Outcome<'a> {
 
 pub(crate) async fn run(args: &FailbackArgs) -> Result<Status> {
     let fleet = Fleet::open(&args.common.repository)?.with_access(&args.common.access)?;
-    let active = Region::connect(fleet.active(&args.environment)?).await?;
-    // With roles that are out of date, it would empty the wrong database.
-    let branch = Branch::fetch(&fleet, &active).await?;
+    let regions = Regions::open(&fleet, &args.environment).await?;
+    let mut session = Session::new(
+        &regions,
+        args.request(&fleet)?,
+        args.lease,
+        args.common.timeout,
+    )
+    .await;
+    if args.abort {
+        return abort::run(session, &args.common, "failback").await;
+    }
+    let mut proposal = session.propose().await?;
+    let Some(&Stake::Follows(standby, data)) = proposal.plan.stakes.first() else {
+        return Err(Error::new("the plan names no standby")
+            .next("This is a bug in the plugin. Please report it."));
+    };
+    let standby = regions.get(standby).await?;
+    let active = regions.get(data.epoch.region).await?;
+    current_branch(&fleet, active).await?;
+    if proposal.has(|action| action == Action::Save) {
+        standby
+            .backups()
+            .names(&Bucket::of(&standby.cluster, &standby.cluster)?)
+            .await?;
+    }
+    proposal.text.title = format!("Make {} a standby of {}.", standby.name(), active.name());
+    if !session.ask(&args.common, &proposal, Limit::ZERO).await? {
+        return Ok(Status::Success);
+    }
+    session.execute().await?;
+    let details = standby.state().await?.details;
+    args.common.output.print(&Outcome {
+        environment: &args.environment,
+        standby: &standby.cluster.region,
+        saved_as: details
+            .filter(|it| it.restore.is_none())
+            .and_then(|it| it.undo),
+    })?;
+    // The branch can have changed during the copy.
+    if let Ok(Some(branch)) = current_branch(&fleet, active).await {
+        for region in [active, standby] {
+            branch
+                .hand_over(region, args.common.timeout)
+                .await
+                .map_err(resumable)?;
+        }
+    } else {
+        print_warning(&format!(
+            "Git does not confirm these roles. When it answers, run `flux inferadb failover {} \
+             --to {}`.",
+            args.environment, active.cluster.region
+        ));
+    }
+    Ok(Status::Success)
+}
+
+impl FailbackArgs {
+    fn request(&self, fleet: &Fleet) -> Result<Request> {
+        let standby = match &self.region {
+            Some(region) => Some(Regions::name_of(fleet.region(&self.environment, region)?)?),
+            None => None,
+        };
+        Ok(if self.abort {
+            Request::AbortFailback(standby)
+        } else {
+            Request::Failback {
+                standby,
+                rebuilds: self.rebuild,
+            }
+        })
+    }
+}
+
+/// Returns the branch, if Git answers and agrees with the data. Fails for a checkout that is behind
+/// it, and so may not know all regions.
+async fn current_branch(fleet: &Fleet, active: &Region) -> Result<Option<Branch>> {
+    let Ok(branch) = Branch::fetch(fleet, active).await else {
+        return Ok(None);
+    };
     if !branch.is_active(&active.cluster).await? {
+        return Ok(None);
+    }
+    if active.cluster.is_standby() {
         return Err(Error::new(format!(
-            "{} is active in this checkout, but not in `{}`",
+            "{} is active in `{}`, but not in this checkout",
             active.name(),
             branch.name
         ))
         .next("Run `git pull`."));
     }
-    let standby = Region::connect(select(args, &fleet, &active.cluster).await?).await?;
-    let failback = Failback::prepare(&active, &standby, args.rebuild, args.common.timeout).await?;
-    if !args.common.approve(&failback.plan()).await? {
-        return Ok(Status::Success);
-    }
-    failback.run(args.common.timeout).await.map_err(resumable)?;
-    for region in [&active, &standby] {
-        branch
-            .hand_over(region, args.common.timeout)
-            .await
-            .map_err(resumable)?;
-    }
-    let outcome = Outcome {
-        environment: &args.environment,
-        standby: &standby.cluster.region,
-        saved_as: failback.saved_as,
-    };
-    args.common.output.print(&outcome).map(|()| Status::Success)
-}
-
-async fn select<'a>(
-    args: &FailbackArgs,
-    fleet: &'a Fleet,
-    active: &Cluster,
-) -> Result<&'a Cluster> {
-    let regions = open_environment(fleet, &args.environment).await?.regions();
-    let others: Vec<&str> = regions
-        .keys()
-        .map(String::as_str)
-        .filter(|region| *region != active.region)
-        .collect();
-    match (args.region.as_deref(), others.as_slice()) {
-        (Some(region), _) if region == active.region => {
-            Err(Error::new(format!("{region} is the active region"))
-                .next("Fail over to another region first."))
-        }
-        (Some(region), _) | (None, &[region]) => fleet.region(&args.environment, region),
-        (None, []) => Err(
-            Error::new(format!("{} has only one region", args.environment))
-                .next("Run `flux inferadb new-region`."),
-        ),
-        (None, _) => Err(Error::new("there are several standbys")
-            .next(format!("Pass `--region` with {}.", others.join(" or ")))),
-    }
+    Ok(Some(branch))
 }
 
 impl Report for Outcome<'_> {

@@ -3,18 +3,25 @@
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use futures_util::future::join_all;
+use inferadb_recovery::{Action, Identity, Limit, Loss, Method, Name, Operation, Request, Stake};
 use inferadb_terminal::Status;
-use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::error::Result;
 use inferadb_terminal::output::print_warning;
 use serde::Serialize;
 
-use crate::deployment::open_environment;
+use super::abort;
+use crate::database;
 use crate::duration::{self, short};
-use crate::fleet::{Cluster, Fleet};
+use crate::fleet::{Fleet, Role};
 use crate::output::{Report, Table};
-use crate::recovery::{Branch, Failover, Method, RecoveryArgs, Region, resumable};
+use crate::recovery::{
+    Branch, LeaseArgs, LossReport, Proposal, RecoveryArgs, Region, Regions, Session, resumable,
+};
 use crate::smoke::{self, Target, TargetArgs};
+use crate::standby;
+
+/// How much the loss can grow while a person reads the plan.
+const READING_TIME: Duration = Duration::from_mins(2);
 
 /// Make a standby the active region.
 ///
@@ -34,7 +41,10 @@ use crate::smoke::{self, Target, TargetArgs};
   flux inferadb failover production --to sfo1
 
   # Fail over without a terminal, unless that loses more than 20 minutes
-  flux inferadb failover production --to sfo1 --yes --max-loss 20m")]
+  flux inferadb failover production --to sfo1 --yes --max-loss 20m
+
+  # Cancel a failover that has only locked the old database
+  flux inferadb failover production --to sfo1 --abort")]
 pub struct FailoverArgs {
     /// Environment, such as `production`
     #[arg(value_name = "ENVIRONMENT")]
@@ -45,12 +55,26 @@ pub struct FailoverArgs {
     /// Refuse a promotion that can lose more data. With `--yes`, a promotion needs this
     #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
     max_loss: Option<Duration>,
+    /// Also accept a loss that has no bound
+    #[arg(long, conflicts_with = "max_loss")]
+    accept_any_loss: bool,
     /// Promote the standby, even if a switch seems possible
     #[arg(long)]
     promote: bool,
     /// Promote without locking the old database, which may answer but commit nothing
     #[arg(long)]
     no_lock: bool,
+    /// Continue although the standby is missing its secrets, its images or Flux' artifact
+    #[arg(long)]
+    allow_unready: bool,
+    /// Give up unrelated data with this identity. Its region is locked until its failback
+    #[arg(long, value_name = "IDENTITY")]
+    discard: Vec<Identity>,
+    /// Cancel the failover, and unlock the old database
+    #[arg(long, conflicts_with_all = ["max_loss", "accept_any_loss", "promote", "no_lock", "discard"])]
+    abort: bool,
+    #[command(flatten)]
+    lease: LeaseArgs,
     #[command(flatten)]
     common: RecoveryArgs,
     #[command(flatten)]
@@ -61,104 +85,176 @@ pub struct FailoverArgs {
 #[serde(rename_all = "camelCase")]
 struct Outcome {
     environment: String,
-    /// An upper bound. `None` if an earlier run has unlocked the database.
-    lost_seconds: Option<f64>,
-    lost_since: Option<String>,
+    /// `None` if no failover has begun the current epoch.
+    promotion: Option<Promotion>,
     /// From the first change of this run until the end of the smoke test.
     recovery_seconds: u64,
-    backup: String,
     smoke: smoke::Outcome,
+}
+
+/// It comes from the database, so every later run reports it too.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Promotion {
+    person: String,
+    loss: LossReport,
+    last_write: Option<String>,
+    not_locked: Vec<String>,
 }
 
 pub(crate) async fn run(args: &FailoverArgs) -> Result<Status> {
     let fleet = Fleet::open(&args.common.repository)?.with_access(&args.common.access)?;
     let cluster = fleet.region(&args.environment, &args.to)?;
-    let environment = open_environment(&fleet, &args.environment).await?;
-    let others = fleet
-        .environment(&args.environment)?
-        .into_iter()
-        .filter(|other| other.name != cluster.name);
-    let (target, others) = tokio::join!(
-        Region::connect(cluster),
-        join_all(others.map(connect_if_possible))
-    );
-    let target: Region = target?;
-    let others: Vec<Region> = others.into_iter().flatten().collect();
-    let method = match (args.no_lock, args.promote) {
-        (true, _) => Method::PromotionWithoutLock,
-        (_, true) => Method::Promotion,
-        _ => Method::Best,
-    };
-    let endpoint = Target::of(cluster, &args.target).await?;
-    let failover =
-        Failover::prepare(&environment, &target, others.iter().collect(), method).await?;
-    if failover.is_unproven() {
-        check_role(&fleet, &target).await?;
+    let to = Regions::name_of(cluster)?;
+    let regions = Regions::open(&fleet, &args.environment).await?;
+    let mut session =
+        Session::new(&regions, args.request(to), args.lease, args.common.timeout).await;
+    if args.abort {
+        return abort::run(session, &args.common, &format!("failover to {to}")).await;
     }
-    let mut plan = failover.plan();
-    plan.steps.extend(
-        [
-            "Commit and push the roles",
-            "Run the smoke test, and wait for the backup",
-        ]
-        .map(str::to_owned),
-    );
-    if !args.common.approve(&plan).await? {
+    let endpoint = Target::of(cluster, &args.target).await?;
+    let mut proposal = session.propose().await?;
+    let target = regions.get(to).await?;
+    let gaps = check_readiness(args, target, &proposal, to).await?;
+    proposal.text.title = title(args, &proposal, to);
+    proposal.text.warnings.extend(gaps);
+    let rest = [
+        "Commit and push the roles",
+        "Run the smoke test, and wait for the backup",
+    ];
+    proposal.text.steps.extend(rest.map(str::to_owned));
+    let limit = args.limit(proposal.plan.loss);
+    if let (Loss::AtMost(_), Limit::AtMost(limit)) = (proposal.plan.loss, limit) {
+        let warning = format!(
+            "It measures again before it decides, and stops above {}.",
+            short(limit)
+        );
+        proposal.text.warnings.push(warning);
+    }
+    if !session.ask(&args.common, &proposal, limit).await? {
         return Ok(Status::Success);
     }
-    let limit = args.max_loss.or(args.common.yes.then_some(Duration::ZERO));
-    if let Some(loss) = failover
-        .possible_loss()
-        .filter(|loss| limit.is_some_and(|limit| *loss >= limit))
-    {
-        return Err(Error::new(format!(
-            "the promotion can lose {} seconds of data",
-            loss.as_secs() + 1
-        ))
-        .next("Nothing was changed. To accept that, pass `--max-loss` with a longer duration."));
+    check_readiness(args, target, &proposal, to).await?;
+    let started = Instant::now();
+    session.execute().await?;
+    Box::pin(finish(args, &fleet, &regions, target, &endpoint, started)).await
+}
+
+impl FailoverArgs {
+    fn request(&self, to: Name) -> Request {
+        if self.abort {
+            return Request::AbortFailover(to);
+        }
+        let method = match (self.no_lock, self.promote) {
+            (true, _) => Method::WithoutLock,
+            (_, true) => Method::Promotion,
+            _ => Method::Best,
+        };
+        Request::Failover {
+            to,
+            method,
+            discard: self.discard.clone(),
+        }
     }
 
-    let started = Instant::now();
+    fn limit(&self, shown: Loss) -> Limit {
+        match (self.max_loss, shown) {
+            _ if self.accept_any_loss => Limit::Any,
+            (Some(limit), _) => Limit::AtMost(limit),
+            (None, Loss::AtMost(bound)) if !self.common.yes => Limit::AtMost(bound + READING_TIME),
+            (None, Loss::Unbounded(_)) if !self.common.yes => Limit::Any,
+            (None, _) => Limit::ZERO,
+        }
+    }
+}
+
+/// Fails before the first lock if the standby could not start its services. Returns a warning if
+/// the user accepts that.
+async fn check_readiness(
+    args: &FailoverArgs,
+    target: &Region,
+    proposal: &Proposal,
+    to: Name,
+) -> Result<Option<String>> {
+    let is_decided = matches!(
+        proposal.state(to)?.operation,
+        Some(Operation::Failover { .. })
+    );
+    let promotes = proposal.has(|action| matches!(action, Action::Commit(_)));
+    if is_decided || !promotes || target.assignment().await?.role == Role::Active {
+        return Ok(None);
+    }
+    match standby::readiness(&target.api).await.check(target.name()) {
+        Ok(()) => Ok(None),
+        Err(error) if args.allow_unready => Ok(Some(error.problem().to_owned())),
+        Err(error) => {
+            let repair = error.next_step().unwrap_or_default().to_owned();
+            Err(error.next(format!(
+                "{repair} To fail over anyway, pass `--allow-unready`."
+            )))
+        }
+    }
+}
+
+fn title(args: &FailoverArgs, proposal: &Proposal, to: Name) -> String {
+    let environment = &args.environment;
+    match proposal.plan.stakes.first() {
+        Some(Stake::Switches(..)) => {
+            format!("Switch {environment} to {to}. Both regions run, so no data is lost.")
+        }
+        Some(Stake::Promotes(_, data)) => {
+            let seen = &proposal.observation;
+            let is_restored = seen.database(to).is_some_and(|it| it.is_restored);
+            let is_linked = seen.regions.iter().any(|it| it.link.known().is_some());
+            let reason = match seen.database(data.epoch.region) {
+                _ if is_restored => "The standby has restored data.",
+                _ if args.promote || args.no_lock => "You have asked for a promotion.",
+                None => "The old database does not answer.",
+                Some(old) if old.name == to => "Its own data is locked.",
+                Some(old) if old.data() != Some(*data) => "The old region no longer has this data.",
+                Some(old) if old.is_locked => "The old database is locked.",
+                Some(_) if !is_linked => "The standby cannot reach the old database.",
+                Some(_) => "The replication cannot be reversed.",
+            };
+            format!("Promote {to} in {environment}. {reason}")
+        }
+        _ => format!("Finish the failover of {environment} to {to}, which already accepts writes."),
+    }
+}
+
+/// Reports, and hands the roles over to Git. The backup comes last, because it can take hours.
+async fn finish(
+    args: &FailoverArgs,
+    fleet: &Fleet,
+    regions: &Regions,
+    target: &Region,
+    endpoint: &Target,
+    started: Instant,
+) -> Result<Status> {
     let timeout = args.common.timeout;
-    let promotion = failover.run(timeout).await.map_err(resumable)?;
-    // The region serves without the commit, so a failure of Git comes last.
+    let state = target.state().await?;
+    // The region serves without the commit, so a failure of Git does not stop the report.
     let branch = async {
-        let mut branch = Branch::fetch(&fleet, &target).await?;
-        branch.activate(cluster).await.map(|()| branch)
+        let mut branch = Branch::fetch(fleet, target).await?;
+        branch.activate(&target.cluster).await.map(|()| branch)
     };
     let branch = branch
         .await
         .inspect_err(|error| print_warning(&format!("cannot push the roles: {error}")));
-    let smoke = smoke::run_until_it_passes(&endpoint, timeout).await?;
-    // Without the lock, the old region can serve until the public name leads to the new one.
-    let overlap = if failover.leaves_source_unlocked() {
-        started.elapsed()
-    } else {
-        Duration::ZERO
-    };
+    let smoke = smoke::run_until_it_passes(endpoint, timeout).await?;
     let outcome = Outcome {
         environment: args.environment.clone(),
-        lost_seconds: promotion.map(|promotion| {
-            promotion
-                .lost_since
-                .map_or(0.0, |_| (promotion.lag + overlap).as_secs_f64())
-        }),
-        lost_since: promotion
-            .and_then(|promotion| promotion.lost_since)
-            .map(|time| time.to_string()),
+        promotion: state.outcome.clone().map(Promotion::from),
         recovery_seconds: started.elapsed().as_secs(),
-        backup: target.await_backup(timeout).await?,
         smoke,
     };
     args.common.output.print(&outcome)?;
+    target.acknowledge(&state).await.map_err(resumable)?;
     let branch = branch.map_err(|error| {
-        resumable(error.context(format!("{} is active, but not in Git", cluster.name)))
+        resumable(error.context(format!("{} is active, but not in Git", target.name())))
     })?;
-    branch
-        .hand_over(&target, timeout)
-        .await
-        .map_err(resumable)?;
-    for other in &others {
+    branch.hand_over(target, timeout).await.map_err(resumable)?;
+    for other in regions.answering() {
         if let Err(error) = branch.hand_over(other, Duration::from_mins(2)).await {
             print_warning(&format!(
                 "{} ignores the roles in Git until its failback: {}.",
@@ -167,55 +263,52 @@ pub(crate) async fn run(args: &FailoverArgs) -> Result<Status> {
             ));
         }
     }
+    target
+        .await_backup(timeout)
+        .await
+        .map_err(|error| error.context("the failover is complete, but the new backup is not"))?;
     Ok(outcome.smoke.status())
 }
 
-async fn connect_if_possible(cluster: &Cluster) -> Option<Region> {
-    Region::connect(cluster)
-        .await
-        .inspect_err(|error| print_warning(error.problem()))
-        .ok()
-}
-
-/// An old region that has returned also believes that it is active. Finishing a failover to it
-/// would lock the newer data.
-async fn check_role(fleet: &Fleet, target: &Region) -> Result<()> {
-    if target.assignment().await?.is_pinned
-        || Branch::fetch(fleet, target)
-            .await?
-            .is_active(&target.cluster)
-            .await?
-    {
-        return Ok(());
+impl From<database::Outcome> for Promotion {
+    fn from(stored: database::Outcome) -> Self {
+        Self {
+            person: stored.person,
+            loss: stored.loss.into(),
+            last_write: stored.last_write.map(|time| time.to_string()),
+            not_locked: stored.unlocked,
+        }
     }
-    Err(Error::new(format!(
-        "{} accepts writes, but another region has been promoted",
-        target.name()
-    ))
-    .next(format!(
-        "Finish that failover, and run `flux inferadb failback {}`. Then you can fail over to {}.",
-        target.cluster.environment, target.cluster.region
-    )))
 }
 
 impl Report for Outcome {
     fn text(&self) -> String {
         let mut table = Table::default();
-        match (self.lost_seconds, &self.lost_since) {
-            (Some(seconds), Some(time)) => {
+        if let Some(promotion) = &self.promotion {
+            let since = promotion
+                .last_write
+                .as_deref()
+                .unwrap_or("the last heartbeat");
+            let loss = match promotion.loss {
+                LossReport::None => "none".to_owned(),
+                LossReport::Bounded { seconds } => {
+                    format!("at most {seconds}s: the commits after {since}")
+                }
+                LossReport::Unbounded { reason } => format!("no bound, because {reason}"),
+            };
+            table.row(&["Lost data", &loss]);
+            for name in &promotion.not_locked {
                 table.row(&[
-                    "Lost data",
-                    &format!("at most {}s: the commits after {time}", seconds.ceil()),
+                    "",
+                    &format!("and what {name} accepts until it locks itself"),
                 ]);
             }
-            (Some(_), None) => table.row(&["Lost data", "none"]),
-            (None, _) => {}
+            table.row(&["Person", &promotion.person]);
         }
         table.row(&[
             "Duration",
             &short(Duration::from_secs(self.recovery_seconds)),
         ]);
-        table.row(&["Backup", &self.backup]);
         let smoke = self.smoke.text();
         let table = table.text();
         let environment = &self.environment;

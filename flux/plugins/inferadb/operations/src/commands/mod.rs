@@ -1,5 +1,6 @@
 //! The commands, one module each, with their arguments and help.
 
+mod abort;
 pub(crate) mod backup;
 pub(crate) mod bootstrap;
 pub(crate) mod chaos;

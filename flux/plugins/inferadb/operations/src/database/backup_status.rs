@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use serde_json::Value as Json;
+use serde::Deserialize;
 
 /// A continuous backup that is further behind is broken.
 pub(crate) const MAX_BACKUP_LAG: Duration = Duration::from_mins(15);
@@ -15,37 +15,75 @@ pub(crate) enum BackupStatus {
         name: Option<String>,
         /// `None` until the first snapshot is complete.
         latest: Option<RestorablePoint>,
+        /// The bytes of snapshots that it has written.
+        written: u64,
     },
     /// A backup of one snapshot has ended.
     Completed { name: Option<String>, version: i64 },
 }
 
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
 pub(crate) struct RestorablePoint {
     pub(crate) version: i64,
-    pub(crate) lag: Duration,
+    lag_seconds: Option<f64>,
+}
+
+impl RestorablePoint {
+    pub(crate) fn is_recent(&self) -> bool {
+        self.lag_seconds
+            .is_some_and(|lag| lag < MAX_BACKUP_LAG.as_secs_f64())
+    }
+}
+
+/// `getStatusJSON` in `fdbclient/FileBackupAgent.actor.cpp`.
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Output {
+    schema_version: String,
+    #[serde(rename = "UID")]
+    id: Option<String>,
+    status: Option<Flags>,
+    #[serde(rename = "DestinationURL")]
+    url: Option<String>,
+    latest_restorable_point: Option<RestorablePoint>,
+    /// Missing until an agent has started the backup.
+    #[serde(default)]
+    range_bytes_written: u64,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Flags {
+    running: bool,
+    completed: bool,
 }
 
 impl BackupStatus {
     /// Parses the output of `fdbbackup status --json`.
-    pub(super) fn parse(output: &str) -> Option<Self> {
-        let status: Json = serde_json::from_str(output).ok()?;
-        let name = status["DestinationURL"]
-            .as_str()
-            .and_then(name_in)
-            .map(str::to_owned);
-        let point = &status["LatestRestorablePoint"];
-        let lag = point["LagSeconds"]
-            .as_f64()
-            .and_then(|lag| Duration::try_from_secs_f64(lag.max(0.0)).ok());
-        Some(match point["Version"].as_i64() {
-            Some(version) if status["Status"]["Completed"] == true => {
-                Self::Completed { name, version }
-            }
-            version if status["Status"]["Running"] == true => Self::Running {
+    pub(super) fn parse(text: &str) -> Option<Self> {
+        let output: Output = serde_json::from_str(text).ok()?;
+        if !output.schema_version.starts_with("1.")
+            || output.id.is_some() != output.status.is_some()
+        {
+            return None;
+        }
+        let name = output.url.as_deref().and_then(name_in).map(str::to_owned);
+        let latest = output.latest_restorable_point;
+        Some(match (output.status, latest) {
+            (Some(Flags { running: true, .. }), latest) => Self::Running {
                 name,
-                latest: version
-                    .zip(lag)
-                    .map(|(version, lag)| RestorablePoint { version, lag }),
+                latest,
+                written: output.range_bytes_written,
+            },
+            (
+                Some(Flags {
+                    completed: true, ..
+                }),
+                Some(point),
+            ) => Self::Completed {
+                name,
+                version: point.version,
             },
             _ => Self::Stopped,
         })
@@ -57,10 +95,28 @@ impl BackupStatus {
 }
 
 /// Returns the name of the backup at a URL.
-pub(super) fn name_in(url: &str) -> Option<&str> {
+fn name_in(url: &str) -> Option<&str> {
     url.strip_prefix("blobstore://")?
         .split('?')
         .next()?
         .rsplit('/')
         .next()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn unknown_output_is_not_a_stopped_backup() {
+        assert!(BackupStatus::parse(r#"{"SchemaVersion":"1.0.0","Tag":"default"}"#).is_some());
+        for text in [
+            "{}",
+            r#"{"SchemaVersion":"2.0.0"}"#,
+            r#"{"SchemaVersion":"1.0.0","UID":"a"}"#,
+            r#"{"SchemaVersion":"1.0.0","UID":"a","Status":{"IsRunning":true}}"#,
+        ] {
+            assert!(BackupStatus::parse(text).is_none(), "{text}");
+        }
+    }
 }

@@ -11,8 +11,8 @@ use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 
 use super::bucket::Bucket;
-use super::client::unexpected;
 use super::containers::{BACKUP_AGENT, CLUSTER_FILE};
+use super::state::unexpected;
 use super::timeline::{Point, Timeline, Timestamp};
 use super::verification::Verification;
 use crate::kubernetes::Kubernetes;
@@ -66,15 +66,6 @@ impl Backup {
                 .is_some_and(|versions| versions.contains(&point.version))
         })
     }
-}
-
-#[derive(Debug, PartialEq, Eq)]
-pub(crate) enum RestoreState {
-    NotStarted,
-    /// With the progress, for people.
-    Running(String),
-    Completed,
-    Aborted,
 }
 
 /// The backup agents of a cluster.
@@ -195,75 +186,6 @@ impl Backups<'_> {
         let command = [&["perl", "/scripts/backup-files.pl"], arguments].concat();
         let output = self.0.exec(BACKUP_AGENT, &command, limit).await?;
         serde_json::from_str(&output).map_err(|_| unexpected("backup-files.pl"))
-    }
-
-    /// Locks the database, which must be empty. The agents restore it, and unlock it.
-    pub(crate) async fn start_restore(&self, tag: &str, url: &str, version: i64) -> Result<()> {
-        self.fdbrestore(
-            "start",
-            tag,
-            &["-r", url, "--version", &version.to_string()],
-        )
-        .await
-        .map(drop)
-    }
-
-    pub(crate) async fn restore_state(&self, tag: &str) -> Result<RestoreState> {
-        let output = self
-            .run(&["fdbrestore", "status", "--dest-cluster-file", CLUSTER_FILE])
-            .await?;
-        let Some(line) = output
-            .lines()
-            .find(|line| line.starts_with(&format!("Tag: {tag} ")))
-        else {
-            return Ok(RestoreState::NotStarted);
-        };
-        let field = |name: &str| {
-            line.split("  ")
-                .find_map(|field| field.strip_prefix(name)?.strip_prefix(": "))
-        };
-        Ok(
-            match field("State").ok_or_else(|| unexpected("fdbrestore status"))? {
-                "completed" => RestoreState::Completed,
-                "aborted" => RestoreState::Aborted,
-                _ => {
-                    let error = field("LastError")
-                        .filter(|error| *error != "None")
-                        .map(|error| format!(", last error: {error}"));
-                    RestoreState::Running(format!(
-                        "{} blocks{}",
-                        field("Blocks").unwrap_or("0"),
-                        error.unwrap_or_default()
-                    ))
-                }
-            },
-        )
-    }
-
-    /// Stops a restore, which unlocks the incomplete data.
-    pub(crate) async fn abort_restore(&self, tag: &str) -> Result<()> {
-        if matches!(self.restore_state(tag).await?, RestoreState::Running(_)) {
-            self.fdbrestore("abort", tag, &[]).await?;
-        }
-        Ok(())
-    }
-
-    async fn fdbrestore(&self, action: &str, tag: &str, options: &[&str]) -> Result<String> {
-        self.run(
-            &[
-                &[
-                    "fdbrestore",
-                    action,
-                    "--dest-cluster-file",
-                    CLUSTER_FILE,
-                    "-t",
-                    tag,
-                ],
-                options,
-            ]
-            .concat(),
-        )
-        .await
     }
 
     async fn run(&self, command: &[&str]) -> Result<String> {

@@ -32,3 +32,6 @@ pub(super) const REVERSE_AGENT: Container<'_> = Container {
 
 /// The cluster file in the namespace `inferadb`.
 pub(super) const CLUSTER_FILE: &str = "/var/run/fdb/cluster-file";
+/// The cluster files of the DR agents, for their own database and for the active one.
+pub(super) const LOCAL_FILE: &str = "/var/run/fdb/local.cluster";
+pub(super) const REMOTE_FILE: &str = "/var/run/fdb/remote.cluster";

@@ -1,129 +1,178 @@
-//! What the commands need to know about a database.
+//! The output of `flux/database/scripts/state.sh`. What is not understood is an error.
 
+use std::collections::BTreeMap;
+use std::str::FromStr;
+use std::time::Duration;
+
+use inferadb_recovery::{Name, Operation, Replication, Stamp, Version};
 use inferadb_terminal::error::{Error, Result};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
+use super::records::{Details, Holder, Outcome, decode, decode_operation};
 use super::timeline::Timestamp;
 use crate::output::one_line;
 
+/// The keys that must not change between an observation and its step.
+const GUARDED_KEYS: [&str; 6] = ["lease", "stamp", "lock", "fence", "source", "operation"];
+
+/// [`inferadb_recovery::Database`] describes the fields that it shares.
 #[derive(Debug)]
 pub(crate) struct State {
-    /// Whether it refuses clients.
-    pub(crate) is_locked: bool,
-    /// Whether it has no key but the heartbeat.
+    /// The region whose `fdb-status` has connected to it.
+    pub(crate) region: Option<Name>,
+    pub(crate) stamp: Option<Stamp>,
+    pub(crate) fence: Option<Stamp>,
+    pub(crate) source: Option<Stamp>,
+    pub(crate) ceiling: u32,
     pub(crate) is_empty: bool,
-    /// A time before which all commits of the active region are in this database.
-    pub(crate) heartbeat: Option<Timestamp>,
-    /// When the last failover to it began. Of two unlocked databases, the later one is the active
-    /// one.
-    pub(crate) activated: Option<Timestamp>,
+    pub(crate) is_locked: bool,
+    pub(crate) is_restored: bool,
+    pub(crate) is_delegated: bool,
+    pub(crate) is_unreported: bool,
     /// Whether a standby has contacted it since it became active.
     pub(crate) has_standby: bool,
-    /// A restore whose data clients already use, but whose command has not ended. Resuming it must
-    /// not delete their commits.
-    pub(crate) served_restore: Option<RestoreProgress>,
     pub(crate) operation: Option<Operation>,
+    pub(crate) details: Option<Details>,
+    pub(crate) outcome: Option<Outcome>,
+    pub(crate) holder: Option<Holder>,
+    /// When the holder last showed that it runs.
+    pub(crate) renewed: Option<Timestamp>,
+    pub(crate) replication: Replication,
+    pub(crate) version: Version,
+    pub(crate) heartbeat: Option<Version>,
+    pub(crate) seal: Option<Version>,
+    pub(crate) age: Option<Duration>,
+    /// The time of the heartbeat, by the clock of the region that wrote it. It is only for people.
+    pub(crate) last_write: Option<Timestamp>,
+    /// The pod's time.
+    pub(crate) time: Timestamp,
+    replication_id: Option<String>,
+    copies: String,
+    /// `NAME=VALUE` for each of [`GUARDED_KEYS`].
+    pub(super) guarded: Vec<String>,
 }
 
-/// A command that has not finished. It is stored in the database that it changes, so anybody can
-/// resume it.
-#[derive(Clone, Debug, Deserialize, Serialize)]
-pub(crate) enum Operation {
-    /// This database becomes the active one.
-    Failover {
-        started: Timestamp,
-        is_switch: bool,
-    },
-    /// This database becomes a standby.
-    Failback {
-        stage: FailbackStage,
-        saved_as: Option<String>,
-    },
-    Restore(RestoreProgress),
-    /// This standby has restored data, and waits for its promotion.
-    Restored,
-    /// This database stops replicating to the region of a drill.
-    EndOfDrill,
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Output {
+    keys: Keys,
+    version: String,
+    time: Timestamp,
+    is_empty: bool,
+    age: Option<u64>,
+    copies: String,
+    replication: String,
 }
 
-#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq, Serialize)]
-pub(crate) enum FailbackStage {
-    Saving,
-    /// The data is saved and no earlier replication runs, so a running one is the new one.
-    Copying,
+/// A key that does not exist has an empty value.
+#[derive(Deserialize)]
+struct Keys(BTreeMap<String, String>);
+
+impl Keys {
+    fn text(&self, name: &str) -> Result<&str> {
+        let value = self.0.get(name).map(String::as_str);
+        value.ok_or_else(|| unexpected("state.sh"))
+    }
+
+    fn has(&self, name: &str) -> Result<bool> {
+        Ok(!self.text(name)?.is_empty())
+    }
+
+    fn read<T>(&self, name: &str, parse: impl Fn(&str) -> Option<T>) -> Result<Option<T>> {
+        match self.text(name)? {
+            "" => Ok(None),
+            text => parse(text).map(Some).ok_or_else(|| {
+                Error::new(format!("the key `{name}` has an unknown value")).next(
+                    "Use the plugin that belongs to this repository. If somebody has set the key \
+                     by hand, correct it: docs/fencing.md.",
+                )
+            }),
+        }
+    }
+
+    fn parse<T: FromStr>(&self, name: &str) -> Result<Option<T>> {
+        self.read(name, |text| text.parse().ok())
+    }
 }
 
-#[derive(Clone, Debug, Deserialize, Serialize)]
-pub(crate) struct RestoreProgress {
-    /// The command's options.
-    pub(crate) request: String,
-    pub(crate) stage: RestoreStage,
-    /// `fdbrestore`'s name for this restore.
-    pub(crate) tag: String,
-    pub(crate) backup: String,
-    pub(crate) url: String,
-    pub(crate) version: i64,
-    pub(crate) time: Option<Timestamp>,
-    /// The backup that ends with the replaced data.
-    pub(crate) undo: Option<String>,
-}
-
-#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq, Serialize)]
-pub(crate) enum RestoreStage {
-    /// The data is unchanged.
-    Preparing,
-    Replacing,
-    /// Clients use the data.
-    Serving,
-    /// The data is incomplete, until another restore replaces it.
-    Aborted,
-}
-
-/// The replication into a database.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Replication {
-    None,
-    /// No agent has started it yet.
-    Submitted,
-    /// The first copy is under way, so the data is inconsistent.
-    Copying,
-    /// The data is consistent, but can be of any age.
-    Complete,
-    /// A switch has ended it, with all commits until this version of the source.
-    Switched(i64),
-    /// An abort has not finished.
-    Aborting,
-}
-
-impl Replication {
-    /// Reads the output of `fdbdr status` (`getStatus` in
-    /// `fdbclient/DatabaseBackupAgent.actor.cpp`).
-    pub(super) fn parse(output: &str) -> Result<Self> {
-        let line = output.lines().next().unwrap_or_default();
-        let states = [
-            ("No previous backups", Self::None),
-            ("has been aborted", Self::None),
-            ("has been partially aborted", Self::Aborting),
-            ("(just started)", Self::Submitted),
-            ("is NOT a complete copy", Self::Copying),
-            ("is a complete copy", Self::Complete),
-        ];
-        let version = line
-            .split_once("completed at version ")
-            .and_then(|(_, rest)| rest.trim_end_matches('.').parse().ok());
-        let state = version
-            .map(Self::Switched)
-            .or_else(|| Some(states.iter().find(|(text, _)| line.contains(text))?.1));
-        state.ok_or_else(|| {
-            Error::unreachable(format!(
-                "`fdbdr status` printed no known state: {}",
-                one_line(output, 200)
-            ))
+impl State {
+    pub(super) fn parse(text: &str) -> Result<Self> {
+        let output: Output = serde_json::from_str(text).map_err(|_| unexpected("state.sh"))?;
+        let keys = output.keys;
+        let heartbeat = keys.parse("version")?.map(Version);
+        let seal = keys.parse("seal")?.map(Version);
+        let guarded = GUARDED_KEYS
+            .iter()
+            .map(|name| Ok(format!("{name}={}", keys.text(name)?)));
+        Ok(Self {
+            region: keys.parse("region")?,
+            stamp: keys.parse("stamp")?,
+            fence: keys.parse("fence")?,
+            source: keys.parse("source")?,
+            ceiling: keys.parse("ceiling")?.unwrap_or(0),
+            is_empty: output.is_empty,
+            is_locked: keys.has("lock")?,
+            is_restored: keys.has("restored")?,
+            is_delegated: keys.has("finish")?,
+            is_unreported: keys.has("unreported")?,
+            has_standby: keys.has("standby")?,
+            operation: keys.read("operation", decode_operation)?,
+            details: keys.read("details", decode)?,
+            outcome: keys.read("outcome", decode)?,
+            holder: keys.read("lease", decode)?,
+            renewed: keys.parse("renewed")?.map(Timestamp),
+            replication: parse_replication(&output.replication)?,
+            version: Version(
+                output
+                    .version
+                    .parse()
+                    .map_err(|_| unexpected("getversion"))?,
+            ),
+            heartbeat,
+            // A later heartbeat shows that somebody has unlocked it in between.
+            seal: seal.filter(|_| seal == heartbeat),
+            age: output.age.map(Duration::from_millis),
+            last_write: keys.parse("heartbeat")?.map(Timestamp),
+            time: output.time,
+            replication_id: keys.parse("replication_id")?,
+            copies: output.copies,
+            guarded: guarded.collect::<Result<_>>()?,
         })
     }
 
-    /// Whether `fdbdr abort` has something to do.
-    pub(crate) fn is_running(self) -> bool {
-        !matches!(self, Self::None | Self::Switched(_))
+    /// Whether it keeps all mutations for a standby.
+    pub(crate) fn feeds(&self, standby: &Self) -> bool {
+        let id = standby.replication_id.as_ref();
+        id.is_some_and(|id| self.copies.lines().any(|key| key.ends_with(id)))
     }
+}
+
+/// Reads the first line of `fdbdr status` (`getStatus` in
+/// `fdbclient/DatabaseBackupAgent.actor.cpp`).
+pub(super) fn parse_replication(line: &str) -> Result<Replication> {
+    let states = [
+        ("No previous backups", Replication::None),
+        ("has been aborted", Replication::None),
+        ("has been partially aborted", Replication::Aborting),
+        ("(just started)", Replication::Submitted),
+        ("is NOT a complete copy", Replication::Copying),
+        ("is a complete copy", Replication::Complete),
+    ];
+    let version = line
+        .split_once("completed at version ")
+        .and_then(|(_, rest)| rest.trim_end_matches('.').parse().ok());
+    let state = version
+        .map(|version| Replication::Switched(Version(version)))
+        .or_else(|| Some(states.iter().find(|(text, _)| line.contains(text))?.1));
+    state.ok_or_else(|| {
+        Error::unreachable(format!(
+            "`fdbdr status` printed no known state: {}",
+            one_line(line, 200)
+        ))
+    })
+}
+
+pub(super) fn unexpected(command: &str) -> Error {
+    Error::new(format!("cannot read the output of `{command}`"))
+        .next("Use the plugin that belongs to this repository.")
 }

@@ -27,7 +27,15 @@ pub(super) async fn disconnect(region: &Region) -> Result<()> {
         .map(drop)
 }
 
+pub(super) async fn are_disconnected(region: &Region) -> Result<bool> {
+    let policy = region
+        .api
+        .get(kinds::CILIUM_POLICY, Some(NAMESPACE), POLICY);
+    Ok(policy.await?.is_some())
+}
+
 pub(super) async fn reconnect(region: &Region) -> Result<()> {
+    restart(region).await?;
     region
         .api
         .delete(kinds::CILIUM_POLICY, Some(NAMESPACE), POLICY)
@@ -35,7 +43,7 @@ pub(super) async fn reconnect(region: &Region) -> Result<()> {
 }
 
 /// Their caches have the replaced data.
-pub(super) async fn restart(region: &Region) -> Result<()> {
+async fn restart(region: &Region) -> Result<()> {
     for pod in region
         .api
         .list_where(

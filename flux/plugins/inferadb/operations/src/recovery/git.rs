@@ -9,11 +9,12 @@ use inferadb_terminal::error::{Error, Result};
 use tempfile::TempDir;
 
 use super::region::Region;
+use super::wait::until;
 use crate::deployment::blocking;
 use crate::fleet::{Cluster, Fleet};
 use crate::kubernetes::kinds;
 use crate::process::Program;
-use crate::progress::{Poll, Step, wait_until};
+use crate::progress::Step;
 
 /// The branch of `origin` that the clusters sync, as it was last fetched.
 pub(crate) struct Branch {
@@ -120,14 +121,10 @@ impl Branch {
         }
         let step = Step::start(format!("Waiting for Flux in {}", region.name()));
         region.reconcile(kinds::GIT_REPOSITORY).await?;
-        wait_until(&step, timeout, async || {
+        let missing = format!("it has not applied {} of `origin`", self.name);
+        until(&step, timeout, &missing, async || {
             let applied = region.applied_commit().await?;
-            let is_current = applied == self.commit || applied == self.head().await?;
-            Ok(if is_current {
-                Poll::Done(())
-            } else {
-                Poll::Pending(format!("it has not applied {} of `origin`", self.name))
-            })
+            Ok(applied == self.commit || applied == self.head().await?)
         })
         .await?;
         region.unpin().await?;

@@ -1,23 +1,25 @@
-//! Failover, failback and restore.
+//! Carries out what the crate `inferadb-recovery` decides.
 //!
-//! Each has `prepare`, which checks and changes nothing, and `run`. A step looks before it acts.
-//! What cannot be seen afterwards is in the database's key `operation`, so the next run finishes a
-//! killed one (`docs/architecture-decisions/0075`).
+//! Start with `session`: it observes all `regions`, asks for the remaining steps, and takes the
+//! first of them (`steps`). `proposal` and `refusal` put the decisions into words.
 
 mod clients;
-mod failback;
-mod failover;
 mod git;
 mod options;
-mod promotion;
+mod proposal;
+mod refusal;
 mod region;
-mod restore;
+mod regions;
 mod role;
+mod session;
+mod snapshot;
+mod steps;
+mod wait;
 
-pub(crate) use failback::Failback;
-pub(crate) use failover::{Failover, Method};
 pub(crate) use git::Branch;
-pub(crate) use options::{Plan, RecoveryArgs, resumable};
+pub(crate) use options::{LeaseArgs, Plan, RecoveryArgs, resumable};
+pub(crate) use proposal::{LossReport, Proposal};
 pub(crate) use region::Region;
-pub(crate) use restore::{Request, Restore};
-pub(crate) use role::{Role, is_pinned};
+pub(crate) use regions::Regions;
+pub(crate) use role::is_pinned;
+pub(crate) use session::{Session, way_home};

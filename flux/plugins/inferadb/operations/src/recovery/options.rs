@@ -19,7 +19,7 @@ pub(crate) struct RecoveryArgs {
     /// Stop after the checks and the plan
     #[arg(long, conflicts_with = "yes")]
     pub(crate) dry_run: bool,
-    /// How long to wait for each step
+    /// How long a step can make no progress
     #[arg(long, value_name = "DURATION", default_value = "45m", value_parser = duration::parse)]
     pub(crate) timeout: Duration,
     #[command(flatten)]
@@ -28,6 +28,14 @@ pub(crate) struct RecoveryArgs {
     pub(crate) repository: RepositoryArgs,
     #[command(flatten)]
     pub(crate) access: AccessArgs,
+}
+
+/// The option `--take-over`.
+#[derive(Args, Clone, Copy, Debug, Default)]
+pub(crate) struct LeaseArgs {
+    /// Take the lease from another person, which stops their command
+    #[arg(long)]
+    pub(crate) take_over: bool,
 }
 
 /// What a command is about to do.
@@ -59,11 +67,23 @@ impl Report for Plan {
 impl RecoveryArgs {
     /// Shows the plan, and returns whether to run it. Fails if the user declines.
     pub(crate) async fn approve(&self, plan: &Plan) -> Result<bool> {
+        if !self.show(plan)? {
+            return Ok(false);
+        }
+        self.confirm().await.map(|()| true)
+    }
+
+    /// Returns false for a dry run, whose result is the plan.
+    pub(super) fn show(&self, plan: &impl Report) -> Result<bool> {
         if self.dry_run {
             return self.output.print(plan).map(|()| false);
         }
         print_message(&format!("\n{}", plan.text()));
-        prompt::confirm("Continue?", self.yes).await.map(|()| true)
+        Ok(true)
+    }
+
+    pub(super) async fn confirm(&self) -> Result<()> {
+        prompt::confirm("Continue?", self.yes).await
     }
 }
 

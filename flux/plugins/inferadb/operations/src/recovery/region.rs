@@ -2,19 +2,19 @@
 
 use std::time::Duration;
 
-use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::error::Result;
 use tokio::time::Instant;
 
-use crate::database::{BackupStatus, Backups, Database, Link, Operation, State, Timestamp};
-use crate::duration::{before, short};
+use super::wait::{Progress, while_progressing};
+use crate::database::{BackupStatus, Backups, Changes, Database, Guard, Link, State};
+use crate::duration::before;
 use crate::fleet::Cluster;
 use crate::kubernetes::Kubernetes;
-use crate::progress::{Poll, Step, wait_until};
+use crate::output::bytes;
+use crate::progress::Step;
 
 /// During an outage, every second of waiting for the lost region counts.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(30);
-/// A new DR agent takes over the tasks of a lost one after a minute.
-const HEARTBEAT_TIMEOUT: Duration = Duration::from_secs(90);
 
 pub(crate) struct Region {
     pub(crate) cluster: Cluster,
@@ -52,89 +52,74 @@ impl Region {
     }
 
     pub(crate) async fn state(&self) -> Result<State> {
-        self.database().state().await.map_err(|error| {
-            let next = error.next_step().unwrap_or(
-                "Follow docs/runbooks/fdb-cluster-recovery.md, and run the command again.",
-            );
-            error
-                .clone()
-                .context(format!("cannot read the database of {}", self.name()))
-                .next(next)
-        })
-    }
-
-    /// Returns the error for a command that must wait until another one is finished.
-    pub(crate) fn busy(&self, operation: &Operation) -> Error {
-        let Cluster {
-            name,
-            environment,
-            region,
-            ..
-        } = &self.cluster;
-        let (noun, arguments) = match operation {
-            Operation::Failover { .. } | Operation::Restored => {
-                ("failover", format!("{environment} --to {region}"))
-            }
-            Operation::Failback { .. } => ("failback", format!("{environment} --region {region}")),
-            Operation::EndOfDrill => ("drill", "--clean-up".to_owned()),
-            Operation::Restore(progress) => ("restore", format!("{name} {}", progress.request)),
-        };
-        Error::new(format!("the {noun} of {name} is not finished"))
-            .next(format!("Run `flux inferadb {noun} {arguments}` first."))
-    }
-
-    /// Whether this standby gets commits from `source`. Its own status cannot tell: it stays the
-    /// same when the link is cut.
-    pub(super) async fn follows(&self, source: Database<'_>, step: &Step) -> Result<bool> {
-        if !source.feeds_a_standby().await? {
-            return Ok(false);
-        }
-        let time = source.now().await?;
-        let deadline = Instant::now() + HEARTBEAT_TIMEOUT;
-        wait_until(step, HEARTBEAT_TIMEOUT * 2, async || {
-            Ok(match self.has_commits_until(time).await? {
-                Poll::Done(()) => Poll::Done(true),
-                Poll::Pending(_) if Instant::now() > deadline => Poll::Done(false),
-                Poll::Pending(reason) => Poll::Pending(reason),
+        self.database()
+            .state(&self.cluster.region)
+            .await
+            .map_err(|error| {
+                let next = error
+                    .next_step()
+                    .unwrap_or("Follow docs/runbooks/fdb-cluster-recovery.md.");
+                error
+                    .clone()
+                    .context(format!("cannot read the database of {}", self.name()))
+                    .next(next)
             })
-        })
-        .await
     }
 
-    pub(super) async fn has_commits_until(&self, time: Timestamp) -> Result<Poll<()>> {
-        Ok(match self.database().state().await?.heartbeat {
-            Some(heartbeat) if heartbeat >= time => Poll::Done(()),
-            Some(heartbeat) if time.since(heartbeat) > Duration::from_secs(10) => Poll::Pending(
-                format!("{} is {} behind", self.name(), short(time.since(heartbeat))),
-            ),
-            _ => Poll::Pending(format!("waiting for a new heartbeat in {}", self.name())),
-        })
+    /// Notes that the outcome in `state` was shown. The same restore then runs again if it is asked
+    /// for.
+    pub(crate) async fn acknowledge(&self, state: &State) -> Result<()> {
+        if !state.is_unreported {
+            return Ok(());
+        }
+        let mut guard = Guard::of_stamp(self.database(), "Acknowledge", state);
+        guard
+            .commit(Changes::default().clear(&["unreported"]))
+            .await
     }
 
     /// Waits until the continuous backup has all commits so far, and returns its name.
-    pub(crate) async fn await_backup(&self, timeout: Duration) -> Result<String> {
+    pub(crate) async fn await_backup(&self, patience: Duration) -> Result<String> {
         let step = Step::start(format!("Backing up {}", self.name()));
-        let current = self.database().commit().await?;
-        let name = wait_until(&step, timeout, async || {
-            Ok(match self.database().backup_status("default").await? {
-                BackupStatus::Running {
-                    name: Some(name),
-                    latest: Some(point),
-                } if point.version >= current => Poll::Done(name),
-                BackupStatus::Running {
-                    name: Some(_),
-                    latest: Some(_),
-                } => Poll::Pending("writing the log".to_owned()),
-                BackupStatus::Running {
-                    name: Some(_),
-                    latest: None,
-                } => Poll::Pending("writing the first snapshot".to_owned()),
-                _ => Poll::Pending("waiting for the agents to start a backup".to_owned()),
-            })
-        })
-        .await
-        .map_err(|error| error.next("Read the log of the Deployment fdb-backup-agent."))?;
+        let (name, _) = self.catch_up_backup(&step, patience).await?;
         step.finish(format!("The backup {name} has all commits so far"));
         Ok(name)
+    }
+
+    /// Also returns the last version in the backup.
+    pub(super) async fn catch_up_backup(
+        &self,
+        step: &Step,
+        patience: Duration,
+    ) -> Result<(String, i64)> {
+        let current = self.database().commit().await?;
+        let caught_up = while_progressing(step, patience, async || {
+            let status = self.database().backup_status("default").await?;
+            let BackupStatus::Running {
+                name: Some(name),
+                latest,
+                written,
+            } = status
+            else {
+                return Ok(Progress::At(
+                    (0, 0),
+                    "waiting for the agents to start a backup".to_owned(),
+                ));
+            };
+            Ok(match latest {
+                Some(point) if point.version >= current => Progress::Done((name, point.version)),
+                Some(point) => Progress::At(
+                    (2, point.version.unsigned_abs()),
+                    "writing the log".to_owned(),
+                ),
+                None => Progress::At(
+                    (1, written),
+                    format!("the first snapshot has {}", bytes(written)),
+                ),
+            })
+        });
+        caught_up
+            .await
+            .map_err(|error| error.next("Read the log of the Deployment fdb-backup-agent."))
     }
 }

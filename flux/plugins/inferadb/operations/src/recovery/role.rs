@@ -5,21 +5,17 @@
 //! Flux to leave those alone until Git agrees.
 
 use inferadb_terminal::error::{Error, Result};
+use serde::Deserialize;
 use serde_json::json;
 
 use super::region::Region;
+use crate::fleet::Role;
 use crate::kubernetes::{Kind, Object, kinds};
 
 const FLUX: &str = "flux-system";
 const SETTINGS: &str = "cluster-settings";
 const KUSTOMIZATIONS: [&str; 2] = ["database", "apps"];
 const RECONCILE: &str = "kustomize.toolkit.fluxcd.io/reconcile";
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Role {
-    Active,
-    Standby,
-}
 
 /// The settings in the cluster.
 pub(crate) struct Assignment {
@@ -29,6 +25,12 @@ pub(crate) struct Assignment {
     pub(crate) is_pinned: bool,
 }
 
+/// The field of a Kustomization's `spec` that has the role.
+#[derive(Deserialize)]
+struct Spec {
+    components: Vec<String>,
+}
+
 pub(crate) fn is_pinned(settings: &Object) -> bool {
     settings.0["metadata"]["annotations"][RECONCILE] == "disabled"
 }
@@ -36,26 +38,42 @@ pub(crate) fn is_pinned(settings: &Object) -> bool {
 impl Region {
     pub(crate) async fn assignment(&self) -> Result<Assignment> {
         let settings = self.flux_object(kinds::CONFIG_MAP, SETTINGS).await?;
+        let role = settings
+            .required("/data/DATABASE_ROLE")
+            .and_then(str::parse);
         Ok(Assignment {
-            role: if settings.text("/data/DATABASE_ROLE") == Some("standby") {
-                Role::Standby
-            } else {
-                Role::Active
-            },
-            active_dns: settings
-                .text("/data/ACTIVE_REGION_DNS")
-                .unwrap_or_default()
-                .to_owned(),
+            role: role.map_err(|error| error.context(self.name()))?,
+            active_dns: settings.required("/data/ACTIVE_REGION_DNS")?.to_owned(),
             is_pinned: is_pinned(&settings),
         })
     }
 
+    /// Whether both Kustomizations have a role. A killed command can leave them behind.
+    pub(super) async fn is_applied(&self, role: Role) -> Result<bool> {
+        for name in KUSTOMIZATIONS {
+            if !self
+                .components(name)
+                .await?
+                .contains(&format!("../roles/{role}"))
+            {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    async fn components(&self, name: &str) -> Result<Vec<String>> {
+        let kustomization = self.flux_object(kinds::KUSTOMIZATION, name).await?;
+        let spec = Spec::deserialize(&kustomization.0["spec"]).map_err(|error| {
+            Error::new(format!(
+                "cannot read the Kustomization `{name}` of {}: {error}",
+                self.name()
+            ))
+        })?;
+        Ok(spec.components)
+    }
+
     pub(crate) async fn pin(&self, role: Role, active_dns: &str) -> Result<()> {
-        let role = if role == Role::Active {
-            "active"
-        } else {
-            "standby"
-        };
         let metadata = json!({ "annotations": { RECONCILE: "disabled" } });
         // First, or new DR agents would start with the old address.
         let settings = json!({ "metadata": metadata, "data": { "DATABASE_ROLE": role, "ACTIVE_REGION_DNS": active_dns } });
@@ -63,20 +81,13 @@ impl Region {
             .patch(kinds::CONFIG_MAP, Some(FLUX), SETTINGS, &settings)
             .await?;
         for name in KUSTOMIZATIONS {
-            let kustomization = self.flux_object(kinds::KUSTOMIZATION, name).await?;
-            let paths = kustomization
-                .items("/spec/components")
-                .iter()
-                .filter_map(|path| path.as_str());
-            let components: Vec<String> = paths
-                .map(|path| {
-                    if path.starts_with("../roles/") {
-                        format!("../roles/{role}")
-                    } else {
-                        path.to_owned()
-                    }
-                })
-                .collect();
+            let mut components = self.components(name).await?;
+            for path in components
+                .iter_mut()
+                .filter(|it| it.starts_with("../roles/"))
+            {
+                *path = format!("../roles/{role}");
+            }
             // An unready chart or source must not keep the services from starting. Flux restores
             // the dependencies later.
             let patch = json!({ "metadata": metadata, "spec": { "components": components, "dependsOn": null } });
@@ -125,26 +136,6 @@ impl Region {
             .and_then(|revision| revision.rsplit(':').next())
             .unwrap_or_default()
             .to_owned())
-    }
-
-    /// Fails if Flux would not apply a new role.
-    pub(super) async fn check_flux(&self) -> Result<()> {
-        for name in KUSTOMIZATIONS {
-            if self
-                .flux_object(kinds::KUSTOMIZATION, name)
-                .await?
-                .is("/spec/suspend")
-            {
-                return Err(Error::new(format!(
-                    "the Kustomization `{name}` of {} is suspended",
-                    self.name()
-                ))
-                .next(format!(
-                    "Run `flux resume kustomization {name}` in that cluster."
-                )));
-            }
-        }
-        Ok(())
     }
 
     async fn flux_object(&self, kind: Kind, name: &str) -> Result<Object> {

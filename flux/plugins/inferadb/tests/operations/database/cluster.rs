@@ -8,7 +8,7 @@ use std::sync::{Mutex, OnceLock};
 
 use serde_json::{Value, json};
 
-const SETTINGS: &str = "/api/v1/namespaces/flux-system/configmaps/cluster-settings";
+pub(super) const SETTINGS: &str = "/api/v1/namespaces/flux-system/configmaps/cluster-settings";
 const KUSTOMIZATIONS: &str =
     "/apis/kustomize.toolkit.fluxcd.io/v1/namespaces/flux-system/kustomizations";
 const SOURCE: &str =
@@ -28,6 +28,8 @@ pub(super) trait Backend: Send + Sync {
 pub(super) struct Cluster {
     pub(super) name: String,
     origin: PathBuf,
+    /// The settings in the commit that Flux has fetched.
+    fetched: Mutex<Value>,
     /// By path.
     pub(super) objects: Mutex<BTreeMap<String, Value>>,
     pub(super) backend: OnceLock<&'static dyn Backend>,
@@ -40,14 +42,23 @@ impl Cluster {
         let cluster = Self {
             name: name.to_owned(),
             origin,
+            fetched: Mutex::default(),
             objects,
             backend,
             is_down,
         };
         cluster.put(
             SOURCE,
-            &json!({ "spec": { "ref": { "name": "refs/heads/main" } } }),
+            &json!({ "spec": { "ref": { "name": "refs/heads/main" } }, "status": { "artifact": { "digest": "sha256:1" } } }),
         );
+        for (kind, object) in crate::ready_standby::objects() {
+            let metadata = &object["metadata"];
+            let folder = kind.path(metadata["namespace"].as_str());
+            cluster.put(
+                &format!("{folder}/{}", metadata["name"].as_str().unwrap()),
+                &object,
+            );
+        }
         for (namespace, name, containers) in [
             ("inferadb", "fdb-status", ["foundationdb", "heartbeat"]),
             ("inferadb", "fdb-backup-agent", ["foundationdb", "timeline"]),
@@ -62,6 +73,16 @@ impl Cluster {
         }
         cluster.fetch();
         cluster
+    }
+
+    /// Forgets what commands have changed, as a new cluster does.
+    pub(super) fn reset(&self) {
+        self.objects
+            .lock()
+            .unwrap()
+            .retain(|path, object| path != DENIAL && !is_pinned(object));
+        self.fetch();
+        self.set_reachable(true);
     }
 
     pub(super) fn is_reachable(&self) -> bool {
@@ -91,6 +112,13 @@ impl Cluster {
         serde_json::from_value(self.get(SETTINGS).unwrap()["data"].take()).unwrap()
     }
 
+    pub(super) fn setting(&self, name: &str) -> String {
+        self.objects.lock().unwrap()[SETTINGS]["data"][name]
+            .as_str()
+            .unwrap()
+            .to_owned()
+    }
+
     /// Whether the Kustomization `database` or `apps` has the role `active`.
     pub(super) fn is_active(&self, kustomization: &str) -> bool {
         self.get(&format!("{KUSTOMIZATIONS}/{kustomization}"))
@@ -109,10 +137,14 @@ impl Cluster {
     /// Fetches and applies the branch. Like Flux between its intervals, nothing else notices a
     /// push.
     pub(super) fn fetch(&self) {
-        self.put(
-            SOURCE,
-            &json!({ "status": { "commit": self.git(&["rev-parse", "main"]).trim() } }),
-        );
+        let commit = self.git(&["rev-parse", "main"]);
+        let commit = commit.trim();
+        let file = self.git(&[
+            "show",
+            &format!("{commit}:flux/clusters/{}/cluster-settings.yaml", self.name),
+        ]);
+        *self.fetched.lock().unwrap() = serde_saphyr::from_str(&file).unwrap();
+        self.put(SOURCE, &json!({ "status": { "commit": commit } }));
         self.apply();
     }
 
@@ -121,11 +153,7 @@ impl Cluster {
             .as_str()
             .unwrap()
             .to_owned();
-        let file = self.git(&[
-            "show",
-            &format!("{commit}:flux/clusters/{}/cluster-settings.yaml", self.name),
-        ]);
-        let settings: Value = serde_saphyr::from_str(&file).unwrap();
+        let settings = self.fetched.lock().unwrap().clone();
         let role = json!({ "spec": { "components": [format!("../roles/{}", settings["data"]["DATABASE_ROLE"].as_str().unwrap())] } });
         let root = json!({ "status": { "lastAppliedRevision": format!("refs/heads/main@sha1:{commit}") } });
         let kustomizations = [("database", &role), ("apps", &role), ("flux-system", &root)];
@@ -209,20 +237,15 @@ impl Cluster {
             .wait()
             .exec(&self.name, pod, container, command);
         let text = command[2..].join(" ");
-        let reads = [
-            "getrangekeys",
-            " status",
-            "list",
-            " describe ",
-            "--dryrun",
-            "date +",
-            "cat /",
-            "/clock 1",
-            "dr-verify",
+        let changes = [
+            "guarded.sh",
+            "fdbbackup start",
+            " recover ",
+            "minRequired",
+            "pkill",
         ];
-        if text.contains("--delete-data")
-            || !(text.contains("fdbbackup cleanup") || reads.iter().any(|read| text.contains(read)))
-        {
+        let is_killed = result["code"] == 137;
+        if !is_killed && changes.iter().any(|change| text.contains(change)) {
             self.backend
                 .wait()
                 .changed(format!("{}: {text}", self.name));

@@ -1,7 +1,8 @@
-//! A fork of this repository with one environment, its remote, and the APIs of nyc1 and sfo1.
+//! A fork of this repository with one environment, its remote, and the APIs of its clusters.
 
+use std::io::{Read as _, Write as _};
 use std::path::PathBuf;
-use std::process::Command;
+use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 
 use stand_in::Services;
@@ -9,20 +10,20 @@ use test_support::repository;
 
 use super::api;
 use super::cluster::Cluster;
-use crate::workspace::{PUBLIC_NAME, Workspace};
+use crate::workspace::{PUBLIC_NAME, Run, Workspace};
 
-pub(super) const REGIONS: [&str; 2] = ["nyc1", "sfo1"];
+pub(super) const REGIONS: [&str; 3] = ["nyc1", "sfo1", "lon1"];
 
 pub(super) struct Fork {
     pub(super) workspace: Workspace,
     /// In the order of [`REGIONS`].
-    pub(super) clusters: [Arc<Cluster>; 2],
+    pub(super) clusters: Vec<Arc<Cluster>>,
     /// What the public name points to. It keeps its data in memory.
     pub(super) services: Services,
 }
 
 impl Fork {
-    pub(super) fn new(environment: &str) -> Self {
+    pub(super) fn new(environment: &str, regions: usize) -> Self {
         let workspace = Workspace::new();
         let services = Services::start(PUBLIC_NAME, "nyc1");
         let prefix = environment.replace("production", "prod");
@@ -37,6 +38,13 @@ impl Fork {
                  flux/clusters/{prefix}-nyc1 flux/clusters/{prefix}-sfo1; do
                  mkdir -p $folder && cp -R '{}/'$folder/* $folder
                done
+               if [ {regions} = 3 ]; then
+                 third='s/sfo1/lon1/g; s/us-west-2/eu-west-2/g; s/(10[.][12]?)20[.]/\130./g'
+                 cp -R flux/clusters/{prefix}-sfo1 flux/clusters/{prefix}-lon1
+                 sed -E "$third" flux/clusters/{prefix}-sfo1/cluster-settings.yaml >flux/clusters/{prefix}-lon1/cluster-settings.yaml
+                 values=terraform/environments/{environment}/terraform.tfvars
+                 sed -E "/^  sfo1 = /{{p; $third;}}" $values >new && mv new $values
+               fi
                for file in flux/clusters/*/cluster-settings.yaml; do
                  case $file in *nyc1*) role=active ;; *) role=standby ;; esac
                  sed -E "s/[a-z0-9-]+(-{environment}-[a-z0-9]+-fdb-backup)/test\1/; s/(DATABASE_ROLE: \")[a-z]+/\1$role/" $file >new
@@ -47,12 +55,13 @@ impl Fork {
                git clone -q --bare . home/fork.git && git remote add origin "$HOME/fork.git""#,
             repository().display()
         ));
-        let clusters = REGIONS.map(|region| {
+        let clusters = REGIONS[..regions].iter().map(|region| {
             Arc::new(Cluster::new(
                 &format!("{prefix}-{region}"),
                 workspace.path("home/fork.git"),
             ))
         });
+        let clusters: Vec<_> = clusters.collect();
         for cluster in &clusters {
             workspace.add_credentials(&cluster.name, &api::serve(Arc::clone(cluster)), "");
         }
@@ -84,10 +93,67 @@ impl Fork {
         command
     }
 
+    /// Runs a command on a terminal, until it asks.
+    pub(super) fn ask(&self, arguments: &str) -> Question {
+        let plugin = self.command(arguments);
+        let words = [plugin.get_program()].into_iter().chain(plugin.get_args());
+        let line: String = words.map(|word| format!("'{}' ", word.display())).collect();
+        let mut terminal = Command::new("script");
+        if cfg!(target_os = "linux") {
+            terminal.args(["-qec", &line, "/dev/null"]);
+        } else {
+            terminal.args(["-q", "/dev/null", "sh", "-c", &line]);
+        }
+        let mut child = terminal
+            .current_dir(self.workspace.path(""))
+            .env_clear()
+            .envs(
+                plugin
+                    .get_envs()
+                    .filter_map(|(name, value)| Some((name, value?))),
+            )
+            .env("TERM", "dumb")
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .spawn()
+            .unwrap();
+        let mut shown = String::new();
+        while !shown.contains("[y/N]") {
+            let mut bytes = [0; 4096];
+            let length = child.stdout.as_mut().unwrap().read(&mut bytes).unwrap();
+            assert!(length > 0, "it has not asked: {shown}");
+            shown += &String::from_utf8_lossy(&bytes[..length]);
+        }
+        println!("$ {arguments}\n{shown}");
+        Question(child)
+    }
+
+    pub(super) fn pull(&self) {
+        self.workspace.shell("git pull -q --ff-only origin main");
+    }
+
     /// Returns the messages of the commits on the remote's `main`, the newest first.
     pub(super) fn log(&self) -> String {
         self.workspace
             .shell("git -C home/fork.git log --format=%s main")
+    }
+}
+
+/// A command that waits for its approval.
+pub(super) struct Question(Child);
+
+impl Question {
+    pub(super) fn answer(mut self) -> Run {
+        let mut input = self.0.stdin.take().unwrap();
+        writeln!(input, "y").unwrap();
+        let output = self.0.wait_with_output().unwrap();
+        let stdout = String::from_utf8_lossy(&output.stdout).into_owned();
+        println!("{stdout}");
+        Run {
+            code: output.status.code().unwrap(),
+            stdout,
+            stderr: String::new(),
+        }
     }
 }
 

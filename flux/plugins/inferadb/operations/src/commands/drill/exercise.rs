@@ -2,17 +2,20 @@
 
 use std::time::{Duration, Instant};
 
-use inferadb_environment::Environment;
+use inferadb_recovery::{Limit, Method, Request};
 use inferadb_terminal::error::{Error, Result};
 
-use crate::database::{Operation, Replication};
-use crate::fleet::Cluster;
+use crate::fleet::{Cluster, Fleet};
 use crate::progress::{Poll, Step, wait_until};
-use crate::recovery::{Failback, Failover, Method, Region, Role};
+use crate::recovery::{LeaseArgs, Region, Regions, Session, way_home};
 use crate::smoke::{self, Target, TargetArgs, TestData};
 
+/// More commands than the way home has.
+const MAX_COMMANDS: usize = 8;
+
 pub(super) struct Exercise<'a> {
-    pub(super) environment: &'a Environment,
+    pub(super) fleet: &'a Fleet,
+    pub(super) lease: LeaseArgs,
     pub(super) home: &'a Region,
     pub(super) away: &'a Cluster,
     pub(super) endpoint: &'a TargetArgs,
@@ -22,10 +25,12 @@ pub(super) struct Exercise<'a> {
 impl Exercise<'_> {
     /// Returns the standby's lag at the promotion, and the time until it served.
     pub(super) async fn run(&self) -> Result<(Duration, Duration)> {
+        let regions = self.regions().await?;
+        let standby = Regions::name_of(self.away)?;
         // An interrupted drill has measured nothing, so it starts again from the beginning.
-        self.return_home().await?;
+        self.return_home(&regions).await?;
         let home = self.home;
-        let away = Region::connect(self.away).await?;
+        let away = regions.get(standby).await?;
         let step = Step::start(format!(
             "Waiting for the database and the gateway of {}",
             away.name()
@@ -41,24 +46,20 @@ impl Exercise<'_> {
         let here = Target::of(&home.cluster, self.endpoint).await?;
         drop(step);
         self.await_service(&here).await?;
-        self.replicate(home, &away).await?;
+        self.perform(&regions, Request::failback(standby)).await?;
         let mut data = TestData::write(&here).await?;
         let step = Step::start("Comparing the databases");
         step.finish(away.link().compare(self.timeout).await?);
 
         let started = Instant::now();
-        let promotion = Failover::prepare(self.environment, &away, vec![home], Method::Drill)
-            .await?
-            .run(self.timeout)
-            .await?;
-        let lag = promotion
-            .ok_or_else(|| Error::new(format!("{} was already active", away.name())))?
-            .lag;
+        let promotion = Request::failover(standby, Method::WithoutLoss);
+        let lag = self.perform(&regions, promotion).await?;
+        let lag = lag.ok_or_else(|| Error::new(format!("{} was already locked", home.name())))?;
         self.await_service(&there).await?;
         let duration = started.elapsed();
         data.check(&there).await?;
 
-        self.return_home().await?;
+        self.return_home(&regions).await?;
         self.await_service(&here).await?;
         data.check(&here).await?;
         data.delete().await?;
@@ -67,66 +68,43 @@ impl Exercise<'_> {
 
     /// Makes staging independent of the drill's region.
     pub(super) async fn end(&self) -> Result<()> {
-        self.return_home().await?;
-        let database = self.home.database();
+        let regions = self.regions().await?;
+        self.return_home(&regions).await?;
         // Otherwise, it keeps every mutation for a standby that no longer exists.
-        database.set_operation(&Operation::EndOfDrill).await?;
-        database.stop_copies().await?;
-        database.finish_operation().await?;
+        self.perform(
+            &regions,
+            Request::EndDrill(Regions::name_of(&self.home.cluster)?),
+        )
+        .await?;
         self.home.unpin().await
     }
 
-    /// Makes staging's own region the active one, from any point of a drill and without loss.
-    async fn return_home(&self) -> Result<()> {
-        let home = self.home;
-        let state = self.home.state().await?;
-        let is_active = home.assignment().await?.role == Role::Active;
-        match &state.operation {
-            None if is_active && !state.is_locked => return Ok(()),
-            Some(Operation::EndOfDrill) => return home.database().finish_operation().await,
-            Some(operation @ (Operation::Restore(_) | Operation::Restored)) => {
-                return Err(home.busy(operation));
-            }
-            None | Some(Operation::Failover { .. } | Operation::Failback { .. }) => {}
-        }
-        let away = Region::connect(self.away).await?;
-        if !matches!(state.operation, Some(Operation::Failover { .. })) {
-            // The promotion has only locked it.
-            if is_active && away.database().replication().await? == Replication::Complete {
-                return home.database().unlock().await;
-            }
-            Failover::prepare(self.environment, &away, vec![home], Method::Drill)
-                .await?
-                .run(self.timeout)
-                .await?;
-            self.replicate(&away, home).await?;
-        }
-        let switch = Failover::prepare(self.environment, home, vec![&away], Method::Best).await?;
-        if switch.possible_loss().is_some() {
-            return Err(Error::new(format!(
-                "cannot switch back to {} without loss",
-                home.name()
-            ))
-            .next("Follow docs/runbooks/replication.md."));
-        }
-        switch.run(self.timeout).await.map(drop)
+    async fn regions(&self) -> Result<Regions> {
+        Regions::open(self.fleet, &self.away.environment).await
     }
 
-    async fn replicate(&self, active: &Region, standby: &Region) -> Result<()> {
-        standby
-            .pin(
-                Role::Standby,
-                &self.environment.dns_address(&active.cluster.region)?,
-            )
-            .await?;
-        let was_interrupted = matches!(
-            standby.state().await?.operation,
-            Some(Operation::Failover { .. })
-        );
-        Failback::prepare(active, standby, was_interrupted, self.timeout)
-            .await?
-            .run(self.timeout)
-            .await
+    /// Makes staging's own region the active one, from any point of a drill and without loss.
+    async fn return_home(&self, regions: &Regions) -> Result<()> {
+        let home = Regions::name_of(&self.home.cluster)?;
+        for _ in 0..MAX_COMMANDS {
+            let Some(request) = way_home(regions, home, Regions::name_of(self.away)?).await? else {
+                return Ok(());
+            };
+            self.perform(regions, request).await?;
+        }
+        Err(Error::new(format!("cannot move the data back to {home}"))
+            .next("Follow docs/runbooks/replication.md."))
+    }
+
+    /// Runs a command that may lose nothing. Returns the standby's lag, if it has locked a source.
+    async fn perform(&self, regions: &Regions, request: Request) -> Result<Option<Duration>> {
+        let mut session = Session::new(regions, request, self.lease, self.timeout).await;
+        let proposal = session.propose().await?;
+        session
+            .approve(&proposal, Limit::ZERO)
+            .map_err(|error| error.next("Follow docs/runbooks/replication.md."))?;
+        session.execute().await?;
+        Ok(session.lag)
     }
 
     async fn await_service(&self, target: &Target) -> Result<()> {

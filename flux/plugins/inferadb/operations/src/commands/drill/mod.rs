@@ -18,7 +18,7 @@ use crate::deployment::Deployment;
 use crate::duration::short;
 use crate::fleet::Cluster;
 use crate::output::{Report, Table};
-use crate::recovery::{Plan, RecoveryArgs, Region};
+use crate::recovery::{LeaseArgs, Plan, RecoveryArgs, Region};
 use crate::smoke::{self, Target, TargetArgs};
 use exercise::Exercise;
 use infrastructure::Infrastructure;
@@ -67,10 +67,12 @@ pub(crate) async fn run(args: &DrillArgs) -> Result<Status> {
     let (home, away) = regions(&deployment)?;
     let infrastructure = Infrastructure::open(&deployment, &away.region).await?;
     let home = Region::connect(home).await?;
-    let environment = &deployment.environment;
     let timeout = args.common.timeout;
     let exercise = Exercise {
-        environment,
+        fleet: &deployment.fleet,
+        lease: LeaseArgs {
+            take_over: args.clean_up,
+        },
         home: &home,
         away,
         endpoint: &args.target,
@@ -114,9 +116,7 @@ pub(crate) async fn run(args: &DrillArgs) -> Result<Status> {
     // The region stays while it can have the only current data.
     let clean_up = async {
         if infrastructure.exists().await? {
-            // The certificate from the start can have expired.
-            let home = &Region::connect(&home.cluster).await?;
-            Box::pin(Exercise { home, ..exercise }.end()).await?;
+            Box::pin(exercise.end()).await?;
         }
         infrastructure.delete().await
     };

@@ -2,35 +2,11 @@
 //! the start.
 
 use super::world::{ONE_SERVER, World, printed};
-
-const ROOT: &str = "terraform/environments/staging";
+use crate::database::staging::{self, ROOT};
 
 fn prepare(world: &World) {
     let workspace = &world.fork.workspace;
-    workspace.write("provider/version", env!("CARGO_PKG_VERSION"));
-    workspace.shell(&format!(
-        "rm -r terraform/accounts && cd {ROOT} && ls *.tf | grep -v -e variables -e drill | \
-         xargs rm"
-    ));
-    workspace.write(
-        &format!("{ROOT}/regions.tf"),
-        "resource \"terraform_data\" \"cluster\" {\n  for_each = local.region_values\n}\n",
-    );
-    // The validations refer to what is deleted.
-    workspace.shell(&format!(
-        "sed -i '/^  validation {{/,/^  }}/d' {ROOT}/variables.tf"
-    ));
-    let values = "--account 123456789012 --domain staging.example.com --email ops@example.com \
-                  --image-repository ghcr.io/example";
-    world
-        .run(&format!(
-            "init staging {values} --git-url https://git.example/fork --allowed-client-cidrs \
-             203.0.113.0/24"
-        ))
-        .exits(0);
-    workspace.shell(&format!(
-        "cd {ROOT} && terraform init && terraform apply -auto-approve"
-    ));
+    staging::create(workspace);
     // `init` has named buckets that do not exist yet.
     world.run("drill --dry-run").says("cannot read the bucket");
     workspace.shell(

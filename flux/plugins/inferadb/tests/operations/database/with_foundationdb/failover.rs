@@ -18,7 +18,7 @@ fn a_planned_failover_and_the_way_back_lose_nothing() {
     let nyc1 = &world.regions[0];
     let sfo1 = &world.regions[1];
     world
-        .record("no-copy", "failover production --to sfo1 --yes")
+        .run("failover production --to sfo1 --yes")
         .exits(2)
         .says("nothing replicates into it");
     world
@@ -48,14 +48,11 @@ fn a_planned_failover_and_the_way_back_lose_nothing() {
         .run("failback production --yes")
         .exits(2)
         .says("git pull");
-    world
-        .fork
-        .workspace
-        .shell("git pull -q --ff-only origin main");
+    world.fork.pull();
     world
         .run("failback production --yes")
         .exits(0)
-        .hides(&["Delete all data"]);
+        .hides(&["deletes all data"]);
 
     // `fdbdr switch` dies with both databases locked, where it cannot resume by itself.
     let agents = nyc1.pod("dr-agent").unwrap();
@@ -122,7 +119,7 @@ fn after_a_cut_link_the_alert_fires_and_the_stated_loss_is_a_bound() {
         "the active region must not depend on the standby"
     );
     let plan = world
-        .record("cut-link", "failover production --to sfo1 --dry-run")
+        .run("failover production --to sfo1 --dry-run")
         .exits(0)
         .stdout;
     record_status("standby-without-link", sfo1);
@@ -149,10 +146,7 @@ fn after_a_cut_link_the_alert_fires_and_the_stated_loss_is_a_bound() {
     assert!(lost.iter().all(|commit| commit.sent < promoted));
 
     world.is_cut.store(false, SeqCst);
-    world
-        .fork
-        .workspace
-        .shell("git pull -q --ff-only origin main");
+    world.fork.pull();
     world
         .run("failback production --dry-run")
         .exits(0)
@@ -202,8 +196,12 @@ fn a_lost_region_that_returns_does_not_serve() {
     world
         .run("failback production --yes")
         .exits(0)
-        .hides(&["Delete all data"]);
+        .hides(&["deletes all data"]);
 
+    wait_until("the standby can measure its age", || {
+        sfo1.fdbcli("option on READ_LOCK_AWARE; get inferadb-deploy/echo-sfo1")
+            .contains("' is `")
+    });
     nyc1.lose_power();
     let outage = std::time::Instant::now();
     let run = world
@@ -246,6 +244,7 @@ fn a_lost_region_that_returns_does_not_serve() {
         wait_until("the gate closes", || nyc1.gate() == "closed")
     );
     assert!(!gate.read("gate.log").contains("is open"));
+    wait_until("it has locked itself", || nyc1.is_locked());
     world
         .run("failover production --to nyc1 --yes")
         .exits(2)
@@ -289,13 +288,13 @@ fn a_removed_standby_looks_current_but_is_not_promoted() {
     assert!(!keys(sfo1).is_superset(&written));
 
     world
-        .record("gap", "failover production --to sfo1 --yes --max-loss 1h")
+        .run("failover production --to sfo1 --yes --max-loss 1h")
         .exits(2)
         .says("can have a gap");
     world
         .run("failback production --yes")
         .exits(0)
-        .says("Delete all data");
+        .says("deletes all data");
     assert!(keys(sfo1).is_superset(&written));
 }
 

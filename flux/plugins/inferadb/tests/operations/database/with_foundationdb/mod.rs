@@ -4,5 +4,6 @@
 mod chaos;
 mod drill;
 mod failover;
+mod fencing;
 mod restore;
 mod world;

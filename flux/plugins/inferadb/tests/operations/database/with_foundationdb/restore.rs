@@ -1,9 +1,15 @@
 //! `backup`, `restore`, and the jobs for backups.
 
+use std::fs::File;
+
+use test_support::program;
 use time::format_description::well_known::Rfc3339;
 use time::{Duration, OffsetDateTime};
 
-use super::world::{OLD_VERSION, ONE_SERVER, Region, World, keys, record_status, wait_until};
+use super::world::{
+    OLD_VERSION, ONE_SERVER, Region, World, deliver_fingerprint, keys, record_status, wait_until,
+};
+use crate::workspace::Run;
 
 /// Returns a time in the middle of the backup, after a recovery has made the version jump.
 fn choose_time(world: &World) -> String {
@@ -92,20 +98,23 @@ fn a_restore_has_the_data_of_its_time_and_can_be_undone() {
     world
         .run(&format!("restore prod-nyc1 --to {time} --yes"))
         .exits(2)
-        .says("another restore");
+        .says("is not finished");
     world
         .run("restore prod-nyc1 --abort --yes")
         .exits(0)
         .says("The data is incomplete");
-    agents.signal("CONT", None);
     let count = world.commits().len();
     while nyc1.cluster.are_clients_disconnected() {
         assert!(world.run_one_step(&undo).is_none());
     }
+    // The pods finish it without the command.
+    assert!(world.run_one_step(&undo).is_none());
+    agents.signal("CONT", None);
+    wait_until("the gate opens", || nyc1.gate() == "open");
     world
         .run("restore prod-nyc1 --abort --yes")
         .exits(2)
-        .says("is already restored");
+        .says("cannot abort");
     world.await_commits();
     world.run(&undo).exits(0);
     let commits = world.commits();
@@ -146,34 +155,59 @@ fn a_restore_has_the_data_of_its_time_and_can_be_undone() {
 }
 
 #[test]
-#[ignore = "needs foundationdb, kustomize, jq"]
-fn a_new_cluster_restores_the_replica_of_a_lost_region() {
+#[ignore = "needs foundationdb, kustomize, jq, age"]
+fn the_replica_and_the_exported_keys_are_enough() {
     let Some(world) = World::start("production", &[ONE_SERVER; 2]) else {
         return;
     };
     let nyc1 = &world.regions[0];
     let sfo1 = &world.regions[1];
+    let workspace = &world.fork.workspace;
+    let age = program("age").display().to_string();
+    let recipient = workspace.shell(&format!(
+        "'{age}-keygen' -o identity && '{age}-keygen' -y identity"
+    ));
+    world
+        .run(&format!(
+            "secrets export --env production --file keys.age --recipient {recipient}"
+        ))
+        .exits(0);
     let time = choose_time(world);
     nyc1.lose_power();
     let count = world.commits().len();
     world.fork.workspace.shell(
-        "cp -a nyc1/s3/test-production-nyc1-fdb-backup \
+        "rm provider/store/* && mv nyc1/s3/test-production-nyc1-fdb-backup \
          sfo1/s3/test-production-nyc1-fdb-backup-replica",
     );
-    world
-        .record("replica", "backup list prod-sfo1 --from nyc1")
-        .exits(0);
+    world.run("backup list prod-sfo1 --from nyc1").exits(0);
     wait_until("the new cluster has a backup near version 0", || {
         sfo1.is("fdb_backup_running")
     });
-    world
-        .run_with_kills(&format!("restore prod-sfo1 --from nyc1 --to {time} --yes"))
-        .exits(0);
+    let restore = format!(
+        "restore prod-sfo1 --from s3://test-production-nyc1-fdb-backup-replica --to {time} --yes"
+    );
+    workspace.write(
+        "secrets/master-key-fingerprint/fingerprint",
+        &"ab".repeat(32),
+    );
+    world.run(&restore).exits(2).says("needs the master key");
+    workspace.shell(&format!(
+        "'{age}' --decrypt --identity identity keys.age >keys.json"
+    ));
+    let keys = File::open(workspace.path("keys.json")).unwrap();
+    Run::of(
+        workspace
+            .command("secrets import --env production")
+            .stdin(keys),
+    )
+    .exits(0);
+    deliver_fingerprint(workspace);
+    world.run_with_kills(&restore).exits(0);
     assert_data_as_of(world, sfo1, &time, count);
     record_status("restored", sfo1);
 
     world
-        .run("failover production --to sfo1 --yes --max-loss 1h")
+        .run("failover production --to sfo1 --yes --accept-any-loss")
         .exits(0)
         .says("The standby has restored data");
     assert!(sfo1.fdbcli("getversion").trim().parse::<u64>().unwrap() > OLD_VERSION);

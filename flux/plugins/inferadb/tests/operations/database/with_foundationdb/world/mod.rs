@@ -1,4 +1,4 @@
-//! Two regions on one machine.
+//! Up to three regions on one machine.
 //!
 //! Real: FoundationDB with mutual TLS, our scripts with the commands, variables and volumes of
 //! their manifests, a DNS server, an S3 server, the AWS CLI and Git. Played: the Kubernetes API,
@@ -20,7 +20,7 @@ use stand_in::Fault;
 
 use crate::database::cluster::Backend;
 use crate::database::fork::{Fork, REGIONS, recording};
-use crate::workspace::Run;
+use crate::workspace::{Run, Workspace};
 pub(super) use region::{Layout, Region, printed};
 pub(super) use writer::{Commit, keys};
 
@@ -79,8 +79,14 @@ impl World {
                 .output()
                 .unwrap(),
         );
-        let fork = Fork::new(environment);
+        let fork = Fork::new(environment, layouts.len().max(2));
         network::start(&fork.workspace, fork.services.port());
+        for cluster in &fork.clusters {
+            cluster.set_reachable(false);
+        }
+        fork.workspace
+            .write("provider/store/control", r#"{"master_key": "bWFzdGVy"}"#);
+        deliver_fingerprint(&fork.workspace);
         network::issue_certificates(
             &fork.workspace,
             "foundationdb",
@@ -113,9 +119,14 @@ impl World {
             report(panic);
             std::process::exit(1);
         }));
-        for ((region, layout), version) in world.regions.iter().zip(layouts).zip([OLD_VERSION, 0]) {
+        for ((region, layout), version) in
+            world.regions.iter().zip(layouts).zip([OLD_VERSION, 0, 0])
+        {
             region.cluster.backend.get_or_init(|| world);
             region.create(layout.mode, version);
+        }
+        writer::open_accounts(&world.regions[0]);
+        for region in &world.regions {
             std::thread::spawn(|| writer::write(region, &world.commits));
         }
         std::thread::spawn(|| world.play_controllers());
@@ -128,12 +139,15 @@ impl World {
         let mut serving = 0;
         let mut has_zone_fault = false;
         let mut job_started = None;
+        let mut sources = vec![String::new(); self.regions.len()];
         loop {
             std::thread::sleep(Duration::from_millis(200));
-            for region in &self.regions {
+            for (region, deployed) in self.regions.iter().zip(&mut sources) {
+                let source = &region.cluster.settings()["ACTIVE_REGION_DNS"];
                 if region.cluster.is_active("database") || !region.cluster.is_reachable() {
                     region.delete("dr-agent");
-                } else if region.pod("dr-agent").is_none() {
+                } else if region.pod("dr-agent").is_none() || deployed != source {
+                    deployed.clone_from(source);
                     region.deploy("dr-agent", &["agent", "reverse-agent", "cluster-files"]);
                 }
             }
@@ -182,6 +196,12 @@ impl World {
                 .find(is_healthy);
             serving = healthy.unwrap_or(serving);
             self.fork.services.answer_as(REGIONS[serving]);
+            let epoch =
+                self.regions[serving].cluster.settings()["POD_CIDR"].replace(".0/16", ".1:8081");
+            let has_gateway = !self.are_services_down.load(Ordering::SeqCst);
+            self.fork
+                .services
+                .forward_epochs(has_gateway.then(|| epoch.parse().unwrap()));
             self.fork.services.inject(
                 (healthy.is_none() || self.are_services_down.load(Ordering::SeqCst))
                     .then_some(Fault::EngineDown),
@@ -229,24 +249,17 @@ impl World {
         *self.plugin.lock().unwrap() = Plugin::default();
         let run = Run::of(&mut self.fork.command(arguments));
         assert!(!arguments.contains("--dry-run") || self.plugin.lock().unwrap().changes.is_empty());
+        self.audit();
         run
     }
 
     /// Like `run`. With `RECORD=1`, it saves what the programs have printed.
     pub(super) fn record(&self, name: &str, arguments: &str) -> Run {
         let run = self.run(arguments);
-        let reachable = self
-            .fork
-            .clusters
-            .each_ref()
-            .map(|cluster| cluster.is_reachable());
-        let Plugin { calls, changes, .. } = &*self.plugin.lock().unwrap();
+        let Plugin { calls, .. } = &*self.plugin.lock().unwrap();
         save(
             name,
-            &format!(
-                "{:#}",
-                json!({ "arguments": arguments, "reachable": reachable, "changes": changes, "calls": calls })
-            ),
+            &format!("{:#}", json!({ "arguments": arguments, "calls": calls })),
         );
         run
     }
@@ -286,8 +299,24 @@ impl World {
             run.code
         );
         assert!(kills > 0);
+        self.audit();
         run
     }
+
+    /// Checks the bank's total in each region that serves.
+    fn audit(&self) {
+        for region in &self.regions {
+            if region.cluster.is_active("apps") && region.gate() == "open" {
+                keys(region);
+            }
+        }
+    }
+}
+
+/// Plays External Secrets for the fingerprint of the master key.
+pub(super) fn deliver_fingerprint(workspace: &Workspace) {
+    let digest = workspace.shell("jq --join-output .master_key provider/store/control | sha256sum");
+    workspace.write("secrets/master-key-fingerprint/fingerprint", &digest[..64]);
 }
 
 /// With `RECORD=1`, saves `status json` for the tests of the exporter.
@@ -336,12 +365,17 @@ impl Backend for World {
     fn changed(&self, change: String) {
         let mut plugin = self.plugin.lock().unwrap();
         plugin.changes.push(change.clone());
-        // Times differ between runs, also in the encoded progress of a failover.
-        let step = change
-            .split("eyJGYWlsb3Zlci")
-            .next()
-            .unwrap()
+        // Values differ between runs.
+        let words = change
+            .split(' ')
+            .filter(|word| !word.contains('=') || word.starts_with("pinned"));
+        let step = words
+            .collect::<String>()
             .replace(|c: char| c.is_ascii_digit(), "");
+        // The command has reported its outcome by then, so the next run would be a new one.
+        if step.contains("Acknowledge") {
+            return;
+        }
         if let Some(victim) = plugin.victim.filter(|_| plugin.killed_after.insert(step)) {
             println!("killed after {change:.250}");
             Command::new("kill")

@@ -280,7 +280,10 @@ impl Region {
             .for_each(|pod| pod.start("foundationdb"));
         self.deploy("fdb-status", &[]);
         prepare();
-        self.deploy("fdb-status", &["foundationdb", "heartbeat", "http"]);
+        self.deploy(
+            "fdb-status",
+            &["foundationdb", "heartbeat", "http", "epoch"],
+        );
         self.deploy("fdb-backup-agent", &["foundationdb", "timeline"]);
         self.deploy("region-gate", &["gate"]);
         self.cluster.set_reachable(true);
@@ -295,6 +298,20 @@ impl Region {
             .values()
             .for_each(|pod| pod.signal("KILL", None));
         self.delete("region-gate");
+    }
+
+    /// Replaces the region with a new one that has an empty database.
+    pub(crate) fn rebuild(&self) {
+        self.lose_power();
+        for pod in self.servers() {
+            std::fs::rename(pod.folder.join("data"), pod.folder.join("lost")).unwrap();
+        }
+        self.create("single", 0);
+    }
+
+    pub(crate) fn is_locked(&self) -> bool {
+        let answer = self.try_fdbcli("get a");
+        String::from_utf8_lossy(&answer.stderr).contains("Database is locked")
     }
 
     pub(crate) fn try_fdbcli(&self, commands: &str) -> Output {

@@ -1,5 +1,8 @@
-//! A client that records every acknowledged commit. It ignores the gate, so only a lock, a role or
-//! a network policy stops it.
+//! A client that transfers money between accounts, and records every acknowledged commit. It
+//! ignores the gate, so only a lock, a role or a network policy stops it.
+//!
+//! A torn transaction changes the total. FoundationDB's issue 11434 reports those after
+//! `fdbdr abort`, which is our promotion.
 
 use std::collections::BTreeSet;
 use std::io::{BufRead as _, BufReader, Write as _};
@@ -12,6 +15,11 @@ use time::OffsetDateTime;
 use super::pod::Pod;
 use super::region::Region;
 
+/// Their keys are on both sides of the others.
+const ACCOUNTS: [&str; 7] = ["a/0", "z/1", "a/2", "z/3", "a/4", "z/5", "a/6"];
+const OPENING_BALANCE: i64 = 1000;
+const TOTAL: i64 = 7 * OPENING_BALANCE;
+
 #[derive(Clone, Debug)]
 pub(crate) struct Commit {
     pub(crate) key: String,
@@ -19,7 +27,14 @@ pub(crate) struct Commit {
     pub(crate) acknowledged: OffsetDateTime,
 }
 
-/// Commits a new key five times a second, for at most two hours.
+pub(super) fn open_accounts(region: &Region) {
+    let accounts = ACCOUNTS
+        .map(|account| format!("set {account} {OPENING_BALANCE}"))
+        .join("; ");
+    region.fdbcli(&format!("writemode on; begin; {accounts}; commit"));
+}
+
+/// Commits a transfer and a new key five times a second, for at most two hours.
 pub(super) fn write(region: &Region, commits: &Mutex<Vec<Commit>>) {
     let spec = region.object("Deployment", "fdb-status")["spec"]["template"]["spec"]
         .to_string()
@@ -37,42 +52,92 @@ pub(super) fn write(region: &Region, commits: &Mutex<Vec<Commit>>) {
     let mut input = client.stdin.take().unwrap();
     let mut lines = BufReader::new(client.stdout.take().unwrap()).lines();
     writeln!(input, "writemode on; option on TIMEOUT 3000").unwrap();
+    let mut ask = |commands: String, is_last: fn(&str) -> bool| {
+        writeln!(input, "{commands}").unwrap();
+        let mut answer = Vec::new();
+        while !answer.last().is_some_and(|line: &String| is_last(line)) {
+            let line = lines.next().unwrap().unwrap();
+            if line.contains("ERROR: ") {
+                return None;
+            }
+            answer.push(line);
+        }
+        Some(answer.join("\n"))
+    };
     for number in 0..36_000 {
         std::thread::sleep(Duration::from_millis(200));
-        if region.cluster.is_reachable()
-            && region.cluster.is_active("apps")
-            && !region.cluster.are_clients_disconnected()
+        let cluster = &region.cluster;
+        if !cluster.is_reachable()
+            || !cluster.is_active("apps")
+            || cluster.are_clients_disconnected()
         {
-            let key = format!("w/{}/{number:05}", region.node.network);
-            let sent = OffsetDateTime::now_utc();
-            writeln!(input, "set {key} {key}").unwrap();
-            let answer = lines
-                .by_ref()
-                .map_while(Result::ok)
-                .find(|line| line.contains("Committed (") || line.contains("ERROR: "));
-            if answer.unwrap().contains("Committed (") {
-                commits.lock().unwrap().push(Commit {
-                    key,
-                    sent,
-                    acknowledged: OffsetDateTime::now_utc(),
-                });
-            }
+            continue;
+        }
+        let key = format!("w/{}/{number:05}", region.node.network);
+        let from = ACCOUNTS[number % 7];
+        let to = ACCOUNTS[(number + 1 + number % 6) % 7];
+        let amount = i64::try_from(1 + number % 97).unwrap();
+        let sent = OffsetDateTime::now_utc();
+        let Some(read) = ask(format!("begin; get {from}; get {to}; getversion"), |line| {
+            line.parse::<u64>().is_ok()
+        }) else {
+            continue;
+        };
+        // A new database has no accounts.
+        let transfer = pairs(&read)
+            .zip([-amount, amount])
+            .map(|((account, balance), change)| {
+                format!(
+                    "set {account} {}; ",
+                    balance.parse::<i64>().unwrap() + change
+                )
+            });
+        // FoundationDB splits its log of a commit into parts of 10,000 bytes.
+        let filler = format!(
+            "set m/filler {}; ",
+            "x".repeat(if number % 10 == 0 { 25_000 } else { 1 })
+        );
+        let transfer = transfer.collect::<Vec<_>>().join(&filler);
+        if ask(format!("{transfer}set {key} {key}; commit"), |line| {
+            line.starts_with("Committed (")
+        })
+        .is_some()
+        {
+            commits.lock().unwrap().push(Commit {
+                key,
+                sent,
+                acknowledged: OffsetDateTime::now_utc(),
+            });
         }
     }
     drop(input);
     client.wait().unwrap();
 }
 
-/// Returns the writers' keys that a database has with the right value.
-pub(crate) fn keys(region: &Region) -> BTreeSet<String> {
-    let output = region.fdbcli("option on READ_LOCK_AWARE; getrange w/ w0 100000");
-    let pairs = output.lines().filter_map(|line| {
+fn pairs(output: &str) -> impl Iterator<Item = (&str, &str)> {
+    output.lines().filter_map(|line| {
         line.strip_prefix('`')?
             .strip_suffix('\'')?
             .split_once("' is `")
-    });
-    pairs
+    })
+}
+
+/// Returns the writers' keys that a database has with the right value. Checks the bank's total.
+pub(crate) fn keys(region: &Region) -> BTreeSet<String> {
+    let output =
+        region.fdbcli("option on READ_LOCK_AWARE; begin; getrange a/; getrange w/ z0 100000");
+    let keys: BTreeSet<String> = pairs(&output)
         .filter(|(key, value)| key == value)
         .map(|(key, _)| key.to_owned())
-        .collect()
+        .collect();
+    let accounts = pairs(&output).filter(|(key, _)| ACCOUNTS.contains(key));
+    let total: i64 = accounts
+        .map(|(_, balance)| balance.parse::<i64>().unwrap())
+        .sum();
+    assert!(
+        total == TOTAL || (total == 0 && keys.is_empty()),
+        "the total of {} is {total}",
+        region.cluster.name
+    );
+    keys
 }

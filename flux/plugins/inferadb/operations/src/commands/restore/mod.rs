@@ -1,15 +1,21 @@
 //! `flux inferadb restore`.
 
+mod source;
+
 use clap::Args;
+use inferadb_recovery::{Action, Limit, Request};
 use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
 use serde::Serialize;
 
+use super::abort;
 use crate::database::{Bucket, Timestamp};
 use crate::fleet::{Cluster, Fleet};
 use crate::output::Report;
-use crate::recovery::{Plan, RecoveryArgs, Region, Request, Restore, Role, resumable};
+use crate::progress::Step;
+use crate::recovery::{LeaseArgs, RecoveryArgs, Region, Regions, Session, resumable};
 use crate::smoke::{self, Target, TargetArgs};
+use source::Selection;
 
 /// Replace the data of a cluster with that of a backup.
 ///
@@ -49,6 +55,8 @@ pub struct RestoreArgs {
     #[arg(long, conflicts_with_all = ["to", "from", "backup"])]
     abort: bool,
     #[command(flatten)]
+    lease: LeaseArgs,
+    #[command(flatten)]
     common: RecoveryArgs,
     #[command(flatten)]
     target: TargetArgs,
@@ -58,60 +66,100 @@ pub struct RestoreArgs {
 #[serde(rename_all = "camelCase")]
 struct Outcome {
     restored_time: Option<String>,
-    new_backup: Option<String>,
     smoke: Option<smoke::Outcome>,
     next_steps: Vec<String>,
 }
 
 pub(crate) async fn run(args: &RestoreArgs) -> Result<Status> {
     let fleet = Fleet::open(&args.common.repository)?.with_access(&args.common.access)?;
-    let cluster @ Cluster { environment, .. } = fleet.cluster(&args.cluster)?;
+    let cluster = fleet.cluster(&args.cluster)?;
+    let own_bucket = Bucket::of(cluster, cluster)?;
+    let name = Regions::name_of(cluster)?;
+    let regions = Regions::open(&fleet, &cluster.environment).await?;
+    let session = |request| Session::new(&regions, request, args.lease, args.common.timeout);
     let Some(time) = &args.to else {
-        return abort(&args.common, &Region::connect(cluster).await?).await;
+        let operation = format!("restore of {}", cluster.name);
+        return abort::run(
+            session(Request::AbortRestore(name)).await,
+            &args.common,
+            &operation,
+        )
+        .await;
     };
-    let request = request(args, time, &fleet, cluster)?;
-    let region = Region::connect(cluster).await?;
+    let selection = selection(args, time, &fleet, cluster)?;
+    let mut session = session(Request::Restore(name)).await;
+    session.set_restore_options(&selection.options);
+    let mut proposal = session.propose().await?;
+    let region = regions.get(name).await?;
     let endpoint = Target::of(cluster, &args.target).await?;
-    let mut restore = Restore::prepare(&region, request).await?;
-    if !args.common.approve(&restore.plan()).await? {
+    if proposal.has(|action| action == Action::Save) {
+        region.backups().names(&own_bucket).await?;
+    }
+    let mut source = Box::pin(selection.check(region, name, &mut proposal)).await?;
+    if !session.ask(&args.common, &proposal, Limit::ZERO).await? {
         return Ok(Status::Success);
     }
-    restore.run(args.common.timeout).await.map_err(resumable)?;
+    if source.needs_recovery {
+        let step = Step::start("Copying the original files");
+        source.point.url = region
+            .backups()
+            .recover(&source.point.url, source.point.version)
+            .await?;
+        step.finish("Copied the original files into a new backup");
+    }
+    session.restore_point = Some(source.point);
+    session.execute().await?;
+    Box::pin(report(args, region, &endpoint))
+        .await
+        .map_err(resumable)
+}
 
+/// Reports what the database has stored, which an earlier run or its pods may have done.
+async fn report(args: &RestoreArgs, region: &Region, endpoint: &Target) -> Result<Status> {
+    let Cluster {
+        name, environment, ..
+    } = &region.cluster;
+    let state = region.state().await?;
+    let details = state.details.as_ref();
+    let time = details.and_then(|it| it.restore.as_ref()?.time);
     let mut outcome = Outcome {
-        restored_time: restore.progress.time.map(|time| time.to_string()),
+        restored_time: time.map(|time| time.to_string()),
         ..Outcome::default()
     };
-    if restore.role == Role::Active {
-        outcome.smoke = Some(smoke::run_until_it_passes(&endpoint, args.common.timeout).await?);
-        outcome.new_backup = Some(region.await_backup(args.common.timeout).await?);
-        region
-            .database()
-            .forget_restore()
-            .await
-            .map_err(resumable)?;
+    if state.is_locked {
+        outcome.next_steps.push(format!(
+            "To serve this data, run `flux inferadb failover {environment} --to {}`.",
+            region.cluster.region
+        ));
+    } else {
+        outcome.smoke = Some(smoke::run_until_it_passes(endpoint, args.common.timeout).await?);
         outcome.next_steps.push(format!(
             "A standby no longer replicates. Run `flux inferadb failback {environment}` for it."
         ));
-    } else {
+    }
+    if let Some(backup) = details.and_then(|it| it.undo.as_ref()) {
         outcome.next_steps.push(format!(
-            "To serve this data, run `flux inferadb failover {environment} --to {}`.",
-            cluster.region
+            "To get the replaced data back, run `flux inferadb restore {name} --backup {backup} \
+             --to latest`."
         ));
     }
-    outcome.next_steps.extend(undo(&restore, cluster));
     args.common.output.print(&outcome)?;
+    if !state.is_locked {
+        region.await_backup(args.common.timeout).await?;
+    }
+    // Last, so that running a failed command again does not restore again.
+    region.acknowledge(&state).await?;
     Ok(outcome
         .smoke
         .map_or(Status::Success, |smoke| smoke.status()))
 }
 
-fn request<'a>(
+fn selection<'a>(
     args: &'a RestoreArgs,
     time: &str,
     fleet: &'a Fleet,
     cluster: &Cluster,
-) -> Result<Request<'a>> {
+) -> Result<Selection<'a>> {
     let bucket = Bucket::select(fleet, cluster, args.from.as_deref())?;
     let time = match time {
         // In a rebuilt cluster, that is the backup of the empty database.
@@ -140,65 +188,13 @@ fn request<'a>(
         .iter()
         .filter_map(|(name, value)| Some(format!("{name} {}", value.as_ref()?)))
         .collect();
-    Ok(Request {
+    Ok(Selection {
         bucket,
         ignores_master_key: args.ignore_master_key,
         backup: args.backup.as_deref(),
         time,
         options: options.join(" "),
     })
-}
-
-async fn abort(args: &RecoveryArgs, region: &Region) -> Result<Status> {
-    let name = region.name();
-    let Some(mut restore) = Restore::under_way(region).await? else {
-        let next_steps = vec![format!("No restore of {name} is under way.")];
-        return args
-            .output
-            .print(&Outcome {
-                next_steps,
-                ..Outcome::default()
-            })
-            .map(|()| Status::Success);
-    };
-    let (step, result) = if restore.is_unchanged() {
-        (
-            "Connect engine and control again",
-            "The data is unchanged. To check a standby, run `flux inferadb failback`.",
-        )
-    } else {
-        (
-            "Stop the agents' work, and lock the database",
-            "The data is incomplete. Clients stay disconnected until another restore.",
-        )
-    };
-    let plan = Plan {
-        title: format!("Abort the restore of {name}."),
-        steps: vec![step.to_owned()],
-        warnings: vec![result.to_owned()],
-    };
-    if args.approve(&plan).await? {
-        restore.abort().await.map_err(resumable)?;
-        let undo = undo(&restore, &region.cluster).filter(|_| !restore.is_unchanged());
-        let next_steps = [format!("Aborted the restore of {name}.")]
-            .into_iter()
-            .chain(undo)
-            .collect();
-        args.output.print(&Outcome {
-            next_steps,
-            ..Outcome::default()
-        })?;
-    }
-    Ok(Status::Success)
-}
-
-fn undo(restore: &Restore<'_>, cluster: &Cluster) -> Option<String> {
-    let backup = restore.progress.undo.as_ref()?;
-    Some(format!(
-        "To get the replaced data back, run `flux inferadb restore {} --backup {backup} --to \
-         latest`.",
-        cluster.name
-    ))
 }
 
 impl Report for Outcome {

@@ -1,0 +1,233 @@
+//! Changes a database, if it is still as it was observed. `flux/database/scripts/guarded.sh`
+//! compares in the pod, so a pause of this process cannot come between the check and the change.
+
+use std::time::Duration;
+
+use inferadb_recovery::{Operation, Version};
+use inferadb_terminal::error::{Error, ErrorKind, Result};
+use serde::Serialize;
+
+use super::client::{Database, TIMEOUT, as_temporary};
+use super::containers::{BACKUP_AGENT, DR_AGENT, LOCAL_FILE, REMOTE_FILE};
+use super::records::{Holder, RestorePoint, encode, encode_operation};
+use super::state::State;
+
+/// The exit code of a guard that does not hold.
+const HAS_CHANGED: i32 = 75;
+/// More than a database has backups and standbys.
+const MAX_CLEANUPS: usize = 16;
+const DR_TIMEOUT: Duration = Duration::from_mins(2);
+/// `fdbrestore start` lists all files of the backup.
+const RESTORE_TIMEOUT: Duration = Duration::from_mins(30);
+
+/// The writes of one transaction. `docs/fencing.md` lists the keys.
+#[derive(Default)]
+pub(crate) struct Changes(Vec<String>);
+
+impl Changes {
+    pub(crate) fn set(mut self, key: &str, value: impl std::fmt::Display) -> Self {
+        self.0.push(format!("{key}={value}"));
+        self
+    }
+
+    pub(crate) fn clear(self, keys: &[&str]) -> Self {
+        keys.iter().fold(self, |changes, key| changes.set(key, ""))
+    }
+
+    pub(crate) fn store(self, key: &str, record: &impl Serialize) -> Result<Self> {
+        Ok(self.set(key, encode(record)?))
+    }
+
+    pub(crate) fn operation(self, operation: Operation) -> Result<Self> {
+        Ok(self.set("operation", encode_operation(operation)?))
+    }
+
+    /// An existing lock stays, because FoundationDB's agents check that it is theirs.
+    pub(crate) fn lock(self, state: &State) -> Self {
+        if state.is_locked {
+            self
+        } else {
+            self.set("lock", 1).clear(&["seal"])
+        }
+    }
+}
+
+/// A database with the values that its keys must have. A difference is an [`ErrorKind::Conflict`].
+#[derive(Clone)]
+pub(crate) struct Guard<'a> {
+    database: Database<'a>,
+    step: String,
+    expected: Vec<String>,
+    /// What the database at the other end of the link must have.
+    remote: Option<Vec<String>>,
+}
+
+impl<'a> Guard<'a> {
+    /// Expects the observed stamp, lease, lock, fence, source and operation.
+    pub(crate) fn new(database: Database<'a>, step: &str, state: &State) -> Self {
+        Self {
+            database,
+            step: step.to_owned(),
+            expected: state.guarded.clone(),
+            remote: None,
+        }
+    }
+
+    /// Only expects a lease.
+    pub(crate) fn of_lease(database: Database<'a>, step: &str, holder: &Holder) -> Result<Self> {
+        let expected = Changes::default().store("lease", holder)?.0;
+        Ok(Self {
+            database,
+            step: step.to_owned(),
+            expected,
+            remote: None,
+        })
+    }
+
+    /// Only expects the observed stamp.
+    pub(crate) fn of_stamp(database: Database<'a>, step: &str, state: &State) -> Self {
+        let mut guard = Self::new(database, step, state);
+        guard.expected.retain(|pair| pair.starts_with("stamp="));
+        guard
+    }
+
+    /// Works in a DR agent, and also expects that its link leads to an observed database.
+    pub(crate) fn linked_to(self, source: &State) -> Self {
+        let database = Database {
+            container: DR_AGENT,
+            file: LOCAL_FILE,
+            ..self.database
+        };
+        Self {
+            database,
+            remote: Some(source.guarded.clone()),
+            ..self
+        }
+    }
+
+    /// Commits, and from then on expects the new values.
+    pub(crate) async fn commit(&mut self, changes: Changes) -> Result<()> {
+        self.commit_with(&[], &changes).await?;
+        let key = |pair: &str| pair.split('=').next().map(str::to_owned);
+        for change in changes.0 {
+            if let Some(old) = self
+                .expected
+                .iter_mut()
+                .find(|old| key(old) == key(&change))
+            {
+                *old = change;
+            }
+        }
+        Ok(())
+    }
+
+    /// Commits unless the database has passed a version.
+    pub(crate) async fn commit_before(
+        self,
+        Version(last): Version,
+        changes: Changes,
+    ) -> Result<()> {
+        self.commit_with(&["--before", &last.to_string()], &changes)
+            .await
+    }
+
+    async fn commit_with(&self, options: &[&str], changes: &Changes) -> Result<()> {
+        let changes: Vec<&str> = changes.0.iter().map(String::as_str).collect();
+        self.exec(&[options, &["--commit"], &changes].concat(), TIMEOUT)
+            .await
+            .map(drop)
+    }
+
+    /// Ends a backup. What it has written stays restorable.
+    pub(crate) async fn abort_backup(&self, tag: &str) -> Result<()> {
+        if self.database.backup_status(tag).await?.is_running() {
+            self.run(
+                &["fdbbackup", "abort", "-C", self.database.file, "-t", tag],
+                TIMEOUT,
+            )
+            .await?;
+        }
+        Ok(())
+    }
+
+    /// Stops the backup, and stops keeping mutations for standbys.
+    pub(crate) async fn stop_copies(&self) -> Result<()> {
+        self.abort_backup("default").await?;
+        let cleanup = [
+            "fdbbackup",
+            "cleanup",
+            "-C",
+            self.database.file,
+            "--delete-data",
+            "--min-cleanup-seconds",
+            "0",
+        ];
+        // Each call removes one.
+        for _ in 0..MAX_CLEANUPS {
+            if !self.run(&cleanup, TIMEOUT).await?.contains("Found a") {
+                return Ok(());
+            }
+        }
+        Err(Error::new(
+            "`fdbbackup cleanup` still finds a backup or a standby",
+        ))
+    }
+
+    /// Runs `fdbdr` for the replication into this database. Without [`Guard::linked_to`], the
+    /// action must not need the source.
+    pub(crate) async fn fdbdr(&self, action: &[&str]) -> Result<()> {
+        let own = self.database.file;
+        let source = if self.remote.is_some() {
+            REMOTE_FILE
+        } else {
+            own
+        };
+        let command = [&["fdbdr"], action, &["-s", source, "-d", own]].concat();
+        self.run(&command, DR_TIMEOUT).await.map(drop)
+    }
+
+    /// Locks the database, which must be empty. The agents restore it, and unlock it.
+    pub(crate) async fn start_restore(mut self, tag: &str, point: &RestorePoint) -> Result<()> {
+        self.database.container = BACKUP_AGENT;
+        let version = point.version.to_string();
+        self.fdbrestore(&["start", "-t", tag, "-r", &point.url, "--version", &version])
+            .await
+    }
+
+    pub(crate) async fn fdbrestore(&self, action: &[&str]) -> Result<()> {
+        let command = [
+            &["fdbrestore"],
+            action,
+            &["--dest-cluster-file", self.database.file],
+        ]
+        .concat();
+        self.run(&command, RESTORE_TIMEOUT).await.map(drop)
+    }
+
+    async fn run(&self, command: &[&str], limit: Duration) -> Result<String> {
+        self.exec(&[&["--run"], command].concat(), limit).await
+    }
+
+    async fn exec(&self, arguments: &[&str], limit: Duration) -> Result<String> {
+        let Database {
+            api,
+            container,
+            file,
+        } = self.database;
+        let mut command = Vec::new();
+        if let Some(expected) = &self.remote {
+            command.extend(["bash", "/scripts/guarded.sh", &self.step, REMOTE_FILE]);
+            command.extend(expected.iter().map(String::as_str));
+            command.push("--run");
+        }
+        command.extend(["bash", "/scripts/guarded.sh", &self.step, file]);
+        command.extend(self.expected.iter().map(String::as_str));
+        command.extend(arguments);
+        api.exec(container, &command, limit)
+            .await
+            .map_err(|error| match error.kind() {
+                ErrorKind::Exit(HAS_CHANGED) => error.with_kind(ErrorKind::Conflict),
+                _ => as_temporary(error),
+            })
+    }
+}

@@ -1,0 +1,86 @@
+//! What commands store in a database, for the next run and for people.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use inferadb_recovery::{Loss, Operation};
+use inferadb_terminal::error::{Error, Result};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use super::timeline::Timestamp;
+
+/// The value of the key `lease`.
+#[derive(Clone, Debug, Deserialize, PartialEq, Eq, Serialize)]
+pub(crate) struct Holder {
+    pub(crate) person: String,
+    /// Tells the runs of one person apart.
+    pub(crate) run: u64,
+}
+
+/// The last failback or restore. It stays after the end of the command.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub(crate) struct Details {
+    pub(crate) person: String,
+    pub(crate) started: Timestamp,
+    /// The verified backup that ends with the replaced data.
+    pub(crate) undo: Option<String>,
+    pub(crate) restore: Option<RestorePoint>,
+}
+
+impl Details {
+    /// Returns `fdbrestore`'s name for the restore.
+    pub(crate) fn tag(&self) -> String {
+        format!("restore-{}", self.started.0)
+    }
+}
+
+/// What a restore reads.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub(crate) struct RestorePoint {
+    /// The options of the command, as the user has written them.
+    pub(crate) options: String,
+    pub(crate) backup: String,
+    pub(crate) url: String,
+    pub(crate) version: i64,
+    pub(crate) time: Option<Timestamp>,
+}
+
+/// The failover that has begun the current epoch.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub(crate) struct Outcome {
+    pub(crate) person: String,
+    pub(crate) loss: Loss,
+    /// The last heartbeat of the promoted copy, by the clock of the old region.
+    pub(crate) last_write: Option<Timestamp>,
+    /// The regions that could still accept writes.
+    pub(crate) unlocked: Vec<String>,
+}
+
+/// Base64 needs none of fdbcli's quoting.
+pub(super) fn encode(value: &impl Serialize) -> Result<String> {
+    serde_json::to_vec(value)
+        .map(|json| STANDARD.encode(json))
+        .map_err(|error| Error::new(format!("cannot write JSON: {error}")))
+}
+
+pub(super) fn decode<T: DeserializeOwned>(text: &str) -> Option<T> {
+    serde_json::from_slice(&STANDARD.decode(text).ok()?).ok()
+}
+
+/// The scripts close the gate during any operation but this one and `manual`.
+const END_OF_DRILL: &str = "drill";
+
+pub(super) fn encode_operation(operation: Operation) -> Result<String> {
+    match operation {
+        Operation::EndOfDrill => Ok(END_OF_DRILL.to_owned()),
+        _ => encode(&operation),
+    }
+}
+
+pub(super) fn decode_operation(text: &str) -> Option<Operation> {
+    match text {
+        END_OF_DRILL => Some(Operation::EndOfDrill),
+        "manual" => Some(Operation::Manual),
+        _ => decode(text),
+    }
+}

@@ -1,0 +1,227 @@
+//! Refusals and their advice, in words.
+
+use inferadb_recovery::{Advice, Loss, Name, Operation, Reason, Refusal, Replication, Request};
+use inferadb_terminal::error::Error;
+
+use super::regions::Regions;
+use super::snapshot::{Snapshot, no_cluster};
+
+pub(super) struct Wording<'a> {
+    pub(super) regions: &'a Regions,
+    pub(super) snapshot: &'a Snapshot,
+    /// The command that is refused.
+    pub(super) request: &'a Request,
+}
+
+impl Wording<'_> {
+    pub(super) fn error(&self, refusal: &Refusal) -> Error {
+        let error = self.problem(refusal.reason);
+        let advice = self.advice(&refusal.advice);
+        match error.next_step().map(str::to_owned) {
+            Some(first) => error.next(format!("{first} {advice}")),
+            None => error.next(advice),
+        }
+    }
+
+    fn problem(&self, reason: Reason) -> Error {
+        let title = |name| self.regions.title(name);
+        Error::new(match reason {
+            Reason::Unreadable(name) => {
+                return self
+                    .snapshot
+                    .problem(name)
+                    .cloned()
+                    .unwrap_or_else(|| no_cluster(name));
+            }
+            Reason::Leased(name) => {
+                format!("{} holds the lease of {}", self.holder(name), title(name))
+            }
+            Reason::LeaseLost(name) => format!(
+                "{} has taken the lease of {}",
+                self.holder(name),
+                title(name)
+            ),
+            Reason::Manual(name) => {
+                format!("somebody works on the database of {} by hand", title(name))
+            }
+            Reason::Unstamped(name) => format!("the data of {} has no identity", title(name)),
+            Reason::Unfinished(name) => format!(
+                "the {} {} is not finished",
+                self.operation(name),
+                title(name)
+            ),
+            Reason::NoCopy(name) => format!(
+                "{} cannot take over: {}",
+                title(name),
+                self.missing_copy(name)
+            ),
+            Reason::Gap(name) => format!(
+                "the active region has removed the standby {}, whose copy can have a gap of any size",
+                title(name)
+            ),
+            Reason::Outdated(name) => format!(
+                "{} has old data: another region has been promoted ({})",
+                title(name),
+                self.stamps()
+            ),
+            Reason::Unrelated(name) => format!(
+                "the data of {} is unrelated to that of another region ({})",
+                title(name),
+                self.stamps()
+            ),
+            Reason::NotServing(name) => format!(
+                "{} has the newest data, but does not serve it ({})",
+                title(name),
+                self.stamps()
+            ),
+            Reason::HasNewestData(name) => {
+                format!("{} has the newest data ({})", title(name), self.stamps())
+            }
+            Reason::NoStandbyChosen => "there is not exactly one standby".to_owned(),
+            Reason::TooLate(name) => format!(
+                "cannot abort: {} is past the step that cannot be undone",
+                title(name)
+            ),
+            Reason::RestoreAborted(name) => {
+                format!("somebody has aborted the restore of {}", title(name))
+            }
+            Reason::TooMuchLoss(Loss::AtMost(bound)) => {
+                let problem = format!(
+                    "the promotion can lose {} seconds of data",
+                    bound.as_secs() + 1
+                );
+                return Error::new(problem)
+                    .next("To accept that, pass `--max-loss` with a longer duration.");
+            }
+            Reason::TooMuchLoss(_) => {
+                return Error::new("the loss of this failover has no bound")
+                    .next("To accept that, pass `--accept-any-loss` instead of `--max-loss`.");
+            }
+            Reason::PlanChanged => format!("the approved plan is out of date ({})", self.stamps()),
+        })
+    }
+
+    fn advice(&self, advice: &Advice) -> String {
+        match advice {
+            Advice::Run(request @ Request::Failover { to, discard, .. }) if !discard.is_empty() => {
+                format!(
+                    "Find out which data is right. If it is that of {to}, run `{}`.",
+                    self.command(request)
+                )
+            }
+            Advice::Run(request) => format!("Run `{}`.", self.command(request)),
+            Advice::ResumeRestore(name) => {
+                let details = self
+                    .snapshot
+                    .state(*name)
+                    .ok()
+                    .and_then(|it| it.details.as_ref());
+                let point = details.and_then(|it| it.restore.as_ref());
+                let options = point.map_or("--abort", |it| &it.options);
+                format!(
+                    "Run `flux inferadb restore {} {options}`.",
+                    self.regions.title(*name)
+                )
+            }
+            Advice::Repair(name) => format!(
+                "The command needs {}. If that is lost, follow docs/runbooks/region-failover.md.",
+                self.regions.title(*name)
+            ),
+            Advice::Review => "Run the command again, and read its new plan.".to_owned(),
+            Advice::TakeOver => {
+                "Ask them. If their command no longer runs, pass `--take-over`.".to_owned()
+            }
+            Advice::AcceptLoss => match self.request {
+                Request::Failover { to, .. } => format!(
+                    "To cancel, run `{}`.",
+                    self.command(&Request::AbortFailover(*to))
+                ),
+                _ => String::new(),
+            },
+            Advice::Choose(names) if names.is_empty() => {
+                "Run `flux inferadb new-region`.".to_owned()
+            }
+            Advice::Choose(names) => {
+                let names: Vec<String> = names.iter().map(Name::to_string).collect();
+                format!("Pass `--region` with {}.", names.join(" or "))
+            }
+            Advice::ByHand => {
+                "Finish \"Work by hand\" in docs/runbooks/region-failover.md.".to_owned()
+            }
+        }
+    }
+
+    fn command(&self, request: &Request) -> String {
+        let environment = &self.regions.environment;
+        let region =
+            |name: &Option<Name>| name.map(|it| format!(" --region {it}")).unwrap_or_default();
+        let arguments = match request {
+            Request::Failover { to, discard, .. } => {
+                let discard: String = discard
+                    .iter()
+                    .map(|it| format!(" --discard {it}"))
+                    .collect();
+                format!("failover {environment} --to {to}{discard}")
+            }
+            Request::Failback { standby, .. } => {
+                format!("failback {environment}{}", region(standby))
+            }
+            Request::Restore(name) => format!(
+                "restore {} --from REGION --to latest",
+                self.regions.title(*name)
+            ),
+            Request::AbortFailover(to) => format!("failover {environment} --to {to} --abort"),
+            Request::AbortFailback(standby) => {
+                format!("failback {environment}{} --abort", region(standby))
+            }
+            Request::AbortRestore(name) => format!("restore {} --abort", self.regions.title(*name)),
+            Request::EndDrill(_) => "drill --clean-up".to_owned(),
+        };
+        format!("flux inferadb {arguments}")
+    }
+
+    fn holder(&self, name: Name) -> &str {
+        let holder = self
+            .snapshot
+            .state(name)
+            .ok()
+            .and_then(|it| it.holder.as_ref());
+        holder.map_or("another command", |it| &it.person)
+    }
+
+    fn operation(&self, name: Name) -> &'static str {
+        match self
+            .snapshot
+            .state(name)
+            .map(|it| (it.operation, it.replication))
+        {
+            Ok((Some(Operation::Restore { .. }), _)) => "restore of",
+            Ok((Some(Operation::EndOfDrill), _)) => "drill of",
+            Ok((_, Replication::Submitted | Replication::Copying)) => "first copy to",
+            _ => "failover to",
+        }
+    }
+
+    fn missing_copy(&self, name: Name) -> &'static str {
+        if self
+            .snapshot
+            .state(name)
+            .is_ok_and(|it| it.replication.is_running())
+        {
+            "its first copy is not complete"
+        } else {
+            "nothing replicates into it"
+        }
+    }
+
+    fn stamps(&self) -> String {
+        let stamps = self.snapshot.states().filter_map(|(name, state)| {
+            let stamp = state.stamp?;
+            Some(format!(
+                "{name} has identity {} and epoch {}",
+                stamp.identity, stamp.epoch
+            ))
+        });
+        stamps.collect::<Vec<_>>().join(", ")
+    }
+}

@@ -1,0 +1,239 @@
+//! Reads all regions of an environment. A region that does not answer is no error here.
+
+use std::cell::{Cell, OnceCell};
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use inferadb_recovery::{Link, Method, Name, Observed, Operation, Request, RestoreState, Role};
+use inferadb_terminal::error::{Error, ErrorKind, Result};
+use tokio::time::Instant;
+
+use super::clients;
+use super::region::Region;
+use super::snapshot::{ClusterReading, DatabaseReading, Reading, Snapshot, no_cluster};
+use crate::database::{Database, State};
+use crate::deployment::open_environment;
+use crate::duration::before;
+use crate::fleet::{self, Cluster, Fleet};
+
+/// The time for a region that was silent before. Each step of a promotion waits this long.
+const GLANCE: Duration = Duration::from_secs(3);
+
+pub(crate) struct Regions {
+    pub(super) environment: String,
+    pub(super) repository: PathBuf,
+    sites: BTreeMap<Name, Site>,
+    is_link_silent: Cell<bool>,
+}
+
+struct Site {
+    cluster: Cluster,
+    /// The address of its DNS Service.
+    dns: String,
+    region: OnceCell<Region>,
+    is_silent: Cell<bool>,
+}
+
+impl Site {
+    async fn connect(&self) -> Result<&Region> {
+        if let Some(region) = self.region.get() {
+            return Ok(region);
+        }
+        let region = Region::connect(&self.cluster).await?;
+        Ok(self.region.get_or_init(|| region))
+    }
+}
+
+impl Regions {
+    pub(crate) async fn open(fleet: &Fleet, environment: &str) -> Result<Self> {
+        let clusters = fleet.environment(environment)?;
+        let values = open_environment(fleet, environment).await?;
+        let temporary = values.drill_regions()?;
+        let mut sites = BTreeMap::new();
+        for cluster in clusters {
+            let site = Site {
+                cluster: cluster.clone(),
+                dns: values.dns_address(&cluster.region)?,
+                region: OnceCell::new(),
+                is_silent: Cell::new(false),
+            };
+            let is_absent = temporary.contains_key(&cluster.region)
+                && !values.regions().contains_key(&cluster.region)
+                && site
+                    .connect()
+                    .await
+                    .is_err_and(|error| error.kind() == ErrorKind::MissingCluster);
+            if !is_absent {
+                sites.insert(Self::name_of(cluster)?, site);
+            }
+        }
+        Ok(Self {
+            environment: environment.to_owned(),
+            repository: fleet.root.clone(),
+            sites,
+            is_link_silent: Cell::new(false),
+        })
+    }
+
+    pub(crate) fn name_of(cluster: &Cluster) -> Result<Name> {
+        cluster
+            .region
+            .parse()
+            .map_err(|problem: String| Error::new(problem))
+    }
+
+    fn site(&self, name: Name) -> Result<&Site> {
+        self.sites.get(&name).ok_or_else(|| no_cluster(name))
+    }
+
+    pub(crate) async fn get(&self, name: Name) -> Result<&Region> {
+        Box::pin(self.site(name)?.connect()).await
+    }
+
+    /// Returns the regions that have answered last time.
+    pub(crate) fn answering(&self) -> impl Iterator<Item = &Region> {
+        let sites = self.sites.values().filter(|site| !site.is_silent.get());
+        sites.filter_map(|site| site.region.get())
+    }
+
+    pub(super) fn dns(&self, name: Name) -> Result<&str> {
+        Ok(&self.site(name)?.dns)
+    }
+
+    /// Returns the name of a region's cluster, for messages.
+    pub(super) fn title(&self, name: Name) -> String {
+        self.sites
+            .get(&name)
+            .map_or_else(|| name.to_string(), |site| site.cluster.name.clone())
+    }
+
+    /// Returns a database on the path on which it was read.
+    pub(super) async fn database(&self, snapshot: &Snapshot, name: Name) -> Result<Database<'_>> {
+        let via = snapshot.database(name)?.via;
+        let region = self.get(via).await?;
+        Ok(if via == name {
+            region.database()
+        } else {
+            region.link().source()
+        })
+    }
+
+    /// Gives silent regions their full time again.
+    pub(super) fn forget_silence(&self) {
+        self.is_link_silent.set(false);
+        for site in self.sites.values() {
+            site.is_silent.set(false);
+        }
+    }
+
+    pub(super) async fn observe(&self, request: &Request) -> Snapshot {
+        let (target, may_switch) = match request {
+            Request::Failover { to, method, .. } => (Some(*to), *method == Method::Best),
+            Request::AbortFailover(to) => (Some(*to), false),
+            _ => (None, false),
+        };
+        let others = self.sites.iter().filter(|(name, _)| Some(**name) != target);
+        let others =
+            join_all(others.map(async |(name, site)| (*name, self.read(*name, site).await)));
+        let (others, mut linked) =
+            tokio::join!(others, self.read_link(target.filter(|_| may_switch)));
+        let mut readings = BTreeMap::from_iter(others);
+        if !may_switch && readings.values().any(|it| it.database.is_err()) {
+            linked = self.read_link(target).await;
+        }
+        // Last, because a promotion must follow soon after it has measured the age of the copy.
+        if let Some((name, site)) = target.and_then(|name| self.sites.get_key_value(&name)) {
+            let mut own = self.read(*name, site).await;
+            if let Some((link, database)) = linked
+                && let Some(source) = readings.get_mut(&link.to)
+            {
+                own.link = Observed::Known(link);
+                if source.database.is_err() {
+                    source.database = Ok(database);
+                }
+            }
+            readings.insert(*name, own);
+        }
+        Snapshot(readings)
+    }
+
+    async fn read(&self, name: Name, site: &Site) -> Reading {
+        let both = Box::pin(async {
+            let region = site.connect().await?;
+            let database = async { complete(region.database(), region.state().await?, name).await };
+            Ok(tokio::join!(self.read_cluster(region), database))
+        });
+        let both = if site.is_silent.get() {
+            before(Instant::now() + GLANCE, both).await
+        } else {
+            both.await
+        };
+        let (cluster, database) = match (both, site.region.get()) {
+            (Ok(both), _) => both,
+            // Its role can be changed although its database hangs.
+            (Err(error), Some(region)) => (
+                before(Instant::now() + GLANCE, self.read_cluster(region)).await,
+                Err(error),
+            ),
+            (Err(error), None) => (Err(error.clone()), Err(error)),
+        };
+        site.is_silent.set(database.is_err());
+        Reading {
+            cluster,
+            database,
+            link: Observed::Unknown,
+        }
+    }
+
+    async fn read_cluster(&self, region: &Region) -> Result<ClusterReading> {
+        let assignment = region.assignment().await?;
+        let active = self
+            .sites
+            .iter()
+            .find(|(_, site)| site.dns == assignment.active_dns);
+        let role = match (assignment.role, active) {
+            _ if !region.is_applied(assignment.role).await? => Role::Mixed,
+            (fleet::Role::Active, _) => Role::Active,
+            (fleet::Role::Standby, Some((name, _))) => Role::StandbyOf(*name),
+            (fleet::Role::Standby, None) => Role::Mixed,
+        };
+        Ok(ClusterReading {
+            role,
+            is_disconnected: clients::are_disconnected(region).await?,
+        })
+    }
+
+    async fn read_link(&self, from: Option<Name>) -> Option<(Link, DatabaseReading)> {
+        let from = from.filter(|_| !self.is_link_silent.get())?;
+        let linked = Box::pin(async {
+            let region = self.get(from).await.ok()?;
+            let source = region.link().source();
+            let state = source.state(&region.cluster.region).await.ok()?;
+            let link = Link {
+                to: state.region?,
+                can_reverse: region.link().has_reverse_agents().await.ok()?,
+            };
+            Some((link, complete(source, state, from).await.ok()?))
+        });
+        let linked = linked.await;
+        self.is_link_silent.set(linked.is_none());
+        linked
+    }
+}
+
+/// Adds the state of an unfinished restore.
+async fn complete(database: Database<'_>, state: State, via: Name) -> Result<DatabaseReading> {
+    let restore = match (state.operation, &state.details) {
+        (Some(Operation::Restore { .. }), Some(details)) => {
+            database.restore_status(&details.tag()).await?.state
+        }
+        _ => RestoreState::NotStarted,
+    };
+    Ok(DatabaseReading {
+        state,
+        restore,
+        via,
+    })
+}

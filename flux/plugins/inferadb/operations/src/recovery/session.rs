@@ -1,0 +1,306 @@
+//! The executor: it observes before each step, and stops when the approval no longer holds.
+
+use std::convert::Infallible;
+use std::time::Duration;
+
+use inferadb_recovery::{Action, Limit, Name, Plan, Reason, Refusal, Request, Run, Step};
+use inferadb_terminal::error::{Error, ErrorKind, Result};
+use inferadb_terminal::output::print_warning;
+
+use super::options::{LeaseArgs, RecoveryArgs, resumable};
+use super::proposal::{Proposal, describe, is_worth_a_line};
+use super::refusal::Wording;
+use super::regions::Regions;
+use super::snapshot::{LEASE_DURATION, Observer, Snapshot};
+use super::steps::Context;
+use crate::database::{Changes, Database, Guard, Holder, RestorePoint};
+use crate::process::Program;
+use crate::progress;
+
+/// More steps than any command needs.
+const MAX_STEPS: usize = 200;
+/// How often in a row a step or an observation can fail. A recovery of the database fails both.
+const MAX_ATTEMPTS: u32 = 4;
+const RETRY_PAUSE: Duration = Duration::from_millis(250);
+
+pub(crate) struct Session<'a> {
+    regions: &'a Regions,
+    run: Run,
+    observer: Observer,
+    patience: Duration,
+    leases: Vec<Database<'a>>,
+    /// What a new restore reads.
+    pub(crate) restore_point: Option<RestorePoint>,
+    /// The age of the standby's heartbeat when its source was locked. A drill reports it.
+    pub(crate) lag: Option<Duration>,
+}
+
+impl<'a> Session<'a> {
+    pub(crate) async fn new(
+        regions: &'a Regions,
+        request: Request,
+        lease: LeaseArgs,
+        patience: Duration,
+    ) -> Self {
+        let holder = Holder {
+            person: person(regions).await,
+            run: rand::random(),
+        };
+        Self {
+            regions,
+            run: Run::new(request),
+            observer: Observer {
+                holder,
+                takes_over: lease.take_over,
+                restore_options: None,
+            },
+            patience,
+            leases: Vec::new(),
+            restore_point: None,
+            lag: None,
+        }
+    }
+
+    /// Only resumes a restore that has these options.
+    pub(crate) fn set_restore_options(&mut self, options: &str) {
+        self.observer.restore_options = Some(options.to_owned());
+    }
+
+    /// Returns the plan. This changes nothing.
+    pub(crate) async fn propose(&self) -> Result<Proposal> {
+        let step = progress::Step::start(format!(
+            "Reading the databases of {}",
+            self.regions.environment
+        ));
+        self.regions.forget_silence();
+        let snapshot = self.observe().await;
+        drop(step);
+        let observation = snapshot.observation(&self.observer);
+        let plan = self
+            .run
+            .propose(&observation)
+            .map_err(|it| self.explain(&snapshot, &it))?;
+        for problem in snapshot.0.keys().filter_map(|name| snapshot.problem(*name)) {
+            print_warning(problem.problem());
+        }
+        Ok(Box::pin(Proposal::new(self.regions, snapshot, observation, plan)).await)
+    }
+
+    /// Shows the plan, and returns whether to run it. It does not ask about a loss above the limit.
+    pub(crate) async fn ask(
+        &mut self,
+        args: &RecoveryArgs,
+        proposal: &Proposal,
+        limit: Limit,
+    ) -> Result<bool> {
+        if !args.show(proposal)? {
+            return Ok(false);
+        }
+        self.approve(proposal, limit)?;
+        args.confirm().await?;
+        if !args.yes {
+            // A region can have returned while the question was open.
+            self.regions.forget_silence();
+        }
+        Ok(true)
+    }
+
+    pub(crate) fn approve(&mut self, proposal: &Proposal, limit: Limit) -> Result<()> {
+        self.run.approve(&proposal.plan, limit);
+        let decision = self.run.next(&proposal.observation);
+        decision
+            .map(drop)
+            .map_err(|it| self.explain(&proposal.snapshot, &it))
+    }
+
+    /// Takes the approved steps, and returns the leases.
+    pub(crate) async fn execute(&mut self) -> Result<()> {
+        let result = Box::pin(self.take_steps()).await;
+        for database in std::mem::take(&mut self.leases) {
+            // A lease that cannot be returned expires.
+            let _ = self
+                .change_lease(database, Changes::default().clear(&["lease", "renewed"]))
+                .await;
+        }
+        result.map_err(resumable)
+    }
+
+    async fn take_steps(&mut self) -> Result<()> {
+        let mut failures = 0;
+        for _ in 0..MAX_STEPS {
+            let (snapshot, plan) = self.decide().await?;
+            let Some(&step) = plan.steps.first() else {
+                return Ok(());
+            };
+            match self.take(step, &snapshot, &plan).await {
+                Ok(()) => {}
+                Err(error) if self.run.can_skip(step) && error.kind() != ErrorKind::Conflict => {
+                    print_warning(&format!(
+                        "{}. Run the command again later.",
+                        error.problem()
+                    ));
+                }
+                Err(error) => {
+                    failures += 1;
+                    let is_temporary =
+                        matches!(error.kind(), ErrorKind::Conflict | ErrorKind::Unreachable);
+                    if !is_temporary || failures == MAX_ATTEMPTS {
+                        return Err(self.with_advice(step, error));
+                    }
+                    tracing::debug!("{error}");
+                    tokio::time::sleep(RETRY_PAUSE * failures).await;
+                    continue;
+                }
+            }
+            failures = 0;
+            self.run.record(step);
+        }
+        Err(Error::new("the steps do not reach their goal")
+            .next("This is a bug in the plugin. Please report it with the transcript."))
+    }
+
+    async fn decide(&self) -> Result<(Snapshot, Plan)> {
+        let mut attempts = 1..MAX_ATTEMPTS;
+        loop {
+            let snapshot = self.observe().await;
+            let observation = snapshot.observation(&self.observer);
+            let decision = self.run.next(&observation);
+            tracing::debug!(
+                "decided {:?}",
+                decision
+                    .as_ref()
+                    .map(|plan| (plan.steps.first(), plan.loss))
+            );
+            let refusal = match decision {
+                Ok(plan) => return Ok((snapshot, plan)),
+                Err(refusal) => refusal,
+            };
+            // One failed read must not end a command that has locked a database.
+            let can_pass = matches!(
+                refusal.reason,
+                Reason::Unreadable(_) | Reason::PlanChanged | Reason::TooMuchLoss(_)
+            );
+            if !can_pass || self.leases.is_empty() || attempts.next().is_none() {
+                return Err(self.explain(&snapshot, &refusal));
+            }
+            tokio::time::sleep(RETRY_PAUSE).await;
+            self.regions.forget_silence();
+        }
+    }
+
+    async fn take(&mut self, step: Step, snapshot: &Snapshot, plan: &Plan) -> Result<()> {
+        let title = describe(self.regions, step);
+        let progress = progress::Step::start(&title);
+        let context = Context {
+            regions: self.regions,
+            snapshot,
+            plan,
+            step,
+            progress: &progress,
+            holder: &self.observer.holder,
+            restore_point: self.restore_point.as_ref(),
+            patience: self.patience,
+        };
+        let result = tokio::select! {
+            result = Box::pin(context.take()) => result,
+            never = Box::pin(self.renew_leases()) => match never {},
+        };
+        result.map_err(|error| error.context(format!("the step \"{title}\" has failed")))?;
+        match step.action {
+            Action::Lease => self
+                .leases
+                .push(self.regions.database(snapshot, step.region).await?),
+            Action::HandOver(next) => {
+                let standby = snapshot.state(next.epoch.region)?;
+                self.lag = standby.last_write.map(|time| standby.time.since(time));
+            }
+            _ => {}
+        }
+        if is_worth_a_line(step.action) {
+            progress.finish(title);
+        }
+        Ok(())
+    }
+
+    async fn renew_leases(&self) -> Infallible {
+        loop {
+            tokio::time::sleep(LEASE_DURATION / 5).await;
+            for database in &self.leases {
+                // The next observation shows a lease that is lost.
+                if let Ok(now) = database.now().await {
+                    let _ = self
+                        .change_lease(*database, Changes::default().set("renewed", now.0))
+                        .await;
+                }
+            }
+        }
+    }
+
+    async fn change_lease(&self, database: Database<'_>, changes: Changes) -> Result<()> {
+        Guard::of_lease(database, "UpdateLease", &self.observer.holder)?
+            .commit(changes)
+            .await
+    }
+
+    fn with_advice(&self, step: Step, error: Error) -> Error {
+        let Request::Failover { to, .. } = self.run.request() else {
+            return error;
+        };
+        match step.action {
+            Action::Lease | Action::HandOver(_) | Action::Seal if step.region != *to => error.next(
+                "Run the command again. To promote without a commit in that database, pass \
+                 `--no-lock`. To cancel, pass `--abort`.",
+            ),
+            Action::AwaitCopy(_) => error.next("Follow docs/runbooks/replication.md, or pass `--promote`. To cancel, pass `--abort`."),
+            Action::Switch(_) => error.next("Both databases may be locked. Run the command again, with `--promote` if this repeats."),
+            _ => error,
+        }
+    }
+
+    async fn observe(&self) -> Snapshot {
+        Box::pin(self.regions.observe(self.run.request())).await
+    }
+
+    fn explain(&self, snapshot: &Snapshot, refusal: &Refusal) -> Error {
+        let wording = Wording {
+            regions: self.regions,
+            snapshot,
+            request: self.run.request(),
+        };
+        wording.error(refusal)
+    }
+}
+
+/// Returns the next command that brings the data of a drill back to `home`.
+pub(crate) async fn way_home(regions: &Regions, home: Name, away: Name) -> Result<Option<Request>> {
+    let session = Session::new(
+        regions,
+        Request::EndDrill(home),
+        LeaseArgs::default(),
+        Duration::ZERO,
+    )
+    .await;
+    regions.forget_silence();
+    let snapshot = session.observe().await;
+    let observation = snapshot.observation(&session.observer);
+    inferadb_recovery::way_home(&observation, home, away)
+        .map_err(|it| session.explain(&snapshot, &it))
+}
+
+/// Returns a name by which colleagues know the user.
+async fn person(regions: &Regions) -> String {
+    let git = Program::git(&regions.repository, "config").arg("user.email");
+    let email = git
+        .output()
+        .await
+        .ok()
+        .map(|email| email.expose().trim().to_owned());
+    let login = || {
+        ["GITHUB_ACTOR", "USER"]
+            .iter()
+            .find_map(|name| std::env::var(name).ok())
+    };
+    email
+        .or_else(login)
+        .unwrap_or_else(|| "a user without a name".to_owned())
+}

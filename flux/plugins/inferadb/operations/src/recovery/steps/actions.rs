@@ -1,0 +1,241 @@
+//! The changes of each action.
+
+use inferadb_recovery::{
+    Action, COMMIT_WINDOW, Epoch, Identity, Name, Operation, Replication, Stage, Stake, Stamp,
+    Version,
+};
+use inferadb_terminal::error::Result;
+
+use super::context::{Context, missing_details};
+use crate::database::{Changes, Details, Guard, Outcome};
+use crate::fleet::Role;
+use crate::recovery::clients;
+
+/// The keys that are about the previous data or epoch.
+const PREVIOUS: [&str; 7] = [
+    "lock", "fence", "source", "seal", "restored", "finish", "standby",
+];
+
+impl Context<'_> {
+    pub(in crate::recovery) async fn take(&self) -> Result<()> {
+        let changes = Changes::default();
+        let locked = || self.state().map(|state| Changes::default().lock(state));
+        let transaction = match self.step.action {
+            Action::Lease => changes
+                .store("lease", self.holder)?
+                .set("renewed", self.state()?.time.0),
+            Action::Lock => locked()?,
+            Action::Fence(stamp) => locked()?.set("fence", stamp),
+            Action::Announce(stamp) => changes.set("source", stamp),
+            Action::HandOver(stamp) => locked()?.set("source", stamp),
+            Action::TakeBack => changes.clear(&["source", "seal", "lock"]),
+            Action::Seal => {
+                let Version(version) = self.state()?.version;
+                locked()?.set("seal", version).set("version", version)
+            }
+            Action::Establish(stamp) => changes.set("stamp", stamp),
+            Action::Begin(operation, ceiling) => locked()?
+                .operation(operation)?
+                .store("details", &self.new_details(operation)?)?
+                .set("ceiling", ceiling)
+                .clear(&["finish", "outcome", "unreported"]),
+            Action::Delegate(counter) => {
+                changes.set("finish", format!("{}.{counter}", self.details()?.tag()))
+            }
+            Action::Park(counter) => locked()?
+                .set("stamp", self.stamp()?.in_epoch(counter, self.step.region))
+                .set("restored", 1)
+                .set("unreported", 1)
+                .clear(&["operation", "finish"]),
+            Action::Finish => locked()?.clear(&["operation"]),
+            Action::Resume => changes.clear(&["operation", "seal", "lock"]),
+            Action::Commit(operation) => return self.decide(operation).await,
+            Action::Switch(source) => return self.switch(source).await,
+            Action::EndReplication => return self.end_replication().await,
+            Action::Activate(counter) => return self.activate(counter).await,
+            Action::Save => return self.save().await,
+            Action::Copy(source) => return self.copy(source).await,
+            Action::Restore(operation) => return self.restore(operation).await,
+            Action::AbortRestore => {
+                let tag = self.details()?.tag();
+                return self.guard().await?.fdbrestore(&["abort", "-t", &tag]).await;
+            }
+            Action::RemoveStandbys => return self.remove_standbys().await,
+            Action::AwaitSeal(source) => return self.await_seal(source).await,
+            Action::AwaitCopy(source) => return self.await_copy(source).await,
+            Action::AwaitLink(source) => return self.await_link(source).await,
+            Action::AwaitReverse => return self.await_reverse().await,
+            Action::AwaitRestore => return self.await_restore().await,
+            Action::Disconnect => return clients::disconnect(self.region().await?).await,
+            Action::Reconnect => return clients::reconnect(self.region().await?).await,
+            Action::Pin(active) => return self.pin(active).await,
+        };
+        self.commit(transaction).await
+    }
+
+    /// A backup from elsewhere can have no stamp, and then gets a new identity.
+    fn stamp(&self) -> Result<Stamp> {
+        Ok(self.state()?.stamp.unwrap_or_else(|| Stamp {
+            identity: Identity(rand::random()),
+            epoch: Epoch {
+                counter: 0,
+                region: self.step.region,
+            },
+        }))
+    }
+
+    fn new_details(&self, operation: Operation) -> Result<Details> {
+        let state = self.state()?;
+        if matches!(operation, Operation::Restore { .. }) && self.restore_point.is_none() {
+            // An abort still needs the tag.
+            return self.details().cloned();
+        }
+        // The last complete data is still in the backup of the earlier attempt.
+        let is_incomplete = matches!(
+            operation,
+            Operation::Failback(Stage::Incomplete)
+                | Operation::Restore {
+                    stage: Stage::Incomplete,
+                    ..
+                }
+        );
+        let earlier = state.details.as_ref().filter(|_| is_incomplete);
+        Ok(Details {
+            person: self.holder.person.clone(),
+            started: state.time,
+            undo: earlier.and_then(|it| it.undo.clone()),
+            restore: self.restore_point.cloned(),
+        })
+    }
+
+    async fn decide(&self, operation: Operation) -> Result<()> {
+        let state = self.state()?;
+        let last = Version(
+            state
+                .version
+                .0
+                .saturating_add(COMMIT_WINDOW.as_secs() * 1_000_000),
+        );
+        let changes = Changes::default().lock(state).operation(operation)?;
+        let changes = changes.clear(&["details", "outcome", "unreported"]);
+        self.guard().await?.commit_before(last, changes).await
+    }
+
+    async fn switch(&self, source: Name) -> Result<()> {
+        self.await_reverse_agents().await?;
+        let guard = self
+            .without_backup()
+            .await?
+            .linked_to(self.snapshot.state(source)?);
+        // Its own checks would refuse to resume, because the source is locked by then.
+        guard.fdbdr(&["switch", "-f"]).await
+    }
+
+    async fn end_replication(&self) -> Result<()> {
+        let guard = self.without_backup().await?;
+        let next_source = self.plan.stakes.iter().find_map(|stake| match stake {
+            Stake::Follows(_, stamp) => Some(stamp.epoch.region),
+            _ => None,
+        });
+        match next_source {
+            // The source must forget the old copy before it gets a new one with the same ID.
+            Some(source) => {
+                guard
+                    .linked_to(self.snapshot.state(source)?)
+                    .fdbdr(&["abort", "--cleanup"])
+                    .await
+            }
+            None => guard.fdbdr(&["abort", "--dstonly"]).await,
+        }
+    }
+
+    /// The version is about to jump, and a backup would write a file for every 20 seconds of the
+    /// gap.
+    async fn without_backup(&self) -> Result<Guard<'_>> {
+        let guard = self.guard().await?;
+        guard.abort_backup("default").await?;
+        Ok(guard)
+    }
+
+    async fn activate(&self, counter: u32) -> Result<()> {
+        let state = self.state()?;
+        let mut changes = Changes::default()
+            .set("stamp", self.stamp()?.in_epoch(counter, self.step.region))
+            .set("version", state.version.0)
+            .set("unreported", 1)
+            .clear(&PREVIOUS)
+            .clear(&["operation"]);
+        if let Some(Operation::Failover { .. }) = state.operation {
+            if let Replication::Switched(version) = state.replication {
+                self.region()
+                    .await?
+                    .database()
+                    .advance_past(version)
+                    .await?;
+            }
+            let unlocked = self.plan.stakes.iter().filter_map(|stake| match stake {
+                Stake::StaysUnlocked(name) => Some(self.regions.title(*name)),
+                _ => None,
+            });
+            let outcome = Outcome {
+                person: self.holder.person.clone(),
+                loss: self.plan.loss,
+                last_write: state.last_write,
+                unlocked: unlocked.collect(),
+            };
+            changes = changes.store("outcome", &outcome)?;
+        }
+        self.commit(changes).await
+    }
+
+    async fn copy(&self, source: Stamp) -> Result<()> {
+        let guard = self.guard().await?;
+        guard.stop_copies().await?;
+        let mut guard = guard.linked_to(self.snapshot.state(source.epoch.region)?);
+        let changes = deletion(Operation::Failback(Stage::Cleared))?;
+        guard.commit(changes.set("source", source)).await?;
+        guard.fdbdr(&["start"]).await
+    }
+
+    async fn restore(&self, operation: Operation) -> Result<()> {
+        let details = self.details()?;
+        let point = details.restore.as_ref().ok_or_else(missing_details)?;
+        let mut guard = self.guard().await?;
+        // Standbys and the backup must keep the replaced data.
+        guard.stop_copies().await?;
+        guard.commit(deletion(operation)?).await?;
+        guard.start_restore(&details.tag(), point).await
+    }
+
+    async fn remove_standbys(&self) -> Result<()> {
+        let mut guard = self.guard().await?;
+        // No backup may start in between, or the cleanup would remove its log too.
+        guard
+            .commit(Changes::default().operation(Operation::EndOfDrill)?)
+            .await?;
+        guard.stop_copies().await?;
+        guard
+            .commit(Changes::default().clear(&["operation", "standby"]))
+            .await
+    }
+
+    async fn pin(&self, active: Name) -> Result<()> {
+        let role = if active == self.step.region {
+            Role::Active
+        } else {
+            Role::Standby
+        };
+        self.region()
+            .await?
+            .pin(role, self.regions.dns(active)?)
+            .await
+    }
+}
+
+/// Deletes all data and the lock, as `fdbrestore` and `fdbdr` require.
+fn deletion(operation: Operation) -> Result<Changes> {
+    Changes::default()
+        .clear(&["data", "stamp"])
+        .clear(&PREVIOUS)
+        .operation(operation)
+}

@@ -1,0 +1,60 @@
+//! What a step works with.
+
+use std::time::Duration;
+
+use inferadb_recovery::{Plan, Step};
+use inferadb_terminal::error::{Error, Result};
+
+use crate::database::{Changes, Details, Guard, Holder, RestorePoint, State};
+use crate::progress;
+use crate::recovery::region::Region;
+use crate::recovery::regions::Regions;
+use crate::recovery::snapshot::Snapshot;
+
+pub(in crate::recovery) struct Context<'a> {
+    pub(in crate::recovery) regions: &'a Regions,
+    /// The observation from which the step was decided.
+    pub(in crate::recovery) snapshot: &'a Snapshot,
+    pub(in crate::recovery) plan: &'a Plan,
+    pub(in crate::recovery) step: Step,
+    pub(in crate::recovery) progress: &'a progress::Step,
+    pub(in crate::recovery) holder: &'a Holder,
+    pub(in crate::recovery) restore_point: Option<&'a RestorePoint>,
+    /// How long a wait can make no progress.
+    pub(in crate::recovery) patience: Duration,
+}
+
+impl<'a> Context<'a> {
+    pub(super) async fn region(&self) -> Result<&'a Region> {
+        self.regions.get(self.step.region).await
+    }
+
+    pub(super) fn state(&self) -> Result<&'a State> {
+        self.snapshot.state(self.step.region)
+    }
+
+    pub(super) fn details(&self) -> Result<&'a Details> {
+        self.state()?.details.as_ref().ok_or_else(missing_details)
+    }
+
+    pub(super) async fn guard(&self) -> Result<Guard<'a>> {
+        let database = self
+            .regions
+            .database(self.snapshot, self.step.region)
+            .await?;
+        Ok(Guard::new(
+            database,
+            &self.step.action.name(),
+            self.state()?,
+        ))
+    }
+
+    pub(super) async fn commit(&self, changes: Changes) -> Result<()> {
+        self.guard().await?.commit(changes).await
+    }
+}
+
+pub(super) fn missing_details() -> Error {
+    Error::new("the details of the command are missing")
+        .next("Run it with `--abort`, and then again.")
+}

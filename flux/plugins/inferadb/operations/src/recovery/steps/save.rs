@@ -1,0 +1,107 @@
+//! Brings the data of a locked database into a backup, before it is deleted.
+
+use inferadb_terminal::error::Result;
+
+use super::context::Context;
+use crate::database::{BackupStatus, Bucket, Changes, Details};
+use crate::output::bytes;
+use crate::recovery::wait::{Progress, while_progressing};
+
+const TAG: &str = "saved";
+
+impl Context<'_> {
+    pub(super) async fn save(&self) -> Result<()> {
+        let region = self.region().await?;
+        let bucket = Bucket::of(&region.cluster, &region.cluster)?;
+        let details = self.details()?;
+        // What a failback deletes can be all that is left of some commits, so it must not expire.
+        let continuous = if details.restore.is_some() {
+            self.continuous_backup(&bucket)
+                .await
+                .unwrap_or_else(|error| {
+                    self.progress.print(&format!(
+                        "! The continuous backup cannot undo this: {}.",
+                        error.problem()
+                    ));
+                    None
+                })
+        } else {
+            None
+        };
+        let name = match continuous {
+            Some(name) => name,
+            None => self.snapshot_backup(&bucket).await.map_err(|error| {
+                error.next(
+                    "No data was deleted. Run the command with `--abort`, repair the backups \
+                     (docs/runbooks/fdb-restore.md), and start again.",
+                )
+            })?,
+        };
+        let details = Details {
+            undo: Some(name),
+            ..details.clone()
+        };
+        self.commit(Changes::default().store("details", &details)?)
+            .await
+    }
+
+    async fn continuous_backup(&self, bucket: &Bucket) -> Result<Option<String>> {
+        let region = self.region().await?;
+        let status = region.database().backup_status("default").await?;
+        if !matches!(status, BackupStatus::Running { latest: Some(point), .. } if point.is_recent())
+        {
+            return Ok(None);
+        }
+        let (name, version) = region.catch_up_backup(self.progress, self.patience).await?;
+        self.verify(bucket, name, version).await.map(Some)
+    }
+
+    async fn snapshot_backup(&self, bucket: &Bucket) -> Result<String> {
+        let region = self.region().await?;
+        let time = self
+            .details()?
+            .started
+            .to_string()
+            .replace(['-', ':', 'Z'], "")
+            .replace('T', "-");
+        let name = format!(
+            "{}-{}-{time}-saved",
+            region.cluster.environment, region.cluster.region
+        );
+        let version = while_progressing(self.progress, self.patience, async || {
+            let written = match region.database().backup_status(TAG).await? {
+                BackupStatus::Completed {
+                    name: Some(own),
+                    version,
+                } if own == name => return Ok(Progress::Done(version)),
+                BackupStatus::Running {
+                    name: Some(own),
+                    written,
+                    ..
+                } if own == name => written,
+                _ => {
+                    self.guard().await?.abort_backup(TAG).await?;
+                    region.backups().start_once(TAG, &bucket.url(&name)).await?;
+                    0
+                }
+            };
+            Ok(Progress::At(
+                (0, written),
+                format!("{} are written", bytes(written)),
+            ))
+        });
+        let version = version.await?;
+        self.verify(bucket, name, version).await
+    }
+
+    /// The database only knows what it has sent. The files can be gone.
+    async fn verify(&self, bucket: &Bucket, name: String, version: i64) -> Result<String> {
+        self.progress.update(format!("reading {name}"));
+        self.region()
+            .await?
+            .backups()
+            .verify(&bucket.url(&name), version)
+            .await?;
+        Ok(name)
+    }
+}

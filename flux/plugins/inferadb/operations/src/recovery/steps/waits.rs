@@ -1,0 +1,141 @@
+//! The actions that only wait.
+
+use std::time::Duration;
+
+use inferadb_recovery::{Name, Replication, RestoreState, Stake};
+use inferadb_terminal::error::{Error, Result};
+
+use super::context::Context;
+use crate::duration::short;
+use crate::output::bytes;
+use crate::recovery::wait::{Progress, until, while_progressing};
+
+/// How long a promotion waits for the last commits of a locked database.
+const LAST_COMMITS: Duration = Duration::from_secs(15);
+/// A new DR agent takes over the tasks of a lost one after a minute.
+const AGENT_TAKEOVER: Duration = Duration::from_mins(2);
+
+impl Context<'_> {
+    pub(super) async fn await_seal(&self, source: Name) -> Result<()> {
+        let region = self.region().await?;
+        let seal = self.snapshot.state(source)?.seal;
+        let has_arrived = async || Ok(region.state().await?.heartbeat >= seal);
+        // The next observation shows what is still missing.
+        let _ = until(
+            self.progress,
+            self.patience.min(LAST_COMMITS),
+            "some are missing",
+            has_arrived,
+        )
+        .await;
+        Ok(())
+    }
+
+    pub(super) async fn await_copy(&self, source: Name) -> Result<()> {
+        let region = self.region().await?;
+        let source = self.snapshot.state(source)?;
+        let wanted = source.seal.unwrap_or(source.version);
+        let is_failback = self
+            .plan
+            .stakes
+            .iter()
+            .any(|it| matches!(it, Stake::Follows(..)));
+        let patience = if is_failback {
+            self.patience
+        } else {
+            self.patience.min(AGENT_TAKEOVER)
+        };
+        let copied = while_progressing(self.progress, patience, async || {
+            let state = region.state().await?;
+            // A heartbeat from an earlier epoch is a version of another database.
+            let heartbeat = state.heartbeat.filter(|_| state.stamp == source.stamp);
+            Ok(match (state.replication, heartbeat) {
+                (Replication::Complete, Some(heartbeat)) if heartbeat >= wanted => {
+                    Progress::Done(())
+                }
+                (Replication::Complete, Some(heartbeat)) => {
+                    let lag = short(wanted.since(heartbeat).unwrap_or_default());
+                    Progress::At((2, heartbeat.0), format!("{lag} of commits are missing"))
+                }
+                (Replication::Complete, None) => {
+                    Progress::At((1, 0), "no heartbeat has arrived".to_owned())
+                }
+                (Replication::Submitted | Replication::Copying, _) => {
+                    let size = region.database().storage().await?.size().unwrap_or(0);
+                    Progress::At((0, size), format!("the first copy has {}", bytes(size)))
+                }
+                _ => return Err(Error::new("the replication has ended")),
+            })
+        });
+        copied.await.map_err(about_replication)
+    }
+
+    pub(super) async fn await_link(&self, source: Name) -> Result<()> {
+        let region = self.region().await?;
+        let is_linked = async || {
+            let remote = region.link().source().state(&region.cluster.region).await?;
+            Ok(remote.region == Some(source))
+        };
+        until(
+            self.progress,
+            self.patience,
+            "they reach another database",
+            is_linked,
+        )
+        .await
+        .map_err(about_replication)
+    }
+
+    pub(super) async fn await_reverse_agents(&self) -> Result<()> {
+        let link = self.region().await?.link();
+        let patience = self.patience.min(AGENT_TAKEOVER);
+        until(
+            self.progress,
+            patience,
+            "starting the reverse agents",
+            async || link.may_reverse().await,
+        )
+        .await
+    }
+
+    pub(super) async fn await_reverse(&self) -> Result<()> {
+        let database = self
+            .regions
+            .database(self.snapshot, self.step.region)
+            .await?;
+        let name = self.step.region.to_string();
+        let has_started =
+            async || Ok(database.state(&name).await?.replication != Replication::Submitted);
+        // Without it, the old region needs a new copy. That is better than an outage.
+        let _ = until(
+            self.progress,
+            self.patience.min(AGENT_TAKEOVER),
+            "it has not started",
+            has_started,
+        )
+        .await;
+        Ok(())
+    }
+
+    pub(super) async fn await_restore(&self) -> Result<()> {
+        let database = self.region().await?.database();
+        let tag = self.details()?.tag();
+        let ended = while_progressing(self.progress, self.patience, async || {
+            let status = database.restore_status(&tag).await?;
+            Ok(match status.state {
+                RestoreState::Running => Progress::At((0, status.work), status.summary),
+                _ => Progress::Done(()),
+            })
+        });
+        ended.await.map_err(|error| {
+            error.next(
+                "The restore continues in the cluster. Read the log of the Deployment \
+                 fdb-backup-agent. Run the command again to keep waiting, or with `--abort`.",
+            )
+        })
+    }
+}
+
+fn about_replication(error: Error) -> Error {
+    error.next("Follow docs/runbooks/replication.md, and run the command again.")
+}

@@ -1,0 +1,62 @@
+//! Waits whose length depends on the size of the data.
+
+use std::time::{Duration, Instant};
+
+use inferadb_terminal::error::{Error, Result};
+
+use crate::duration::short;
+use crate::progress::{Poll, Step, wait_until};
+
+/// Only keeps a bug from waiting forever.
+const LONGEST_WAIT: Duration = Duration::from_hours(24 * 30);
+
+pub(super) enum Progress<T> {
+    Done(T),
+    /// A phase and an amount of work in it, and the same for people.
+    At((u8, u64), String),
+}
+
+/// Repeats a check until it is done, or has shown no progress for `patience`.
+pub(super) async fn while_progressing<T>(
+    step: &Step,
+    patience: Duration,
+    mut check: impl AsyncFnMut() -> Result<Progress<T>>,
+) -> Result<T> {
+    let mut furthest = None;
+    let mut advanced = Instant::now();
+    wait_until(step, LONGEST_WAIT, async || {
+        let is_last_chance = advanced.elapsed() > patience;
+        let stalled =
+            |detail: &str| Error::new(format!("no progress for {}: {detail}", short(patience)));
+        match check().await {
+            Ok(Progress::Done(value)) => Ok(Poll::Done(value)),
+            Ok(Progress::At(mark, detail)) if Some(mark) > furthest => {
+                furthest = Some(mark);
+                advanced = Instant::now();
+                Ok(Poll::Pending(detail))
+            }
+            Ok(Progress::At(_, detail)) if is_last_chance => Err(stalled(&detail)),
+            Ok(Progress::At(_, detail)) => Ok(Poll::Pending(detail)),
+            Err(error) if is_last_chance => Err(stalled(error.problem())),
+            Err(error) => Err(error),
+        }
+    })
+    .await
+}
+
+/// Repeats a check that has no measure of its progress.
+pub(super) async fn until(
+    step: &Step,
+    patience: Duration,
+    missing: &str,
+    mut is_done: impl AsyncFnMut() -> Result<bool>,
+) -> Result<()> {
+    while_progressing(step, patience, async || {
+        Ok(if is_done().await? {
+            Progress::Done(())
+        } else {
+            Progress::At((0, 0), missing.to_owned())
+        })
+    })
+    .await
+}

@@ -1,0 +1,281 @@
+//! `failover`.
+
+use serde_json::json;
+
+use super::world::{NYC1, PROMOTE, SFO1, World};
+use crate::database::cluster::SETTINGS;
+
+const SWITCH: &str = "failover production --to sfo1 --yes";
+
+/// Returns for each cluster whether it is active, and whether that is pinned.
+fn roles(world: &World) -> Vec<(bool, bool)> {
+    world
+        .fork
+        .clusters
+        .iter()
+        .map(|it| (it.is_active("apps"), it.is_pinned()))
+        .collect()
+}
+
+#[test]
+fn a_switch_pushes_one_commit_and_ignores_the_checkout() {
+    let world = World::replicating(2);
+    let workspace = &world.fork.workspace;
+    workspace
+        .shell("echo '# draft' >>flux/clusters/prod-sfo1/cluster-settings.yaml && git add flux");
+    world
+        .run(SWITCH)
+        .exits(0)
+        .says("Both regions run, so no data is lost")
+        .says("Lost data  none");
+    assert_eq!(world.fork.log(), "Fail over production to sfo1\nFork");
+    let added =
+        workspace.shell("git -C home/fork.git show main | sed -n 's/^+ *\\([A-Za-z#]\\)/\\1/p'");
+    let dns = r#"ACTIVE_REGION_DNS: "10.220.0.10""#;
+    let expected = [
+        r#"DATABASE_ROLE: "standby""#,
+        dns,
+        r#"DATABASE_ROLE: "active""#,
+        dns,
+        r#"active_region = "sfo1""#,
+    ];
+    assert_eq!(added, expected.join("\n"));
+    assert_eq!(roles(world), [(false, false), (true, false)]);
+    world.pass(1);
+    assert_eq!(world.writes(NYC1), [0, 1, 2]);
+}
+
+#[test]
+fn a_protected_branch_does_not_delay_the_service() {
+    let world = World::replicating(2);
+    let workspace = &world.fork.workspace;
+    workspace.write("hook", "#!/bin/sh\n[ $1 != refs/heads/main ]\n");
+    workspace
+        .shell("mkdir -p home/fork.git/hooks && install -m 700 hook home/fork.git/hooks/update");
+    world
+        .run(SWITCH)
+        .exits(2)
+        .says("prod-sfo1 serves InferaDB")
+        .says("Merge the branch `failover/production-sfo1`");
+    // Git still calls the promoted region a standby.
+    world
+        .run("failback production --yes")
+        .exits(0)
+        .says("Make prod-nyc1 a standby of prod-sfo1");
+    assert_eq!(roles(world), [(false, true), (true, true)]);
+}
+
+#[test]
+fn data_is_only_lost_with_consent_whatever_the_clocks_say() {
+    let world = World::replicating(2);
+    world.databases().is_cut = true;
+    world.pass(10);
+    for (options, code, message) in [
+        ("--dry-run", 0, "seconds of data will be lost"),
+        ("", 2, "without a terminal"),
+        ("--yes", 2, "pass `--max-loss`"),
+    ] {
+        let run = world.run_without_changes(&format!("failover production --to sfo1 {options}"));
+        run.exits(code)
+            .says(message)
+            .says("The standby cannot reach the old database");
+    }
+    for is_running in [true, false] {
+        world.set_running(NYC1, is_running);
+        for skew in [-3_600_000, -600_000, 600_000] {
+            world.databases().sites[SFO1].skew = skew;
+            world
+                .run_without_changes(&format!("{SWITCH} --max-loss 9m59s"))
+                .exits(2)
+                .says("the promotion can lose");
+        }
+    }
+}
+
+#[test]
+fn a_plan_shows_each_side_to_people_and_to_programs() {
+    let world = World::replicating(2);
+    world.databases().is_cut = true;
+    world.pass(1);
+    let dry_run = "failover production --to sfo1 --dry-run";
+    let identity = world.databases().sites[NYC1].stamp().unwrap().identity;
+    world
+        .run(dry_run)
+        .says(&format!(
+            "prod-nyc1  unlocked  {identity}  1.nyc1  3000 bytes  2027-01-15T08:03"
+        ))
+        .says(&format!(
+            "prod-sfo1  locked    {identity}  1.nyc1  2000 bytes  2027-01-15T08:02"
+        ));
+    let plan = world.run(&format!("{dry_run} --output json")).json();
+    assert_eq!(plan["loss"], json!({ "kind": "bounded", "seconds": 71 }));
+    assert_eq!(plan["databases"][1]["bytes"], 2000);
+}
+
+#[test]
+fn no_limit_accepts_a_loss_without_a_bound() {
+    let world = World::replicating(2);
+    world.set_running(NYC1, false);
+    // The standby was down too, for an unknown time.
+    world.set_running(SFO1, true);
+    world
+        .run_without_changes(PROMOTE)
+        .exits(2)
+        .says("has no bound");
+    world
+        .run(&format!("{SWITCH} --accept-any-loss"))
+        .exits(0)
+        .says("Lost data  no bound");
+}
+
+#[test]
+fn a_slow_backup_delays_neither_the_report_nor_git() {
+    let world = World::replicating(2);
+    world.set_running(NYC1, false);
+    world.databases().sites[SFO1].is_stalled = true;
+    let run = world
+        .run(PROMOTE)
+        .exits(2)
+        .says("prod-nyc1 will not be locked")
+        .says("the failover is complete");
+    assert!(!world.fork.clusters[SFO1].is_pinned());
+    let loss = run
+        .stdout
+        .lines()
+        .find(|line| line.starts_with("Lost data  at most"))
+        .unwrap();
+    world.databases().sites[SFO1].is_stalled = false;
+    world.run(PROMOTE).exits(0).says(loss);
+}
+
+#[test]
+fn a_region_without_a_copy_is_not_promoted() {
+    let world = World::new(2);
+    world
+        .run_without_changes(PROMOTE)
+        .exits(2)
+        .says("nothing replicates into it")
+        .says("failback production");
+    world.set_running(NYC1, false);
+    world
+        .run_without_changes(PROMOTE)
+        .exits(2)
+        .says("restore prod-sfo1 --from REGION");
+}
+
+#[test]
+fn an_abandoned_failover_can_be_cancelled_and_skips_no_check() {
+    let world = World::replicating(2);
+    let promote = format!("{PROMOTE} --promote");
+    *world.failing.lock().unwrap() = Some("HandOver");
+    world.run(&promote).exits(3).says("`--abort`");
+    *world.failing.lock().unwrap() = None;
+    world
+        .run("failback production --yes")
+        .exits(0)
+        .hides(&["deletes"]);
+
+    world.kill_before("Commit", &promote);
+    assert!(world.writers().is_empty());
+    let refusal = world.run("failback production --yes").exits(2);
+    world
+        .follow(&refusal, "--yes")
+        .exits(0)
+        .says("Aborted the failover to sfo1");
+    world.pass(1);
+    assert_eq!(world.writes(SFO1), [0, 1, 2]);
+
+    world.kill_before("Commit", &promote);
+    world.remove_standby(SFO1);
+    world
+        .run_without_changes(&promote)
+        .exits(2)
+        .says("can have a gap")
+        .says("failback production");
+}
+
+#[test]
+fn a_decided_failover_can_only_be_finished() {
+    let world = World::replicating(2);
+    world.kill_before("Activate", &format!("{PROMOTE} --promote"));
+    let refusal = world
+        .run_without_changes(&format!("{SWITCH} --abort"))
+        .exits(2);
+    world
+        .follow(&refusal, "--yes")
+        .exits(0)
+        .says("Lost data  none");
+    assert_eq!(world.writers(), [SFO1]);
+}
+
+#[test]
+fn a_database_that_commits_nothing_needs_no_lock() {
+    let world = World::replicating(2);
+    *world.failing.lock().unwrap() = Some("prod-nyc1 bash /scripts/guarded.sh");
+    world
+        .run(&format!("{PROMOTE} --no-lock"))
+        .exits(0)
+        .says("prod-nyc1 will not be locked");
+    assert_eq!(world.writers(), [SFO1]);
+}
+
+#[test]
+fn the_link_replaces_the_pods_of_the_old_region() {
+    let world = World::replicating(2);
+    *world.failing.lock().unwrap() = Some("prod-nyc1 ");
+    world
+        .run(&format!("{PROMOTE} --promote"))
+        .exits(0)
+        .says("Lost data  none");
+    assert!(world.is_locked(NYC1));
+}
+
+#[test]
+fn an_unready_standby_is_refused_before_any_lock() {
+    let world = World::replicating(2);
+    let objects = &world.fork.clusters[SFO1].objects;
+    objects
+        .lock()
+        .unwrap()
+        .retain(|path, _| !path.contains("/secrets/"));
+    world
+        .run_without_changes(SWITCH)
+        .exits(2)
+        .says("`--allow-unready`");
+    world.run(&format!("{SWITCH} --allow-unready")).exits(0);
+}
+
+#[test]
+fn what_is_not_understood_is_no_default() {
+    let world = World::replicating(2);
+    for key in ["stamp", "fence", "source", "operation", "lease", "ceiling"] {
+        let valid = world.databases().sites[NYC1].get(key).to_owned();
+        world.databases().sites[NYC1].set(key, "what");
+        world
+            .run_without_changes("failback production --rebuild --yes")
+            .exits(2)
+            .says("has an unknown value");
+        world.databases().sites[NYC1].set(key, valid);
+    }
+    world.fork.clusters[SFO1].put(SETTINGS, &json!({ "data": { "DATABASE_ROLE": "Standby" } }));
+    world
+        .run_without_changes(SWITCH)
+        .exits(2)
+        .says("`DATABASE_ROLE` is `Standby`");
+}
+
+#[test]
+fn chaos_in_production_needs_a_flag() {
+    let world = World::new(2);
+    for fault in [
+        "partition",
+        "kill-process",
+        "disconnect-tailscale",
+        "lose-zone",
+    ] {
+        world
+            .run_without_changes(&format!("chaos {fault} prod-nyc1 --yes"))
+            .exits(2)
+            .says("`--allow-production`");
+    }
+}

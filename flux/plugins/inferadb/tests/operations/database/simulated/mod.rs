@@ -1,0 +1,9 @@
+//! The commands against simulated databases, in which a test decides when things go wrong.
+
+mod approvals;
+mod drill;
+mod failback;
+mod failover;
+mod model_traces;
+mod restore;
+mod world;

@@ -1,0 +1,150 @@
+//! `restore`.
+
+use super::world::{NYC1, PROMOTE, RESTORE, SFO1, World};
+
+fn restore() -> String {
+    format!("{RESTORE} --yes")
+}
+
+#[test]
+fn checks_before_it_deletes() {
+    let world = World::new(2);
+    for (options, message) in [
+        (
+            "--to 2020-01-01T00:00:00Z",
+            "no backup in `test-production-nyc1-fdb-backup` matches",
+        ),
+        ("--to latest --backup other", "no backup in"),
+        ("--to latest", "has the data that it has now"),
+        ("--to 09:30", "invalid time"),
+    ] {
+        world
+            .run_without_changes(&format!("restore prod-nyc1 {options} --yes"))
+            .exits(2)
+            .says(message);
+    }
+    world.databases().backup_bytes = 180 << 30;
+    world
+        .run_without_changes(&restore())
+        .exits(2)
+        .says("room for 109 GiB");
+    world.databases().backup_bytes = 100 << 30;
+    world.databases().has_other_master_key = true;
+    world
+        .run_without_changes(&restore())
+        .exits(2)
+        .says("needs the master key");
+    world
+        .run(&format!("{RESTORE} --ignore-master-key --dry-run"))
+        .exits(0)
+        .says("unchecked");
+}
+
+#[test]
+fn can_be_undone_even_if_the_continuous_backup_is_gone() {
+    for is_gone in [false, true] {
+        let world = World::replicating(2);
+        world
+            .databases()
+            .backups
+            .retain(|name, _| name == "old" || !is_gone);
+        let run = world
+            .run(&restore())
+            .exits(0)
+            .says("restore prod-nyc1 --abort");
+        assert_eq!(run.stdout.contains("-saved"), is_gone);
+        assert_eq!(world.writes(NYC1), [0]);
+        assert_eq!(world.writes(SFO1), [0, 1]);
+        world.follow(&run, "--yes").exits(0);
+        assert_eq!(world.writes(NYC1), [0, 1]);
+        assert_eq!(
+            world.databases().sites[NYC1].stamp().unwrap().epoch.counter,
+            3
+        );
+    }
+}
+
+#[test]
+fn deletes_nothing_without_a_way_back() {
+    let world = World::replicating(2);
+    world.databases().sites[NYC1].is_bucket_broken = true;
+    world.run(&restore()).exits(2).says("No data was deleted");
+    world
+        .run("restore prod-nyc1 --abort --yes")
+        .exits(0)
+        .says("The data is unchanged");
+    world.pass(1);
+    assert_eq!(world.writes(SFO1), [0, 1, 2]);
+}
+
+#[test]
+fn reads_hidden_files_from_a_copy() {
+    let world = World::replicating(2);
+    world.databases().has_hidden_files = true;
+    world
+        .run(&restore())
+        .exits(0)
+        .says("Copied the original files");
+    assert_eq!(world.writes(NYC1), [0]);
+}
+
+#[test]
+fn waits_for_as_long_as_it_makes_progress() {
+    let world = World::new(2);
+    // The pauses between these many checks are longer than the timeout.
+    world.databases().restore_blocks = 6;
+    world.run(&restore()).exits(0).says("5/6 blocks");
+}
+
+#[test]
+fn ends_without_its_terminal() {
+    let world = World::replicating(2);
+    world.databases().sites[NYC1].is_stalled = true;
+    world
+        .run(&restore())
+        .exits(2)
+        .says("no progress for 1s: 0/1 blocks");
+    assert!(world.writers().is_empty());
+    world.databases().sites[NYC1].is_stalled = false;
+    world.databases().catch_up();
+    world.pass(1);
+    world
+        .run(&restore())
+        .exits(0)
+        .says("To get the replaced data back");
+    assert_eq!(world.writes(NYC1), [0, 2]);
+}
+
+#[test]
+fn an_aborted_restore_serves_nothing() {
+    let world = World::replicating(2);
+    world.databases().restore_blocks = 9000;
+    world.kill_before("Delegate", &restore());
+    world
+        .run_without_changes(PROMOTE)
+        .exits(2)
+        .says("the restore of prod-nyc1 is not finished");
+    world
+        .run("restore prod-nyc1 --abort --yes")
+        .exits(0)
+        .says("To get the deleted data back");
+    world.databases().catch_up();
+    assert!(world.is_locked(NYC1));
+    world.run(PROMOTE).exits(0);
+    assert_eq!(world.writes(SFO1), [0, 1]);
+}
+
+#[test]
+fn restored_data_in_a_standby_waits_for_its_promotion() {
+    let world = World::new(2);
+    world.set_running(NYC1, false);
+    let run = world
+        .run("restore prod-sfo1 --from nyc1 --backup old --to latest --yes")
+        .exits(0);
+    assert!(world.is_locked(SFO1));
+    world
+        .follow(&run, "--yes --accept-any-loss")
+        .exits(0)
+        .says("The standby has restored data");
+    assert_eq!(world.writers(), [SFO1]);
+}
