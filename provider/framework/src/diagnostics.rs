@@ -21,7 +21,7 @@ pub struct Diagnostic {
     pub(crate) detail: String,
     pub(crate) path: Path,
     pub(crate) is_bug: bool,
-    code: Option<&'static str>,
+    pub(crate) code: Option<&'static str>,
 }
 
 /// The severity of a [`Diagnostic`].
