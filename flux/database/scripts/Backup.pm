@@ -105,7 +105,13 @@ sub _obstacle ($self, $version, @files) {
     return 'it has partitioned logs, which the agents do not write' if $self->_files('plogs/');
     return 'its bucket is in another region'                        if $self->{bucket}->is_remote;
 
-    my @arguments = ('start', '--dryrun', '-r', $self->{bucket}->url($self->{name}), '--version', $version);
+    # Unlike the dry run, a restore reads the index and the properties. It would fail after the database was emptied.
+    my $url = $self->{bucket}->url($self->{name});
+    open my $describe, '-|', qw(fdbbackup describe --deep --json -d), $url or die "Cannot run fdbbackup: $!\n";
+    my $description = join '', <$describe>;
+    return 'its index or its properties are damaged' if !close $describe || $description !~ /"FileLevelEncryption":false/;
+
+    my @arguments = ('start', '--dryrun', '-r', $url, '--version', $version);
     open my $dry_run, '-|', 'sh', '-c', 'fdbrestore "$@" 2>&1', 'sh', @arguments or die "Cannot run fdbrestore: $!\n";
     chomp(my @lines = <$dry_run>);
     return if close $dry_run;

@@ -53,7 +53,10 @@ fn recovers_hidden_and_overwritten_files() {
     assert_eq!(intact["obstacle"], json!(null));
     assert_eq!(intact["readFiles"], 5);
     assert_eq!(intact["masterKeys"], json!([intact["clusterKey"]]));
-    assert!(replica("dry_run=1 files verify 399")["obstacle"].is_string());
+    for refusal in ["dry_run=1", "describe=1", "encrypted=true"] {
+        let result = replica(&format!("{refusal} files verify 399"));
+        assert!(result["obstacle"].is_string(), "{refusal}");
+    }
 
     let attack = format!(
         "overwrite {RANGE}; overwrite {RANGE}; overwrite {SNAPSHOT}; hide {SNAPSHOT}; hide {LOG}

@@ -9,12 +9,17 @@ use test_support::{program, repository};
 
 pub(super) const NAME: &str = "nyc1-20270101-000000";
 
-/// `fdbrestore` accepts everything, unless `$dry_run` is another exit code. `$later` advances
-/// Perl's clock, but not that of the signatures.
+/// `fdbrestore` and `fdbbackup` accept everything, unless `$dry_run` or `$describe` is another exit
+/// code. `$later` advances Perl's clock, but not that of the signatures.
 const SET_UP: &str = r#"
 echo '{"accounts": {"@127.0.0.1": {"api_key": "key", "secret": "secret"}}}' >credentials
 printf %064d 1 >fingerprint
 printf '#!/bin/sh\nexit "${dry_run:-0}"' >fdbrestore && chmod +x fdbrestore
+cat >fdbbackup <<'END' && chmod +x fdbbackup
+#!/bin/sh
+echo "{\"FileLevelEncryption\":${encrypted:-false}}"
+exit "${describe:-0}"
+END
 echo '*CORE::GLOBAL::time = sub () { CORE::time + ($ENV{later} // 0) };' >Clock.pm
 curl --silent --retry 10 --retry-connrefused "http://$host" >/dev/null
 for name in main main-replica; do s3 PUT $name --header x-amz-bucket-object-lock-enabled:true; done
