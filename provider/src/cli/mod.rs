@@ -194,7 +194,7 @@ mod tests {
             let line = as_json(errors.iter().next().unwrap());
             serde_json::from_str::<serde_json::Value>(&line).unwrap()["kind"].take()
         };
-        assert_eq!(kind(timeout()), "unreachable");
+        assert_eq!(kind(timeout(Duration::ZERO)), "unreachable");
         assert_eq!(
             kind(Diagnostic::error("Cluster `a` does not exist").into()),
             "other"
