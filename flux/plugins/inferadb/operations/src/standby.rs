@@ -15,7 +15,7 @@ const IMAGES: &str = "standby-images";
 /// The next step for any gap.
 pub const ADVICE: &str = "Follow docs/runbooks/standby-not-ready.md.";
 
-/// What stands between a standby and serving requests, apart from its database.
+/// What a standby still needs to serve requests, apart from its database.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Readiness {
     /// Empty if it is ready.
