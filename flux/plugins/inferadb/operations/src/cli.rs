@@ -68,7 +68,10 @@ pub fn run(command: &Command, log: &Log) -> Status {
         Err(error) => Err(Error::new(format!("cannot start: {error}"))),
     };
     let status = result.unwrap_or_else(|error| {
-        if let Some(path) = log.transcript() {
+        // The errors of `init` are about its input, and its transcript adds nothing to them.
+        if let Some(path) = log.transcript()
+            && !matches!(command, Command::Init(_))
+        {
             output::print_note(&format!("the transcript is in `{}`", path.display()));
         }
         output::print_error(&error.to_string());
