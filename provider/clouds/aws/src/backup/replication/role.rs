@@ -73,13 +73,7 @@ pub(crate) async fn write_policy(
             },
             {
                 "Effect": "Allow",
-                "Action": [
-                    "s3:GetObjectLegalHold",
-                    "s3:GetObjectRetention",
-                    "s3:GetObjectVersionAcl",
-                    "s3:GetObjectVersionForReplication",
-                    "s3:GetObjectVersionTagging",
-                ],
+                "Action": ["s3:GetObjectLegalHold", "s3:GetObjectRetention", "s3:GetObjectVersionAcl", "s3:GetObjectVersionForReplication", "s3:GetObjectVersionTagging"],
                 "Resource": format!("{}/*", arn(source)),
             },
             {
