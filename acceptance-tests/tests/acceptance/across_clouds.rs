@@ -201,7 +201,10 @@ async fn one_primary_shares_its_name_with_several_secondaries(kind: Kind) {
         );
         workspace.write(&format!("{name}.tf"), &text).unwrap();
     };
-    let private = "cidr_block = \"10.50.0.0/16\"\ntopology = \"private\"\npublic_ingress = true\nzones = [\"eu-west-2a\"]";
+    let private = &format!(
+        "cidr_block = \"{}\"\ntopology = \"private\"\npublic_ingress = true\nzones = [\"eu-west-2a\"]",
+        world.cidr()
+    );
     add(
         "sfo1",
         "digitalocean",

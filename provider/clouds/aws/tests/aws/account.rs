@@ -53,6 +53,7 @@ impl Account {
     pub(crate) async fn connect(&self) -> Arc<dyn Cloud> {
         let endpoints = AwsSettings::ENDPOINT_NAMES
             .iter()
+            .chain(&["secretsmanager"])
             .map(|name| ((*name).to_owned(), self.sandbox.aws().endpoint()));
         let settings = AwsSettings {
             profile: Some("sandbox".to_owned()),
