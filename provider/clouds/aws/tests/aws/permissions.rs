@@ -14,11 +14,12 @@ const NEVER_ALLOWED: &str = "iam:DeleteRolePermissionsBoundary";
 /// Size limit of a managed policy, without white space (IAM user guide, "IAM and AWS STS quotas").
 const MAX_CHARACTERS: usize = 6144;
 
-/// Permissions that calls need implicitly: deleting versions of objects, tags on creation, passing
+/// Permissions that calls need implicitly: deleting locked versions, tags on creation, passing
 /// a role to S3, the key of encrypted objects, and what `CreateLoadBalancer` needs (Elastic Load
 /// Balancing user guide, "Elastic Load Balancing API permissions", and
 /// automat-it/terraform-aws-eks-auxiliary#54).
-const IMPLICIT: [&str; 10] = [
+const IMPLICIT: [&str; 11] = [
+    "s3:BypassGovernanceRetention",
     "s3:DeleteObjectVersion",
     "s3:TagResource",
     "iam:TagRole",
