@@ -103,6 +103,11 @@ impl Sandbox {
         tokio::task::yield_now().await;
     }
 
+    /// Applies pending tag changes, so that reads show them.
+    pub async fn settle(&self) {
+        self.aws.settle().await;
+    }
+
     /// Returns the ledger with all calls.
     pub fn ledger(&self) -> &Ledger {
         &self.site.ledger

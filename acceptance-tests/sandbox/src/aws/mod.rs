@@ -110,6 +110,11 @@ impl Aws {
         Ok(now)
     }
 
+    /// Applies pending tag changes.
+    pub async fn settle(&self) {
+        tags::settle(&self.cloud).await;
+    }
+
     /// Returns the addresses in the A records of a name, as Route 53 would answer. Runs the health
     /// checks that failover depends on.
     pub async fn resolve(&self, name: &str) -> Result<Vec<Ipv4Addr>, Error> {

@@ -14,6 +14,7 @@
 
 mod api;
 mod contract;
+mod documents;
 mod server;
 mod spaces;
 mod state;
@@ -159,6 +160,16 @@ impl Sandbox {
         let result = route.execute(&mut state, &request);
         state.config.change_time = change_time;
         result.map_err(|refusal| refusal.message)
+    }
+
+    /// Returns all objects by `KIND/ID`, as the API returns them, and the settings of buckets.
+    pub fn documents(&self) -> BTreeMap<String, Json> {
+        documents::read(&self.state.lock())
+    }
+
+    /// Writes one of [`Sandbox::documents`] without any check. Returns `None` for an unknown kind.
+    pub fn put_document(&self, key: &str, object: Json) -> Option<()> {
+        documents::write(&mut self.state.lock(), key, object)
     }
 
     /// Changes the behavior of the running cloud.

@@ -96,6 +96,7 @@ pub(super) struct Bucket {
     /// Number of requests that do not find the new bucket yet (TFD).
     pub(super) misses: u8,
     pub(super) lifecycle: Option<Bytes>,
+    pub(super) policy: Option<Json>,
     /// ID and content of each version by key, oldest first. Delete markers have no content.
     pub(super) objects: BTreeMap<String, Vec<(String, Option<Bytes>)>>,
     /// Key and parts by the ID of the upload.

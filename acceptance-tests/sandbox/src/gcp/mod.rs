@@ -26,6 +26,7 @@ mod storage;
 mod tokens;
 mod wire;
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
@@ -39,6 +40,7 @@ pub use self::wire::{PROJECT, PROJECT_NUMBER};
 use self::wire::{Reply, Request, last_part};
 use crate::aws::Object;
 use crate::instance_host::Platform;
+use crate::json::{items, text};
 use crate::ledger::Ledger;
 use crate::load_balancer::ports;
 use crate::nodes::NodeHost;
@@ -228,6 +230,39 @@ impl Sandbox {
             Reply::Content(content) => Ok(String::from_utf8_lossy(&content).into()),
             Reply::Empty(..) => Ok(Json::Null),
         }
+    }
+
+    /// Returns all objects by their path in the project. Their IAM policies are in the field
+    /// `iamBindings`, and the members of instance groups in `instances`.
+    pub fn documents(&self) -> BTreeMap<String, Json> {
+        let state = self.state.lock();
+        let mut objects = state.objects.clone();
+        for (key, object) in &mut objects {
+            if let Some(policy) = state.hidden.policies.get(key) {
+                object["iamBindings"] = policy["bindings"].clone();
+            }
+            if kind_of(key) == "instanceGroups" {
+                object["instances"] = state.members(key).cloned().collect();
+            }
+        }
+        objects
+    }
+
+    /// Writes one of [`Sandbox::documents`] without any check.
+    pub fn put_document(&self, key: &str, mut object: Json) {
+        let mut state = self.state.lock();
+        let policy =
+            json!({ "bindings": object["iamBindings"].take(), "etag": wire::fingerprint() });
+        state.hidden.policies.insert(key.to_owned(), policy);
+        state.hidden.members.retain(|(group, _)| group != key);
+        for instance in items(&object["instances"].take()) {
+            state
+                .hidden
+                .members
+                .insert((key.to_owned(), text(instance).to_owned()));
+        }
+        wire::prune(&mut object);
+        state.objects.insert(key.to_owned(), object);
     }
 
     /// Changes the behavior of the running cloud.

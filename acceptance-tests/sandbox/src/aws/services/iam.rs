@@ -27,6 +27,7 @@ pub(crate) const REVIEWED: &[&str] = &[
     "DeleteRolePermissionsBoundary",
     "DeleteRolePolicy",
     "DetachRolePolicy",
+    "GetAccountAuthorizationDetails",
     "GetInstanceProfile",
     "GetOpenIDConnectProvider",
     "GetRole",

@@ -35,3 +35,11 @@ pub(super) fn create_record(state: &mut State, domain: &str, body: &Json) -> Res
     merge(&mut record, body);
     Ok(state.insert("domain_record", record))
 }
+
+/// `type` is required (API).
+pub(super) fn update_record(state: &mut State, id: &str, body: &Json) -> Result<Json, Refusal> {
+    let record = state.get_mut("domain_record", id)?;
+    require(body["type"] == record["type"], "The type is required")?;
+    merge(record, body);
+    Ok(record.clone())
+}

@@ -20,6 +20,17 @@ pub(super) fn update(state: &mut State, id: &str, body: &Json) -> Result<Json, R
     Ok(firewall)
 }
 
+/// Removes tags or Droplets.
+pub(super) fn deselect(state: &mut State, id: &str, body: &Json) -> Result<Json, Refusal> {
+    let firewall = state.get_mut("firewall", id)?;
+    for field in ["tags", "droplet_ids"] {
+        if let Some(selectors) = firewall[field].as_array_mut() {
+            selectors.retain(|selector| !items(&body[field]).contains(selector));
+        }
+    }
+    Ok(Json::Null)
+}
+
 fn build(state: &mut State, id: &str, body: &Json) -> Result<Json, Refusal> {
     let rules = [
         items(&body["inbound_rules"]),

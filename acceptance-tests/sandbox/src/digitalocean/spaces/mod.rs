@@ -89,8 +89,22 @@ pub(super) fn execute(state: &mut State, request: &Request<'_>) -> Reply {
             };
             let grant = Element::new("Grant").node(Element::new("Grantee").leaf(field, grantee));
             return Ok(xml(&Element::new("AccessControlPolicy")
+                .node(Element::new("Owner").leaf("ID", "1"))
                 .node(Element::new("AccessControlList").node(grant))));
         }
+        // TFD, `resource_spaces_bucket_policy.go`.
+        "GetBucketPolicy" => {
+            return bucket.policy.as_ref().map_or_else(
+                || refuse(404, "NoSuchBucketPolicy"),
+                |policy| Ok(Response::new(policy.to_string().into())),
+            );
+        }
+        "PutBucketPolicy" => {
+            bucket.policy =
+                serde_json::from_slice(request.body).or_else(|_| refuse(400, "MalformedPolicy"))?;
+        }
+        "DeleteBucketPolicy" => bucket.policy = None,
+        "DeleteBucketLifecycle" => bucket.lifecycle = None,
         "PutBucketVersioning" => {
             bucket.is_versioned = request.document()?.text_of("Status") == "Enabled";
         }

@@ -171,6 +171,7 @@ impl<'a> Call<'a> {
             }
             (_, "patch" | "update") => object = self.update(state, key, &object, body)?,
             ("instances", verb) => instances::act(state, key, &mut object, verb, &body)?,
+            ("subnetworks", "setPrivateIpGoogleAccess") => merge(&mut object, &body),
             ("disks", "resize") => disks::resize(&mut object, &body)?,
             ("instanceGroups", verb) => groups::act(state, key, &mut object, verb, &body)?,
             ("instanceGroupManagers", verb) => {

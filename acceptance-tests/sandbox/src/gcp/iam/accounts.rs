@@ -70,3 +70,8 @@ pub(in crate::gcp) fn delete(state: &mut State, request: &Request, key: &str) ->
     state.remove(key);
     Ok(json!({}))
 }
+
+pub(in crate::gcp) fn enable(state: &mut State, _: &Request, key: &str) -> Outcome {
+    state.get_mut(key)?["disabled"] = Json::Null;
+    Ok(json!({}))
+}

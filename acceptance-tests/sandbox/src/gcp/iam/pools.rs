@@ -124,3 +124,17 @@ pub(in crate::gcp) fn delete(state: &mut State, _: &Request, key: &str) -> Outco
 pub(in crate::gcp) fn undelete(state: &mut State, _: &Request, key: &str) -> Outcome {
     store(state, key, in_state(state, key, "DELETED")?, "ACTIVE")
 }
+
+/// Leaves out deleted objects (Disc).
+pub(in crate::gcp) fn list(state: &mut State, request: &Request, collection: &str) -> Outcome {
+    let (scope, kind) = collection.rsplit_once('/').unwrap_or_default();
+    let field = if kind == "providers" {
+        state.get(scope)?;
+        "workloadIdentityPoolProviders"
+    } else {
+        kind
+    };
+    let mut objects = state.listed(kind, Some(scope));
+    objects.retain(|object| object["state"] == "ACTIVE");
+    Ok(request.page(field, &objects, state.config.page_size))
+}

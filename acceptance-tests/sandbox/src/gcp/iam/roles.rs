@@ -93,3 +93,15 @@ pub(in crate::gcp) fn undelete(state: &mut State, _: &Request, key: &str) -> Out
     )?;
     Ok(role.clone())
 }
+
+/// Leaves out deleted roles. Only the view `FULL` has the permissions (Disc).
+pub(in crate::gcp) fn list(state: &State, request: &Request) -> Json {
+    let mut roles = state.listed("roles", None);
+    roles.retain(|role| role["deleted"] != true);
+    if request.parameter("view") != "FULL" {
+        for role in &mut roles {
+            role["includedPermissions"] = Json::Null;
+        }
+    }
+    request.page("roles", &roles, state.config.page_size)
+}

@@ -99,3 +99,29 @@ pub(in crate::gcp) fn delete(state: &mut State, _: &Request, key: &str) -> Outco
     state.remove(key);
     Ok(Json::Null)
 }
+
+/// A new bucket grants access to the basic roles of its project (docs, "IAM roles for Cloud
+/// Storage").
+pub(in crate::gcp) fn policy(state: &mut State, _: &Request, path: &str) -> Outcome {
+    let key = path.trim_end_matches("/iam");
+    state.get(key)?;
+    let owners = json!({
+        "role": "roles/storage.legacyBucketOwner",
+        "members": [format!("projectOwner:{}", wire::PROJECT)],
+    });
+    let initial = json!({ "etag": "CAE=", "bindings": [owners] });
+    Ok(state.hidden.policies.get(key).cloned().unwrap_or(initial))
+}
+
+pub(in crate::gcp) fn set_policy(state: &mut State, request: &Request, path: &str) -> Outcome {
+    require(
+        policy(state, request, path)?["etag"] == request.body["etag"],
+        "The policy has another etag.",
+    )?;
+    let policy = json!({ "etag": wire::fingerprint(), "bindings": request.body["bindings"] });
+    state
+        .hidden
+        .policies
+        .insert(path.trim_end_matches("/iam").to_owned(), policy.clone());
+    Ok(policy)
+}

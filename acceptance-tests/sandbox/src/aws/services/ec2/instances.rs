@@ -351,6 +351,17 @@ pub(crate) fn record_attributes(cloud: &Cloud, request: &Request) {
     }
 }
 
+/// `ModifyNetworkInterfaceAttribute`: an instance has the security groups of its first interface.
+pub(crate) fn record_groups(cloud: &Cloud, request: &Request) {
+    let id = request.parameters.get("NetworkInterfaceId");
+    let groups = request.parameters.list("SecurityGroupId");
+    for instance in cloud.state().instances.values_mut() {
+        if instance.interfaces.first().map(String::as_str) == id && !groups.is_empty() {
+            instance.groups = groups.iter().copied().map(str::to_owned).collect();
+        }
+    }
+}
+
 /// Returns instances by ID, as `DescribeInstances` would.
 pub(crate) async fn describe_by_id(
     cloud: &Cloud,

@@ -89,6 +89,8 @@ pub(crate) const REVIEWED: &[&str] = &[
     "DisassociateIamInstanceProfile",
     "DisassociateRouteTable",
     "ModifyInstanceAttribute",
+    "ModifyInstanceMetadataOptions",
+    "ModifyNetworkInterfaceAttribute",
     "ModifySubnetAttribute",
     "ModifyVolume",
     "ModifyVpcAttribute",
@@ -189,6 +191,7 @@ pub(crate) async fn execute(
         }
         "DeleteVpc" => dependencies::check_vpc(cloud, request, account).await?,
         "DetachInternetGateway" => dependencies::check_detach(cloud, request, account).await?,
+        "ModifyNetworkInterfaceAttribute" => instances::record_groups(cloud, request),
         "ModifyVolume" => disks::check_modification(cloud, request, account).await?,
         "ModifyInstanceAttribute" => instances::record_attributes(cloud, request),
         _ => {}

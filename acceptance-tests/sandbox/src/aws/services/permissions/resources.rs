@@ -15,9 +15,10 @@ use crate::aws::wire::request::{Request, Service};
 use crate::xml::Element;
 
 /// The types of EC2's resources, by the start of their IDs.
-const EC2_TYPES: [(&str, &str); 13] = [
+const EC2_TYPES: [(&str, &str); 14] = [
     ("ami", "image"),
     ("eipalloc", "elastic-ip"),
+    ("eni", "network-interface"),
     ("i", "instance"),
     ("igw", "internet-gateway"),
     ("lt", "launch-template"),
