@@ -123,6 +123,7 @@ includedPermissions:
   - compute.subnetworks.delete
   - compute.subnetworks.get
   - compute.subnetworks.list
+  - compute.subnetworks.setPrivateIpGoogleAccess
   - compute.subnetworks.use
   - compute.subnetworks.useExternalIp
   - compute.targetTcpProxies.create
@@ -140,23 +141,30 @@ includedPermissions:
   - dns.resourceRecordSets.list
   - dns.resourceRecordSets.update
   - iam.googleapis.com/workloadIdentityPoolProviders.create
+  - iam.googleapis.com/workloadIdentityPoolProviders.delete
   - iam.googleapis.com/workloadIdentityPoolProviders.get
+  - iam.googleapis.com/workloadIdentityPoolProviders.list
   - iam.googleapis.com/workloadIdentityPoolProviders.undelete
   - iam.googleapis.com/workloadIdentityPoolProviders.update
   - iam.googleapis.com/workloadIdentityPools.create
   - iam.googleapis.com/workloadIdentityPools.delete
   - iam.googleapis.com/workloadIdentityPools.get
+  - iam.googleapis.com/workloadIdentityPools.list
   - iam.googleapis.com/workloadIdentityPools.undelete
   - iam.googleapis.com/workloadIdentityPools.update
   - iam.roles.create
   - iam.roles.delete
   - iam.roles.get
+  - iam.roles.list
   - iam.roles.undelete
   - iam.roles.update
   - iam.serviceAccounts.actAs
   - iam.serviceAccounts.create
   - iam.serviceAccounts.delete
+  - iam.serviceAccounts.enable
+  - iam.serviceAccounts.getIamPolicy
   - iam.serviceAccounts.list
+  - iam.serviceAccounts.setIamPolicy
   - resourcemanager.projects.get
   - resourcemanager.projects.getIamPolicy
   - resourcemanager.projects.setIamPolicy
@@ -170,6 +178,7 @@ includedPermissions:
   - storage.buckets.create
   - storage.buckets.delete
   - storage.buckets.get
+  - storage.buckets.getIamPolicy
   - storage.buckets.list
   - storage.buckets.setIamPolicy
   - storage.buckets.update

@@ -108,15 +108,10 @@ async fn account_quota(provider: &ProviderData, cloud_region: &CloudRegion) -> O
 /// Returns the rules of a cluster's nodes if they exceed the default quota.
 pub(crate) fn excess_node_rules(
     cloud: ProviderType,
-    talos_api_allowed_cidrs: &(Path, Vec<String>),
+    lists: &[(Path, Vec<String>)],
 ) -> Option<ExcessRules> {
     let others = cloud.descriptor().firewall.as_ref()?.node_rules;
-    excess(
-        cloud,
-        std::slice::from_ref(talos_api_allowed_cidrs),
-        1,
-        others,
-    )
+    excess(cloud, lists, 1, others)
 }
 
 /// Returns the rules of a load balancer if they exceed the default quota. `ports` is the number of
@@ -283,7 +278,7 @@ mod tests {
         let rules = |count| {
             excess_node_rules(
                 ProviderType::Aws,
-                &(path!("talos_api_allowed_cidrs"), cidrs(count)),
+                &[(path!("talos_api_allowed_cidrs"), cidrs(count))],
             )
         };
         assert_eq!(rules(55), None);

@@ -4,7 +4,8 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use clouds::{Cloud, CloudRegion};
+use clouds::shared_read::SharedReads;
+use clouds::{Cloud, CloudRegion, RegionState, TargetHealth};
 use tf_provider::{Diagnostic, Value, path};
 use tokio::sync::OnceCell;
 
@@ -26,6 +27,15 @@ pub(crate) struct ProviderData {
     connections: Mutex<BTreeMap<CloudRegion, Arc<OnceCell<Connection>>>>,
     /// What this run plans.
     pub(crate) planned: PlannedResources,
+    /// What the clusters of a region share in a refresh, by the ID of its anchor.
+    pub(crate) regions: SharedReads<Option<RefreshedRegion>>,
+}
+
+/// A region as the refresh of a cluster needs it.
+#[derive(Clone)]
+pub(crate) struct RefreshedRegion {
+    pub(crate) state: RegionState,
+    pub(crate) ingress_targets: BTreeMap<String, TargetHealth>,
 }
 
 /// A connection to a cloud region with an allowed account.
@@ -54,6 +64,7 @@ impl ProviderData {
             settings,
             connections: Mutex::default(),
             planned: PlannedResources::default(),
+            regions: SharedReads::default(),
         }
     }
 

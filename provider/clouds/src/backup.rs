@@ -121,6 +121,8 @@ pub struct BackupState {
     pub replica: Option<ReplicaState>,
     /// Former replica buckets that still exist, as `PROVIDER_REGION/BUCKET`, sorted.
     pub former_replicas: Vec<String>,
+    /// Foreign grants and lifecycle rules, one sentence each.
+    pub drift: Vec<String>,
     /// The user's tags on the anchor.
     pub tags: BTreeMap<String, String>,
 }

@@ -7,8 +7,8 @@ use async_trait::async_trait;
 use ipnet::Ipv4Net;
 
 use crate::{
-    ApplyContext, IntegrationSpec, IntegrationState, OwnershipId, RegionState, Result, RootDisk,
-    Scope, TokenIssuer, VolumePolicy,
+    ApplyContext, FirewallRules, IntegrationSpec, IntegrationState, Machine, MachineRole,
+    MachineStatus, OwnershipId, RegionState, Result, RootDisk, Scope, TokenIssuer, VolumePolicy,
 };
 
 /// Manages the objects of a cluster other than its machines.
@@ -23,6 +23,14 @@ pub trait ClusterApi: Send + Sync {
 
     /// Returns the cluster with this anchor, or `None`.
     async fn read_cluster(&self, anchor_id: &str) -> Result<Option<ClusterState>>;
+
+    /// Returns the differences from `spec` that [`ClusterState::drift`] leaves out, one sentence
+    /// each. They take calls and permissions that only a refresh needs.
+    async fn cluster_drift(
+        &self,
+        spec: &ClusterSpec,
+        cluster: &ClusterState,
+    ) -> Result<Vec<String>>;
 
     /// Returns what an import needs and [`ClusterApi::read_cluster`] leaves out, because it costs
     /// extra calls.
@@ -86,6 +94,31 @@ pub enum TargetHealth {
     Unhealthy,
 }
 
+/// Compares the targets of the API load balancer with the control plane. A stopped node may be a
+/// target or not.
+pub fn api_target_drift(machines: &[Machine], targets: &[String]) -> Vec<String> {
+    let control_plane = || {
+        machines
+            .iter()
+            .filter(|machine| machine.role == MachineRole::ControlPlane)
+    };
+    let missing = control_plane()
+        .filter(|machine| {
+            machine.status == MachineStatus::Running && !targets.contains(&machine.id)
+        })
+        .map(|machine| {
+            format!(
+                "node `{}` is not a target of the API load balancer",
+                machine.name()
+            )
+        });
+    let foreign = targets
+        .iter()
+        .filter(|id| control_plane().all(|machine| machine.id != **id))
+        .map(|id| format!("the API load balancer has the foreign target `{id}`"));
+    missing.chain(foreign).collect()
+}
+
 /// Desired state of a cluster, without its machines.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ClusterSpec {
@@ -101,6 +134,8 @@ pub struct ClusterSpec {
     pub kubernetes_api_allowed_cidrs: Vec<Ipv4Net>,
     /// CIDR blocks allowed to reach the Talos API (port 50000).
     pub talos_api_allowed_cidrs: Vec<Ipv4Net>,
+    /// Further inbound rules of the nodes.
+    pub firewall_rules: FirewallRules,
     /// What lets the cluster's controllers use the cloud. `None` removes what an interrupted apply
     /// has created of it.
     pub integration: Option<IntegrationSpec>,
@@ -137,6 +172,8 @@ pub struct ClusterState {
     pub kubernetes_api_allowed_cidrs: Vec<Ipv4Net>,
     /// CIDR blocks allowed to reach the Talos API (port 50000), sorted.
     pub talos_api_allowed_cidrs: Vec<Ipv4Net>,
+    /// Further inbound rules of the nodes, whoever has added them. Rules of other forms are drift.
+    pub firewall_rules: FirewallRules,
     /// Whether the region's ingress load balancer can reach the nodes. Always true on clouds
     /// without a firewall.
     pub allows_ingress: bool,

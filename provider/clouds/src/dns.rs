@@ -111,6 +111,8 @@ pub struct HealthCheckSpec {
 /// The DNS record.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DnsState {
+    /// Differences from what every record has, one sentence each. Set by reads.
+    pub drift: Vec<String>,
     /// The cloud's ID of the zone.
     pub zone_id: String,
     /// Fully qualified name of the record without a trailing dot.

@@ -25,11 +25,13 @@ mod disk_image;
 mod dns;
 pub mod docker;
 mod error;
+mod firewall;
 pub mod gcp;
 mod group;
 mod integration;
 mod machine;
 mod objects;
+pub mod policy;
 pub mod poll;
 mod quota;
 mod region;
@@ -50,6 +52,7 @@ pub use cloud::{Cloud, capability_mismatches};
 pub use cloud_region::{CloudRegion, ProviderType};
 pub use cluster::{
     ClusterApi, ClusterImport, ClusterSpec, ClusterState, MachineCopy, TargetHealth,
+    api_target_drift,
 };
 pub use container_host::ContainerHostApi;
 pub use descriptor::{
@@ -61,6 +64,7 @@ pub use dns::{
     DnsApi, DnsSpec, DnsState, DnsZone, ExternalDnsApi, ExternalRecord, Failover, HealthCheckSpec,
 };
 pub use error::{Error, Result, list};
+pub use firewall::{FirewallRules, PortRange};
 pub use group::{
     Group, GroupApi, GroupMachine, GroupSize, GroupSpec, Groups, LaunchFailure, NodeTemplate,
     Replacement, Spot,

@@ -7,6 +7,7 @@ use std::time::SystemTime;
 use async_trait::async_trait;
 use zeroize::Zeroizing;
 
+use crate::tags::Tags;
 use crate::{MachineCopy, Result, Scope};
 
 /// Manages the machines of clusters.
@@ -29,6 +30,19 @@ pub trait MachineApi: Send + Sync {
     ///
     /// Leaves out copies, which [`crate::ClusterState::copies`] lists.
     async fn machines(&self, cluster_anchor_id: &str) -> Result<Vec<Machine>>;
+
+    /// Looks up a machine by its ID alone, and describes it as if it also had these tags. `None` if
+    /// it is terminated.
+    async fn find_machine(
+        &self,
+        cluster_anchor_id: &str,
+        machine_id: &str,
+        tags: &Tags,
+    ) -> Result<Option<Machine>>;
+
+    /// Makes the provider's tags of a machine equal those of `machine`, so that
+    /// [`MachineApi::machines`] lists it again.
+    async fn restore_machine(&self, cluster_anchor_id: &str, machine: &Machine) -> Result<()>;
 
     /// Creates a machine and waits until it runs. If a machine other than `spec.replaces` already
     /// has this role, pool and index, returns that machine instead.

@@ -1,5 +1,6 @@
 //! A cached read that concurrent callers share.
 
+use std::collections::BTreeMap;
 use std::future::Future;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -11,6 +12,20 @@ use tokio::time::Instant;
 use crate::Result;
 
 type Request<T> = BoxFuture<'static, Result<Arc<T>>>;
+
+/// Reads with a lower maximum age precede a change or wait for one.
+const SHORTEST_CACHED: Duration = Duration::from_secs(1);
+const REFRESH_MAX_AGE: Duration = Duration::from_mins(10);
+
+tokio::task_local! {
+    static IN_REFRESH: ();
+}
+
+/// Runs the refresh of a resource, in which cached results stay valid for minutes. Otherwise, the
+/// longer a plan takes, the more often it would repeat each list.
+pub async fn refresh<T>(read: impl Future<Output = T>) -> T {
+    IN_REFRESH.scope((), read).await
+}
 
 /// The last result of a read.
 ///
@@ -49,6 +64,10 @@ impl<T: Send + Sync + 'static> SharedRead<T> {
         F: FnOnce() -> Fut,
         Fut: Future<Output = Result<T>> + Send + 'static,
     {
+        let max_age = match IN_REFRESH.try_with(|()| ()) {
+            Ok(()) if max_age >= SHORTEST_CACHED => max_age.max(REFRESH_MAX_AGE),
+            _ => max_age,
+        };
         let request: Shared<Request<T>> = {
             let mut state = lock(&self.state);
             if let Some((time, value)) = &state.cached
@@ -97,7 +116,28 @@ impl<T: Send + Sync + 'static> SharedRead<T> {
     }
 }
 
-fn lock<T>(state: &Mutex<State<T>>) -> std::sync::MutexGuard<'_, State<T>> {
+/// A [`SharedRead`] for each key.
+pub struct SharedReads<T>(Mutex<BTreeMap<String, Arc<SharedRead<T>>>>);
+
+impl<T> Default for SharedReads<T> {
+    fn default() -> Self {
+        Self(Mutex::default())
+    }
+}
+
+impl<T> SharedReads<T> {
+    /// Returns the read of a key.
+    pub fn of(&self, key: &str) -> Arc<SharedRead<T>> {
+        Arc::clone(lock(&self.0).entry(key.to_owned()).or_default())
+    }
+
+    /// Discards all results after a write.
+    pub fn invalidate(&self) {
+        lock(&self.0).clear();
+    }
+}
+
+fn lock<T>(state: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
     // No code panics while it holds the lock, and the state would be consistent if it did.
     state.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -107,6 +147,16 @@ mod tests {
     use std::sync::atomic::{AtomicUsize, Ordering};
 
     use super::*;
+
+    #[tokio::test]
+    async fn a_refresh_keeps_old_results_unless_it_asks_for_a_current_one() {
+        let cached = Duration::from_secs(2);
+        let shared = SharedRead::default();
+        lock(&shared.state).cached = Some((Instant::now() - cached * 2, Arc::new("old")));
+        let get = |max_age| shared.get(max_age, || async { Ok("new") });
+        assert_eq!(*refresh(get(cached)).await.unwrap(), "old");
+        assert_eq!(*refresh(get(Duration::ZERO)).await.unwrap(), "new");
+    }
 
     const AGE: Duration = Duration::from_mins(1);
 

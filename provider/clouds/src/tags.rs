@@ -57,3 +57,10 @@ pub const fn kind_name(kind: ResourceKind) -> &'static str {
         ResourceKind::Backup => "backup",
     }
 }
+
+/// Returns the tags that start with [`PREFIX`].
+pub fn of_provider(tags: &Tags) -> Tags {
+    let mut own = tags.clone();
+    own.retain(|key, _| key.starts_with(PREFIX));
+    own
+}

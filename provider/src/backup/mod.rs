@@ -23,6 +23,7 @@ mod validators;
 
 use std::time::Duration;
 
+use clouds::shared_read;
 use tf_provider::{
     ApplyContext, DefaultTimeouts, Diagnostics, PlanContext, ReadContext, Resource, Timeouts, Value,
 };
@@ -106,7 +107,7 @@ impl Resource for BackupResource {
         _private: Option<()>,
         state: BackupModel,
     ) -> Result<Option<(BackupModel, Option<()>)>, Diagnostics> {
-        Ok(Box::pin(read::read(cx, state))
+        Ok(shared_read::refresh(Box::pin(read::read(cx, state)))
             .await?
             .map(|model| (model, None)))
     }

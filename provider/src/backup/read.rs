@@ -1,6 +1,6 @@
 //! Refreshes the state of a backup store from the cloud.
 
-use clouds::ResourceKind;
+use clouds::{Error, ResourceKind};
 use tf_provider::{Diagnostics, ReadContext, Value};
 
 use super::model::BackupModel;
@@ -37,7 +37,23 @@ pub(super) async fn read(
         .as_ref()
         .filter(|anchor| anchor.is_owned_by(ownership_id))
     else {
-        return Ok(None);
+        let has_other_owner = anchor.is_some_and(|anchor| anchor.ownership_id.is_some());
+        if has_other_owner || state.status.as_str() != Some(ownership::READY) {
+            return Ok(None);
+        }
+        // Otherwise, the state would forget a bucket that still has backups.
+        return match connection.cloud.bucket(&id.name, None).await {
+            Ok(_) => Err(ownership::unrecognized(
+                &id.to_string(),
+                &format!("Bucket `{}`", id.name),
+            )
+            .into()),
+            // S3 denies it if another account has taken the name.
+            Err(Error::NotFound { .. } | Error::Denied { .. } | Error::Unsupported { .. }) => {
+                Ok(None)
+            }
+            Err(error) => Err(failed(error).into()),
+        };
     };
     let Some(existing) = connection
         .cloud

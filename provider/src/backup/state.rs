@@ -194,7 +194,8 @@ pub(super) fn refreshed(
         .durable_backups
         .is_supported();
     let drift = if status == READY && durable {
-        drift(id, existing)
+        let foreign = existing.drift.iter().map(String::as_str);
+        drift(id, existing).into_iter().chain(foreign).collect()
     } else {
         Vec::new()
     };

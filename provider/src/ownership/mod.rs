@@ -207,6 +207,16 @@ pub(crate) fn missing(kind: ResourceKind, id: &str) -> Diagnostic {
     )
 }
 
+/// Returns the error for a resource that has lost what identifies it. `object` starts a sentence.
+pub(crate) fn unrecognized(id: &str, object: &str) -> Diagnostic {
+    Diagnostic::error(format!("`{id}` still exists, but is no longer recognized")).detail(format!(
+        "{object} exists. But a tag, name or record by which the provider finds the resource was \
+         changed or deleted. Nothing was changed.\n\n\
+         Revert that change: see \"Restore an anchor resource\" in the guide \"Drift\". To give \
+         up the resource instead, run `terraform state rm`, and delete its objects yourself."
+    ))
+}
+
 /// Returns a warning if the planned create adopts an existing resource, or will fail because of it.
 ///
 /// The plan only warns. With `create_before_destroy`, Terraform plans the create again during the

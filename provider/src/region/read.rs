@@ -1,5 +1,6 @@
 //! Refreshes the state of a region from the cloud.
 
+use clouds::{Cloud, ResourceKind};
 use tf_provider::{Diagnostics, ReadContext};
 
 use super::external_dns::ExternalDns;
@@ -35,6 +36,14 @@ pub(super) async fn read(
     )
     .await;
     let Some(anchor) = &anchor.map_err(failed)? else {
+        if let Some(network) = unrecognized_network(&*connection.cloud, &state)
+            .await
+            .map_err(failed)?
+        {
+            return Err(
+                ownership::unrecognized(&id.to_string(), &format!("Network `{network}`")).into(),
+            );
+        }
         return Ok(None);
     };
     let Some(existing) = connection
@@ -55,4 +64,29 @@ pub(super) async fn read(
         .refresh(&state, existing)
         .await?,
     ))
+}
+
+/// Returns the network that the region has created, if it exists and no other state owns it. A plan
+/// would create a second one, and replace the clusters in it.
+async fn unrecognized_network<'s>(
+    cloud: &dyn Cloud,
+    state: &'s RegionModel,
+) -> clouds::Result<Option<&'s String>> {
+    let is_own = state.network.is_null() && state.status.as_str() == Some(ownership::READY);
+    let Some(network) = state.network_id.known().filter(|_| is_own) else {
+        return Ok(None);
+    };
+    let has_other_owner = cloud
+        .anchors(ResourceKind::Region)
+        .await?
+        .iter()
+        .any(|anchor| {
+            anchor.network_id.as_ref() == Some(network)
+                && anchor
+                    .ownership_id
+                    .as_ref()
+                    .is_some_and(|owner| Some(&owner.0) != state.ownership_id.known())
+        });
+    let exists = cloud.networks().await?.iter().any(|(id, _)| id == network);
+    Ok((exists && !has_other_owner).then_some(network))
 }

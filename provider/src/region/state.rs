@@ -61,6 +61,7 @@ pub(super) fn applied(
 /// Returns the state after a refresh: the previous state, updated from the cloud.
 pub(super) fn refreshed(state: &RegionModel, existing: &RegionState, status: &str) -> RegionModel {
     let mut drift = existing.drift.clone();
+    drift.extend(existing.dns.iter().flat_map(|dns| dns.drift.clone()));
     if status == READY && existing.ingress.is_none() {
         drift.push("the ingress load balancer is missing".to_owned());
     }

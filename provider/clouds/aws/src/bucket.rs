@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use aws_sdk_s3::Client;
 use aws_sdk_s3::types::{
-    BucketLocationConstraint, CreateBucketConfiguration, ObjectOwnership, Tagging,
+    BucketCannedAcl, BucketLocationConstraint, CreateBucketConfiguration, ObjectOwnership,
+    OwnershipControls, OwnershipControlsRule, Tagging,
 };
 use clouds::{Error, Result};
 
@@ -243,4 +244,43 @@ pub(crate) async fn delete(aws: &Aws, region: &str, bucket: &str) -> Result<()> 
         }),
         Err(failure) => Err(failure.into()),
     }
+}
+
+/// S3 disables ACLs only if that of the bucket grants nothing (S3 user guide, "Prerequisites for
+/// disabling ACLs").
+pub(crate) async fn disable_acls(aws: &Aws, region: &str, bucket: &str) -> Result<()> {
+    let object = &format!("bucket `{bucket}`");
+    let client = &client(aws, region).await?;
+    let reset = aws
+        .call(Api::S3, "s3:PutBucketAcl", object)
+        .retry_not_found()
+        .send(|| {
+            client
+                .put_bucket_acl()
+                .bucket(bucket)
+                .acl(BucketCannedAcl::Private)
+                .send()
+        })
+        .await;
+    match reset {
+        // They are disabled, but reads do not show it yet.
+        Err(failure) if failure.is(&["AccessControlListNotSupported"]) => return Ok(()),
+        other => drop(other?),
+    }
+    let rule = OwnershipControlsRule::builder()
+        .object_ownership(ObjectOwnership::BucketOwnerEnforced)
+        .build();
+    let controls = rule.and_then(|rule| OwnershipControls::builder().rules(rule).build());
+    let controls = controls.map_err(|error| invalid_request(object, &error))?;
+    aws.call(Api::S3, "s3:PutBucketOwnershipControls", object)
+        .retry_codes(&["InvalidBucketAclWithObjectOwnership"])
+        .send(|| {
+            client
+                .put_bucket_ownership_controls()
+                .bucket(bucket)
+                .ownership_controls(controls.clone())
+                .send()
+        })
+        .await?;
+    Ok(())
 }

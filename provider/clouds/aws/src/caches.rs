@@ -6,7 +6,8 @@ use std::time::SystemTime;
 
 use aws_sdk_ec2::types::{Instance, InternetGateway, RouteTable, SecurityGroup, Subnet, Vpc};
 use aws_sdk_elasticloadbalancingv2::types::{LoadBalancer, TargetGroup};
-use clouds::shared_read::SharedRead;
+use clouds::shared_read::{SharedRead, SharedReads};
+use clouds::tags::Tags;
 use clouds::{MachineType, VcpuQuota};
 use tokio::sync::{Mutex, OnceCell};
 
@@ -37,6 +38,7 @@ pub(crate) struct Caches {
     pub(crate) own_elb_objects: Mutex<HashSet<String>>,
     pub(crate) vpcs: SharedRead<Vec<Vpc>>,
     pub(crate) security_groups: SharedRead<Vec<SecurityGroup>>,
+    pub(crate) all_security_groups: SharedRead<Vec<SecurityGroup>>,
     pub(crate) subnets: SharedRead<Vec<Subnet>>,
     pub(crate) all_subnets: SharedRead<Vec<Subnet>>,
     pub(crate) internet_gateways: SharedRead<Vec<InternetGateway>>,
@@ -49,6 +51,11 @@ pub(crate) struct Caches {
     pub(crate) auto_scaling_groups: SharedRead<Vec<aws_sdk_autoscaling::types::AutoScalingGroup>>,
     pub(crate) load_balancers: SharedRead<Vec<LoadBalancer>>,
     pub(crate) target_groups: SharedRead<Vec<TargetGroup>>,
+    /// For each VPC, the tags of its load balancers and target groups by ARN.
+    pub(crate) elb_tags: SharedReads<BTreeMap<String, Tags>>,
+    pub(crate) roles: SharedRead<Vec<aws_sdk_iam::types::RoleDetail>>,
+    /// Names of the account's buckets in this region.
+    pub(crate) buckets: SharedRead<Vec<String>>,
     /// Names of the account's instance profiles that have a role.
     pub(crate) instance_profiles: SharedRead<Vec<String>>,
     pub(crate) on_demand_quota: SharedRead<Option<VcpuQuota>>,
@@ -64,6 +71,7 @@ impl Caches {
                 self.launch_templates.invalidate();
                 self.vpcs.invalidate();
                 self.security_groups.invalidate();
+                self.all_security_groups.invalidate();
                 self.subnets.invalidate();
                 self.all_subnets.invalidate();
                 self.internet_gateways.invalidate();
@@ -77,14 +85,14 @@ impl Caches {
             Api::Elb => {
                 self.load_balancers.invalidate();
                 self.target_groups.invalidate();
+                self.elb_tags.invalidate();
             }
-            Api::Iam => self.instance_profiles.invalidate(),
-            Api::Ebs
-            | Api::Route53
-            | Api::S3
-            | Api::SecretsManager
-            | Api::ServiceQuotas
-            | Api::Sts => {}
+            Api::Iam => {
+                self.instance_profiles.invalidate();
+                self.roles.invalidate();
+            }
+            Api::S3 => self.buckets.invalidate(),
+            Api::Ebs | Api::Route53 | Api::SecretsManager | Api::ServiceQuotas | Api::Sts => {}
         }
     }
 }

@@ -1,12 +1,14 @@
 //! IAM roles that a service of AWS assumes, each with one inline policy.
 
-use aws_sdk_iam::types::Role;
-use clouds::{Error, Result};
-use serde_json::json;
+use aws_sdk_iam::types::{EntityType, Role, RoleDetail};
+use clouds::{Error, Result, policy};
+use percent_encoding::percent_decode_str;
+use serde_json::{Value, json};
 
 use super::call::Api;
 use super::client::Aws;
 use super::failure::{Failure, ignore_not_found, is_gone};
+use super::inventory::{CACHED, pages};
 use super::tags::{self, Tags};
 
 /// Desired state of a role.
@@ -23,6 +25,113 @@ fn describe(name: &str) -> String {
     format!("role `{name}`")
 }
 
+/// Has no conditions: the services do not document which context keys they send.
+fn trust_policy(service: &str) -> Value {
+    json!({
+        "Version": "2012-10-17",
+        "Statement": [{
+            "Effect": "Allow",
+            "Principal": { "Service": service },
+            "Action": "sts:AssumeRole",
+        }],
+    })
+}
+
+/// IAM returns policies URL-encoded.
+fn is_policy(encoded: Option<&str>, desired: &Value) -> bool {
+    let decoded: Vec<u8> = encoded.into_iter().flat_map(percent_decode_str).collect();
+    serde_json::from_slice(&decoded).is_ok_and(|actual| policy::is_same(&actual, desired))
+}
+
+/// Returns a role with its policies, from one list for the whole account. Single reads would take
+/// four calls for each role.
+pub(crate) async fn details(aws: &Aws, name: &str) -> Result<Option<RoleDetail>> {
+    let shared = aws.clone();
+    let list = || async move {
+        let request = shared
+            .clients()
+            .iam
+            .get_account_authorization_details()
+            .filter(EntityType::Role)
+            .max_items(1000);
+        let roles = pages(
+            &shared,
+            Api::Iam,
+            "iam:GetAccountAuthorizationDetails",
+            "the roles",
+            |marker| request.clone().set_marker(marker).send(),
+            |page| (page.role_detail_list.unwrap_or_default(), page.marker),
+        );
+        Ok(roles.await?)
+    };
+    let roles = aws.caches().roles.get(CACHED, list).await?;
+    Ok(roles
+        .iter()
+        .find(|role| role.role_name() == Some(name))
+        .cloned())
+}
+
+/// Reports who else can assume a role, and what else it allows.
+pub(crate) fn access_drift(
+    role: &RoleDetail,
+    service: &str,
+    policy_name: &str,
+    policy: &str,
+) -> Vec<String> {
+    let object = describe(role.role_name().unwrap_or_default());
+    let mut drift = Vec::new();
+    if !is_policy(role.assume_role_policy_document(), &trust_policy(service)) {
+        drift.push(format!("{object} has another trust policy"));
+    }
+    let (own, inline): (Vec<_>, Vec<_>) = role
+        .role_policy_list()
+        .iter()
+        .partition(|policy| policy.policy_name() == Some(policy_name));
+    let actual = own.first().and_then(|own| own.policy_document());
+    if !serde_json::from_str(policy).is_ok_and(|desired| is_policy(actual, &desired)) {
+        drift.push(format!(
+            "the policy `{policy_name}` of {object} was changed"
+        ));
+    }
+    let attached = role
+        .attached_managed_policies()
+        .iter()
+        .filter_map(|policy| policy.policy_arn());
+    let foreign = inline
+        .iter()
+        .filter_map(|policy| policy.policy_name())
+        .chain(attached);
+    drift.extend(foreign.map(|name| format!("{object} has the foreign policy `{name}`")));
+    drift
+}
+
+/// Restores the trust policy of a role, and removes all policies but one.
+pub(crate) async fn revoke_foreign_access(
+    aws: &Aws,
+    role: &Role,
+    service: &str,
+    policy_name: &str,
+) -> Result<()> {
+    let name = role.role_name();
+    let trust = trust_policy(service);
+    if !is_policy(role.assume_role_policy_document(), &trust) {
+        let request = aws
+            .clients()
+            .iam
+            .update_assume_role_policy()
+            .role_name(name)
+            .policy_document(trust.to_string());
+        aws.call(Api::Iam, "iam:UpdateAssumeRolePolicy", describe(name))
+            .send(|| request.clone().send())
+            .await?;
+    }
+    tokio::try_join!(
+        delete_other_policies(aws, name, policy_name),
+        detach_policies(aws, name)
+    )
+    .map(drop)
+}
+
 /// Returns a role, or `None` if reads do not show it.
 pub(crate) async fn find(aws: &Aws, name: &str) -> Result<Option<Role>> {
     let client = &aws.clients().iam;
@@ -37,12 +146,7 @@ pub(crate) async fn find(aws: &Aws, name: &str) -> Result<Option<Role>> {
 pub(crate) async fn ensure(aws: &Aws, spec: &RoleSpec<'_>) -> Result<Role> {
     let client = &aws.clients().iam;
     let object = describe(spec.name);
-    // Without conditions: the services do not document which context keys they send.
-    let trust = json!({
-        "Version": "2012-10-17",
-        "Statement": [{ "Effect": "Allow", "Principal": { "Service": spec.service }, "Action": "sts:AssumeRole" }],
-    })
-    .to_string();
+    let trust = trust_policy(spec.service).to_string();
     let created = aws
         .call(Api::Iam, "iam:CreateRole", object.as_str())
         .send(|| {
@@ -188,7 +292,10 @@ pub(crate) async fn delete_with_all_policies(
     if is_gone(deleted)? {
         return Ok(());
     }
-    let (inline, attached) = tokio::join!(delete_policies(aws, name), detach_policies(aws, name));
+    let (inline, attached) = tokio::join!(
+        delete_other_policies(aws, name, policy_name),
+        detach_policies(aws, name)
+    );
     for result in [inline, attached] {
         match result {
             // The conflict can also be with the policy that was just deleted. That one ends by
@@ -217,8 +324,8 @@ async fn delete_policy(aws: &Aws, name: &str, policy_name: &str) -> Result<()> {
     ignore_not_found(deleted).map(drop)
 }
 
-/// Deletes the inline policies of a role.
-async fn delete_policies(aws: &Aws, name: &str) -> Result<()> {
+/// Deletes the inline policies of a role, except for one.
+async fn delete_other_policies(aws: &Aws, name: &str, kept: &str) -> Result<()> {
     let client = &aws.clients().iam;
     // A page has 100, and all of them together have at most 10,240 characters.
     let call = aws.call(Api::Iam, "iam:ListRolePolicies", describe(name));
@@ -230,7 +337,9 @@ async fn delete_policies(aws: &Aws, name: &str) -> Result<()> {
         .map(|response| response.policy_names)
         .unwrap_or_default()
     {
-        delete_policy(aws, name, &policy_name).await?;
+        if policy_name != kept {
+            delete_policy(aws, name, &policy_name).await?;
+        }
     }
     Ok(())
 }

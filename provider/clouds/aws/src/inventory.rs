@@ -104,6 +104,11 @@ impl Aws {
         security_groups, EC2_PAGE, Some(vec![managed()])
     );
     ec2_read!(
+        /// Lists all security groups of the region, to find those of Services.
+        all_security_groups, SecurityGroup, "ec2:DescribeSecurityGroups", "the security groups",
+        describe_security_groups, security_groups, EC2_PAGE, None
+    );
+    ec2_read!(
         /// Lists managed subnets.
         subnets, Subnet, "ec2:DescribeSubnets", "the subnets", describe_subnets, subnets, EC2_PAGE, Some(vec![managed()])
     );

@@ -42,8 +42,10 @@ mod s3_endpoint;
 mod sdk;
 mod secrets;
 mod security_group;
+mod security_rule;
 mod tags;
 mod token_issuer;
+mod user_tags;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -221,6 +223,14 @@ impl ClusterApi for Aws {
         cluster::read(self, anchor_id, CACHED).await
     }
 
+    async fn cluster_drift(
+        &self,
+        spec: &ClusterSpec,
+        cluster: &ClusterState,
+    ) -> Result<Vec<String>> {
+        Box::pin(cluster::drift(self, spec, cluster)).await
+    }
+
     async fn import_details(
         &self,
         cluster: &ClusterState,
@@ -390,6 +400,19 @@ impl MachineApi for Aws {
 
     async fn create_machine(&self, cluster: &ClusterRef, spec: &MachineSpec) -> Result<Machine> {
         cluster::machines::create(self, cluster, spec).await
+    }
+
+    async fn find_machine(
+        &self,
+        cluster_anchor_id: &str,
+        machine_id: &str,
+        tags: &tags::Tags,
+    ) -> Result<Option<Machine>> {
+        cluster::machines::find(self, cluster_anchor_id, machine_id, tags).await
+    }
+
+    async fn restore_machine(&self, cluster_anchor_id: &str, machine: &Machine) -> Result<()> {
+        cluster::machines::restore(self, cluster_anchor_id, machine).await
     }
 
     async fn tag_machine(&self, machine_id: &str, key: &str, value: &str) -> Result<()> {

@@ -115,7 +115,7 @@ pub(crate) async fn list(
     let age = if kind == ResourceKind::Region {
         max_age
     } else {
-        CACHED
+        CACHED.max(max_age)
     };
     let vpcs = cloud
         .api

@@ -12,11 +12,10 @@ use crate::anchors::{self, Anchor};
 use crate::api::{CACHED, FRESH};
 use crate::client::DigitalOcean;
 use crate::records::Record;
-use crate::requests::if_exists;
 use crate::spaces::Space;
 use crate::spaces::responses::{LifecycleRule, Versioning};
 
-/// ID of the provider's lifecycle rule. Other rules stay as they are.
+/// ID of the provider's lifecycle rule. Any other is drift, because it could delete backups.
 const RULE: &str = "inferadb";
 
 #[async_trait]
@@ -39,14 +38,7 @@ impl BackupApi for DigitalOcean {
             anchors::update(self, anchor, |record| record.tags.clone_from(&spec.tags)).await?;
         let current = describe(self, &anchor).await?;
         cx.observer.observe(&current);
-        if !current.public_access_blocked {
-            bucket
-                .request("spaces:PutBucketAcl", Method::PUT)
-                .query("acl", "")
-                .header("x-amz-acl", "private")
-                .send()
-                .await?;
-        }
+        bucket.make_private().await?;
         if !current.versioning {
             let request = bucket
                 .request("spaces:PutBucketVersioning", Method::PUT)
@@ -66,6 +58,7 @@ impl BackupApi for DigitalOcean {
             current.abort_incomplete_days,
             current.retention_days,
         ) != days
+            || !current.drift.is_empty()
         {
             put_rule(&bucket, spec).await?;
         }
@@ -158,13 +151,15 @@ async fn create(
     created
 }
 
-/// Returns the lifecycle rules, each with its XML.
-async fn rules(bucket: &Space) -> Result<Vec<(LifecycleRule, String)>> {
-    let request = bucket
-        .request("spaces:GetBucketLifecycleConfiguration", Method::GET)
-        .query("lifecycle", "");
-    let rules = request.read_children("LifecycleConfiguration", "Rule");
-    Ok(if_exists(rules.await)?.unwrap_or_default())
+fn is_own(rule: &LifecycleRule) -> bool {
+    let prefixes = rule
+        .filter
+        .iter()
+        .map(|filter| &filter.prefix)
+        .chain([&rule.prefix]);
+    rule.id.as_deref() == Some(RULE)
+        && rule.status == "Enabled"
+        && prefixes.flatten().all(String::is_empty)
 }
 
 async fn put_rule(bucket: &Space, spec: &BackupSpec) -> Result<()> {
@@ -181,16 +176,11 @@ async fn put_rule(bucket: &Space, spec: &BackupSpec) -> Result<()> {
          </AbortIncompleteMultipartUpload></Rule>",
         spec.noncurrent_days, spec.abort_incomplete_days
     );
-    let mut rules = rules(bucket).await?;
-    rules.retain(|(rule, _)| rule.id.as_deref() != Some(RULE));
-    let content: String = rules.into_iter().map(|(_, xml)| xml).chain([own]).collect();
+
     let request = bucket
         .request("spaces:PutBucketLifecycleConfiguration", Method::PUT)
         .query("lifecycle", "");
-    request
-        .xml("LifecycleConfiguration", &content)
-        .send()
-        .await?;
+    request.xml("LifecycleConfiguration", &own).send().await?;
     Ok(())
 }
 
@@ -200,16 +190,22 @@ async fn describe(cloud: &DigitalOcean, anchor: &Anchor) -> Result<BackupState> 
         .request("spaces:GetBucketVersioning", Method::GET)
         .query("versioning", "");
     let versioning: Versioning = request.read("VersioningConfiguration").await?;
-    let rules = rules(&bucket).await?;
-    let rule = rules
-        .iter()
-        .map(|(rule, _)| rule)
-        .find(|rule| rule.id.as_deref() == Some(RULE) && rule.status == "Enabled");
+    let rules = bucket.lifecycle_rules().await?;
+    let rule = rules.iter().find(|rule| is_own(rule));
+    let mut drift = bucket.access_drift().await?;
+    let is_private = drift.is_empty();
+    if !rules.iter().all(is_own) {
+        drift.push(format!(
+            "bucket `{}` has a foreign lifecycle rule",
+            bucket.name
+        ));
+    }
     Ok(BackupState {
+        drift,
         bucket: bucket.name.clone(),
         host: cloud.spaces.host().to_owned(),
         versioning: versioning.status.as_deref() == Some("Enabled"),
-        public_access_blocked: !bucket.is_public().await?,
+        public_access_blocked: is_private,
         noncurrent_days: rule.and_then(|rule| rule.noncurrent_version_expiration.as_ref()?.days),
         abort_incomplete_days: rule
             .and_then(|rule| rule.abort_incomplete_multipart_upload.as_ref()?.days),

@@ -5,14 +5,14 @@
 //! | `region.json` | [`RegionRecord`] |
 //! | `cluster/NAME.json`, `backup/NAME.json` | [`Record`], the anchor of a cluster or backup store |
 //! | `user-data/CLUSTER_ID/NODE/DROPLET` | the user data of a Droplet |
+//! | `user-data/CLUSTER_ID/NODE/DROPLET.ID` | nothing: the key has the ID of that Droplet |
 
-use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
-use clouds::shared_read::SharedRead;
+use clouds::shared_read::{SharedRead, SharedReads};
 use clouds::tags::{self, Tags};
-use clouds::{Bucket, Error, OwnershipId, ResourceKind, Result};
+use clouds::{Bucket, Error, OwnershipId, ResourceKind, Result, StoredObject};
 use futures_util::future::try_join_all;
 use http::Method;
 use serde::de::DeserializeOwned;
@@ -23,6 +23,7 @@ use crate::naming;
 use crate::spaces::{Space, Spaces};
 
 const REGION: &str = "region.json";
+pub(crate) const USER_DATA: &str = "user-data/";
 
 /// The anchor of a cluster or backup store.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -83,14 +84,16 @@ type Cache = Arc<SharedRead<Vec<Record>>>;
 /// The records of all regions, by the ID of their VPC.
 pub(crate) struct Records {
     spaces: Spaces,
-    caches: Mutex<BTreeMap<(String, ResourceKind), Cache>>,
+    caches: SharedReads<Vec<Record>>,
+    pub(crate) user_data: SharedReads<Vec<StoredObject>>,
 }
 
 impl Records {
     pub(crate) fn new(spaces: Spaces) -> Self {
         Self {
             spaces,
-            caches: Mutex::default(),
+            caches: SharedReads::default(),
+            user_data: SharedReads::default(),
         }
     }
 
@@ -106,13 +109,24 @@ impl Records {
     }
 
     fn cache(&self, vpc: &str, kind: ResourceKind) -> Cache {
-        Arc::clone(
-            self.caches
-                .lock()
-                .unwrap_or_else(PoisonError::into_inner)
-                .entry((vpc.to_owned(), kind))
-                .or_default(),
-        )
+        self.caches.of(&format!("{vpc}/{}", tags::kind_name(kind)))
+    }
+
+    /// Lists the objects below [`USER_DATA`], for all clusters at once.
+    pub(crate) async fn list_user_data(
+        &self,
+        vpc: &str,
+        max_age: Duration,
+    ) -> Result<Arc<Vec<StoredObject>>> {
+        let bucket = self.bucket(vpc);
+        let list = || async move {
+            if exists(&bucket).await? {
+                bucket.list(USER_DATA).await
+            } else {
+                Ok(Vec::new())
+            }
+        };
+        self.user_data.of(vpc).get(max_age, list).await
     }
 
     pub(crate) async fn list(

@@ -39,6 +39,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use clouds::docker::{DockerSettings, REGION};
+use clouds::tags::Tags;
 use clouds::{
     AnchorApi, AnchorResource, AnchorTag, ApplyContext, BackupApi, BackupSpec, BackupState, Bucket,
     Cloud, CloudRegion, ClusterApi, ClusterImport, ClusterRef, ClusterSpec, ClusterState,
@@ -192,6 +193,11 @@ impl ClusterApi for Docker {
         cluster::read(self, anchor_id, CACHED).await
     }
 
+    /// The engine has no permissions, so `read_cluster` reports all drift.
+    async fn cluster_drift(&self, _: &ClusterSpec, _: &ClusterState) -> Result<Vec<String>> {
+        Ok(Vec::new())
+    }
+
     async fn import_details(
         &self,
         cluster: &ClusterState,
@@ -274,6 +280,34 @@ impl MachineApi for Docker {
 
     async fn create_machine(&self, cluster: &ClusterRef, spec: &MachineSpec) -> Result<Machine> {
         Box::pin(machines::create(self, cluster, spec)).await
+    }
+
+    /// The labels of a container cannot change, so the list has every machine.
+    async fn find_machine(
+        &self,
+        cluster_anchor_id: &str,
+        machine_id: &str,
+        _: &Tags,
+    ) -> Result<Option<Machine>> {
+        let machines = self.machines(cluster_anchor_id).await?;
+        Ok(machines
+            .into_iter()
+            .find(|machine| machine.id == machine_id))
+    }
+
+    async fn restore_machine(&self, cluster_anchor_id: &str, machine: &Machine) -> Result<()> {
+        let Some(current) = self
+            .find_machine(cluster_anchor_id, &machine.id, &machine.tags)
+            .await?
+        else {
+            return Ok(());
+        };
+        for (key, value) in &machine.tags {
+            if current.tags.get(key) != Some(value) {
+                machines::tag(self, &machine.id, key, value).await?;
+            }
+        }
+        Ok(())
     }
 
     async fn tag_machine(&self, machine_id: &str, key: &str, value: &str) -> Result<()> {

@@ -20,8 +20,8 @@ use crate::storage::StorageBucket;
 
 const SECONDS_PER_DAY: u64 = 86_400;
 
-/// Lifecycle rules have no IDs, so those of these forms count as the provider's. Other rules stay
-/// as they are.
+/// Lifecycle rules have no IDs, so those of these forms count as the provider's. Any other is
+/// drift, because it could delete backups.
 #[derive(Clone, Copy)]
 enum Rule {
     Noncurrent,
@@ -31,6 +31,13 @@ enum Rule {
 }
 
 impl Rule {
+    const ALL: [Self; 4] = [
+        Self::Noncurrent,
+        Self::AbortIncomplete,
+        Self::Archive,
+        Self::Retention,
+    ];
+
     fn json(self, days: u32) -> Value {
         let (action, condition) = match self {
             Self::Noncurrent => (
@@ -67,21 +74,19 @@ impl Rule {
     }
 }
 
-/// Returns the desired settings of a bucket that has the `current` ones.
-fn settings(spec: &BackupSpec, current: &Value) -> Value {
+/// Returns the desired settings of a bucket.
+fn settings(spec: &BackupSpec) -> Value {
     let own = [
         (Rule::Noncurrent, Some(spec.noncurrent_days)),
         (Rule::AbortIncomplete, Some(spec.abort_incomplete_days)),
         (Rule::Archive, spec.archive_after_days),
         (Rule::Retention, spec.retention_days),
     ];
-    let mut rules = items(&current["lifecycle"]["rule"]).to_vec();
-    rules.retain(|rule| own.iter().all(|(form, _)| form.days(rule).is_none()));
-    rules.extend(
-        own.iter()
-            .filter_map(|(form, days)| days.map(|days| form.json(days))),
-    );
     let period = u64::from(spec.lock().days) * SECONDS_PER_DAY;
+    let rules: Vec<Value> = own
+        .iter()
+        .filter_map(|(form, days)| days.map(|days| form.json(days)))
+        .collect();
     json!({
         "versioning": { "enabled": true },
         "iamConfiguration": StorageBucket::private_access(),
@@ -109,6 +114,18 @@ fn describe(cloud: &Gcp, anchor: &Anchor, bucket: &Value) -> BackupState {
             .filter_map(|rule| form.days(rule))
             .min()
     };
+    let name = &anchor.record.id;
+    let mut drift = Vec::new();
+    if items(&bucket["lifecycle"]["rule"]).len() > Rule::ALL.into_iter().filter_map(days).count() {
+        drift.push(format!(
+            "bucket `{name}` has foreign or changed lifecycle rules"
+        ));
+    }
+    if bucket["iamConfiguration"]["uniformBucketLevelAccess"]["enabled"] != true {
+        drift.push(format!("bucket `{name}` allows ACLs"));
+    }
+    let mut tags = anchor.labels.clone();
+    tags.retain(|key, value| bucket["labels"][key] == *value);
     BackupState {
         bucket: anchor.record.id.clone(),
         host: cloud.storage.url.authority().to_owned(),
@@ -120,7 +137,8 @@ fn describe(cloud: &Gcp, anchor: &Anchor, bucket: &Value) -> BackupState {
         abort_incomplete_days: days(Rule::AbortIncomplete),
         archive_after_days: days(Rule::Archive),
         retention_days: days(Rule::Retention),
-        tags: anchor.labels.clone(),
+        drift,
+        tags,
         ..BackupState::default()
     }
 }
@@ -156,7 +174,7 @@ async fn create(
         &spec.tags,
     )
     .await?;
-    let created = bucket.create(cloud, settings(spec, &Value::Null)).await;
+    let created = bucket.create(cloud, settings(spec)).await;
     if matches!(created, Err(Error::NotOwned { .. } | Error::Denied { .. })) {
         anchors::require(cloud, Backup, &spec.name)
             .await?
@@ -185,8 +203,9 @@ impl BackupApi for Gcp {
             .await?
             .ok_or_else(|| deleted(&spec.name))?;
         let state = describe(self, &anchor, &current);
-        let mut desired = settings(spec, &current);
+        let mut desired = settings(spec);
         cx.observer.observe(&state);
+        bucket.revoke_foreign_members(self.project()).await?;
         if state != describe(self, &anchor, &desired) || anchor.labels != spec.tags {
             for key in anchor
                 .labels
@@ -214,10 +233,15 @@ impl BackupApi for Gcp {
         let Some(anchor) = anchors::cached(self, Backup, anchor_id).await? else {
             return Ok(None);
         };
-        Ok(StorageBucket::new(self, anchor_id)
-            .find(self)
-            .await?
-            .map(|bucket| describe(self, &anchor, &bucket)))
+        let bucket = StorageBucket::new(self, anchor_id);
+        let Some(settings) = bucket.find(self).await? else {
+            return Ok(None);
+        };
+        let mut state = describe(self, &anchor, &settings);
+        state
+            .drift
+            .extend(bucket.policy_drift(self.project()).await?);
+        Ok(Some(state))
     }
 
     async fn delete_backup(

@@ -1,9 +1,11 @@
 //! Calls the JSON APIs other than Compute Engine.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use clouds::Result;
+use clouds::shared_read::SharedReads;
 use google_cloud_auth::credentials::{CacheableResource, Credentials};
 use http::{Extensions, Method, StatusCode};
 use reqwest::{Response, Url};
@@ -19,6 +21,7 @@ pub(crate) struct Rest {
     credentials: Credentials,
     /// Ends in `/v1/`.
     pub(crate) url: Url,
+    reads: Arc<SharedReads<Vec<Value>>>,
 }
 
 #[derive(Clone)]
@@ -44,11 +47,12 @@ pub(crate) fn items(value: &Value) -> &[Value] {
 }
 
 impl Rest {
-    pub(crate) const fn new(http: reqwest::Client, credentials: Credentials, url: Url) -> Self {
+    pub(crate) fn new(http: reqwest::Client, credentials: Credentials, url: Url) -> Self {
         Self {
             http,
             credentials,
             url,
+            reads: Arc::default(),
         }
     }
 
@@ -161,6 +165,40 @@ impl Request<'_> {
             json.ok_or_else(|| Failure::NoResponse("the response is not a JSON object".to_owned()))
         };
         retry(self.operation, &self.name, attempt).await
+    }
+
+    /// Like [`Request::pages`], but the clusters of a refresh share the result. Writes do not
+    /// discard it.
+    pub(crate) async fn shared_pages(
+        self,
+        field: &'static str,
+        max_age: Duration,
+    ) -> Result<Arc<Vec<Value>>> {
+        let shared = self.rest.reads.of(self.url.as_str());
+        let Self {
+            rest,
+            operation,
+            name,
+            method,
+            url,
+            headers,
+            body,
+        } = self;
+        let rest = rest.clone();
+        let read = || async move {
+            Request {
+                rest: &rest,
+                operation,
+                name,
+                method,
+                url,
+                headers,
+                body,
+            }
+            .pages(field)
+            .await
+        };
+        shared.get(max_age, read).await
     }
 
     /// Returns the lists in a field of all pages.

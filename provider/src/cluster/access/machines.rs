@@ -21,6 +21,12 @@ pub(crate) const INSTALLS_TAG: &str = "inferadb.com/installs";
 /// Tag of machines with a [`DiskTag`].
 pub(crate) const DISK_TAG: &str = "inferadb.com/disk";
 
+/// Tag of the machine that restores etcd, with the boot ID in which that was requested.
+pub(crate) const RESTORE_TAG: &str = "inferadb.com/restores";
+
+/// The tags that an apply sets on existing machines. A change of any other is drift.
+pub(crate) const CHANGING_TAGS: [&str; 4] = [BOOTSTRAP_TAG, DISK_TAG, INSTALLS_TAG, RESTORE_TAG];
+
 /// The root disk of a machine, as `SIZE:TYPE@BOOT_ID`.
 #[derive(Clone, Copy)]
 pub(crate) struct DiskTag<'a> {

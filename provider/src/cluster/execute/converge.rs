@@ -167,6 +167,7 @@ async fn list_machines(run: &Run<'_>) -> Result<Vec<Machine>, Diagnostics> {
         }
     }
     machines.retain(|machine| !journal.deleted.contains(&machine.id));
+    run.recorder.set_known_machines(&machines);
     Ok(machines)
 }
 

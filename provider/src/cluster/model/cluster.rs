@@ -6,6 +6,7 @@ use std::time::Duration;
 use talos::version::TalosVersion;
 use tf_provider::{Diagnostic, Diagnostics, Model, Set, Timeouts, Value, parse_duration, path};
 
+use super::firewall::{self, FirewallRule};
 use super::node::Node;
 use super::pools::{ControlPlane, WorkerPool};
 use super::snapshots::{EtcdSnapshots, RestoreFrom};
@@ -82,6 +83,12 @@ pub(crate) struct ClusterModel {
     /// DigitalOcean, it must equal `kubernetes_api_allowed_cidrs`. Not supported on Docker.
     #[attr(optional, computed, validate = validators::cidr_list)]
     pub(crate) talos_api_allowed_cidrs: Value<Vec<Value<String>>>,
+    /// Further inbound rules of all nodes, for example for node ports. Each has a `protocol` (`tcp`
+    /// or `udp`), a `from_port`, a `to_port` and IPv4 `cidr_blocks`. TCP rules cannot include the
+    /// ports 6443 and 50000. An apply removes rules that were added out of band. Not supported on
+    /// Docker.
+    #[attr(optional, computed, validate = firewall::validate)]
+    pub(crate) firewall_rules: Value<Vec<Value<FirewallRule>>>,
     /// Whether the API load balancer has a public address. Always `true` in a region with
     /// `topology = "public"`. Defaults to `false` in a private region. To set it to `true` there,
     /// also set `kubernetes_api_allowed_cidrs` and `talos_api_allowed_cidrs`. Without a public

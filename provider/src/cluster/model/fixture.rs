@@ -20,6 +20,7 @@ pub(crate) fn configured() -> ClusterModel {
         service_cidr: "10.96.0.0/12".into(),
         kubernetes_api_allowed_cidrs: Value::Null,
         talos_api_allowed_cidrs: Value::Null,
+        firewall_rules: Value::Null,
         public_endpoint: Value::Null,
         cloud_integration: Value::Null,
         oidc_issuer_url: Value::Null,

@@ -2,6 +2,7 @@
 
 mod cloud_blocks;
 mod cluster;
+mod firewall;
 #[cfg(test)]
 pub(crate) mod fixture;
 mod groups;
@@ -11,6 +12,7 @@ mod snapshots;
 mod validators;
 
 pub(crate) use self::cluster::{ClusterModel, parse_region_id};
+pub(crate) use self::firewall::{firewall_rules, firewall_rules_value};
 pub(crate) use self::groups::{Autoscaling, Spot};
 pub(crate) use self::node::{Node, node_state, pool_value};
 pub(crate) use self::pools::{ControlPlane, WorkerPool};

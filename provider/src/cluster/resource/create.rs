@@ -83,7 +83,7 @@ pub(super) async fn create(
         None => Vec::new(),
     };
 
-    let spec = cluster_spec(&region_context, &name, &plan)?;
+    let spec = cluster_spec(region_context.scope(), &region_context.region, &name, &plan)?;
     let observer = |cluster: &ClusterState| recorder.set_cluster(cluster);
     let apply = clouds::ApplyContext::new(&ownership_id, anchor.as_ref()).observed_by(&observer);
     let apply_cluster = async { cloud.apply_cluster(&spec, &apply).await.map_err(failed) };
@@ -146,6 +146,7 @@ pub(super) async fn create(
         },
         keyring,
         facts,
+        recorder.current().1.machines,
     )?;
     deletion_protection::apply(cloud, anchor, &plan.deletion_protection)
         .await

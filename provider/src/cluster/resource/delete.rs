@@ -5,6 +5,7 @@ use tf_provider::{Diagnostic, Diagnostics, Value};
 
 use super::volumes;
 use crate::cluster::model::{ClusterModel, parse_region_id};
+use crate::cluster::state::known_machines::KnownMachines;
 use crate::cluster::state::recorder::Apply;
 use crate::ownership::{self, ReplacementKey};
 use crate::{deletion_protection, diagnostics};
@@ -24,6 +25,7 @@ pub(super) fn check_protection(prior: &ClusterModel) -> Result<(), Diagnostic> {
 pub(super) async fn delete(
     cx: &dyn Apply,
     planned: &ReplacementKey,
+    machines: &KnownMachines,
     prior: &ClusterModel,
 ) -> Result<(), Diagnostics> {
     check_protection(prior)?;
@@ -62,6 +64,8 @@ pub(super) async fn delete(
         return Ok(());
     };
     deletion_protection::check_tag(anchor)?;
+    // Otherwise, a node without its tags would keep running.
+    machines.restore(cloud, &anchor.id).await.map_err(failed)?;
     cloud
         .delete_cluster(
             &anchor.id,

@@ -10,6 +10,9 @@ use talos::secrets::SecretsBundle;
 use crate::cluster::spec::cluster::Spec;
 use crate::cluster::spec::groups::{DesiredGroup, is_outdated};
 
+/// HTTP and HTTPS have a target group each.
+const INGRESS_PORTS: usize = 2;
+
 /// Returns what the next apply reverts or completes.
 pub(crate) fn drift_of_groups(
     spec: &Spec,
@@ -100,7 +103,7 @@ fn differences(
             "has different tags for the cluster autoscaler",
         ),
         (
-            group.target_group_ids.is_empty() == spec.ingress,
+            group.target_group_ids.len() != if spec.ingress { INGRESS_PORTS } else { 0 },
             "has different target groups",
         ),
         (

@@ -1,24 +1,25 @@
 //! What `create` and `update` share: the firewall and the load balancer before the nodes, and the
 //! credentials after them.
 
-use clouds::{ClusterSpec, IntegrationSpec, RegionState, Topology};
+use clouds::{ClusterSpec, IntegrationSpec, RegionState, Scope, Topology};
 use ipnet::Ipv4Net;
 use tf_provider::{Diagnostic, Diagnostics, Path, Value, path};
 
 use crate::cloud_blocks::Setting;
 use crate::cluster::access::credentials;
 use crate::cluster::access::keyring::Keyring;
-use crate::cluster::access::region_context::RegionContext;
-use crate::cluster::model::ClusterModel;
+use crate::cluster::model::{ClusterModel, firewall_rules};
 use crate::cluster::observe::facts::Facts;
+use crate::cluster::state::known_machines::KnownMachines;
 use crate::cluster::state::private::ClusterPrivate;
 use crate::firewall::allowed_cidrs;
-use crate::values::string_map;
+use crate::values::{string_map, unknown_at_apply};
 use crate::{cidr, ownership};
 
 /// Returns the planned firewall, load balancer and integration as the `clouds` crate expects them.
 pub(super) fn cluster_spec(
-    region_context: &RegionContext,
+    scope: Scope,
+    region: &RegionState,
     name: &str,
     plan: &ClusterModel,
 ) -> Result<ClusterSpec, Diagnostics> {
@@ -39,15 +40,17 @@ pub(super) fn cluster_spec(
                 .collect()
         };
     Ok(ClusterSpec {
-        scope: region_context.scope(),
+        scope,
         name: name.to_owned(),
-        region: region_context.region.clone(),
-        public_api: has_public_api(&region_context.region, plan)?,
+        region: region.clone(),
+        public_api: has_public_api(region, plan)?,
         kubernetes_api_allowed_cidrs: cidrs(
             "kubernetes_api_allowed_cidrs",
             &plan.kubernetes_api_allowed_cidrs,
         )?,
         talos_api_allowed_cidrs: cidrs("talos_api_allowed_cidrs", &plan.talos_api_allowed_cidrs)?,
+        firewall_rules: firewall_rules(&plan.firewall_rules)
+            .ok_or_else(|| unknown_at_apply("firewall_rules"))?,
         integration: plan.has_integration().then(|| IntegrationSpec {
             control_plane_identity: plan.setting(Setting::ControlPlaneIdentity).into_known(),
             worker_identity: plan.setting(Setting::WorkerIdentity).into_known(),
@@ -93,6 +96,7 @@ pub(super) fn final_state(
     mut model: ClusterModel,
     keyring: Keyring,
     facts: Facts,
+    machines: KnownMachines,
 ) -> Result<(ClusterModel, ClusterPrivate), Diagnostics> {
     model.status = ownership::READY.into();
     if model.credentials_in_state.known() == Some(&false) {
@@ -112,6 +116,7 @@ pub(super) fn final_state(
         model,
         ClusterPrivate {
             facts: Some(facts),
+            machines,
             ..ClusterPrivate::new(keyring)
         },
     ))

@@ -4,6 +4,7 @@
 mod copies;
 mod create;
 mod delete;
+mod drift;
 mod group_drift;
 mod import;
 mod infrastructure;
@@ -21,6 +22,7 @@ pub(super) mod data_source;
 
 use std::time::Duration;
 
+use clouds::shared_read;
 use tf_provider::{
     ApplyContext, DefaultTimeouts, Diagnostics, PlanContext, ReadContext, Resource, Timeouts, Value,
 };
@@ -117,7 +119,7 @@ impl Resource for ClusterResource {
         private: Option<ClusterPrivate>,
         state: ClusterModel,
     ) -> Result<Option<(ClusterModel, Option<ClusterPrivate>)>, Diagnostics> {
-        Box::pin(read::read(cx, private, state)).await
+        shared_read::refresh(Box::pin(read::read(cx, private, state))).await
     }
 
     async fn update(
@@ -141,11 +143,12 @@ impl Resource for ClusterResource {
     async fn delete(
         &self,
         cx: &ApplyContext<Self>,
-        _private: Option<ClusterPrivate>,
+        private: Option<ClusterPrivate>,
         planned_private: PlannedPrivate,
         prior: ClusterModel,
     ) -> Result<(), Diagnostics> {
-        delete::delete(cx, &planned_private.replacement, &prior).await
+        let machines = private.unwrap_or_default().machines;
+        delete::delete(cx, &planned_private.replacement, &machines, &prior).await
     }
 
     async fn import(

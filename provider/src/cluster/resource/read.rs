@@ -2,20 +2,21 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use clouds::{Cloud, ClusterState, Groups, Machine};
+use clouds::{Cloud, ClusterState, Groups, Machine, TargetHealth};
 use tf_provider::{Diagnostic, Diagnostics, ReadContext, Value};
 
 use super::group_drift::drift_of_groups;
 use super::plan::credentials::expiring_credentials;
 use super::running_nodes::refresh_nodes;
-use super::{copies, token_issuer};
+use super::{copies, drift, token_issuer};
 use crate::cluster::access::groups::list_groups;
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::model::{ClusterModel, parse_region_id};
 use crate::cluster::observe::facts::Facts;
-use crate::cluster::observe::survey::{Survey, ingress_targets};
+use crate::cluster::observe::survey::Survey;
 use crate::cluster::spec::cluster::Spec;
 use crate::cluster::spec::endpoints::set_endpoints;
+use crate::cluster::state::known_machines::{KnownMachines, Recognized};
 use crate::cluster::state::private::ClusterPrivate;
 use crate::cluster::state::recorder::records_of;
 use crate::provider_data::ProviderData;
@@ -51,15 +52,32 @@ pub(super) async fn read(
         .await
         .map_err(failed)?
     else {
+        drift::check_others_are_gone(cloud, &state, &[]).await?;
         tracing::info!(
             cluster = id,
             "the cluster no longer exists, or another state has adopted it"
         );
         return Ok(None);
     };
-    let (cluster, machines) =
-        tokio::try_join!(cloud.read_cluster(&anchor.id), cloud.machines(&anchor.id))
-            .map_err(failed)?;
+    let ClusterPrivate {
+        keyring,
+        facts: previous,
+        machines: known,
+        ..
+    } = private.unwrap_or_default();
+    let (
+        cluster,
+        Recognized {
+            all: machines,
+            retagged,
+        },
+        region,
+    ) = tokio::try_join!(
+        cloud.read_cluster(&anchor.id),
+        known.recognize(cloud, &anchor.id),
+        drift::region(&cx.provider_data, &connection.cloud, anchor)
+    )
+    .map_err(failed)?;
     let Some(mut cluster) = cluster else {
         return Ok(None);
     };
@@ -67,17 +85,15 @@ pub(super) async fn read(
         anchor,
         &state.deletion_protection,
     ));
+    drift::check_others_are_gone(cloud, &state, &machines).await?;
+    drift::add_retagged(&mut cluster, &retagged);
     let existing = machines.clone();
     let (machines, spares) = copies::select_nodes(machines, &state);
     if let Some(warning) = copies::warning(state.name.as_str().unwrap_or_default(), &cluster.copies)
     {
         cx.warn(warning);
     }
-    let ClusterPrivate {
-        keyring,
-        facts: previous,
-        ..
-    } = private.unwrap_or_default();
+
     let keyring = load_keyring(cloud, keyring, &existing).await;
     cx.provider_data.planned.add_state(ownership_id);
 
@@ -120,14 +136,24 @@ pub(super) async fn read(
             .await
             .map_err(failed)?,
     );
+    if anchor.finished {
+        drift::refresh_firewall(&mut state, &cluster);
+        let changes =
+            drift::of_objects(cx, cloud, anchor, region.as_ref(), &state, &cluster).await?;
+        cluster.drift.extend(changes);
+    }
     set_drift(&mut state, &cluster, &spares);
 
     let groups = list_groups(cloud, &anchor.id).await.map_err(failed)?;
     let mut facts = None;
     if let Some(keyring) = keyring.as_ref().filter(|_| anchor.finished) {
+        // Behind a closed firewall, no worker serves.
+        let serving = region.filter(|_| cluster.allows_ingress);
         let listed = Listed {
             cloud,
-            cluster: &cluster,
+            targets: &serving
+                .map(|region| region.ingress_targets)
+                .unwrap_or_default(),
             machines: &existing,
             groups: &groups,
         };
@@ -166,6 +192,7 @@ pub(super) async fn read(
     let private = ClusterPrivate {
         keyring,
         facts,
+        machines: KnownMachines::of(&existing),
         expiring: expiring_credentials(&state),
     };
     Ok(Some((state, Some(private))))
@@ -174,7 +201,8 @@ pub(super) async fn read(
 /// What the cloud has returned for a cluster.
 struct Listed<'a> {
     cloud: &'a dyn Cloud,
-    cluster: &'a ClusterState,
+    /// Those of the ingress load balancer.
+    targets: &'a BTreeMap<String, TargetHealth>,
     machines: &'a [Machine],
     groups: &'a Groups,
 }
@@ -190,7 +218,7 @@ impl Listed<'_> {
     ) -> Result<Facts, Diagnostics> {
         let Self {
             cloud,
-            cluster,
+            targets,
             machines,
             groups,
         } = *self;
@@ -205,21 +233,7 @@ impl Listed<'_> {
             );
             BTreeMap::new()
         });
-        let mut targets = BTreeMap::new();
-        let failed = |error: clouds::Error| {
-            diagnostics::read_error("Cannot read the region of the cluster", &error)
-        };
-        // Behind a closed firewall, no worker serves. So only the clusters with the ingress cost
-        // calls.
-        if cluster.allows_ingress
-            && let Some(anchor) =
-                ownership::region(cloud, &parse_region_id(&state.region_id)?.scope())
-                    .await
-                    .map_err(failed)?
-            && let Some(region) = cloud.read_region(&anchor.id).await.map_err(failed)?
-        {
-            targets = ingress_targets(cloud, &region).await?;
-        }
+
         let (talos, kubernetes) =
             keyring.connect(state.endpoint.as_str().unwrap_or(NO_ENDPOINT))?;
         let recorded = state.nodes.known().into_iter().flatten();
@@ -229,7 +243,7 @@ impl Listed<'_> {
             machines,
             groups,
             impaired: &impaired,
-            targets: &targets,
+            targets,
             awaits_public_addresses: machines.iter().any(|machine| machine.public_ip.is_some()),
             talos: &talos,
             kubernetes: state.endpoint.is_known().then_some(&kubernetes),

@@ -85,21 +85,30 @@ pub(super) async fn update(
     }
 
     let region_context = RegionContext::open(cx.provider(), id.region.clone()).await?;
-    let machines = cloud.machines(&anchor.id).await.map_err(failed)?;
+    let machines = private
+        .machines
+        .restore(cloud, &anchor.id)
+        .await
+        .map_err(failed)?;
     let keyring = Keyring::load(cloud, private.keyring, &machines)
         .await?
         .ok_or_else(|| missing_secrets(name))?;
     // The state starts with the prior values. Each step records what it has changed.
     let recorder = StateRecorder::new(cx, prior.clone(), ClusterPrivate::new(keyring.clone()));
+    recorder.set_known_machines(&machines);
     let observer = |cluster: &ClusterState| recorder.set_cluster(cluster);
     let apply = clouds::ApplyContext::new(&ownership_id, Some(&anchor)).observed_by(&observer);
     let cluster = cloud
-        .apply_cluster(&cluster_spec(&region_context, name, &plan)?, &apply)
+        .apply_cluster(
+            &cluster_spec(region_context.scope(), &region_context.region, name, &plan)?,
+            &apply,
+        )
         .await
         .map_err(failed)?;
     recorder.update(|model, _| {
         model.kubernetes_api_allowed_cidrs = plan.kubernetes_api_allowed_cidrs.clone();
         model.talos_api_allowed_cidrs = plan.talos_api_allowed_cidrs.clone();
+        model.firewall_rules = plan.firewall_rules.clone();
         model.tags = plan.tags.clone();
         model.tags_all = plan.tags_all.clone();
         model.drain_timeout = plan.drain_timeout.clone();
@@ -173,6 +182,7 @@ pub(super) async fn update(
         },
         keyring,
         facts,
+        recorder.current().1.machines,
     )
 }
 

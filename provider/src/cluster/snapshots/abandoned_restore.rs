@@ -7,10 +7,8 @@
 use clouds::{AnchorResource, AnchorTag, Cloud, Machine, OwnershipId};
 use tf_provider::{Diagnostic, path};
 
+use crate::cluster::access::machines::RESTORE_TAG;
 use crate::{diagnostics, ownership};
-
-/// Tag of the machine that restores etcd, with the boot ID in which that was requested.
-pub(crate) const RESTORE_TAG: &str = "inferadb.com/restores";
 
 /// Records that a cluster gets the secrets of a snapshot. No machine may have them before.
 pub(crate) async fn mark(

@@ -6,6 +6,7 @@ use planner::Approval;
 use serde::{Deserialize, Serialize};
 use talos::secrets::SecretsBundle;
 
+use super::known_machines::KnownMachines;
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::observe::facts::Facts;
 use crate::ownership::ReplacementKey;
@@ -17,6 +18,8 @@ pub(crate) struct ClusterPrivate {
     pub(crate) keyring: Option<Keyring>,
     /// For the next plan: what the last refresh or complete apply has observed.
     pub(crate) facts: Option<Facts>,
+    #[serde(default)]
+    pub(crate) machines: KnownMachines,
     /// The attributes with credentials that expire soon.
     #[serde(default)]
     pub(crate) expiring: BTreeSet<String>,

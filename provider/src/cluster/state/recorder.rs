@@ -9,6 +9,7 @@ use talos::version::{KubernetesVersion, TalosVersion};
 use tf_provider::{ApplyContext, Diagnostic, Resource, Value};
 use tokio::time::Instant;
 
+use super::known_machines::KnownMachines;
 use super::private::ClusterPrivate;
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::model::{ClusterModel, Node, node_state};
@@ -115,6 +116,11 @@ impl<'a> StateRecorder<'a> {
 
     pub(crate) fn records(&self) -> Records {
         records_of(&self.lock().0)
+    }
+
+    /// The next checkpoint saves them.
+    pub(crate) fn set_known_machines(&self, machines: &[Machine]) {
+        self.lock().1.machines = KnownMachines::of(machines);
     }
 
     pub(crate) fn set_keyring(&self, keyring: &Keyring) {

@@ -27,6 +27,15 @@ pub(crate) struct Lifecycle {
     pub(crate) abort_incomplete: Option<u32>,
     pub(crate) archive_after: Option<u32>,
     pub(crate) retention: Option<u32>,
+    /// Whether the rules do anything else, which could delete or archive backups.
+    pub(crate) has_foreign_rules: bool,
+}
+
+impl Lifecycle {
+    pub(crate) fn drift(self, bucket: &str) -> Option<String> {
+        self.has_foreign_rules
+            .then(|| format!("bucket `{bucket}` has foreign or changed lifecycle rules"))
+    }
 }
 
 fn to_i32(days: u32) -> i32 {
@@ -94,8 +103,40 @@ fn is_managed(rule: &LifecycleRule) -> bool {
         .is_some_and(|id| [CLEAN_UP, ARCHIVE, EXPIRE].contains(&id))
 }
 
-/// Returns the settings of the managed rules.
-fn from_rules(rules: &[LifecycleRule]) -> Lifecycle {
+/// S3 returns an empty filter and a disabled option in several forms.
+fn is_same(actual: &LifecycleRule, desired: &LifecycleRule) -> bool {
+    let normalized = |rule: &LifecycleRule| {
+        let mut rule = rule.clone();
+        let filter = rule
+            .filter
+            .get_or_insert_with(|| LifecycleRuleFilter::builder().build());
+        filter.prefix.get_or_insert_default();
+        if let Some(expiration) = &mut rule.expiration {
+            expiration
+                .expired_object_delete_marker
+                .get_or_insert_default();
+        }
+        rule.transitions.get_or_insert_default();
+        rule.noncurrent_version_transitions.get_or_insert_default();
+        rule
+    };
+    normalized(actual) == normalized(desired)
+}
+
+fn from_rules(actual: &[LifecycleRule]) -> Lifecycle {
+    let settings = managed_settings(actual);
+    let are_own = rules(settings).is_ok_and(|own| {
+        actual
+            .iter()
+            .all(|rule| own.iter().any(|own| is_same(rule, own)))
+    });
+    Lifecycle {
+        has_foreign_rules: !are_own,
+        ..settings
+    }
+}
+
+fn managed_settings(rules: &[LifecycleRule]) -> Lifecycle {
     let enabled = || {
         rules
             .iter()
@@ -119,6 +160,7 @@ fn from_rules(rules: &[LifecycleRule]) -> Lifecycle {
                 .find_map(|t| t.days().and_then(number))
         }),
         retention: enabled().find_map(|r| r.expiration()?.days().and_then(number)),
+        has_foreign_rules: false,
     }
 }
 
@@ -155,7 +197,7 @@ pub(crate) async fn read(aws: &Aws, region: &str, bucket: &str) -> Result<Lifecy
     ))
 }
 
-/// Updates the managed rules, keeps all others, and waits until reads show it.
+/// Updates the managed rules, removes all others, and waits until reads show it.
 pub(crate) async fn ensure(
     aws: &Aws,
     region: &str,
@@ -174,8 +216,7 @@ pub(crate) async fn ensure(
         code: String::new(),
         message: error.to_string(),
     };
-    let mut all = rules(desired).map_err(invalid)?;
-    all.extend(existing.into_iter().filter(|rule| !is_managed(rule)));
+    let all = rules(desired).map_err(invalid)?;
     let configuration = BucketLifecycleConfiguration::builder()
         .set_rules(Some(all))
         .build()
@@ -214,6 +255,7 @@ mod tests {
                 abort_incomplete: Some(1),
                 archive_after: Some(30),
                 retention: Some(365),
+                has_foreign_rules: false,
             },
         ] {
             assert_eq!(from_rules(&rules(desired).unwrap()), desired);
@@ -221,7 +263,7 @@ mod tests {
     }
 
     #[test]
-    fn ignores_unmanaged_rules() {
+    fn reports_foreign_rules_apart_from_the_settings() {
         let expiration = LifecycleExpiration::builder().days(3).build();
         let unmanaged = || rule("logs").expiration(expiration.clone()).build().unwrap();
         let desired = Lifecycle {
@@ -232,7 +274,14 @@ mod tests {
         let all: Vec<LifecycleRule> = std::iter::once(unmanaged())
             .chain(rules(desired).unwrap())
             .collect();
-        assert_eq!(from_rules(&all), desired);
-        assert_eq!(from_rules(&[unmanaged()]), Lifecycle::default());
+        let with_foreign = |settings| Lifecycle {
+            has_foreign_rules: true,
+            ..settings
+        };
+        assert_eq!(from_rules(&all), with_foreign(desired));
+        assert_eq!(
+            from_rules(&[unmanaged()]),
+            with_foreign(Lifecycle::default())
+        );
     }
 }

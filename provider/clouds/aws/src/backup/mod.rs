@@ -26,6 +26,7 @@ fn lifecycle_of(spec: &BackupSpec) -> Lifecycle {
         abort_incomplete: Some(spec.abort_incomplete_days),
         archive_after: spec.archive_after_days,
         retention: spec.retention_days,
+        has_foreign_rules: false,
     }
 }
 
@@ -174,6 +175,7 @@ async fn describe(aws: &Aws, anchor: &AnchorResource) -> Result<BackupState> {
         retention_days: lifecycle.retention,
         replica,
         former_replicas,
+        drift: security.drift(name).chain(lifecycle.drift(name)).collect(),
         tags: tags::user_tags(&anchor.tags),
     })
 }

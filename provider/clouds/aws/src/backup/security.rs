@@ -1,22 +1,20 @@
 //! Security settings of a bucket: versioning, encryption, blocked public access, TLS.
 
 use aws_sdk_s3::types::{
-    BucketVersioningStatus, ObjectOwnership, OwnershipControls, OwnershipControlsRule,
-    PublicAccessBlockConfiguration, ServerSideEncryption, ServerSideEncryptionByDefault,
-    ServerSideEncryptionConfiguration, ServerSideEncryptionRule, VersioningConfiguration,
+    BucketVersioningStatus, ObjectOwnership, PublicAccessBlockConfiguration, ServerSideEncryption,
+    ServerSideEncryptionByDefault, ServerSideEncryptionConfiguration, ServerSideEncryptionRule,
+    VersioningConfiguration,
 };
+use clouds::policy::{is_grant, is_same, statements};
 use clouds::{Error, Result};
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
-use crate::bucket::{client, invalid_request};
+use crate::bucket::{client, disable_acls, invalid_request};
 use crate::call::Api;
 use crate::client::Aws;
 
 /// ID of the managed statement in the bucket policy.
 const TLS_ONLY: &str = "InferadbTlsOnly";
-
-/// A bucket policy.
-type Policy = Map<String, Value>;
 
 /// Security settings of a bucket.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -26,6 +24,18 @@ pub(crate) struct SecuritySettings {
     pub(crate) public_access_blocked: bool,
     pub(crate) tls_only: bool,
     owner_enforced: bool,
+    /// Roles of the account need no grant in the bucket's policy.
+    has_grants: bool,
+}
+
+impl SecuritySettings {
+    pub(crate) fn drift(&self, bucket: &str) -> impl Iterator<Item = String> {
+        let policy = self
+            .has_grants
+            .then(|| format!("the policy of bucket `{bucket}` gives others access"));
+        let acls = (!self.owner_enforced).then(|| format!("bucket `{bucket}` allows ACLs"));
+        policy.into_iter().chain(acls)
+    }
 }
 
 /// Reads a configuration that a bucket may lack. S3 returns a different error code for each.
@@ -116,24 +126,25 @@ pub(crate) async fn read(aws: &Aws, region: &str, bucket: &str) -> Result<Securi
                     .any(|rule| rule.object_ownership() == &ObjectOwnership::BucketOwnerEnforced)
             }))
     };
-    let policy = async {
-        Ok(policy(aws, region, bucket)
-            .await?
-            .is_some_and(|policy| is_tls_only(&policy)))
-    };
-    let (versioning, encrypted, public_access_blocked, owner_enforced, tls_only) =
+    let policy = policy(aws, region, bucket);
+    let (versioning, encrypted, public_access_blocked, owner_enforced, policy) =
         tokio::try_join!(versioning, encryption, public_access, ownership, policy)?;
+    let policy = Value::from(policy);
+    let own = tls_only(&aws.identity().await?.partition, bucket);
     Ok(SecuritySettings {
         versioning,
         encrypted,
         public_access_blocked,
-        tls_only,
+        tls_only: statements(&policy)
+            .iter()
+            .any(|statement| is_same(statement, &own)),
+        has_grants: statements(&policy).iter().any(is_grant),
         owner_enforced,
     })
 }
 
 /// Returns the bucket policy.
-async fn policy(aws: &Aws, region: &str, bucket: &str) -> Result<Option<Policy>> {
+async fn policy(aws: &Aws, region: &str, bucket: &str) -> Result<Option<Value>> {
     let client = &client(aws, region).await?;
     let response = read_optional!(
         aws,
@@ -152,43 +163,28 @@ async fn policy(aws: &Aws, region: &str, bucket: &str) -> Result<Option<Policy>>
         })
 }
 
-/// Returns the statements of a policy. `Statement` is a list or a single object (IAM user guide,
-/// "IAM JSON policy elements: Statement").
-fn statements(policy: &Policy) -> &[Value] {
-    match policy.get("Statement") {
-        Some(Value::Array(all)) => all,
-        Some(single) => std::slice::from_ref(single),
-        None => &[],
-    }
-}
-
-/// Returns whether the policy denies access without TLS.
-fn is_tls_only(policy: &Policy) -> bool {
-    statements(policy).iter().any(|statement| {
-        statement.get("Effect").and_then(Value::as_str) == Some("Deny")
-            && statement
-                .pointer("/Condition/Bool/aws:SecureTransport")
-                .and_then(Value::as_str)
-                == Some("false")
-    })
-}
-
-/// Adds the managed statement to the policy and keeps everything else.
-fn add_tls_only(policy: Option<Policy>, partition: &str, bucket: &str) -> Policy {
-    let managed = json!({
+/// Returns the statement that denies access without TLS.
+fn tls_only(partition: &str, bucket: &str) -> Value {
+    json!({
         "Sid": TLS_ONLY,
         "Effect": "Deny",
         "Principal": "*",
         "Action": "s3:*",
         "Resource": [format!("arn:{partition}:s3:::{bucket}"), format!("arn:{partition}:s3:::{bucket}/*")],
         "Condition": { "Bool": { "aws:SecureTransport": "false" } },
-    });
-    let mut policy =
-        policy.unwrap_or_else(|| Policy::from_iter([("Version".to_owned(), "2012-10-17".into())]));
-    let mut statements = statements(&policy).to_vec();
-    statements.retain(|statement| statement.get("Sid").and_then(Value::as_str) != Some(TLS_ONLY));
-    statements.push(managed);
-    policy.insert("Statement".to_owned(), statements.into());
+    })
+}
+
+/// Returns a policy with the managed statement, and with those of others that only deny.
+fn corrected(existing: Option<&Value>, partition: &str, bucket: &str) -> Value {
+    let mut kept = existing.map(statements).unwrap_or_default().to_vec();
+    kept.retain(|statement| !is_grant(statement) && statement["Sid"] != TLS_ONLY);
+    kept.push(tls_only(partition, bucket));
+    let mut policy = existing
+        .filter(|policy| policy.is_object())
+        .cloned()
+        .unwrap_or_else(|| json!({ "Version": "2012-10-17" }));
+    policy["Statement"] = kept.into();
     policy
 }
 
@@ -273,35 +269,17 @@ pub(crate) async fn ensure(aws: &Aws, region: &str, bucket: &str) -> Result<()> 
         if actual.owner_enforced {
             return Ok(());
         }
-        let rule = OwnershipControlsRule::builder()
-            .object_ownership(ObjectOwnership::BucketOwnerEnforced)
-            .build();
-        let rule = rule.map_err(|error| invalid_request(object, &error))?;
-        let controls = OwnershipControls::builder()
-            .rules(rule)
-            .build()
-            .map_err(|error| invalid_request(object, &error))?;
-        aws.call(Api::S3, "s3:PutBucketOwnershipControls", object)
-            .retry_not_found()
-            .send(|| {
-                client
-                    .put_bucket_ownership_controls()
-                    .bucket(bucket)
-                    .ownership_controls(controls.clone())
-                    .send()
-            })
-            .await?;
-        Ok(())
+        disable_acls(aws, region, bucket).await
     };
     let tls = async {
-        if actual.tls_only {
+        if actual.tls_only && !actual.has_grants {
             return Ok(());
         }
-        let policy = Value::from(add_tls_only(
-            policy(aws, region, bucket).await?,
+        let policy = corrected(
+            policy(aws, region, bucket).await?.as_ref(),
             &partition,
             bucket,
-        ))
+        )
         .to_string();
         aws.call(Api::S3, "s3:PutBucketPolicy", object)
             .retry_not_found()
@@ -323,36 +301,24 @@ pub(crate) async fn ensure(aws: &Aws, region: &str, bucket: &str) -> Result<()> 
 mod tests {
     use super::*;
 
-    fn policy(value: &Value) -> Policy {
-        value.as_object().unwrap().clone()
-    }
-
     #[test]
-    fn keeps_other_policy_statements() {
-        let existing = json!({ "Version": "2012-10-17", "Statement": [{ "Sid": "Audit", "Effect": "Allow" }] });
-        let policy = add_tls_only(Some(policy(&existing)), "aws-cn", "b");
-        assert!(is_tls_only(&policy));
-        assert_eq!(policy["Statement"].as_array().map(Vec::len), Some(2));
-        assert_eq!(policy["Statement"][1]["Resource"][1], "arn:aws-cn:s3:::b/*");
+    fn keeps_other_statements_that_deny() {
+        let existing = json!({ "Statement": [{ "Effect": "Allow" }, { "Effect": "Deny" }] });
+        let policy = corrected(Some(&existing), "aws-cn", "b");
         assert_eq!(
-            add_tls_only(Some(policy.clone()), "aws-cn", "b"),
-            policy,
-            "adding it again changes nothing"
+            statements(&policy),
+            [json!({ "Effect": "Deny" }), tls_only("aws-cn", "b")]
         );
+        assert_eq!(policy["Statement"][1]["Resource"][1], "arn:aws-cn:s3:::b/*");
+        assert_eq!(corrected(Some(&policy), "aws-cn", "b"), policy);
     }
 
     #[test]
     fn keeps_a_policy_with_a_single_statement() {
-        let audit = json!({ "Sid": "Audit", "Effect": "Allow" });
-        let existing = json!({ "Version": "2008-10-17", "Id": "Logs", "Statement": audit });
-        let policy = add_tls_only(Some(policy(&existing)), "aws", "b");
-        assert_eq!(
-            (&policy["Version"], &policy["Id"]),
-            (&json!("2008-10-17"), &json!("Logs"))
-        );
-        assert_eq!(policy["Statement"][0], audit);
-        assert!(is_tls_only(&policy));
-        let single = json!({ "Version": "2012-10-17", "Statement": policy["Statement"][1] });
-        assert!(is_tls_only(&self::policy(&single)));
+        let audit = json!({ "Sid": "Audit", "Effect": "Deny" });
+        let mut existing = json!({ "Version": "2008-10-17", "Id": "Logs", "Statement": audit });
+        let policy = corrected(Some(&existing), "aws", "b");
+        existing["Statement"] = json!([audit, tls_only("aws", "b")]);
+        assert_eq!(policy, existing);
     }
 }

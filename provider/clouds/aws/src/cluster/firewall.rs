@@ -7,6 +7,7 @@
 //! - `talos_api_allowed_cidrs`: port 50000, because upgrades and resets must address a specific
 //!   node
 //! - the region's ingress load balancer: its two node ports
+//! - `firewall_rules`, and the load balancers of Services ([`service_rules`])
 //!
 //! Allowed to reach the API load balancer: the CIDR blocks for each API, and the nodes. If it has a
 //! public address, nodes connect from their own public addresses or those of NAT gateways
@@ -17,19 +18,22 @@ use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use aws_sdk_ec2::types::SecurityGroup;
-use clouds::{AnchorResource, ClusterSpec, ClusterState, Error, RegionState, ResourceKind, Result};
+use clouds::{
+    AnchorResource, ClusterSpec, ClusterState, Error, FirewallRules, PortRange, RegionState,
+    ResourceKind, Result,
+};
 use ipnet::Ipv4Net;
 
 use super::api::{KUBERNETES_API_PORT, PORTS, TALOS_API_PORT, balancer_name};
-use super::machines;
 use super::nodes_to_api::{self, Others};
+use super::{machines, service_rules};
 use crate::client::Aws;
 use crate::inventory::FRESH;
 use crate::security_group::{self, ExistingRule, Rule, Source};
 use crate::{anchors, load_balancer, naming};
 
 /// Node ports behind the ingress load balancer.
-const INGRESS_NODE_PORTS: [u16; 2] = [30080, 30443];
+pub(super) const INGRESS_NODE_PORTS: [u16; 2] = [30080, 30443];
 // The plan counts the rules with this number.
 const _: () = assert!(clouds::aws::NODE_RULES == 1 + PORTS.len() + INGRESS_NODE_PORTS.len());
 
@@ -52,7 +56,28 @@ pub(crate) fn node_rules(spec: &ClusterSpec, nodes: &str, api: &str) -> BTreeSet
     let mut rules: BTreeSet<Rule> =
         Rule::from_cidrs(TALOS_API_PORT, &spec.talos_api_allowed_cidrs).collect();
     rules.insert(Rule::all_from_group(nodes));
+    for (ports, cidrs) in &spec.firewall_rules {
+        rules.extend(cidrs.iter().map(|cidr| Rule::range(*ports, *cidr)));
+    }
     rules.extend(PORTS.iter().map(|port| Rule::group(port.target, api)));
+    rules
+}
+
+/// Returns the rules of the nodes that `firewall_rules` can express, except those of Services.
+pub(super) fn extra_rules(nodes: &SecurityGroup) -> FirewallRules {
+    let mut rules = FirewallRules::new();
+    for existing in security_group::rules(nodes) {
+        if let Rule {
+            protocol,
+            ports: Some((first, last)),
+            source: Source::Cidr(cidr),
+        } = &existing.rule
+            && let Ok(ports) = PortRange::new(protocol, (*first).into(), (*last).into())
+            && !service_rules::is_for_node_ports(&existing)
+        {
+            rules.entry(ports).or_default().insert(*cidr);
+        }
+    }
     rules
 }
 
@@ -78,7 +103,7 @@ pub(crate) async fn sync_api_rules(
         Others::Keep,
     )
     .await?;
-    let ports = PORTS.map(|port| port.listener);
+
     let description = |rule: &Rule| {
         if matches!(rule.source, Source::Group(_)) {
             "nodes"
@@ -86,10 +111,7 @@ pub(crate) async fn sync_api_rules(
             rule_description(rule)
         }
     };
-    security_group::sync(aws, api, desired, description, |existing| {
-        existing.is_revocable(&ports)
-    })
-    .await
+    security_group::sync(aws, api, desired, description, |_| true).await
 }
 
 /// Allows these addresses of a region's NAT gateways to reach the public API load balancers of its
@@ -98,6 +120,7 @@ pub(crate) async fn allow_nat_gateways(
     aws: &Aws,
     region: &AnchorResource,
     addresses: &[Ipv4Addr],
+    others: Others,
 ) -> Result<()> {
     for cluster in anchors::clusters(aws, FRESH)
         .await?
@@ -116,7 +139,7 @@ pub(crate) async fn allow_nat_gateways(
             &security_group::allowed_cidrs(&api, KUBERNETES_API_PORT),
             addresses,
         );
-        nodes_to_api::sync(aws, cluster, &api, &desired, Others::Keep).await?;
+        nodes_to_api::sync(aws, cluster, &api, &desired, others).await?;
     }
     Ok(())
 }
@@ -158,25 +181,30 @@ pub(crate) fn node_address_rules(
 
 /// Returns the description of a rule in EC2.
 fn rule_description(rule: &Rule) -> &'static str {
-    match (rule.port, &rule.source) {
-        (None, _) => "within the cluster",
+    match (rule.port(), &rule.source) {
+        (None, Source::Group(_)) => "within the cluster",
         (Some(KUBERNETES_API_PORT), Source::Group(_)) => "Kubernetes API by the load balancer",
         (Some(KUBERNETES_API_PORT), Source::Cidr(_)) => "Kubernetes API",
         (Some(TALOS_API_PORT), Source::Group(_)) => "Talos API by the load balancer",
         (Some(TALOS_API_PORT), Source::Cidr(_)) => "Talos API",
-        _ => "ingress",
+        (_, Source::Group(_)) => "ingress",
+        _ => "firewall_rules",
     }
 }
 
-/// Updates the rules of the nodes, except those for the region's ingress load balancer.
+/// Updates the rules of the nodes, except those for the load balancers of the ingress and Services.
 pub(crate) async fn sync_node_rules(
     aws: &Aws,
+    anchor: &AnchorResource,
     nodes: &SecurityGroup,
     desired: &BTreeSet<Rule>,
     ingress: Option<&str>,
 ) -> Result<()> {
+    // A list from before `nodes` could lack the group of a new Service, whose rule would be revoked.
+    aws.caches().all_security_groups.invalidate();
+    let of_services = service_rules::list(aws, anchor, nodes).await?;
     let is_revocable = |existing: &ExistingRule| {
-        existing.is_revocable(&[TALOS_API_PORT]) && !is_ingress(&existing.rule, ingress)
+        !of_services.contains(&existing.rule) && !is_ingress(&existing.rule, ingress)
     };
     security_group::sync(aws, nodes, desired, rule_description, is_revocable).await
 }
@@ -184,7 +212,7 @@ pub(crate) async fn sync_node_rules(
 /// Returns whether the rule allows this security group, or any if `None`, to reach the ingress node
 /// ports.
 pub(super) fn is_ingress(rule: &Rule, group: Option<&str>) -> bool {
-    rule.port
+    rule.port()
         .is_some_and(|port| INGRESS_NODE_PORTS.contains(&port))
         && matches!(&rule.source, Source::Group(source) if group.is_none_or(|group| group == source))
 }

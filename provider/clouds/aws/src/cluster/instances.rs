@@ -11,7 +11,7 @@ use clouds::{AnchorResource, Machine, MachineRole, MachineStatus, Result, Scope}
 
 use crate::client::Aws;
 use crate::naming;
-use crate::tags::{self};
+use crate::tags::{self, Tags};
 
 pub(crate) fn status(instance: &Instance) -> MachineStatus {
     match instance.state().and_then(|state| state.name()) {
@@ -26,7 +26,13 @@ pub(crate) fn status(instance: &Instance) -> MachineStatus {
 
 /// Returns an instance as a machine, or `None` if it does not have the tags of one.
 pub(crate) fn machine(instance: &Instance) -> Option<Machine> {
-    let tags = tags::from_ec2(instance.tags());
+    machine_with(instance, &Tags::new())
+}
+
+/// Describes an instance as if it also had these tags.
+pub(crate) fn machine_with(instance: &Instance, more: &Tags) -> Option<Machine> {
+    let mut tags = tags::from_ec2(instance.tags());
+    tags.extend(more.clone());
     let role = MachineRole::from_name(tags.get(tags::ROLE)?)?;
     Some(Machine {
         id: instance.instance_id()?.to_owned(),

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use aws_sdk_ec2::types::{Instance, InstanceStateName};
+use aws_sdk_ec2::types::{Filter, Instance, InstanceStateName, Reservation};
 use clouds::{ClusterRef, Error, Machine, MachineSpec, MachineStatus, ResourceKind, Result};
 use futures_util::future::try_join_all;
 use tokio::time::Instant;
 
-use super::instances::{machine, of_cluster, status};
+use super::instances::{machine, machine_with, of_cluster, status};
 use super::proxy;
 use super::run::{RUN, run};
 use crate::anchors;
@@ -32,6 +32,77 @@ pub(crate) async fn list(aws: &Aws, anchor_id: &str, max_age: Duration) -> Resul
     machines.retain(|machine| machine.status != MachineStatus::Terminated);
     proxy::set_addresses(aws, anchor_id, &mut machines).await?;
     Ok(machines)
+}
+
+/// Returns an instance whatever its tags are, unless it is terminated.
+async fn by_id(aws: &Aws, id: &str) -> Result<Option<Instance>> {
+    let filter = Filter::builder().name("instance-id").values(id).build();
+    let request = aws.clients().ec2.describe_instances().filters(filter);
+    let response = aws
+        .call(
+            Api::Ec2,
+            "ec2:DescribeInstances",
+            format!("instance `{id}`"),
+        )
+        .send(|| request.clone().send())
+        .await?;
+    let mut instances = response
+        .reservations()
+        .iter()
+        .flat_map(Reservation::instances);
+    Ok(instances
+        .find(|instance| status(instance) != MachineStatus::Terminated)
+        .cloned())
+}
+
+pub(crate) async fn find(
+    aws: &Aws,
+    anchor_id: &str,
+    id: &str,
+    tags: &Tags,
+) -> Result<Option<Machine>> {
+    let mut machine = by_id(aws, id)
+        .await?
+        .and_then(|instance| machine_with(&instance, tags));
+    proxy::set_addresses(aws, anchor_id, machine.as_mut_slice()).await?;
+    Ok(machine)
+}
+
+/// Restores the provider's tags, and waits until the list has the machine.
+pub(crate) async fn restore(aws: &Aws, anchor_id: &str, machine: &Machine) -> Result<()> {
+    let Some(instance) = by_id(aws, &machine.id).await? else {
+        return Ok(());
+    };
+    let ids = std::slice::from_ref(&machine.id);
+    let desired = tags::of_provider(&machine.tags);
+    let actual = tags::of_provider(&tags::from_ec2(instance.tags()));
+    let (lost, _) = tags::difference(&actual, &desired);
+    tags::set_ec2_tags(aws, ids, &lost)
+        .await
+        .map_err(|error| match error {
+            // The documented policy denies it, so that the role cannot take over other instances.
+            Error::Denied {
+                operation, object, ..
+            } if lost.contains_key(tags::ENVIRONMENT) => Error::Failed {
+                operation,
+                object,
+                message: format!("it was denied. Ask an administrator to set the tags {lost:?}"),
+            },
+            other => other,
+        })?;
+    let foreign: Vec<&String> = actual
+        .keys()
+        .filter(|key| !desired.contains_key(*key))
+        .collect();
+    tags::delete_ec2_tags(aws, ids, &foreign).await?;
+    let is_restored =
+        |listed: &Machine| listed.id == machine.id && tags::of_provider(&listed.tags) == desired;
+    let mut poll = Poll::new(CONSISTENCY_TIMEOUT, Duration::from_secs(2));
+    while !list(aws, anchor_id, FRESH).await?.iter().any(is_restored) {
+        poll.pause_or_timeout(&format!("the tags of machine `{}`", machine.id), "restored")
+            .await?;
+    }
+    Ok(())
 }
 
 /// Creates a machine, or finds the one that an earlier attempt created, and waits until it runs.

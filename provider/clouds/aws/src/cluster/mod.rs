@@ -3,11 +3,13 @@
 mod api;
 pub(crate) mod disk_images;
 pub(crate) mod disks;
+mod drift;
 mod firewall;
 pub(super) mod groups;
 pub(crate) mod health;
 pub(crate) mod images;
 pub(crate) mod import;
+mod instance_settings;
 pub(crate) mod instances;
 pub(crate) mod machine_types;
 pub(crate) mod machines;
@@ -15,6 +17,7 @@ mod nodes_to_api;
 mod proxy;
 pub(crate) mod quota;
 mod run;
+mod service_rules;
 mod state;
 pub(crate) mod user_data;
 
@@ -30,8 +33,10 @@ use clouds::{
 use futures_util::future::try_join_all;
 
 use self::api::{PORTS, balancer_name, target_group_names};
+pub(crate) use self::drift::drift;
 pub(crate) use self::firewall::{allow_ingress, allow_nat_gateways, allow_nodes};
 use self::firewall::{api_rules, node_rules, sync_api_rules, sync_node_rules};
+pub(crate) use self::nodes_to_api::Others;
 use self::state::describe;
 pub(crate) use self::state::read;
 use super::call::{DELETE_TIMEOUT, Poll};
@@ -39,7 +44,7 @@ use super::client::Aws;
 use super::inventory::FRESH;
 use super::load_balancer::{self, LoadBalancerSpec};
 use super::security_group::{self, ExistingRule, Source};
-use super::{anchors, integration, naming, tags, token_issuer};
+use super::{anchors, integration, naming, tags, token_issuer, user_tags};
 
 /// Creates or updates the firewall, the API load balancer and the integration.
 pub(crate) async fn apply(
@@ -80,7 +85,7 @@ pub(crate) async fn apply(
                 &desired,
                 &spec.kubernetes_api_allowed_cidrs
             ),
-            sync_node_rules(aws, &nodes, &desired_nodes, ingress),
+            sync_node_rules(aws, &anchor, &nodes, &desired_nodes, ingress),
         )?;
         Ok::<_, Error>(id)
     };
@@ -116,6 +121,7 @@ pub(crate) async fn apply(
     .await?;
     tokio::try_join!(
         load_balancer::wait_active(aws, vpc, &name),
+        Box::pin(instance_settings::restore(aws, &anchor)),
         Box::pin(integration::apply(aws, spec, &anchor, &tags))
     )?;
     update_tags(aws, spec, &anchor).await?;
@@ -128,6 +134,8 @@ pub(crate) async fn apply(
         });
     };
     let state = describe(aws, &anchor, FRESH).await?;
+    let objects = drift::Objects::read(aws, &anchor, spec, &state).await?;
+    Box::pin(user_tags::restore(aws, vpc, &objects.ids(), &spec.tags)).await?;
     cx.observer.observe(&state);
     Ok(state)
 }

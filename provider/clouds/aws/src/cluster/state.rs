@@ -1,16 +1,14 @@
 //! The actual state of a cluster, and how it differs from what every cluster has.
 
-use std::net::Ipv4Addr;
 use std::time::Duration;
 
-use aws_sdk_ec2::types::SecurityGroup;
 use clouds::{AnchorResource, ClusterState, Machine, MachineStatus, ResourceKind, Result};
 
 use super::api::{KUBERNETES_API_PORT, PORTS, TALOS_API_PORT, balancer_name, target_group_names};
-use super::firewall::node_address_rules;
-use super::{instances, nodes_to_api};
+use super::firewall::{extra_rules, is_ingress};
+use super::instances;
 use crate::client::Aws;
-use crate::security_group::{self, Rule};
+use crate::security_group;
 use crate::{anchors, integration, load_balancer, naming, tags, token_issuer};
 
 /// Looks up an anchor by its ID, and returns the state of its cluster.
@@ -73,42 +71,9 @@ pub(crate) async fn describe(
     {
         drift.push("the API load balancer has no listener or target group for a port".to_owned());
     }
-    if let Some(nodes) = nodes {
-        drift.extend(nodes_drift(nodes, &anchor.id, api_id));
-    }
-    if let Some(api) = api
-        && !reaches_api(
-            &instances.machines,
-            api,
-            &nodes_to_api::groups(&groups, anchor, vpc),
-        )
-    {
-        drift.push(
-            "the API load balancer does not allow the public addresses of all nodes".to_owned(),
-        );
-    }
-    let rule = Rule::group(KUBERNETES_API_PORT, &anchor.id);
-    if balancer
-        .as_ref()
-        .is_some_and(|balancer| !load_balancer::is_public(balancer))
-        && api.is_some_and(|group| {
-            !security_group::rules(group)
-                .iter()
-                .any(|existing| existing.rule == rule)
-        })
-    {
-        drift.push("the API load balancer does not allow the nodes".to_owned());
-    }
     let talos = api
         .map(|group| security_group::allowed_cidrs(group, TALOS_API_PORT))
         .unwrap_or_default();
-    if let Some(nodes) = nodes
-        && security_group::allowed_cidrs(nodes, TALOS_API_PORT) != talos
-    {
-        drift.push(
-            "nodes and load balancer allow different CIDR blocks for the Talos API".to_owned(),
-        );
-    }
     Ok(ClusterState {
         anchor_id: anchor.id.clone(),
         api_firewall_id: api_id.to_owned(),
@@ -135,10 +100,11 @@ pub(crate) async fn describe(
             .map(|group| security_group::allowed_cidrs(group, KUBERNETES_API_PORT))
             .unwrap_or_default(),
         talos_api_allowed_cidrs: talos,
+        firewall_rules: nodes.map(extra_rules).unwrap_or_default(),
         allows_ingress: nodes.is_some_and(|nodes| {
             security_group::rules(nodes)
                 .iter()
-                .any(|it| super::firewall::is_ingress(&it.rule, None))
+                .any(|it| is_ingress(&it.rule, None))
         }),
         token_issuer: token_issuer::recorded(aws, anchor).await?,
         integration: integration::recorded(anchor),
@@ -151,43 +117,4 @@ pub(crate) async fn describe(
             .map(Machine::as_copy)
             .collect(),
     })
-}
-
-/// Returns whether all nodes can reach the API load balancer. An instance gets another public
-/// address when it is stopped and started.
-fn reaches_api(machines: &[Machine], api: &SecurityGroup, node_groups: &[SecurityGroup]) -> bool {
-    let running = machines
-        .iter()
-        .filter(|machine| machine.status == MachineStatus::Running);
-    let addresses: Vec<Ipv4Addr> = running.filter_map(|machine| machine.public_ip).collect();
-    let desired = node_address_rules(
-        &security_group::allowed_cidrs(api, KUBERNETES_API_PORT),
-        &addresses,
-    );
-    let existing: Vec<_> = node_groups.iter().flat_map(security_group::rules).collect();
-    desired
-        .iter()
-        .all(|rule| existing.iter().any(|existing| existing.rule == *rule))
-}
-
-/// Reports missing rules that every cluster needs.
-fn nodes_drift(nodes: &SecurityGroup, id: &str, api: &str) -> Vec<String> {
-    let rules = security_group::rules(nodes);
-    let has = |desired: &Rule| rules.iter().any(|existing| existing.rule == *desired);
-    let mut drift = Vec::new();
-    if !has(&Rule::all_from_group(id)) {
-        drift.push(
-            "the security group of the nodes does not allow traffic between nodes".to_owned(),
-        );
-    }
-    for port in PORTS
-        .iter()
-        .filter(|port| !api.is_empty() && !has(&Rule::group(port.target, api)))
-    {
-        drift.push(format!(
-            "the security group of the nodes does not allow the API load balancer to reach port {}",
-            port.target
-        ));
-    }
-    drift
 }

@@ -2,7 +2,7 @@
 //! `findELBSubnets` in `pkg/providers/v1` of kubernetes/cloud-provider-aws). Of the security
 //! groups, only the anchor has the cluster's tag: a node must have exactly one such group.
 
-use aws_sdk_ec2::types::Instance;
+use aws_sdk_ec2::types::{Instance, Subnet};
 use clouds::{AnchorResource, Machine, MachineStatus, RegionState, Result, Topology};
 
 use crate::client::Aws;
@@ -46,6 +46,19 @@ pub(super) async fn tag(
     )
     .await?;
 
+    for (ids, set) in untagged_subnets(&all, region, cluster_tag) {
+        tags::set_ec2_tags(aws, &ids, &set).await?;
+    }
+    Ok(())
+}
+
+/// Returns IDs of subnets, with the tags that they need.
+pub(super) fn untagged_subnets(
+    all: &[Subnet],
+    region: &RegionState,
+    cluster_tag: &str,
+) -> Vec<(Vec<String>, Tags)> {
+    let mut untagged = Vec::new();
     let role_of_nodes = if region.topology == Topology::Private {
         INTERNAL_ROLE
     } else {
@@ -77,9 +90,9 @@ pub(super) async fn tag(
             .map(|subnet| subnet.id.clone())
             .filter(needs_tags)
             .collect();
-        tags::set_ec2_tags(aws, &ids, &set).await?;
+        untagged.push((ids, set));
     }
-    Ok(())
+    untagged
 }
 
 /// Removes the cluster's tag from subnets, and from machines that still exist.

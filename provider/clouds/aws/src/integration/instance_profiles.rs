@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use aws_sdk_iam::types::InstanceProfile;
-use clouds::{IntegrationState, MachineRole, Result};
+use clouds::{ClusterSpec, IntegrationState, MachineRole, Result};
 
 use crate::call::Api;
 use crate::client::Aws;
@@ -15,6 +15,7 @@ use crate::tags::{self, Tags};
 
 /// Name of a role's only policy.
 const POLICY: &str = "kubernetes";
+const SERVICE: &str = "ec2.amazonaws.com";
 /// Maximum page size of IAM.
 const PAGE: i32 = 1000;
 
@@ -55,6 +56,7 @@ pub(super) async fn ensure(
     let ensure_role = async {
         if let Some(existing) = iam_role::find(aws, name).await? {
             iam_role::update(aws, &existing, permissions_boundary, user).await?;
+            iam_role::revoke_foreign_access(aws, &existing, SERVICE, POLICY).await?;
         } else {
             let description = format!(
                 "Role of the {} nodes of cluster {}",
@@ -63,7 +65,7 @@ pub(super) async fn ensure(
             );
             let spec = RoleSpec {
                 name,
-                service: "ec2.amazonaws.com",
+                service: SERVICE,
                 description,
                 permissions_boundary,
                 tags: all,
@@ -105,6 +107,49 @@ pub(super) async fn ensure(
     }
 }
 
+/// Returns the out-of-band changes to a role that [`ensure`] reverts.
+pub(super) async fn drift(
+    aws: &Aws,
+    spec: &ClusterSpec,
+    state: &IntegrationState,
+    role: MachineRole,
+) -> Result<Vec<String>> {
+    let name = &state.identity(role).name;
+    let Some(actual) = iam_role::details(aws, name).await? else {
+        return Ok(vec![format!("role `{name}` is missing")]);
+    };
+    let policy = policy(
+        role,
+        &aws.identity().await?.partition,
+        &spec.region.network_id,
+        &state.cluster_tag,
+    );
+    let mut drift = iam_role::access_drift(&actual, SERVICE, POLICY, &policy);
+    let boundary = actual
+        .permissions_boundary()
+        .and_then(|it| it.permissions_boundary_arn());
+    if boundary
+        != spec
+            .integration
+            .as_ref()
+            .and_then(|it| it.permissions_boundary.as_deref())
+    {
+        drift.push(format!("role `{name}` has another permissions boundary"));
+    }
+    if actual
+        .instance_profile_list()
+        .iter()
+        .all(|profile| profile.instance_profile_name != *name)
+    {
+        drift.push(format!("{} does not have its role", describe(name)));
+    }
+    let (lost, _) = tags::difference(&tags::from_iam(actual.tags()), &spec.tags);
+    if !lost.is_empty() {
+        drift.push(format!("role `{name}` has other tags"));
+    }
+    Ok(drift)
+}
+
 async fn find(aws: &Aws, name: &str) -> Result<Option<InstanceProfile>> {
     let client = &aws.clients().iam;
     let call = aws.call(Api::Iam, "iam:GetInstanceProfile", describe(name));
@@ -119,7 +164,7 @@ async fn find(aws: &Aws, name: &str) -> Result<Option<InstanceProfile>> {
     Ok(ignore_not_found(response)?.and_then(|response| response.instance_profile))
 }
 
-/// Creates a profile, or updates its tags. Returns whether it has a role.
+/// Creates a profile, or updates its tags. Returns whether it has its role.
 async fn ensure_profile(aws: &Aws, name: &str, all: &Tags, user: &Tags) -> Result<bool> {
     let client = &aws.clients().iam;
     let Some(existing) = find(aws, name).await? else {
@@ -161,11 +206,15 @@ async fn ensure_profile(aws: &Aws, name: &str, all: &Tags, user: &Tags) -> Resul
             })
             .await?;
     }
-    Ok(!existing.roles().is_empty())
+    match existing.roles().first() {
+        Some(role) if role.role_name != name => remove_role(aws, name, &role.role_name)
+            .await
+            .map(|()| false),
+        role => Ok(role.is_some()),
+    }
 }
 
-/// Deletes a profile and its role.
-pub(super) async fn delete(aws: &Aws, name: &str) -> Result<()> {
+async fn remove_role(aws: &Aws, name: &str, role: &str) -> Result<()> {
     let client = &aws.clients().iam;
     let removed = aws
         .call(
@@ -177,11 +226,17 @@ pub(super) async fn delete(aws: &Aws, name: &str) -> Result<()> {
             client
                 .remove_role_from_instance_profile()
                 .instance_profile_name(name)
-                .role_name(name)
+                .role_name(role)
                 .send()
         })
         .await;
-    ignore_not_found(removed)?;
+    ignore_not_found(removed).map(drop)
+}
+
+/// Deletes a profile and its role.
+pub(super) async fn delete(aws: &Aws, name: &str) -> Result<()> {
+    let client = &aws.clients().iam;
+    remove_role(aws, name, name).await?;
     let delete_profile = async {
         let call = aws
             .call(Api::Iam, "iam:DeleteInstanceProfile", describe(name))

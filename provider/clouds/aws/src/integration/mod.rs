@@ -278,6 +278,35 @@ pub(crate) async fn drift(
     Ok(drift)
 }
 
+/// Returns the out-of-band changes to the roles that were created for a cluster, and to the tags of
+/// its subnets.
+pub(crate) async fn spec_drift(
+    aws: &Aws,
+    spec: &ClusterSpec,
+    anchor: &AnchorResource,
+) -> Result<Vec<String>> {
+    let Some(state) = recorded(anchor).filter(|_| spec.integration.is_some()) else {
+        return Ok(Vec::new());
+    };
+    let mut drift = Vec::new();
+    for (role, _) in PROFILE_TAGS {
+        if state.identity(role).is_managed {
+            drift.extend(instance_profiles::drift(aws, spec, &state, role).await?);
+        }
+    }
+    for (ids, _) in discovery::untagged_subnets(
+        &aws.all_subnets(CACHED).await?,
+        &spec.region,
+        &state.cluster_tag,
+    ) {
+        drift.extend(
+            ids.iter()
+                .map(|id| format!("subnet `{id}` lacks a tag by which controllers find it")),
+        );
+    }
+    Ok(drift)
+}
+
 /// Returns the permissions boundary of the roles that were created for a cluster.
 pub(crate) async fn permissions_boundary(
     aws: &Aws,

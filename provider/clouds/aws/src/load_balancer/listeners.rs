@@ -1,11 +1,12 @@
 //! Listeners of load balancers.
 
-use aws_sdk_elasticloadbalancingv2::types::{Action, ActionTypeEnum, ProtocolEnum};
+use aws_sdk_elasticloadbalancingv2::types::{Action, ActionTypeEnum, Listener, ProtocolEnum};
 use clouds::Result;
 
 use super::target_groups::Port;
 use crate::call::Api;
 use crate::client::Aws;
+use crate::failure::ignore_not_found;
 use crate::tags::{self, Tags};
 
 /// Creates the listener that forwards a port to its target group, or corrects it. A load balancer
@@ -48,17 +49,19 @@ pub(crate) async fn ensure_listener(
         Err(failure) if failure.is(&["DuplicateListener"]) => {}
         Err(failure) => return Err(failure.into()),
     }
-    let Some((arn, target)) = listener(aws, balancer, port).await? else {
+    let listeners = list(aws, balancer).await?;
+    let changed = listeners
+        .iter()
+        .find(|listener| has_port(listener, port) && !forwards(listener, port, target_group));
+    let Some(arn) = changed.and_then(Listener::listener_arn) else {
         return Ok(());
     };
-    if target.as_deref() == Some(target_group) {
-        return Ok(());
-    }
     aws.call(Api::Elb, "elasticloadbalancing:ModifyListener", object)
         .send(|| {
             client
                 .modify_listener()
-                .listener_arn(&arn)
+                .listener_arn(arn)
+                .protocol(ProtocolEnum::Tcp)
                 .default_actions(forward.clone())
                 .send()
         })
@@ -66,38 +69,53 @@ pub(crate) async fn ensure_listener(
     Ok(())
 }
 
-/// Returns ARN and target group of the listener on a port.
-async fn listener(
+pub(super) async fn list(aws: &Aws, balancer: &str) -> Result<Vec<Listener>> {
+    let request = aws
+        .clients()
+        .elb
+        .describe_listeners()
+        .load_balancer_arn(balancer);
+    let call = aws.call(
+        Api::Elb,
+        "elasticloadbalancing:DescribeListeners",
+        format!("`{balancer}`"),
+    );
+    let response = ignore_not_found(call.send(|| request.clone().send()).await)?;
+    Ok(response
+        .and_then(|response| response.listeners)
+        .unwrap_or_default())
+}
+
+fn has_port(listener: &Listener, port: Port) -> bool {
+    listener.port() == Some(port.listener.into())
+}
+
+pub(super) fn forwards(listener: &Listener, port: Port, target_group: &str) -> bool {
+    has_port(listener, port)
+        && listener.protocol == Some(ProtocolEnum::Tcp)
+        && matches!(listener.default_actions(), [only] if only.target_group_arn() == Some(target_group))
+}
+
+/// Deletes the listeners on all other ports.
+pub(super) async fn delete_others(
     aws: &Aws,
     balancer: &str,
-    port: Port,
-) -> Result<Option<(String, Option<String>)>> {
-    let client = &aws.clients().elb;
-    let answer = aws
-        .call(
-            Api::Elb,
-            "elasticloadbalancing:DescribeListeners",
-            format!("`{balancer}`"),
-        )
-        .send(|| {
-            client
-                .describe_listeners()
-                .load_balancer_arn(balancer)
-                .send()
-        })
-        .await?;
-    Ok(answer
-        .listeners()
-        .iter()
-        .find(|listener| listener.port() == Some(port.listener.into()))
-        .map(|listener| {
-            let target = listener
-                .default_actions()
-                .first()
-                .and_then(|action| action.target_group_arn());
-            (
-                listener.listener_arn().unwrap_or_default().to_owned(),
-                target.map(str::to_owned),
-            )
-        }))
+    ports: &[(Port, String)],
+) -> Result<()> {
+    for listener in list(aws, balancer).await? {
+        if !ports.iter().any(|(port, _)| has_port(&listener, *port)) {
+            let request = aws
+                .clients()
+                .elb
+                .delete_listener()
+                .set_listener_arn(listener.listener_arn);
+            let call = aws.call(
+                Api::Elb,
+                "elasticloadbalancing:DeleteListener",
+                format!("a listener of `{balancer}`"),
+            );
+            ignore_not_found(call.send(|| request.clone().send()).await)?;
+        }
+    }
+    Ok(())
 }

@@ -1,5 +1,6 @@
 //! Network load balancers with their listeners, target groups and targets.
 
+mod drift;
 mod listeners;
 mod ownership;
 mod target_groups;
@@ -15,8 +16,10 @@ use aws_sdk_elasticloadbalancingv2::types::{
 use clouds::{Error, Result, Subnet};
 use futures_util::future::try_join_all;
 
+pub(crate) use self::drift::drift;
 use self::listeners::ensure_listener;
 use self::ownership::Named;
+pub(crate) use self::ownership::tags_in;
 pub(crate) use self::target_groups::{
     Port, delete_target_group, ensure_target_group, sends_proxy_protocol, target_group_by_name,
     target_group_name, target_groups_by_name,
@@ -65,7 +68,8 @@ async fn named(aws: &Aws, vpc: &str, name: &str, max_age: Duration) -> Result<Na
                 aws,
                 balancer.clone(),
                 arn_of(balancer),
-                balancer.vpc_id() == Some(vpc),
+                balancer.vpc_id().filter(|id| *id == vpc),
+                max_age,
             )
             .await
         }
@@ -99,12 +103,7 @@ pub(crate) async fn ensure(aws: &Aws, spec: &LoadBalancerSpec<'_>) -> Result<Loa
         }
         None => create(aws, spec).await?,
     };
-    set_attributes(
-        aws,
-        arn_of(&balancer),
-        &[("load_balancing.cross_zone.enabled", "true")],
-    )
-    .await?;
+    set_attributes(aws, arn_of(&balancer), &[drift::CROSS_ZONE]).await?;
     Ok(balancer)
 }
 
@@ -320,6 +319,7 @@ pub(crate) async fn ensure_with_listeners(
             .map(|(port, group)| ensure_listener(aws, arn, *port, group, spec.tags)),
     )
     .await?;
+    listeners::delete_others(aws, arn, ports).await?;
     Ok(balancer)
 }
 

@@ -1,5 +1,6 @@
 //! Target groups of load balancers.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use aws_sdk_elasticloadbalancingv2::types::{
@@ -37,6 +38,44 @@ pub(crate) struct Port {
     pub(crate) health_check: Option<u16>,
     /// Whether targets get the address of the client in a PROXY protocol header.
     pub(crate) proxy_protocol: bool,
+}
+
+impl Port {
+    fn health_check_port(self) -> String {
+        self.health_check
+            .map_or_else(|| "traffic-port".to_owned(), |port| port.to_string())
+    }
+
+    fn attributes(self) -> [(&'static str, &'static str); 3] {
+        [
+            // Otherwise, a node could not reach itself through the load balancer.
+            ("preserve_client_ip.enabled", "false"),
+            ("deregistration_delay.timeout_seconds", DEREGISTRATION_DELAY),
+            (
+                PROXY_PROTOCOL,
+                if self.proxy_protocol { "true" } else { "false" },
+            ),
+        ]
+    }
+}
+
+fn has_health_check(group: &TargetGroup, port: Port) -> bool {
+    group.health_check_port == Some(port.health_check_port())
+        && group.health_check_protocol == Some(ProtocolEnum::Tcp)
+        && group.health_check_interval_seconds == Some(CHECK_INTERVAL)
+        && group.health_check_timeout_seconds == Some(CHECK_TIMEOUT)
+        && group.healthy_threshold_count == Some(CHECK_THRESHOLD)
+        && group.unhealthy_threshold_count == Some(CHECK_THRESHOLD)
+}
+
+/// Returns whether a target group has what [`ensure_target_group`] sets.
+pub(super) async fn is_intact(aws: &Aws, group: &TargetGroup, port: Port) -> Result<bool> {
+    let actual = attributes(aws, group.target_group_arn().unwrap_or_default())
+        .await?
+        .unwrap_or_default();
+    let has_attribute =
+        |(key, value): (&str, &str)| actual.get(key).is_some_and(|actual| actual == value);
+    Ok(has_health_check(group, port) && port.attributes().into_iter().all(has_attribute))
 }
 
 /// Returns the name of the target group for a port. `prefix` makes it readable.
@@ -82,7 +121,8 @@ async fn named(aws: &Aws, vpc: &str, name: &str, max_age: Duration) -> Result<Na
         aws,
         group.clone(),
         group.target_group_arn().unwrap_or_default(),
-        group.vpc_id() == Some(vpc),
+        group.vpc_id().filter(|id| *id == vpc),
+        max_age,
     )
     .await
 }
@@ -100,12 +140,10 @@ pub(crate) async fn ensure_target_group(
 ) -> Result<String> {
     let client = &aws.clients().elb;
     let object = format!("target group `{name}`");
-    let health_check_port = port
-        .health_check
-        .map_or_else(|| "traffic-port".to_owned(), |port| port.to_string());
+    let health_check_port = port.health_check_port();
     let arn = if let Some(group) = named(aws, vpc, name, FRESH).await?.own_or_free()? {
         let arn = group.target_group_arn().unwrap_or_default().to_owned();
-        if group.health_check_port() != Some(health_check_port.as_str()) {
+        if !has_health_check(&group, port) {
             aws.call(
                 Api::Elb,
                 "elasticloadbalancing:ModifyTargetGroup",
@@ -116,6 +154,11 @@ pub(crate) async fn ensure_target_group(
                     .modify_target_group()
                     .target_group_arn(&arn)
                     .health_check_port(&health_check_port)
+                    .health_check_protocol(ProtocolEnum::Tcp)
+                    .health_check_interval_seconds(CHECK_INTERVAL)
+                    .health_check_timeout_seconds(CHECK_TIMEOUT)
+                    .healthy_threshold_count(CHECK_THRESHOLD)
+                    .unhealthy_threshold_count(CHECK_THRESHOLD)
                     .send()
             })
             .await?;
@@ -156,16 +199,8 @@ pub(crate) async fn ensure_target_group(
             .unwrap_or_default()
             .to_owned()
     };
-    // If client addresses were preserved, a node could not reach itself through the load balancer.
-    let attributes = [
-        ("preserve_client_ip.enabled", "false"),
-        ("deregistration_delay.timeout_seconds", DEREGISTRATION_DELAY),
-        (
-            PROXY_PROTOCOL,
-            if port.proxy_protocol { "true" } else { "false" },
-        ),
-    ];
-    let attributes: Vec<TargetGroupAttribute> = attributes
+    let attributes: Vec<TargetGroupAttribute> = port
+        .attributes()
         .iter()
         .map(|(key, value)| {
             TargetGroupAttribute::builder()
@@ -193,6 +228,11 @@ pub(crate) async fn ensure_target_group(
 
 /// Returns whether a target group sends the PROXY protocol, or `None` if it does not exist.
 pub(crate) async fn sends_proxy_protocol(aws: &Aws, arn: &str) -> Result<Option<bool>> {
+    let attributes = attributes(aws, arn).await?;
+    Ok(attributes.map(|all| all.get(PROXY_PROTOCOL).is_some_and(|value| value == "true")))
+}
+
+async fn attributes(aws: &Aws, arn: &str) -> Result<Option<BTreeMap<String, String>>> {
     let client = &aws.clients().elb;
     let call = aws.call(
         Api::Elb,
@@ -208,10 +248,14 @@ pub(crate) async fn sends_proxy_protocol(aws: &Aws, arn: &str) -> Result<Option<
         })
         .await,
     )?;
-    let is_enabled = |attribute: &TargetGroupAttribute| {
-        attribute.key() == Some(PROXY_PROTOCOL) && attribute.value() == Some("true")
-    };
-    Ok(response.map(|response| response.attributes().iter().any(is_enabled)))
+    Ok(response.map(|response| {
+        response
+            .attributes
+            .into_iter()
+            .flatten()
+            .filter_map(|attribute| attribute.key.zip(attribute.value))
+            .collect()
+    }))
 }
 
 /// Deletes a target group. Returns `false` while a load balancer still uses it.

@@ -106,6 +106,7 @@ pub(crate) async fn ensure(
     .await?;
     health_check::delete_all(aws, &anchor.id, health_check_id.as_deref()).await?;
     Ok(Some(DnsState {
+        drift: Vec::new(),
         zone_id: zone.to_owned(),
         fqdn,
         zone: normalize_domain(&dns.zone),
@@ -187,7 +188,7 @@ pub(crate) async fn read(aws: &Aws, anchor: &AnchorResource) -> Result<RecordSta
         .hosted_zone()
         .map(|zone| normalize_domain(zone.name()))
         .unwrap_or_default();
-    let state = describe(aws, &anchor.id, (zone_id, zone), record).await?;
+    let state = describe(aws, &anchor.id, (zone_id, zone), record, &target).await?;
     Ok(RecordState::Exists(Box::new(state), target))
 }
 

@@ -15,6 +15,7 @@ use super::parts::{self, Parts, Subnets};
 use super::{nat, routes, s3_endpoint};
 use crate::call::{DELETE_TIMEOUT, Poll};
 use crate::client::Aws;
+use crate::cluster::Others;
 use crate::inventory::FRESH;
 use crate::tags::{self, Tags};
 use crate::{anchors, cluster};
@@ -80,7 +81,8 @@ pub(crate) async fn ensure(
     )
     .await?;
     // Before the routes change, so that nodes stay connected.
-    cluster::allow_nat_gateways(aws, anchor, &nat::public_addresses(&gateways)).await?;
+    let addresses = nat::public_addresses(&gateways);
+    cluster::allow_nat_gateways(aws, anchor, &addresses, Others::Keep).await?;
     try_join_all(subnets.nodes.iter().zip(&tables).map(|(subnet, table)| {
         let in_zone = public
             .iter()
@@ -105,7 +107,8 @@ pub(crate) async fn ensure(
         )
         .await?;
     }
-    Ok(())
+    // Other customers get the released addresses.
+    cluster::allow_nat_gateways(aws, anchor, &addresses, Others::Revoke).await
 }
 
 /// Creates the route table of a private subnet, or finds it.

@@ -97,14 +97,21 @@ pub(crate) async fn read(aws: &Aws, record: &ExternalRecord) -> Result<Option<(D
         .iter()
         .map(ResourceRecord::value)
         .collect();
-    let state = describe(
+    let address = addresses.join(", ");
+    let mut state = describe(
         aws,
         &health_check_owner(record),
         (zone_id, record.zone.clone()),
         &set,
+        &address,
     )
     .await?;
-    Ok(Some((state, addresses.join(", "))))
+    if set.ttl() != Some(TTL_SECONDS) {
+        state
+            .drift
+            .push("the DNS record has another TTL".to_owned());
+    }
+    Ok(Some((state, address)))
 }
 
 pub(crate) async fn delete(aws: &Aws, record: &ExternalRecord) -> Result<()> {

@@ -83,6 +83,8 @@ pub(crate) async fn ensure(
                     client
                         .update_health_check()
                         .health_check_id(&id)
+                        .disabled(false)
+                        .inverted(false)
                         .set_fully_qualified_domain_name(host_name(address))
                         .set_ip_address(ip_address(address))
                         .port(HTTPS)
@@ -200,11 +202,18 @@ fn host_name(address: &str) -> Option<String> {
 }
 
 fn has_settings(config: &HealthCheckConfig, wanted: &HealthCheckSpec, address: &str) -> bool {
+    checks(config, address)
+        && config.resource_path() == Some(wanted.path.as_str())
+        && config.failure_threshold() == Some(wanted.failure_threshold.into())
+}
+
+/// Returns whether a health check reports the health of this address.
+pub(super) fn checks(config: &HealthCheckConfig, address: &str) -> bool {
     config.fully_qualified_domain_name().map(normalize_domain)
         == host_name(address).as_deref().map(normalize_domain)
         && config.ip_address() == ip_address(address).as_deref()
-        && config.resource_path() == Some(wanted.path.as_str())
-        && config.failure_threshold() == Some(wanted.failure_threshold.into())
+        && config.disabled() != Some(true)
+        && config.inverted() != Some(true)
         && config.port() == Some(HTTPS)
         && config.enable_sni().unwrap_or_default() == host_name(address).is_some()
 }

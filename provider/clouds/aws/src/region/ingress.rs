@@ -73,15 +73,8 @@ pub(crate) async fn ensure_security_group(
         .iter()
         .flat_map(|port| Rule::from_cidrs(port.listener, &spec.ingress_allowed_cidrs))
         .collect();
-    let ports = PORTS.map(|port| port.listener);
-    security_group::sync(
-        aws,
-        &group,
-        &rules,
-        |_| "ingress",
-        |existing| existing.is_revocable(&ports),
-    )
-    .await?;
+
+    security_group::sync(aws, &group, &rules, |_| "ingress", |_| true).await?;
     Ok(group)
 }
 

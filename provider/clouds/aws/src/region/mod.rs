@@ -44,7 +44,7 @@ use super::call::{DELETE_TIMEOUT, Poll};
 use super::client::Aws;
 use super::inventory::FRESH;
 use super::load_balancer::{self, LoadBalancerSpec, Port};
-use super::{anchors, naming, security_group, tags};
+use super::{anchors, naming, security_group, tags, user_tags};
 
 /// Time after which unmanaged objects in the network are reported instead of waited for.
 const UNMANAGED_TIMEOUT: Duration = Duration::from_mins(5);
@@ -141,6 +141,8 @@ pub(crate) async fn apply(
         });
     };
     let state = describe(aws, &anchor, FRESH).await?;
+    let ids = state::object_ids(aws, &anchor, &state).await?;
+    Box::pin(user_tags::restore(aws, vpc, &ids, &spec.tags)).await?;
     cx.observer.observe(&state);
     Ok(state)
 }

@@ -117,11 +117,13 @@ fn matches(actual: &ResourceRecordSet, desired: &ResourceRecordSet) -> bool {
             (
                 name.strip_prefix("dualstack.").unwrap_or(&name).to_owned(),
                 alias.hosted_zone_id().to_owned(),
+                alias.evaluate_target_health(),
             )
         })
     };
     target(actual) == target(desired)
         && actual.resource_records() == desired.resource_records()
+        && (desired.ttl().is_none() || actual.ttl() == desired.ttl())
         && actual.failover() == desired.failover()
         && actual.set_identifier() == desired.set_identifier()
         && actual.health_check_id() == desired.health_check_id()
@@ -252,6 +254,7 @@ pub(super) async fn describe(
     owner: &str,
     (zone_id, zone): (String, String),
     record: &ResourceRecordSet,
+    target: &str,
 ) -> Result<DnsState> {
     // A simple record does not refer to its health check.
     let checks = health_check::list(aws, owner).await?;
@@ -264,7 +267,21 @@ pub(super) async fn describe(
         ResourceRecordSetFailover::Secondary => Failover::Secondary,
         _ => Failover::Primary,
     });
+    let mut drift = Vec::new();
+    if record
+        .alias_target()
+        .is_some_and(|alias| !alias.evaluate_target_health())
+    {
+        drift.push("the DNS record ignores the health of the load balancer".to_owned());
+    }
+    if check
+        .and_then(|check| check.health_check_config())
+        .is_some_and(|config| !health_check::checks(config, target))
+    {
+        drift.push("the health check of the DNS record has other settings".to_owned());
+    }
     Ok(DnsState {
+        drift,
         zone_id,
         fqdn: normalize_domain(record.name()),
         zone,

@@ -14,14 +14,62 @@ use super::parts::{self, Parts, Subnets};
 use super::vpc::{self, DnsAttributes};
 use super::{dns, egress, existing, nat, routes};
 use crate::client::Aws;
-use crate::{anchors, load_balancer, naming, security_group, tags};
+use crate::inventory::CACHED;
+use crate::load_balancer::Port;
+use crate::security_group::Rule;
+use crate::{anchors, load_balancer, naming, security_group, tags, user_tags};
 
 /// Looks up an anchor by its ID, and returns the state of its region.
 pub(crate) async fn read(aws: &Aws, id: &str, max_age: Duration) -> Result<Option<RegionState>> {
-    match anchors::find(aws, ResourceKind::Region, id, max_age).await? {
-        Some(anchor) => describe(aws, &anchor, max_age).await.map(Some),
-        None => Ok(None),
+    let Some(anchor) = &anchors::find(aws, ResourceKind::Region, id, max_age).await? else {
+        return Ok(None);
+    };
+    let vpc = anchors::vpc_id(anchor);
+    let mut state = describe(aws, anchor, max_age).await?;
+    let balancer = load_balancer::by_name(aws, vpc, &balancer_name(anchor), max_age).await?;
+    if let (Some(balancer), Some(ingress)) = (&balancer, &state.ingress) {
+        let ports = PORTS.map(|port| Port {
+            proxy_protocol: ingress.proxy_protocol,
+            ..port
+        });
+        let firewall = std::slice::from_ref(&ingress.firewall_id);
+        state.drift.extend(
+            Box::pin(load_balancer::drift(
+                aws,
+                balancer,
+                firewall,
+                &ports,
+                &ingress.target_group_ids,
+            ))
+            .await?,
+        );
     }
+    // Not as drift, because only the state knows which tags of the anchor are the user's.
+    let ids = object_ids(aws, anchor, &state).await?;
+    for lost in Box::pin(user_tags::lost(aws, vpc, &ids, &state.tags))
+        .await?
+        .values()
+    {
+        state.tags.retain(|key, _| !lost.contains_key(key));
+    }
+    Ok(Some(state))
+}
+
+/// Returns the IDs and ARNs of the network's parts and of the ingress.
+pub(super) async fn object_ids(
+    aws: &Aws,
+    anchor: &AnchorResource,
+    state: &RegionState,
+) -> Result<Vec<String>> {
+    let mut ids = Vec::new();
+    if !state.in_existing_network {
+        ids = parts::ids(&parts::read(aws, anchor, CACHED).await?);
+    }
+    if let Some(ingress) = state.ingress.clone() {
+        ids.extend([ingress.id, ingress.firewall_id]);
+        ids.extend(ingress.target_group_ids);
+    }
+    Ok(ids)
 }
 
 /// Returns the state of a region whose anchor is known.
@@ -61,10 +109,7 @@ pub(crate) async fn describe(
             .map(|arn| load_balancer::sends_proxy_protocol(aws, arn)),
     )
     .await?;
-    if proxy_protocol.contains(&Some(true)) && proxy_protocol.contains(&Some(false)) {
-        drift
-            .push("only one port of the ingress load balancer sends the PROXY protocol".to_owned());
-    }
+
     match &balancer {
         None => drift.push("the ingress load balancer is missing".to_owned()),
         Some(balancer) => {
@@ -90,11 +135,8 @@ pub(crate) async fn describe(
             } else {
                 &subnets.nodes
             };
-            if desired
-                .iter()
-                .any(|subnet| !served.contains(subnet.id.as_str()))
-            {
-                drift.push("the ingress load balancer does not serve every subnet".to_owned());
+            if served != desired.iter().map(|subnet| subnet.id.as_str()).collect() {
+                drift.push("the ingress load balancer serves other subnets".to_owned());
             }
             let address = naming::normalize_domain(balancer.dns_name().unwrap_or_default());
             if matches!(&dns, dns::RecordState::Exists(_, target) if *target != address) {
@@ -193,16 +235,14 @@ fn allowed_cidrs(group: &SecurityGroup) -> Vec<Ipv4Net> {
 fn security_group_drift(group: Option<&SecurityGroup>) -> Vec<String> {
     match group {
         None => vec!["the security group of the ingress load balancer is missing".to_owned()],
-        Some(group)
-            if security_group::allowed_cidrs(group, PORTS[0].listener)
-                != security_group::allowed_cidrs(group, PORTS[1].listener) =>
-        {
-            vec![
-                "ports 80 and 443 of the ingress load balancer allow different CIDR blocks"
-                    .to_owned(),
-            ]
+        Some(group) => {
+            let cidrs = allowed_cidrs(group);
+            let desired = PORTS
+                .iter()
+                .flat_map(|port| Rule::from_cidrs(port.listener, &cidrs))
+                .collect();
+            security_group::drift(group, &desired, &BTreeSet::new())
         }
-        Some(_) => Vec::new(),
     }
 }
 

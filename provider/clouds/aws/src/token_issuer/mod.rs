@@ -19,7 +19,7 @@ use clouds::{
 
 pub(crate) use self::account::allows_public_buckets;
 use super::client::Aws;
-use super::inventory::FRESH;
+use super::inventory::{CACHED, FRESH};
 use super::s3_endpoint::default_host;
 use super::tags::{self, Tags};
 use super::{anchors, bucket, bucket_content, naming};
@@ -112,7 +112,17 @@ pub(crate) async fn drift(
             return Ok(Vec::new());
         }
         let name = naming::token_issuer_bucket(&anchor.id);
-        if bucket::tags(aws, aws.region(), &name).await?.is_none() {
+        let shared = aws.clone();
+        let list = || async move { bucket::names(&shared, shared.region()).await };
+        // The list can lack a new bucket.
+        if !aws
+            .caches()
+            .buckets
+            .get(CACHED, list)
+            .await?
+            .contains(&name)
+            && bucket::tags(aws, aws.region(), &name).await?.is_none()
+        {
             return Ok(vec![format!(
                 "this account no longer has the bucket `{name}` of the OIDC issuer, and whoever \
                  has its name can assume the roles of pods"

@@ -1,9 +1,7 @@
 //! The bucket of an issuer. Everybody can read its documents, and it grants nothing else.
 
-use aws_sdk_s3::types::{
-    BucketCannedAcl, ObjectOwnership, OwnershipControls, OwnershipControlsRule,
-    PublicAccessBlockConfiguration,
-};
+use aws_sdk_s3::types::{ObjectOwnership, OwnershipControlsRule, PublicAccessBlockConfiguration};
+use clouds::policy::is_same;
 use clouds::{ClusterRef, DISCOVERY, Error, KEYS, Result};
 use serde_json::{Value, json};
 
@@ -47,34 +45,6 @@ fn public_policy(partition: &str, bucket: &str) -> Value {
     })
 }
 
-/// Returns the form of a policy that can be compared. S3 can return it in another one than it was
-/// written.
-fn normalized(value: Value) -> Value {
-    match value {
-        Value::Array(items) => {
-            let mut items: Vec<Value> = items.into_iter().map(normalized).collect();
-            items.sort_by_cached_key(Value::to_string);
-            if items.len() == 1 {
-                items.remove(0)
-            } else {
-                Value::Array(items)
-            }
-        }
-        Value::Object(fields) => {
-            let object: Value = fields
-                .into_iter()
-                .map(|(key, value)| (key, normalized(value)))
-                .collect();
-            if object == json!({ "AWS": "*" }) {
-                json!("*")
-            } else {
-                object
-            }
-        }
-        other => other,
-    }
-}
-
 /// Returns `None` if the bucket or its setting does not exist.
 fn optional<T>(response: std::result::Result<T, Failure>, missing: &str) -> Result<Option<T>> {
     match response {
@@ -105,7 +75,8 @@ async fn settings(aws: &Aws, bucket: &str) -> Result<Settings> {
     };
     Ok(Settings {
         has_access_block: block == Some(access_block()),
-        has_policy: policy.map(normalized) == Some(normalized(public_policy(partition, bucket))),
+        has_policy: policy
+            .is_some_and(|policy| is_same(&policy, &public_policy(partition, bucket))),
         disables_acls: ownership.is_some_and(|controls| controls.rules().iter().any(is_enforced)),
     })
 }
@@ -194,7 +165,7 @@ pub(super) async fn ensure(
             .await?;
     }
     if !settings.disables_acls {
-        disable_acls(aws, name, &object).await?;
+        bucket::disable_acls(aws, aws.region(), name).await?;
     }
     let (set, removed) = tags::difference(&existing, user);
     if set.is_empty() && removed.is_empty() {
@@ -202,43 +173,6 @@ pub(super) async fn ensure(
     }
     let removed: Vec<&str> = removed.iter().map(String::as_str).collect();
     bucket::update_tags(aws, aws.region(), name, &set, &removed).await
-}
-
-/// S3 disables ACLs only if that of the bucket grants nothing (S3 user guide, "Prerequisites for
-/// disabling ACLs").
-async fn disable_acls(aws: &Aws, bucket: &str, object: &str) -> Result<()> {
-    let client = &bucket::client(aws, aws.region()).await?;
-    let reset = aws
-        .call(Api::S3, "s3:PutBucketAcl", object)
-        .send(|| {
-            client
-                .put_bucket_acl()
-                .bucket(bucket)
-                .acl(BucketCannedAcl::Private)
-                .send()
-        })
-        .await;
-    match reset {
-        // They are disabled, but reads do not show it yet.
-        Err(failure) if failure.is(&["AccessControlListNotSupported"]) => return Ok(()),
-        other => drop(other?),
-    }
-    let rule = OwnershipControlsRule::builder()
-        .object_ownership(ObjectOwnership::BucketOwnerEnforced)
-        .build();
-    let controls = rule.and_then(|rule| OwnershipControls::builder().rules(rule).build());
-    let controls = controls.map_err(|error| bucket::invalid_request(object, &error))?;
-    aws.call(Api::S3, "s3:PutBucketOwnershipControls", object)
-        .retry_codes(&["InvalidBucketAclWithObjectOwnership"])
-        .send(|| {
-            client
-                .put_bucket_ownership_controls()
-                .bucket(bucket)
-                .ownership_controls(controls.clone())
-                .send()
-        })
-        .await?;
-    Ok(())
 }
 
 #[cfg(test)]
@@ -250,7 +184,7 @@ mod tests {
         let is_own = |field: &str, value: Value| {
             let mut policy = public_policy("aws", "b");
             policy["Statement"][0][field] = value;
-            normalized(policy) == normalized(public_policy("aws", "b"))
+            clouds::policy::is_same(&policy, &public_policy("aws", "b"))
         };
         assert!(is_own("Principal", json!({ "AWS": ["*"] })));
         assert!(is_own("Action", json!(["s3:GetObject"])));

@@ -55,6 +55,7 @@ pub(crate) fn cluster_spec(region: &RegionState, scope: Scope) -> ClusterSpec {
         public_api: true,
         integration: None,
         kubernetes_api_allowed_cidrs: vec!["0.0.0.0/0".parse().unwrap()],
+        firewall_rules: clouds::FirewallRules::new(),
         talos_api_allowed_cidrs: vec![
             "10.0.0.0/8".parse().unwrap(),
             "192.168.0.0/16".parse().unwrap(),

@@ -174,6 +174,7 @@ pub(crate) struct Firewall {
     pub(crate) name: String,
     pub(crate) status: String,
     pub(crate) tags: Vec<String>,
+    pub(crate) droplet_ids: Vec<u64>,
     pub(crate) inbound_rules: Vec<FirewallRule>,
     pub(crate) outbound_rules: Vec<FirewallRule>,
 }
@@ -240,6 +241,7 @@ pub(crate) struct DomainRecord {
     pub(crate) r#type: String,
     pub(crate) name: String,
     pub(crate) data: String,
+    pub(crate) ttl: u32,
 }
 
 #[derive(Clone, Default, Deserialize)]

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use clouds::{Error, Result};
+use clouds::{Error, FirewallRules, PortRange, Result};
 use http::Method;
 use ipnet::Ipv4Net;
 use serde_json::{Value as Json, json};
@@ -18,6 +18,7 @@ use crate::{naming, tags};
 const PROTOCOLS: [&str; 3] = ["tcp", "udp", "icmp"];
 /// The API returns `0` for it, but refuses that in requests (digitalocean/api-v2#171).
 const ALL_PORTS: &str = "all";
+const FULL_RANGE: &str = "1-65535";
 const TALOS_API_PORT: &str = "50000";
 const ADDRESSES: &str = "addresses";
 
@@ -39,7 +40,7 @@ fn permission(protocol: &str, ports: &str, kind: &str, peer: &str) -> Permission
     } else {
         ""
     };
-    let ports = if ["", "0"].contains(&ports) {
+    let ports = if ["", "0", FULL_RANGE].contains(&ports) {
         ALL_PORTS
     } else {
         ports
@@ -103,7 +104,31 @@ fn outbound() -> Permissions {
 #[derive(Default)]
 pub(super) struct Access {
     pub(super) talos_api_cidrs: Vec<Ipv4Net>,
+    pub(super) rules: FirewallRules,
     pub(super) allows_ingress: bool,
+}
+
+/// Finds the firewall of a cluster. A renamed one still selects the nodes, and lets them reach each
+/// other.
+pub(super) async fn find(
+    api: &Api,
+    cluster_id: &str,
+    max_age: Duration,
+) -> Result<Option<Firewall>> {
+    let name = naming::object(cluster_id);
+    let tag = naming::tag(cluster_id);
+    let between_nodes = permission("tcp", ALL_PORTS, "tags", &tag);
+    let resemblance = |firewall: &&Firewall| {
+        let connects_nodes = firewall.tags == [tag.as_str()]
+            && from_rules(&firewall.inbound_rules).contains(&between_nodes);
+        (firewall.name == name, connects_nodes)
+    };
+    let all = api.list::<Firewall>(max_age).await?;
+    Ok(all
+        .iter()
+        .max_by_key(resemblance)
+        .filter(|best| resemblance(best) != (false, false))
+        .cloned())
 }
 
 /// The firewall as it is, and the load balancers that its rules can name.
@@ -119,9 +144,7 @@ impl NodeFirewall {
     pub(super) async fn read(api: &Api, cluster: &Anchor, max_age: Duration) -> Result<Self> {
         let name = naming::object(&cluster.record.id);
         Ok(Self {
-            existing: api
-                .find(max_age, |firewall: &Firewall| firewall.name == name)
-                .await?,
+            existing: find(api, &cluster.record.id, max_age).await?,
             from_api: from_balancer(api, Balancer::api(&cluster.vpc, &cluster.record.id)).await?,
             from_ingress: from_balancer(api, Balancer::ingress(&cluster.vpc)).await?,
             tag: naming::tag(&cluster.record.id),
@@ -140,14 +163,33 @@ impl NodeFirewall {
         let mut talos_api_cidrs: Vec<Ipv4Net> =
             talos_api.filter_map(|one| one.peer.parse().ok()).collect();
         talos_api_cidrs.sort();
+        let mut rules = FirewallRules::new();
+        for one in inbound.iter().filter(|one| one.kind == ADDRESSES) {
+            let ports = PortRange::parse(&one.protocol, &one.ports.replace(ALL_PORTS, FULL_RANGE));
+            if let (Some(ports), Ok(cidr)) = (ports, one.peer.parse::<Ipv4Net>()) {
+                rules.entry(ports).or_default().insert(cidr.trunc());
+            }
+        }
         Access {
             talos_api_cidrs,
+            rules,
             allows_ingress: !inbound.is_disjoint(&self.from_ingress),
         }
     }
 
     fn inbound(&self, access: &Access) -> Permissions {
         let mut inbound = self.from_api.clone();
+        for (ports, cidrs) in &access.rules {
+            let allow = |cidr: &Ipv4Net| {
+                permission(
+                    ports.protocol(),
+                    &ports.to_string(),
+                    ADDRESSES,
+                    &cidr.to_string(),
+                )
+            };
+            inbound.extend(cidrs.iter().map(allow));
+        }
         inbound
             .extend(PROTOCOLS.map(|protocol| permission(protocol, ALL_PORTS, "tags", &self.tag)));
         inbound.extend(
@@ -166,7 +208,8 @@ impl NodeFirewall {
     }
 
     fn matches(&self, firewall: &Firewall, access: &Access) -> bool {
-        firewall.tags == [self.tag.as_str()]
+        firewall.name == self.name
+            && firewall.tags == [self.tag.as_str()]
             && from_rules(&firewall.inbound_rules) == self.inbound(access)
             && from_rules(&firewall.outbound_rules) == outbound()
     }

@@ -1,6 +1,7 @@
 //! Clusters. A record in the bucket of the region is the anchor.
 
 mod firewall;
+mod foreign_access;
 mod targets;
 
 use std::collections::BTreeMap;
@@ -10,11 +11,12 @@ use async_trait::async_trait;
 use clouds::ResourceKind::Cluster;
 use clouds::tags::Tags;
 use clouds::{
-    ApplyContext, ClusterApi, ClusterImport, ClusterSpec, ClusterState, OwnershipId, RegionState,
-    Result, TargetHealth, VolumePolicy,
+    ApplyContext, ClusterApi, ClusterImport, ClusterSpec, ClusterState, MachineApi, OwnershipId,
+    RegionState, Result, TargetHealth, VolumePolicy, api_target_drift,
 };
 
 use self::firewall::NodeFirewall;
+use self::foreign_access::ForeignAccess;
 use crate::anchors::{self, Anchor};
 use crate::api::types::{AccessLists, Droplet, Firewall, SshKey};
 use crate::api::{CACHED, FRESH};
@@ -41,7 +43,8 @@ impl ClusterApi for DigitalOcean {
             tags: anchor.record.tags.clone(),
             ..ClusterState::default()
         });
-        let nodes = droplets::of_cluster(&self.api, id, FRESH).await?;
+        let nodes = droplets::of_cluster(self, id, FRESH).await?;
+        machines::launches::confirm_all(self, id, &nodes).await?;
         // The plan has checked that the Talos API has the same CIDR blocks.
         let lists = AccessLists::allowing(
             &spec.kubernetes_api_allowed_cidrs,
@@ -54,10 +57,12 @@ impl ClusterApi for DigitalOcean {
             access
                 .talos_api_cidrs
                 .clone_from(&spec.talos_api_allowed_cidrs);
+            access.rules.clone_from(&spec.firewall_rules);
         })
         .await?;
         machines::ssh_key::ensure(&self.api, id).await?;
         update_tags(self, &anchor, &nodes, &spec.tags).await?;
+        ForeignAccess::read(self, id).await?.revoke(self).await?;
         // Another apply may have adopted the cluster in the meantime.
         let anchor = anchors::require(self, Cluster, id, cx.ownership_id).await?;
         let change = |record: &mut Record| {
@@ -77,6 +82,34 @@ impl ClusterApi for DigitalOcean {
             return Ok(None);
         };
         describe(self, &anchor).await.map(Some)
+    }
+
+    async fn cluster_drift(
+        &self,
+        spec: &ClusterSpec,
+        cluster: &ClusterState,
+    ) -> Result<Vec<String>> {
+        let id = &cluster.anchor_id;
+        let mut drift = ForeignAccess::read(self, id).await?.drift();
+        for tag in &cluster.api_target_group_ids {
+            let targets = self
+                .api
+                .filter(CACHED, |droplet: &Droplet| droplet.has_tag(tag))
+                .await?;
+            let targets: Vec<String> = targets
+                .iter()
+                .map(|droplet| droplet.id.to_string())
+                .collect();
+            drift.extend(api_target_drift(&self.machines(id).await?, &targets));
+        }
+        let desired = tags::of_user(&spec.tags);
+        for node in droplets::of_cluster(self, id, CACHED).await? {
+            let lost = desired.iter().filter(|tag| !node.has_tag(tag));
+            drift.extend(
+                lost.map(|tag| format!("Droplet `{}` has lost the tag `{tag}`", node.name)),
+            );
+        }
+        Ok(drift)
     }
 
     async fn import_details(
@@ -102,9 +135,16 @@ impl ClusterApi for DigitalOcean {
         let name = naming::object(anchor_id);
         // First, so that no Droplet runs without its firewall.
         machines::delete_all(self, &anchor).await?;
-        self.api
-            .delete_all(|firewall: &Firewall| firewall.name == name)
-            .await?;
+        if let Some(own) = firewall::find(&self.api, anchor_id, FRESH).await? {
+            // A request of a killed apply can have created it a second time.
+            let is_own = |other: &Firewall| {
+                other.id == own.id
+                    || (other.name == name
+                        && other.droplet_ids.is_empty()
+                        && other.tags.iter().all(|tag| own.tags.contains(tag)))
+            };
+            self.api.delete_all(is_own).await?;
+        }
         Balancer::api(&anchor.vpc, anchor_id)
             .delete(&self.api)
             .await?;
@@ -219,7 +259,13 @@ async fn describe(cloud: &DigitalOcean, anchor: &Anchor) -> Result<ClusterState>
     let id = &anchor.record.id;
     let balancer = Balancer::api(&anchor.vpc, id);
     let firewall = NodeFirewall::read(&cloud.api, anchor, CACHED).await?;
-    let nodes = droplets::of_cluster(&cloud.api, id, CACHED).await?;
+    let nodes = droplets::of_cluster(cloud, id, CACHED).await?;
+    let is_copy = |droplet: &Droplet| {
+        droplet.status != "archive"
+            && nodes.iter().all(|node| node.id != droplet.id)
+            && droplets::cluster_id(droplet).as_ref() == Some(id)
+    };
+    let copies = cloud.api.filter(CACHED, is_copy).await?;
     let access = firewall.access();
     let mut state = ClusterState {
         anchor_id: id.clone(),
@@ -227,7 +273,12 @@ async fn describe(cloud: &DigitalOcean, anchor: &Anchor) -> Result<ClusterState>
         token_issuer: integration::token_issuer(anchor),
         node_cidr: Some(anchor.vpc.ip_range),
         talos_api_allowed_cidrs: access.talos_api_cidrs,
+        firewall_rules: access.rules,
         allows_ingress: access.allows_ingress,
+        copies: copies
+            .iter()
+            .filter_map(|copy| Some(droplets::machine(copy, cloud.region())?.as_copy()))
+            .collect(),
         tags: anchor.record.tags.clone(),
         drift: firewall.drift().map(str::to_owned).into_iter().collect(),
         ..ClusterState::default()
@@ -248,6 +299,7 @@ async fn describe(cloud: &DigitalOcean, anchor: &Anchor) -> Result<ClusterState>
         return Ok(state);
     };
     let cidrs = api.firewall.cidrs();
+
     if !balancer.is_intact(&api)
         || api.firewall != AccessLists::allowing(&cidrs, &public_addresses(&nodes))
     {

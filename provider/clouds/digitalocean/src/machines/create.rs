@@ -4,15 +4,16 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use clouds::tags::{self as keys, PREFIX};
-use clouds::{Bucket, ClusterRef, Error, Machine, MachineSpec, Result};
+use clouds::{ClusterRef, Error, Machine, MachineSpec, Result};
 use http::Method;
 use serde::Serialize;
 use serde_json::json;
 
 use super::droplets::{self, CREATED_AS};
-use super::{ssh_key, user_data};
+use super::launches::{self, Launch};
+use super::ssh_key;
 use crate::api::types::{Droplet, Resource};
-use crate::api::{CHANGE_TIMEOUT, FRESH, LISTING_DELAY};
+use crate::api::{CACHED, CHANGE_TIMEOUT, FRESH, LISTING_DELAY};
 use crate::client::DigitalOcean;
 use crate::tags::MachineTag;
 use crate::{naming, tags};
@@ -38,16 +39,18 @@ pub(super) async fn create(
     cluster: &ClusterRef,
     spec: &MachineSpec,
 ) -> Result<Machine> {
-    let mut existing = droplets::of_cluster(&cloud.api, &cluster.anchor_id, FRESH).await?;
-    existing.retain(|droplet| {
-        droplets::machine(droplet, &spec.zone).is_some_and(|machine| machine.name() == spec.name())
+    let nodes = droplets::of_cluster(cloud, &cluster.anchor_id, FRESH).await?;
+    let existing = nodes.iter().find(|droplet| {
+        droplets::machine(droplet, &spec.zone).is_some_and(|machine| {
+            machine.name() == spec.name() && Some(machine.id) != spec.replaces
+        })
     });
-    let droplet = match existing
-        .iter()
-        .find(|droplet| Some(droplet.id.to_string()) != spec.replaces)
-    {
+    let droplet = match existing {
         Some(droplet) => droplet.clone(),
-        None => launch(cloud, cluster, spec, &existing).await?,
+        None => match resume(cloud, cluster, spec, &nodes).await? {
+            Some(droplet) => droplet,
+            None => launch(cloud, cluster, spec).await?,
+        },
     };
     if droplet.status == "off"
         && cloud
@@ -117,43 +120,45 @@ fn failed(spec: &MachineSpec, message: &str) -> Error {
     }
 }
 
-/// `known` are the Droplets that the node already has.
-async fn launch(
+/// Returns the Droplet from a request of a killed apply that no list has shown yet, if it fits.
+/// Deletes the records of this node that have no Droplet.
+async fn resume(
     cloud: &DigitalOcean,
     cluster: &ClusterRef,
     spec: &MachineSpec,
-    known: &[Droplet],
-) -> Result<Droplet> {
-    let bucket = cloud.records.bucket(&spec.subnet_id);
-    let folder = format!("{}{}/", user_data::folder(&cluster.anchor_id), spec.name());
-    // A copy without a Droplet can be from a request of a killed apply that no list shows yet.
-    for copy in bucket.list(&folder).await? {
-        if known
-            .iter()
-            .any(|droplet| user_data::key(droplet).as_ref() == Some(&copy.key))
-        {
-            continue;
-        }
-        let is_late = |droplet: &Droplet| droplet.name == user_data::droplet_name(&copy.key);
-        if let Some(late) = cloud
-            .api
-            .watch(LISTING_DELAY, |all: &[Droplet]| {
-                all.iter().find(|one| is_late(one)).cloned()
-            })
-            .await?
-        {
-            let has_same_config = bucket
-                .get(&copy.key)
-                .await?
-                .is_some_and(|content| content == spec.user_data.as_slice());
-            if has_same_config && late.image.id.to_string() == spec.image_id {
-                return Ok(late);
+    nodes: &[Droplet],
+) -> Result<Option<Droplet>> {
+    let mut launches = launches::of_cluster(cloud, &cluster.anchor_id, CACHED).await?;
+    launches.retain(|launch| launch.node == spec.name());
+    for launch in launches {
+        let is_own = |droplet: &Droplet| droplet.status != "archive" && launch.has_created(droplet);
+        // A listed Droplet may run workloads, so only a planned step deletes it.
+        if let Some(listed) = nodes.iter().find(|node| is_own(node)) {
+            if Some(listed.id.to_string()) == spec.replaces {
+                continue;
             }
-            cloud.api.delete_all(is_late).await?;
+            let message = format!(
+                "its Droplet `{}` exists, but has other tags. Restore them, or drain and delete it",
+                listed.id
+            );
+            return Err(failed(spec, &message));
         }
-        bucket.delete(std::slice::from_ref(&copy.key)).await?;
+        let find = |all: &[Droplet]| all.iter().find(|one| is_own(one)).cloned();
+        if let Some(late) = cloud.api.watch(LISTING_DELAY, find).await? {
+            let copy = cloud.records.bucket(&launch.vpc).get(&launch.key()).await?;
+            let has_same_config = copy.is_some_and(|content| content == spec.user_data.as_slice());
+            if has_same_config && late.image.id.to_string() == spec.image_id {
+                launch.confirm(cloud, &late).await?;
+                return Ok(Some(late));
+            }
+            cloud.api.delete_all(is_own).await?;
+        }
+        launch.delete(cloud).await?;
     }
+    Ok(None)
+}
 
+async fn launch(cloud: &DigitalOcean, cluster: &ClusterRef, spec: &MachineSpec) -> Result<Droplet> {
     let name = naming::new_droplet(&cluster.name, &spec.name());
     let body = NewDroplet {
         name: &name,
@@ -170,14 +175,22 @@ async fn launch(
             .map_err(|_| failed(spec, "its user data is not text"))?,
         with_droplet_agent: false,
     };
-    let key = format!("{folder}{name}");
-    bucket.put(&key, &spec.user_data, None).await?;
+    let launch = Launch {
+        vpc: spec.subnet_id.clone(),
+        cluster_id: cluster.anchor_id.clone(),
+        node: spec.name(),
+        name: name.clone(),
+        id: None,
+    };
+    launch.announce(cloud, &spec.user_data).await?;
     let created = cloud
         .api
         .create(&name, &body, |droplet: &Droplet| droplet.name == name)
         .await;
-    if matches!(created, Err(Error::Quota { .. } | Error::Capacity { .. })) {
-        bucket.delete(&[key]).await?;
+    match &created {
+        Ok(droplet) => launch.confirm(cloud, droplet).await?,
+        Err(Error::Quota { .. } | Error::Capacity { .. }) => launch.delete(cloud).await?,
+        Err(_) => {}
     }
     created
 }

@@ -5,33 +5,56 @@ use std::time::Duration;
 use clouds::tags::{self, Tags};
 use clouds::{Machine, MachineRole, MachineStatus, Result};
 
+use super::launches;
 use crate::api::Api;
 use crate::api::types::Droplet;
+use crate::client::DigitalOcean;
 use crate::tags::MachineTag;
 
 /// Tag with the name that a Droplet was created with. Anyone can rename it.
 pub(super) const CREATED_AS: &str = "inferadb.com/droplet";
 
-/// Returns the ID of the cluster that has created a Droplet.
-pub(super) fn cluster_id(droplet: &Droplet) -> Option<String> {
+/// Returns the ID of the cluster in the tags of a Droplet.
+pub(crate) fn cluster_id(droplet: &Droplet) -> Option<String> {
     MachineTag::all(&droplet.tags)
         .into_iter()
         .find(|tag| tag.key == CREATED_AS)
         .map(|tag| tag.cluster_id)
 }
 
-pub(crate) async fn of_cluster(api: &Api, id: &str, max_age: Duration) -> Result<Vec<Droplet>> {
-    api.filter(max_age, |droplet: &Droplet| {
-        droplet.status != "archive" && cluster_id(droplet).as_deref() == Some(id)
+/// Lists the Droplets that were created for a cluster, whatever their tags are.
+pub(crate) async fn of_cluster(
+    cloud: &DigitalOcean,
+    id: &str,
+    max_age: Duration,
+) -> Result<Vec<Droplet>> {
+    // In this order, because a launch is recorded before its Droplet exists.
+    let all = cloud.api.list::<Droplet>(max_age).await?;
+    let launches = launches::of_cluster(cloud, id, max_age).await?;
+    let is_own = |droplet: &&Droplet| {
+        droplet.status != "archive" && launches.iter().any(|launch| launch.has_created(droplet))
+    };
+    Ok(all.iter().filter(is_own).cloned().collect())
+}
+
+pub(super) async fn by_id(api: &Api, id: &str, max_age: Duration) -> Result<Option<Droplet>> {
+    api.find(max_age, |droplet: &Droplet| {
+        droplet.status != "archive" && droplet.id.to_string() == id
     })
     .await
 }
 
 /// Returns `None` if the Droplet does not have the tags of a machine.
-pub(super) fn machine(droplet: &Droplet, zone: &str) -> Option<Machine> {
+pub(crate) fn machine(droplet: &Droplet, zone: &str) -> Option<Machine> {
+    machine_with(droplet, zone, &Tags::new())
+}
+
+/// Describes a Droplet as if it also had these tags.
+pub(super) fn machine_with(droplet: &Droplet, zone: &str, more: &Tags) -> Option<Machine> {
     let tags: Tags = MachineTag::all(&droplet.tags)
         .into_iter()
         .map(|tag| (tag.key, tag.value))
+        .chain(more.clone())
         .collect();
     Some(Machine {
         id: droplet.id.to_string(),

@@ -2,14 +2,15 @@
 
 mod create;
 pub(crate) mod droplets;
+pub(crate) mod launches;
 pub(crate) mod ssh_key;
 mod user_data;
 
 use async_trait::async_trait;
-use clouds::{
-    Bucket, ClusterRef, Error, Image, Machine, MachineApi, MachineSpec, MachineType, Result,
-};
+use clouds::tags::{Tags, of_provider};
+use clouds::{ClusterRef, Error, Image, Machine, MachineApi, MachineSpec, MachineType, Result};
 
+use self::launches::Launch;
 use crate::anchors::{self, Anchor};
 use crate::api::types::Droplet;
 use crate::api::{CACHED, FRESH};
@@ -50,7 +51,7 @@ impl MachineApi for DigitalOcean {
     }
 
     async fn machines(&self, cluster_anchor_id: &str) -> Result<Vec<Machine>> {
-        let droplets = droplets::of_cluster(&self.api, cluster_anchor_id, CACHED).await?;
+        let droplets = droplets::of_cluster(self, cluster_anchor_id, CACHED).await?;
         let mut machines: Vec<Machine> = droplets
             .iter()
             .filter_map(|droplet| droplets::machine(droplet, self.region()))
@@ -61,17 +62,62 @@ impl MachineApi for DigitalOcean {
         Ok(machines)
     }
 
+    async fn find_machine(
+        &self,
+        _: &str,
+        machine_id: &str,
+        tags: &Tags,
+    ) -> Result<Option<Machine>> {
+        let droplet = droplets::by_id(&self.api, machine_id, CACHED).await?;
+        Ok(droplet.and_then(|droplet| droplets::machine_with(&droplet, self.region(), tags)))
+    }
+
+    async fn restore_machine(&self, cluster_anchor_id: &str, machine: &Machine) -> Result<()> {
+        let Some(droplet) = droplets::by_id(&self.api, &machine.id, FRESH).await? else {
+            return Ok(());
+        };
+        let launch = Launch {
+            vpc: droplet.vpc_uuid.clone(),
+            cluster_id: cluster_anchor_id.to_owned(),
+            node: machine.name(),
+            name: machine
+                .tags
+                .get(droplets::CREATED_AS)
+                .unwrap_or(&droplet.name)
+                .clone(),
+            id: None,
+        };
+        launch.confirm(self, &droplet).await?;
+        let (right, wrong): (Vec<_>, Vec<_>) =
+            MachineTag::all(&droplet.tags).into_iter().partition(|tag| {
+                tag.cluster_id == cluster_anchor_id
+                    && machine.tags.get(&tag.key) == Some(&tag.value)
+            });
+        let droplet = [droplet];
+        for (key, value) in of_provider(&machine.tags) {
+            if right.iter().all(|tag| tag.key != key) {
+                let tag = MachineTag {
+                    cluster_id: cluster_anchor_id.to_owned(),
+                    key,
+                    version: 0,
+                    value,
+                };
+                tags::add(&self.api, &tag.name(), &droplet).await?;
+            }
+        }
+        for tag in wrong {
+            tags::remove(&self.api, &tag.name(), &droplet).await?;
+        }
+        Ok(())
+    }
+
     async fn create_machine(&self, cluster: &ClusterRef, spec: &MachineSpec) -> Result<Machine> {
         create::create(self, cluster, spec).await
     }
 
     async fn tag_machine(&self, machine_id: &str, key: &str, value: &str) -> Result<()> {
         let missing = || anchors::deleted("Droplet", machine_id);
-        let droplet = self
-            .api
-            .find(FRESH, |droplet: &Droplet| {
-                droplet.id.to_string() == machine_id
-            })
+        let droplet = droplets::by_id(&self.api, machine_id, FRESH)
             .await?
             .ok_or_else(missing)?;
         let cluster_id = droplets::cluster_id(&droplet).ok_or_else(missing)?;
@@ -101,8 +147,8 @@ impl MachineApi for DigitalOcean {
         let droplets = self.api.filter(CACHED, is_wanted).await?;
         self.api.delete_all(is_wanted).await?;
         for droplet in &droplets {
-            if let Some((bucket, key)) = user_data::location(self, droplet).await? {
-                bucket.delete(&[key]).await?;
+            if let Some(launch) = launches::of_droplet(self, droplet).await? {
+                launch.delete(self).await?;
             }
         }
         Ok(())
@@ -112,21 +158,11 @@ impl MachineApi for DigitalOcean {
 /// Deletes the Droplets of a cluster, also those that have no tags yet, and the copies of their
 /// user data.
 pub(crate) async fn delete_all(cloud: &DigitalOcean, cluster: &Anchor) -> Result<()> {
-    let bucket = cloud.records.bucket(&cluster.vpc.id);
-    let id = &cluster.record.id;
-    let keys: Vec<String> = bucket
-        .list(&user_data::folder(id))
-        .await?
-        .into_iter()
-        .map(|copy| copy.key)
-        .collect();
-    let is_own = |droplet: &Droplet| {
-        droplets::cluster_id(droplet).as_ref() == Some(id)
-            || (droplet.vpc_uuid == cluster.vpc.id
-                && keys
-                    .iter()
-                    .any(|key| user_data::droplet_name(key) == droplet.name))
-    };
+    let launches = launches::of_cluster(cloud, &cluster.record.id, FRESH).await?;
+    let is_own = |droplet: &Droplet| launches.iter().any(|launch| launch.has_created(droplet));
     cloud.api.delete_all(is_own).await?;
-    bucket.delete(&keys).await
+    for launch in &launches {
+        launch.delete(cloud).await?;
+    }
+    Ok(())
 }

@@ -132,7 +132,16 @@ pub(super) async fn apply(
             region.dns.push(entry.clone());
             cloud.records.write_region(vpc, &region).await?;
         }
-        if !existing.iter().any(|record| entry.is(record)) {
+        if let Some(record) = existing.iter().find(|record| entry.is(record)) {
+            if record.ttl != TTL_SECONDS {
+                let path = format!("{}/{}", path(&entry.zone), record.id);
+                let body = json!({ "type": "A", "ttl": TTL_SECONDS });
+                cloud
+                    .api
+                    .change("domain:update", Method::PATCH, &path, Some(&body))
+                    .await?;
+            }
+        } else {
             let body = json!({ "type": "A", "name": entry.name, "data": entry.address, "ttl": TTL_SECONDS });
             cloud
                 .api
@@ -179,8 +188,21 @@ pub(super) async fn apply(
 
 pub(super) async fn read(api: &Api, region: &RegionRecord) -> Result<Option<DnsState>> {
     for entry in region.dns.iter().rev() {
-        if !entry.existing(api).await?.is_empty() {
+        let records = records_named(api, &entry.zone, &entry.name)
+            .await?
+            .unwrap_or_default();
+        if let Some(own) = records.iter().find(|record| entry.is(record)) {
+            let others = records
+                .iter()
+                .filter(|record| record.r#type == "A" && !entry.is(record));
+            let mut drift: Vec<String> = others
+                .map(|other| format!("the DNS name also points to `{}`", other.data))
+                .collect();
+            if own.ttl != TTL_SECONDS {
+                drift.push("the DNS record has another TTL".to_owned());
+            }
             return Ok(Some(DnsState {
+                drift,
                 zone_id: entry.zone.clone(),
                 zone: entry.zone.clone(),
                 fqdn: entry.fqdn(),

@@ -57,7 +57,9 @@ impl RegionApi for DigitalOcean {
             .vpc;
         cx.observer.observe(&network_state(&vpc));
         vpc::give_up_default(&self.api, &vpc).await?;
-        self.records.bucket(&id).ensure().await?;
+        let bucket = self.records.bucket(&id);
+        bucket.ensure().await?;
+        tokio::try_join!(bucket.make_private(), bucket.delete_lifecycle_rules())?;
         let mut record = self.records.region(&id).await?.unwrap_or_default();
         if record.tags != spec.tags {
             record.tags.clone_from(&spec.tags);
@@ -168,6 +170,15 @@ async fn describe(cloud: &DigitalOcean, vpc: &Vpc) -> Result<RegionState> {
         ));
         return Ok(state);
     };
+    // It has the CA keys of all clusters, and the only record of their Droplets.
+    let bucket = cloud.records.bucket(&vpc.id);
+    state.drift.extend(bucket.access_drift().await?);
+    if !bucket.lifecycle_rules().await?.is_empty() {
+        state.drift.push(format!(
+            "bucket `{}` has a foreign lifecycle rule",
+            bucket.name
+        ));
+    }
     let address = state.ingress.as_ref().map(|ingress| &ingress.address);
     if record.dns.len() > 1
         || record

@@ -9,7 +9,7 @@ use http::Method;
 use quick_xml::escape::escape;
 
 use super::request::{Request, Spaces};
-use super::responses::{AccessControlPolicy, BucketList, VersionList};
+use super::responses::{BucketList, Lifecycle, LifecycleRule, VersionList};
 use crate::requests::if_exists;
 
 /// A bucket, which need not exist.
@@ -86,15 +86,24 @@ impl Space {
         Ok(())
     }
 
-    /// Returns whether the bucket's ACL grants something to a group, such as all users.
-    pub(crate) async fn is_public(&self) -> Result<bool> {
-        let acl: AccessControlPolicy = self
-            .request("spaces:GetBucketAcl", Method::GET)
-            .query("acl", "")
-            .read("AccessControlPolicy")
-            .await?;
-        let grants = acl.access_control_list.grants;
-        Ok(grants.iter().any(|grant| grant.grantee.group.is_some()))
+    pub(crate) async fn lifecycle_rules(&self) -> Result<Vec<LifecycleRule>> {
+        let request = self
+            .request("spaces:GetBucketLifecycleConfiguration", Method::GET)
+            .query("lifecycle", "");
+        let lifecycle: Option<Lifecycle> = if_exists(request.read("LifecycleConfiguration").await)?;
+        Ok(lifecycle
+            .map(|lifecycle| lifecycle.rules)
+            .unwrap_or_default())
+    }
+
+    pub(crate) async fn delete_lifecycle_rules(&self) -> Result<()> {
+        if !self.lifecycle_rules().await?.is_empty() {
+            self.request("spaces:DeleteBucketLifecycle", Method::DELETE)
+                .query("lifecycle", "")
+                .send()
+                .await?;
+        }
+        Ok(())
     }
 
     pub(crate) async fn get(&self, key: &str) -> Result<Option<Bytes>> {

@@ -1,5 +1,6 @@
 //! Spaces, DigitalOcean's object storage with the API of S3.
 
+mod access;
 mod bucket;
 mod objects;
 mod request;

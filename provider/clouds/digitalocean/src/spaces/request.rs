@@ -195,20 +195,6 @@ impl Request<'_> {
         self.parse(&self.document(root).await?)
     }
 
-    /// Returns the children of the root with this name, each with its XML.
-    pub(crate) async fn read_children<T: DeserializeOwned>(
-        &self,
-        root: &str,
-        name: &str,
-    ) -> Result<Vec<(T, String)>, Failure> {
-        let document = self.document(root).await?;
-        let (_, children) = xml::split(&document, name).map_err(|error| self.invalid(error))?;
-        children
-            .into_iter()
-            .map(|child| Ok((self.parse(child)?, child.to_owned())))
-            .collect()
-    }
-
     /// Returns the XML of the response. A response with the status 200 can still have errors.
     pub(crate) async fn document(&self, root: &str) -> Result<String, Failure> {
         let response = self.send().await?;

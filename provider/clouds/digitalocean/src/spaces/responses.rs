@@ -31,6 +31,7 @@ pub(crate) struct BucketEntry {
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub(crate) struct AccessControlPolicy {
+    pub(crate) owner: Grantee,
     pub(crate) access_control_list: AccessControlList,
 }
 
@@ -50,8 +51,9 @@ pub(crate) struct Grant {
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub(crate) struct Grantee {
-    #[serde(rename = "URI")]
-    pub(crate) group: Option<String>,
+    /// `None` for a group, such as all users.
+    #[serde(rename = "ID")]
+    pub(crate) id: Option<String>,
 }
 
 #[derive(Deserialize)]
@@ -132,7 +134,23 @@ pub(crate) struct Versioning {
 
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
+pub(crate) struct Lifecycle {
+    #[serde(default, rename = "Rule")]
+    pub(crate) rules: Vec<LifecycleRule>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+pub(crate) struct Filter {
+    pub(crate) prefix: Option<String>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
 pub(crate) struct LifecycleRule {
+    pub(crate) filter: Option<Filter>,
+    /// The older form of the filter.
+    pub(crate) prefix: Option<String>,
     #[serde(rename = "ID")]
     pub(crate) id: Option<String>,
     pub(crate) status: String,

@@ -170,6 +170,7 @@ impl Run {
             region: region.clone(),
             public_api: true,
             kubernetes_api_allowed_cidrs: self.cidrs.clone(),
+            firewall_rules: clouds::FirewallRules::new(),
             talos_api_allowed_cidrs: self.cidrs.clone(),
             integration: None,
             tags: self.tags.clone(),

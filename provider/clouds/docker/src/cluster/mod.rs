@@ -7,11 +7,11 @@ pub(crate) mod machines;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use clouds::tags;
 use clouds::{
     AnchorResource, ApplyContext, ClusterImport, ClusterSpec, ClusterState, Error, OwnershipId,
     RegionState, ResourceKind, Result,
 };
+use clouds::{FirewallRules, tags};
 
 pub(crate) use self::cleanup::terminate;
 use self::machine_container::TALOS_API_PORT;
@@ -146,6 +146,7 @@ async fn describe(
             .collect(),
         kubernetes_api_allowed_cidrs: vec![ANYWHERE],
         talos_api_allowed_cidrs: vec![ANYWHERE],
+        firewall_rules: FirewallRules::new(),
         allows_ingress: true,
         token_issuer: None,
         integration: None,

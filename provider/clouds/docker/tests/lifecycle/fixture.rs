@@ -116,6 +116,7 @@ pub(crate) fn cluster_spec(environment: &str, name: &str, region: &RegionState) 
         public_api: true,
         integration: None,
         kubernetes_api_allowed_cidrs: Vec::new(),
+        firewall_rules: clouds::FirewallRules::new(),
         talos_api_allowed_cidrs: Vec::new(),
         tags: team("platform"),
     }

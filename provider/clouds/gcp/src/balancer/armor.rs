@@ -67,6 +67,12 @@ fn allowed_by(rule: &SecurityPolicyRule) -> Vec<Ipv4Net> {
     )
 }
 
+/// Returns whether a rule of the provider no longer allows. It would count as one of the user, and
+/// hide the rule that replaces it.
+fn is_inverted(rule: &SecurityPolicyRule) -> bool {
+    matches!(rule.description.as_deref(), Some(CLIENTS | NODES)) && allowed_by(rule).is_empty()
+}
+
 /// Returns the rules for nodes, or all others.
 fn rules<'p>(policy: &'p SecurityPolicy, purpose: &str) -> Vec<&'p SecurityPolicyRule> {
     policy
@@ -89,7 +95,7 @@ async fn set_rules(
     let mut outdated: Vec<i32> = Vec::new();
     for rule in rules(policy, purpose) {
         let allowed = allowed_by(rule);
-        if allowed.iter().all(|cidr| desired.contains(cidr)) {
+        if !is_inverted(rule) && allowed.iter().all(|cidr| desired.contains(cidr)) {
             missing.retain(|cidr| !allowed.contains(cidr));
         } else {
             outdated.extend(rule.priority.filter(|priority| *priority != i32::MAX));
@@ -261,7 +267,12 @@ impl Balancer<'_> {
         };
         Ok((
             allowed(CLIENTS).into_iter().collect(),
-            allowed(NODES) == nodes.iter().copied().map(Ipv4Net::from).collect(),
+            !policy.rules.iter().any(is_inverted)
+                && policy
+                    .rules
+                    .iter()
+                    .any(|rule| is_like(rule, &default_rule()))
+                && allowed(NODES) == nodes.iter().copied().map(Ipv4Net::from).collect(),
         ))
     }
 }

@@ -2,18 +2,18 @@
 
 use std::net::Ipv4Addr;
 
-use clouds::{Error, Result};
+use clouds::tags::Tags;
+use clouds::{Error, Machine, MachineRole, MachineStatus, Result};
 use futures_util::future::try_join_all;
 use google_cloud_compute_v1::model::target_tcp_proxy::ProxyHeader;
 use google_cloud_compute_v1::model::{
     Address, BackendService, ForwardingRule, GlobalSetLabelsRequest, HealthCheck, InstanceGroup,
-    InstanceGroupsSetNamedPortsRequest, RegionSetLabelsRequest, SecurityPolicy,
-    TargetTcpProxiesSetProxyHeaderRequest, TargetTcpProxy,
+    RegionSetLabelsRequest, SecurityPolicy, TargetTcpProxiesSetProxyHeaderRequest, TargetTcpProxy,
 };
 use ipnet::Ipv4Net;
 
-use super::parts::{Balancer, Port, groups_of, update_service};
-use crate::compute::{CACHED, Kind, Location, change, drift, is_like};
+use super::parts::{Balancer, Port, groups_of, has_named_ports, set_named_ports, update_service};
+use crate::compute::{CACHED, Kind, Location, change, drift, is_like, last_segment, unsigned};
 use crate::failure::{poll, while_stale};
 use crate::labels::LabelChange;
 
@@ -107,36 +107,12 @@ impl Balancer<'_> {
         }
     }
 
-    fn has_ports(&self, group: &InstanceGroup) -> bool {
-        self.group()
-            .named_ports
-            .iter()
-            .all(|port| group.named_ports.contains(port))
-    }
-
     async fn apply_group(&self, zone: &str) -> Result<()> {
         let compute = &self.cloud.compute;
-        let name = &self.name;
-        let desired = self.group();
         let group = compute
-            .ensure(&Location::Zone(zone.to_owned()), &desired)
+            .ensure(&Location::Zone(zone.to_owned()), &self.group())
             .await?;
-        if self.has_ports(&group) {
-            return Ok(());
-        }
-        let body = InstanceGroupsSetNamedPortsRequest::new().set_named_ports(desired.named_ports);
-        let call = "compute.instanceGroups.update";
-        let body = body.set_or_clear_fingerprint(group.fingerprint);
-        change!(
-            compute,
-            call,
-            name,
-            InstanceGroups
-                .set_named_ports()
-                .set_zone(zone)
-                .set_instance_group(name)
-                .set_body(body)
-        )
+        set_named_ports(compute, &group, self.ports).await
     }
 
     async fn apply_service(&self, port: Port, groups: &[String]) -> Result<()> {
@@ -305,7 +281,7 @@ impl Balancer<'_> {
         let all = compute.list_zonal::<InstanceGroup>(CACHED).await?;
         let have_ports = all
             .iter()
-            .all(|group| group.name() != self.name || self.has_ports(group));
+            .all(|group| group.name() != self.name || has_named_ports(group, self.ports));
         state
             .drift
             .extend(drift("instance group", &self.name, Some(have_ports)));
@@ -317,6 +293,43 @@ impl Balancer<'_> {
             ));
         }
         Ok(Some(state))
+    }
+
+    /// Returns those of the labels that both forwarding rules have.
+    pub(crate) async fn common_labels(&self, mut labels: Tags) -> Result<Tags> {
+        for port in self.ports {
+            if let Some(rule) = self.find::<ForwardingRule>(port).await? {
+                labels.retain(|key, value| rule.labels.get(key) == Some(value));
+            }
+        }
+        Ok(labels)
+    }
+
+    /// Compares the size of each instance group with the control plane in its zone. Their members
+    /// would cost a call for each zone.
+    pub(crate) async fn target_drift(&self, machines: &[Machine]) -> Result<Vec<String>> {
+        let mut changes = Vec::new();
+        for group in self
+            .cloud
+            .compute
+            .list_zonal::<InstanceGroup>(CACHED)
+            .await?
+        {
+            let zone = last_segment(group.zone.as_ref());
+            let nodes = machines.iter().filter(|machine| {
+                machine.role == MachineRole::ControlPlane && machine.zone == zone
+            });
+            let running = nodes
+                .clone()
+                .filter(|machine| machine.status == MachineStatus::Running);
+            let size = unsigned(group.size) as usize;
+            if group.name() == self.name && !(running.count()..=nodes.count()).contains(&size) {
+                changes.push(format!(
+                    "the API load balancer has other targets in `{zone}`"
+                ));
+            }
+        }
+        Ok(changes)
     }
 
     async fn delete_part<K: Kind>(&self, port: Port) -> Result<()> {

@@ -11,4 +11,6 @@ mod parts;
 pub(crate) mod targets;
 
 pub(crate) use self::lifecycle::{BalancerSpec, check_cidrs};
-pub(crate) use self::parts::{API_PORTS, Balancer, INGRESS_PORTS, Port, named_ports};
+pub(crate) use self::parts::{
+    API_PORTS, Balancer, INGRESS_PORTS, Port, has_named_ports, named_ports, set_named_ports,
+};

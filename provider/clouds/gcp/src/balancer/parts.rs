@@ -3,14 +3,14 @@
 use clouds::Result;
 use google_cloud_compute_v1::model::{
     Address, Backend, BackendService, ConnectionDraining, ForwardingRule, HealthCheck,
-    InstanceGroup, NamedPort, TCPHealthCheck, TargetTcpProxy,
+    InstanceGroup, InstanceGroupsSetNamedPortsRequest, NamedPort, TCPHealthCheck, TargetTcpProxy,
 };
 
 use crate::anchors::Anchor;
 use crate::client::Gcp;
-use crate::compute::{Compute, Kind, Location, change, path_of};
+use crate::compute::{Compute, Kind, Location, change, last_segment, path_of};
 
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq)]
 pub(crate) struct Port {
     pub(crate) listener: u16,
     pub(crate) target: u16,
@@ -51,6 +51,38 @@ impl Port {
 
 pub(crate) fn named_ports(ports: [Port; 2]) -> [NamedPort; 2] {
     ports.map(|port| NamedPort::new().set_name(port.name()).set_port(port.target))
+}
+
+pub(crate) fn has_named_ports(group: &InstanceGroup, ports: [Port; 2]) -> bool {
+    group.named_ports.len() == ports.len()
+        && named_ports(ports)
+            .iter()
+            .all(|port| group.named_ports.contains(port))
+}
+
+pub(crate) async fn set_named_ports(
+    compute: &Compute,
+    group: &InstanceGroup,
+    ports: [Port; 2],
+) -> Result<()> {
+    if has_named_ports(group, ports) {
+        return Ok(());
+    }
+    let name = group.name();
+    let zone = last_segment(group.zone.as_ref());
+    let body = InstanceGroupsSetNamedPortsRequest::new()
+        .set_named_ports(named_ports(ports))
+        .set_or_clear_fingerprint(group.fingerprint.clone());
+    change!(
+        compute,
+        "compute.instanceGroups.update",
+        name,
+        InstanceGroups
+            .set_named_ports()
+            .set_zone(zone)
+            .set_instance_group(name)
+            .set_body(body)
+    )
 }
 
 #[derive(Clone)]
@@ -175,14 +207,19 @@ impl<'a> Balancer<'a> {
             .set_unhealthy_threshold(2)
     }
 
-    /// Returns a backend service with the provider's settings, and with at least these groups.
+    /// Returns a backend service with the provider's settings and these groups. Only that of the
+    /// ingress keeps others, which are the groups of pools.
     pub(super) fn service(
         &self,
         port: Port,
-        base: BackendService,
+        mut base: BackendService,
         groups: &[String],
     ) -> BackendService {
-        with_groups(base, groups)
+        let mut all = groups_of(&base);
+        all.retain(|_| INGRESS_PORTS.contains(&port));
+        all.extend_from_slice(groups);
+        base.backends.clear();
+        with_groups(base, &all)
             .set_name(self.name_of(port))
             .set_description(&self.owner)
             .set_load_balancing_scheme(self.scheme())

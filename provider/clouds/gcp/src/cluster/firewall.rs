@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
+use std::time::Duration;
 
-use clouds::{MachineRole, Result};
+use clouds::{FirewallRules, MachineRole, PortRange, Result};
 use futures_util::future::try_join_all;
 use google_cloud_compute_v1::model::Firewall;
 use google_cloud_compute_v1::model::firewall::Allowed;
@@ -13,11 +14,14 @@ use crate::anchors::Anchor;
 use crate::balancer::{API_PORTS, INGRESS_PORTS, Port};
 use crate::client::Gcp;
 use crate::compute::Location::Global;
-use crate::compute::{Kind, change, drift, is_like};
+use crate::compute::{CACHED, FRESH, Kind, change, drift, is_like};
 use crate::machines::template::role_tag;
 
 /// Google's health checks, and the proxies of public load balancers.
 const FRONT_ENDS: [&str; 2] = ["35.191.0.0/16", "130.211.0.0/22"];
+
+/// Google's default.
+const PRIORITY: i32 = 1000;
 
 pub(super) struct Rules<'a> {
     pub(super) cloud: &'a Gcp,
@@ -30,10 +34,32 @@ fn tcp(ports: &[Port]) -> [Allowed; 1] {
         .set_ports(ports.iter().map(|port| port.target.to_string()))]
 }
 
-/// Also notices sources of a kind that the desired rule does not have.
+/// Also notices lists that the desired rule does not have.
 fn is_same(actual: &Firewall, desired: &Firewall) -> bool {
-    let sources = |rule: &Firewall| rule.source_ranges.len() + rule.source_tags.len();
-    is_like(actual, desired) && sources(actual) == sources(desired)
+    let lengths = |rule: &Firewall| {
+        [
+            rule.source_ranges.len(),
+            rule.source_tags.len(),
+            rule.source_service_accounts.len(),
+            rule.destination_ranges.len(),
+            rule.allowed.iter().map(|allowed| allowed.ports.len()).sum(),
+        ]
+    };
+    is_like(actual, desired) && lengths(actual) == lengths(desired)
+}
+
+fn source_cidrs(rule: &Firewall) -> BTreeSet<Ipv4Net> {
+    let parse = |range: &String| {
+        range
+            .parse()
+            .or_else(|_| range.parse::<Ipv4Addr>().map(Ipv4Net::from))
+            .ok()
+    };
+    rule.source_ranges
+        .iter()
+        .filter_map(parse)
+        .map(|cidr| cidr.trunc())
+        .collect()
 }
 
 impl Rules<'_> {
@@ -44,6 +70,7 @@ impl Rules<'_> {
             .set_network(self.cluster.record.network.path(self.cloud))
             .set_direction("INGRESS")
             .set_disabled(false)
+            .set_priority(PRIORITY)
             .set_target_tags([&self.cluster.record.id])
     }
 
@@ -59,6 +86,69 @@ impl Rules<'_> {
         self.rule("clients")
             .set_source_ranges(ranges)
             .set_allowed(tcp(&API_PORTS[1..]))
+    }
+
+    /// Returns a rule for the user's `firewall_rules`.
+    fn extra(&self, ports: PortRange, cidrs: &BTreeSet<Ipv4Net>) -> Firewall {
+        let allowed = Allowed::new()
+            .set_ip_protocol(ports.protocol())
+            .set_ports([ports.to_string()]);
+        self.rule(&format!("extra-{}-{ports}", ports.protocol()))
+            .set_source_ranges(cidrs.iter().map(Ipv4Net::to_string))
+            .set_allowed([allowed])
+    }
+
+    /// Returns the existing rules of that kind by the ports in their names, also without sources.
+    async fn existing_extras(&self, max_age: Duration) -> Result<FirewallRules> {
+        let start = self.rule("extra-");
+        let parse = |rule: &Firewall| {
+            let (protocol, ports) = rule.name().strip_prefix(start.name())?.split_once('-')?;
+            Some((PortRange::parse(protocol, ports)?, source_cidrs(rule)))
+        };
+        let all = self
+            .cloud
+            .compute
+            .list::<Firewall>(&Global, max_age)
+            .await?;
+        Ok(all
+            .iter()
+            .filter(|rule| rule.owner() == start.owner())
+            .filter_map(parse)
+            .collect())
+    }
+
+    pub(super) async fn extras(&self) -> Result<FirewallRules> {
+        let mut rules = self.existing_extras(CACHED).await?;
+        rules.retain(|_, cidrs| !cidrs.is_empty());
+        Ok(rules)
+    }
+
+    /// Adds rules before it deletes any, so that clients of a changed range stay connected.
+    pub(super) async fn set_extras(&self, desired: &FirewallRules) -> Result<()> {
+        for (ports, cidrs) in desired {
+            self.set(self.extra(*ports, cidrs), true).await?;
+        }
+        for (ports, cidrs) in self.existing_extras(FRESH).await? {
+            if !desired.contains_key(&ports) {
+                self.set(self.extra(ports, &cidrs), false).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the rules that the cluster can have, each with whether it may be missing.
+    pub(super) async fn expected(&self) -> Result<Vec<(Firewall, bool)>> {
+        let clients = self.clients(&self.talos_api_cidrs().await?);
+        let mut rules = vec![
+            (self.nodes(), false),
+            (self.api(), false),
+            (clients, true),
+            (self.ingress(), true),
+        ];
+        for (ports, cidrs) in self.existing_extras(CACHED).await? {
+            rules.push((self.extra(ports, &cidrs), true));
+        }
+        Ok(rules)
     }
 
     fn balancer(&self, name: &str, role: MachineRole, ports: &[Port]) -> Firewall {
@@ -134,34 +224,13 @@ impl Rules<'_> {
 
     /// Returns the CIDR blocks that can reach the Talos API of the nodes, sorted.
     pub(super) async fn talos_api_cidrs(&self) -> Result<Vec<Ipv4Net>> {
-        let ranges = self
-            .find(&self.clients(&[]))
-            .await?
-            .unwrap_or_default()
-            .source_ranges;
-        let parse = |range: &String| {
-            range
-                .parse()
-                .or_else(|_| range.parse::<Ipv4Addr>().map(Ipv4Net::from))
-                .ok()
-        };
-        Ok(ranges
-            .iter()
-            .filter_map(parse)
-            .collect::<BTreeSet<_>>()
-            .into_iter()
-            .collect())
+        let rule = self.find(&self.clients(&[])).await?;
+        Ok(rule.iter().flat_map(source_cidrs).collect())
     }
 
     pub(super) async fn drift(&self) -> Result<Vec<String>> {
         let mut changes = Vec::new();
-        let clients = self.clients(&self.talos_api_cidrs().await?);
-        for (rule, is_optional) in [
-            (self.nodes(), false),
-            (self.api(), false),
-            (clients, true),
-            (self.ingress(), true),
-        ] {
+        for (rule, is_optional) in self.expected().await? {
             let is_intact = self
                 .find(&rule)
                 .await?
@@ -176,6 +245,7 @@ impl Rules<'_> {
     }
 
     pub(super) async fn delete(&self) -> Result<()> {
+        self.set_extras(&FirewallRules::new()).await?;
         try_join_all(
             [self.nodes(), self.api(), self.clients(&[]), self.ingress()]
                 .map(|rule| self.set(rule, false)),

@@ -1,6 +1,7 @@
 //! Clusters: firewall rules, an API load balancer, and the service account of the control plane.
 
 mod firewall;
+mod foreign_rules;
 mod volumes;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,6 +21,7 @@ use crate::anchors::{self, Anchor, Record};
 use crate::balancer::{API_PORTS, Balancer, BalancerSpec, check_cidrs, targets};
 use crate::client::Gcp;
 use crate::compute::{CACHED, FRESH};
+use crate::failure::deleted;
 use crate::identity::{account, federation};
 use crate::labels::LabelChange;
 use crate::machines::node::{self, Node};
@@ -104,8 +106,11 @@ impl ClusterApi for Gcp {
         tokio::try_join!(
             Box::pin(balancer.apply(&api)),
             Box::pin(rules.apply(&spec.talos_api_allowed_cidrs)),
+            Box::pin(rules.set_extras(&spec.firewall_rules)),
+            Box::pin(groups::policies::restore(self, anchor)),
             try_join_all(nodes.iter().map(|node| node.retag(self, labels)))
         )?;
+        Box::pin(foreign_rules::disable(self, anchor)).await?;
         balancer.delete_counterpart().await?;
         // Another apply may have adopted the cluster in the meantime.
         let anchor = anchor
@@ -122,6 +127,36 @@ impl ClusterApi for Gcp {
             return Ok(None);
         };
         describe(self, &anchor).await.map(Some)
+    }
+
+    async fn cluster_drift(
+        &self,
+        spec: &ClusterSpec,
+        cluster: &ClusterState,
+    ) -> Result<Vec<String>> {
+        let id = &cluster.anchor_id;
+        let anchor = &anchors::cached(self, Cluster, id)
+            .await?
+            .ok_or_else(|| deleted(id))?;
+        let nodes = node::of_cluster(self, id, CACHED).await?;
+        let machines: Vec<_> = nodes.iter().filter_map(Node::machine).collect();
+        let balancer = Balancer::api(self, anchor);
+        let mut drift = account::drift(self, anchor).await?;
+        drift.extend(foreign_rules::drift(self, anchor).await?);
+        drift.extend(groups::policies::drift(self, anchor).await?);
+        drift.extend(balancer.target_drift(&machines).await?);
+        if balancer.common_labels(spec.tags.clone()).await? != spec.tags {
+            drift.push("the API load balancer has other labels".to_owned());
+        }
+        let labels = LabelChange {
+            previous: &spec.tags,
+            desired: &spec.tags,
+        };
+        let relabeled = nodes
+            .iter()
+            .filter(|node| labels.of(&node.instance.labels).is_some());
+        drift.extend(relabeled.map(|node| format!("instance `{}` has other labels", node.id())));
+        Ok(drift)
     }
 
     async fn import_details(
@@ -229,6 +264,7 @@ async fn describe(cloud: &Gcp, cluster: &Anchor) -> Result<ClusterState> {
     let mut state = ClusterState {
         anchor_id: id.clone(),
         talos_api_allowed_cidrs: rules.talos_api_cidrs().await?,
+        firewall_rules: rules.extras().await?,
         allows_ingress: rules.allows_ingress().await?,
         token_issuer: federation::recorded(cloud, cluster).await?,
         integration: account::recorded(cloud, cluster),
@@ -242,10 +278,10 @@ async fn describe(cloud: &Gcp, cluster: &Anchor) -> Result<ClusterState> {
     };
     let cut_off = nodes
         .iter()
-        .filter(|node| !node.missing_network_tags().is_empty());
+        .filter(|node| node.corrected_network_tags().is_some());
     state
         .drift
-        .extend(cut_off.map(|node| format!("instance `{}` has lost a network tag", node.id())));
+        .extend(cut_off.map(|node| format!("instance `{}` has other network tags", node.id())));
     let Some(api) =
         Box::pin(balancer.read(&public_addresses(cloud, cluster, &nodes).await?)).await?
     else {

@@ -7,11 +7,11 @@ use clouds::{GroupSpec, MachineApi, NodeTemplate, Result};
 use futures_util::future::try_join_all;
 use google_cloud_compute_v1::model::managed_instance::InstanceStatus;
 use google_cloud_compute_v1::model::{
-    InstanceGroupManager, InstanceGroupManagerInstanceLifecyclePolicy,
-    InstanceGroupManagerUpdatePolicy, InstanceGroupManagersDeleteInstancesRequest,
+    InstanceGroupManager, InstanceGroupManagersDeleteInstancesRequest,
     InstanceGroupManagersSetInstanceTemplateRequest, InstanceTemplate, Scheduling,
 };
 
+use super::policies;
 use super::state::{POOL_ZONES, REVISION, as_backend, is_leaving, managers, members};
 use crate::anchors::{Anchor, GroupLimits};
 use crate::balancer::{INGRESS_PORTS, named_ports, targets};
@@ -149,19 +149,13 @@ pub(super) async fn apply(cloud: &Gcp, cluster: &Anchor, spec: &GroupSpec) -> Re
         .name
         .unwrap_or_default();
     let path = compute.path::<InstanceTemplate>(&Global, &template);
-    let desired = InstanceGroupManager::new()
+    let desired = policies::desired()
         .set_name(name)
         .set_description(cluster.owner())
         .set_base_instance_name(name)
         .set_instance_template(&path)
         .set_target_size(spec.initial_size.cast_signed())
-        .set_named_ports(named_ports(INGRESS_PORTS))
-        // The provider replaces outdated nodes itself, after draining them.
-        .set_update_policy(InstanceGroupManagerUpdatePolicy::new().set_type("OPPORTUNISTIC"))
-        // By default, a preempted instance would come back with its old template.
-        .set_instance_lifecycle_policy(
-            InstanceGroupManagerInstanceLifecyclePolicy::new().set_force_update_on_repair("YES"),
-        );
+        .set_named_ports(named_ports(INGRESS_PORTS));
     let InstanceGroupManager {
         instance_template,
         target_size,

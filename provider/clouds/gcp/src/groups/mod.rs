@@ -1,6 +1,7 @@
 //! Spot and autoscaling pools: a managed instance group in each zone.
 
 mod apply;
+pub(crate) mod policies;
 mod state;
 
 use std::collections::BTreeSet;

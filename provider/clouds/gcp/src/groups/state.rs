@@ -184,7 +184,9 @@ pub(super) async fn list(cloud: &Gcp, cluster_id: &str, max_age: Duration) -> Re
     let (mut groups, members): (Vec<Group>, Vec<Vec<String>>) = described.into_iter().unzip();
     groups.sort_by(|a, b| (&a.pool, &a.zone).cmp(&(&b.pool, &b.zone)));
     let is_detached = |node: &&Node| {
-        node.tag(DETACHED) == node.id() && members.iter().flatten().all(|id| id != node.id())
+        !node.is_copy()
+            && node.tag(DETACHED) == node.id()
+            && members.iter().flatten().all(|id| id != node.id())
     };
     Ok(Groups {
         groups,

@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use bytes::Bytes;
 use clouds::gcp::naming;
 use clouds::poll::Poll;
 use clouds::{Error, IntegrationSpec, IntegrationState, NodeIdentity, Result};
@@ -14,8 +15,9 @@ use serde_json::{Value, json};
 use super::federation;
 use crate::anchors::{Accounts, Anchor};
 use crate::client::Gcp;
+use crate::compute::{self, CACHED};
 use crate::failure::{EXISTS, if_exists, unless, while_stale};
-use crate::rest::{items, text};
+use crate::rest::{Request, items, text};
 
 /// For the node controllers of the cloud controller manager, the controller of the CSI driver, and
 /// the cluster autoscaler. Sorted. docs/gcp.md has a link to this list.
@@ -46,6 +48,15 @@ const PERMISSIONS: &[&str] = &[
     "compute.zones.get",
     "compute.zones.list",
 ];
+
+fn has_permissions(role: &Value) -> bool {
+    let mut permissions: Vec<String> = items(&role["includedPermissions"])
+        .iter()
+        .map(text)
+        .collect();
+    permissions.sort();
+    permissions == PERMISSIONS && role["stage"] == "GA"
+}
 
 struct Account<'a> {
     cloud: &'a Gcp,
@@ -91,18 +102,91 @@ impl<'a> Account<'a> {
     }
 
     /// From the list, because IAM can deny the read of an account that does not exist.
-    async fn exists(&self) -> Result<bool> {
-        let request = self
+    async fn find(&self) -> Result<Option<Value>> {
+        let accounts = self.list().pages("accounts").await?;
+        Ok(accounts
+            .into_iter()
+            .find(|account| account["email"] == self.email))
+    }
+
+    fn list(&self) -> Request<'a> {
+        let request =
+            self.cloud
+                .iam
+                .request("iam.serviceAccounts.list", Method::GET, &self.project);
+        request.segment("serviceAccounts").query("pageSize", "100")
+    }
+
+    fn call(&self, operation: &'static str, verb: &str) -> Request<'a> {
+        let path = format!("{}/serviceAccounts/{}:{verb}", self.project, self.email);
+        self.cloud.iam.request(operation, Method::POST, &path)
+    }
+
+    /// Returns the account's own policy if it has bindings. They let others act as the control
+    /// plane.
+    async fn foreign_policy(&self) -> Result<Option<Value>> {
+        let request = self.call("iam.serviceAccounts.getIamPolicy", "getIamPolicy");
+        let policy = request
+            .query("options.requestedPolicyVersion", "3")
+            .body(Bytes::new())
+            .send()
+            .await?;
+        Ok((!items(&policy["bindings"]).is_empty()).then_some(policy))
+    }
+
+    async fn repair(&self, account: &Value) -> Result<()> {
+        if account["disabled"] == true {
+            self.call("iam.serviceAccounts.enable", "enable")
+                .json(&json!({}))
+                .send()
+                .await?;
+        }
+        if let Some(policy) = self.foreign_policy().await? {
+            let empty = json!({ "policy": { "version": 3, "etag": policy["etag"] } });
+            self.call("iam.serviceAccounts.setIamPolicy", "setIamPolicy")
+                .json(&empty)
+                .send()
+                .await?;
+        }
+        Ok(())
+    }
+
+    fn binding(&self) -> Value {
+        json!({ "role": self.role(), "members": [format!("serviceAccount:{}", self.email)] })
+    }
+
+    async fn drift(&self) -> Result<Vec<String>> {
+        let roles = self
             .cloud
             .iam
-            .request("iam.serviceAccounts.list", Method::GET, &self.project)
-            .segment("serviceAccounts");
-        Ok(request
-            .query("pageSize", "100")
-            .pages("accounts")
-            .await?
+            .request("iam.roles.list", Method::GET, &self.project)
+            .segment("roles")
+            .query("view", "FULL");
+        let (accounts, roles, bindings) = tokio::try_join!(
+            self.list().shared_pages("accounts", CACHED),
+            roles.shared_pages("roles", CACHED),
+            self.project_policy().shared_pages("bindings", CACHED)
+        )?;
+        let is_intact = match accounts
             .iter()
-            .any(|account| account["email"] == self.email))
+            .find(|account| account["email"] == self.email)
+        {
+            Some(account) => {
+                Some(account["disabled"] != true && self.foreign_policy().await?.is_none())
+            }
+            None => None,
+        };
+        let role = roles.iter().find(|role| role["name"] == self.role());
+        let is_bound = bindings
+            .iter()
+            .filter(|binding| binding["role"] == self.role())
+            .eq([&self.binding()]);
+        let changes = [
+            compute::drift("service account", &self.email, is_intact),
+            compute::drift("role", &self.role_id, role.map(has_permissions)),
+            compute::drift("the project's binding of", &self.role_id, Some(is_bound)),
+        ];
+        Ok(changes.into_iter().flatten().collect())
     }
 
     async fn apply_role(&self, title: &str) -> Result<()> {
@@ -132,12 +216,7 @@ impl<'a> Account<'a> {
                 .send()
                 .await?;
         }
-        let mut permissions: Vec<String> = items(&current["includedPermissions"])
-            .iter()
-            .map(text)
-            .collect();
-        permissions.sort();
-        if permissions != PERMISSIONS || current["stage"] != "GA" {
+        if !has_permissions(&current) {
             let request = iam.request("iam.roles.update", Method::PATCH, &self.role());
             request
                 .query("updateMask", "includedPermissions,stage")
@@ -150,7 +229,9 @@ impl<'a> Account<'a> {
 
     async fn apply(&self) -> Result<()> {
         let title = format!("Control plane of {}", self.cluster.record.id);
-        if !self.exists().await? {
+        if let Some(account) = self.find().await? {
+            self.repair(&account).await?;
+        } else {
             let body = json!({ "accountId": self.id, "serviceAccount": { "displayName": title, "description": self.cluster.owner() } });
             let request =
                 self.cloud
@@ -173,7 +254,7 @@ impl<'a> Account<'a> {
         }
     }
 
-    async fn read_policy(&self) -> Result<Value> {
+    fn project_policy(&self) -> Request<'a> {
         let path = format!("{}:getIamPolicy", self.project);
         let request = self.cloud.resource_manager.request(
             "resourcemanager.projects.getIamPolicy",
@@ -181,21 +262,18 @@ impl<'a> Account<'a> {
             &path,
         );
         // An older version would drop the conditions of other bindings.
-        request
-            .json(&json!({ "options": { "requestedPolicyVersion": 3 } }))
-            .send()
-            .await
+        request.json(&json!({ "options": { "requestedPolicyVersion": 3 } }))
     }
 
     /// Makes the account the only member of its role in the project's policy, or removes the role
     /// from it.
     async fn bind(&self, is_bound: bool) -> Result<()> {
-        let policy = self.read_policy().await?;
+        let policy = self.project_policy().send().await?;
         let (own, mut bindings): (Vec<_>, Vec<_>) = items(&policy["bindings"])
             .iter()
             .cloned()
             .partition(|it| it["role"] == self.role());
-        let desired = is_bound.then(|| json!({ "role": self.role(), "members": [format!("serviceAccount:{}", self.email)] }));
+        let desired = is_bound.then(|| self.binding());
         if own == desired.as_slice() {
             return Ok(());
         }
@@ -242,7 +320,7 @@ impl<'a> Account<'a> {
             .request("iam.serviceAccounts.delete", Method::DELETE, &self.project)
             .segment("serviceAccounts");
         let deleted = if_exists(request.segment(&self.email).send().await);
-        if deleted.is_err() && self.exists().await? {
+        if deleted.is_err() && self.find().await?.is_some() {
             deleted.map(drop)
         } else {
             Ok(())
@@ -277,7 +355,11 @@ pub(crate) async fn apply(
         // Once the anchor has the account, the cluster cannot be deleted without the permissions
         // for these reads.
         if let Some(account) = Account::of(cloud, &planned) {
-            tokio::try_join!(account.exists(), account.read_role(), account.read_policy())?;
+            tokio::try_join!(
+                account.find(),
+                account.read_role(),
+                account.project_policy().send()
+            )?;
         }
     }
     // First, so that a deletion finds what an interrupted apply has created.
@@ -313,4 +395,12 @@ pub(crate) async fn delete(cloud: &Gcp, cluster: &Anchor) -> Result<()> {
         return Ok(());
     };
     account.delete().await
+}
+
+/// Returns the out-of-band changes that [`apply`] reverts.
+pub(crate) async fn drift(cloud: &Gcp, cluster: &Anchor) -> Result<Vec<String>> {
+    let Some(account) = Account::of(cloud, cluster) else {
+        return Ok(Vec::new());
+    };
+    account.drift().await
 }

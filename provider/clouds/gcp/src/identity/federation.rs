@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 use crate::anchors::{self, Anchor};
 use crate::client::Gcp;
-use crate::compute::drift;
+use crate::compute::{CACHED, drift};
 use crate::failure::{EXISTS, has_code, if_exists, poll};
 use crate::rest::{Request, items, text};
 
@@ -80,6 +80,7 @@ fn trust(object: &Value) -> Value {
     json!([
         object["disabled"] == true,
         object["attributeMapping"],
+        text(&object["attributeCondition"]),
         oidc["issuerUri"],
         items(&oidc["allowedAudiences"]),
         keys
@@ -175,6 +176,43 @@ impl Object<'_> {
     }
 }
 
+fn id_of(object: &Value) -> String {
+    text(&object["name"]).rsplit('/').take(1).collect()
+}
+
+/// Returns the cluster's provider, and the IDs of the others in its pool. Roles are granted to
+/// subjects of the pool, so any provider in it can issue the identity of any pod.
+async fn providers(cloud: &Gcp, cluster: &Anchor) -> Result<(Option<Value>, Vec<String>)> {
+    let own = provider(cloud, cluster);
+    let request = cloud.iam.request(
+        "iam.workloadIdentityPoolProviders.list",
+        Method::GET,
+        &own.collection,
+    );
+    let all = request.pages("workloadIdentityPoolProviders").await?;
+    let foreign = all.iter().map(id_of).filter(|id| id != own.id).collect();
+    Ok((all.into_iter().find(|one| id_of(one) == own.id), foreign))
+}
+
+async fn delete_foreign_providers(cloud: &Gcp, cluster: &Anchor) -> Result<()> {
+    let (_, foreign) = providers(cloud, cluster).await?;
+    for id in &foreign {
+        let foreign = Object {
+            id,
+            ..provider(cloud, cluster)
+        };
+        let request = cloud.iam.request(
+            "iam.workloadIdentityPoolProviders.delete",
+            Method::DELETE,
+            &foreign.path(),
+        );
+        foreign
+            .change(request, foreign.read().await?.as_ref())
+            .await?;
+    }
+    Ok(())
+}
+
 async fn issuer(cloud: &Gcp, cluster: &Anchor, url: &str) -> Result<TokenIssuer> {
     // Audiences and principals need the number of the project.
     let number = format!("projects/{}/", cloud.project_number().await?);
@@ -259,11 +297,12 @@ impl TokenIssuerApi for Gcp {
                 "disabled",
             )
             .await?;
-        let fields =
-            "disabled,attributeMapping,oidc.allowed_audiences,oidc.issuer_uri,oidc.jwks_json";
+        let fields = "disabled,attributeMapping,attributeCondition,\
+                      oidc.allowed_audiences,oidc.issuer_uri,oidc.jwks_json";
         provider(self, cluster)
             .apply(&provider_settings(cluster, &spec.keys), fields)
             .await?;
+        delete_foreign_providers(self, cluster).await?;
         issuer(self, cluster, url).await
     }
 
@@ -278,25 +317,40 @@ impl TokenIssuerApi for Gcp {
         let Some(cluster) = &cluster else {
             return Ok(Vec::new());
         };
-        let is_enabled = pool(self, cluster)
-            .active()
-            .await?
-            .map(|pool| pool["disabled"] != true);
+        let request = self.iam.request(
+            "iam.workloadIdentityPools.list",
+            Method::GET,
+            &pool(self, cluster).collection,
+        );
+        let pools = request
+            .query("pageSize", "1000")
+            .shared_pages("workloadIdentityPools", CACHED)
+            .await?;
+        let is_enabled = pools
+            .iter()
+            .find(|pool| id_of(pool) == cluster.record.id)
+            .map(|pool| pool["disabled"] != true && pool["description"] == cluster.owner());
         if let Some(change) = drift("workload identity pool", &cluster.record.id, is_enabled) {
             return Ok(vec![change]);
         }
-        let is_intact = provider(self, cluster).active().await?.map(|current| {
-            trust(&current)
-                == trust(&provider_settings(
-                    cluster,
-                    keys.unwrap_or(&text(&current["oidc"]["jwksJson"])),
-                ))
+        let (own, foreign) = providers(self, cluster).await?;
+        let is_intact = own.map(|current| {
+            current["description"] == cluster.owner()
+                && trust(&current)
+                    == trust(&provider_settings(
+                        cluster,
+                        keys.unwrap_or(&text(&current["oidc"]["jwksJson"])),
+                    ))
         });
-        Ok(Vec::from_iter(drift(
+        let own = drift(
             "the provider of workload identity pool",
             &cluster.record.id,
             is_intact,
-        )))
+        );
+        let foreign = foreign
+            .iter()
+            .map(|id| format!("the workload identity pool has the foreign provider `{id}`"));
+        Ok(foreign.chain(own).collect())
     }
 
     /// The workload identity pool has the keys, so the issuer needs no bucket.

@@ -5,7 +5,7 @@ use google_cloud_compute_v1::model::Instance;
 use google_cloud_compute_v1::model::instance::Status;
 
 use super::node::{self, Node};
-use super::template::{CREATED_AS, properties};
+use super::template::properties;
 use super::user_data;
 use crate::anchors;
 use crate::client::Gcp;
@@ -35,8 +35,7 @@ pub(super) async fn create(cloud: &Gcp, cluster_id: &str, spec: &MachineSpec) ->
 fn instance(cluster_id: &str, spec: &MachineSpec, name: &str) -> Instance {
     let index = spec.index.to_string();
     let tags = [
-        (CREATED_AS, name),
-        (tags::INDEX, &index),
+        (tags::INDEX, index.as_str()),
         (tags::REPLACES, spec.replaces.as_deref().unwrap_or_default()),
     ];
     let common = properties(

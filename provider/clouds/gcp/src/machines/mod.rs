@@ -9,6 +9,7 @@ pub(crate) mod user_data;
 use std::collections::BTreeMap;
 
 use async_trait::async_trait;
+use clouds::tags::{self, Tags};
 use clouds::{
     ClusterRef, Error, Image, Machine, MachineApi, MachineSpec, MachineType, Pricing, QuotaApi,
     ResourceKind, Result, RootDisk, RootDiskApi, VcpuQuota,
@@ -16,6 +17,7 @@ use clouds::{
 use futures_util::future::try_join_all;
 use google_cloud_compute_v1::model::image::Architecture;
 use google_cloud_compute_v1::model::{Disk, DisksResizeRequest, Instance};
+use serde_json::json;
 
 use self::node::Node;
 use crate::anchors;
@@ -78,6 +80,29 @@ impl MachineApi for Gcp {
         Ok(machines)
     }
 
+    async fn find_machine(
+        &self,
+        cluster_anchor_id: &str,
+        machine_id: &str,
+        tags: &Tags,
+    ) -> Result<Option<Machine>> {
+        let mut machine = node::with_tags(self, machine_id, tags)
+            .await?
+            .and_then(|node| node.machine());
+        set_talos_addresses(self, cluster_anchor_id, machine.as_mut_slice()).await?;
+        Ok(machine)
+    }
+
+    async fn restore_machine(&self, cluster_anchor_id: &str, machine: &Machine) -> Result<()> {
+        let tags = tags::of_provider(&machine.tags);
+        let Some(node) = node::with_tags(self, &machine.id, &tags).await? else {
+            return Ok(());
+        };
+        user_data::confirm_name(self, cluster_anchor_id, &machine.id).await?;
+        node.set_metadata(self, template::TAGS, &|_| Some(json!(tags).to_string()))
+            .await
+    }
+
     async fn create_machine(&self, cluster: &ClusterRef, spec: &MachineSpec) -> Result<Machine> {
         let mut machine = create::create(self, &cluster.anchor_id, spec).await?;
         set_talos_addresses(self, &cluster.anchor_id, std::slice::from_mut(&mut machine)).await?;
@@ -94,7 +119,7 @@ impl MachineApi for Gcp {
 
     async fn terminate_machines(&self, machine_ids: &[String]) -> Result<()> {
         let mut nodes = node::all(self, FRESH).await?;
-        nodes.retain(|node| machine_ids.iter().any(|id| id == node.id()));
+        nodes.retain(|node| !node.is_copy() && machine_ids.iter().any(|id| id == node.id()));
         try_join_all(nodes.iter().map(|node| delete(self, node)))
             .await
             .map(drop)

@@ -1,6 +1,7 @@
 //! Existing instances that have the provider's tags. The ID of a machine is the name of its
 //! instance.
 
+use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
@@ -12,7 +13,9 @@ use google_cloud_compute_v1::model::{
 };
 use serde_json::json;
 
-use super::template::{CREATED_AS, GROUP, IMAGE, TAGS, USER_DATA, item, role_tag, tags_in, value};
+use super::template::{
+    GROUP, IMAGE, SECRET_CLUSTER, SECRET_PREFIX, TAGS, USER_DATA, item, role_tag, tags_in, value,
+};
 use crate::client::Gcp;
 use crate::compute::{CACHED, Kind, Location, change, last_segment};
 use crate::failure::{if_exists, while_stale};
@@ -21,17 +24,48 @@ use crate::labels::LabelChange;
 pub(crate) struct Node {
     pub(crate) instance: Box<Instance>,
     tags: Tags,
+    /// Whether Secret Manager has the record of its creation.
+    is_recorded: bool,
 }
 
 /// Lists the nodes of all clusters, and their copies.
 pub(crate) async fn all(cloud: &Gcp, max_age: Duration) -> Result<Vec<Node>> {
-    Ok(cloud
-        .compute
-        .list_zonal(max_age)
-        .await?
-        .into_iter()
-        .filter_map(Node::new)
+    // In this order, because the secret is created before its instance.
+    let instances = cloud.compute.list_zonal(max_age).await?;
+    let secrets = cloud.secrets.list(max_age).await?;
+    let recorded: BTreeSet<(&str, &str)> = secrets
+        .iter()
+        .filter_map(|secret| {
+            Some((
+                secret.id().strip_prefix(SECRET_PREFIX)?,
+                secret.annotation(SECRET_CLUSTER),
+            ))
+        })
+        .collect();
+    let nodes = instances.into_iter().filter_map(Node::new);
+    Ok(nodes
+        .map(|node| Node {
+            is_recorded: recorded.contains(&(node.id(), node.cluster_id())),
+            ..node
+        })
         .collect())
+}
+
+/// Returns an instance as if it also had these tags.
+pub(super) async fn with_tags(cloud: &Gcp, id: &str, more: &Tags) -> Result<Option<Node>> {
+    let instances = cloud.compute.list_zonal::<Instance>(CACHED).await?;
+    Ok(instances
+        .into_iter()
+        .find(|instance| instance.name() == id)
+        .map(|instance| Node {
+            tags: tags_in(instance.metadata.as_ref())
+                .into_iter()
+                .flatten()
+                .chain(more.clone())
+                .collect(),
+            instance: Box::new(instance),
+            is_recorded: false,
+        }))
 }
 
 /// Includes the nodes of groups.
@@ -59,6 +93,7 @@ impl Node {
         Some(Self {
             tags: tags_in(instance.metadata.as_ref())?,
             instance: Box::new(instance),
+            is_recorded: false,
         })
     }
 
@@ -82,13 +117,20 @@ impl Node {
         Location::Zone(self.zone().to_owned())
     }
 
-    /// A group names its instances `GROUP-XXXX`.
+    /// Whoever can set the metadata of an instance can give it any tags, and an apply would then
+    /// delete it. So its name decides.
     pub(crate) fn is_copy(&self) -> bool {
-        self.id() != self.tag(CREATED_AS)
-            && self
+        if self.tags.contains_key(tags::INDEX) {
+            return !self.is_recorded;
+        }
+        // The group `CLUSTER-POOL--ZONE` names its instances `GROUP-XXXX`.
+        let group = self.tag(GROUP);
+        !group.starts_with(&format!("{}-", self.cluster_id()))
+            || !group.contains("--")
+            || self
                 .id()
                 .rsplit_once('-')
-                .is_none_or(|(group, _)| group != self.tag(GROUP))
+                .is_none_or(|(start, _)| start != group)
     }
 
     pub(super) fn user_data(&self) -> Option<&[u8]> {
@@ -203,18 +245,21 @@ impl Node {
         self.set_metadata(cloud, TAGS, &with_tag).await
     }
 
-    pub(crate) fn missing_network_tags(&self) -> Vec<String> {
-        let of_role = MachineRole::from_name(self.tag(tags::ROLE))
-            .map(|role| role_tag(self.cluster_id(), role));
-        let desired = of_role.into_iter().chain([self.cluster_id().to_owned()]);
-        desired
-            .filter(|tag| {
-                self.instance
-                    .tags
-                    .as_ref()
-                    .is_none_or(|tags| !tags.items.contains(tag))
-            })
-            .collect()
+    /// Returns the network tags that the node should have, unless it has exactly these. Another one
+    /// would make the firewall rules of others apply to it.
+    pub(crate) fn corrected_network_tags(&self) -> Option<BTreeSet<String>> {
+        let role = MachineRole::from_name(self.tag(tags::ROLE))?;
+        let desired = BTreeSet::from([
+            self.cluster_id().to_owned(),
+            role_tag(self.cluster_id(), role),
+        ]);
+        let actual: BTreeSet<String> = self
+            .instance
+            .tags
+            .iter()
+            .flat_map(|tags| tags.items.clone())
+            .collect();
+        (actual != desired).then_some(desired)
     }
 
     /// Restores the network tags, and changes the labels of the instance and its root disk.
@@ -224,11 +269,13 @@ impl Node {
         let id = self.id();
         let name = self.disk_name();
         let attempt = || async {
-            if !self.missing_network_tags().is_empty() {
-                let mut body = self.current(cloud).await?.tags.unwrap_or_default();
-                body.items.extend(self.missing_network_tags());
-                body.items.sort();
-                body.items.dedup();
+            if let Some(desired) = self.corrected_network_tags() {
+                let body = self
+                    .current(cloud)
+                    .await?
+                    .tags
+                    .unwrap_or_default()
+                    .set_items(desired);
                 change!(
                     compute,
                     "compute.instances.setTags",

@@ -17,10 +17,14 @@ pub(crate) const TAGS: &str = "inferadb-tags";
 
 /// Tag with the image, which an instance does not report.
 pub(crate) const IMAGE: &str = "inferadb.com/image";
-/// Tag of single instances with their name. A copy has another one.
-pub(crate) const CREATED_AS: &str = "inferadb.com/created-as";
+
 /// Tag of the instances of a group with its name.
 pub(crate) const GROUP: &str = "inferadb.com/group";
+
+/// Start of the ID of a single instance's secret. The name of the instance follows.
+pub(super) const SECRET_PREFIX: &str = "inferadb-node-";
+/// Annotation of that secret with the ID of the cluster.
+pub(super) const SECRET_CLUSTER: &str = "inferadb-cluster";
 
 /// Returns the network tag of a cluster's nodes with a role. All nodes also have the ID of the
 /// cluster as a tag.

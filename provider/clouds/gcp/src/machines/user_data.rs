@@ -12,7 +12,7 @@ use google_cloud_compute_v1::model::Instance;
 use zeroize::Zeroizing;
 
 use super::node;
-use super::template::USER_DATA;
+use super::template::{SECRET_CLUSTER, SECRET_PREFIX, USER_DATA};
 use crate::client::Gcp;
 use crate::compute::{CACHED, FRESH, Kind};
 use crate::failure::{deleted, while_stale};
@@ -20,16 +20,12 @@ use crate::secrets::Secret;
 
 /// That of a secret. Metadata could have 256 KiB.
 const LIMIT: usize = 64 << 10;
-const PREFIX: &str = "inferadb-node-";
-
-// Annotations.
-const CLUSTER: &str = "inferadb-cluster";
-/// The node that the name is reserved for. Removed once the instance exists, so that no later one
+/// Annotation with the node that the name is reserved for. Removed once the instance exists, so that no later one
 /// gets its name.
 const RESERVED_FOR: &str = "inferadb-reserved-for";
 
 fn secret_id(instance: &str) -> String {
-    format!("{PREFIX}{instance}")
+    format!("{SECRET_PREFIX}{instance}")
 }
 
 /// Returns the name for a new instance, which is also its name in Kubernetes.
@@ -45,14 +41,14 @@ pub(super) async fn reserve_name(
         spec.replaces.as_deref().unwrap_or_default()
     );
     let annotations = Tags::from([
-        (CLUSTER.to_owned(), cluster_id.to_owned()),
+        (SECRET_CLUSTER.to_owned(), cluster_id.to_owned()),
         (RESERVED_FOR.to_owned(), node),
     ]);
     let secrets = cloud.secrets.list(FRESH).await?;
     if let Some(name) = secrets
         .iter()
         .filter(|it| it.annotations == annotations)
-        .find_map(|it| it.id().strip_prefix(PREFIX))
+        .find_map(|it| it.id().strip_prefix(SECRET_PREFIX))
     {
         return Ok(name.to_owned());
     }
@@ -71,7 +67,7 @@ pub(super) async fn reserve_name(
 /// Ends the reservation of a name.
 pub(super) async fn confirm_name(cloud: &Gcp, cluster_id: &str, instance: &str) -> Result<()> {
     let id = &secret_id(instance);
-    let annotations = &Tags::from([(CLUSTER.to_owned(), cluster_id.to_owned())]);
+    let annotations = &Tags::from([(SECRET_CLUSTER.to_owned(), cluster_id.to_owned())]);
     while_stale(|| async {
         match cloud.secrets.get(id).await? {
             Some(secret) => {
@@ -96,7 +92,7 @@ pub(crate) async fn delete_unused(cloud: &Gcp, cluster_id: &str) -> Result<()> {
     let instances = cloud.compute.list_zonal::<Instance>(FRESH).await?;
     let mut unused: Vec<&str> = secrets
         .iter()
-        .filter(|it| it.annotation(CLUSTER) == cluster_id)
+        .filter(|it| it.annotation(SECRET_CLUSTER) == cluster_id)
         .map(Secret::id)
         .collect();
     unused.retain(|id| {

@@ -148,7 +148,10 @@ async fn create(cloud: &Gcp, region: &Anchor, spec: &DnsSpec, address: &str) -> 
     region
         .update(cloud, &|anchor| anchor.record.dns.clone_from(&own))
         .await?;
-    if !current.as_ref().is_some_and(|record| entry.is(record)) {
+    if !current
+        .as_ref()
+        .is_some_and(|record| entry.is(record) && record["ttl"] == TTL_SECONDS)
+    {
         let new = json!({ "name": format!("{}.", entry.fqdn), "type": "A", "ttl": TTL_SECONDS, "rrdatas": [address] });
         entry.change(cloud, current, Some(new)).await?;
     }
@@ -183,7 +186,13 @@ pub(super) async fn apply(
 
 pub(super) async fn read(cloud: &Gcp, region: &Anchor) -> Result<Option<DnsState>> {
     for entry in region.record.dns.iter().rev() {
-        if entry.exists(cloud).await? {
+        if let Some(record) = entry
+            .current(cloud)
+            .await?
+            .filter(|record| entry.is(record))
+        {
+            let drift =
+                (record["ttl"] != TTL_SECONDS).then(|| "the DNS record has another TTL".to_owned());
             let DnsEntry {
                 zone_id,
                 zone,
@@ -191,6 +200,7 @@ pub(super) async fn read(cloud: &Gcp, region: &Anchor) -> Result<Option<DnsState
                 ..
             } = entry.clone();
             return Ok(Some(DnsState {
+                drift: Vec::from_iter(drift),
                 zone_id,
                 zone,
                 fqdn,

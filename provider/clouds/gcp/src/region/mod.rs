@@ -215,6 +215,7 @@ async fn describe(cloud: &Gcp, region: &Anchor) -> Result<RegionState> {
         drift,
         dns,
         nat_addresses: Vec::from_iter(nat),
+        tags: balancer.common_labels(region.labels.clone()).await?,
         ..recorded_state(cloud, region)
     };
     let records = &region.record.dns;

@@ -4,7 +4,10 @@
 use std::net::Ipv4Addr;
 
 use clouds::{Error, ResourceKind, Result};
-use google_cloud_compute_v1::model::{Address, Instance, Network, Router, RouterNat, Subnetwork};
+use google_cloud_compute_v1::model::{
+    Address, Instance, Network, Router, RouterNat, Subnetwork,
+    SubnetworksSetPrivateIpGoogleAccessRequest,
+};
 
 use crate::anchors::{self, Anchor, NetworkRecord};
 use crate::client::Gcp;
@@ -41,6 +44,10 @@ fn subnets(cloud: &Gcp, region: &Anchor) -> Vec<Subnetwork> {
         .collect()
 }
 
+fn lacks_google_access(current: &Subnetwork, desired: &Subnetwork) -> bool {
+    desired.private_ip_google_access == Some(true) && current.private_ip_google_access != Some(true)
+}
+
 fn router(cloud: &Gcp, region: &Anchor) -> Router {
     let network = &region.record.network;
     let name = nat_name(&region.record.network);
@@ -71,7 +78,21 @@ pub(super) async fn apply(cloud: &Gcp, region: &Anchor) -> Result<()> {
         .set_auto_create_subnetworks(false);
     compute.ensure(&Global, &network.set_mtu(MTU)).await?;
     for subnet in subnets(cloud, region) {
-        compute.ensure(&Region, &subnet).await?;
+        if lacks_google_access(&compute.ensure(&Region, &subnet).await?, &subnet) {
+            let name = subnet.name();
+            let body = SubnetworksSetPrivateIpGoogleAccessRequest::new()
+                .set_private_ip_google_access(true);
+            change!(
+                compute,
+                "compute.subnetworks.setPrivateIpGoogleAccess",
+                name,
+                Subnetworks
+                    .set_private_ip_google_access()
+                    .set_region(cloud.region())
+                    .set_subnetwork(name)
+                    .set_body(body)
+            )?;
+        }
     }
     if !record.private {
         return Ok(());
@@ -123,7 +144,11 @@ pub(super) async fn read_drift(cloud: &Gcp, region: &Anchor) -> Result<Vec<Strin
             .compute
             .find::<Subnetwork>(&Region, &owner, subnet.name())
             .await?;
-        changes.extend(drift("subnet", subnet.name(), current.map(|_| true)));
+        changes.extend(drift(
+            "subnet",
+            subnet.name(),
+            current.map(|current| !lacks_google_access(&current, &subnet)),
+        ));
     }
     if region.record.network.private {
         let desired = router(cloud, region);

@@ -182,6 +182,7 @@ impl Run {
             region: region.clone(),
             public_api: true,
             kubernetes_api_allowed_cidrs: self.cidrs.clone(),
+            firewall_rules: clouds::FirewallRules::new(),
             talos_api_allowed_cidrs: self.cidrs.clone(),
             integration: Some(IntegrationSpec::default()),
             tags: self.tags.clone(),

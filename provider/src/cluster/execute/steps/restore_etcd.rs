@@ -7,10 +7,11 @@ use talos::snapshot::{SnapshotCheck, SnapshotFormat};
 use tf_provider::{Diagnostic, Diagnostics, path};
 
 use super::controller::{INVENTORY_SINCE, apply_controller};
-use crate::cluster::access::machines::{require_address, talos_address, talos_addresses};
+use crate::cluster::access::machines::{
+    RESTORE_TAG, require_address, talos_address, talos_addresses,
+};
 use crate::cluster::execute::errors::lifecycle_error;
 use crate::cluster::execute::run::Context;
-use crate::cluster::snapshots::abandoned_restore::RESTORE_TAG;
 use crate::cluster::snapshots::restore::Restore;
 use crate::diagnostics;
 

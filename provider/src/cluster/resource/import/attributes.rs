@@ -13,7 +13,7 @@ use super::patches::none;
 use crate::cidr::{DEFAULT_POD_CIDR, DEFAULT_SERVICE_CIDR};
 use crate::cloud_blocks::Setting;
 use crate::cluster::access::region_context::RegionContext;
-use crate::cluster::model::{ClusterModel, ControlPlane, WorkerPool};
+use crate::cluster::model::{ClusterModel, ControlPlane, WorkerPool, firewall_rules_value};
 use crate::cluster::spec::endpoints::{endpoint, host, set_endpoints};
 use crate::cluster::spec::machine_config::{ConfigInput, default_labels};
 use crate::ids::MemberId;
@@ -86,6 +86,7 @@ pub(super) async fn read(
         kubernetes_api_allowed_cidrs: list_value(&cluster.kubernetes_api_allowed_cidrs),
         talos_api_allowed_cidrs: list_value(&cluster.talos_api_allowed_cidrs),
         public_endpoint: cluster.public_api.into(),
+        firewall_rules: firewall_rules_value(&cluster.firewall_rules),
         cert_sans: Value::Known(cert_sans),
         config_patches: none(),
         // The cloud does not store this. An import adds no credentials to a state unless the

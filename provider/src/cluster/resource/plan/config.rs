@@ -94,6 +94,7 @@ pub(super) fn check_capabilities(
     check_cloud_blocks(config, cloud, diagnostics);
     check_pools(config, cloud, diagnostics);
     let firewall = [
+        (!config.firewall_rules.is_null(), path!("firewall_rules")),
         (
             !config.kubernetes_api_allowed_cidrs.is_null(),
             path!("kubernetes_api_allowed_cidrs"),

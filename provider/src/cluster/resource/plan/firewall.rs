@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use ipnet::Ipv4Net;
 use tf_provider::{Diagnostics, PlanContext, path};
 
-use crate::cluster::model::ClusterModel;
+use crate::cluster::model::{ClusterModel, firewall_rules};
 use crate::cluster::spec::nodes::DesiredNode;
 use crate::firewall::{self, allowed_cidrs};
 use crate::ids::RegionId;
@@ -48,6 +48,7 @@ pub(super) async fn check_firewall(
     let is_unchanged = prior.is_some_and(|prior| {
         prior.kubernetes_api_allowed_cidrs == plan.kubernetes_api_allowed_cidrs
             && prior.talos_api_allowed_cidrs == plan.talos_api_allowed_cidrs
+            && prior.firewall_rules == plan.firewall_rules
     });
     let lists = [
         (path!("kubernetes_api_allowed_cidrs"), kubernetes),
@@ -70,8 +71,18 @@ pub(super) async fn check_firewall(
                 .filter_map(|list| firewall::check_internal(cloud, network, list).err()),
         );
     }
+    let further = firewall_rules(&plan.firewall_rules);
+    let further = further
+        .iter()
+        .flat_map(BTreeMap::values)
+        .flatten()
+        .map(ToString::to_string);
+    let of_nodes = [
+        lists[1].clone(),
+        (path!("firewall_rules"), further.collect()),
+    ];
     let firewalls = [
-        firewall::excess_node_rules(cloud, &lists[1]),
+        firewall::excess_node_rules(cloud, &of_nodes),
         firewall::excess_rules(cloud, &lists, 1),
     ];
     let largest = firewalls

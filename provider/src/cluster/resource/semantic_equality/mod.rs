@@ -15,7 +15,7 @@ use talos::version::{KubernetesVersion, TalosVersion};
 use tf_provider::Value;
 
 use crate::cidr;
-use crate::cluster::model::{ClusterModel, WorkerPool};
+use crate::cluster::model::{ClusterModel, WorkerPool, firewall_rules};
 use crate::cluster::spec::groups::desired_groups;
 use crate::cluster::spec::machine_config::{ConfigInput, PLACEHOLDER_ZONE};
 use crate::cluster::spec::nodes::{DesiredNode, desired_nodes, reserved};
@@ -45,6 +45,7 @@ pub(super) fn use_config(config: &ClusterModel, plan: &mut ClusterModel) {
     };
     plan.kubernetes_api_allowed_cidrs = config.kubernetes_api_allowed_cidrs.clone();
     plan.talos_api_allowed_cidrs = config.talos_api_allowed_cidrs.clone();
+    plan.firewall_rules = config.firewall_rules.clone();
     plan.cert_sans = config.cert_sans.clone();
     plan.config_patches = config.config_patches.clone();
     if let (Some(plan), Some(config)) =
@@ -154,6 +155,11 @@ fn keep_equal_values(
         &mut plan.talos_api_allowed_cidrs,
         &prior.talos_api_allowed_cidrs,
         equal_cidrs,
+    );
+    keep_if(
+        &mut plan.firewall_rules,
+        &prior.firewall_rules,
+        |plan, prior| firewall_rules(plan) == firewall_rules(prior),
     );
     if let Some(region) = prior
         .region_id

@@ -22,7 +22,7 @@ use zeroize::Zeroizing;
 
 pub(crate) use self::group_tags::GROUP;
 pub(super) use self::remove::delete_all;
-pub(super) use self::state::{drift, instance_ids, list};
+pub(super) use self::state::{drift, instance_ids, launched_in, list};
 use crate::client::Aws;
 use crate::failure::Failure;
 use crate::inventory::{CACHED, FRESH};

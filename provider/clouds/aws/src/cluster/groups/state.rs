@@ -156,7 +156,11 @@ pub(super) async fn has_groups(
 
 /// Returns the IDs of the instances that the groups of a cluster have launched, without copies.
 pub(crate) async fn instance_ids(aws: &Aws, anchor: &AnchorResource) -> Result<Vec<String>> {
-    let instances = aws.instances(FRESH).await?;
+    Ok(launched_in(anchor, &aws.instances(FRESH).await?))
+}
+
+/// Like [`instance_ids`], from an existing list.
+pub(crate) fn launched_in(anchor: &AnchorResource, instances: &[Instance]) -> Vec<String> {
     let is_launched = |tags: &Tags| {
         tags.contains_key(group_tags::LAUNCHED_FROM)
             && place(
@@ -166,12 +170,12 @@ pub(crate) async fn instance_ids(aws: &Aws, anchor: &AnchorResource) -> Result<V
             )
             .is_some()
     };
-    let launched = tagged(anchor, &instances)
+    let launched = tagged(anchor, instances)
         .into_iter()
         .filter(|(_, tags)| is_launched(tags));
-    Ok(launched
+    launched
         .filter_map(|(instance, _)| instance.instance_id.clone())
-        .collect())
+        .collect()
 }
 
 /// Returns whether AWS is deleting a group. Only then does it have a status.
@@ -206,7 +210,9 @@ pub(crate) async fn list(aws: &Aws, anchor_id: &str, max_age: Duration) -> Resul
         .collect();
     let detached = instances.iter().filter_map(|(instance, tags)| {
         let id = instance.instance_id().filter(|id| !members.contains(id))?;
-        (tags.get(group_tags::DETACHED)? == id).then(|| machine(instance, tags))
+        // Anyone can set the first tag, and the apply would then terminate the instance.
+        (tags.get(group_tags::DETACHED)? == id && tags.contains_key(group_tags::LAUNCHED_FROM))
+            .then(|| machine(instance, tags))
     });
     Ok(Groups {
         groups,

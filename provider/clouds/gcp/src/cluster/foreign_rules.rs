@@ -1,0 +1,81 @@
+//! Firewall rules of others that let traffic reach the nodes. An apply disables them, which their
+//! owners can undo after they have changed the targets.
+
+use clouds::ResourceKind::Cluster;
+use clouds::{MachineRole, Result};
+use google_cloud_compute_v1::model::Firewall;
+use google_cloud_compute_v1::model::firewall::Direction;
+
+use super::firewall::Rules;
+use crate::anchors::{self, Anchor};
+use crate::client::Gcp;
+use crate::compute::Location::Global;
+use crate::compute::{CACHED, Kind, change, path_of};
+use crate::identity::account;
+use crate::machines::template::role_tag;
+
+fn opens_nodes(cloud: &Gcp, cluster: &Anchor, rule: &Firewall) -> bool {
+    let id = &cluster.record.id;
+    let has_role = |role| {
+        rule.target_tags.contains(&role_tag(id, role))
+            || account::recorded(cloud, cluster).is_some_and(|state| {
+                rule.target_service_accounts
+                    .contains(&state.identity(role).name)
+            })
+    };
+    let is_for_all = rule.target_tags.is_empty() && rule.target_service_accounts.is_empty();
+    rule.network.as_deref().map(path_of) == Some(&cluster.record.network.path(cloud))
+        && rule.direction != Some(Direction::Egress)
+        && rule.disabled != Some(true)
+        && !rule.allowed.is_empty()
+        && (is_for_all
+            || rule.target_tags.contains(id)
+            || has_role(MachineRole::ControlPlane)
+            || has_role(MachineRole::Worker))
+}
+
+async fn list(cloud: &Gcp, cluster: &Anchor) -> Result<Vec<Firewall>> {
+    let mut rules = cloud.compute.list::<Firewall>(&Global, CACHED).await?;
+    rules.retain(|rule| opens_nodes(cloud, cluster, rule));
+    // Each cluster repairs its own rules. Disabling one would cut off its nodes.
+    for cluster in &anchors::list(cloud, Cluster, CACHED).await? {
+        if rules
+            .iter()
+            .any(|rule| rule.name().starts_with(&cluster.record.id))
+        {
+            let own = Rules { cloud, cluster }.expected().await?;
+            rules.retain(|rule| {
+                own.iter()
+                    .all(|(own, _)| (own.name(), own.owner()) != (rule.name(), rule.owner()))
+            });
+        }
+    }
+    Ok(rules)
+}
+
+pub(super) async fn drift(cloud: &Gcp, cluster: &Anchor) -> Result<Vec<String>> {
+    let rules = list(cloud, cluster).await?;
+    Ok(rules
+        .iter()
+        .map(|rule| {
+            format!(
+                "the foreign firewall rule `{}` opens the nodes, so the apply disables it",
+                rule.name()
+            )
+        })
+        .collect())
+}
+
+pub(super) async fn disable(cloud: &Gcp, cluster: &Anchor) -> Result<()> {
+    for rule in list(cloud, cluster).await? {
+        let name = rule.name();
+        let body = rule.clone().set_disabled(true);
+        change!(
+            cloud.compute,
+            "compute.firewalls.update",
+            name,
+            Firewalls.update().set_firewall(name).set_body(body)
+        )?;
+    }
+    Ok(())
+}
