@@ -76,6 +76,7 @@ module "stack" {
   public_endpoint              = local.has[each.key].private ? var.public_endpoint : null
   kubernetes_api_allowed_cidrs = concat(var.kubernetes_api_allowed_cidrs, [local.region_values[each.key].cidr_block])
   talos_api_allowed_cidrs      = concat(var.talos_api_allowed_cidrs, [local.region_values[each.key].cidr_block])
+  firewall_rules               = var.firewall_rules
 
   cloud_integration = true
   oidc_issuer_url   = local.issuer_urls[each.key]

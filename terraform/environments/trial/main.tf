@@ -28,6 +28,7 @@ module "stack" {
   ingress_allowed_cidrs        = var.allowed_client_cidrs
   kubernetes_api_allowed_cidrs = coalescelist(var.kubernetes_api_allowed_cidrs, var.allowed_client_cidrs)
   talos_api_allowed_cidrs      = coalescelist(var.talos_api_allowed_cidrs, var.allowed_client_cidrs)
+  firewall_rules               = var.firewall_rules
 
   cloud_integration = true
   oidc_issuer_url   = var.regions[each.key].oidc_issuer_url

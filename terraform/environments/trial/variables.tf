@@ -52,6 +52,17 @@ variable "talos_api_allowed_cidrs" {
   nullable    = false
 }
 
+variable "firewall_rules" {
+  description = "Further inbound rules of all nodes. `protocol` is `tcp` or `udp`. An apply removes rules that were added out of band."
+  type = list(object({
+    protocol    = string
+    from_port   = number
+    to_port     = number
+    cidr_blocks = list(string)
+  }))
+  default = null
+}
+
 variable "permissions_boundary" {
   description = "ARN of the policy that limits the permissions of the IAM roles of nodes and pods. Defaults to the policy that terraform/accounts creates."
   type        = string

@@ -75,6 +75,7 @@ module "cluster" {
   public_endpoint              = var.public_endpoint
   kubernetes_api_allowed_cidrs = var.kubernetes_api_allowed_cidrs
   talos_api_allowed_cidrs      = var.talos_api_allowed_cidrs
+  firewall_rules               = var.firewall_rules
   credentials_in_state         = var.credentials_in_state
   deletion_protection          = var.deletion_protection
   tags                         = var.tags

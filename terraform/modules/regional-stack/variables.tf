@@ -164,6 +164,17 @@ variable "talos_api_allowed_cidrs" {
   default     = null
 }
 
+variable "firewall_rules" {
+  description = "Further inbound rules of all nodes. `protocol` is `tcp` or `udp`. An apply removes rules that were added out of band."
+  type = list(object({
+    protocol    = string
+    from_port   = number
+    to_port     = number
+    cidr_blocks = list(string)
+  }))
+  default = null
+}
+
 ################################################################################
 # Nodes
 ################################################################################

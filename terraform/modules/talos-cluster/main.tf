@@ -25,6 +25,7 @@ resource "inferadb_cluster" "this" {
   public_endpoint              = var.public_endpoint
   kubernetes_api_allowed_cidrs = var.kubernetes_api_allowed_cidrs
   talos_api_allowed_cidrs      = var.talos_api_allowed_cidrs
+  firewall_rules               = var.firewall_rules
   cert_sans                    = var.cert_sans
 
   config_patches       = var.config_patches
