@@ -7,6 +7,7 @@ use acceptance_tests::terraform::Kind;
 use sandbox::digitalocean::{Config, Contract, operations};
 use serde_json::json;
 
+use crate::drift;
 use crate::harness::assertions;
 use crate::harness::configuration::Configuration;
 use crate::harness::world::World;
@@ -59,6 +60,14 @@ async fn all_calls_of_a_life_cycle_follow_the_contract(kind: Kind) {
     let cluster = assertions::cluster(&workspace).await;
     let worker = &cluster["nodes"]["general-0"]["instance_id"];
     world.stop_instance(worker.as_str().unwrap()).await;
+    drift::objects::add_foreign_firewall(&world);
+    let (key, mut record) = cloud
+        .documents()
+        .into_iter()
+        .find(|(_, object)| object["type"] == "A")
+        .unwrap();
+    record["ttl"] = 3600.into();
+    cloud.put_document(&key, record).unwrap();
     let tags = [&cluster["cloud_cluster_id"]];
     let volume = json!({ "name": "data", "region": "nyc1", "size_gigabytes": 8, "tags": tags });
     cloud.call("POST", "/v2/volumes", &volume).unwrap();

@@ -20,6 +20,7 @@ mod cluster;
 mod digitalocean;
 mod digitalocean_contract;
 mod documentation;
+mod drift;
 mod gcp;
 mod groups;
 mod harness;

@@ -68,7 +68,7 @@ for role in boto3.client("iam").list_roles()["Roles"]:
 "#;
 
 #[acceptance(aws)]
-async fn keeps_bucket_rules_of_others(kind: Kind) {
+async fn keeps_replication_rules_of_others_but_no_lifecycle_rules(kind: Kind) {
     let world = World::start().await;
     let configuration = world.backup().with(|it| {
         it.backup = Some(
@@ -78,6 +78,8 @@ async fn keeps_bucket_rules_of_others(kind: Kind) {
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     world.run_boto3(RULES).await;
+    workspace.plan().await.unwrap().has_changes();
+    workspace.apply_plan().await.unwrap().succeeds();
     workspace.plan().await.unwrap().is_empty_plan();
 
     let longer = configuration.clone().with(|it| {
@@ -90,7 +92,7 @@ async fn keeps_bucket_rules_of_others(kind: Kind) {
     workspace.apply().await.unwrap().succeeds();
     assert_eq!(
         world.run_boto3(RULE_IDS).await,
-        "archive,inferadb-noncurrent,inferadb-replica,logs"
+        "archive,inferadb-noncurrent,inferadb-replica"
     );
 
     let alone = configuration.with(|it| it.backup = Some("noncurrent_days = 14".to_owned()));
@@ -98,7 +100,7 @@ async fn keeps_bucket_rules_of_others(kind: Kind) {
     workspace.apply().await.unwrap().succeeds();
     assert_eq!(
         world.run_boto3(RULE_IDS).await,
-        "archive,inferadb-noncurrent,logs"
+        "archive,inferadb-noncurrent"
     );
     workspace.destroy().await.unwrap().succeeds();
     world.run_boto3(EMPTIED).await;

@@ -17,8 +17,8 @@ use crate::harness::policies::{
 use crate::harness::world::World;
 use crate::integration::cloud_controller::create_objects_of_controllers;
 
-/// Changes each setting of the ingress load balancer that an apply restores, and stops the instance
-/// `WORKER`.
+/// Changes each setting of the ingress load balancer and of the instance `WORKER` that an apply
+/// restores, and stops that instance.
 const CHANGE_INGRESS: &str = r#"
 ec2, elb = boto3.client("ec2"), boto3.client("elbv2")
 groups = {group["Port"]: group for group in elb.describe_target_groups()["TargetGroups"]}
@@ -33,6 +33,10 @@ elb.modify_target_group_attributes(TargetGroupArn=groups[30443]["TargetGroupArn"
 [http] = [listener for listener in elb.describe_listeners(LoadBalancerArn=arn)["Listeners"] if listener["Port"] == 80]
 forward = {"Type": "forward", "TargetGroupArn": groups[30443]["TargetGroupArn"]}
 elb.modify_listener(ListenerArn=http["ListenerArn"], DefaultActions=[forward])
+elb.create_listener(LoadBalancerArn=arn, Protocol="TCP", Port=8081, DefaultActions=[forward])
+[worker] = ec2.describe_instances(InstanceIds=["WORKER"])["Reservations"][0]["Instances"]
+ec2.modify_network_interface_attribute(NetworkInterfaceId=worker["NetworkInterfaces"][0]["NetworkInterfaceId"], Groups=default)
+ec2.modify_instance_metadata_options(InstanceId="WORKER", HttpPutResponseHopLimit=3)
 ec2.stop_instances(InstanceIds=["WORKER"])
 "#;
 
@@ -85,6 +89,8 @@ document = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action":
 policy = iam.create_policy(PolicyName="ssm", PolicyDocument=json.dumps(document))["Policy"]["Arn"]
 iam.attach_role_policy(RoleName=other, PolicyArn=policy)
 iam.put_role_policy(RoleName=other, PolicyName="ssm", PolicyDocument=json.dumps(document))
+trust = {"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"AWS": "999999999999"}}
+iam.update_assume_role_policy(RoleName=other, PolicyDocument=json.dumps({**document, "Statement": [trust]}))
 iam.put_role_permissions_boundary(RoleName=other, PermissionsBoundary=policy)
 [provider] = iam.list_open_id_connect_providers()["OpenIDConnectProviderList"]
 iam.remove_client_id_from_open_id_connect_provider(OpenIDConnectProviderArn=provider["Arn"], ClientID="sts.amazonaws.com")

@@ -1,0 +1,13 @@
+//! Out-of-band changes: what a plan sees, what an apply repairs, and how many calls that takes.
+//!
+//! `fields` and `machines` test one rule each, with the `mutations` of all `objects` in a simulator.
+//! The `exceptions` are the tables in docs/guides/drift.md.
+
+mod calls;
+mod deployment;
+mod exceptions;
+mod fields;
+mod firewall;
+mod machines;
+mod mutations;
+pub(crate) mod objects;
