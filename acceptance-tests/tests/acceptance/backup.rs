@@ -64,6 +64,9 @@ async fn creates_updates_and_destroys(kind: Kind) {
     workspace.plan().await.unwrap().is_empty_plan();
     assert_eq!(boundary(&world, role).await, BOUNDARY);
 
+    world.run_boto3(OPEN_ROLE).await;
+    workspace.plan().await.unwrap().has_changes();
+
     // The update also restores the settings that new buckets have by default.
     world.aws().set_policy(None);
     let delete =
@@ -106,6 +109,16 @@ async fn creates_updates_and_destroys(kind: Kind) {
     world.assert_empty().await;
     assert_calls_equal(&world, BACKUPS);
 }
+
+/// Lets another account assume the replication role, and attaches a policy to it.
+const OPEN_ROLE: &str = r#"
+iam = boto3.client("iam")
+[role] = [it["RoleName"] for it in iam.list_roles()["Roles"] if "replication" in it["RoleName"]]
+allow = lambda **fields: json.dumps({"Version": "2012-10-17", "Statement": [{"Effect": "Allow", **fields}]})
+iam.update_assume_role_policy(RoleName=role, PolicyDocument=allow(Action="sts:AssumeRole", Principal={"AWS": "999999999999"}))
+policy = iam.create_policy(PolicyName="all", PolicyDocument=allow(Action="*", Resource="*"))
+iam.attach_role_policy(RoleName=role, PolicyArn=policy["Policy"]["Arn"])
+"#;
 
 fn with_replica(world: &World, replica: &str) -> Configuration {
     world

@@ -142,7 +142,7 @@ pub(crate) async fn read(
         (_, Some((_, bucket))) => (bucket.clone(), String::new()),
         _ => Default::default(),
     };
-    let replica = if let Some(provider_region) = existing.remove(&bucket) {
+    let mut replica = if let Some(provider_region) = existing.remove(&bucket) {
         let own = Protection::read(aws, &provider_region, &bucket).await?;
         Some(ReplicaState {
             bucket,
@@ -165,6 +165,10 @@ pub(crate) async fn read(
     } else {
         None
     };
+    if let Some(replica) = &mut replica {
+        let changes = role::drift(aws, source, replica).await?;
+        replica.drift.extend(changes);
+    }
     let mut former: Vec<String> = existing
         .into_iter()
         .map(|(name, region)| format!("{region}/{name}"))

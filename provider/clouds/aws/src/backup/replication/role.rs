@@ -1,6 +1,6 @@
 //! The IAM role that S3 assumes for replication.
 
-use clouds::Result;
+use clouds::{ReplicaState, Result};
 use serde_json::json;
 
 use crate::caches::Identity;
@@ -11,6 +11,7 @@ use crate::tags::{self, Tags};
 
 /// Name of the role's only policy.
 const POLICY: &str = "replicate";
+const SERVICE: &str = "s3.amazonaws.com";
 
 /// Returns the name of the role, which is unique in the account and has at most 64 characters.
 pub(crate) fn role_name(source: &str) -> String {
@@ -30,11 +31,12 @@ pub(crate) async fn ensure_role(
     let name = role_name(source);
     if let Some(existing) = iam_role::find(aws, &name).await? {
         iam_role::update(aws, &existing, permissions_boundary, &tags::user_tags(all)).await?;
+        iam_role::revoke_foreign_access(aws, &existing, SERVICE, POLICY).await?;
         return Ok(existing.arn);
     }
     let spec = RoleSpec {
         name: &name,
-        service: "s3.amazonaws.com",
+        service: SERVICE,
         description: format!("Replicates bucket {source}"),
         permissions_boundary,
         tags: all,
@@ -58,6 +60,32 @@ pub(crate) async fn write_policy(
     replicas: &[&str],
     other_account: Option<&str>,
 ) -> Result<()> {
+    let policy = policy(aws, source, replicas, other_account).await?;
+    iam_role::put_policy(aws, &role_name(source), POLICY, &policy).await
+}
+
+/// Reports out-of-band changes to the role, which can read all backups.
+pub(crate) async fn drift(aws: &Aws, source: &str, replica: &ReplicaState) -> Result<Vec<String>> {
+    let name = role_name(source);
+    let Some(role) = iam_role::details(aws, &name).await? else {
+        return Ok(vec![format!("role `{name}` is missing")]);
+    };
+    let policy = policy(
+        aws,
+        source,
+        &[&replica.bucket],
+        replica.account_id.as_deref(),
+    )
+    .await?;
+    Ok(iam_role::access_drift(&role, SERVICE, POLICY, &policy))
+}
+
+async fn policy(
+    aws: &Aws,
+    source: &str,
+    replicas: &[&str],
+    other_account: Option<&str>,
+) -> Result<String> {
     let Identity { partition, account } = aws.identity().await?;
     let arn = |bucket: &str| format!("arn:{partition}:s3:::{bucket}");
     let owners = other_account.map_or_else(|| json!(account), |other| json!([account, other]));
@@ -92,7 +120,7 @@ pub(crate) async fn write_policy(
         ],
     })
     .to_string();
-    iam_role::put_policy(aws, &role_name(source), POLICY, &policy).await
+    Ok(policy)
 }
 
 /// Deletes the role with its policy.
