@@ -77,7 +77,7 @@ def read_ec2():
             if kind == "security-group":
                 it["IpPermissions"] = single_rules(it["IpPermissions"])
             if kind == "route-table":
-                it["Routes"] = [route for route in it["Routes"] if route["GatewayId"] != "local"]
+                it["Routes"] = [route for route in it["Routes"] if route["DestinationCidrBlock"] == "0.0.0.0/0"]
             yield kind, it[field], it
     for reservation in ec2.describe_instances(Filters=[{"Name": "instance-state-name", "Values": ["running"]}])["Reservations"]:
         for it in reservation["Instances"]:
