@@ -107,7 +107,7 @@ impl Exceptions {
             .map_or(Treatment::Repaired, |it| it.treatment)
     }
 
-    /// Returns whether two values are equal, except for the order of lists and what the table lists.
+    /// Returns whether two values are equal, except for the order of lists and the exceptions.
     pub(super) fn is_restored(&self, kind: &str, path: &str, before: &Json, after: &Json) -> bool {
         let is_listed = |operation| self.treatment(kind, operation, path) != Treatment::Repaired;
         let is_empty =

@@ -79,7 +79,7 @@ impl Trial {
         all
     }
 
-    /// Each object of a kind starts at another mutation, so that the first round is a varied sample.
+    /// Each object starts at another mutation, so that the first round is a varied sample.
     fn rounds(&self, treatment: Treatment) -> Vec<Round> {
         let mut rounds: Vec<Round> = Vec::new();
         let mut objects: Vec<&Object> = self.original.values().collect();

@@ -1,6 +1,6 @@
 //! Out-of-band changes: what a plan sees, what an apply repairs, and how many calls that takes.
 //!
-//! `fields` and `machines` test one rule each, with the `mutations` of all `objects` in a simulator.
+//! `fields` and `machines` test one rule each, with the `mutations` of a simulator's `objects`.
 //! The `exceptions` are the tables in docs/guides/drift.md.
 
 mod calls;

@@ -181,13 +181,10 @@ pub(super) async fn delete(world: &World, object: &Object) -> bool {
         (Cloud::Aws, _) => return on_aws(world, "delete", json!([key, fields])).await == true,
         (Cloud::Gcp, "buckets") => gcp("/storage/v1/"),
         (Cloud::Gcp, "rrsets") => {
-            let zones = format!("/dns/v1/projects/{PROJECT}/managedZones");
-            let listed = world.gcp().call("GET", &zones, &Json::Null).unwrap();
-            let mut all = listed["managedZones"].as_array().unwrap().iter();
-            let zone = all.find(|zone| zone["visibility"] != "private").unwrap();
+            let zone = "managedZones/inferadb-com-public";
             world.gcp().call(
                 "POST",
-                &format!("{zones}/{}/changes", zone["name"].as_str().unwrap()),
+                &format!("/dns/v1/projects/{PROJECT}/{zone}/changes"),
                 &json!({ "deletions": [fields] }),
             )
         }

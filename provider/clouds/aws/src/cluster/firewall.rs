@@ -200,7 +200,7 @@ pub(crate) async fn sync_node_rules(
     desired: &BTreeSet<Rule>,
     ingress: Option<&str>,
 ) -> Result<()> {
-    // A list from before `nodes` could lack the group of a new Service, whose rule would be revoked.
+    // An older list could lack the group of a new Service, whose rule would be revoked.
     aws.caches().all_security_groups.invalidate();
     let of_services = service_rules::list(aws, anchor, nodes).await?;
     let is_revocable = |existing: &ExistingRule| {

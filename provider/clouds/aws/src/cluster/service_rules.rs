@@ -40,7 +40,7 @@ pub(super) fn is_for_node_ports(existing: &ExistingRule) -> bool {
             .is_some_and(|text| DESCRIPTIONS.iter().any(|start| text.starts_with(start)))
 }
 
-/// Returns the rules for node ports, and those for the security groups of the cluster's controllers.
+/// Returns the rules for node ports, and those for the security groups of controllers.
 pub(super) async fn list(
     aws: &Aws,
     anchor: &AnchorResource,

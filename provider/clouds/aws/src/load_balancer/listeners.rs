@@ -91,9 +91,13 @@ fn has_port(listener: &Listener, port: Port) -> bool {
 }
 
 pub(super) fn forwards(listener: &Listener, port: Port, target_group: &str) -> bool {
+    let targets = listener
+        .default_actions()
+        .iter()
+        .map(Action::target_group_arn);
     has_port(listener, port)
         && listener.protocol == Some(ProtocolEnum::Tcp)
-        && matches!(listener.default_actions(), [only] if only.target_group_arn() == Some(target_group))
+        && targets.eq([Some(target_group)])
 }
 
 /// Deletes the listeners on all other ports.

@@ -20,8 +20,8 @@ use crate::secrets::Secret;
 
 /// That of a secret. Metadata could have 256 KiB.
 const LIMIT: usize = 64 << 10;
-/// Annotation with the node that the name is reserved for. Removed once the instance exists, so that no later one
-/// gets its name.
+/// Annotation with the node that the name is reserved for. Removed once the instance exists, so
+/// that no later one gets its name.
 const RESERVED_FOR: &str = "inferadb-reserved-for";
 
 fn secret_id(instance: &str) -> String {
