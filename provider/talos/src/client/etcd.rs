@@ -55,16 +55,21 @@ pub struct EtcdStatus {
     pub errors: Vec<String>,
 }
 
+/// Part of the error that members report while the database exceeds its quota.
+const NO_SPACE: &str = "alarm:NOSPACE";
+
 impl EtcdStatus {
+    /// Returns whether etcd refuses writes, because its database is full.
+    pub fn is_full(&self) -> bool {
+        self.errors.iter().any(|error| error.contains(NO_SPACE))
+    }
+
     /// Returns whether the member votes and knows the leader. A full database does not count: all
     /// members report it.
     pub fn votes(&self) -> bool {
         self.leader != 0
             && !self.learner
-            && self
-                .errors
-                .iter()
-                .all(|error| error.contains("alarm:NOSPACE"))
+            && self.errors.iter().all(|error| error.contains(NO_SPACE))
     }
 }
 

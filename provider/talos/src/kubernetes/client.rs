@@ -131,15 +131,22 @@ impl KubernetesClient {
 
     /// Returns all Node objects by name.
     pub async fn nodes(&self) -> Result<BTreeMap<String, Node>, Error> {
+        Ok(self.versioned_nodes().await?.0)
+    }
+
+    /// Also returns the resource version of the list.
+    pub(super) async fn versioned_nodes(&self) -> Result<(BTreeMap<String, Node>, String), Error> {
         let api: Api<corev1::Node> = Api::all(self.client.clone());
-        let nodes = self
-            .list(|| "list nodes".to_owned(), &api, ListParams::default())
+        let entry = |node: corev1::Node| Some((node.metadata.name.clone()?, Node::from(node)));
+        let (nodes, version) = self
+            .list_as(
+                || "list nodes".to_owned(),
+                &api,
+                ListParams::default(),
+                entry,
+            )
             .await?;
-        Ok(nodes
-            .into_iter()
-            .map(Node::from)
-            .map(|node| (node.name.clone(), node))
-            .collect())
+        Ok((nodes.into_iter().collect(), version))
     }
 
     /// Returns a Node object if it exists.
@@ -285,14 +292,28 @@ impl KubernetesClient {
     where
         K: Clone + std::fmt::Debug + serde::de::DeserializeOwned,
     {
+        Ok(self.list_as(call, api, parameters, Some).await?.0)
+    }
+
+    /// Converts the items page by page. Also returns the resource version of the list.
+    pub(super) async fn list_as<K, T>(
+        &self,
+        call: impl Fn() -> String,
+        api: &Api<K>,
+        parameters: ListParams,
+        convert: fn(K) -> Option<T>,
+    ) -> Result<(Vec<T>, String), Error>
+    where
+        K: Clone + std::fmt::Debug + serde::de::DeserializeOwned,
+    {
         let mut parameters = parameters.limit(PAGE_SIZE);
         let mut items = Vec::new();
         loop {
             let page = self.request(&call, api.list(&parameters)).await?;
-            items.extend(page.items);
+            items.extend(page.items.into_iter().filter_map(convert));
             match page.metadata.continue_.filter(|token| !token.is_empty()) {
                 Some(token) => parameters.continue_token = Some(token),
-                None => return Ok(items),
+                None => return Ok((items, page.metadata.resource_version.unwrap_or_default())),
             }
         }
     }

@@ -1,23 +1,31 @@
 //! A small Kubernetes client: whether the API is up, its nodes, evicting pods, and the objects that
 //! Talos installs. `removals` says what newer Kubernetes versions no longer have.
 
+mod budgets;
 mod client;
 mod error;
 mod manifests;
+mod node_watch;
 mod pod_status;
 mod pods;
 mod removals;
 mod removed_apis;
 mod root_ca;
+mod scheduling;
 mod taints;
 mod volumes;
+mod workload_pod;
+mod workloads;
 
 pub(crate) use client::UNINITIALIZED_TAINT;
 pub use client::{KubernetesClient, Node};
 pub use error::Error;
 pub use manifests::Applied;
+pub use node_watch::NodeWatch;
 pub use pod_status::{PodStatus, PodVersions, StaticPod};
 pub use pods::{Eviction, Pod};
 pub(crate) use removals::REMOVALS;
 pub(crate) use root_ca::Replica;
-pub use volumes::ZonalVolume;
+pub use scheduling::{Constraints, Requirement};
+pub use volumes::VolumeNodes;
+pub use workloads::Workloads;

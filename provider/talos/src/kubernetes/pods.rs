@@ -92,7 +92,7 @@ pub(super) fn is_static(pod: &corev1::Pod) -> bool {
         .any(|(name, _)| name == MIRROR_ANNOTATION)
 }
 
-fn is_evictable(pod: &corev1::Pod) -> bool {
+pub(super) fn is_evictable(pod: &corev1::Pod) -> bool {
     let in_daemon_set = pod
         .metadata
         .owner_references

@@ -1,55 +1,109 @@
-//! Volumes that pods can use only in some zones.
+//! Claimed volumes, and the nodes on which their pods can use them.
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use k8s_openapi::api::core::v1 as corev1;
-use kube::{Api, api::ListParams};
+use serde::{Deserialize, Serialize};
 
-use super::{Error, KubernetesClient};
+use super::client::Node;
+use super::scheduling::{Constraints, NAME_FIELD, Requirement};
+use super::workload_pod::WorkloadPod;
 
-/// A PersistentVolume that is bound to a claim, and that only nodes in some zones can mount.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ZonalVolume {
-    /// The claim, as `NAMESPACE/NAME`.
-    pub claim: String,
-    /// The zones.
-    pub zones: Vec<String>,
+const CONTROL_PLANE_LABEL: &str = "node-role.kubernetes.io/control-plane";
+const HOSTNAME_LABEL: &str = "kubernetes.io/hostname";
+
+/// Where a pod can use a volume.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum VolumeNodes {
+    /// On the nodes with these names.
+    Local(BTreeSet<String>),
+    /// On each worker that meets these constraints.
+    Workers(Constraints),
+    /// On each node that meets them. The pod runs in the control plane.
+    All(Constraints),
 }
 
-impl KubernetesClient {
-    /// Returns all volumes that depend on a zone.
-    pub async fn zonal_volumes(&self) -> Result<Vec<ZonalVolume>, Error> {
-        let api: Api<corev1::PersistentVolume> = self.api_of_all_namespaces();
-        let volumes = self
-            .list(
-                || "list persistentvolumes".to_owned(),
-                &api,
-                ListParams::default(),
-            )
-            .await?;
-        Ok(volumes
-            .into_iter()
-            .filter_map(|volume| zonal_volume(volume.spec?))
-            .collect())
+/// A PersistentVolume that is bound to a claim.
+pub(super) struct ClaimedVolume {
+    pub(super) namespace: String,
+    pub(super) claim: String,
+    affinity: Option<corev1::NodeSelector>,
+    is_on_disk: bool,
+}
+
+impl ClaimedVolume {
+    pub(super) fn new(volume: corev1::PersistentVolume) -> Option<Self> {
+        let spec = volume.spec?;
+        let phase = volume.status.and_then(|status| status.phase);
+        // A retained volume still refers to its deleted claim.
+        let claim = spec
+            .claim_ref
+            .filter(|_| !matches!(phase.as_deref(), Some("Released" | "Failed")))?;
+        Some(Self {
+            namespace: claim.namespace?,
+            claim: claim.name?,
+            affinity: spec.node_affinity.and_then(|affinity| affinity.required),
+            is_on_disk: spec.local.is_some() || spec.host_path.is_some(),
+        })
     }
-}
 
-fn zonal_volume(spec: corev1::PersistentVolumeSpec) -> Option<ZonalVolume> {
-    let claim = spec.claim_ref?;
-    let terms = spec.node_affinity?.required?.node_selector_terms;
-    // CSI drivers have labels of their own, such as `topology.ebs.csi.aws.com/zone`.
-    let is_zone = |rule: &corev1::NodeSelectorRequirement| {
-        rule.key.ends_with("/zone") && rule.operator == "In"
-    };
-    let rules = terms
-        .into_iter()
-        .flat_map(|term| term.match_expressions.unwrap_or_default())
-        .filter(is_zone);
-    let zones: Vec<String> = rules
-        .flat_map(|rule| rule.values.unwrap_or_default())
-        .collect();
-    let claim = format!(
-        "{}/{}",
-        claim.namespace.unwrap_or_default(),
-        claim.name.unwrap_or_default()
-    );
-    (!zones.is_empty()).then_some(ZonalVolume { claim, zones })
+    /// Returns an entry for each of these pods that uses it, or one for any pod if none does.
+    pub(super) fn nodes(
+        &self,
+        pods: &[WorkloadPod],
+        nodes: &BTreeMap<String, Node>,
+    ) -> Vec<VolumeNodes> {
+        if pods
+            .iter()
+            .any(|pod| pod.ephemeral_claims.contains(&self.claim))
+        {
+            return Vec::new();
+        }
+        let mut users: Vec<_> = pods
+            .iter()
+            .filter(|pod| pod.claims.contains(&self.claim))
+            .map(Some)
+            .collect();
+        if users.is_empty() && self.affinity.is_some() {
+            users.push(None);
+        }
+        users
+            .into_iter()
+            .map(|pod| self.nodes_for(pod, nodes))
+            .collect()
+    }
+
+    fn nodes_for(&self, pod: Option<&WorkloadPod>, nodes: &BTreeMap<String, Node>) -> VolumeNodes {
+        let current = pod.and_then(|pod| nodes.get(pod.node.as_ref()?));
+        if self.is_on_disk && self.affinity.is_none() {
+            return VolumeNodes::Local(current.iter().map(|node| node.name.clone()).collect());
+        }
+        // CSI drivers for local disks have labels of their own, such as `topology.topolvm.io/node`.
+        let names_node = |it: &Requirement| {
+            it.operator == "In"
+                && ([HOSTNAME_LABEL, NAME_FIELD].contains(&it.key.as_str())
+                    || it.values.iter().any(|value| nodes.contains_key(value)))
+        };
+        let local = |constraints: &Constraints| {
+            let selected = nodes
+                .values()
+                .filter(|node| constraints.selects(Some(&node.name), &node.labels));
+            VolumeNodes::Local(selected.map(|node| node.name.clone()).collect())
+        };
+        // The data is there even if its pod cannot run there now.
+        let own = Constraints::default().and(self.affinity.clone());
+        if self.is_on_disk || own.requirements().any(names_node) {
+            return local(&own);
+        }
+        let both = pod.map_or(own, |pod| {
+            pod.constraints.clone().and(self.affinity.clone())
+        });
+        if both.requirements().any(names_node) {
+            local(&both)
+        } else if current.is_some_and(|node| node.labels.contains_key(CONTROL_PLANE_LABEL)) {
+            VolumeNodes::All(both)
+        } else {
+            VolumeNodes::Workers(both)
+        }
+    }
 }

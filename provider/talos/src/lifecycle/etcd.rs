@@ -109,7 +109,7 @@ impl Operation<'_> {
             Ok(match self.etcd_state(others).await {
                 Err(reason) => Check::Pending(reason),
                 Ok(etcd) => {
-                    let healthy = etcd.healthy;
+                    let healthy = etcd.voting;
                     let voters = etcd.voters();
                     let quorum = quorum(voters);
                     if healthy >= quorum {
@@ -203,6 +203,8 @@ pub(super) struct EtcdState {
     /// The number of healthy members among the nodes that were asked. They vote, know the leader
     /// and report no errors.
     pub(super) healthy: usize,
+    /// The same, including those whose database is full.
+    voting: usize,
 }
 
 impl EtcdState {
@@ -217,6 +219,7 @@ fn combine(
 ) -> Result<EtcdState, String> {
     let mut agreed: Option<Vec<EtcdMember>> = None;
     let mut healthy = 0;
+    let mut voting = 0;
     let mut errors = Vec::new();
     for (address, response) in responses {
         match response {
@@ -224,6 +227,7 @@ fn combine(
                 if status.leader != 0 && !status.learner && status.errors.is_empty() {
                     healthy += 1;
                 }
+                voting += usize::from(status.votes());
                 match &agreed {
                     Some(known) if *known != members => {
                         return Err(format!("`{address}` lists other members than the rest"));
@@ -236,7 +240,11 @@ fn combine(
         }
     }
     match agreed {
-        Some(members) => Ok(EtcdState { members, healthy }),
+        Some(members) => Ok(EtcdState {
+            members,
+            healthy,
+            voting,
+        }),
         None if errors.is_empty() => Err("there is no control-plane node to ask".to_owned()),
         None => Err(first_few(&errors)),
     }

@@ -8,7 +8,7 @@ use super::{
     Error, Operation,
     wait::{Check, REJECTION_GRACE_PERIOD, first_few},
 };
-use crate::kubernetes::{self, Node};
+use crate::kubernetes::{self, Node, NodeWatch};
 
 /// The state that nodes have to reach in Kubernetes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -81,6 +81,16 @@ impl Operation<'_> {
             "Listing Kubernetes nodes",
             REJECTION_GRACE_PERIOD,
             || async move { self.kubernetes.nodes().await.map(Check::Ready) },
+        )
+        .await
+    }
+
+    /// Returns all Node objects, and their changes from now on.
+    pub async fn watch_kubernetes_nodes(&self) -> Result<NodeWatch, Error> {
+        self.poll_kubernetes(
+            "Listing Kubernetes nodes",
+            REJECTION_GRACE_PERIOD,
+            || async move { self.kubernetes.watch_nodes().await.map(Check::Ready) },
         )
         .await
     }

@@ -23,8 +23,21 @@ impl Operation<'_> {
     /// Deployments and DaemonSets, such as the operators that drains depend on. Takes at most
     /// [`Operation::drain_timeout`]. Drain the workers to restart the other pods.
     pub async fn restart_pods_with_previous_ca(&self, ca_pem: &str) -> Result<(), Error> {
+        self.restart_pods(ca_pem, |_| true).await
+    }
+
+    /// Does the same for only the pods in `kube-system`.
+    pub async fn restart_system_pods_with_previous_ca(&self, ca_pem: &str) -> Result<(), Error> {
+        self.restart_pods(ca_pem, is_system).await
+    }
+
+    async fn restart_pods(
+        &self,
+        ca_pem: &str,
+        includes: fn(&Replica) -> bool,
+    ) -> Result<(), Error> {
         let operation = self.with_deadline(self.deadline.min(Instant::now() + self.drain_timeout));
-        let check = || self.evict_pods_with_previous_ca(ca_pem);
+        let check = || self.evict_pods_with_previous_ca(ca_pem, includes);
         operation
             .poll_kubernetes(
                 "Restarting pods that have the previous CA",
@@ -37,6 +50,7 @@ impl Operation<'_> {
     async fn evict_pods_with_previous_ca(
         &self,
         ca_pem: &str,
+        includes: fn(&Replica) -> bool,
     ) -> Result<Check<()>, kubernetes::Error> {
         let Some(since) = self.kubernetes.root_ca_since(ca_pem).await? else {
             return Ok(Check::Pending(
@@ -46,7 +60,7 @@ impl Operation<'_> {
         let (nodes, replicas) =
             tokio::try_join!(self.kubernetes.nodes(), self.kubernetes.replicas())?;
         let mut controllers: BTreeMap<&str, Vec<&Replica>> = BTreeMap::new();
-        for replica in &replicas {
+        for replica in replicas.iter().filter(|replica| includes(replica)) {
             // Pods on dead nodes never finish terminating.
             let Some(node) = nodes.get(&replica.node).filter(|node| node.ready) else {
                 continue;

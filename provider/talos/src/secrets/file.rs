@@ -17,6 +17,7 @@ const SECTION: &str = "inferadb";
 const CONTRACT: &str = "configContract";
 const POD_CIDR: &str = "podCidr";
 const SERVICE_CIDR: &str = "serviceCidr";
+const CA_GENERATION: &str = "caGeneration";
 
 /// What a secrets file says about its cluster. Files of `talosctl` say nothing.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -27,6 +28,8 @@ pub struct ClusterDetails {
     pub pod_cidr: Option<String>,
     /// CIDR block for services.
     pub service_cidr: Option<String>,
+    /// How often the CAs were rotated.
+    pub ca_generation: Option<u32>,
 }
 
 impl SecretsBundle {
@@ -84,6 +87,10 @@ impl SecretsBundle {
             (CONTRACT, &contract),
             (POD_CIDR, &cluster.pod_cidr),
             (SERVICE_CIDR, &cluster.service_cidr),
+            (
+                CA_GENERATION,
+                &cluster.ca_generation.map(|it| it.to_string()),
+            ),
         ] {
             if let Some(value) = value {
                 add(&["    ", name, ": \"", value, "\"\n"]);
@@ -135,6 +142,7 @@ impl SecretsBundle {
                 config_contract,
                 pod_cidr: detail(POD_CIDR),
                 service_cidr: detail(SERVICE_CIDR),
+                ca_generation: detail(CA_GENERATION).and_then(|text| text.parse().ok()),
             },
         ))
     }
@@ -166,6 +174,7 @@ mod tests {
             config_contract: Some(TalosVersion::parse("v1.12.3").expect("a version")),
             pod_cidr: Some("10.244.0.0/16".to_owned()),
             service_cidr: Some("10.96.0.0/12".to_owned()),
+            ca_generation: Some(2),
         };
         let file = secrets.to_file(&cluster);
         assert!(file.len() < CAPACITY);
