@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use crate::observation::{MachineId, Observation};
+use crate::outline::Outline;
 use crate::plan::Plan;
 use crate::step::Step;
 
@@ -22,6 +23,8 @@ pub struct Approval {
     /// The spot and autoscaling pools that lose nodes.
     pools: BTreeSet<String>,
     interrupts_api: bool,
+    /// The lines that the user has seen.
+    pub outline: Outline,
 }
 
 impl Approval {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::observation::{ConfigChange, Group, Observation, Task, Trust};
+use crate::outline::Outline;
 use crate::plan::{Plan, PlannedStep};
 use crate::spec::{NodeName, Spec};
 use crate::step::{Action, Removal, Step, Target};
@@ -32,6 +33,30 @@ struct Writer<'a> {
 impl Plan {
     /// Returns the steps as a numbered list. `extensions` names the specified system extensions.
     pub fn describe(&self, spec: &Spec, observed: &Observation, extensions: &str) -> String {
+        let lines = self.lines(spec, observed, extensions);
+        let numbered = lines
+            .iter()
+            .zip(1..)
+            .map(|(line, number)| format!("{number}. {}", line.text()));
+        numbered.collect::<Vec<_>>().join("\n")
+    }
+
+    /// Returns the numbers that [`Plan::describe`] gives the steps.
+    pub fn outline(&self, spec: &Spec, observed: &Observation, extensions: &str) -> Outline {
+        let mut outline = Outline::default();
+        for line in self.lines(spec, observed, extensions) {
+            let nodes = line.nodes.keys().map(ToString::to_string).collect();
+            outline.add_line(line.steps.iter().map(|planned| &planned.step), &nodes);
+        }
+        outline
+    }
+
+    fn lines<'a>(
+        &'a self,
+        spec: &'a Spec,
+        observed: &'a Observation,
+        extensions: &'a str,
+    ) -> Vec<Line<'a>> {
         let mut writer = Writer {
             spec,
             observed,
@@ -42,12 +67,7 @@ impl Plan {
         for planned in &self.steps {
             writer.add_step(planned);
         }
-        let lines = writer
-            .lines
-            .iter()
-            .zip(1..)
-            .map(|(line, number)| format!("{number}. {}", line.text()));
-        lines.collect::<Vec<_>>().join("\n")
+        writer.lines
     }
 }
 
@@ -99,6 +119,13 @@ impl<'a> Writer<'a> {
                 for target in targets {
                     if let Some(phrase) = self.of_action(*action, target) {
                         self.add(planned, phrase, Some((&target.node, None)));
+                    } else if planned.is_irreversible
+                        && let Some(line) = self
+                            .lines
+                            .iter_mut()
+                            .rfind(|line| line.nodes.contains_key(&target.node))
+                    {
+                        line.steps.push(planned);
                     }
                 }
             }
@@ -112,9 +139,12 @@ impl<'a> Writer<'a> {
 
     /// Returns `None` for what an earlier line implies.
     fn of_action(&self, action: Action, target: &Target) -> Option<Phrase> {
-        let Spec {
-            talos, kubernetes, ..
-        } = self.spec;
+        let talos = self.spec.talos_of(&target.node);
+        let kubernetes = &self.spec.kubernetes;
+        let pool = self.spec.pool_of(&target.node);
+        let extensions = pool
+            .and_then(|pool| pool.extensions.as_deref())
+            .unwrap_or(self.extensions);
         let machine = self.observed.machine(&target.id);
         let mentions = || {
             self.lines
@@ -168,7 +198,7 @@ impl<'a> Writer<'a> {
             Action::UpgradeTalos if machine.is_some_and(|machine| machine.talos >= *talos) => {
                 phrase(
                     "Change extensions of",
-                    &format!(" to {} {}", self.extensions, pace()),
+                    &format!(" to {extensions} {}", pace()),
                 )
             }
             Action::UpgradeTalos => phrase("Upgrade", &format!(" to Talos v{talos} {}", pace())),
@@ -270,12 +300,13 @@ impl<'a> Writer<'a> {
                     zones.join(", ")
                 )
             }
-            Step::Task(Task::RestartPods) => {
+            Step::Task(Task::RestartSystemPods | Task::RestartPods) => {
                 "Restart system pods, Deployments and DaemonSets. Other pods cannot use the \
                  Kubernetes API until they are drained"
             }
             Step::Task(Task::Bootstrap) => "Bootstrap etcd",
             Step::Task(Task::Snapshot) => "Take a snapshot of etcd",
+            Step::Task(Task::SnapshotWithNewCas) => "Take a snapshot of etcd with the new CAs",
             Step::Task(Task::InitializeNodes) => {
                 "Let the cloud controller manager initialize the nodes"
             }

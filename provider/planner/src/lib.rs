@@ -9,7 +9,9 @@
 
 mod approval;
 mod describe;
+mod impact;
 mod observation;
+mod outline;
 mod placement;
 mod plan;
 mod predict;
@@ -20,6 +22,7 @@ mod spec;
 mod step;
 mod view;
 mod warning;
+mod workloads;
 
 pub use semver::Version;
 
@@ -28,8 +31,10 @@ pub use self::observation::{
     Component, ConfigChange, Disk, Etcd, Group, Issuer, Machine, MachineId, Observation, Phase,
     Power, Task, Trust,
 };
+pub use self::outline::Outline;
 pub use self::plan::{Plan, PlannedStep, plan};
 pub use self::refusal::Refusal;
 pub use self::spec::{GroupPool, Limits, NodeName, Pool, PoolName, Spec, share};
 pub use self::step::{Action, NewNode, Removal, Step, Target};
 pub use self::warning::{NoRepair, Warning};
+pub use self::workloads::{Affinity, Budget, Host, Volume, Workloads};

@@ -6,6 +6,7 @@ use semver::Version;
 use serde::{Deserialize, Serialize};
 
 use crate::spec::NodeName;
+use crate::workloads::Workloads;
 
 /// The state of a cluster. Machine configs and other settings appear only as their difference from
 /// the spec.
@@ -30,6 +31,10 @@ pub struct Observation {
     pub lost_learners: usize,
     /// Whether the Kubernetes API responds.
     pub api_responds: bool,
+    /// Whether etcd has raised the alarm NOSPACE, and refuses all writes.
+    pub is_etcd_full: bool,
+    /// Empty if the Kubernetes API does not return them.
+    pub workloads: Workloads,
     /// Whether the cluster moves to new CAs.
     pub rotates_cas: bool,
     /// Whether objects of deleted machines may be left.
@@ -47,13 +52,17 @@ pub enum Task {
     AdaptRestoredObjects,
     /// Stores a snapshot of etcd.
     Snapshot,
+    /// Stores a snapshot of etcd whose restore does not bring the old CAs back.
+    SnapshotWithNewCas,
     /// Lets the cloud controller manager initialize the nodes that registered without it.
     InitializeNodes,
     /// Checks for objects of removed APIs, and pulls the images of Kubernetes on all nodes.
     PrepareKubernetes,
     /// Updates kube-proxy and the other manifests that depend on the version of Kubernetes.
     UpdateManifests,
-    /// Restarts the system pods and the clients of the Kubernetes API that know only the old CA.
+    /// Restarts the system pods that know only the old CA. No node can join without them.
+    RestartSystemPods,
+    /// Restarts the other clients of the Kubernetes API that know only the old CA.
     RestartPods,
     /// Deletes the Node objects, images, templates and snapshots that nothing uses.
     CleanUp,
@@ -101,6 +110,8 @@ pub struct Machine {
     pub is_unhealthy: bool,
     /// Whether a drain has cordoned it.
     pub is_drained: bool,
+    /// Whether someone else has cordoned it. No step uncordons it.
+    pub is_cordoned: bool,
     /// Whether an apply has seen it healthy with the machine config that it runs.
     pub is_verified: bool,
     /// Its part in etcd. `None` for workers.
@@ -120,6 +131,8 @@ pub struct Machine {
     pub accepts_config: bool,
     /// The CAs in its machine config.
     pub trust: Trust,
+    /// Whether it accepts the CAs of an earlier generation, as after a reset to its user data.
+    pub accepts_revoked_cas: bool,
     /// The issuers of its API server.
     pub issuer: Issuer,
     /// Whether it has registered without the cloud controller manager that it should have.
@@ -234,6 +247,8 @@ pub struct Group {
     pub zone: String,
     /// The number of nodes that the cloud maintains.
     pub size: u32,
+    /// The size that the autoscaler may give it.
+    pub max: u32,
     /// Whether its limits or other settings may differ.
     pub has_other_settings: bool,
     /// The CAs of the nodes that it launches. `None` if these nodes differ from the spec in
@@ -266,6 +281,19 @@ impl Machine {
     /// Returns whether pods can run on it.
     pub fn serves(&self) -> bool {
         self.responds() && self.is_ready && !self.is_drained
+    }
+
+    /// Returns whether it can take the pods of other nodes.
+    pub fn is_schedulable(&self) -> bool {
+        self.serves() && !self.is_cordoned
+    }
+
+    /// Returns whether it is a worker that has served, and is down for both Talos and Kubernetes.
+    pub(crate) fn is_failed_worker(&self) -> bool {
+        !self.is_control_plane()
+            && self.is_verified
+            && self.power == Power::Silent
+            && !self.is_ready
     }
 
     /// Returns whether waiting for it is pointless.
@@ -324,7 +352,14 @@ impl Observation {
             .count()
     }
 
-    pub(crate) fn has_quorum(&self) -> bool {
+    /// Returns whether a node is drained before a reboot. The pods of a single control-plane node
+    /// have no other place. A full etcd refuses evictions, and needs reboots for a larger quota.
+    pub fn drains_for_reboot(&self, node: &NodeName) -> bool {
+        !node.is_control_plane() || (self.voters() != 1 && !self.is_etcd_full)
+    }
+
+    /// Returns whether most members of etcd are healthy.
+    pub fn has_quorum(&self) -> bool {
         self.healthy_voters() > self.voters() / 2
     }
 }

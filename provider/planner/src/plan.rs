@@ -2,13 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use crate::observation::{Component, Disk, Issuer, Machine, Observation, Phase, Task, Trust};
+use crate::observation::{
+    Component, Disk, Issuer, Machine, Observation, Phase, Power, Task, Trust,
+};
 use crate::refusal::Refusal;
 use crate::spec::{PoolName, Spec};
 use crate::step::{Action, Step};
 use crate::view::View;
 use crate::warning::Warning;
-use crate::{predict, rules};
+use crate::{impact, predict, rules};
 
 /// No machine, group or cluster needs this many steps of its own.
 const MAX_STEPS_EACH: usize = 40;
@@ -33,6 +35,8 @@ pub struct PlannedStep {
     pub interrupts_api: bool,
     /// Whether the previous configuration can no longer be applied afterwards.
     pub is_irreversible: bool,
+    /// The budgets that block this step or a later one, if it must not begin while they do.
+    pub awaited_budgets: BTreeSet<String>,
 }
 
 /// Plans all steps. If one of them is refused, none is taken.
@@ -40,6 +44,7 @@ pub fn plan(spec: &Spec, observed: &Observation) -> Result<Plan, Refusal> {
     let mut result = observed.clone();
     let mut steps = Vec::new();
     let mut first_with_quorum = None;
+    let mut budget_checks = Vec::new();
     let parts = 1
         + spec.nodes().count()
         + spec.group_pools.len()
@@ -49,15 +54,31 @@ pub fn plan(spec: &Spec, observed: &Observation) -> Result<Plan, Refusal> {
         if steps.len() > MAX_STEPS_EACH * parts {
             return Err(Refusal::Endless);
         }
+        if observed.is_etcd_full && impact::writes_objects(&step) {
+            return Err(Refusal::EtcdFull);
+        }
         first_with_quorum = first_with_quorum.or(result.has_quorum().then_some(steps.len()));
         let interrupts_api = interrupts_api(&result, &step);
-        let is_irreversible = is_irreversible(spec, &result, &step);
+        let loses_data = impact::delete_local_data(spec, &mut result, &step);
+        let is_irreversible = loses_data || is_irreversible(spec, &result, &step);
+        budget_checks.push((
+            impact::blocking_budgets(&result, &step),
+            impact::awaits_budgets(&result, &step, is_irreversible),
+        ));
         predict::apply(spec, &mut result, &step, steps.len());
         steps.push(PlannedStep {
             step,
             interrupts_api,
             is_irreversible,
+            awaited_budgets: BTreeSet::new(),
         });
+    }
+    let mut blocking = BTreeSet::new();
+    for (planned, (budgets, awaits)) in steps.iter_mut().zip(budget_checks).rev() {
+        blocking.extend(budgets);
+        if awaits {
+            planned.awaited_budgets.clone_from(&blocking);
+        }
     }
     let needs_snapshot = spec.takes_snapshots
         && !observed.completed.contains(&Task::Snapshot)
@@ -69,14 +90,43 @@ pub fn plan(spec: &Spec, observed: &Observation) -> Result<Plan, Refusal> {
                 step: Step::Task(Task::Snapshot),
                 interrupts_api: false,
                 is_irreversible: false,
+                awaited_budgets: BTreeSet::new(),
             },
         );
     }
+    let mut warnings = warnings(observed, &View::new(spec, &result));
+    warnings.extend(blocking.into_iter().map(Warning::BlockingBudget));
+    if !steps.is_empty() {
+        warnings.extend(lost_volumes(spec, &result)?);
+        warnings.extend(lacks_members(observed).then_some(Warning::NoQuorum));
+    }
     Ok(Plan {
-        warnings: warnings(observed, &View::new(spec, &result)),
+        warnings: warnings.into_iter().collect(),
         steps,
         result,
     })
+}
+
+/// Refuses the loss of volumes, unless the user has accepted it.
+fn lost_volumes(spec: &Spec, result: &Observation) -> Result<Vec<Warning>, Refusal> {
+    let (accepted, refused): (Vec<_>, Vec<_>) = impact::stranded_volumes(spec, result)
+        .into_iter()
+        .partition(|volume| volume.is_loss_accepted);
+    if !refused.is_empty() {
+        let claims = refused.iter().map(|volume| volume.claim.clone());
+        return Err(Refusal::StrandedVolumes(claims.collect()));
+    }
+    Ok(accepted
+        .iter()
+        .map(|volume| Warning::LostVolume(volume.claim.clone()))
+        .collect())
+}
+
+fn lacks_members(observed: &Observation) -> bool {
+    let is_silent = |machine: &Machine| machine.is_voter() && machine.power == Power::Silent;
+    observed.phase == Phase::Running
+        && !observed.has_quorum()
+        && observed.machines.iter().any(is_silent)
 }
 
 impl PlannedStep {
@@ -142,9 +192,10 @@ fn is_irreversible(spec: &Spec, before: &Observation, step: &Step) -> bool {
             before
                 .machine(&target.id)
                 .is_some_and(|machine| match action {
-                    Action::UpgradeTalos => machine.talos < spec.talos,
+                    Action::UpgradeTalos => machine.talos < *spec.talos_of(&machine.node),
                     Action::Rebuild => {
-                        machine.talos.minor < spec.talos.minor || commits_cas(target.trust)
+                        machine.talos.minor < spec.talos_of(&machine.node).minor
+                            || commits_cas(target.trust)
                     }
                     Action::SetVersion(component @ Component::ApiServer) => {
                         machine.components.get(component) < Some(&spec.kubernetes)
@@ -153,11 +204,12 @@ fn is_irreversible(spec: &Spec, before: &Observation, step: &Step) -> bool {
                     action => *action == Action::SetIssuer(Issuer::Current),
                 })
         }),
+        Step::RollGroups { .. } | Step::RemoveGroups { .. } => !spec.reattaches_machines,
         _ => false,
     }
 }
 
-fn warnings(before: &Observation, after: &View<'_>) -> Vec<Warning> {
+fn warnings(before: &Observation, after: &View<'_>) -> BTreeSet<Warning> {
     let not_repaired = after
         .not_repaired
         .iter()
@@ -174,7 +226,7 @@ fn warnings(before: &Observation, after: &View<'_>) -> Vec<Warning> {
         {
             warnings.insert(Warning::Down(machine.node.clone()));
         }
-        if machine.talos > after.spec.talos {
+        if machine.talos > *after.spec.talos_of(&machine.node) {
             warnings.insert(Warning::NewerTalos(
                 machine.node.clone(),
                 machine.talos.clone(),
@@ -190,37 +242,22 @@ fn warnings(before: &Observation, after: &View<'_>) -> Vec<Warning> {
             warnings.insert(Warning::MajorityInZone(machine.zone.clone()));
         }
     }
-    let had_workers = zones_with_workers(before);
-    let has_workers = zones_with_workers(after.observed);
-    let can_scale_up = |zone: &str| {
-        after
-            .spec
-            .group_pools
-            .values()
-            .any(|pool| pool.zones.get(zone).is_some_and(|it| it.max > 0))
-    };
-    let emptied = had_workers
-        .difference(&has_workers)
-        .filter(|zone| !can_scale_up(zone));
-    warnings.extend(emptied.map(|zone| Warning::ZoneWithoutWorkers((*zone).clone())));
-    warnings
-        .extend((has_workers.is_empty() && !had_workers.is_empty()).then_some(Warning::NoWorkers));
-    warnings.into_iter().collect()
-}
-
-fn zones_with_workers(observed: &Observation) -> BTreeSet<&String> {
-    let named = observed
+    let reset = before
         .machines
         .iter()
-        .filter(|machine| !machine.is_control_plane())
-        .map(|machine| &machine.zone);
-    named
-        .chain(
-            observed
-                .groups
-                .iter()
-                .filter(|group| group.size > 0)
-                .map(|group| &group.zone),
-        )
-        .collect()
+        .filter(|machine| machine.accepts_revoked_cas);
+    warnings.extend(reset.map(|machine| Warning::RevokedCas(machine.node.clone())));
+    warnings.extend(before.is_etcd_full.then_some(Warning::EtcdFull));
+    warnings.extend(
+        (has_workers(before) && !has_workers(after.observed)).then_some(Warning::NoWorkers),
+    );
+    warnings
+}
+
+fn has_workers(observed: &Observation) -> bool {
+    observed
+        .machines
+        .iter()
+        .any(|machine| !machine.is_control_plane())
+        || observed.groups.iter().any(|group| group.size > 0)
 }

@@ -1,6 +1,6 @@
 //! What a cluster looks like after a step has succeeded.
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, HashSet};
 
 use semver::Version;
 
@@ -35,12 +35,10 @@ pub(crate) fn apply(spec: &Spec, observed: &mut Observation, step: &Step, number
         Step::Nodes {
             action, targets, ..
         } => {
-            for target in targets {
-                if let Some(machine) = observed
-                    .machines
-                    .iter_mut()
-                    .find(|machine| machine.id == target.id)
-                {
+            let targets: BTreeMap<_, _> =
+                targets.iter().map(|target| (&target.id, target)).collect();
+            for machine in &mut observed.machines {
+                if let Some(target) = targets.get(&machine.id) {
                     change(spec, machine, *action, target);
                 }
             }
@@ -69,6 +67,7 @@ pub(crate) fn apply(spec: &Spec, observed: &mut Observation, step: &Step, number
                 let pool = pool.clone();
                 let zone = zone.clone();
                 observed.groups.push(Group {
+                    max: spec.limits(&pool, &zone).map_or(size, |limits| limits.max),
                     pool,
                     zone,
                     size,
@@ -131,12 +130,12 @@ fn change(spec: &Spec, machine: &mut Machine, action: Action, target: &Target) {
             machine.disk = Disk::Current;
         }
         Action::UpgradeTalos => {
-            machine.talos = (&machine.talos).max(&spec.talos).clone();
+            machine.talos = (&machine.talos).max(spec.talos_of(&machine.node)).clone();
             machine.has_other_extensions = false;
             machine.accepts_config = true;
         }
         Action::Rebuild => {
-            machine.talos = spec.talos.clone();
+            machine.talos = spec.talos_of(&machine.node).clone();
             machine.accepts_config = true;
             machine.has_current_secrets = target.trust.has_new_keys();
         }
@@ -177,9 +176,10 @@ fn new_machine(spec: &Spec, new: &NewNode, kubernetes: &Version, number: usize) 
         is_ready: false,
         is_unhealthy: false,
         is_drained: false,
+        is_cordoned: false,
         is_verified: false,
         etcd: node.is_control_plane().then_some(Etcd::Joining),
-        talos: spec.talos.clone(),
+        talos: spec.talos_of(node).clone(),
         has_other_extensions: false,
         has_pending_installation: false,
         components: components
@@ -188,6 +188,7 @@ fn new_machine(spec: &Spec, new: &NewNode, kubernetes: &Version, number: usize) 
         config: ConfigChange::None,
         accepts_config: true,
         trust: new.trust,
+        accepts_revoked_cas: false,
         issuer: Issuer::Current,
         needs_initialization: false,
         disk: Disk::Current,

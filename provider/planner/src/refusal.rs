@@ -16,6 +16,12 @@ pub enum Refusal {
     },
     /// The change needs these nodes, which are unhealthy and are not replaced.
     Unhealthy(Vec<NodeName>),
+    /// Someone else has cordoned these nodes, and too few others could take the evicted pods.
+    Cordoned(Vec<NodeName>),
+    /// The volumes of these claims would be left without a node on which their pods can run.
+    StrandedVolumes(Vec<String>),
+    /// The steps change Kubernetes objects, but etcd has no space.
+    EtcdFull,
     /// etcd has no quorum without this node, although all members are healthy.
     NeededForQuorum(NodeName),
     /// This cloud deletes a machine before it creates the next one, and the node has the only copy

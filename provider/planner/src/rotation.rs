@@ -37,7 +37,13 @@ impl Rotation {
                 .groups
                 .iter()
                 .flat_map(|group| group.nodes.iter().chain([&group.launches]));
-            observed.machines.iter().all(|machine| has(machine, trust))
+            // A failed worker is replaced anyway, so it need not accept the new CAs first.
+            let is_excused =
+                |machine: &Machine| !trust.has_new_keys() && machine.is_failed_worker();
+            observed
+                .machines
+                .iter()
+                .all(|machine| has(machine, trust) || is_excused(machine))
                 && launched.all(|node| *node >= Some(trust))
                 && observed.detached.is_empty()
         };

@@ -8,11 +8,11 @@ use semver::Version;
 /// The desired state of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Spec {
-    /// Version of Talos.
+    /// Version of Talos, unless a pool has its own.
     pub talos: Version,
     /// Version of Kubernetes.
     pub kubernetes: Version,
-    /// The oldest minor version of Kubernetes that `talos` supports.
+    /// The oldest minor version of Kubernetes that all specified versions of Talos support.
     pub oldest_kubernetes: u64,
     /// The control plane, and the worker pools whose nodes have names.
     pub pools: BTreeMap<PoolName, Pool>,
@@ -25,6 +25,8 @@ pub struct Spec {
     /// Whether the cloud has one machine for a node at a time, and upgrades Talos by rebuilding it
     /// on its disks.
     pub rebuilds_machines: bool,
+    /// Whether a machine that has left its group can return to it.
+    pub reattaches_machines: bool,
 }
 
 /// The control plane or a worker pool. The control plane sorts first.
@@ -52,6 +54,10 @@ pub struct Pool {
     pub count: u32,
     /// The cloud's name of the machine type.
     pub machine_type: String,
+    /// Its own version of Talos.
+    pub talos: Option<Version>,
+    /// Its own system extensions, in words.
+    pub extensions: Option<String>,
     /// The zones that nodes may stay in. `None` for all.
     pub listed_zones: Option<Vec<String>>,
     /// The zones that new nodes can be created in.
@@ -94,6 +100,12 @@ impl Spec {
         self.pools
             .get(&node.pool)
             .filter(|pool| node.index < pool.count)
+    }
+
+    pub(crate) fn talos_of(&self, node: &NodeName) -> &Version {
+        let pool = self.pools.get(&node.pool);
+        pool.and_then(|pool| pool.talos.as_ref())
+            .unwrap_or(&self.talos)
     }
 
     pub(crate) fn nodes(&self) -> impl Iterator<Item = NodeName> {

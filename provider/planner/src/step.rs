@@ -33,7 +33,7 @@ pub enum Step {
     /// Makes these the cluster's targets of the ingress load balancer, besides the nodes of groups.
     SetTargets(Vec<MachineId>),
     /// Creates or updates the groups of a pool. If they grow, change or take over from other nodes,
-    /// waits for theirs.
+    /// waits for theirs. Detached machines that fit return to their group, if the cloud allows it.
     ApplyGroups {
         /// Name of the pool.
         pool: String,
@@ -85,8 +85,8 @@ pub struct Target {
     pub trust: Trust,
 }
 
-/// What happens to a machine. A reboot includes the drain before it, and ends when the node serves
-/// again.
+/// What happens to a machine. Before a reboot, the node is drained and leaves its load balancer.
+/// The action ends when it serves again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Action {
     /// Starts it.
@@ -164,14 +164,15 @@ impl Target {
 }
 
 impl Step {
-    /// Returns as how many steps it counts in progress lines: one for each node, unless all go at
-    /// once.
-    pub fn weight(&self) -> usize {
+    /// Returns whether it can delete workers.
+    pub fn deletes_workers(&self) -> bool {
         match self {
             Self::Nodes {
-                targets, at_once, ..
-            } if *at_once < targets.len() => targets.len(),
-            _ => 1,
+                action: Action::Remove(_),
+                targets,
+                ..
+            } => targets.iter().any(|target| !target.node.is_control_plane()),
+            step => matches!(step, Self::RollGroups { .. } | Self::RemoveGroups { .. }),
         }
     }
 }

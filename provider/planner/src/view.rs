@@ -39,10 +39,14 @@ impl<'a> View<'a> {
         };
         let merit = |machine: &Machine| {
             let is_usable = machine.etcd != Some(Etcd::Left) && !machine.is_dead();
+            // After a revert, both machines of a node can fit, but only one of them can go.
+            let is_pinned = observed.workloads.has_data_on(&machine.id)
+                || (machine.is_ready && observed.workloads.blocks_drain_of(&machine.id));
             (
                 is_usable,
                 view.fits(machine),
                 machine.etcd,
+                is_pinned,
                 machine.serves(),
                 machine.power,
                 machine.is_verified,
@@ -165,12 +169,16 @@ impl<'a> View<'a> {
                     .extend(unhealthy.iter().map(|machine| (reason, *machine)));
                 continue;
             }
-            for (_, fate) in self
+            for (machine, fate) in self
                 .machines
                 .iter_mut()
                 .filter(|(machine, _)| unhealthy.contains(machine))
             {
-                *fate = Fate::Goes(Removal::Unhealthy);
+                if self.observed.workloads.has_data_on(&machine.id) {
+                    self.not_repaired.push((NoRepair::LocalVolume, machine));
+                } else {
+                    *fate = Fate::Goes(Removal::Unhealthy);
+                }
             }
         }
     }
@@ -246,10 +254,11 @@ impl<'a> View<'a> {
 
     /// Returns whether a machine needs another version of Talos or other extensions.
     pub(crate) fn needs_installation(&self, machine: &Machine) -> bool {
+        let talos = self.spec.talos_of(&machine.node);
         if self.spec.rebuilds_machines {
-            return machine.talos != self.spec.talos;
+            return machine.talos != *talos;
         }
-        machine.talos < self.spec.talos || machine.has_other_extensions
+        machine.talos < *talos || machine.has_other_extensions
     }
 
     pub(crate) fn needs_reboot(&self, machine: &Machine) -> bool {

@@ -15,8 +15,16 @@ pub enum Warning {
     NewerTalos(NodeName, Version),
     /// This zone has the majority of etcd's members, although the control plane could use others.
     MajorityInZone(String),
-    /// This zone loses its last worker, so its volumes cannot be used.
-    ZoneWithoutWorkers(String),
+    /// The volume of this claim loses its last node, which the user has accepted.
+    LostVolume(String),
+    /// This budget refuses an eviction that a step needs.
+    BlockingBudget(String),
+    /// Revoked credentials work on this node, until it has the specified machine config.
+    RevokedCas(NodeName),
+    /// The steps depend on members of etcd that do not respond.
+    NoQuorum,
+    /// etcd refuses all writes.
+    EtcdFull,
     /// The cluster loses its last worker.
     NoWorkers,
 }
@@ -26,6 +34,8 @@ pub enum Warning {
 pub enum NoRepair {
     /// It has the only copy of etcd's data.
     OnlyMember,
+    /// It has a local volume.
+    LocalVolume,
     /// Other control-plane nodes are unhealthy or missing too.
     ControlPlane,
     /// More nodes of its pool are unhealthy than `max_unavailable`.

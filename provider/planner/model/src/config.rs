@@ -29,13 +29,29 @@ pub enum Defect {
     Boot,
 }
 
+/// A pod on the last worker of a cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Pod {
+    /// Its PodDisruptionBudget allows no disruption.
+    Protected,
+    /// It never terminates, which no plan can see.
+    Stuck,
+    /// Its volume is on the disk of its machine.
+    LocalVolume,
+    /// Its volume is in the zone of its machine, and it runs only in the main pool.
+    ZonalVolume,
+}
+
 /// A configuration of a cluster. Versions are minor versions. Other numbers without a unit only
 /// tell values apart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[expect(missing_docs, reason = "named after the attributes of the resource")]
 pub struct Config {
     pub rebuilds_machines: bool,
+    pub reattaches_machines: bool,
     pub restores: bool,
+    pub pod: Option<Pod>,
+    pub accepts_volume_loss: bool,
     pub control_plane: Nodes,
     pub workers: Nodes,
     pub main_pool: Pool,
@@ -45,6 +61,8 @@ pub struct Config {
     /// `max_surge` and `max_unavailable`.
     pub batch: u8,
     pub talos: u8,
+    /// The main pool's own version, unless the cluster's is newer.
+    pub canary_talos: u8,
     pub kubernetes: u8,
     pub extensions: u8,
     pub patch: u8,
@@ -98,6 +116,7 @@ impl Change {
         Self("autoscaling", |it| it.autoscales ^= true),
         Self("storage pool", |it| it.has_storage_pool ^= true),
         Self("Talos", |it| it.talos += 1),
+        Self("canary", |it| it.canary_talos = 13),
         Self("Kubernetes", |it| it.kubernetes += 1),
         Self("both versions", |it| {
             it.talos += 1;
@@ -188,7 +207,10 @@ impl Config {
         };
         Self {
             rebuilds_machines: false,
+            reattaches_machines: true,
             restores: false,
+            pod: None,
+            accepts_volume_loss: false,
             control_plane: nodes(control_plane),
             workers: nodes(workers),
             main_pool: Pool::General,
@@ -196,6 +218,7 @@ impl Config {
             has_storage_pool: false,
             batch: 1,
             talos: 12,
+            canary_talos: 0,
             kubernetes: 33,
             extensions: 0,
             patch: 0,
@@ -220,7 +243,9 @@ impl Config {
             .any(|it| it.machine_type > 0 || it.zones != "abc");
         let needs_servers =
             has_hardware || self.autoscales || self.integration || self.disk + self.extensions > 0;
-        let is_supported = supported_kubernetes(self.talos).contains(&self.kubernetes);
+        let is_supported = self
+            .pools()
+            .all(|pool| supported_kubernetes(self.talos_of(pool)).contains(&self.kubernetes));
         (is_supported && !(self.rebuilds_machines && needs_servers)).then_some(self)
     }
 
@@ -240,6 +265,14 @@ impl Config {
                 count: 0,
                 ..self.workers
             },
+        }
+    }
+
+    pub(crate) fn talos_of(&self, pool: Pool) -> u8 {
+        if pool.is_main() {
+            self.talos.max(self.canary_talos)
+        } else {
+            self.talos
         }
     }
 
@@ -272,6 +305,8 @@ impl Config {
             planner::Pool {
                 count: nodes.count.into(),
                 machine_type: nodes.machine_type.to_string(),
+                talos: Some(version(self.talos_of(pool))),
+                extensions: None,
                 listed_zones: Some(zones.clone()),
                 zones,
                 max_surge: self.batch.into(),
@@ -292,7 +327,8 @@ impl Config {
         Spec {
             talos: version(self.talos),
             kubernetes: version(self.kubernetes),
-            oldest_kubernetes: (*supported_kubernetes(self.talos).start()).into(),
+            oldest_kubernetes: (*supported_kubernetes(self.talos_of(self.main_pool)).start())
+                .into(),
             pools: self
                 .pools()
                 .filter(|pool| !has_groups(pool))
@@ -306,6 +342,7 @@ impl Config {
             ingress: self.ingress,
             takes_snapshots: true,
             rebuilds_machines: self.rebuilds_machines,
+            reattaches_machines: self.reattaches_machines,
         }
     }
 }

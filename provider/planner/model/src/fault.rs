@@ -19,8 +19,14 @@ pub enum Fault {
     LostZone(Zone),
     /// No machine can be created or started.
     NoCapacity,
-    /// A PodDisruptionBudget blocks the drains of workers.
+    /// No drain of a worker ends, and no plan can see why.
     BlockedDrains,
+    /// A user cordons the worker.
+    Cordoned(Id),
+    /// The machine returns to the CAs of its user data.
+    Reset(Id),
+    /// etcd raises the alarm NOSPACE.
+    EtcdFull,
 }
 
 impl Fault {
@@ -36,8 +42,18 @@ impl Fault {
             .into_iter()
             .filter(|_| world.lost_zone.is_none())
             .map(Self::LostZone);
+        let serving = || {
+            world
+                .named()
+                .filter(|it| it.serves() && world.applied.is_some())
+        };
+        let workers = serving().filter(|it| !it.is_control_plane());
+        let rotated = serving().filter(|it| it.stored_accepted_ca < world.ca.0);
         of_machines
             .chain(zones)
+            .chain(workers.map(|it| Self::Cordoned(it.id)))
+            .chain(rotated.map(|it| Self::Reset(it.id)))
+            .chain(world.applied.map(|_| Self::EtcdFull))
             .chain([Self::NoCapacity, Self::BlockedDrains])
             .collect()
     }
@@ -66,6 +82,11 @@ impl Fault {
             }
             Self::NoCapacity => world.lacks_capacity = true,
             Self::BlockedDrains => world.blocks_drains = true,
+            Self::Cordoned(id) => world.update(id, |it| it.is_cordoned_by_user = true),
+            Self::Reset(id) => {
+                world.update(id, |it| it.config.cas.accepted = it.stored_accepted_ca);
+            }
+            Self::EtcdFull => world.is_etcd_full = true,
         }
         world
     }
@@ -80,6 +101,9 @@ impl fmt::Display for Fault {
             Self::LostZone(zone) => write!(formatter, "zone {zone} is lost"),
             Self::NoCapacity => formatter.write_str("the cloud runs out of capacity"),
             Self::BlockedDrains => formatter.write_str("drains are blocked"),
+            Self::Cordoned(id) => write!(formatter, "a user cordons {id}"),
+            Self::Reset(id) => write!(formatter, "a user resets {id}"),
+            Self::EtcdFull => formatter.write_str("etcd runs out of space"),
         }
     }
 }

@@ -16,10 +16,11 @@ mod properties;
 mod search;
 mod trace;
 mod way_out;
+mod workloads;
 mod world;
 
 pub use self::apply::{Apply, Moment, Pace, Run, Stop};
-pub use self::config::{Change, Config, Defect, Nodes, Pool, Zone};
+pub use self::config::{Change, Config, Defect, Nodes, Pod, Pool, Zone};
 pub use self::fault::Fault;
 pub use self::machine::{Id, Machine, Operation};
 pub use self::plans::{Planner, Plans};

@@ -4,7 +4,7 @@ use std::fmt;
 
 use planner::{Issuer, NodeName};
 
-use crate::config::{Config, Defect, Pool, Zone};
+use crate::config::{Config, Defect, Pod, Pool, Zone};
 
 /// The index of all machines that groups launch.
 pub(crate) const UNNAMED: u8 = u8::MAX;
@@ -44,6 +44,7 @@ pub enum Operation {
     DeleteNode,
     ChangeGroup,
     Detach,
+    Attach,
     Task,
 }
 
@@ -120,6 +121,8 @@ pub struct Machine {
     pub(crate) generation: u8,
     /// The CA whose key is in its user data.
     pub(crate) stored_ca: u8,
+    /// The other CA that its user data accepts.
+    pub(crate) stored_accepted_ca: u8,
     pub(crate) status: Status,
     pub(crate) member: Member,
     pub(crate) image: Image,
@@ -131,6 +134,8 @@ pub struct Machine {
     pub(crate) is_registered: bool,
     pub(crate) has_provider_id: bool,
     pub(crate) is_cordoned: bool,
+    pub(crate) is_cordoned_by_user: bool,
+    pub(crate) pod: Option<Pod>,
     pub(crate) is_target: bool,
     pub(crate) is_detached: bool,
     /// Whether it has been down for ten minutes.
@@ -208,7 +213,7 @@ impl Template {
             machine_type: nodes.machine_type,
             disk: config.disk,
             image: Image {
-                talos: config.talos,
+                talos: config.talos_of(pool),
                 extensions: config.extensions,
             },
             config: MachineConfig {
@@ -243,6 +248,7 @@ impl Machine {
             machine_type,
             generation: 0,
             stored_ca: config.cas.issuing,
+            stored_accepted_ca: config.cas.accepted,
             status: Status::Booting,
             member: Member::No,
             image,
@@ -254,6 +260,8 @@ impl Machine {
             is_registered: false,
             has_provider_id: config.has_cloud_provider,
             is_cordoned: false,
+            is_cordoned_by_user: false,
+            pod: None,
             is_target: false,
             is_detached: false,
             is_overdue: false,
@@ -304,6 +312,15 @@ impl Machine {
 
     pub(crate) fn serves(&self) -> bool {
         self.is_ready() && !self.is_cordoned
+    }
+
+    pub(crate) fn takes_pods(&self) -> bool {
+        self.serves() && !self.is_cordoned_by_user
+    }
+
+    /// Returns whether its budget refuses the eviction of a pod.
+    pub(crate) fn is_protected(&self) -> bool {
+        self.pod == Some(Pod::Protected) && self.is_ready()
     }
 
     /// Returns whether no change in place makes it a node of this configuration.

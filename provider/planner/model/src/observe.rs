@@ -4,11 +4,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use planner::{
-    Component, ConfigChange, Disk, Etcd, Issuer, MachineId, NodeName, Observation, Phase, Power,
-    Task, Trust,
+    Affinity, Budget, Component, ConfigChange, Disk, Etcd, Host, Issuer, MachineId, NodeName,
+    Observation, Phase, Power, Task, Trust, Volume, Workloads,
 };
 
-use crate::config::{Config, Pool, Zone, supported_kubernetes, version};
+use crate::config::{Config, Pod, Pool, Zone, supported_kubernetes, version};
 use crate::machine::{Cas, Id, Machine, MachineConfig, Member, Status, Template};
 use crate::world::{Group, World};
 
@@ -204,9 +204,63 @@ impl Provider {
             lost_voters,
             lost_learners,
             api_responds: world.api_responds(),
+            is_etcd_full: world.is_etcd_full && world.has_quorum(),
+            workloads: self.workloads(world),
             rotates_cas: self.rotates(),
             has_leftovers: self.is_applying || (world.lost_nodes > 0 && world.api_responds()),
             completed: self.completed.clone(),
+        }
+    }
+
+    fn host(&self, machine: &Machine) -> Host {
+        let pool = machine.id.pool;
+        if machine.id.is_named() {
+            return Host::Named(MachineId(
+                String::from_utf8_lossy(&machine.id.in_cloud()).into_owned(),
+            ));
+        }
+        let can_stay = self.config.autoscales
+            && self.config.main_pool == pool
+            && (!machine.is_detached || self.config.reattaches_machines);
+        Host::Launched {
+            pool: pool.as_str().to_owned(),
+            zone: machine.zone.into(),
+            trust: self.trust(pool, |template| can_stay && template == machine.template()),
+        }
+    }
+
+    fn workloads(&self, world: &World) -> Workloads {
+        if !world.api_responds() {
+            return Workloads::default();
+        }
+        let local = world
+            .machines
+            .iter()
+            .filter(|it| it.pod == Some(Pod::LocalVolume))
+            .map(|it| Affinity::Local([self.host(it)].into()));
+        let zonal = world
+            .volume_zone
+            .filter(|zone| world.has_workers_in(*zone))
+            .map(|zone| {
+                Affinity::Pools([(self.config.main_pool.name(), Some(zone.into()))].into())
+            });
+        let volume = |affinity| Volume {
+            claim: "data".to_owned(),
+            affinity,
+            is_loss_accepted: self.config.accepts_volume_loss,
+        };
+        let budget = |machine| Budget {
+            name: "budget".to_owned(),
+            hosts: [self.host(machine)].into(),
+        };
+        Workloads {
+            volumes: local.chain(zonal).map(volume).collect(),
+            budgets: world
+                .machines
+                .iter()
+                .filter(|it| it.is_protected())
+                .map(budget)
+                .collect(),
         }
     }
 
@@ -266,6 +320,7 @@ impl Provider {
                 && machine.status != Status::Stopped
                 && (has_node || machine.status == Status::Dead),
             is_drained: has_node && machine.is_cordoned,
+            is_cordoned: has_node && machine.is_cordoned_by_user,
             is_verified: machine.record.config.is_some() && !self.started.contains(&id),
             etcd: machine.is_control_plane().then(|| etcd(world, machine)),
             talos: version(image.talos),
@@ -288,6 +343,7 @@ impl Provider {
                 None if has_current_secrets => Trust::NewAndOld,
                 None => Trust::Old,
             },
+            accepts_revoked_cas: running.is_some_and(|it| it.cas.accepted < self.old_ca),
             issuer: running
                 .filter(|_| specified.config.issuer == Issuer::Current)
                 .map_or(Issuer::Current, |it| it.issuer),
@@ -346,6 +402,7 @@ impl Provider {
             pool: group.pool.as_str().to_owned(),
             zone: group.zone.into(),
             size: group.size,
+            max: group.limits.max,
             has_other_settings: if self.is_applying {
                 !self.has_applied_groups
             } else {

@@ -1,7 +1,7 @@
 //! What always holds. These checks look at the world, never at the planner's observation or
 //! prediction.
 
-use planner::{Action, Issuer, Plan, Trust, Warning};
+use planner::{Action, Issuer, Trust, Warning};
 
 use crate::config::{Config, Pool, Zone, supported_kubernetes};
 use crate::machine::{Id, Machine, Member, Operation, Status};
@@ -19,11 +19,17 @@ pub enum Property {
     /// A replacement keeps its zone while that is listed. A new node goes to the zone with the
     /// fewest.
     Placement,
-    /// No zone loses its last worker unannounced.
+    /// A claimed volume keeps a node on which its pod can run, unless the user accepts its loss.
     Volumes,
-    /// No step takes a pool or its ingress targets below the smaller of its old and new size, less
-    /// `max_unavailable`.
+    /// As many workers take pods and traffic as both the old and the new size promise. Only for a
+    /// node that comes back, `max_unavailable` of them may be missing.
     Capacity,
+    /// A node leaves its load balancer before it stops.
+    Traffic,
+    /// No workload keeps a missing node from being created.
+    Progress,
+    /// A plan names what will block it, and its apply destroys nothing until then.
+    Foresight,
     /// Nothing waits for, starts or upgrades a machine that has to go, unless etcd needs it.
     NoWaste,
     /// The versions of Talos and of Kubernetes' components always support each other.
@@ -32,6 +38,7 @@ pub enum Property {
     /// restored.
     Revert,
     /// Nodes accept each other's certificates and tokens, and use no key that a kill would lose.
+    /// Revoked CAs stay revoked, or the plan says that they are back.
     Credentials,
     /// A snapshot precedes risks to etcd. A cluster that was never in service takes none.
     Snapshots,
@@ -122,7 +129,7 @@ pub(crate) fn check_operation(
         "Talos skips a minor version",
     )?;
     Property::Revert.forbids(
-        new.image.talos > old.image.talos.max(config.talos),
+        new.image.talos > old.image.talos.max(config.talos_of(new.id.pool)),
         "a node boots a reverted installation",
     )?;
     let is_downgrade = new.config.api_server() < old.config.api_server()
@@ -150,7 +157,14 @@ pub(crate) fn check_capacity(
         && !before.any(|it| it.config.defect.is_some() && it.is_up());
     for (promised, needs_target) in after.promised.into_iter().zip([false, true]) {
         let serving = |world: &World| {
-            world.count(|it| it.id.pool.is_main() && it.serves() && (it.is_target || !needs_target))
+            let is_useful = |it: &Machine| {
+                if needs_target {
+                    it.serves() && it.is_target
+                } else {
+                    it.takes_pods()
+                }
+            };
+            world.count(|it| it.id.pool.is_main() && is_useful(it))
         };
         let is_short = serving(after) < serving(before)
             && serving(after) + usize::from(config.batch) < promised;
@@ -229,9 +243,8 @@ pub(crate) fn check_action(
 /// Checks the zones after an undisturbed apply. `placed` are the zones of the nodes that had none
 /// to keep.
 pub(crate) fn check_zones(
-    [before, after]: [&World; 2],
+    after: &World,
     config: &Config,
-    shown: &Plan,
     placed: &[(Pool, Zone)],
 ) -> Result<(), Violation> {
     for &(pool, zone) in placed {
@@ -243,25 +256,7 @@ pub(crate) fn check_zones(
             .any(|other| count(other) + 1 < count(zone));
         Property::Placement.forbids(is_crowded, "a new node is not in the zone with the fewest")?;
     }
-    "abc".chars().try_for_each(|zone| {
-        let has_workers = |world: &World| {
-            world.any(|it| !it.is_control_plane() && !it.is_detached && it.zone == zone)
-        };
-        let can_scale_up = after
-            .groups
-            .iter()
-            .any(|group| group.zone == zone && group.limits.max > 0);
-        let is_emptied = has_workers(before) && !has_workers(after) && !can_scale_up;
-        let is_announced = || {
-            shown
-                .warnings
-                .contains(&Warning::ZoneWithoutWorkers(zone.into()))
-        };
-        Property::Volumes.forbids(
-            is_emptied && !is_announced(),
-            "a zone loses its last worker without a warning",
-        )
-    })
+    Ok(())
 }
 
 /// Checks the world for which the plan is empty.
@@ -370,6 +365,10 @@ pub(crate) fn check_result(
     forbid(
         world.manifests != config.kubernetes,
         "kube-proxy has another version",
+    )?;
+    Property::Credentials.forbids(
+        world.ca_of_snapshot != provider.new_ca,
+        "the newest snapshot has the revoked CAs",
     )?;
     forbid(
         world.ca_of_pods != provider.new_ca,

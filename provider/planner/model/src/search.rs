@@ -343,6 +343,9 @@ impl fmt::Display for Scenario {
             "{} + {} nodes, {batch} at a time, Kubernetes 1.{kubernetes}",
             control_plane.count, workers.count
         )?;
+        if let Some(pod) = self.base.pod {
+            write!(formatter, ", pod {pod:?}")?;
+        }
         let traits = [
             (self.base.has_storage_pool, "storage pool"),
             (self.base.autoscales, "autoscaling"),

@@ -3,8 +3,8 @@
 
 use planner::Refusal;
 
-use crate::apply::Stop;
-use crate::config::{Config, minor, supported_kubernetes};
+use crate::apply::{DISRUPTIONS, EVICTION, SPACE, Stop};
+use crate::config::{Config, Pod, minor, supported_kubernetes};
 use crate::machine::{Machine, Member, Status};
 use crate::properties::{Property, Violation};
 use crate::world::World;
@@ -17,6 +17,9 @@ pub(crate) fn follow(
     world: &mut World,
     config: &mut Config,
 ) -> Result<Option<&'static str>, Violation> {
+    if let Some(remedy) = unblock(stop, world, config) {
+        return Ok(Some(remedy));
+    }
     let dead_end = |what| Err(Violation(Property::Convergence, what));
     let has_lost_data =
         world.applied.is_some() && world.voters() - world.lost_voters <= world.voters() / 2;
@@ -81,10 +84,6 @@ pub(crate) fn follow(
             world.lost_zone = None;
             "the cloud has capacity again"
         }
-        Stop::Lacks("the eviction of pods") => {
-            world.blocks_drains = false;
-            "the user allows the eviction"
-        }
         _ if config.has_defect() => {
             config.control_plane.defect = None;
             config.workers.defect = None;
@@ -145,6 +144,36 @@ pub(crate) fn follow(
         }
         Stop::Lacks(_) => return dead_end("the apply waits for something that cannot happen"),
     }))
+}
+
+/// Follows the errors about workloads, cordons and the size of etcd.
+fn unblock(stop: &Stop, world: &mut World, config: &mut Config) -> Option<&'static str> {
+    Some(match stop {
+        Stop::Lacks(EVICTION | DISRUPTIONS) => {
+            world.blocks_drains = false;
+            for machine in &mut world.machines {
+                machine
+                    .pod
+                    .take_if(|pod| matches!(pod, Pod::Protected | Pod::Stuck));
+            }
+            "the user allows the eviction"
+        }
+        Stop::Refused(Refusal::StrandedVolumes(_)) => {
+            config.accepts_volume_loss = true;
+            "the user accepts the loss of the volume"
+        }
+        Stop::Refused(Refusal::Cordoned(nodes)) => {
+            for machine in &mut world.machines {
+                machine.is_cordoned_by_user &= !nodes.contains(&machine.id.node());
+            }
+            "the user uncordons these nodes"
+        }
+        Stop::Refused(Refusal::EtcdFull) | Stop::Lacks(SPACE) => {
+            world.is_etcd_full = false;
+            "the user frees space in etcd"
+        }
+        _ => return None,
+    })
 }
 
 fn wait(world: &mut World) -> &'static str {

@@ -24,10 +24,15 @@ pub struct World {
     pub(crate) manifests: u8,
     /// The CA that system pods have read.
     pub(crate) ca_of_pods: u8,
+    /// The CA that a restore of the newest snapshot brings back.
+    pub(crate) ca_of_snapshot: u8,
+    /// The zone of a volume whose pod runs only in the main pool.
+    pub(crate) volume_zone: Option<Zone>,
 
     pub(crate) lost_zone: Option<Zone>,
     pub(crate) lacks_capacity: bool,
     pub(crate) blocks_drains: bool,
+    pub(crate) is_etcd_full: bool,
     pub(crate) had_fault: bool,
 
     /// The configuration of the last complete apply.
@@ -110,6 +115,15 @@ impl World {
 
     pub(crate) fn has_capacity(&self, zone: Zone) -> bool {
         !self.lacks_capacity && self.lost_zone != Some(zone)
+    }
+
+    /// Returns whether the main pool has a node in this zone, or can launch one.
+    pub(crate) fn has_workers_in(&self, zone: Zone) -> bool {
+        self.any(|it| it.id.pool.is_main() && it.zone == zone)
+            || self
+                .groups
+                .iter()
+                .any(|group| group.zone == zone && group.limits.max > 0)
     }
 
     pub(crate) fn next_id(&self, pool: Pool, index: u8) -> Id {

@@ -36,11 +36,15 @@ pub(super) fn remove_replaced(view: &View<'_>) -> Rule {
     remove(view, Removal::Replaced)
 }
 
-pub(super) fn resize_and_replace(view: &View<'_>) -> Rule {
+pub(super) fn create_missing(view: &View<'_>) -> Rule {
     create(
         view,
         view.missing().filter(NodeName::is_control_plane).collect(),
-    )?;
+    )
+}
+
+pub(super) fn resize_and_replace(view: &View<'_>) -> Rule {
+    create_missing(view)?;
     let outdated = view
         .going_as(Removal::Outdated)
         .find(|machine| machine.is_control_plane());

@@ -18,6 +18,27 @@ fn group<'a>(view: &View<'a>, pool: &str, zone: &str) -> Option<&'a Group> {
 }
 
 pub(super) fn apply(view: &View<'_>) -> Rule {
+    apply_if(view, |_, _| true)
+}
+
+/// Applies the pools that get more nodes. Groups launch the specified kubelet, so they cannot grow
+/// before the API servers have its version.
+pub(super) fn grow(view: &View<'_>) -> Rule {
+    if view
+        .oldest_api_server()
+        .is_some_and(|(_, oldest)| *oldest < view.spec.kubernetes)
+    {
+        return Continue(());
+    }
+    apply_if(view, |name, pool| {
+        sizes(view, name, pool).iter().any(|(zone, size)| {
+            let max = pool.zones.get(zone).map_or(0, |limits| limits.max);
+            group(view, name, zone).is_none_or(|group| group.size < *size || group.max < max)
+        })
+    })
+}
+
+fn apply_if(view: &View<'_>, condition: impl Fn(&str, &GroupPool) -> bool) -> Rule {
     let trust = view.rotation.trust_of_workers();
     for (name, pool) in &view.spec.group_pools {
         if pool.zones.is_empty() {
@@ -28,6 +49,7 @@ pub(super) fn apply(view: &View<'_>) -> Rule {
             .zones
             .keys()
             .all(|zone| group(view, name, zone).is_some_and(is_current))
+            && condition(name, pool)
         {
             return Break(Ok(Step::ApplyGroups {
                 pool: name.clone(),
@@ -140,7 +162,7 @@ pub(super) fn remove(view: &View<'_>) -> Rule {
         return Continue(());
     };
     if !view.spec.group_pools.contains_key(pool) {
-        view.wait_for_capacity()?;
+        view.wait_for_capacity(&PoolName::Workers(pool.clone()))?;
     }
     let zones = surplus()
         .filter(|group| group.pool == *pool)

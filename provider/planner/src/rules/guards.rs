@@ -7,7 +7,7 @@ use crate::observation::{Machine, Power, Task};
 use crate::placement;
 use crate::refusal::Refusal;
 use crate::spec::{NodeName, PoolName};
-use crate::step::{Action, NewNode, Step, Target};
+use crate::step::{Action, NewNode, Removal, Step, Target};
 use crate::view::View;
 
 /// The result of a rule: it breaks with its decision, or continues with the next rule.
@@ -84,6 +84,24 @@ impl<'a> View<'a> {
         refuse_unhealthy(unhealthy)
     }
 
+    /// Waits for those of these machines that are down. Refuses if only cordoned ones are left.
+    pub(super) fn wait_until_schedulable(
+        &self,
+        machines: impl Iterator<Item = &'a Machine>,
+    ) -> Rule {
+        let (cordoned, down): (Vec<_>, Vec<_>) = machines.partition(|machine| machine.serves());
+        self.wait_for(down)?;
+        if cordoned.is_empty() {
+            return Continue(());
+        }
+        Break(Err(Refusal::Cordoned(
+            cordoned
+                .iter()
+                .map(|machine| machine.node.clone())
+                .collect(),
+        )))
+    }
+
     /// Runs an action for the machines of the first pool among these, as fast as is safe. Those
     /// that are down go first: the action costs them nothing, and may repair them.
     pub(super) fn roll(
@@ -119,9 +137,28 @@ impl<'a> View<'a> {
             machines.iter().copied().filter(|machine| !machine.serves()),
             1,
         )?;
-        let spare = self.spare_capacity(&first.node.pool);
+        let pool = &first.node.pool;
+        // `max_unavailable` excuses a node that comes back, and not a lasting loss.
+        let required = match action {
+            Action::Remove(Removal::Surplus) => self.count(pool),
+            _ => self.least_capacity(pool),
+        };
+        // Cordons do not matter if the pool keeps as much room for pods.
+        let takes_room = action != Action::Remove(Removal::Replaced)
+            && machines.iter().any(|machine| machine.is_schedulable());
+        let is_available = if takes_room {
+            Machine::is_schedulable
+        } else {
+            Machine::serves
+        };
+        let spare = self
+            .available_in(pool, is_available)
+            .saturating_sub(required);
         if spare == 0 {
-            self.wait_for(self.down_in(&first.node.pool))?;
+            self.wait_until_schedulable(
+                self.staying_in(pool)
+                    .filter(|machine| !is_available(machine)),
+            )?;
         }
         let max_unavailable = self
             .spec
@@ -135,10 +172,11 @@ impl<'a> View<'a> {
         }
     }
 
-    /// Returns how many serving workers a pool can do without.
-    fn spare_capacity(&self, name: &PoolName) -> usize {
-        self.serving_in(name)
-            .saturating_sub(self.least_capacity(name))
+    fn count(&self, name: &PoolName) -> usize {
+        self.spec
+            .pools
+            .get(name)
+            .map_or(0, |pool| pool.count as usize)
     }
 
     fn least_capacity(&self, name: &PoolName) -> usize {
@@ -147,24 +185,32 @@ impl<'a> View<'a> {
         })
     }
 
-    fn serving_in(&self, name: &PoolName) -> usize {
+    fn available_in(&self, name: &PoolName, is_available: fn(&Machine) -> bool) -> usize {
         self.all()
-            .filter(|machine| machine.node.pool == *name && machine.serves())
+            .filter(|machine| machine.node.pool == *name && is_available(machine))
             .count()
     }
 
-    fn down_in(&self, name: &PoolName) -> impl Iterator<Item = &'a Machine> {
+    fn staying_in(&self, name: &PoolName) -> impl Iterator<Item = &'a Machine> {
         self.staying()
-            .filter(move |machine| machine.node.pool == *name && !machine.serves())
+            .filter(move |machine| machine.node.pool == *name)
     }
 
     /// Waits until no pool has too few workers, before a whole pool goes. Any of them may be meant
-    /// to take its pods.
-    pub(super) fn wait_for_capacity(&self) -> Rule {
-        let short = self
-            .worker_pools()
-            .filter(|(name, _)| self.serving_in(name) < self.least_capacity(name).max(1));
-        self.wait_for(short.flat_map(|(name, _)| self.down_in(name)))
+    /// to take its pods, and one that succeeds it needs all its workers.
+    pub(super) fn wait_for_capacity(&self, going: &PoolName) -> Rule {
+        let is_applied = |name: &PoolName| self.observed.applied_pools.contains(&name.to_string());
+        let short = self.worker_pools().map(|(name, _)| name).filter(|name| {
+            let is_unrelated = *name != going && is_applied(name) && is_applied(going);
+            let required = if is_unrelated {
+                self.least_capacity(name).max(1)
+            } else {
+                self.count(name)
+            };
+            self.available_in(name, Machine::is_schedulable) < required
+        });
+        let workers = short.flat_map(|name| self.staying_in(name));
+        self.wait_until_schedulable(workers.filter(|machine| !machine.is_schedulable()))
     }
 
     fn keep_quorum(&self, action: Action, machine: &Machine) -> Rule {

@@ -10,9 +10,10 @@ mod settings;
 mod versions;
 mod workers;
 
-use std::ops::ControlFlow::Continue;
+use std::ops::ControlFlow::{Break, Continue};
 
 use self::guards::Rule;
+use crate::impact::needs_evictions;
 use crate::observation::{Phase, Task};
 use crate::refusal::Refusal;
 use crate::step::Step;
@@ -64,6 +65,38 @@ fn change(view: &View<'_>) -> Rule {
     workers::remove_broken(view)?;
     recovery::verify_workers(view)?;
     workers::add_targets(view)?;
+
+    // A workload can block an eviction for days, and may be waiting for another node.
+    let next = roll_out(view);
+    if let Break(Ok(step)) = &next
+        && (needs_evictions(view.observed, step) || !view.observed.workloads.budgets.is_empty())
+    {
+        add_nodes(view)?;
+    }
+    next
+}
+
+/// Adds redundancy and capacity ahead of its turn.
+fn add_nodes(view: &View<'_>) -> Rule {
+    let addition = next_addition(view);
+    if addition.is_break() {
+        settings::enable_integration(view)?;
+        settings::trust_new_machines(view)?;
+        versions::prepare_for_talos(view)?;
+        versions::resume_upgrade(view)?;
+    }
+    addition
+}
+
+fn next_addition(view: &View<'_>) -> Rule {
+    control_plane::create_missing(view)?;
+    view.create(view.missing())?;
+    workers::replace_unhealthy(view)?;
+    groups::grow(view)
+}
+
+fn roll_out(view: &View<'_>) -> Rule {
+    workers::remove_unhealthy(view)?;
     control_plane::remove_replaced(view)?;
     workers::remove_replaced(view)?;
 

@@ -24,15 +24,35 @@ pub(super) fn enable_integration(view: &View<'_>) -> Rule {
     }
 }
 
-pub(super) fn set_trust(view: &View<'_>) -> Rule {
-    // Before the control plane drops the old CAs, after which nothing shows that it is due.
-    if matches!(
+fn has_new_control_plane(view: &View<'_>) -> bool {
+    matches!(
         view.rotation,
         Rotation::ReplacingWorkers | Rotation::Dropping
-    ) {
-        view.once(Task::RestartPods)?;
+    )
+}
+
+/// The part of a rotation without which no machine can join.
+pub(super) fn trust_new_machines(view: &View<'_>) -> Rule {
+    if has_new_control_plane(view) {
+        view.once(Task::RestartSystemPods)
+    } else {
+        set_trust(view)
     }
-    let differs = |machine: &&Machine| machine.trust != view.trust_of(machine);
+}
+
+pub(super) fn set_trust(view: &View<'_>) -> Rule {
+    // Before the control plane drops the old CAs, after which nothing shows that these are due.
+    if has_new_control_plane(view) {
+        view.once(Task::RestartSystemPods)?;
+        view.once(Task::RestartPods)?;
+        if view.spec.takes_snapshots {
+            view.once(Task::SnapshotWithNewCas)?;
+        }
+    }
+    let differs = |machine: &&Machine| {
+        let is_given_up = machine.is_failed_worker() && !machine.has_current_secrets;
+        machine.trust != view.trust_of(machine) && !is_given_up
+    };
     view.roll(
         Action::SetTrust,
         view.all()

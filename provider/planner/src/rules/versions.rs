@@ -20,7 +20,6 @@ fn runs(machine: &Machine, component: Component, condition: impl Fn(&Version) ->
 }
 
 pub(super) fn refuse_skew(view: &View<'_>) -> Rule {
-    let talos = &view.spec.talos;
     let kubernetes = &view.spec.kubernetes;
     let Some((first, oldest)) = view.oldest_api_server() else {
         return Continue(());
@@ -49,7 +48,9 @@ pub(super) fn refuse_skew(view: &View<'_>) -> Rule {
     let mut upgraded = view
         .staying()
         .chain(view.all().filter(|machine| machine.is_voter()));
-    if let Some(machine) = upgraded.find(|machine| machine.talos.minor + 1 < talos.minor) {
+    if let Some(machine) =
+        upgraded.find(|machine| machine.talos.minor + 1 < view.spec.talos_of(&machine.node).minor)
+    {
         return Break(Err(Refusal::TalosSkew(
             machine.node.clone(),
             machine.talos.clone(),

@@ -13,7 +13,15 @@ fn going<'a>(view: &View<'a>, reason: Removal) -> impl Iterator<Item = &'a Machi
         .filter(|machine| !machine.is_control_plane())
 }
 
+/// Removes the unhealthy machines whose pods Kubernetes has already given up.
 pub(super) fn remove_broken(view: &View<'_>) -> Rule {
+    view.roll(
+        Action::Remove(Removal::Unhealthy),
+        going(view, Removal::Unhealthy).filter(|machine| !machine.is_ready),
+    )
+}
+
+pub(super) fn remove_unhealthy(view: &View<'_>) -> Rule {
     view.roll(
         Action::Remove(Removal::Unhealthy),
         going(view, Removal::Unhealthy),
@@ -22,11 +30,11 @@ pub(super) fn remove_broken(view: &View<'_>) -> Rule {
 
 /// Removes machines whose node has a better one, once that serves.
 pub(super) fn remove_replaced(view: &View<'_>) -> Rule {
-    let serving = going(view, Removal::Replaced).filter(|machine| machine.serves());
-    view.wait_for(
+    let serving = going(view, Removal::Replaced).filter(|machine| machine.is_schedulable());
+    view.wait_until_schedulable(
         serving
             .filter_map(|machine| view.machine_of(&machine.node))
-            .filter(|better| !better.serves()),
+            .filter(|better| !better.is_schedulable()),
     )?;
     view.roll(
         Action::Remove(Removal::Replaced),
@@ -47,7 +55,7 @@ pub(super) fn restore_capacity(view: &View<'_>) -> Rule {
             return Continue(());
         }
         view.create(view.missing().filter(|node| node.pool == *name))?;
-        replace_some(view, name, pool, |machine| !machine.serves())
+        replace_some(view, name, pool, |machine| !machine.is_schedulable())
     })
 }
 
@@ -64,8 +72,25 @@ pub(super) fn recreate_lost(view: &View<'_>) -> Rule {
 /// Creates the workers that are missing, and replaces outdated ones that are down.
 pub(super) fn create_missing(view: &View<'_>) -> Rule {
     view.create(view.missing())?;
-    view.worker_pools()
-        .try_for_each(|(name, pool)| replace_some(view, name, pool, |machine| !machine.serves()))
+    view.worker_pools().try_for_each(|(name, pool)| {
+        replace_some(view, name, pool, |machine| !machine.is_schedulable())
+    })
+}
+
+/// Replaces the outdated workers that would otherwise be repaired.
+pub(super) fn replace_unhealthy(view: &View<'_>) -> Rule {
+    // Without this, more than `max_surge` of them could have two machines.
+    view.roll(
+        Action::Remove(Removal::Replaced),
+        going(view, Removal::Replaced).filter(|machine| !machine.is_ready),
+    )?;
+    let has_twin =
+        |machine: &Machine| going(view, Removal::Replaced).any(|other| other.node == machine.node);
+    view.worker_pools().try_for_each(|(name, pool)| {
+        replace_some(view, name, pool, |machine| {
+            machine.is_unhealthy && !machine.is_ready && !has_twin(machine)
+        })
+    })
 }
 
 pub(super) fn remove_surplus(view: &View<'_>) -> Rule {
@@ -75,8 +100,10 @@ pub(super) fn remove_surplus(view: &View<'_>) -> Rule {
             .get(&machine.node.pool)
             .is_none_or(|pool| pool.count == 0)
     };
-    if going(view, Removal::Surplus).any(|machine| machine.serves() && loses_pool(machine)) {
-        view.wait_for_capacity()?;
+    if let Some(machine) =
+        going(view, Removal::Surplus).find(|machine| machine.serves() && loses_pool(machine))
+    {
+        view.wait_for_capacity(&machine.node.pool)?;
     }
     view.roll(
         Action::Remove(Removal::Surplus),
@@ -93,7 +120,7 @@ fn replace_some(
     view: &View<'_>,
     name: &PoolName,
     pool: &Pool,
-    filter: fn(&Machine) -> bool,
+    filter: impl Fn(&Machine) -> bool,
 ) -> Rule {
     let outdated = going(view, Removal::Outdated)
         .filter(|machine| machine.node.pool == *name && filter(machine));

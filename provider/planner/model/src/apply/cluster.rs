@@ -2,7 +2,7 @@
 
 use planner::{MachineId, Task};
 
-use super::executor::{Executor, Outcome, Stop};
+use super::executor::{EVICTION, Executor, Outcome, Stop, require};
 use crate::machine::{Machine, Member, Operation};
 use crate::properties::Property;
 
@@ -31,14 +31,22 @@ impl Executor {
 
     pub(super) fn run_task(&mut self, task: Task) -> Outcome {
         let kubernetes = self.provider.config.kubernetes;
+        let new_ca = self.provider.new_ca;
         match task {
             Task::Bootstrap => self.bootstrap()?,
-            Task::Snapshot => {
+            Task::Snapshot | Task::SnapshotWithNewCas => {
                 Property::Snapshots.forbids(
                     self.world.applied.is_none(),
                     "a cluster that was never in service takes a snapshot",
                 )?;
                 self.wait_for_quorum()?;
+            }
+            Task::RestartPods => {
+                self.wait_for_api()?;
+                require(
+                    !self.world.blocks_drains && !self.world.any(Machine::is_protected),
+                    EVICTION,
+                )?;
             }
             _ => self.wait_for_api()?,
         }
@@ -62,7 +70,11 @@ impl Executor {
                     .unwrap_or(0);
             }
             Task::CleanUp => world.lost_nodes = 0,
-            Task::Bootstrap | Task::Snapshot | Task::PrepareKubernetes => {}
+            Task::SnapshotWithNewCas => world.ca_of_snapshot = new_ca,
+            Task::Bootstrap
+            | Task::Snapshot
+            | Task::RestartSystemPods
+            | Task::PrepareKubernetes => {}
         })
     }
 

@@ -9,7 +9,15 @@ use crate::fault::Fault;
 use crate::machine::{Id, Machine, Operation};
 use crate::observe::Provider;
 use crate::properties::{Property, Violation, check_action, check_capacity, check_operation};
+use crate::workloads::{check_disruption, check_drain};
 use crate::world::World;
+
+/// What a step lacks if a workload blocks it.
+pub(crate) const EVICTION: &str = "the eviction of pods";
+/// What a step lacks if it does not begin because of a budget.
+pub(crate) const DISRUPTIONS: &str = "a budget that allows disruptions";
+/// What a step lacks if etcd refuses its writes.
+pub(crate) const SPACE: &str = "space in etcd";
 
 /// When machines boot, join and register.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -130,6 +138,7 @@ impl Executor {
     pub(super) fn begin(&mut self, plan: &Rc<Plan>) -> Outcome {
         self.plans.push(plan.clone());
         self.is_surprised = false;
+        require(plan.steps[0].awaited_budgets.is_empty(), DISRUPTIONS)?;
         self.world.is_committed |= plan.steps[0].is_irreversible;
         let Step::Nodes {
             action, targets, ..
@@ -184,6 +193,15 @@ impl Executor {
                 (operation, id),
                 may_interrupt,
             );
+            if let Some(old) = id.and_then(|id| before.world.machine(id)) {
+                let config = &self.provider.config;
+                result = result.and(check_disruption(&self.world, config, operation, old));
+                if operation == Operation::Cordon
+                    && self.observed(old.id).is_some_and(|it| it.takes_pods())
+                {
+                    result = result.and(check_drain(&self.world, config, old));
+                }
+            }
             // A machine that has only begun to serve since the observation has no pods yet.
             if id.is_none_or(|id| {
                 !id.is_named() || self.observed(id).is_some_and(|machine| machine.serves())

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use planner::{Limits, Trust};
 
-use super::executor::{Executor, Outcome};
+use super::executor::{Executor, Outcome, Stop};
 use crate::config::{Config, Pool};
-use crate::machine::{Id, Operation};
+use crate::machine::{Id, Machine, Operation, Template};
 use crate::properties::Property;
 use crate::world::{Group, World};
 
@@ -58,8 +58,11 @@ impl Executor {
             let Some(limits) = config.limits(pool, zone) else {
                 continue;
             };
-            let old_size = old.map_or(0, |old| old.size);
             let template = self.provider.template(pool, trust);
+            let old_size = match old {
+                Some(old) => self.reattach(old, template, limits)?,
+                None => 0,
+            };
             let group = Group {
                 pool,
                 zone,
@@ -79,6 +82,36 @@ impl Executor {
         } else {
             Ok(())
         }
+    }
+
+    /// Returns detached machines that fit to their group. Returns its size.
+    fn reattach(
+        &mut self,
+        mut group: Group,
+        template: Template,
+        limits: Limits,
+    ) -> Result<u32, Stop> {
+        let place = (group.pool, group.zone);
+        let fits = |it: &Machine| {
+            !it.id.is_named() && (it.id.pool, it.zone) == place && it.template() == template
+        };
+        while self.provider.config.reattaches_machines
+            && self.world.count(|it| fits(it) && !it.is_detached) < limits.max as usize
+            && let Some(machine) = self
+                .world
+                .machines
+                .iter()
+                .find(|it| fits(it) && it.is_detached && it.is_ready())
+        {
+            let id = machine.id;
+            self.change(Operation::Uncordon, id, |it| it.is_cordoned = false)?;
+            group.size += 1;
+            self.operate(Operation::Attach, Some(id), |world| {
+                world.update(id, |it| it.is_detached = false);
+                put(world, group);
+            })?;
+        }
+        Ok(group.size)
     }
 
     /// Outdated nodes that are not ready are detached, so that others replace them.

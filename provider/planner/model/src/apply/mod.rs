@@ -11,13 +11,15 @@ use std::rc::Rc;
 use planner::{Action, Approval, Plan, Refusal, Step};
 
 use self::executor::Executor;
+pub(crate) use self::executor::{DISRUPTIONS, EVICTION, SPACE};
 pub use self::executor::{Moment, Pace, Stop};
-use crate::config::Config;
+use crate::config::{Config, Pod};
 use crate::fault::Fault;
 use crate::machine::{Machine, Operation, Record};
 use crate::observe::Provider;
 use crate::plans::Plans;
 use crate::properties::{Property, Violation, check_result, check_zones};
+use crate::workloads::{check_blocked, check_foreseen, check_revocation, check_volumes};
 use crate::world::World;
 
 /// Far more steps than a cluster of the model needs.
@@ -71,17 +73,27 @@ impl Apply {
         ];
         let mut executor = Executor::new(world, provider, self.pace, self.fault);
         let mut stop = self.converge(before, &mut executor, plans).err();
+        if let Some(Stop::Lacks(what)) = stop
+            && let Err(violation) = self.check_failure(before, &executor, what)
+        {
+            stop = Some(violation.into());
+        }
         let is_revert = before.applied == Some(self.config)
             && !before.is_committed
             && !before.had_fault
             && self.fault.is_none();
-        let differs =
-            |it: &Machine| it.image.talos != self.config.talos || it.stored_ca != before.ca.0;
+        let differs = |it: &Machine| {
+            it.image.talos != self.config.talos_of(it.id.pool) || it.stored_ca != before.ca.0
+        };
         let is_kept = match &stop {
             None => executor.provider.config != self.config || executor.world.any(differs),
             Some(stop) => matches!(
                 stop,
-                Stop::Refused(Refusal::KubernetesSkew(..) | Refusal::TalosSkew(..))
+                Stop::Refused(
+                    Refusal::KubernetesSkew(..)
+                        | Refusal::TalosSkew(..)
+                        | Refusal::StrandedVolumes(_)
+                ) | Stop::Lacks(EVICTION | DISRUPTIONS)
             ),
         };
         if is_revert && is_kept {
@@ -106,6 +118,37 @@ impl Apply {
         }
     }
 
+    fn check_failure(
+        self,
+        before: &World,
+        executor: &Executor,
+        what: &str,
+    ) -> Result<(), Violation> {
+        let world = &executor.world;
+        let Some(shown) = executor.shown.as_ref().filter(|_| self.fault.is_none()) else {
+            return Ok(());
+        };
+        Property::Foresight.forbids(what == SPACE, "a drain begins although etcd is full")?;
+        if ![EVICTION, DISRUPTIONS].contains(&what) {
+            return Ok(());
+        }
+        // New machines need the new CAs or the new issuer, from which there is no way back.
+        let config = &executor.provider.config;
+        let needs_commitment = executor.provider.rotates() || config.integration;
+        if what == EVICTION || !needs_commitment {
+            check_blocked(world, config)?;
+        }
+        let is_untouched = before.named().count() == before.zones.len() && !before.had_fault;
+        if before.any(Machine::is_protected)
+            && before.api_responds()
+            && is_untouched
+            && before.applied != Some(*config)
+        {
+            check_foreseen([before, world], shown)?;
+        }
+        Ok(())
+    }
+
     fn converge(
         self,
         before: &World,
@@ -115,6 +158,7 @@ impl Apply {
         let config = executor.provider.config;
         let observed = executor.provider.observe(&executor.world);
         let shown = plans.get(&config, &observed).map_err(Stop::Refused)?;
+        check_revocation(&executor.world, &shown)?;
         if shown.steps.is_empty()
             && before
                 .applied
@@ -141,7 +185,11 @@ impl Apply {
         // After a fault, a machine that is still joining can turn out to be the better one of its
         // node.
         let is_open = before.had_fault && before.any(Machine::is_learner);
-        let is_foreseeable = self.fault.is_none()
+        // Beside a cordon, a worker that becomes ready can turn out to be the last one for pods.
+        let may_become_needed =
+            before.any(|it| it.is_cordoned_by_user) && before.any(|it| !it.is_ready());
+        let is_foreseeable = !may_become_needed
+            && self.fault.is_none()
             && !is_open
             && before.api_responds()
             && !executor.world.named().any(is_hidden);
@@ -178,55 +226,70 @@ impl Apply {
             let Some(first) = plan.steps.first() else {
                 if self.fault.is_none() {
                     check_result(&executor.world, &executor.provider, &plan.warnings)?;
-                    check_zones([before, &executor.world], &config, &shown, &executor.placed)?;
+                    check_zones(&executor.world, &config, &executor.placed)?;
+                    check_volumes([before, &executor.world], &config)?;
                 }
-                for machine in executor
-                    .world
-                    .machines
-                    .iter_mut()
-                    .filter(|it| it.id.is_named() && it.is_up())
-                {
-                    machine.record = Record {
-                        image: Some(machine.image),
-                        config: Some(machine.config),
-                    };
-                }
+                executor.record_nodes();
                 executor.world.applied = Some(config);
                 executor.world.promise(&config);
                 return Ok(());
             };
             executor.begin(&plan)?;
             executor.settle_at(Pace::Racing)?;
-            match &first.step {
-                Step::Create { nodes, kubernetes } => nodes
-                    .iter()
-                    .try_for_each(|node| executor.create(node, kubernetes)),
-                Step::Nodes {
-                    action,
-                    targets,
-                    at_once,
-                } => executor.change_nodes(*action, targets, *at_once),
-                Step::RemoveLostMembers => executor.remove_lost_members(),
-                Step::SetTargets(targets) => executor.set_targets(targets),
-                Step::ApplyGroups { pool, sizes, trust } => {
-                    executor.apply_groups(pool, sizes, *trust)
-                }
-                Step::RollGroups { pool, trust } => executor.roll_groups(pool, *trust),
-                Step::RemoveGroups { pool, zones } => executor.remove_groups(pool, zones),
-                Step::Task(task) => executor.run_task(*task),
-            }?;
+            executor.run_step(&first.step)?;
         }
         Err(Violation(Property::Convergence, "the apply does not end").into())
+    }
+}
+
+impl Executor {
+    fn record_nodes(&mut self) {
+        let machines = self.world.machines.iter_mut();
+        for machine in machines.filter(|it| it.id.is_named() && it.is_up()) {
+            machine.record = Record {
+                image: Some(machine.image),
+                config: Some(machine.config),
+            };
+        }
+    }
+
+    fn run_step(&mut self, step: &Step) -> Result<(), Stop> {
+        match step {
+            Step::Create { nodes, kubernetes } => nodes
+                .iter()
+                .try_for_each(|node| self.create(node, kubernetes)),
+            Step::Nodes {
+                action,
+                targets,
+                at_once,
+            } => self.change_nodes(*action, targets, *at_once),
+            Step::RemoveLostMembers => self.remove_lost_members(),
+            Step::SetTargets(targets) => self.set_targets(targets),
+            Step::ApplyGroups { pool, sizes, trust } => self.apply_groups(pool, sizes, *trust),
+            Step::RollGroups { pool, trust } => self.roll_groups(pool, *trust),
+            Step::RemoveGroups { pool, zones } => self.remove_groups(pool, zones),
+            Step::Task(task) => self.run_task(*task),
+        }
     }
 }
 
 impl World {
     /// Returns a world with this cluster. Its autoscaling pool has as many nodes as it may.
     pub fn with(config: Config) -> Self {
-        let mut world = Apply::of(config)
-            .run(&Self::default(), &mut Plans::default())
-            .world
-            .scaled_up(&config);
+        let mut world = Self::default();
+        for ca_generation in 0..=config.ca_generation {
+            let config = Config {
+                ca_generation,
+                ..config
+            };
+            world = Apply::of(config).run(&world, &mut Plans::default()).world;
+            Provider::refresh(&mut world, config);
+        }
+        world = world.scaled_up(&config);
+        if let Some(last) = world.machines.iter_mut().rfind(|it| it.id.pool.is_main()) {
+            last.pod = config.pod;
+            world.volume_zone = (config.pod == Some(Pod::ZonalVolume)).then_some(last.zone);
+        }
         world.is_committed = false;
         world
     }

@@ -3,8 +3,8 @@
 
 use planner::{Action, NewNode, Target, Trust, Version};
 
-use super::executor::{Executor, Outcome, Stop, require};
-use crate::config::{Pool, minor};
+use super::executor::{EVICTION, Executor, Outcome, SPACE, Stop, require};
+use crate::config::{Pod, Pool, minor};
 use crate::machine::{Id, Image, Machine, MachineConfig, Member, Operation, Record, Status};
 use crate::properties::Property;
 
@@ -132,6 +132,7 @@ impl Executor {
             Action::Rebuild => self.reboot(id, |it| {
                 it.image = specified.image;
                 it.stored_ca = specified.config.cas.issuing;
+                it.stored_accepted_ca = specified.config.cas.accepted;
             }),
             Action::RejoinEtcd => {
                 self.wait_for_quorum()?;
@@ -218,13 +219,16 @@ impl Executor {
 
     fn drain(&mut self, id: Id) -> Outcome {
         self.wait_for_api()?;
+        require(!self.world.is_etcd_full, SPACE)?;
         self.change(Operation::Cordon, id, |it| {
-            it.is_cordoned = it.is_registered;
+            it.is_cordoned = it.is_registered && !it.is_cordoned_by_user;
         })?;
         let machine = self.machine(id)?;
+        let is_blocked =
+            self.world.blocks_drains || matches!(machine.pod, Some(Pod::Protected | Pod::Stuck));
         require(
-            !self.world.blocks_drains || machine.is_control_plane() || !machine.is_ready(),
-            "the eviction of pods",
+            !is_blocked || machine.is_control_plane() || !machine.is_ready(),
+            EVICTION,
         )
     }
 
@@ -236,10 +240,16 @@ impl Executor {
         let may_repair_api = !observed.api_responds()
             && (machine.record.config.is_none() || self.provider.started.contains(&id));
         let skips_drain = machine.is_control_plane()
-            && (may_repair_api || observed.voters() == 1 || machine.member != Member::Voter);
+            && (may_repair_api
+                || observed.is_etcd_full
+                || observed.voters() == 1
+                || machine.member != Member::Voter);
         if self.world.applied.is_some() && !skips_drain {
             self.drain(id)?;
             self.contact(id)?;
+        }
+        if self.world.applied.is_some() {
+            self.change(Operation::SetTargets, id, |it| it.is_target = false)?;
         }
         self.change(Operation::Reboot, id, |machine| {
             machine.go_down(Status::Booting);
@@ -252,6 +262,8 @@ impl Executor {
             it.is_ready() && it.is_control_plane() == it.votes()
         })?;
         self.wait_for_api()?;
+        let was_target = self.observed(id).is_some_and(|it| it.is_target);
+        self.change(Operation::SetTargets, id, |it| it.is_target |= was_target)?;
         self.change(Operation::Uncordon, id, |it| it.is_cordoned = false)
     }
 

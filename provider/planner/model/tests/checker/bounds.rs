@@ -1,10 +1,10 @@
 //! The planner has all properties. Each test prints how many states and transitions it has checked.
 
-use planner_model::{Bound, Config, Faults, Scenario, check};
+use planner_model::{Bound, Config, Faults, Pod, Scenario, check};
 
 use crate::scenarios::{
     AFTER_A_FAULT, INTERRUPTED, UNDISTURBED, about, at_version_limits, autoscaling, containers,
-    creations, pairs, servers, singles, then_any_change, updates,
+    creations, pairs, servers, singles, then_any_change, updates, with_pod, with_pods,
 };
 
 fn holds(scenarios: &[Vec<Scenario>]) {
@@ -42,6 +42,32 @@ fn each_change_after_a_fault() {
         &[servers(3, 2), containers(1, 2), autoscaling()],
         &singles(),
         AFTER_A_FAULT,
+    )]);
+}
+
+#[test]
+fn each_change_with_workloads() {
+    let bases = [servers(1, 3), containers(1, 2), autoscaling()];
+    holds(&bases.map(|base| updates(&with_pods(base), &singles(), UNDISTURBED)));
+}
+
+#[test]
+#[ignore = "slow"]
+fn workloads_with_a_second_change_an_interruption_or_a_fault() {
+    let bases = [with_pods(servers(3, 2)), with_pods(autoscaling())].concat();
+    holds(&[
+        updates(&bases, &pairs(), UNDISTURBED),
+        updates(&bases, &singles(), INTERRUPTED),
+        updates(&bases, &singles(), AFTER_A_FAULT),
+    ]);
+}
+
+#[test]
+fn each_change_of_groups_with_a_drain_that_fails() {
+    holds(&[updates(
+        &[with_pod(Pod::Stuck, autoscaling())],
+        &singles(),
+        UNDISTURBED,
     )]);
 }
 

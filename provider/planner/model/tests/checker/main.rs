@@ -6,3 +6,4 @@ mod bounds;
 mod plans;
 mod planted_bugs;
 mod scenarios;
+mod workload_bugs;

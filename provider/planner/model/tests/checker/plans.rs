@@ -159,3 +159,37 @@ fn only_replacements_need_more_steps_for_1000_workers() {
         assert!((1..=most_steps).contains(&steps));
     }
 }
+
+#[test]
+fn progress_has_the_numbers_of_the_plan() {
+    for changes in crate::scenarios::singles().split_off(1) {
+        let config = servers(3, 2).with(&changes).unwrap();
+        let spec = config.spec();
+        let observed = World::with(servers(3, 2)).observe(config);
+        let plan = plan(&spec, &observed).unwrap();
+        let outline = plan.outline(&spec, &observed, "none");
+        let mut numbers = vec![1];
+        for planned in &plan.steps {
+            numbers.push(outline.number(&planned.step, numbers[numbers.len() - 1]));
+        }
+        numbers.dedup();
+        let text = plan.describe(&spec, &observed, "none");
+        let printed: Vec<usize> = text
+            .lines()
+            .filter_map(|line| line.split_once(". ")?.0.parse().ok())
+            .collect();
+        assert_eq!(numbers, printed, "{text}");
+        assert_eq!(outline.total(), printed.len());
+    }
+}
+
+#[test]
+fn a_rotation_does_not_wait_for_a_worker_that_has_just_died() {
+    let world = World::with(servers(1, 2));
+    let world = Fault::Dies(world.machines[2].id).strike(&world);
+    let apply = planner_model::Apply::of(servers(1, 2).with(&["CAs"]).unwrap());
+    assert_eq!(
+        apply.run(&world, &mut planner_model::Plans::default()).stop,
+        None
+    );
+}

@@ -13,7 +13,7 @@ use crate::scenarios::{
 
 /// Returns the counterexample.
 #[track_caller]
-fn finds(
+pub(crate) fn finds(
     property: Property,
     base: Config,
     changes: &[&'static str],
@@ -34,7 +34,7 @@ fn finds(
         .clone()
 }
 
-fn misreading(
+pub(crate) fn misreading(
     spec: &Spec,
     observed: &Observation,
     bug: impl Fn(&mut Machine),
@@ -44,7 +44,7 @@ fn misreading(
     plan(spec, &observed)
 }
 
-fn altering(
+pub(crate) fn altering(
     spec: &Spec,
     observed: &Observation,
     bug: impl Fn(&mut PlannedStep),
@@ -54,7 +54,7 @@ fn altering(
     Ok(plan)
 }
 
-fn skipping(
+pub(crate) fn skipping(
     spec: &Spec,
     observed: &Observation,
     is_skipped: fn(&Step) -> bool,
@@ -138,17 +138,16 @@ fn creating_all_machines_in_one_zone() {
 }
 
 #[test]
-fn emptying_a_zone_without_a_warning() {
+fn ignoring_the_version_of_a_pool() {
     finds(
-        Property::Volumes,
-        servers(1, 3),
-        &["fewer workers"],
+        Property::Completeness,
+        servers(1, 1),
+        &["canary"],
         UNDISTURBED,
         |spec, observed| {
-            Ok(Plan {
-                warnings: Vec::new(),
-                ..plan(spec, observed)?
-            })
+            let mut spec = spec.clone();
+            spec.pools.values_mut().for_each(|pool| pool.talos = None);
+            plan(&spec, observed)
         },
     );
 }

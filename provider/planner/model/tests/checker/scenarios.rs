@@ -1,6 +1,6 @@
 //! The clusters and changes that the checker starts from.
 
-use planner_model::{Bound, Change, Config, Faults, Scenario};
+use planner_model::{Bound, Change, Config, Faults, Pod, Scenario};
 
 pub(crate) type Changes = Vec<Vec<&'static str>>;
 
@@ -33,6 +33,18 @@ pub(crate) fn autoscaling() -> Config {
         autoscales: true,
         ..Config::new(1, 3)
     }
+}
+
+pub(crate) fn with_pod(pod: Pod, base: Config) -> Config {
+    Config {
+        pod: Some(pod),
+        ..base
+    }
+}
+
+/// Returns this cluster with each kind of pod that a plan can see.
+pub(crate) fn with_pods(base: Config) -> [Config; 3] {
+    [Pod::Protected, Pod::LocalVolume, Pod::ZonalVolume].map(|pod| with_pod(pod, base))
 }
 
 /// Returns clusters that have to upgrade Kubernetes first, and Talos first.

@@ -1,0 +1,104 @@
+//! What pods and their users can rely on. Like `properties`, these checks look only at the world
+//! and at what a plan says.
+
+use planner::{Plan, Warning};
+
+use crate::config::{Config, Pod};
+use crate::machine::{Machine, Operation};
+use crate::properties::{Property, Violation};
+use crate::world::World;
+
+/// Checks an operation on a machine of a running cluster. `old` is the machine before it.
+pub(crate) fn check_disruption(
+    after: &World,
+    config: &Config,
+    operation: Operation,
+    old: &Machine,
+) -> Result<(), Violation> {
+    let is_deleted = operation == Operation::Terminate;
+    Property::Traffic.forbids(
+        (is_deleted || operation == Operation::Reboot) && old.is_target,
+        "a node stops while the load balancer sends it connections",
+    )?;
+    let loses_data = is_deleted && old.pod == Some(Pod::LocalVolume);
+    Property::Volumes.forbids(
+        loses_data && !config.accepts_volume_loss,
+        "a local volume is deleted",
+    )?;
+    Property::Revert.forbids(
+        loses_data && !after.is_committed,
+        "an unmarked step deletes data",
+    )
+}
+
+/// Checks the drain of a worker that was taking pods.
+pub(crate) fn check_drain(
+    after: &World,
+    config: &Config,
+    drained: &Machine,
+) -> Result<(), Violation> {
+    let id = drained.id;
+    let never_returns =
+        id.is_named() && id.pool.is_main() && id.index >= config.nodes(id.pool).count;
+    // The autoscaler makes up for lost nodes, if it needs them.
+    let is_size_open = config.autoscales && after.had_fault;
+    let remaining = after.count(|it| it.id.pool.is_main() && it.takes_pods());
+    Property::Capacity.forbids(
+        never_returns && !is_size_open && remaining < after.promised[0],
+        "a worker goes for good while too few others take pods",
+    )
+}
+
+/// Checks the world in which a workload has stopped an apply.
+pub(crate) fn check_blocked(world: &World, config: &Config) -> Result<(), Violation> {
+    let lacks_node = config.pools().any(|pool| {
+        (0..config.nodes(pool).count).any(|index| !world.any(|it| it.id.place() == (pool, index)))
+    });
+    Property::Progress.forbids(lacks_node, "a missing node waits behind an eviction")
+}
+
+/// Checks an apply that has stopped at a budget which blocked from the start.
+pub(crate) fn check_foreseen([before, after]: [&World; 2], shown: &Plan) -> Result<(), Violation> {
+    let is_named = shown
+        .warnings
+        .iter()
+        .any(|it| matches!(it, Warning::BlockingBudget(_)));
+    Property::Foresight.forbids(!is_named, "the plan does not name a budget that blocks")?;
+    // A missing member joins anyway, with the new version of Talos.
+    let adds_members = after.count(Machine::is_control_plane)
+        > before.count(Machine::is_control_plane)
+        && !after.any(|it| it.stored_ca > before.ca.0);
+    Property::Foresight.forbids(
+        after.is_committed && !before.is_committed && !adds_members,
+        "an apply that is known to fail passes its point of no return",
+    )?;
+    Property::Foresight.forbids(
+        before.any(|it| it.serves() && after.machine(it.id).is_none()),
+        "an apply that is known to fail deletes a machine",
+    )
+}
+
+/// Checks the volumes after a complete apply.
+pub(crate) fn check_volumes(
+    [before, after]: [&World; 2],
+    config: &Config,
+) -> Result<(), Violation> {
+    let is_stranded = |zone| before.has_workers_in(zone) && !after.has_workers_in(zone);
+    Property::Volumes.forbids(
+        after.volume_zone.is_some_and(is_stranded) && !config.accepts_volume_loss,
+        "no node is left for the pod of a volume",
+    )
+}
+
+/// Checks that a plan names the nodes on which revoked credentials work.
+pub(crate) fn check_revocation(world: &World, shown: &Plan) -> Result<(), Violation> {
+    let is_hidden = |it: &Machine| {
+        it.is_up()
+            && it.config.cas.accepted < world.ca.0
+            && !shown.warnings.contains(&Warning::RevokedCas(it.id.node()))
+    };
+    Property::Credentials.forbids(
+        world.named().any(is_hidden),
+        "a node accepts a revoked CA without a warning",
+    )
+}

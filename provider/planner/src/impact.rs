@@ -1,0 +1,178 @@
+//! What steps do to the workloads.
+
+use std::collections::BTreeSet;
+
+use crate::observation::{Group, Machine, Observation, Task};
+use crate::spec::{PoolName, Spec};
+use crate::step::{Action, Step};
+use crate::workloads::{Affinity, Host, Volume};
+
+/// Returns whether a step evicts the pods of a machine.
+fn drains(before: &Observation, step: &Step, host: &Host) -> bool {
+    match (step, host) {
+        (
+            Step::Nodes {
+                action, targets, ..
+            },
+            Host::Named(id),
+        ) => targets.iter().any(|target| {
+            target.id == *id
+                && (action.deletes()
+                    || (action.reboots() && before.drains_for_reboot(&target.node)))
+        }),
+        (
+            Step::RollGroups {
+                pool: rolled,
+                trust: specified,
+            },
+            Host::Launched { pool, zone, trust },
+        ) => {
+            let is_emptied =
+                |group: &Group| (&group.pool, &group.zone, group.max) == (pool, zone, 0);
+            rolled == pool && (*trust != Some(*specified) || before.groups.iter().any(is_emptied))
+        }
+        (
+            Step::RemoveGroups {
+                pool: removed,
+                zones,
+            },
+            Host::Launched { pool, zone, trust },
+        ) => removed == pool && (zones.contains(zone) || trust.is_none()),
+        _ => false,
+    }
+}
+
+/// Returns whether a step deletes a machine. A group that shrinks can lose any of its machines.
+fn may_delete(spec: &Spec, before: &Observation, step: &Step, host: &Host) -> bool {
+    match (step, host) {
+        (Step::Nodes { action, .. }, _) => action.deletes() && drains(before, step, host),
+        (Step::RollGroups { pool: rolled, .. }, Host::Launched { pool, zone, .. })
+            if rolled == pool =>
+        {
+            let shrinks = before.groups.iter().any(|group| {
+                (&group.pool, &group.zone) == (pool, zone)
+                    && spec
+                        .limits(pool, zone)
+                        .is_some_and(|limits| group.size > limits.max)
+            });
+            shrinks || drains(before, step, host)
+        }
+        _ => drains(before, step, host),
+    }
+}
+
+/// Removes the machines that a step deletes from the local volumes. Returns whether a volume loses
+/// its last one.
+pub(crate) fn delete_local_data(spec: &Spec, observed: &mut Observation, step: &Step) -> bool {
+    let mut volumes = std::mem::take(&mut observed.workloads.volumes);
+    let mut loses_data = false;
+    for volume in &mut volumes {
+        if let Affinity::Local(hosts) = &mut volume.affinity
+            && !hosts.is_empty()
+        {
+            hosts.retain(|host| !may_delete(spec, observed, step, host));
+            loses_data |= hosts.is_empty();
+        }
+    }
+    observed.workloads.volumes = volumes;
+    loses_data
+}
+
+/// Returns the volumes that have no node after all steps. A group that can grow counts as one.
+pub(crate) fn stranded_volumes<'a>(spec: &Spec, result: &'a Observation) -> Vec<&'a Volume> {
+    let mut places: BTreeSet<(PoolName, &String)> = result
+        .machines
+        .iter()
+        .map(|machine| (machine.node.pool.clone(), &machine.zone))
+        .collect();
+    for (name, pool) in &spec.group_pools {
+        let zones = pool.zones.iter().filter(|(_, limits)| limits.max > 0);
+        places.extend(zones.map(|(zone, _)| (PoolName::Workers(name.clone()), zone)));
+    }
+    let has_node = |(pool, zone): &(PoolName, Option<String>)| {
+        places.iter().any(|(other_pool, other_zone)| {
+            other_pool == pool && zone.as_ref().is_none_or(|zone| zone == *other_zone)
+        })
+    };
+    let volumes = result.workloads.volumes.iter();
+    volumes
+        .filter(|volume| match &volume.affinity {
+            Affinity::Local(hosts) => hosts.is_empty(),
+            Affinity::Pools(pools) => !pools.iter().any(has_node),
+        })
+        .collect()
+}
+
+/// Returns the names of the budgets at which a step would stop.
+pub(crate) fn blocking_budgets(before: &Observation, step: &Step) -> BTreeSet<String> {
+    let budgets = before.workloads.budgets.iter();
+    budgets
+        .filter(|budget| budget.hosts.iter().any(|host| drains(before, step, host)))
+        .map(|budget| budget.name.clone())
+        .collect()
+}
+
+/// Returns whether a step evicts running pods, or begins a replacement in the control plane, which
+/// nothing should separate from its drain.
+pub(crate) fn needs_evictions(before: &Observation, step: &Step) -> bool {
+    let is_ready = |id| before.machine(id).is_some_and(|machine| machine.is_ready);
+    match step {
+        Step::Create { nodes, .. } => nodes
+            .iter()
+            .any(|new| new.node.is_control_plane() && new.replaces.as_ref().is_some_and(is_ready)),
+        Step::Nodes {
+            action, targets, ..
+        } => {
+            (action.reboots() || action.deletes())
+                && targets.iter().any(|target| is_ready(&target.id))
+        }
+        Step::RollGroups { .. } | Step::RemoveGroups { .. } | Step::Task(Task::RestartPods) => true,
+        _ => false,
+    }
+}
+
+/// Returns whether a step has to wait while a budget blocks it or a later one. Otherwise, an apply
+/// that is known to fail would first destroy something, or pass its point of no return.
+pub(crate) fn awaits_budgets(before: &Observation, step: &Step, is_irreversible: bool) -> bool {
+    // With both CAs in the control plane, no pod can verify all API servers.
+    let is_past_return = before.rotates_cas
+        && before
+            .machines
+            .iter()
+            .any(|machine| machine.has_current_secrets);
+    match step {
+        Step::Create { .. } if is_past_return => false,
+        // Redundancy comes first, even if a new member brings a newer etcd.
+        Step::Create { .. } => {
+            needs_evictions(before, step) || (before.rotates_cas && is_irreversible)
+        }
+        Step::Nodes {
+            action, targets, ..
+        } => targets.iter().any(|target| {
+            // The budget may be waiting for a node that is down or drained.
+            let is_in_use = before.machine(&target.id).is_some_and(Machine::serves);
+            let completes_change = target.node.is_control_plane()
+                && (is_past_return || before.voters().is_multiple_of(2));
+            let destroys = matches!(action, Action::Remove(_)) && !completes_change;
+            is_in_use && (is_irreversible || destroys)
+        }),
+        Step::RollGroups { .. } | Step::RemoveGroups { .. } => true,
+        _ => false,
+    }
+}
+
+/// Returns whether a step has to change Kubernetes objects, which a full etcd refuses.
+pub(crate) fn writes_objects(step: &Step) -> bool {
+    match step {
+        Step::Nodes {
+            action, targets, ..
+        } => {
+            let has_workers = targets.iter().any(|target| !target.node.is_control_plane());
+            action.deletes()
+                || (action.reboots() && has_workers)
+                || matches!(action, Action::SetVersion(_))
+        }
+        Step::Create { .. } | Step::RollGroups { .. } | Step::RemoveGroups { .. } => true,
+        _ => false,
+    }
+}
