@@ -25,6 +25,7 @@ mod load_tests;
 mod objects;
 mod observability;
 mod oracle;
+mod preemption;
 mod quotas;
 mod sizes;
 mod tree;

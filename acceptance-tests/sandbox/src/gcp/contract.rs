@@ -16,6 +16,14 @@ type Checked<T = ()> = Result<T, String>;
 /// The discovery document of a service.
 pub(super) struct Contract(Json);
 
+/// Adds what the API has gained since the pinned Go client, as Google's Rust SDK describes it.
+fn with_newer_fields(mut document: Json) -> Json {
+    if let Some(properties) = document.pointer_mut("/schemas/Scheduling/properties") {
+        properties["preemptionNoticeDuration"] = serde_json::json!({ "$ref": "Duration" });
+    }
+    document
+}
+
 impl Contract {
     /// Returns the document of a service.
     pub(super) fn of(service: &'static str) -> Checked<Arc<Self>> {
@@ -28,7 +36,7 @@ impl Contract {
             let document =
                 std::fs::read(path).and_then(|bytes| Ok(serde_json::from_slice(&bytes)?));
             document
-                .map(|document| Arc::new(Self(document)))
+                .map(|document| Arc::new(Self(with_newer_fields(document))))
                 .map_err(|error| format!("not checked: cannot read {file}: {error}"))
         };
         let mut loaded = LOADED.lock().unwrap_or_else(PoisonError::into_inner);

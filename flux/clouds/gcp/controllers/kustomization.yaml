@@ -3,3 +3,4 @@ kind: Component
 resources:
   - cluster-autoscaler
   - csi-driver
+  - preemption-handler

@@ -18,7 +18,7 @@ patches:
         name: any
       $patch: delete
   - target:
-      name: cluster-autoscaler|(aws-)?node-termination-handler
+      name: cluster-autoscaler|(aws-)?node-termination-handler|preemption-handler
     patch: |
       apiVersion: v1
       kind: Any

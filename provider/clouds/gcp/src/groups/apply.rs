@@ -7,7 +7,7 @@ use clouds::{GroupSpec, MachineApi, NodeTemplate, Result};
 use futures_util::future::try_join_all;
 use google_cloud_compute_v1::model::managed_instance::InstanceStatus;
 use google_cloud_compute_v1::model::{
-    InstanceGroupManager, InstanceGroupManagerInstanceLifecyclePolicy,
+    Duration, InstanceGroupManager, InstanceGroupManagerInstanceLifecyclePolicy,
     InstanceGroupManagerUpdatePolicy, InstanceGroupManagersDeleteInstancesRequest,
     InstanceGroupManagersSetInstanceTemplateRequest, InstanceTemplate, Scheduling,
 };
@@ -97,6 +97,8 @@ async fn template(
     let spot = Scheduling::new()
         .set_provisioning_model("SPOT")
         .set_preemptible(true)
+        // Without it, the shutdown begins with the notice, and leaves no time for a drain.
+        .set_preemption_notice_duration(Duration::new().set_seconds(120))
         .set_instance_termination_action("STOP");
     properties.scheduling = spec.spot.as_ref().map(|_| {
         spot.set_automatic_restart(false)

@@ -1,0 +1,14 @@
+# Drains a spot node in the two minutes between Google's notice and its shutdown (docs/architecture-decisions/0113).
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - daemonset.yaml
+  - rbac.yaml
+configMapGenerator:
+  - name: preemption-handler
+    namespace: kube-system
+    files:
+      - drain.sh
+    options:
+      annotations:
+        kustomize.toolkit.fluxcd.io/substitute: disabled
