@@ -71,4 +71,6 @@ pub struct Capabilities {
     /// Whether upgrades and reboots must use `rebuild_machine` and `restart_machine`, because Talos
     /// cannot do them itself.
     pub rebuilds_machines: bool,
+    /// Whether a machine that was detached from its group can return to it.
+    pub reattaches_machines: bool,
 }

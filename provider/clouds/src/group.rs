@@ -46,6 +46,10 @@ pub trait GroupApi: Send + Sync {
         replacement: Replacement,
     ) -> Result<()>;
 
+    /// Returns a detached machine to its group, which grows by one, even above [`GroupSize::max`].
+    /// Requires the capability `reattaches_machines`.
+    async fn attach_machine(&self, group: &Group, machine_id: &str) -> Result<()>;
+
     /// Prepares the deletion of a group: it can shrink to no machines, and no autoscaler uses it.
     async fn close_group(&self, group: &Group) -> Result<()>;
 

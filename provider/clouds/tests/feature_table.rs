@@ -33,6 +33,7 @@ fn rows(cloud: ProviderType) -> Vec<(&'static str, &'static str, Support)> {
         late_integration,
         registry_credentials,
         rebuilds_machines: _,
+        reattaches_machines: _,
     } = cloud.descriptor().capabilities;
     vec![
         ("DNS record", "`dns`", dns),

@@ -41,6 +41,11 @@ pub(crate) struct DigitalOcean {
     /// `DIGITALOCEAN_REQUESTS_PER_SECOND`, then to `0`, which means no limit.
     #[attr(optional)]
     pub(crate) requests_per_second: Value<f64>,
+    /// Time between the removal of a node from a load balancer and its reboot or deletion, in
+    /// seconds. Set it to the duration of your longest requests. Defaults to
+    /// `INFERADB_DIGITALOCEAN_DEREGISTRATION_DELAY`, then to `30`.
+    #[attr(optional)]
+    pub(crate) deregistration_delay: Value<f64>,
 }
 
 /// Converts the block. Returns `None` if a value is unknown.
@@ -58,5 +63,6 @@ pub(super) fn settings(block: &Value<DigitalOcean>) -> Option<DigitalOceanSettin
         http_retry_wait_max: optional(&block.http_retry_wait_max)?,
         http_retry_wait_min: optional(&block.http_retry_wait_min)?,
         requests_per_second: optional(&block.requests_per_second)?,
+        deregistration_delay: optional(&block.deregistration_delay)?,
     })
 }

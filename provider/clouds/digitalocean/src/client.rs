@@ -1,11 +1,13 @@
 //! The client for one region, and where its settings come from.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use clouds::digitalocean::DigitalOceanSettings;
 use clouds::{CloudRegion, Error, ProviderType, Result};
 use tokio::sync::Mutex;
+use tokio::time::Instant;
 use zeroize::Zeroizing;
 
 use crate::api::Api;
@@ -19,15 +21,36 @@ pub(crate) struct DigitalOcean {
     pub(crate) api: Api,
     pub(crate) spaces: Spaces,
     pub(crate) records: Records,
-    /// The Droplets that this process has added to a load balancer.
-    pub(crate) new_targets: Mutex<BTreeSet<u64>>,
+    /// The Droplets that this process has added to a load balancer, and when they count as healthy.
+    pub(crate) new_targets: Mutex<BTreeMap<u64, Instant>>,
+    pub(crate) deregistration_delay: Duration,
     /// Held while the import of an image starts, so that the pools of a cluster share one.
     pub(crate) importing: Mutex<()>,
+}
+
+/// The default is that of the load balancers on other clouds.
+fn deregistration_delay(settings: &DigitalOceanSettings) -> Result<Duration> {
+    let seconds = match (
+        settings.deregistration_delay,
+        variable("INFERADB_DIGITALOCEAN_DEREGISTRATION_DELAY"),
+    ) {
+        (Some(seconds), _) => Some(seconds),
+        (None, Some(text)) => text.parse().ok(),
+        (None, None) => Some(30.0),
+    };
+    let valid = seconds.filter(|seconds| (0.0..=3600.0).contains(seconds));
+    valid
+        .map(Duration::from_secs_f64)
+        .ok_or_else(|| Error::Settings {
+            setting: "deregistration_delay",
+            message: "Use a number of seconds from 0 to 3600.".to_owned(),
+        })
 }
 
 impl DigitalOcean {
     pub(crate) fn new(region: &str, settings: DigitalOceanSettings) -> Result<Self> {
         let sender = Arc::new(Sender::new(Pacing::new(&settings, variable)?));
+        let deregistration_delay = deregistration_delay(&settings)?;
         let token = settings.token.or_else(|| {
             variable("DIGITALOCEAN_TOKEN")
                 .or_else(|| variable("DIGITALOCEAN_ACCESS_TOKEN"))
@@ -99,6 +122,7 @@ impl DigitalOcean {
             spaces,
             records,
             new_targets: Mutex::default(),
+            deregistration_delay,
             importing: Mutex::default(),
         })
     }

@@ -83,6 +83,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         late_integration: Support::Supported,
         registry_credentials: Support::Supported,
         rebuilds_machines: false,
+        reattaches_machines: true,
     },
     config_patches: |_| Vec::new(),
     bucket_region: |region| region,

@@ -84,6 +84,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
             "Droplets have no identity. Use image pull secrets.",
         ),
         rebuilds_machines: false,
+        reattaches_machines: false,
     },
     config_patches,
     // `SpacesRegions` in digitalocean/terraform-provider-digitalocean.

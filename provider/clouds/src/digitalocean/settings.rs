@@ -24,4 +24,6 @@ pub struct DigitalOceanSettings {
     pub http_retry_wait_min: Option<f64>,
     /// Maximum rate of requests to the API and Spaces, for each region.
     pub requests_per_second: Option<f64>,
+    /// How long connections to a Droplet get to end after it has left a load balancer, in seconds.
+    pub deregistration_delay: Option<f64>,
 }

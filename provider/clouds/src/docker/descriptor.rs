@@ -79,6 +79,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
             "Containers have no identity. Use image pull secrets.",
         ),
         rebuilds_machines: true,
+        reattaches_machines: false,
     },
     config_patches: |_| Vec::new(),
     bucket_region: |region| region,

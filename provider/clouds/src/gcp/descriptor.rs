@@ -81,6 +81,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
             "Talos has no credential provider for Artifact Registry. Use image pull secrets.",
         ),
         rebuilds_machines: false,
+        reattaches_machines: false,
     },
     config_patches: |input| Vec::from_iter(input.deny_metadata_to_pods()),
     bucket_region: |region| region,

@@ -4,7 +4,6 @@
 use clouds::MachineRole;
 use talos::client::Identity;
 use talos::credentials;
-use talos::kubernetes::KubernetesClient;
 use talos::secrets::SecretsBundle;
 use tf_provider::{Diagnostic, Diagnostics};
 
@@ -20,16 +19,6 @@ const STATE_LIFETIME: time::Duration = time::Duration::days(365);
 /// Returns credentials for the Talos API with the role `os:admin`.
 pub(crate) fn talos_identity(secrets: &SecretsBundle) -> Result<Identity, Diagnostics> {
     Identity::talos_admin(secrets, RUN_LIFETIME).map_err(|error| invalid(&error.to_string()))
-}
-
-/// Returns a client of the Kubernetes API at this URL, with admin credentials.
-pub(crate) fn kubernetes_client(
-    url: &str,
-    secrets: &SecretsBundle,
-) -> Result<KubernetesClient, Diagnostics> {
-    let identity = Identity::kubernetes_admin(secrets, RUN_LIFETIME)
-        .map_err(|error| invalid(&error.to_string()))?;
-    KubernetesClient::new(url, &identity).map_err(|error| invalid(&error.to_string()))
 }
 
 /// Returns the `kubeconfig` and `talosconfig` attributes.

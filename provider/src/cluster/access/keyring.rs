@@ -30,9 +30,9 @@ pub(crate) struct Keyring {
     old_cas: Option<CaCertificates>,
     /// With the old CAs. It is lost with the last control-plane node that needs it.
     old_bundle: Option<SecretsBundle>,
-    /// Whether no user data has the new CAs yet.
+    /// The generation of the old CAs, while no user data has the new ones.
     #[serde(skip)]
-    is_pending: bool,
+    pending_from: Option<u32>,
 }
 
 impl Keyring {
@@ -42,7 +42,7 @@ impl Keyring {
             generation,
             old_cas: None,
             old_bundle: None,
-            is_pending: false,
+            pending_from: None,
         }
     }
 
@@ -84,7 +84,7 @@ impl Keyring {
             generation,
             old_cas: old_cas.filter(|_| generation > 0),
             old_bundle,
-            is_pending: false,
+            pending_from: None,
         }))
     }
 
@@ -125,7 +125,7 @@ impl Keyring {
             generation,
             old_cas,
             old_bundle: Some(self.bundle),
-            is_pending: true,
+            pending_from: Some(current),
         })
     }
 
@@ -135,9 +135,9 @@ impl Keyring {
 
     /// Returns whether one of these machines has just stored the new CAs.
     pub(crate) fn commit(&mut self, machines: &[Machine]) -> bool {
-        let is_stored =
-            self.is_pending && control_plane(machines).any(|machine| self.is_in(&machine.tags));
-        self.is_pending &= !is_stored;
+        let is_stored = self.pending_from.is_some()
+            && control_plane(machines).any(|machine| self.is_in(&machine.tags));
+        self.pending_from.take_if(|_| is_stored);
         is_stored
     }
 
@@ -161,8 +161,21 @@ impl Keyring {
     pub(crate) fn stored(&self) -> &SecretsBundle {
         self.old_bundle
             .as_ref()
-            .filter(|_| self.is_pending)
+            .filter(|_| self.pending_from.is_some())
             .unwrap_or(&self.bundle)
+    }
+
+    /// Returns the generation of [`Keyring::stored`].
+    pub(crate) fn stored_generation(&self) -> u32 {
+        self.pending_from.unwrap_or(self.generation)
+    }
+
+    /// Returns whether a config accepts the CAs of a rotation other than the one in progress.
+    pub(crate) fn has_revoked_cas_in(&self, config: &MachineConfig) -> bool {
+        let is_in_use = |cas: &CaCertificates| {
+            Some(cas) == self.old_cas.as_ref() || *cas == self.bundle.ca_certificates()
+        };
+        self.stored_generation() > 0 && !config.accepted_cas().iter().all(is_in_use)
     }
 
     pub(crate) fn trust_of(&self, config: &MachineConfig) -> Trust {
@@ -198,7 +211,7 @@ impl Keyring {
         let connect = || -> Result<_, Box<dyn std::error::Error>> {
             let mut talos = Identity::talos_admin(self.stored(), RUN_LIFETIME)?;
             let mut kubernetes = Identity::kubernetes_admin(self.stored(), RUN_LIFETIME)?;
-            if let Some(other) = if self.is_pending {
+            if let Some(other) = if self.pending_from.is_some() {
                 Some(self.bundle.ca_certificates())
             } else {
                 self.old_cas.clone()

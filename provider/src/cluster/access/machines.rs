@@ -1,6 +1,7 @@
 //! The machines of a cluster: their tags, their IDs and the addresses of their Talos API.
 
 use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
 
 use clouds::{GroupMachine, Machine, MachineRole};
 use talos::kubernetes::Node;
@@ -84,6 +85,23 @@ pub(crate) fn kubernetes_node_at<'n>(
         .values()
         .filter(|node| node.internal_ips.iter().any(|other| other == address));
     candidates.max_by_key(|node| (node.ready, node.ready_changed_at))
+}
+
+/// Returns [`kubernetes_node_at`] for all addresses.
+pub(crate) fn kubernetes_nodes_by_address(
+    nodes: &BTreeMap<String, Node>,
+) -> BTreeMap<Ipv4Addr, &Node> {
+    let mut sorted: Vec<&Node> = nodes.values().collect();
+    sorted.sort_by_key(|node| (node.ready, node.ready_changed_at));
+    let mut index = BTreeMap::new();
+    for node in sorted {
+        index.extend(
+            node.internal_ips
+                .iter()
+                .filter_map(|address| Some((address.parse::<Ipv4Addr>().ok()?, node))),
+        );
+    }
+    index
 }
 
 /// Returns the address of a node's Talos API: the published one on Docker, otherwise the public or

@@ -4,14 +4,15 @@ use std::collections::{BTreeMap, HashMap};
 use std::time::Duration;
 
 use clouds::{Machine, Topology};
-use planner::{Action, Approval, Observation, Phase, Plan, Step};
+use planner::{Action, Approval, Observation, Phase, Plan, Step, Warning};
 use talos::lifecycle::Operation;
 use tf_provider::{Diagnostic, Diagnostics};
 use tokio::time::sleep;
 
 use super::dispatch::run_step;
+use super::preconditions::Preconditions;
 use super::progress::{Names, Position};
-use super::refusals::explain_refusal;
+use super::refusals::{explain_refusal, how_to_regain_quorum};
 use super::run::{Context, Mode, Observed, Run};
 use super::steps::load_balancers::{LoadBalancers, close_ingress};
 use crate::cluster::access::keyring::Keyring;
@@ -39,13 +40,15 @@ pub(crate) async fn converge(
     let spec = run.spec.for_planner(&run.zones().await?)?;
     let mut operation = connect(run, &keyring)?;
     let mut load_balancers = LoadBalancers::default();
-    let mut previous = if let Mode::Update { facts, .. } = run.mode {
-        facts.cloned()
-    } else {
-        None
+    let (mut previous, mut outline) = match run.mode {
+        Mode::Update {
+            facts, approval, ..
+        } => (facts.cloned(), Some(approval.outline.clone())),
+        Mode::Create { .. } => (None, None),
     };
+    let mut preconditions = Preconditions::default();
     let mut doubts = 0;
-    let mut completed = 0;
+    let mut number = 1;
     let mut attempts = HashMap::new();
     // After a failed creation, the other replacements of its step are completed.
     let mut deferred = Diagnostics::new();
@@ -86,7 +89,7 @@ pub(crate) async fn converge(
         if step.is_none_or(|step| matches!(step, Step::Create { .. })) {
             std::mem::take(&mut deferred).into_result()?;
         }
-        let Some(step) = step else {
+        let Some(planned) = plan.steps.first() else {
             close_ingress(&cx).await?;
             record_nodes(&cx)?;
             let keyring = keyring.finish_rotation();
@@ -95,16 +98,14 @@ pub(crate) async fn converge(
         };
 
         let names = &Names::of(&observed);
-        let total = completed
-            + plan
-                .steps
-                .iter()
-                .map(|planned| planned.step.weight())
-                .sum::<usize>();
-        pace(attempts.entry(step.clone()).or_default(), || {
-            plan.describe(&spec, &observed.observation, "the planned ones")
-        })
-        .await?;
+        let step = &planned.step;
+        let outline = outline.get_or_insert_with(|| plan.outline(&spec, &observed.observation, ""));
+        number = outline.number(step, number);
+        let position = Position {
+            step: number,
+            total: outline.total(),
+            names,
+        };
         if !matches!(
             step,
             Step::Create { .. }
@@ -115,29 +116,38 @@ pub(crate) async fn converge(
         ) {
             load_balancers.admit(&cx).await?;
         }
+        if !preconditions.are_met(&cx, planned, position).await? {
+            continue;
+        }
+        pace(attempts.entry(step.clone()).or_default(), || {
+            plan.describe(&spec, &observed.observation, "the planned ones")
+        })
+        .await?;
         let created = run.journal().created.len();
-        match Box::pin(run_step(
-            &cx,
-            &plan,
-            step,
-            Position {
-                step: completed + 1,
-                total,
-                names,
-            },
-        ))
-        .await
-        {
-            Ok(steps) => completed += steps,
-            Err(errors) => {
-                deferred.extend(names.in_errors(errors));
-                let replaces = matches!(step, Step::Create { nodes, .. } if nodes.iter().any(|node| node.replaces.is_some()));
-                if !replaces || run.journal().created.len() == created {
-                    return Err(deferred);
-                }
+        if let Err(errors) = Box::pin(run_step(&cx, &plan, step, position)).await {
+            deferred.extend(names.in_errors(with_lost_quorum(run, &plan, errors)));
+            let replaces = matches!(step, Step::Create { nodes, .. } if nodes.iter().any(|node| node.replaces.is_some()));
+            if !replaces || run.journal().created.len() == created {
+                return Err(deferred);
             }
         }
     }
+}
+
+/// Without a quorum, the usual advice to wait for a repair does not help.
+fn with_lost_quorum(run: &Run<'_>, plan: &Plan, errors: Diagnostics) -> Diagnostics {
+    if !plan.warnings.contains(&Warning::NoQuorum) {
+        return errors;
+    }
+    let advise = |error: Diagnostic| {
+        let detail = format!(
+            "{}\n\n{}",
+            error.detail_text(),
+            how_to_regain_quorum(run.spec)
+        );
+        error.detail(detail)
+    };
+    errors.into_iter().map(advise).collect()
 }
 
 pub(crate) fn connect(run: &Run<'_>, keyring: &Keyring) -> Result<Operation<'static>, Diagnostics> {

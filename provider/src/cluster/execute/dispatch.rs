@@ -11,12 +11,15 @@ use talos::lifecycle::Operation;
 use tf_provider::Diagnostics;
 use tokio::time::sleep;
 
+use super::capacity::Capacity;
 use super::progress::Position;
 use super::run::{Context, ObservedNode};
 use super::steps::bootstrap::bootstrap_etcd;
 use super::steps::change_disk::change_disk;
 use super::steps::clean_up::clean_up;
-use super::steps::configure::{configure_node, label_node, restart_pods, set_trust};
+use super::steps::configure::{
+    configure_node, label_node, restart_pods, restart_system_pods, set_trust,
+};
 use super::steps::create_machines::{create_machines, start_machine};
 use super::steps::groups::apply::{apply_groups, remove_groups, roll_groups};
 use super::steps::integration::{initialize_nodes, set_issuer};
@@ -28,19 +31,16 @@ use super::steps::snapshot::snapshot_etcd;
 use super::steps::upgrade_kubernetes::{prepare_kubernetes, set_version, update_manifests};
 use super::steps::upgrade_talos::{keep_installation, upgrade_talos};
 use super::steps::verify::{contact_nodes, rejoin_etcd, verify_nodes};
-use crate::cluster::access::machines::kubernetes_node;
-use crate::cluster::observe::survey::is_down;
 use crate::cluster::spec::planning::talos_component;
 
 const RECHECK_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Returns how many steps of the progress lines are complete.
 pub(crate) async fn run_step(
     cx: &Context<'_>,
     plan: &Plan,
     step: &Step,
     position: Position<'_>,
-) -> Result<usize, Diagnostics> {
+) -> Result<(), Diagnostics> {
     let subject = subject(cx, step);
     let progress = |line: &str| position.report(&subject, line);
     let cx = &Context {
@@ -56,21 +56,19 @@ pub(crate) async fn run_step(
             targets,
             at_once,
         } => {
-            let all = cx.observed.nodes();
-            let find = |target: &Target| {
-                Some((
-                    *all.iter().find(|node| node.state.id == target.id)?,
-                    target.trust,
-                ))
-            };
+            let all: BTreeMap<_, _> = cx
+                .observed
+                .nodes()
+                .into_iter()
+                .map(|node| (&node.state.id, node))
+                .collect();
+            let find = |target: &Target| Some((*all.get(&target.id)?, target.trust));
             let nodes: Vec<_> = targets.iter().filter_map(find).collect();
             // These share their requests.
             if matches!(action, Action::Contact | Action::Verify | Action::Discard) {
                 run_action(cx, *action, &nodes, 0).await?;
             } else {
-                return Box::pin(roll(cx, *action, &nodes, *at_once, position))
-                    .await
-                    .map(|count| count.min(step.weight()));
+                Box::pin(roll(cx, *action, &nodes, *at_once, position)).await?;
             }
         }
         Step::Create { nodes, kubernetes } => {
@@ -88,7 +86,7 @@ pub(crate) async fn run_step(
             cx.run.journal().completed.insert(*task);
         }
     }
-    Ok(1)
+    Ok(())
 }
 
 fn subject(cx: &Context<'_>, step: &Step) -> String {
@@ -119,10 +117,11 @@ fn run_task<'a>(
     match task {
         Task::Bootstrap => Box::pin(bootstrap_etcd(cx)),
         Task::AdaptRestoredObjects => Box::pin(adapt_restored_objects(cx)),
-        Task::Snapshot => Box::pin(snapshot_etcd(cx, plan)),
+        Task::Snapshot | Task::SnapshotWithNewCas => Box::pin(snapshot_etcd(cx, plan, task)),
         Task::InitializeNodes => Box::pin(initialize_nodes(cx)),
         Task::PrepareKubernetes => Box::pin(prepare_kubernetes(cx, plan)),
         Task::UpdateManifests => Box::pin(update_manifests(cx)),
+        Task::RestartSystemPods => Box::pin(restart_system_pods(cx)),
         Task::RestartPods => Box::pin(restart_pods(cx)),
         Task::CleanUp => Box::pin(clean_up(cx)),
     }
@@ -161,19 +160,15 @@ fn run_action<'a>(
 }
 
 /// Runs an action for `at_once` nodes at a time. After a failure or a surprise, completes those
-/// that have begun. Returns the number of complete nodes.
+/// that have begun.
 async fn roll(
     cx: &Context<'_>,
     action: Action,
     nodes: &[(ObservedNode<'_>, Trust)],
     at_once: usize,
     position: Position<'_>,
-) -> Result<usize, Diagnostics> {
+) -> Result<(), Diagnostics> {
     let begin = |index: usize, name: String| async move {
-        let position = Position {
-            step: position.step + if at_once < nodes.len() { index } else { 0 },
-            ..position
-        };
         let progress = |line: &str| position.report(&name, line);
         let cx = Context {
             operation: Operation {
@@ -185,65 +180,43 @@ async fn roll(
         (index, run_action(&cx, action, nodes, index).await)
     };
     let mut running = FuturesUnordered::new();
-    let mut changing = BTreeMap::new();
+    let mut capacity = Capacity::new(cx, action, nodes.first().map(|(node, _)| *node));
     let mut begun = 0;
     let mut is_surprised = false;
     let mut errors = Diagnostics::new();
     loop {
         let next = nodes
             .get(begun)
-            .filter(|_| !errors.has_errors() && !is_surprised && changing.len() < at_once);
+            .filter(|_| !errors.has_errors() && !is_surprised && running.len() < at_once);
+        let is_changing = !running.is_empty();
         let check = async {
             let (node, _) = next?;
             loop {
-                match is_as_observed(cx, action, *node, &changing).await {
+                match capacity.is_as_observed(cx).await {
                     // A node can be not ready for a moment after its reboot. The planner has to
                     // wait for the others anyway.
-                    Ok(false) if !changing.is_empty() => sleep(RECHECK_INTERVAL).await,
+                    Ok(false) if is_changing => sleep(RECHECK_INTERVAL).await,
                     result => return Some(result.map(|may_begin| may_begin.then_some(*node))),
                 }
             }
         };
         tokio::select! {
             Some((index, result)) = running.next() => {
-                changing.remove(&index);
+                if let Some((node, _)) = nodes.get(index).filter(|_| !action.deletes()) {
+                    capacity.count_on(*node);
+                }
                 errors.extend(Result::err(result).into_iter().flatten());
             }
             Some(result) = check => match result {
                 Ok(Some(node)) => {
-                    changing.insert(begun, node.machine.id.clone());
+                    capacity.do_without(node);
                     running.push(begin(begun, node.name()));
                     begun += 1;
                 }
                 Ok(None) => is_surprised = true,
                 Err(error) => errors.extend(error),
             },
-            else => return errors.into_result().map(|()| begun),
+            else => return errors.into_result(),
         }
     }
-}
-
-/// Returns whether the workers that the planner has counted on still serve, before another one goes
-/// down.
-async fn is_as_observed(
-    cx: &Context<'_>,
-    action: Action,
-    next: ObservedNode<'_>,
-    changing: &BTreeMap<usize, String>,
-) -> Result<bool, Diagnostics> {
-    if cx.run.is_creating() || next.is_control_plane() || !(action.reboots() || action.deletes()) {
-        return Ok(true);
-    }
-    let objects = cx.kubernetes_nodes().await?;
-    let is_counted = |node: &&ObservedNode<'_>| {
-        let id = &node.machine.id;
-        node.state.node.pool == next.state.node.pool
-            && node.state.serves()
-            && !changing.values().any(|other| other == id)
-            && !cx.run.journal().deleted.contains(id)
-    };
-    let serves = |node: &ObservedNode<'_>| {
-        kubernetes_node(node.machine, &objects).is_some_and(|object| !is_down(object, &objects))
-    };
-    Ok(cx.observed.nodes().iter().filter(is_counted).all(serves))
 }

@@ -1,27 +1,30 @@
 //! The images that new machines boot.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use async_trait::async_trait;
 use clouds::{DiskImage, DiskImageSource, DiskImageSpec, MachineType};
 use futures_util::StreamExt;
 use futures_util::future::try_join_all;
 use talos::image_factory::ImageFactory;
-use talos::version::TalosVersion;
 use tf_provider::{Diagnostic, Diagnostics, path};
 
 use super::run::Run;
 use crate::capabilities::require;
 use crate::cluster::access::region_context::RegionContext;
-use crate::cluster::spec::cluster::Spec;
 use crate::cluster::spec::extensions::with_official;
+use crate::cluster::spec::installation::Installation;
+use crate::cluster::spec::nodes::DesiredNode;
 use crate::diagnostics;
 
 impl RegionContext {
     /// Creates the planned schematic, which is missing if the provider has used another Image
     /// Factory for the plan of the extensions.
-    pub(crate) async fn create_schematic(&self, spec: &Spec) -> Result<(), Diagnostics> {
-        let names = &spec.extensions;
+    pub(crate) async fn create_schematic(
+        &self,
+        installation: &Installation,
+    ) -> Result<(), Diagnostics> {
+        let names = &installation.extensions;
         let Some(installer) = &self.region_id.cloud_region.descriptor().talos_installer else {
             return Ok(());
         };
@@ -39,10 +42,10 @@ impl RegionContext {
                     "{error}.\n\nThe next apply resumes where this one stopped."
                 ))
             })?;
-        if spec.schematic.custom() == Some(&id) {
+        if installation.schematic.custom() == Some(&id) {
             return Ok(());
         }
-        let planned = spec.schematic.custom().unwrap_or_default();
+        let planned = installation.schematic.custom().unwrap_or_default();
         let detail = format!(
             "The Image Factory `{}` gives the schematic the ID `{id}`, but the plan has \
              `{planned}`. No node was changed. Set `image_factory` to the Image Factory that \
@@ -56,16 +59,18 @@ impl RegionContext {
 /// A disk image of the Image Factory.
 struct FactoryImage<'a> {
     region_context: &'a RegionContext,
-    spec: &'a Spec,
+    installation: &'a Installation,
     schematic: String,
-    version: TalosVersion,
     file: String,
 }
 
 impl FactoryImage<'_> {
     /// Returns the Image Factory, once it has the schematic.
     async fn factory(&self) -> Result<ImageFactory, String> {
-        let created = self.region_context.create_schematic(self.spec).await;
+        let created = self
+            .region_context
+            .create_schematic(self.installation)
+            .await;
         created.map_err(|errors| {
             errors
                 .into_iter()
@@ -80,17 +85,18 @@ impl FactoryImage<'_> {
 #[async_trait]
 impl DiskImageSource for FactoryImage<'_> {
     async fn url(&self) -> Result<String, String> {
-        Ok(self
-            .factory()
-            .await?
-            .disk_image_url(&self.schematic, &self.version, &self.file))
+        Ok(self.factory().await?.disk_image_url(
+            &self.schematic,
+            &self.installation.version,
+            &self.file,
+        ))
     }
 
     async fn open(&self) -> Result<DiskImage, String> {
         let image = self
             .factory()
             .await?
-            .disk_image(&self.schematic, &self.version, &self.file)
+            .disk_image(&self.schematic, &self.installation.version, &self.file)
             .await;
         Ok(image
             .map_err(|error| error.to_string())?
@@ -105,7 +111,7 @@ impl Run<'_> {
     pub(crate) async fn image(
         &self,
         machine_type: &str,
-        schematic: Option<&str>,
+        installation: &Installation,
     ) -> Result<String, Diagnostics> {
         let Self {
             spec,
@@ -128,7 +134,8 @@ impl Run<'_> {
                 .detail("Choose another `machine_type`.")
                 .into());
         };
-        let version = spec.talos_version().clone();
+        let version = &installation.version;
+        let schematic = installation.schematic.custom();
         let extensions = if schematic.is_some() {
             " with extensions"
         } else {
@@ -163,9 +170,8 @@ impl Run<'_> {
         );
         let source = FactoryImage {
             region_context,
-            spec,
+            installation,
             schematic,
-            version,
             file,
         };
         let image = require(self.cloud().disk_images(), "images in the account")?
@@ -176,17 +182,27 @@ impl Run<'_> {
             .id)
     }
 
-    /// Returns the images by machine type. Those for different architectures are uploaded at the
-    /// same time.
+    /// Returns the images of these nodes by pool. Different ones are uploaded at the same time.
     pub(crate) async fn images(
         &self,
-        machine_types: BTreeSet<String>,
+        nodes: Vec<&DesiredNode>,
     ) -> Result<BTreeMap<String, String>, Diagnostics> {
-        let images = machine_types.into_iter().map(|name| async move {
-            self.image(&name, self.spec.schematic.custom())
-                .await
-                .map(|id| (name, id))
-        });
-        Ok(try_join_all(images).await?.into_iter().collect())
+        let mut kinds: BTreeMap<_, Vec<&String>> = BTreeMap::new();
+        for node in nodes {
+            let kind = (
+                self.spec.machine_type(node),
+                self.spec.installation_of(&node.pool),
+            );
+            kinds.entry(kind).or_default().push(&node.pool);
+        }
+        let uploads: Vec<_> = kinds
+            .keys()
+            .map(|(machine_type, installation)| self.image(machine_type, installation))
+            .collect();
+        let mut images = BTreeMap::new();
+        for (id, pools) in try_join_all(uploads).await?.iter().zip(kinds.values()) {
+            images.extend(pools.iter().map(|pool| ((*pool).clone(), id.clone())));
+        }
+        Ok(images)
     }
 }

@@ -1,6 +1,6 @@
 //! Progress lines, and the names of nodes in messages.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use tf_provider::{Diagnostic, Diagnostics};
 
@@ -34,15 +34,19 @@ impl Names {
     /// Replaces the aliases in backticks. With `explains`, each also follows once, for use with
     /// `talosctl` and `kubectl`.
     fn insert_into(&self, text: &str, explains: bool) -> String {
-        let mut text = text.to_owned();
-        for (alias, name) in &self.0 {
-            let quoted = format!("`{alias}`");
-            let explained = format!("`{name}` ({alias})");
-            text = text
-                .replacen(&quoted, &explained, explains.into())
-                .replace(&quoted, &format!("`{name}`"));
+        let mut explained = BTreeSet::new();
+        let mut result = String::new();
+        for part in text.split_inclusive('`') {
+            let quoted = part.strip_suffix('`').filter(|_| result.ends_with('`'));
+            match quoted.and_then(|alias| self.0.get_key_value(alias)) {
+                Some((alias, name)) if explains && explained.insert(alias) => {
+                    result.extend([name, "` (", alias, ")"]);
+                }
+                Some((_, name)) => result.extend([name, "`"]),
+                None => result.push_str(part),
+            }
         }
-        text
+        result
     }
 
     pub(crate) fn in_errors(&self, errors: Diagnostics) -> Diagnostics {
@@ -54,7 +58,7 @@ impl Names {
     }
 }
 
-/// Where an apply is.
+/// Where an apply is, in the numbers of its plan.
 #[derive(Clone, Copy)]
 pub(crate) struct Position<'a> {
     pub(crate) step: usize,

@@ -1,11 +1,69 @@
 //! The planner's refusals, each with its way out.
 
+use std::collections::BTreeSet;
+use std::fmt::Display;
+
 use planner::{NodeName, Refusal};
 use tf_provider::{Diagnostic, Path, path};
 
 use crate::cluster::snapshots::store::list_command;
 use crate::cluster::spec::cluster::Spec;
 use crate::cluster::spec::nodes::DesiredNode;
+
+/// What to do about the alarm NOSPACE.
+pub(crate) const FREE_SPACE: &str = "\
+etcd has raised the alarm NOSPACE and refuses all writes, so no node can be drained or added.\n\n\
+1. Run `talosctl etcd defrag` on one control-plane node at a time.\n\
+2. If that frees too little, increase etcd's argument `quota-backend-bytes` in `config_patches` of \
+`control_plane`, and apply only that.\n\
+3. Run `talosctl etcd alarm disarm`.";
+
+/// Returns a sorted list with a line for each name.
+pub(crate) fn bullets(names: impl IntoIterator<Item = impl Display>) -> String {
+    let lines: BTreeSet<String> = names
+        .into_iter()
+        .map(|name| format!("- `{name}`"))
+        .collect();
+    Vec::from_iter(lines).join("\n")
+}
+
+pub(crate) fn how_to_unblock<'a>(budgets: impl IntoIterator<Item = &'a String>) -> String {
+    format!(
+        "These PodDisruptionBudgets allow no eviction from nodes that have to be drained:\n{}\n\n\
+         An apply waits for them for `drain_timeout`, before it deletes a node or takes a step that \
+         cannot be undone. Add replicas or relax the budgets, and make sure that no pod has two. If \
+         an operator relaxes a budget during a drain, list it in `unchecked_disruption_budgets`.",
+        bullets(budgets)
+    )
+}
+
+pub(crate) fn how_to_regain_quorum(spec: &Spec) -> String {
+    format!(
+        "Too few control-plane nodes respond for a quorum of etcd. Until they do, no node can be \
+         replaced. Check that Terraform can reach them, and reboot their machines. If they do not \
+         come back, restore the cluster:\n\n{}",
+        how_to_restore(spec)
+    )
+}
+
+fn stranded_volumes(claims: &[String]) -> String {
+    format!(
+        "After the changes, no node could run the pods of these PersistentVolumeClaims:\n{}\n\n\
+         A local volume is deleted with its node. Other volumes need a node in their zone whose \
+         labels and taints fit their pod. Keep such a node, or move the data and delete the claims. \
+         To continue without these volumes, list the claims in `accept_volume_loss`.",
+        bullets(claims)
+    )
+}
+
+fn cordoned_nodes(nodes: &[NodeName]) -> String {
+    format!(
+        "Too few workers could take the evicted pods, because someone has cordoned these:\n{}\n\n\
+         Run `kubectl uncordon -l inferadb.com/node=NAME`, or replace them with `node_generations`. \
+         For reboots, you can also increase `max_unavailable`.",
+        bullets(nodes)
+    )
+}
 
 /// `severity` is [`Diagnostic::error`] or [`Diagnostic::warning`].
 pub(crate) fn explain_refusal(
@@ -14,7 +72,10 @@ pub(crate) fn explain_refusal(
     severity: fn(String) -> Diagnostic,
 ) -> Diagnostic {
     let cluster = &spec.id.name;
-    let talos = spec.talos_version();
+    let talos = match refusal {
+        Refusal::TalosSkew(node, _) => &spec.installation_of(&node.pool.to_string()).version,
+        _ => spec.talos_version(),
+    };
     let kubernetes = spec.kubernetes_version();
     match refusal {
         Refusal::LostQuorum { existing, members } => severity(format!("Cluster `{cluster}` has lost its etcd quorum"))
@@ -42,6 +103,11 @@ pub(crate) fn explain_refusal(
                 names.join(", ")
             ))
         }
+        Refusal::Cordoned(nodes) => severity(format!("Cordoned nodes block the changes to cluster `{cluster}`"))
+            .detail(cordoned_nodes(nodes)),
+        Refusal::StrandedVolumes(claims) => severity(format!("Volumes of cluster `{cluster}` would lose their last node"))
+            .detail(stranded_volumes(claims)),
+        Refusal::EtcdFull => severity(format!("A full etcd blocks the changes to cluster `{cluster}`")).detail(FREE_SPACE),
         Refusal::NeededForQuorum(node) => severity(format!("etcd has no quorum without node `{node}`"))
             .detail("First apply only the number of control-plane nodes. Then apply the other \
                  changes.")

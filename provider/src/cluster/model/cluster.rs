@@ -129,6 +129,16 @@ pub(crate) struct ClusterModel {
     /// PodDisruptionBudget protects can take that long. Defaults to `15m`.
     #[attr(optional, validate = tf_provider::validate_duration)]
     pub(crate) drain_timeout: Value<String>,
+    /// PersistentVolumeClaims that an update may leave without a node for their pods, as
+    /// `NAMESPACE/NAME` or `NAMESPACE/*`. The data of a local volume is deleted with its node. For
+    /// all other claims, such a plan fails.
+    #[attr(optional, validate = validators::object_names)]
+    pub(crate) accept_volume_loss: Value<Set<String>>,
+    /// PodDisruptionBudgets that an apply does not wait for before it deletes nodes or takes a step
+    /// that cannot be undone, as `NAMESPACE/NAME` or `NAMESPACE/*`. List those that an operator
+    /// relaxes only when a node is cordoned. Drains still respect them.
+    #[attr(optional, validate = validators::object_names)]
+    pub(crate) unchecked_disruption_budgets: Value<Set<String>>,
     /// Generations of nodes by name, such as `{ "general-0" = 1 }`. Increase the number of a node
     /// to replace it. Each defaults to
     /// 0. Decreasing or removing one has no effect.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use tf_provider::{Model, Value};
+use tf_provider::{Model, Set, Value};
 
 use super::groups::{Autoscaling, Spot};
 use super::validators;
@@ -65,6 +65,17 @@ pub(crate) struct WorkerPool {
     /// its nodes are replaced by new ones in the others.
     #[attr(optional, computed)]
     pub(crate) zones: Value<Vec<Value<String>>>,
+    /// Talos version of the pool, at most one minor version from that of the cluster. Defaults to
+    /// the cluster's `talos_version`.
+    #[attr(optional, validate = validators::talos_version)]
+    pub(crate) talos_version: Value<String>,
+    /// Names of the pool's system extensions, instead of the cluster's `extensions` or
+    /// `schematic_id`. An empty set selects the official images. Not supported on Docker.
+    #[attr(optional, validate = validators::extensions)]
+    pub(crate) extensions: Value<Set<String>>,
+    /// ID of the Image Factory's schematic with the pool's `extensions`. Null without them.
+    #[attr(computed)]
+    pub(crate) schematic_id: Value<String>,
     /// Number of nodes that can exist in addition to `count` while nodes are replaced, from 1
     /// to 100. Defaults to 1.
     #[attr(optional, validate = validators::max_surge)]

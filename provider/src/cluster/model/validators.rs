@@ -242,6 +242,21 @@ pub(super) fn generations(numbers: &BTreeMap<String, Value<i64>>) -> Result<(), 
         .try_for_each(generation)
 }
 
+pub(super) fn object_names(names: &Set<String>) -> Result<(), String> {
+    let is_name = |text: &str| !text.is_empty() && !text.contains(['/', '*', ' ']);
+    for text in names.iter().filter_map(Value::as_str) {
+        let parts = text.split_once('/');
+        if !parts
+            .is_some_and(|(namespace, name)| is_name(namespace) && (name == "*" || is_name(name)))
+        {
+            return Err(format!(
+                "`{text}` names no object. Use `NAMESPACE/NAME` or `NAMESPACE/*`."
+            ));
+        }
+    }
+    Ok(())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

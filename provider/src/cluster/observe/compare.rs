@@ -11,6 +11,7 @@ use talos::reboot::requires_reboot;
 use talos::version::TalosVersion;
 use tf_provider::{Diagnostic, Diagnostics};
 
+use super::compare_workloads::{revisions, workloads};
 use super::configs::{at_running_versions, other_version, specified_config};
 use super::facts::{Facts, GroupFacts, MachineFacts, TalosFacts};
 use super::journal::{Journal, Record, Records};
@@ -77,6 +78,8 @@ impl Comparison<'_> {
             lost_voters,
             lost_learners,
             api_responds: self.facts.api_responds,
+            is_etcd_full: self.facts.is_etcd_full,
+            workloads: workloads(self.spec, self.prior, self.keyring, self.facts)?,
             rotates_cas: self.keyring.is_rotating(),
             has_leftovers: self.facts.has_lost_nodes,
             completed: self.journal.completed.clone(),
@@ -115,6 +118,7 @@ impl Comparison<'_> {
         let record = self.records.get(&facts.id);
         let specified = specified_config(spec, &keyring.bundle, facts)?;
         let running = self.running_config(facts, specified.as_ref());
+        let installation = spec.installation_of(facts.pool_name());
         let (version, schematic) = match (&facts.talos, record) {
             (Some(talos), _) => (&talos.version, talos.schematic.as_deref()),
             (
@@ -125,7 +129,7 @@ impl Comparison<'_> {
                     ..
                 }),
             ) => (version, schematic.as_deref()),
-            _ => (spec.talos_version(), spec.schematic.custom()),
+            _ => (&installation.version, installation.schematic.custom()),
         };
         let (config, accepts_config) =
             self.config_change(facts, version, running.as_ref(), specified.as_ref());
@@ -157,6 +161,10 @@ impl Comparison<'_> {
                 .kubernetes
                 .as_ref()
                 .is_some_and(|node| node.is_drained),
+            is_cordoned: facts
+                .kubernetes
+                .as_ref()
+                .is_some_and(|node| node.is_cordoned),
             is_verified: record.is_some_and(|record| record.config.is_some())
                 && !journal.unverified.contains(&facts.id),
             etcd: facts.etcd.map(|part| {
@@ -167,7 +175,7 @@ impl Comparison<'_> {
                 }
             }),
             talos: semver(version)?,
-            has_other_extensions: !spec.schematic.matches(spec.cloud(), schematic),
+            has_other_extensions: !installation.schematic.matches(spec.cloud(), schematic),
             has_pending_installation: facts.was_tagged_in_this_boot(INSTALLS_TAG),
             components: self.components(&node, running.as_ref(), specified.as_ref())?,
             config,
@@ -178,6 +186,9 @@ impl Comparison<'_> {
                 None if has_current_secrets => Trust::NewAndOld,
                 None => Trust::Old,
             },
+            accepts_revoked_cas: running
+                .as_ref()
+                .is_some_and(|it| keyring.has_revoked_cas_in(it)),
             issuer: self.issuer(running.as_ref().filter(|_| node.is_control_plane())),
             needs_initialization: spec.input.cluster.external_cloud_provider
                 && !is_new
@@ -230,7 +241,7 @@ impl Comparison<'_> {
         let Some(specified) = specified else {
             return (ConfigChange::None, true);
         };
-        let upgraded = version.max(self.spec.talos_version());
+        let upgraded = version.max(&self.spec.installation_of(facts.pool_name()).version);
         let can_parse = |config: &MachineConfig| {
             version == upgraded || MachineConfig::parse(config.to_yaml(), version).is_ok()
         };
@@ -340,16 +351,7 @@ impl Comparison<'_> {
 
     fn group(&self, facts: &GroupFacts) -> Result<planner::Group, Diagnostics> {
         let desired = self.spec.groups.get(&facts.pool);
-        let mut revisions = BTreeMap::new();
-        if let Some(desired) = desired {
-            let configs = self.spec.configs(&self.keyring.bundle);
-            let earlier = [Trust::OldAndNew, Trust::NewAndOld]
-                .into_iter()
-                .filter(|_| self.keyring.is_rotating());
-            for trust in earlier.chain([Trust::New]) {
-                revisions.insert(self.spec.revision(&configs, &desired.node, trust)?, trust);
-            }
-        }
+        let revisions = revisions(self.spec, self.keyring, &facts.pool)?;
         let types = desired
             .map(|desired| desired.machine_types(self.spec.cloud()))
             .unwrap_or_default();
@@ -373,6 +375,7 @@ impl Comparison<'_> {
             pool: facts.pool.clone(),
             zone: facts.zone.clone(),
             size: facts.size,
+            max: facts.max,
             has_other_settings: self.prior.and_then(settings) != settings(self.spec),
             launches: revisions.get(&facts.revision).copied(),
             nodes: facts.machines.iter().map(trust).collect(),

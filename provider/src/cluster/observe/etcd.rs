@@ -19,6 +19,7 @@ pub(crate) struct EtcdReport {
     /// Only if it is a healthy voter. Others may have an outdated list.
     members: Option<Vec<EtcdMember>>,
     is_stranded: bool,
+    pub(super) is_full: bool,
 }
 
 impl EtcdReport {
@@ -55,6 +56,7 @@ impl EtcdReport {
             spec: None,
             members,
             is_stranded,
+            is_full: status.is_full(),
         })
     }
 }

@@ -8,6 +8,8 @@ use talos::config::MachineConfig;
 use talos::version::TalosVersion;
 use zeroize::Zeroizing;
 
+use super::workloads::WorkloadFacts;
+
 /// Has no `Debug`, because machine configs contain secrets.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Facts {
@@ -20,6 +22,9 @@ pub(crate) struct Facts {
     /// The etcd members without a machine. `None` if no healthy member lists the members.
     pub(crate) lost_members: Option<Vec<LostMember>>,
     pub(crate) api_responds: bool,
+    pub(crate) is_etcd_full: bool,
+    /// `None` if the Kubernetes API does not return them.
+    pub(crate) workloads: Option<WorkloadFacts>,
     pub(crate) has_ready_nodes: bool,
     /// Whether Kubernetes has nodes of machines that no longer exist.
     pub(crate) has_lost_nodes: bool,
@@ -71,6 +76,8 @@ pub(crate) struct KubernetesFacts {
     pub(crate) name: String,
     pub(crate) is_down: bool,
     pub(crate) is_drained: bool,
+    /// Whether someone else has cordoned it.
+    pub(crate) is_cordoned: bool,
     /// Whether it has no provider ID, and does not wait for the cloud controller manager either.
     pub(crate) lacks_provider_id: bool,
     /// Those that a kubelet cannot set.
@@ -83,6 +90,7 @@ pub(crate) struct GroupFacts {
     pub(crate) zone: String,
     pub(crate) pool_zones: Vec<String>,
     pub(crate) size: u32,
+    pub(crate) max: u32,
     pub(crate) revision: String,
     /// The revision and the type of each machine.
     pub(crate) machines: Vec<(String, String)>,
@@ -101,6 +109,11 @@ impl Facts {
 }
 
 impl MachineFacts {
+    /// Empty in the control plane.
+    pub(crate) fn pool_name(&self) -> &str {
+        self.pool.as_deref().unwrap_or("")
+    }
+
     pub(crate) fn node(&self) -> NodeName {
         NodeName {
             pool: self

@@ -30,6 +30,10 @@ pub(crate) struct Journal {
     /// Not worth a request yet.
     pub(crate) booting: BTreeSet<String>,
     pub(crate) deleted: BTreeSet<String>,
+    /// The IDs that rebuilt machines have now.
+    pub(crate) rebuilt: BTreeMap<String, String>,
+    /// The pools with a ready node that has not become a healthy target in time.
+    pub(crate) pools_with_idle_targets: BTreeSet<String>,
     /// The last machine config that each has got.
     pub(crate) configs: BTreeMap<String, MachineConfig>,
 

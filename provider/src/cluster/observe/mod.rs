@@ -9,8 +9,11 @@ pub(crate) mod configs;
 pub(crate) mod facts;
 pub(crate) mod journal;
 pub(crate) mod survey;
+pub(crate) mod workloads;
 
+mod compare_workloads;
 mod etcd;
 mod talos_node;
 #[cfg(test)]
 mod tests;
+mod volumes;

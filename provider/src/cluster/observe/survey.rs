@@ -8,7 +8,7 @@ use clouds::{
     Cloud, Group, Groups, Machine, MachineRole, MachineStatus, RegionState, TargetHealth,
 };
 use talos::client::Clients;
-use talos::kubernetes::{KubernetesClient, Node};
+use talos::kubernetes::{KubernetesClient, Node, Workloads};
 use tf_provider::Diagnostic;
 use tokio::time::timeout;
 
@@ -16,9 +16,10 @@ use super::etcd::{Candidate, EtcdReport, Membership};
 use super::facts::{Facts, GroupFacts, KubernetesFacts, MachineFacts, TalosFacts};
 use super::journal::Records;
 use super::talos_node::read_talos;
+use super::workloads::WorkloadFacts;
 use crate::cluster::access::machines::{
-    BOOTSTRAP_TAG, CAS_TAG, DISK_TAG, DiskTag, GENERATION_TAG, INSTALLS_TAG, kubernetes_node,
-    talos_address, talos_addresses,
+    BOOTSTRAP_TAG, CAS_TAG, DISK_TAG, DiskTag, GENERATION_TAG, INSTALLS_TAG,
+    kubernetes_nodes_by_address, talos_address, talos_addresses,
 };
 use crate::cluster::spec::machine_config::NODE_LABEL;
 use crate::cluster::spec::nodes::is_reserved;
@@ -82,10 +83,11 @@ impl Survey<'_> {
                 .each(&control_plane, TIMEOUT, |client| async move {
                     Box::pin(EtcdReport::read(&client)).await
                 }),
-            async { timeout(TIMEOUT, self.kubernetes?.nodes()).await.ok()?.ok() },
+            Box::pin(self.read_kubernetes()),
         );
         let api_responds = nodes.is_some();
-        let nodes = nodes.unwrap_or_default();
+        let (nodes, workloads) = nodes.unwrap_or_default();
+        let by_address = kubernetes_nodes_by_address(&nodes);
 
         let mut machines = Vec::new();
         let mut candidates = Vec::new();
@@ -110,7 +112,10 @@ impl Survey<'_> {
                         .is_some_and(|record| record.config.is_some()),
                 });
             }
-            machines.push(self.machine_facts(machine, talos, &nodes));
+            let node = machine
+                .private_ip
+                .and_then(|ip| by_address.get(&ip).copied());
+            machines.push(self.machine_facts(machine, talos, node, &nodes));
         }
         let membership = Membership::of(&candidates);
         for (machine, (part, id)) in machines
@@ -129,25 +134,15 @@ impl Survey<'_> {
         let is_lost = |node: &Node| {
             node.labels.contains_key(NODE_LABEL) && !node.ready && !registered.contains(&node.name)
         };
-        let detaching = self
-            .groups
-            .groups
-            .iter()
-            .filter(|group| group.detaching > 0)
-            .map(|group| &group.pool);
         let facts = Facts {
             has_ready_nodes: nodes.values().any(|node| node.ready),
             has_lost_nodes: nodes.values().any(is_lost),
             machines,
             groups: self.groups.groups.iter().map(group_facts).collect(),
-            detached: self
-                .groups
-                .detached
-                .iter()
-                .map(|machine| &machine.pool)
-                .chain(detaching)
-                .cloned()
-                .collect(),
+            detached: pools_with_detached_machines(self.groups),
+            is_etcd_full: reports.values().flatten().any(|report| report.is_full),
+            workloads: workloads
+                .map(|it| WorkloadFacts::new(it, self.machines, self.groups, &by_address)),
             zones: self
                 .zones
                 .into_iter()
@@ -157,6 +152,16 @@ impl Survey<'_> {
             api_responds,
         };
         (facts, silent)
+    }
+
+    async fn read_kubernetes(&self) -> Option<(BTreeMap<String, Node>, Option<Workloads>)> {
+        let client = self.kubernetes?;
+        let nodes = timeout(TIMEOUT, client.nodes()).await.ok()?.ok()?;
+        let workloads = client.workloads(&nodes).await;
+        if let Err(error) = &workloads {
+            tracing::warn!(%error, "cannot read the volumes and disruption budgets");
+        }
+        Some((nodes, workloads.ok()))
     }
 
     fn is_started(&self, machine: &Machine) -> bool {
@@ -170,9 +175,9 @@ impl Survey<'_> {
         &self,
         machine: &Machine,
         talos: Option<TalosFacts>,
+        node: Option<&Node>,
         nodes: &BTreeMap<String, Node>,
     ) -> MachineFacts {
-        let node = kubernetes_node(machine, nodes);
         let down_since = node
             .filter(|node| is_down(node, nodes))
             .and_then(|node| node.ready_changed_at);
@@ -214,6 +219,7 @@ impl Survey<'_> {
                 name: node.name.clone(),
                 is_down: is_down(node, nodes),
                 is_drained: node.unschedulable && node.cordoned_by_drain,
+                is_cordoned: node.unschedulable && !node.cordoned_by_drain,
                 lacks_provider_id: node.provider_id.is_none() && !node.uninitialized,
                 labels: node
                     .labels
@@ -233,12 +239,22 @@ fn refers_to_boot(machine: &Machine) -> bool {
         || DiskTag::of(&machine.tags).is_some_and(|disk| !disk.grew_in.is_empty())
 }
 
+fn pools_with_detached_machines(groups: &Groups) -> BTreeSet<String> {
+    let detaching = groups.groups.iter().filter(|group| group.detaching > 0);
+    let detached = groups.detached.iter().map(|machine| &machine.pool);
+    detached
+        .chain(detaching.map(|group| &group.pool))
+        .cloned()
+        .collect()
+}
+
 fn group_facts(group: &Group) -> GroupFacts {
     GroupFacts {
         pool: group.pool.clone(),
         zone: group.zone.clone(),
         pool_zones: group.pool_zones.clone(),
         size: group.desired,
+        max: group.size.max,
         revision: group.revision.clone(),
         machines: group
             .machines

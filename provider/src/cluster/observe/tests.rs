@@ -100,6 +100,7 @@ impl Update {
                 name: NODE.to_owned(),
                 is_down: false,
                 is_drained: false,
+                is_cordoned: false,
                 lacks_provider_id: false,
                 labels: BTreeMap::new(),
             }),
@@ -113,6 +114,8 @@ impl Update {
             zones: BTreeMap::new(),
             lost_members: Some(Vec::new()),
             api_responds: true,
+            is_etcd_full: false,
+            workloads: None,
             has_ready_nodes: true,
             has_lost_nodes: false,
         }

@@ -25,8 +25,10 @@ pub(super) fn select_nodes(
     };
     let mut nodes: Vec<Machine> = Vec::new();
     let mut spares = Vec::new();
+    let mut positions = std::collections::HashMap::new();
     for machine in machines {
-        match nodes.iter_mut().find(|node| node.name() == machine.name()) {
+        let position = *positions.entry(machine.name()).or_insert(nodes.len());
+        match nodes.get_mut(position) {
             None => nodes.push(machine),
             Some(node) => {
                 spares.push(if is_in_state(&machine) {

@@ -97,7 +97,10 @@ pub(super) async fn create(
         }
     };
     let (cluster, bundle) = tokio::try_join!(apply_cluster, get_secrets)?;
-    let keyring = Keyring::new(bundle.clone(), planned.ca_generation);
+    let keyring = Keyring::new(
+        bundle.clone(),
+        restore::ca_generation(restore.as_ref(), planned.ca_generation),
+    );
     recorder.set_keyring(&keyring);
     if restore.is_some() {
         abandoned_restore::mark(cloud, &ownership_id, &cluster.anchor_id)
@@ -113,7 +116,7 @@ pub(super) async fn create(
     let mut spec = Spec::require(&recorder.current().0)?;
     spec.ingress &= region_context.region.ingress.is_some();
     if restore.is_none() {
-        store_secrets(cx.provider(), &spec, &bundle).await?;
+        store_secrets(cx.provider(), &spec, &keyring).await?;
     }
     let run = Run {
         provider: cx.provider(),
@@ -132,7 +135,7 @@ pub(super) async fn create(
     let (keyring, facts) = Box::pin(converge(&run, keyring)).await?;
     // Only now, because the folder is that of the original cluster.
     if restore.is_some() {
-        store_secrets(cx.provider(), &spec, &bundle).await?;
+        store_secrets(cx.provider(), &spec, &keyring).await?;
     }
 
     let anchor = ownership::owned_cluster(cloud, &ownership_id.0, Some(&cluster.anchor_id))
@@ -229,20 +232,20 @@ async fn adopt_machines(
     machines: &[Machine],
 ) -> Result<(), Diagnostics> {
     let spec = run.spec;
-    let types = machines
+    let nodes = machines
         .iter()
-        .filter_map(|machine| {
-            Some(
-                spec.machine_type(spec.nodes.get(&machine.name())?)
-                    .to_owned(),
-            )
-        })
+        .filter_map(|machine| spec.nodes.get(&machine.name()))
         .collect();
-    let images = run.images(types).await?;
+    let images = run.images(nodes).await?;
     let fingerprint = spec.configs(&keyring.bundle).bundle_fingerprint();
     for machine in machines {
-        run.recorder
-            .set_machine(spec, machine, spec.talos_version(), spec.schematic.custom());
+        let installation = spec.installation_of(&machine.pool);
+        run.recorder.set_machine(
+            spec,
+            machine,
+            &installation.version,
+            installation.schematic.custom(),
+        );
         run.journal().set_booting(machine);
         let settings = spec
             .nodes
@@ -254,7 +257,7 @@ async fn adopt_machines(
                 .get(CREATED_WITH_TAG)
                 .is_some_and(|tag| Some(tag) != settings.as_ref())
             || generation_in(&machine.tags, CAS_TAG) != keyring.generation
-            || images.get(&machine.machine_type) != Some(&machine.image_id)
+            || images.get(&machine.pool) != Some(&machine.image_id)
         {
             run.journal().unusable.insert(machine.id.clone());
         }

@@ -1,6 +1,7 @@
 //! Terraform's operations on `inferadb_cluster`. They turn its values into a spec, and what
 //! `execute` has done into a state.
 
+mod cas;
 mod copies;
 mod create;
 mod delete;

@@ -139,6 +139,9 @@ pub(super) async fn read(
         }
         _ => keyring,
     });
+    if let Some(keyring) = &keyring {
+        super::cas::refresh(cx, keyring, &mut state);
+    }
     let observed = facts.as_ref().zip(keyring.as_ref());
     refresh_nodes(
         &mut state,

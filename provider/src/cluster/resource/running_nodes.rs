@@ -84,9 +84,14 @@ pub(super) fn refresh_nodes(
 /// replace machines for an upgrade, nodes cannot be upgraded outside Terraform. The version of a
 /// custom image can differ from `talos_version`.
 fn upgraded_talos<'f>(spec: &Spec, facts: &'f Facts) -> Option<&'f TalosVersion> {
+    let follows_cluster = |machine: &&MachineFacts| {
+        spec.node(&machine.node())
+            .is_none_or(|node| node.talos_version.is_none())
+    };
     let mut versions = facts
         .machines
         .iter()
+        .filter(follows_cluster)
         .map(|machine| Some(&machine.talos.as_ref()?.version));
     let version = versions
         .next()?

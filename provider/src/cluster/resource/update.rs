@@ -63,11 +63,12 @@ pub(super) async fn update(
         .await
         .map_err(failed)?;
     // Other programs can take snapshots before the next apply does.
-    if let Some(secrets) = private
-        .bundle()
+    if let Some(keyring) = private
+        .keyring
+        .as_ref()
         .filter(|_| plan.etcd_snapshots != prior.etcd_snapshots)
     {
-        store_secrets(cx.provider(), &planned, secrets).await?;
+        store_secrets(cx.provider(), &planned, keyring).await?;
     }
     // These settings do not concern the nodes. Users can change them even if etcd has lost its
     // quorum.
@@ -75,6 +76,8 @@ pub(super) async fn update(
         deletion_protection: plan.deletion_protection.clone(),
         delete_volumes: plan.delete_volumes.clone(),
         drain_timeout: plan.drain_timeout.clone(),
+        accept_volume_loss: plan.accept_volume_loss.clone(),
+        unchecked_disruption_budgets: plan.unchecked_disruption_budgets.clone(),
         timeouts: plan.timeouts.clone(),
         etcd_snapshots: plan.etcd_snapshots.clone(),
         restore_from: plan.restore_from.clone(),

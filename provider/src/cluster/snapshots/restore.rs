@@ -147,6 +147,31 @@ pub(crate) fn config_contract(restore: Option<&Restore>, plan: &ClusterModel) ->
     contract.or_else(|| plan.canonical_talos_version()).into()
 }
 
+/// Returns the generation of a new cluster's CAs. If a restore brings older ones back, the next
+/// plan rotates them again.
+pub(crate) fn ca_generation(restore: Option<&Restore>, planned: u32) -> u32 {
+    let stored = restore.and_then(|restore| restore.cluster.ca_generation);
+    stored.map_or(planned, |stored| stored.min(planned))
+}
+
+/// Returns a warning if the snapshot can be from before a rotation of the CAs.
+pub(crate) fn revoked_cas_warning(restore: &Restore, plan: &ClusterModel) -> Option<Diagnostic> {
+    let planned = *plan.ca_generation.known()?;
+    let warning = match restore.cluster.ca_generation {
+        Some(stored) if i64::from(stored) < planned => Diagnostic::warning("The restore brings revoked CAs back").detail(format!(
+            "The snapshot has the CAs of generation {stored}, but `ca_generation` is {planned}. \
+             Credentials from before the rotation will work again. Choose a newer snapshot, or \
+             apply again after the restore, which rotates the CAs."
+        )),
+        None if planned > 0 => Diagnostic::warning("The restore may bring revoked CAs back").detail(
+            "The secrets of the snapshot do not say which generation they have. If they are from \
+             before a rotation, increase `ca_generation` after the restore.",
+        ),
+        _ => return None,
+    };
+    Some(warning.at(path!("restore_from", "key")))
+}
+
 /// Returns the secrets for the cluster, or `None` if it needs new ones. `existing` are those of the
 /// machines that an interrupted create left.
 pub(crate) fn choose_secrets(

@@ -14,6 +14,7 @@ use tf_provider::{Diagnostic, path};
 use time::OffsetDateTime;
 
 use super::name::{EXTENSION, SnapshotVersions};
+use crate::cluster::access::keyring::Keyring;
 use crate::cluster::spec::cluster::Spec;
 use crate::cluster::spec::snapshots::SnapshotSettings;
 use crate::diagnostics;
@@ -27,7 +28,7 @@ pub(crate) const SECRETS: &str = "secrets.yaml";
 pub(crate) async fn take_snapshot(
     provider: &ProviderData,
     spec: &Spec,
-    secrets: &SecretsBundle,
+    keyring: &Keyring,
     versions: &SnapshotVersions,
     snapshot: impl Future<Output = Result<EtcdSnapshot, lifecycle::Error>>,
 ) -> Result<(), Diagnostic> {
@@ -43,11 +44,11 @@ pub(crate) async fn take_snapshot(
         .await
         .map_err(failed)?;
     let encryption_key = encryption_key(bucket, settings)?;
-    let folder = folder(settings, &spec.id, secrets);
+    let folder = folder(settings, &spec.id, keyring.stored());
     // Uploads of applies that were killed.
     bucket.abort_uploads(&folder).await.map_err(failed)?;
     // First, so that no snapshot is ever without them. Somebody can have deleted them.
-    store_secrets(provider, spec, secrets).await?;
+    store_secrets(provider, spec, keyring).await?;
 
     let snapshot = snapshot.await.map_err(|error| etcd_failed(&error))?;
     let key = format!("{folder}{}", versions.name(OffsetDateTime::now_utc()));
@@ -108,8 +109,9 @@ pub(crate) async fn delete_old_snapshots(
 pub(crate) async fn store_secrets(
     provider: &ProviderData,
     spec: &Spec,
-    secrets: &SecretsBundle,
+    keyring: &Keyring,
 ) -> Result<(), Diagnostic> {
+    let secrets = keyring.stored();
     let Some(settings) = &spec.snapshots else {
         return Ok(());
     };
@@ -128,6 +130,7 @@ pub(crate) async fn store_secrets(
     let key = format!("{}{SECRETS}", folder(settings, &spec.id, secrets));
     let cluster = &spec.input.cluster;
     let details = ClusterDetails {
+        ca_generation: Some(keyring.stored_generation()),
         config_contract: Some(cluster.contract.clone()),
         pod_cidr: cluster.pod_cidrs.first().map(ToString::to_string),
         service_cidr: cluster.service_cidrs.first().map(ToString::to_string),

@@ -9,11 +9,11 @@ use sha2::{Digest, Sha256};
 use talos::config::MachineConfig;
 use talos::secrets::SecretsBundle;
 use talos::version::{KubernetesVersion, TalosVersion};
-use tf_provider::{Diagnostic, Diagnostics, Value};
+use tf_provider::{Diagnostic, Diagnostics, Set, Value};
 use zeroize::Zeroizing;
 
-use super::extensions::{Schematic, extension_names};
 use super::groups::{DesiredGroup, desired_groups};
+use super::installation::Installation;
 use super::machine_config::{ConfigGenerator, ConfigInput, PLACEHOLDER_ZONE};
 use super::nodes::{DesiredNode, desired_nodes};
 use super::snapshots::SnapshotSettings;
@@ -36,8 +36,11 @@ pub(crate) struct Spec {
     pub(crate) node_generations: BTreeMap<String, u32>,
     pub(crate) ca_generation: u32,
     pub(crate) image: Option<String>,
-    pub(crate) extensions: BTreeSet<String>,
-    pub(crate) schematic: Schematic,
+    /// Of the control plane.
+    pub(crate) installation: Installation,
+    pool_installations: BTreeMap<String, Installation>,
+    pub(crate) accepted_volume_loss: ObjectNames,
+    pub(crate) unchecked_budgets: ObjectNames,
     pub(crate) ingress: bool,
     pub(crate) drain_timeout: Duration,
     pub(crate) disk_key: Option<String>,
@@ -53,6 +56,27 @@ pub(crate) struct Spec {
 pub(crate) struct Rollout {
     pub(crate) max_surge: usize,
     pub(crate) max_unavailable: usize,
+}
+
+/// Kubernetes objects, as `NAMESPACE/NAME` or `NAMESPACE/*`.
+#[derive(Clone, Default)]
+pub(crate) struct ObjectNames(BTreeSet<String>);
+
+impl ObjectNames {
+    fn parse(set: &Value<Set<String>>) -> Option<Self> {
+        if set.is_null() {
+            return Some(Self::default());
+        }
+        let names = set.known()?.iter().map(|name| name.known().cloned());
+        names.collect::<Option<_>>().map(Self)
+    }
+
+    pub(crate) fn contains(&self, name: &str) -> bool {
+        let namespace = name
+            .split_once('/')
+            .map(|(namespace, _)| format!("{namespace}/*"));
+        self.0.contains(name) || namespace.is_some_and(|all| self.0.contains(&all))
+    }
 }
 
 impl Spec {
@@ -91,11 +115,13 @@ impl Spec {
             node_generations,
             ca_generation: number(&model.ca_generation, 0)?,
             image: optional(&model.image)?,
-            extensions: extension_names(&model.extensions)?,
-            schematic: match model.node_schematic() {
-                None => Schematic::Any,
-                Some(id) => optional(&id)?.map_or(Schematic::Official, Schematic::Custom),
-            },
+            installation: Installation::parse(model, "")?,
+            pool_installations: model
+                .pools()
+                .map(|(_, name, _)| Some((name.to_owned(), Installation::parse(model, name)?)))
+                .collect::<Option<_>>()?,
+            accepted_volume_loss: ObjectNames::parse(&model.accept_volume_loss)?,
+            unchecked_budgets: ObjectNames::parse(&model.unchecked_disruption_budgets)?,
             ingress: *model.ingress.known()?,
             drain_timeout: model.drain_timeout(),
             disk_key: optional(&model.setting(Setting::DiskKey))?,
@@ -133,6 +159,19 @@ impl Spec {
         self.cloud().descriptor().machine_type(&node.machine_type)
     }
 
+    /// Returns what the nodes of a pool boot. `pool` is empty for the control plane.
+    pub(crate) fn installation_of(&self, pool: &str) -> &Installation {
+        self.pool_installations
+            .get(pool)
+            .unwrap_or(&self.installation)
+    }
+
+    /// Returns whether a machine can return to the group that it has left.
+    pub(crate) fn reattaches_machines(&self) -> bool {
+        self.cloud().descriptor().capabilities.reattaches_machines
+    }
+
+    /// Returns the version of the control plane.
     pub(crate) fn talos_version(&self) -> &TalosVersion {
         &self.input.cluster.talos_version
     }
@@ -198,15 +237,20 @@ impl Spec {
         trust: Trust,
     ) -> Result<String, Diagnostics> {
         let config = configs.node_config(node, PLACEHOLDER_ZONE, &node.machine_type)?;
+        let installation = self.installation_of(&node.pool);
         // Parsed again, so that patches that mean the same, such as those of an import, give the
         // same hash.
         let config =
-            MachineConfig::parse(config.to_yaml(), configs.talos_version()).unwrap_or(config);
+            MachineConfig::parse(config.to_yaml(), &installation.version).unwrap_or(config);
         let parts = [
             config.fingerprint(),
             configs.bundle_fingerprint(),
-            configs.talos_version().to_string(),
-            self.schematic.custom().unwrap_or_default().to_owned(),
+            installation.version.to_string(),
+            installation
+                .schematic
+                .custom()
+                .unwrap_or_default()
+                .to_owned(),
             self.worker_identity.clone().unwrap_or_default(),
             node.disk_size.to_string(),
             node.disk_type.clone(),

@@ -53,23 +53,33 @@ pub(crate) fn schematic_value(cloud: ProviderType, schematic: Option<&str>) -> V
 }
 
 impl ClusterModel {
-    /// Returns the schematic that all nodes must run, or `None` if they keep theirs: `image`
-    /// decides it, or the cloud has no extensions.
-    pub(crate) fn node_schematic(&self) -> Option<Value<String>> {
+    /// Returns `extensions` and `schematic_id` of a pool, which default to those of the cluster.
+    pub(crate) fn extensions_of(&self, pool: &str) -> (&Value<Set<String>>, &Value<String>) {
+        match self.pool(pool) {
+            Some(pool) if !pool.extensions.is_null() => (&pool.extensions, &pool.schematic_id),
+            _ => (&self.extensions, &self.schematic_id),
+        }
+    }
+
+    /// Returns the schematic that the nodes of a pool must run, or `None` if they keep theirs:
+    /// `image` decides it, or the cloud has no extensions.
+    pub(crate) fn node_schematic(&self, pool: &str) -> Option<Value<String>> {
         let cloud = parse_region_id(&self.region_id)
             .ok()?
             .cloud_region
             .provider_type;
         cloud.descriptor().talos_installer.as_ref()?;
-        self.image.is_null().then(|| match &self.schematic_id {
-            Value::Unknown(_) => Value::unknown(),
-            schematic => schematic_value(cloud, schematic.as_str()),
-        })
+        self.image
+            .is_null()
+            .then(|| match self.extensions_of(pool).1 {
+                Value::Unknown(_) => Value::unknown(),
+                schematic => schematic_value(cloud, schematic.as_str()),
+            })
     }
 
     /// Returns the schematic of nodes that are created, which is unknown if `image` decides it.
-    pub(crate) fn new_node_schematic(&self) -> Value<String> {
-        match self.node_schematic() {
+    pub(crate) fn new_node_schematic(&self, pool: &str) -> Value<String> {
+        match self.node_schematic(pool) {
             Some(schematic) => schematic,
             None if self.region_id.is_known() && self.image.is_null() => Value::Null,
             None => Value::unknown(),
@@ -77,8 +87,8 @@ impl ClusterModel {
     }
 }
 
-/// The schematic that all nodes must run.
-#[derive(Clone, PartialEq, Eq)]
+/// The schematic that nodes must run.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Schematic {
     /// They keep theirs: `image` decides it, or the cloud has no extensions.
     Any,

@@ -38,8 +38,10 @@ pub(crate) const PLACEHOLDER_ZONE: &str = "zone-1a";
 /// the cloud.
 pub(crate) const NODE_LABEL: &str = "inferadb.com/node";
 
+pub(crate) const ZONE_LABEL: &str = "topology.kubernetes.io/zone";
+
 /// Node label with the machine type. On the nodes of groups, the cloud controller sets it.
-const MACHINE_TYPE_LABEL: &str = "node.kubernetes.io/instance-type";
+pub(crate) const MACHINE_TYPE_LABEL: &str = "node.kubernetes.io/instance-type";
 
 /// The input that all machine configs of a cluster share, without the secrets.
 #[derive(Clone)]
@@ -155,6 +157,10 @@ impl<'a> ConfigGenerator<'a> {
         &self.input.cluster.talos_version
     }
 
+    pub(crate) fn talos_version_of<'n>(&'n self, node: &'n DesiredNode) -> &'n TalosVersion {
+        node.talos_version.as_ref().unwrap_or(self.talos_version())
+    }
+
     pub(crate) fn contract(&self) -> &TalosVersion {
         self.input.contract()
     }
@@ -236,12 +242,12 @@ impl<'a> ConfigGenerator<'a> {
         let mut patches = Vec::new();
         for text in &own {
             patches.push(
-                Patch::parse(text, self.talos_version())
+                Patch::parse(text, self.talos_version_of(node))
                     .map_err(|error| generation_error(node, &error.to_string()))?,
             );
         }
         for (index, text) in node.patches.iter().enumerate() {
-            let patch = Patch::parse(text, self.talos_version());
+            let patch = Patch::parse(text, self.talos_version_of(node));
             patches.push(patch.map_err(|error| self.patch_error(node, index, &error.to_string()))?);
         }
         let name = node.name();
@@ -270,7 +276,11 @@ impl<'a> ConfigGenerator<'a> {
             patches: &patches,
             ..NodeInput::new(role)
         };
-        generate(self.secrets, &self.input.cluster, &input).map_err(|error| match error {
+        let cluster = ClusterInput {
+            talos_version: self.talos_version_of(node).clone(),
+            ..self.input.cluster.clone()
+        };
+        generate(self.secrets, &cluster, &input).map_err(|error| match error {
             GenerateError::Patch { index, source } if index >= own.len() => {
                 self.patch_error(node, index - own.len(), &source.to_string())
             }
@@ -314,8 +324,8 @@ impl<'a> ConfigGenerator<'a> {
                 .collect::<Vec<_>>()
                 .join("\n")
         };
-        let mut violations = validate(&config, self.talos_version());
-        violations.extend(reserved_arguments(&config, self.talos_version()));
+        let mut violations = validate(&config, self.talos_version_of(node));
+        violations.extend(reserved_arguments(&config, self.talos_version_of(node)));
         if !violations.is_empty() {
             return Err(invalid("Talos", node, &lines(violations)));
         }
@@ -343,7 +353,7 @@ pub(crate) fn default_labels<'a>(
     [
         (NODE_LABEL, name),
         ("topology.kubernetes.io/region", provider_region),
-        ("topology.kubernetes.io/zone", zone),
+        (ZONE_LABEL, zone),
         (MACHINE_TYPE_LABEL, machine_type),
     ]
 }

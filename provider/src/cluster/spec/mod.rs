@@ -5,6 +5,7 @@ pub(crate) mod cluster;
 pub(crate) mod endpoints;
 pub(crate) mod extensions;
 pub(crate) mod groups;
+pub(crate) mod installation;
 pub(crate) mod machine_config;
 pub(crate) mod nodes;
 pub(crate) mod planning;

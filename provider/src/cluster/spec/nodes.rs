@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use clouds::{MachineRole, ProviderType};
 use talos::validate::worker_label;
+use talos::version::TalosVersion;
 use tf_provider::{Path, Value, path};
 
 use crate::cluster::model::{ClusterModel, ControlPlane, WorkerPool};
@@ -21,6 +22,8 @@ pub(crate) struct DesiredNode {
     pub(crate) index: u32,
     /// Machine type as configured: InferaDB's or the cloud's name.
     pub(crate) machine_type: String,
+    /// The pool's own version of Talos.
+    pub(crate) talos_version: Option<TalosVersion>,
     pub(crate) disk_size: u32,
     pub(crate) disk_type: String,
     /// Zones to choose from. Empty for all zones of the region.
@@ -99,6 +102,7 @@ fn add_control_plane(
         block_index: 0,
         index: 0,
         machine_type: block.machine_type.known()?.clone(),
+        talos_version: None,
         disk_size: u32::try_from(*block.disk_size.known()?).ok()?,
         disk_type: disk_type(&block.disk_type)?,
         zones: zones(&block.zones)?,
@@ -143,6 +147,10 @@ pub(crate) fn pool_node(
         block_index,
         index: 0,
         machine_type: pool.machine_type.known()?.clone(),
+        talos_version: match &pool.talos_version {
+            Value::Null => None,
+            version => Some(TalosVersion::parse(version.as_str()?).ok()?),
+        },
         disk_size: u32::try_from(*pool.disk_size.known()?).ok()?,
         disk_type: disk_type(&pool.disk_type)?,
         zones: zones(&pool.zones)?,
@@ -212,6 +220,9 @@ mod tests {
             disk_size: 50.into(),
             disk_type: "gp3".to_owned().into(),
             zones: Value::Null,
+            talos_version: Value::Null,
+            extensions: Value::Null,
+            schematic_id: Value::Null,
             max_surge: Value::Null,
             max_unavailable: Value::Null,
             labels: Value::Null,

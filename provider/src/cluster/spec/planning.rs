@@ -57,11 +57,14 @@ impl Spec {
         let mut pools = BTreeMap::new();
         for (name, node) in &self.nodes {
             let rollout = self.rollouts.get(&node.pool);
+            let talos = node.talos_version.as_ref().map(semver).transpose()?;
             let pool = pools
                 .entry(node.pool_name())
                 .or_insert_with(|| planner::Pool {
                     count: 0,
                     machine_type: self.machine_type(node).to_owned(),
+                    talos,
+                    extensions: Some(self.installation_of(&node.pool).describe_extensions()),
                     listed_zones: (!node.zones.is_empty()).then(|| node.zones.clone()),
                     zones: zones_of(node),
                     max_surge: rollout.map_or(1, |rollout| rollout.max_surge),
@@ -89,15 +92,20 @@ impl Spec {
                 },
             )
         });
+        let newest = self
+            .first_nodes()
+            .filter_map(|node| node.talos_version.as_ref())
+            .fold(self.talos_version(), Ord::max);
         Ok(planner::Spec {
             talos: semver(self.talos_version())?,
             kubernetes: semver(self.kubernetes_version())?,
-            oldest_kubernetes: self.talos_version().kubernetes_minors().0.into(),
+            oldest_kubernetes: newest.kubernetes_minors().0.into(),
             pools,
             group_pools: group_pools.collect(),
             ingress: self.ingress,
             takes_snapshots: self.snapshots.is_some(),
             rebuilds_machines: self.rebuilds_machines(),
+            reattaches_machines: self.reattaches_machines(),
         })
     }
 }

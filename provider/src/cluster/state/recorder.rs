@@ -1,6 +1,7 @@
-//! Collects the state during an apply, and saves a checkpoint after each change.
+//! Collects the state during an apply, and saves it as the checkpoint when the apply ends.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use clouds::{ClusterState, Machine};
@@ -70,6 +71,18 @@ pub(crate) fn records_of(model: &ClusterModel) -> Records {
 pub(crate) struct StateRecorder<'a> {
     context: &'a dyn Apply,
     state: Mutex<(ClusterModel, ClusterPrivate)>,
+    has_changes: AtomicBool,
+}
+
+/// The framework reads the checkpoint only after it has dropped the apply: on an error, a panic, a
+/// timeout or an interrupt. Encoding all nodes after the change of each would take quadratic time.
+impl Drop for StateRecorder<'_> {
+    fn drop(&mut self) {
+        if self.has_changes.load(Ordering::Relaxed) {
+            let (model, private) = &*self.lock();
+            self.context.checkpoint(model, private);
+        }
+    }
 }
 
 impl<'a> StateRecorder<'a> {
@@ -81,6 +94,7 @@ impl<'a> StateRecorder<'a> {
         Self {
             context,
             state: Mutex::new((model, private)),
+            has_changes: AtomicBool::new(false),
         }
     }
 
@@ -93,12 +107,12 @@ impl<'a> StateRecorder<'a> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Changes the state and saves a checkpoint.
+    /// Changes the state.
     pub(crate) fn update(&self, change: impl FnOnce(&mut ClusterModel, &mut ClusterPrivate)) {
         let mut state = self.lock();
         let (model, private) = &mut *state;
         change(model, private);
-        self.context.checkpoint(model, private);
+        self.has_changes.store(true, Ordering::Relaxed);
     }
 
     /// Records the firewall and the load balancer.

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use clouds::{Result, TargetHealth};
+use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::api::FRESH;
 use crate::api::types::Droplet;
@@ -42,6 +43,9 @@ pub(super) async fn set(
     targets: &[String],
 ) -> Result<()> {
     let is_in = |ids: &[String], droplet: &Droplet| ids.contains(&droplet.id.to_string());
+    let mut has_removed = false;
+    // Held throughout, so that two nodes that leave do not count on each other.
+    let mut healthy_at = cloud.new_targets.lock().await;
     for tag in groups {
         let droplets = cloud
             .api
@@ -52,22 +56,25 @@ pub(super) async fn set(
         let (staying, leaving): (Vec<_>, Vec<_>) = droplets.into_iter().partition(|droplet| {
             is_in(targets, droplet) || own.is_some_and(|own| !is_in(own, droplet))
         });
-        let are_all_new = {
-            let mut new = cloud.new_targets.lock().await;
-            new.extend(
-                staying
-                    .iter()
-                    .filter(|droplet| !droplet.has_tag(tag))
-                    .map(|droplet| droplet.id),
-            );
-            !staying.is_empty() && staying.iter().all(|droplet| new.contains(&droplet.id))
-        };
         tags::add(&cloud.api, tag, &staying).await?;
+        let added = staying.iter().filter(|droplet| !droplet.has_tag(tag));
+        healthy_at.extend(added.map(|droplet| (droplet.id, Instant::now() + TIME_TO_HEALTHY)));
         // Otherwise, the load balancer could be without a healthy target.
-        if are_all_new && !leaving.is_empty() {
-            tokio::time::sleep(TIME_TO_HEALTHY).await;
+        let running = staying.iter().filter(|droplet| droplet.status == "active");
+        let first_healthy = running
+            .map(|droplet| healthy_at.get(&droplet.id).copied())
+            .min()
+            .flatten();
+        if let Some(time) = first_healthy.filter(|_| !leaving.is_empty()) {
+            sleep_until(time).await;
         }
         tags::remove(&cloud.api, tag, &leaving).await?;
+        has_removed |= leaving.iter().any(|droplet| droplet.status == "active");
+    }
+    drop(healthy_at);
+    // The API does not say when the connections of a former target have ended.
+    if has_removed {
+        sleep(cloud.deregistration_delay).await;
     }
     Ok(())
 }

@@ -35,6 +35,7 @@ pub(crate) fn settings(sandbox: &Sandbox) -> DigitalOceanSettings {
         api_endpoint: env.remove("DIGITALOCEAN_API_URL"),
         spaces_endpoint: env.remove("SPACES_ENDPOINT_URL"),
         http_retry_wait_min: Some(0.1),
+        deregistration_delay: Some(0.0),
         ..DigitalOceanSettings::default()
     }
 }

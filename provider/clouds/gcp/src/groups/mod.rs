@@ -121,6 +121,13 @@ impl GroupApi for Gcp {
         )
     }
 
+    async fn attach_machine(&self, _: &Group, _: &str) -> Result<()> {
+        Err(clouds::Error::Unsupported {
+            feature: "Attaching an instance".to_owned(),
+            message: "a managed instance group has only the instances that it creates".to_owned(),
+        })
+    }
+
     /// Only notes it. The cluster autoscaler uses a group for as long as one of its flags matches
     /// the name.
     async fn close_group(&self, group: &Group) -> Result<()> {

@@ -166,17 +166,26 @@ pub(crate) async fn set_trust(
     apply_in_place(cx, node, &cx.keyring.with_trust(node.config()?, trust)).await
 }
 
+const CHECK_PODS: &str = "Check these pods and their PodDisruptionBudgets.";
+
+pub(crate) async fn restart_system_pods(cx: &Context<'_>) -> Result<(), Diagnostics> {
+    cx.report("Restarting the system pods that know only the old CA");
+    // The folder of the snapshots depends on the CAs, and other programs can take one at any time.
+    store_secrets(cx.run.provider, cx.run.spec, cx.keyring).await?;
+    let restarted = cx
+        .within(BOOT_TIMEOUT)
+        .restart_system_pods_with_previous_ca(cx.keyring.bundle.kubernetes_ca())
+        .await;
+    restarted.map_err(|error| short_wait_error(error, CHECK_PODS))
+}
+
 pub(crate) async fn restart_pods(cx: &Context<'_>) -> Result<(), Diagnostics> {
     cx.report("Restarting the pods that know only the old CA");
-    // The folder of the snapshots depends on the CAs, and other programs can take one at any time.
-    store_secrets(cx.run.provider, cx.run.spec, &cx.keyring.bundle).await?;
     let restarted = cx
         .within(BOOT_TIMEOUT)
         .restart_pods_with_previous_ca(cx.keyring.bundle.kubernetes_ca())
         .await;
-    restarted.map_err(|error| {
-        short_wait_error(error, "Check these pods and their PodDisruptionBudgets.")
-    })
+    restarted.map_err(|error| short_wait_error(error, CHECK_PODS))
 }
 
 pub(crate) async fn label_node(

@@ -13,6 +13,8 @@ use crate::cluster::access::machines::{
     CAS_TAG, CONTRACT_TAG, CREATED_WITH_TAG, DISK_TAG, DiskTag, GENERATION_TAG,
 };
 use crate::cluster::execute::run::{Context, ObservedNode};
+use crate::cluster::spec::extensions::Schematic;
+use crate::cluster::spec::installation::Installation;
 use crate::cluster::spec::machine_config::{ConfigGenerator, boot_config};
 use crate::cluster::spec::nodes::DesiredNode;
 use crate::diagnostics;
@@ -133,18 +135,11 @@ pub(crate) async fn create_machines(
         .collect::<Result<_, _>>()?;
     // A new cluster needs all images, and pays for no node before it has them.
     let all = spec.nodes.values().filter(|_| cx.run.is_creating());
-    let types = desired
-        .iter()
-        .chain(all)
-        .map(|node| spec.machine_type(node).to_owned())
-        .collect();
-    let images = cx.run.images(types).await?;
+    let needed = desired.iter().chain(all).collect();
+    let images = cx.run.images(needed).await?;
     let mut creations = Vec::new();
     for (new, node) in nodes.iter().zip(&desired) {
-        let image_id = images
-            .get(spec.machine_type(node))
-            .cloned()
-            .unwrap_or_default();
+        let image_id = images.get(&node.pool).cloned().unwrap_or_default();
         let (machine, config) = Boot {
             node,
             zone: &new.zone,
@@ -183,11 +178,12 @@ async fn create_machine(
     tracing::info!(node = name, instance = machine.id, "created the node");
     // A replacement becomes the node when it is healthy.
     if spec.replaces.is_none() {
+        let installation = run.spec.installation_of(&spec.pool);
         run.recorder.set_machine(
             run.spec,
             &machine,
-            run.spec.talos_version(),
-            run.spec.schematic.custom(),
+            &installation.version,
+            installation.schematic.custom(),
         );
     }
     let mut journal = run.journal();
@@ -209,9 +205,13 @@ pub(crate) async fn start_machine(
     let name = node.name();
     cx.report("Starting");
     // It keeps its disk, so no image is uploaded for it.
+    let official = Installation {
+        schematic: Schematic::Official,
+        ..run.spec.installation_of(&node.machine.pool).clone()
+    };
     let image_id = match run.spec.cloud().descriptor().imported_schematic() {
         Some(_) => node.machine.image_id.clone(),
-        None => run.image(&node.machine.machine_type, None).await?,
+        None => run.image(&node.machine.machine_type, &official).await?,
     };
     let boot = Boot {
         node: &cx.desired(&node.state.node)?,

@@ -5,14 +5,15 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use tf_provider::Diagnostics;
 
+use super::load_balancers::Membership;
 use crate::cluster::execute::errors::lifecycle_error;
 use crate::cluster::execute::run::{BOOT_TIMEOUT, Context, ObservedNode, RESPONSE_TIMEOUT};
 
 /// How long to wait for a node after a failure, to uncordon it.
 const RECOVERY_TIMEOUT: Duration = Duration::from_mins(3);
 
-/// Runs `change`, which stops a node: drains the node, and uncordons it when it is ready again,
-/// also after a failure.
+/// Runs `change`, which stops a node: drains the node and takes it out of its load balancer. Undoes
+/// both when it is ready again, also after a failure.
 pub(crate) async fn while_drained(
     cx: &Context<'_>,
     node: ObservedNode<'_>,
@@ -26,13 +27,23 @@ pub(crate) async fn while_drained(
     let name = &cx.kubernetes_name(node).await?;
     let observation = &cx.observed.observation;
     let is_only_member = node.is_control_plane() && observation.voters() == 1;
+    // Without other API servers, the load balancer has nowhere else to send requests.
+    let has_stand_in = !node.is_control_plane() || (observation.api_responds && !is_only_member);
+    let membership = if has_stand_in {
+        Membership::of(cx, node).await?
+    } else {
+        None
+    };
+    let membership = membership.as_ref();
     let changed = async {
-        // The pods of a single control-plane node have no other place. A broken one may be why the
-        // API is down.
+        // A broken control-plane node may be why the API is down.
         let may_repair_api =
             node.is_control_plane() && !observation.api_responds && !node.state.is_verified;
-        if !is_only_member && !may_repair_api {
+        if observation.drains_for_reboot(&node.state.node) && !may_repair_api {
             cx.operation.drain(name).await.map_err(lifecycle_error)?;
+        }
+        if let Some(membership) = membership {
+            membership.leave(cx).await?;
         }
         if node.state.is_healthy_voter() && !is_only_member {
             // Again, because a drain can take long.
@@ -46,22 +57,28 @@ pub(crate) async fn while_drained(
         change.await
     };
     if let Err(error) = Box::pin(changed).await {
-        if let Err(error) = Box::pin(return_to_service(cx, node, RECOVERY_TIMEOUT)).await {
+        if let Err(error) =
+            Box::pin(return_to_service(cx, node, membership, RECOVERY_TIMEOUT)).await
+        {
             tracing::warn!(node = node.name(), %error, "the node stays cordoned, because it is not ready");
         }
         return Err(error);
     }
     // etcd needs further members before any of them is healthy.
     if node.state.is_voter() && observation.healthy_voters() == 0 && !is_only_member {
+        if let Some(membership) = membership {
+            membership.rejoin(cx).await?;
+        }
         return Ok(());
     }
-    Box::pin(return_to_service(cx, node, BOOT_TIMEOUT)).await
+    Box::pin(return_to_service(cx, node, membership, BOOT_TIMEOUT)).await
 }
 
 /// Waits until a node is ready, and uncordons it if a drain has cordoned it.
 async fn return_to_service(
     cx: &Context<'_>,
     node: ObservedNode<'_>,
+    membership: Option<&Membership<'_>>,
     time: Duration,
 ) -> Result<(), Diagnostics> {
     let operation = cx.within(time);
@@ -72,10 +89,21 @@ async fn return_to_service(
         operation.wait_for_voters(control_plane, &[]).await?;
         operation.wait_for_machines(&nodes, readiness).await?;
         operation.wait_for_api_servers(control_plane).await?;
-        for name in operation.node_names(&nodes).await?.values() {
-            operation.uncordon(name).await?;
-        }
-        Ok(())
+        operation.node_names(&nodes).await
     };
-    Box::pin(wait).await.map_err(|error| cx.wait_error(error))
+    let names = Box::pin(wait).await.map_err(|error| cx.wait_error(error))?;
+    // First, because the cordon is what shows the next apply that this node is unfinished.
+    if let Some(membership) = membership {
+        membership.rejoin(cx).await?;
+    }
+    for name in names.values() {
+        operation
+            .uncordon(name)
+            .await
+            .map_err(|error| cx.wait_error(error))?;
+    }
+    match membership {
+        Some(membership) => membership.wait_until_healthy(cx, node).await,
+        None => Ok(()),
+    }
 }

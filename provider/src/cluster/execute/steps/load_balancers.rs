@@ -1,9 +1,11 @@
 //! The cluster's nodes in the API load balancer and in the region's ingress load balancer.
 
+use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use clouds::TargetHealth;
+use clouds::poll::Poll;
 use planner::{Etcd, MachineId, Power};
 use tf_provider::{Diagnostic, Diagnostics};
 use tokio::time::{Instant, sleep};
@@ -148,37 +150,113 @@ pub(crate) async fn close_ingress(cx: &Context<'_>) -> Result<(), Diagnostics> {
         .map_err(|error| ingress_error(&error))
 }
 
-/// Takes a node out of its load balancer.
-pub(crate) async fn deregister(
+async fn read_targets(
     cx: &Context<'_>,
-    node: ObservedNode<'_>,
-) -> Result<(), Diagnostics> {
+    target_groups: &[String],
+) -> Result<BTreeMap<String, TargetHealth>, Diagnostic> {
+    let targets = cx.run.cloud().targets(target_groups).await;
+    targets.map_err(|error| {
+        diagnostics::apply_error("Cannot read the targets of a load balancer", &error)
+    })
+}
+
+/// Returns the ID of a node's machine, which a rebuild changes.
+fn current_id(cx: &Context<'_>, node: ObservedNode<'_>) -> String {
     let id = &node.machine.id;
-    if node.is_control_plane() {
-        let remaining: Vec<String> = api_targets(cx)
-            .into_iter()
-            .filter(|other| other != id)
-            .collect();
+    cx.run.journal().rebuilt.get(id).unwrap_or(id).clone()
+}
+
+/// A node in its load balancer, before it stops. Health checks would notice the stop only after
+/// connections have failed.
+pub(crate) struct Membership<'a> {
+    node: ObservedNode<'a>,
+    target_groups: &'a [String],
+    /// `None` if it is not registered, or an interrupted apply has begun to deregister it.
+    health: Option<TargetHealth>,
+}
+
+impl<'a> Membership<'a> {
+    /// Returns `None` for the workers of a cluster without the ingress.
+    pub(crate) async fn of(
+        cx: &Context<'a>,
+        node: ObservedNode<'a>,
+    ) -> Result<Option<Self>, Diagnostics> {
+        let target_groups = match &cx.run.region_context.region.ingress {
+            _ if node.is_control_plane() => &cx.run.cluster.api_target_group_ids,
+            Some(ingress) if cx.run.spec.ingress || node.state.is_target => {
+                &ingress.target_group_ids
+            }
+            _ => return Ok(None),
+        };
+        let health = read_targets(cx, target_groups)
+            .await?
+            .remove(&node.machine.id);
+        Ok(Some(Self {
+            node,
+            target_groups,
+            health,
+        }))
+    }
+
+    /// Deregisters the node, and waits until its connections have ended.
+    pub(crate) async fn leave(&self, cx: &Context<'_>) -> Result<(), Diagnostics> {
+        cx.report("Leaving the load balancer");
         wait_for_others(
             cx,
-            &cx.run.cluster.api_target_group_ids,
-            std::slice::from_ref(id),
+            self.target_groups,
+            std::slice::from_ref(&self.node.machine.id),
         )
         .await?;
-        return set_api_targets(cx, &remaining).await;
+        self.set(cx, None).await
     }
-    let ingress = cx
-        .run
-        .region_context
-        .region
-        .ingress
-        .as_ref()
-        .filter(|_| cx.run.spec.ingress || node.state.is_target);
-    let Some(ingress) = ingress else {
-        return Ok(());
-    };
-    wait_for_others(cx, &ingress.target_group_ids, std::slice::from_ref(id)).await?;
-    set_own_targets(cx, std::slice::from_ref(id), &[]).await
+
+    pub(crate) async fn rejoin(&self, cx: &Context<'_>) -> Result<(), Diagnostics> {
+        self.set(cx, Some(current_id(cx, self.node))).await
+    }
+
+    async fn set(&self, cx: &Context<'_>, target: Option<String>) -> Result<(), Diagnostics> {
+        if !self.node.is_control_plane() {
+            return set_own_targets(cx, &[current_id(cx, self.node)], target.as_slice()).await;
+        }
+        let mut targets = api_targets(cx);
+        targets.retain(|other| *other != self.node.machine.id);
+        targets.extend(target);
+        set_api_targets(cx, &targets).await
+    }
+
+    /// Waits until `successor` gets the traffic that the node had. Otherwise, a pool could run out
+    /// of healthy targets, because machines can boot faster than they pass health checks.
+    pub(crate) async fn wait_until_healthy(
+        &self,
+        cx: &Context<'_>,
+        successor: ObservedNode<'_>,
+    ) -> Result<(), Diagnostics> {
+        let pool = &self.node.machine.pool;
+        if self.health != Some(TargetHealth::Healthy)
+            || cx.run.journal().pools_with_idle_targets.contains(pool)
+        {
+            return Ok(());
+        }
+        cx.report("Waiting for the health checks of the load balancer");
+        let id = current_id(cx, successor);
+        let mut poll = Poll::new(HEALTHY_TIMEOUT, Duration::from_secs(5));
+        while read_targets(cx, self.target_groups).await?.get(&id) == Some(&TargetHealth::Unhealthy)
+        {
+            // With `externalTrafficPolicy: Local`, only nodes with a pod of the gateway pass them.
+            if !poll.pause().await {
+                tracing::warn!(
+                    node = successor.name(),
+                    "the node fails the health checks of its load balancer"
+                );
+                cx.run
+                    .journal()
+                    .pools_with_idle_targets
+                    .insert(pool.clone());
+                break;
+            }
+        }
+        Ok(())
+    }
 }
 
 /// Waits while the machines that leave are the only healthy targets, and others are registered.
@@ -189,10 +267,7 @@ pub(crate) async fn wait_for_others(
 ) -> Result<(), Diagnostics> {
     let started = Instant::now();
     loop {
-        let targets = cx.run.cloud().targets(target_groups).await;
-        let targets = targets.map_err(|error| {
-            diagnostics::apply_error("Cannot read the targets of a load balancer", &error)
-        })?;
+        let targets = read_targets(cx, target_groups).await?;
         let serve = |leaves: bool| {
             targets.iter().any(|(id, health)| {
                 *health == TargetHealth::Healthy && leaving.contains(id) == leaves
@@ -205,7 +280,7 @@ pub(crate) async fn wait_for_others(
             return Err(
                 Diagnostic::error("A load balancer would lose its last healthy target")
                     .detail(
-                        "After five minutes, only the nodes to delete are healthy, so they stay. \
+                        "After five minutes, only the nodes to stop are healthy, so they stay. \
                          Check why the other targets fail their health checks. Then apply again.",
                     )
                     .into(),

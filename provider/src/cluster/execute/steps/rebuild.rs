@@ -18,13 +18,14 @@ pub(crate) async fn rebuild_machine(
 ) -> Result<(), Diagnostics> {
     let run = cx.run;
     let name = node.name();
-    let version = cx.run.spec.talos_version();
+    let installation = run.spec.installation_of(&node.machine.pool);
+    let version = &installation.version;
     check_running_configs(cx)?;
     let failed = |error: clouds::Error| {
         diagnostics::apply_error(&format!("Cannot replace node `{name}`"), &error)
     };
     let host = require(run.cloud().container_host(), "rebuilding machines")?;
-    let image_id = run.image(&node.machine.machine_type, None).await?;
+    let image_id = run.image(&node.machine.machine_type, installation).await?;
     // Before the node is drained.
     host.fetch_image(&image_id).await.map_err(failed)?;
     let (spec, _) = Boot {
@@ -41,6 +42,9 @@ pub(crate) async fn rebuild_machine(
             .await
             .map_err(failed)?;
         run.journal().created.remove(&node.machine.id);
+        run.journal()
+            .rebuilt
+            .insert(node.machine.id.clone(), machine.id.clone());
         run.recorder.set_restarted(node.machine, &machine);
         let wait = async {
             cx.within(BOOT_TIMEOUT)

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use planner::{Etcd, Power};
 use tf_provider::Diagnostics;
 
-use super::load_balancers::deregister;
+use super::load_balancers::Membership;
 use crate::cluster::access::machines::{kubernetes_node, talos_address};
 use crate::cluster::execute::errors::lifecycle_error;
 use crate::cluster::execute::run::{Context, ObservedNode, RESPONSE_TIMEOUT};
@@ -35,7 +35,16 @@ pub(crate) async fn remove_node(
             .await
             .map_err(lifecycle_error)?;
     }
-    deregister(cx, node).await?;
+    if let Some(membership) = Membership::of(cx, node).await? {
+        let is_successor = |other: &ObservedNode<'_>| {
+            other.state.node == node.state.node && other.state.id != node.state.id
+        };
+        let successor = cx.observed.nodes().into_iter().find(is_successor);
+        if let Some(successor) = successor.filter(|it| it.state.serves()) {
+            membership.wait_until_healthy(cx, successor).await?;
+        }
+        membership.leave(cx).await?;
+    }
     if let Some(id) = member {
         let remaining = cx
             .observed

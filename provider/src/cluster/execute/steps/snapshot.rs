@@ -1,6 +1,6 @@
 //! Saves etcd before the changes that can break it.
 
-use planner::{Plan, PlannedStep};
+use planner::{Plan, PlannedStep, Task};
 use talos::config::Component;
 use tf_provider::{Diagnostic, Diagnostics, path};
 
@@ -8,7 +8,11 @@ use crate::cluster::execute::run::Context;
 use crate::cluster::snapshots::name::SnapshotVersions;
 use crate::cluster::snapshots::store::take_snapshot;
 
-pub(crate) async fn snapshot_etcd(cx: &Context<'_>, plan: &Plan) -> Result<(), Diagnostics> {
+pub(crate) async fn snapshot_etcd(
+    cx: &Context<'_>,
+    plan: &Plan,
+    task: Task,
+) -> Result<(), Diagnostics> {
     cx.report("Taking a snapshot of etcd");
     // The oldest member decides the format of the data.
     let voters: Vec<_> = cx
@@ -32,20 +36,21 @@ pub(crate) async fn snapshot_etcd(cx: &Context<'_>, plan: &Plan) -> Result<(), D
     take_snapshot(
         cx.run.provider,
         cx.run.spec,
-        cx.keyring.stored(),
+        cx.keyring,
         &versions,
         snapshot,
     )
     .await
     .map_err(|error| {
-        let change = plan
-            .steps
-            .iter()
-            .find_map(PlannedStep::risk_to_etcd)
-            .unwrap_or("change");
+        let (change, state) = if task == Task::SnapshotWithNewCas {
+            ("removal of the old CAs", "The nodes still accept them")
+        } else {
+            let risk = plan.steps.iter().find_map(PlannedStep::risk_to_etcd);
+            (risk.unwrap_or("change"), "No node was changed")
+        };
         Diagnostic::error(format!("Cannot take an etcd snapshot before the {change}"))
             .detail(format!(
-                "{}. {}\n\nNo node was changed. Correct the cause and apply again. To continue \
+                "{}. {}\n\n{state}. Correct the cause and apply again. To continue \
                  without a snapshot, remove the `etcd_snapshots` block.",
                 error.summary(),
                 error.detail_text().trim_end()

@@ -47,10 +47,11 @@ pub(crate) async fn upgrade_talos(
     is_first: bool,
 ) -> Result<(), Diagnostics> {
     let spec = cx.run.spec;
+    let specified = spec.installation_of(&node.machine.pool);
     let address = &node.address()?;
     if is_first {
         check_running_configs(cx)?;
-        cx.run.region_context.create_schematic(spec).await?;
+        cx.run.region_context.create_schematic(specified).await?;
     }
     let running = cx
         .within(SETTLE_TIMEOUT)
@@ -59,13 +60,13 @@ pub(crate) async fn upgrade_talos(
         .map_err(|error| explain(cx, node, None, &error))?;
     let failed =
         |error: lifecycle::Error| Diagnostics::from(explain(cx, node, Some(&running), &error));
-    let schematic = if spec.schematic == Schematic::Any {
+    let schematic = if specified.schematic == Schematic::Any {
         running.schematic.as_deref()
     } else {
-        spec.schematic.custom()
+        specified.schematic.custom()
     };
     // Nothing is downgraded.
-    let (image, wanted) = installer(cx, schematic, spec.talos_version().max(&running.version))?;
+    let (image, wanted) = installer(cx, schematic, (&specified.version).max(&running.version))?;
     // The reboot of an interrupted apply has just completed it.
     if running == wanted {
         cx.run.journal().unverified.insert(node.machine.id.clone());
@@ -134,13 +135,13 @@ pub(crate) async fn keep_installation(
 /// Checks that the planned version accepts what the nodes run. They boot with that, and get the
 /// planned config afterwards.
 pub(crate) fn check_running_configs(cx: &Context<'_>) -> Result<(), Diagnostics> {
-    let version = cx.run.spec.talos_version();
     for node in cx
         .observed
         .nodes()
         .iter()
         .filter(|node| node.state.config != ConfigChange::None)
     {
+        let version = &cx.run.spec.installation_of(&node.machine.pool).version;
         let config = node
             .facts
             .talos
@@ -178,11 +179,12 @@ fn explain(
 ) -> Diagnostic {
     let name = node.name();
     let id = &node.machine.id;
+    let version = &cx.run.spec.installation_of(&node.machine.pool).version;
     let is_upgrade = node
         .facts
         .talos
         .as_ref()
-        .is_some_and(|talos| talos.version < *cx.run.spec.talos_version());
+        .is_some_and(|talos| talos.version < *version);
     let next_step = match (error, running) {
         (lifecycle::Error::Installer { .. }, _) if !is_upgrade => {
             format!(
@@ -205,10 +207,7 @@ fn explain(
         ),
     };
     let summary = if is_upgrade {
-        format!(
-            "Cannot upgrade node `{name}` to Talos {}",
-            cx.run.spec.talos_version()
-        )
+        format!("Cannot upgrade node `{name}` to Talos {version}")
     } else {
         format!("Cannot change the extensions of node `{name}`")
     };

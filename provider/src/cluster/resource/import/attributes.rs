@@ -98,6 +98,8 @@ pub(super) async fn read(
         cloud_cluster_id: Value::Null,
         previous_issuer_url: Value::Null,
         drain_timeout: Value::Null,
+        accept_volume_loss: Value::Null,
+        unchecked_disruption_budgets: Value::Null,
         node_generations: Value::Null,
         ca_generation: 0.into(),
         deletion_protection: Value::Null,
@@ -218,7 +220,7 @@ async fn image(
                 region_context,
                 machine_type,
                 image_id,
-                &existing.version_text,
+                node.version.as_ref().unwrap_or(&existing.version_text),
             )
             .await
             .unwrap_or_default(),
@@ -321,6 +323,9 @@ async fn read_worker_pool(
         disk_size: disk_size.into(),
         disk_type: disk_type.into(),
         zones: zones(region_context, existing, sample).await,
+        talos_version: Value::Null,
+        extensions: Value::Null,
+        schematic_id: Value::Null,
         max_surge: Value::Null,
         max_unavailable: Value::Null,
         labels: labels.into(),

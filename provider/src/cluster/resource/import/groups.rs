@@ -14,6 +14,7 @@ use crate::cluster::access::groups::list_groups;
 use crate::cluster::access::region_context::RegionContext;
 use crate::cluster::model::{Autoscaling, ClusterModel, Spot, WorkerPool};
 use crate::cluster::spec::groups::{GROUP_LABEL, SPOT_LABEL, SPOT_TAINT};
+use crate::cluster::spec::installation::{SCHEMATIC_ANNOTATION, VERSION_ANNOTATION};
 use crate::diagnostics;
 use crate::values::list_value;
 
@@ -42,19 +43,22 @@ pub(super) async fn add_pools(
         let [first, ..] = groups else { continue };
         let api = require(cloud.groups(), "spot and autoscaling pools")?;
         let (user_data, disk) = api.group_template(first).await.map_err(failed)?;
-        let config =
-            MachineConfig::parse(std::str::from_utf8(&user_data).unwrap_or_default(), version)
-                .map_err(|error| {
-                    Diagnostic::error(format!(
-                "Cannot parse the machine config of pool `{}`",
-                first.pool
-            ))
-            .detail(format!(
-                "{error}.\n\nDelete the versions that were added to launch template `{}`, and \
+        let text = std::str::from_utf8(&user_data).unwrap_or_default();
+        // A pool can be one minor version ahead.
+        let next = TalosVersion::parse(&format!("v1.{}.0", version.minor() + 1));
+        let config = MachineConfig::parse(text, version)
+            .or_else(|error| MachineConfig::parse(text, &next.map_err(|_| error)?))
+            .map_err(|error| {
+                Diagnostic::error(format!(
+                    "Cannot parse the machine config of pool `{}`",
+                    first.pool
+                ))
+                .detail(format!(
+                    "{error}.\n\nDelete the versions that were added to launch template `{}`, and \
                  import again.",
-                first.id
-            ))
-                })?;
+                    first.id
+                ))
+            })?;
         pools.retain(|pool| pool.name.as_str() != Some(&first.pool));
         let zones = zones(region_context, first).await;
         pools.push(WorkerPool {
@@ -91,6 +95,8 @@ fn pool(
     };
     let cloud_region = &region_context.region_id.cloud_region;
     let mut inputs = config.detect_inputs();
+    inputs.annotations.remove(VERSION_ANNOTATION);
+    inputs.annotations.remove(SCHEMATIC_ANNOTATION);
     let mut implied = BTreeSet::from([
         (GROUP_LABEL, first.pool.as_str()),
         (
@@ -133,6 +139,9 @@ fn pool(
         disk_size: i64::from(disk.size_gib).into(),
         disk_type: disk.volume_type.as_str().into(),
         zones: none(),
+        talos_version: Value::Null,
+        extensions: Value::Null,
+        schematic_id: Value::Null,
         max_surge: Value::Null,
         max_unavailable: Value::Null,
         labels: map(inputs.labels),

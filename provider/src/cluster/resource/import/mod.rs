@@ -6,6 +6,7 @@
 //! | `attributes` | the attributes, except for patches and `nodes` |
 //! | `extensions` | the system extensions |
 //! | `groups` | spot and autoscaling pools |
+//! | `pool_versions` | the versions and extensions of single pools |
 //! | `integration` | `cloud_integration` and the attributes that depend on it |
 //! | `patches` | finds `config_patches`, by comparing the machine configs with those that the attributes generate |
 
@@ -15,6 +16,7 @@ mod groups;
 mod integration;
 mod nodes;
 mod patches;
+mod pool_versions;
 
 use std::collections::BTreeMap;
 
@@ -115,6 +117,7 @@ pub(super) async fn import(
     model.deletion_protection = anchor.is_protected().into();
     let groups =
         groups::add_pools(&region_context, &anchor.id, &existing.version, &mut model).await?;
+    pool_versions::set(cx, &region_context, &mut model, &existing, &groups).await;
     set_patches(cx, &mut model, &bundle, &existing, &groups)?;
     set_nodes(&mut model, &bundle, &existing)?;
     Ok((
@@ -152,8 +155,12 @@ fn set_patches(
         let Some(desired) = desired_groups.get(&group.pool) else {
             continue;
         };
-        let generated =
-            configs.node_config(&desired.node, &group.zone, &desired.node.machine_type)?;
+        // With the annotations that the provider adds to templates.
+        let node = DesiredNode {
+            annotations: config.detect_inputs().annotations,
+            ..desired.node.clone()
+        };
+        let generated = configs.node_config(&node, &group.zone, &node.machine_type)?;
         samples.push(Sample {
             pool: &group.pool,
             node: &group.id,
@@ -162,7 +169,11 @@ fn set_patches(
             is_live: false,
         });
     }
-    let patches = patches::find(cx, &samples, &existing.version, bundle)?;
+    let versions = model
+        .pools()
+        .filter_map(|(_, name, _)| model.talos_version_of(name));
+    let newest = versions.fold(existing.version.clone(), Ord::max);
+    let patches = patches::find(cx, &samples, &newest, bundle)?;
     model.config_patches = patches.cluster;
     if let Some(control_plane) = model.control_plane.known_mut() {
         control_plane.config_patches = patches.pools.get("").cloned().unwrap_or_else(patches::none);

@@ -145,7 +145,12 @@ pub(super) async fn read(
             Some((version, yaml, schematic)) => (Some(version), Some(yaml), schematic),
             None => (None, boot_config, None),
         };
-        let config = match text.map(|text| MachineConfig::parse(&text, &version)) {
+        let own = node_version
+            .as_deref()
+            .and_then(|text| TalosVersion::parse(text).ok());
+        let config = match text
+            .map(|text| MachineConfig::parse(&text, own.as_ref().unwrap_or(&version)))
+        {
             Some(Ok(config)) => Some(config),
             Some(Err(error)) if is_live => return Err(invalid_config(&name, &error.to_string())),
             _ => None,

@@ -52,6 +52,7 @@ pub(crate) fn validate(config: &ClusterModel, diagnostics: &mut Diagnostics) {
     }
     check_overlap(config, None, diagnostics);
     check_images(config, diagnostics);
+    super::pool_versions::validate(config, diagnostics);
     super::groups::validate_pools(config, diagnostics);
     if let Some(region) = config
         .region_id
@@ -115,7 +116,18 @@ pub(super) fn check_capabilities(
         (!config.extensions.is_null(), path!("extensions")),
         (!config.schematic_id.is_null(), path!("schematic_id")),
     ];
-    capabilities::check(cloud, supported.extensions, extensions, diagnostics);
+    let of_pools = config.pools().map(|(index, _, pool)| {
+        (
+            !pool.extensions.is_null(),
+            path!("worker_pool").element(index).attribute("extensions"),
+        )
+    });
+    capabilities::check(
+        cloud,
+        supported.extensions,
+        extensions.into_iter().chain(of_pools),
+        diagnostics,
+    );
     super::groups::check_support(config, cloud, diagnostics);
     let integration = [(config.has_integration(), path!("cloud_integration"))]
         .into_iter()
@@ -230,6 +242,16 @@ pub(super) fn patch_lists(config: &ClusterModel) -> Vec<(Path, &Value<Vec<Value<
 
 fn check_patches(config: &ClusterModel, talos: &TalosVersion, diagnostics: &mut Diagnostics) {
     for (path, list) in patch_lists(config) {
+        let own = config.pools().find(|(index, ..)| {
+            path == path!("worker_pool")
+                .element(*index)
+                .attribute("config_patches")
+        });
+        let Some(talos) = &own.map_or(Some(talos.clone()), |(_, name, _)| {
+            config.talos_version_of(name)
+        }) else {
+            continue;
+        };
         for (index, patch) in list.known().into_iter().flatten().enumerate() {
             let Some(text) = patch.as_str() else { continue };
             if let Err(error) = Patch::parse(text, talos) {

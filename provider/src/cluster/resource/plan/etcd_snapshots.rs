@@ -78,6 +78,9 @@ pub(super) async fn plan_restore(
             if let Some(warning) = restore::unchecked_version_warning(plan) {
                 cx.warn(warning);
             }
+            if let Some(warning) = restore::revoked_cas_warning(&restore, plan) {
+                cx.warn(warning);
+            }
             plan.config_contract = restore::config_contract(Some(&restore), plan);
         }
         Ok(None) => {}

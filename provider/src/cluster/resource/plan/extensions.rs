@@ -1,17 +1,77 @@
 //! Plans `extensions` and `schematic_id`. Asks the Image Factory about new extensions.
 
+use std::collections::BTreeSet;
+
 use clouds::{ProviderType, TalosInstaller};
 use talos::image_factory::ImageFactory;
 use talos::version::TalosVersion;
 use tf_provider::{Diagnostic, Diagnostics, PlanContext, Value, path};
 
-use crate::cluster::model::ClusterModel;
+use crate::cluster::model::{ClusterModel, WorkerPool};
 use crate::cluster::spec::extensions::{extension_names, with_official};
 use crate::provider_data::ProviderData;
 
 /// Sets both attributes in the plan. `cloud` is `None` while it is unknown, and `prior` is the
 /// state of an existing cluster.
 pub(super) async fn plan_extensions(
+    cx: &PlanContext<ProviderData>,
+    cloud: Option<ProviderType>,
+    prior: Option<&ClusterModel>,
+    config: &ClusterModel,
+    plan: &mut ClusterModel,
+) -> Result<(), Diagnostics> {
+    plan_cluster(cx, cloud, prior, config, plan).await?;
+    let mut pools = plan.worker_pool.clone();
+    for (index, pool) in pools.known_mut().into_iter().flatten().enumerate() {
+        pool.schematic_id =
+            pool_schematic(cx, cloud, prior, plan, pool)
+                .await
+                .map_err(|error| {
+                    error.at(path!("worker_pool").element(index).attribute("extensions"))
+                })?;
+    }
+    plan.worker_pool = pools;
+    Ok(())
+}
+
+/// Returns `schematic_id` of a pool. Checks that its version of Talos has its extensions, also
+/// those that it inherits.
+async fn pool_schematic(
+    cx: &PlanContext<ProviderData>,
+    cloud: Option<ProviderType>,
+    prior: Option<&ClusterModel>,
+    plan: &ClusterModel,
+    pool: &WorkerPool,
+) -> Result<Value<String>, Diagnostic> {
+    let inherits = pool.extensions.is_null();
+    let own = |id: Value<String>| if inherits { Value::Null } else { id };
+    let inputs = |model: &ClusterModel| {
+        let name = pool.name.as_str()?;
+        Some((
+            model.talos_version_of(name)?,
+            extension_names(model.extensions_of(name).0)?,
+        ))
+    };
+    let installer = cloud.and_then(|cloud| cloud.descriptor().talos_installer.as_ref());
+    let (Some((version, names)), Some(installer)) = (inputs(plan), installer) else {
+        return Ok(own(Value::unknown()));
+    };
+    if names.is_empty() || (inherits && pool.talos_version.is_null()) {
+        return Ok(Value::Null);
+    }
+    let unchanged = prior.filter(|prior| inputs(prior) == inputs(plan));
+    if let Some((prior, name)) = unchanged.zip(pool.name.as_str()) {
+        return Ok(own(prior.extensions_of(name).1.clone()));
+    }
+    Ok(own(match cx.provider_data.image_factory_if_known() {
+        Some(host) => create_schematic(host, &version, installer, &names)
+            .await?
+            .into(),
+        None => Value::unknown(),
+    }))
+}
+
+async fn plan_cluster(
     cx: &PlanContext<ProviderData>,
     cloud: Option<ProviderType>,
     prior: Option<&ClusterModel>,
@@ -40,10 +100,7 @@ pub(super) async fn plan_extensions(
         return Ok(());
     }
     let names = extension_names(&config.extensions);
-    if names
-        .as_ref()
-        .is_some_and(std::collections::BTreeSet::is_empty)
-    {
+    if names.as_ref().is_some_and(BTreeSet::is_empty) {
         return Ok(());
     }
     let installer = match cloud {
@@ -114,7 +171,7 @@ async fn create_schematic(
     host: &str,
     version: &TalosVersion,
     installer: &TalosInstaller,
-    names: &std::collections::BTreeSet<String>,
+    names: &BTreeSet<String>,
 ) -> Result<String, Diagnostic> {
     let factory = ImageFactory::new(host);
     let failed = |error: talos::image_factory::Error| {
@@ -151,14 +208,4 @@ async fn create_schematic(
         .create_schematic(&with_official(installer, names))
         .await
         .map_err(failed)
-}
-
-/// Says in a list of changes which extensions the nodes get.
-pub(super) fn describe(plan: &ClusterModel) -> String {
-    let names = extension_names(&plan.extensions).unwrap_or_default();
-    match plan.schematic_id.as_str() {
-        None => "those of the official images".to_owned(),
-        Some(id) if names.is_empty() => format!("those of schematic {id}"),
-        Some(_) => names.into_iter().collect::<Vec<_>>().join(", "),
-    }
 }

@@ -63,7 +63,7 @@ pub(super) async fn check_machine_types(
             .and_then(Option::as_ref)
     };
     let region_zones = region_zones(cx, connection, region_id).await?;
-    let mut architectures = BTreeSet::new();
+    let mut images = BTreeSet::new();
     let mut without_uefi = Vec::new();
     for node in new.into_values() {
         let attribute = node.config_path().attribute("machine_type");
@@ -88,7 +88,10 @@ pub(super) async fn check_machine_types(
             region_zones.as_deref(),
             machine_type,
         ));
-        architectures.insert(machine_type.architecture.as_str());
+        let version = plan.talos_version_of(&node.pool);
+        images.extend(
+            version.map(|version| (version.to_string(), machine_type.architecture.as_str())),
+        );
         if !machine_type.boots_uefi {
             without_uefi.push((machine_type, attribute));
         }
@@ -99,14 +102,14 @@ pub(super) async fn check_machine_types(
         .map(|machine_type| machine_type.memory_mib)
         .sum();
     check_shared_memory(cx, connection, required_memory).await?;
-    let (Some(version), false) = (plan.canonical_talos_version(), plan.image.is_unknown()) else {
+    if plan.image.is_unknown() {
         return Ok(());
-    };
+    }
     // The apply imports the image.
     if plan.image.is_null() && cloud.descriptor().imported_schematic().is_some() {
         return Ok(());
     }
-    for architecture in architectures {
+    for (version, architecture) in images {
         match connection
             .cloud
             .image(&version, architecture, plan.image.as_str())
@@ -258,6 +261,7 @@ mod tests {
             block_index: 0,
             index: 0,
             machine_type: "m9.large".to_owned(),
+            talos_version: None,
             disk_size: 50,
             disk_type: "gp3".to_owned(),
             zones: owned(zones),

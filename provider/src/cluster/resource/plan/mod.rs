@@ -1,8 +1,8 @@
 //! Plans of `inferadb_cluster`.
 //!
 //! `config`, `talos_upgrade`, `kubernetes_upgrade` and `ingress_targets` have the checks that need
-//! only the configuration and the state, `addresses`, `cloud`, `firewall`, `machine_types`, `quota`
-//! and `volumes` those that read the cloud or the cluster, and `machine_configs` those of the
+//! only the configuration and the state, `addresses`, `cloud`, `firewall`, `machine_types` and
+//! `quota` those that read the cloud, and `machine_configs` those of the
 //! generated configs. `steps` asks the planner, `nodes` shows its result for each node,
 //! `extensions` the schematic, `public_endpoint` the kind of the API load balancer, `integration`
 //! the cloud integration, and `credentials` the changes to `kubeconfig` and `talosconfig`. `groups`
@@ -26,12 +26,12 @@ mod machine_configs;
 mod machine_types;
 mod nodes;
 mod pod_blocks;
+mod pool_versions;
 mod public_endpoint;
 mod quota;
 mod replacements;
 mod steps;
 mod talos_upgrade;
-mod volumes;
 mod warnings;
 mod zones;
 
@@ -58,7 +58,6 @@ use self::public_endpoint::{has_private_nodes, plan_public_endpoint};
 use self::quota::warn_about_quota;
 use self::replacements::check_generations;
 use self::steps::{check_new_steps, plan_steps};
-use self::volumes::check_volumes;
 use super::delete::replacement_key;
 use crate::cluster::access::region_context::check_environment;
 use crate::cluster::access::secrets;
@@ -171,6 +170,7 @@ pub(super) async fn create(
             etcd_snapshots::plan_restore(cx, plan, &mut errors).await;
         }
     }
+    pool_versions::check(None, plan, &mut errors);
     plan.nodes = match &planned {
         None => Value::unknown(),
         Some(planned) => planned
@@ -307,15 +307,7 @@ pub(super) async fn update(
         check_cloud(connection.cloud.as_ref(), prior, plan, &mut errors).await;
         etcd_snapshots::check_store(&cx.provider_data, Some(prior), plan, &mut errors).await?;
     }
-    Box::pin(check_volumes(
-        cx,
-        prior,
-        plan,
-        &planned,
-        secrets,
-        &mut errors,
-    ))
-    .await?;
+    pool_versions::check(Some(prior), plan, &mut errors);
     if let Some(secrets) = secrets {
         check_configs(
             cx,

@@ -25,9 +25,9 @@ pub(super) fn new_node(
         private_ip: Value::unknown(),
         public_ip: Value::unknown(),
         talos_version: plan
-            .canonical_talos_version()
-            .map_or_else(Value::unknown, Value::from),
-        schematic_id: plan.new_node_schematic(),
+            .talos_version_of(&node.pool)
+            .map_or_else(Value::unknown, |version| version.to_string().into()),
+        schematic_id: plan.new_node_schematic(&node.pool),
         config: Value::unknown(),
         reboots: 0.into(),
     }
@@ -127,7 +127,10 @@ impl PlannedNodes<'_> {
                 }
                 Action::UpgradeTalos => {
                     node.talos_version = format!("v{}", machine.talos).into();
-                    node.schematic_id = self.plan.node_schematic().unwrap_or(node.schematic_id);
+                    node.schematic_id = self
+                        .plan
+                        .node_schematic(&desired.pool)
+                        .unwrap_or(node.schematic_id);
                 }
                 Action::Configure(ConfigChange::Unknown) => node.reboots = Value::unknown(),
                 _ => {}

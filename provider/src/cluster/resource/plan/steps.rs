@@ -5,7 +5,7 @@ use tf_provider::{Diagnostic, Diagnostics, PlanContext, Value};
 
 use super::nodes::PlannedNodes;
 use super::replacements::check_hostname;
-use super::warnings::{warn_about_generations, warn_about_result, warn_about_volumes};
+use super::warnings::{warn_about_generations, warn_about_result, warn_about_workloads};
 use super::zones::{current_zones, read_zones};
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::execute::refusals::explain_refusal;
@@ -88,15 +88,16 @@ pub(super) async fn plan_steps(
     };
     check_hostnames(spec, keyring, &steps)?;
     warn_about_generations(cx, spec, prior_spec.as_ref(), observed);
+    let extensions = &spec.installation.describe_extensions();
     if !steps.steps.is_empty() {
-        let detail = steps.describe(&target, observed, &super::extensions::describe(plan));
+        let detail = steps.describe(&target, observed, extensions);
         cx.warn(
             Diagnostic::warning(format!("Nodes of cluster `{}` will change", spec.id.name))
                 .detail(detail),
         );
     }
     warn_about_result(cx, spec, &steps.warnings, Some(facts));
-    Box::pin(warn_about_volumes(cx, prior, keyring, &steps.warnings)).await;
+    warn_about_workloads(cx, spec, &steps, facts);
 
     let nodes = PlannedNodes {
         spec,
@@ -131,7 +132,9 @@ pub(super) async fn plan_steps(
     if plan.nodes == prior.nodes && plan.drift == prior.drift {
         plan.drift = Value::unknown();
     }
-    Ok(Some(Approval::of(observed, &steps)))
+    let mut approval = Approval::of(observed, &steps);
+    approval.outline = steps.outline(&target, observed, extensions);
+    Ok(Some(approval))
 }
 
 /// Checks the zones of a new cluster.
@@ -168,7 +171,10 @@ fn refuse(
     prior: &ClusterModel,
     plan: &mut ClusterModel,
 ) -> Result<Option<Approval>, Diagnostics> {
-    if !matches!(refusal, Refusal::LostQuorum { .. } | Refusal::Unhealthy(_)) {
+    if !matches!(
+        refusal,
+        Refusal::LostQuorum { .. } | Refusal::Unhealthy(_) | Refusal::EtcdFull
+    ) {
         return Err(explain_refusal(spec, refusal, Diagnostic::error).into());
     }
     cx.warn(explain_refusal(spec, refusal, Diagnostic::warning));

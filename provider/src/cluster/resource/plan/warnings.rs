@@ -1,19 +1,16 @@
 //! What remains wrong or risky after the steps of a plan.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
-use planner::{NoRepair, NodeName, Observation, Warning};
+use planner::{NoRepair, NodeName, Observation, Plan, Warning};
 use tf_provider::{Diagnostic, PlanContext};
-use tokio::time::timeout;
 
-use crate::cluster::access::keyring::Keyring;
-use crate::cluster::model::ClusterModel;
+use crate::cluster::execute::refusals::{
+    FREE_SPACE, bullets, how_to_regain_quorum, how_to_unblock,
+};
 use crate::cluster::observe::facts::Facts;
 use crate::cluster::spec::cluster::Spec;
 use crate::provider_data::ProviderData;
-
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
 pub(super) fn warn_about_result(
     cx: &PlanContext<ProviderData>,
@@ -54,7 +51,15 @@ pub(super) fn warn_about_result(
                  increase `count` or `min` of a pool."
                     .to_owned(),
             ),
-            Warning::ZoneWithoutWorkers(_) => {}
+            Warning::NoQuorum => warn(
+                format!("Cluster `{cluster}` may have lost its etcd quorum"),
+                how_to_regain_quorum(spec),
+            ),
+            Warning::EtcdFull => warn(
+                format!("etcd of cluster `{cluster}` has no space"),
+                FREE_SPACE.to_owned(),
+            ),
+            Warning::LostVolume(_) | Warning::BlockingBudget(_) | Warning::RevokedCas(_) => {}
         }
     }
     let lines: Vec<String> = not_repaired
@@ -89,10 +94,7 @@ pub(super) fn warn_about_result(
             newer.join("\n")
         );
         warn(
-            format!(
-                "Nodes of cluster `{cluster}` run a newer Talos than {}",
-                spec.talos_version()
-            ),
+            format!("Nodes of cluster `{cluster}` run a newer Talos than configured"),
             detail,
         );
     }
@@ -111,59 +113,76 @@ pub(super) fn warn_about_result(
 fn explain(reason: NoRepair) -> &'static str {
     match reason {
         NoRepair::OnlyMember => "it has the only copy of etcd's data",
+        NoRepair::LocalVolume => "it has a local volume that `accept_volume_loss` does not list",
         NoRepair::ControlPlane => "several control-plane nodes are unhealthy or missing",
         NoRepair::Pool => "more nodes of the pool are unhealthy than `max_unavailable` allows",
         NoRepair::Cluster => "too many other nodes are unhealthy",
     }
 }
 
-/// Names the volumes in zones that lose their last worker.
-pub(super) async fn warn_about_volumes(
+/// Names the volumes that the steps give up, the budgets that block them, and revoked CAs.
+pub(super) fn warn_about_workloads(
     cx: &PlanContext<ProviderData>,
-    prior: &ClusterModel,
-    keyring: &Keyring,
-    warnings: &[Warning],
+    spec: &Spec,
+    plan: &Plan,
+    facts: &Facts,
 ) {
-    let zones: Vec<&str> = warnings
-        .iter()
-        .filter_map(|it| {
-            if let Warning::ZoneWithoutWorkers(zone) = it {
-                Some(zone.as_str())
-            } else {
-                None
-            }
-        })
-        .collect();
-    if zones.is_empty() {
-        return;
-    }
-    let volumes = async {
-        let (_, client) = keyring.connect(prior.endpoint.as_str()?).ok()?;
-        timeout(REQUEST_TIMEOUT, client.zonal_volumes())
-            .await
-            .ok()?
-            .ok()
-    };
-    let claims: Vec<String> = match volumes.await {
-        Some(volumes) => {
-            let stranded = volumes.iter().filter(|volume| {
-                volume
-                    .zones
-                    .iter()
-                    .all(|zone| zones.contains(&zone.as_str()))
-            });
-            stranded
-                .map(|volume| format!("- `{}`", volume.claim))
-                .collect()
+    let cluster = &spec.id;
+    let warn =
+        |summary: String, detail: String| cx.warn(Diagnostic::warning(summary).detail(detail));
+    let mut claims = Vec::new();
+    let mut budgets = Vec::new();
+    let mut reset = Vec::new();
+    for warning in &plan.warnings {
+        match warning {
+            Warning::LostVolume(claim) => claims.push(claim),
+            Warning::BlockingBudget(name) => budgets.push(name),
+            Warning::RevokedCas(node) => reset.push(node),
+            _ => {}
         }
-        None => vec!["- unknown, because the Kubernetes API does not respond".to_owned()],
-    };
+    }
     if !claims.is_empty() {
-        cx.warn(Diagnostic::warning(format!("Volumes in `{}` will lose their last worker", zones.join("`, `"))).detail(format!(
-            "Volumes cannot move to another zone, so the pods of these PersistentVolumeClaims will stay pending:\n\
-             {}\n\nKeep a worker in each of these zones, or move the data first.",
-            claims.join("\n")
-        )));
+        let detail = format!(
+            "`accept_volume_loss` allows that for these claims:\n{}\n\n\
+             Their pods stay pending until you delete the claims. Local volumes lose their data.",
+            bullets(claims)
+        );
+        warn(
+            format!("Volumes of cluster `{cluster}` will lose their last node"),
+            detail,
+        );
+    }
+    if !budgets.is_empty() {
+        warn(
+            format!("Disruption budgets block the changes to cluster `{cluster}`"),
+            how_to_unblock(budgets),
+        );
+    }
+    if !reset.is_empty() {
+        let detail = format!(
+            "These nodes accept CAs that are no longer in use, so revoked credentials can work on \
+             them:\n{}\n\n\
+             A reset causes this, because it restores the user data from the time of the rotation. \
+             Apply now to remove the CAs. To get new user data, increase `node_generations`.",
+            bullets(reset)
+        );
+        warn(
+            format!("Nodes of cluster `{cluster}` accept revoked CAs"),
+            detail,
+        );
+    }
+    if facts.workloads.is_none()
+        && plan
+            .steps
+            .iter()
+            .any(|planned| planned.step.deletes_workers())
+    {
+        let detail = "The Kubernetes API does not return them. The apply checks them before it \
+                      deletes a worker.";
+        warn(
+            format!("Cannot check the volumes and disruption budgets of cluster `{cluster}`"),
+            detail.to_owned(),
+        );
     }
 }
 

@@ -71,6 +71,7 @@ pub(super) fn use_config(config: &ClusterModel, plan: &mut ClusterModel) {
         }
         plan.disk_type = disk_type(&config.disk_type);
         plan.zones = config.zones.clone();
+        plan.schematic_id = Value::Null;
         plan.labels = config.labels.clone();
         plan.annotations = config.annotations.clone();
         plan.taints = config.taints.clone();
@@ -182,6 +183,14 @@ fn keep_equal_values(
                 equal_machine_types,
             );
             keep_equal_groups(cloud, plan, prior);
+            keep_if(
+                &mut plan.talos_version,
+                &prior.talos_version,
+                |plan, prior| parse_equal(plan, prior, TalosVersion::parse),
+            );
+            if plan.extensions == prior.extensions {
+                plan.schematic_id = prior.schematic_id.clone();
+            }
         }
     }
     if let (Some(plan), Some(before)) =
@@ -269,6 +278,8 @@ fn can_plan_prior(config: &WorkerPool, prior: &WorkerPool) -> bool {
         (
             max_price,
             pool.autoscaling.is_null(),
+            pool.talos_version.is_null(),
+            pool.extensions.is_null(),
             pool.max_surge.is_null(),
             pool.max_unavailable.is_null(),
         )
@@ -339,7 +350,7 @@ fn equal_configs(
         let other_config = other_configs
             .node_config(other_node, zone, machine_type)
             .ok()?;
-        if !config.is_equivalent(&other_config, configs.talos_version())
+        if !config.is_equivalent(&other_config, configs.talos_version_of(node))
             || !reserved(node).eq(reserved(other_node))
         {
             return Some(false);

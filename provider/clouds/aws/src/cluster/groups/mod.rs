@@ -85,6 +85,10 @@ impl GroupApi for Aws {
         remove::detach(self, &group.id, machine_ids, replacement).await
     }
 
+    async fn attach_machine(&self, group: &Group, machine_id: &str) -> Result<()> {
+        remove::attach(self, group, machine_id).await
+    }
+
     async fn close_group(&self, group: &Group) -> Result<()> {
         remove::close(self, group).await
     }

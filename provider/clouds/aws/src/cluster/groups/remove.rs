@@ -1,4 +1,4 @@
-//! Detaches instances, and deletes groups.
+//! Detaches instances or takes that back, and deletes groups.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -65,6 +65,40 @@ pub(super) async fn detach(
         }
     }
     Ok(())
+}
+
+pub(super) async fn attach(aws: &Aws, group: &Group, id: &str) -> Result<()> {
+    let client = &aws.clients().autoscaling;
+    let object = format!("instance `{id}` of Auto Scaling group `{}`", group.id);
+    // The desired capacity grows, and must not exceed the maximum.
+    if group.desired >= group.size.max {
+        let max = i32::try_from(group.desired + 1).unwrap_or(i32::MAX);
+        aws.call(
+            Api::AutoScaling,
+            "autoscaling:UpdateAutoScalingGroup",
+            object.as_str(),
+        )
+        .retry_codes(&["ScalingActivityInProgress"])
+        .send(|| {
+            client
+                .update_auto_scaling_group()
+                .auto_scaling_group_name(&group.id)
+                .max_size(max)
+                .send()
+        })
+        .await?;
+    }
+    aws.call(Api::AutoScaling, "autoscaling:AttachInstances", object)
+        .send(|| {
+            client
+                .attach_instances()
+                .auto_scaling_group_name(&group.id)
+                .instance_ids(id)
+                .send()
+        })
+        .await?;
+    // Otherwise, an apply would terminate the instance if someone else detaches it.
+    machines::tag(aws, id, group_tags::DETACHED, "no").await
 }
 
 pub(super) async fn close(aws: &Aws, group: &Group) -> Result<()> {

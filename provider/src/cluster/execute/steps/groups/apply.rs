@@ -21,6 +21,9 @@ pub(crate) async fn apply_groups(
 ) -> Result<(), Diagnostics> {
     cx.report("Applying the settings of its groups");
     let groups = &PoolGroups::new(cx, pool, trust).await?;
+    if cx.run.spec.reattaches_machines() && cx.observed.facts.detached.contains(pool) {
+        groups.reattach(pool).await?;
+    }
     let observed = &cx.observed.observation.groups;
     let existing = |zone: &str| {
         observed

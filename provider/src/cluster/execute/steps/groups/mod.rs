@@ -4,5 +4,6 @@
 pub(crate) mod apply;
 mod ingress;
 mod pool;
+mod revert;
 mod roll;
 mod wait;

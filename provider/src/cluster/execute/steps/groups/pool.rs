@@ -46,10 +46,10 @@ impl<'a> PoolGroups<'a> {
             .await?
             .remove(&node.pool_name())
             .unwrap_or_default();
-        let image_id = cx
-            .run
-            .image(spec.machine_type(node), spec.schematic.custom())
-            .await?;
+        let installation = spec.installation_of(pool);
+        let mut annotated = node.clone();
+        annotated.annotations.extend(installation.annotations());
+        let image_id = cx.run.image(spec.machine_type(node), installation).await?;
         let ingress = cx
             .run
             .region_context
@@ -61,7 +61,7 @@ impl<'a> PoolGroups<'a> {
             let part = desired.in_zone(zone, &zones);
             groups.specs.push(GroupSpec {
                 machine: Boot {
-                    node,
+                    node: &annotated,
                     zone,
                     image_id: image_id.clone(),
                     trust,

@@ -114,7 +114,7 @@ impl PoolGroups<'_> {
             let Some(group) = groups.iter().find(|group| group.zone == spec.machine.zone) else {
                 continue;
             };
-            let (outdated, current): (Vec<&GroupMachine>, Vec<&GroupMachine>) = group
+            let (outdated, mut current): (Vec<&GroupMachine>, Vec<&GroupMachine>) = group
                 .machines
                 .iter()
                 .partition(|machine| is_outdated(machine, &spec.revision, &spec.machine_types));
@@ -122,6 +122,17 @@ impl PoolGroups<'_> {
                 0 => (outdated.len(), Replacement::Launch),
                 surplus => (surplus, Replacement::None),
             };
+            // A group that shrinks must not be left with the nodes that someone has cordoned.
+            if replacement == Replacement::None {
+                let nodes = self
+                    .operation
+                    .list_kubernetes_nodes()
+                    .await
+                    .map_err(lifecycle_error)?;
+                current.sort_by_cached_key(|it| {
+                    launched_node(it, &nodes).is_some_and(|node| !node.unschedulable)
+                });
+            }
             // The group has kept room for its surplus machines until now.
             if replacement == Replacement::Launch && group.size != spec.size {
                 self.apply(spec).await?;

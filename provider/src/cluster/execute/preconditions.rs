@@ -1,0 +1,72 @@
+//! Holds a step back while the workloads are unknown, or known to block the apply.
+
+use std::time::Duration;
+
+use planner::PlannedStep;
+use tf_provider::Diagnostic;
+use tokio::time::{Instant, sleep};
+
+use super::progress::Position;
+use super::refusals::how_to_unblock;
+use super::run::{Context, RESPONSE_TIMEOUT};
+
+const SHORTEST_PAUSE: Duration = Duration::from_secs(1);
+
+/// Since when the next step has been waiting.
+#[derive(Default)]
+pub(super) struct Preconditions(Option<Instant>);
+
+impl Preconditions {
+    /// Returns whether the step may begin. If not, it has paused for the next observation. A budget
+    /// gets as much time as in a drain, because pods that were just evicted use it up.
+    pub(super) async fn are_met(
+        &mut self,
+        cx: &Context<'_>,
+        planned: &PlannedStep,
+        position: Position<'_>,
+    ) -> Result<bool, Diagnostic> {
+        let spec = cx.run.spec;
+        let cluster = &spec.id.name;
+        let facts = &cx.observed.facts;
+        // Without the API, an upgrade of the control plane may be what brings it back.
+        let needs_workloads =
+            planned.step.deletes_workers() || (planned.is_irreversible && facts.api_responds);
+        let (limit, activity, error) = if !planned.awaited_budgets.is_empty() {
+            let names = Vec::from_iter(planned.awaited_budgets.clone()).join(", ");
+            let error = Diagnostic::error(format!(
+                "Disruption budgets block the changes to cluster `{cluster}`"
+            ))
+            .detail(how_to_unblock(&planned.awaited_budgets));
+            (
+                spec.drain_timeout,
+                format!("Waiting for disruption budgets: {names}"),
+                error,
+            )
+        } else if needs_workloads && facts.workloads.is_none() && !cx.run.is_creating() {
+            let error = Diagnostic::error(format!(
+                "Cannot read the volumes and disruption budgets of cluster `{cluster}`"
+            ))
+            .detail(
+                "The next step could lose data, so the apply stopped. Check that \
+                 `kubectl get pv,pdb,pods -A` works. Then apply again.",
+            );
+            (
+                RESPONSE_TIMEOUT,
+                "Waiting for the Kubernetes API".to_owned(),
+                error,
+            )
+        } else {
+            self.0 = None;
+            return Ok(true);
+        };
+        let elapsed = self.0.get_or_insert_with(Instant::now).elapsed();
+        let pause = SHORTEST_PAUSE.max(elapsed / 10);
+        // In time, so that this error is shown and not that of the whole apply.
+        if elapsed >= limit || Instant::now() + pause * 3 >= cx.run.deadline {
+            return Err(error);
+        }
+        position.report(cluster, &activity);
+        sleep(pause).await;
+        Ok(false)
+    }
+}
