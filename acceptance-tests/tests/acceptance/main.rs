@@ -31,3 +31,4 @@ mod security;
 mod test_cloud;
 mod upgrades;
 mod validation;
+mod workloads;

@@ -101,6 +101,11 @@ impl Sandbox {
         let variables = [
             ("DIGITALOCEAN_API_URL", format!("http://{}", self.address)),
             ("DIGITALOCEAN_TOKEN", server::TOKEN.to_owned()),
+            // Simulated nodes answer requests at once.
+            (
+                "INFERADB_DIGITALOCEAN_DEREGISTRATION_DELAY",
+                "0.3".to_owned(),
+            ),
             (
                 "SPACES_ENDPOINT_URL",
                 format!("http://{}/spaces/{{{{.Region}}}}", self.address),

@@ -22,6 +22,8 @@ pub struct Config {
     pub runs_nodes: bool,
     /// How long it takes to create, change or delete an object.
     pub change_time: Duration,
+    /// Limit of the time that load balancers take to notice a change of a target's health.
+    pub max_check_time: Duration,
     /// How long lists leave out a new object.
     pub listing_delay: Duration,
     /// Maximum number of objects on a page.
@@ -39,6 +41,7 @@ impl Default for Config {
         Self {
             runs_nodes: true,
             change_time: Duration::from_millis(100),
+            max_check_time: Duration::ZERO,
             listing_delay: Duration::from_millis(30),
             page_size: 200,
             rate_limit: (250, Duration::from_secs(2)),

@@ -9,6 +9,7 @@ use serde_json::Value as Json;
 use super::api::firewalls::allows_load_balancer;
 use super::state::{State, items, text};
 use crate::load_balancer::Route;
+use crate::load_balancer::health::check_time;
 use crate::load_balancer::ports::Port;
 
 /// An empty allow list allows everyone.
@@ -67,7 +68,13 @@ pub(super) fn ports(state: &State) -> BTreeMap<SocketAddrV4, Port> {
             let firewall = balancer["firewall"].clone();
             let reject =
                 Box::new(move |client| (!allows(&firewall, client)).then_some(Route::Lost));
+            let check = &balancer["health_check"];
             let port = Port {
+                check_time: check_time(
+                    &check["check_interval_seconds"],
+                    &check["healthy_threshold"],
+                )
+                .min(state.config.max_check_time),
                 reject,
                 targets: targets.collect(),
             };

@@ -19,6 +19,11 @@ pub struct Config {
     pub runs_nodes: bool,
     /// How long an operation takes.
     pub change_time: Duration,
+    /// Limit of the time that load balancers take to notice a change of a target's health.
+    pub max_check_time: Duration,
+    /// How long a removed instance stays in its group without new connections (docs, "Enable
+    /// connection draining").
+    pub draining_time: Duration,
     /// How long lists leave out a new object, and other services do not know a new service account.
     pub listing_delay: Duration,
     /// Maximum number of objects on a page.
@@ -38,6 +43,8 @@ impl Default for Config {
         Self {
             runs_nodes: true,
             change_time: Duration::from_millis(40),
+            max_check_time: Duration::ZERO,
+            draining_time: Duration::ZERO,
             listing_delay: Duration::from_millis(30),
             page_size: 500,
             rate_limit: (600, Duration::from_secs(1)),
@@ -84,6 +91,8 @@ pub(super) struct Hidden {
     pub(super) images: BTreeMap<String, Disk>,
     /// Addresses that passed their last health check.
     pub(super) healthy: BTreeSet<SocketAddrV4>,
+    /// The members that are being removed from their group.
+    pub(super) draining: BTreeSet<(String, String)>,
     /// Version and payload by secret.
     pub(super) versions: BTreeMap<String, Vec<(Json, Json)>>,
     pub(super) policies: BTreeMap<String, Json>,

@@ -1,6 +1,7 @@
 //! The objects of a cluster, which all its API servers share.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use serde_json::{Value as Json, json};
@@ -22,6 +23,7 @@ const STATIC_PODS: [&str; 3] = [
 pub struct KubeCluster {
     pub(super) ledger: Ledger,
     store: Mutex<Store>,
+    is_etcd_full: AtomicBool,
     /// Version of the latest change, for watches.
     changes: watch::Sender<u64>,
 }
@@ -32,6 +34,7 @@ impl KubeCluster {
         let cluster = Self {
             ledger,
             store: Mutex::new(Store::new()),
+            is_etcd_full: AtomicBool::new(false),
             changes: watch::Sender::new(0),
         };
         cluster.change(|store| {
@@ -43,6 +46,16 @@ impl KubeCluster {
             }
         });
         Arc::new(cluster)
+    }
+
+    /// Raises or disarms etcd's alarm NOSPACE. It outlasts reboots, and etcd accepts only reads and
+    /// deletions meanwhile (etcd's guide "Maintenance").
+    pub fn set_etcd_full(&self, is_full: bool) {
+        self.is_etcd_full.store(is_full, Ordering::Relaxed);
+    }
+
+    pub(crate) fn is_etcd_full(&self) -> bool {
+        self.is_etcd_full.load(Ordering::Relaxed)
     }
 
     /// Registers a node like a kubelet, and creates its system pods. An existing Node keeps its

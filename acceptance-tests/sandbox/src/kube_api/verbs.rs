@@ -72,6 +72,14 @@ fn on_objects(
         };
     }
     let key = objects.key().ok_or_else(StatusError::method_not_allowed)?;
+    if cluster.is_etcd_full() && !matches!(verb, "get" | "delete") {
+        let message = "etcdserver: mvcc: database space exceeded";
+        return Err(StatusError::new(
+            StatusCode::INTERNAL_SERVER_ERROR,
+            "",
+            message,
+        ));
+    }
     let changeable = objects.resource.is_writable();
     match (verb, objects.part) {
         ("get", None | Some(Part::Status)) => {

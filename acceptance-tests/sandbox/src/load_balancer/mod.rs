@@ -2,6 +2,7 @@
 //!
 //! [`Routes`] selects the target of each connection.
 
+pub(crate) mod health;
 pub(crate) mod ports;
 
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};

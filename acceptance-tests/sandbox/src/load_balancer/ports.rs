@@ -7,12 +7,15 @@ use std::time::Duration;
 
 use tokio_util::sync::{CancellationToken, DropGuard};
 
+use super::health::Health;
 use super::{Listener, Route, Routes, accepts_connections};
 
 const INTERVAL: Duration = Duration::from_millis(200);
 
 /// A port of a load balancer.
 pub(crate) struct Port {
+    /// How long its health checks take to notice a change.
+    pub(crate) check_time: Duration,
     /// Returns what happens to a client that is not allowed.
     pub(crate) reject: Box<dyn Fn(IpAddr) -> Option<Route> + Send>,
     /// Where each target is checked, and where it gets connections.
@@ -35,16 +38,22 @@ pub(crate) fn serve(
     ports: impl Fn(BTreeSet<SocketAddrV4>) -> BTreeMap<SocketAddrV4, Port> + Send + 'static,
 ) -> DropGuard {
     let stop = CancellationToken::new();
+    let mut health = Health::default();
     tokio::spawn(stop.clone().run_until_cancelled_owned(async move {
         let mut open: BTreeMap<SocketAddrV4, (Arc<Mutex<Port>>, Listener)> = BTreeMap::new();
         let mut healthy = BTreeSet::new();
         loop {
             let ports = ports(std::mem::take(&mut healthy));
+            health.begin_round();
             open.retain(|address, _| ports.contains_key(address));
             for (address, mut port) in ports {
                 for (check, route) in std::mem::take(&mut port.targets) {
                     if healthy.contains(&check)
-                        || accepts_connections(*address.ip(), check, Duration::from_secs(1)).await
+                        || health.record(
+                            check,
+                            accepts_connections(*address.ip(), check, Duration::from_secs(1)).await,
+                            port.check_time,
+                        )
                     {
                         healthy.insert(check);
                         port.targets.push((check, route));

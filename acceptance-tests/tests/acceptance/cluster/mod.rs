@@ -11,5 +11,7 @@ mod extensions;
 mod image_uploads;
 mod lifecycle;
 mod network_access;
+mod pool_versions;
 mod restores;
+mod revoked_cas;
 mod snapshot_bucket;

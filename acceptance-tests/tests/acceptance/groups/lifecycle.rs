@@ -485,7 +485,7 @@ async fn a_private_cluster_gets_the_integration_for_its_spot_pool(kind: Kind) {
         .await
         .unwrap()
         .fails()
-        .says(&["`us-east-1b`", "`default/data`"]);
+        .says(&["would lose their last node", "`default/data`"]);
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
 }

@@ -11,5 +11,6 @@ pub(crate) mod imports;
 pub(crate) mod kubernetes;
 mod out_of_band;
 pub(crate) mod policies;
+pub(crate) mod running;
 pub(crate) mod signals;
 pub(crate) mod world;

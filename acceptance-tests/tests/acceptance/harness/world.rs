@@ -402,7 +402,7 @@ pub(crate) fn is_change(call: &Call) -> bool {
                 | "ServiceStop"
                 | "Pull"
         ),
-        Plane::Kubernetes => !["GET ", "HEAD ", "get ", "list "]
+        Plane::Kubernetes => !["GET ", "HEAD ", "get ", "list ", "watch "]
             .iter()
             .any(|verb| call.action.starts_with(verb)),
         Plane::Node => false,

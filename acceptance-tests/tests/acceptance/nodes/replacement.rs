@@ -275,10 +275,7 @@ async fn replaces_the_nodes_of_a_removed_zone_and_changes_taints_in_place(kind: 
         .write("main.tf", &pool("a", "a=b:NoSchedule").hcl())
         .unwrap();
     let plan = workspace.plan().await.unwrap().fails();
-    plan.says(&[
-        &format!("Volumes still exist in `{}`", zone('b')),
-        "- `default/data-1`",
-    ]);
+    plan.says(&["would lose their last node", "- `default/data-1`"]);
     kubernetes::delete(&workspace, "/api/v1/persistentvolumes/pv-b").await;
     workspace.plan().await.unwrap().has_changes().warns(&[
         "Replace 1 node (create replacement and then destroy)",

@@ -274,8 +274,10 @@ async fn stops_if_an_installer_refuses_before_the_drain(kind: Kind) {
 async fn names_the_disruption_budget_that_blocks_a_drain(kind: Kind) {
     let world = World::start().await;
     let nodes = world.nodes().unwrap();
-    let configuration = configuration(&world, "v1.13.9", 2)
-        .with_cluster(|it| it.extra = "drain_timeout = \"2s\"".to_owned());
+    let configuration = configuration(&world, "v1.13.9", 2).with_cluster(|it| {
+        it.extra =
+            "drain_timeout = \"2s\"\nunchecked_disruption_budgets = [\"default/*\"]".to_owned();
+    });
     let workspace = create(&world, kind, &configuration).await;
     let instances = instances(&workspace).await;
     let workers = instances

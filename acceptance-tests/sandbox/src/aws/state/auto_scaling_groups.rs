@@ -38,6 +38,8 @@ pub(crate) struct Group {
     pub(crate) tags: BTreeMap<String, (String, bool)>,
     /// By instance ID.
     pub(crate) members: BTreeMap<String, Member>,
+    /// Its former members.
+    pub(crate) detached: BTreeMap<String, Member>,
     /// Oldest first.
     pub(crate) launches: Vec<Launch>,
     /// When it tries again after a failed launch.

@@ -123,6 +123,18 @@ pub(super) fn act(
         }
     }
     check_load_balancing(state, &members, &Json::Null)?;
+    let time = state.config.draining_time;
+    for pair in (&state.hidden.members - &members)
+        .into_iter()
+        .filter(|_| !time.is_zero())
+    {
+        members.insert(pair.clone());
+        state.hidden.draining.insert(pair.clone());
+        state.after(time, move |state| {
+            state.hidden.members.remove(&pair);
+            state.hidden.draining.remove(&pair);
+        });
+    }
     state.hidden.members = members;
     Ok(())
 }

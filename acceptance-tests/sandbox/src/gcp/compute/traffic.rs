@@ -15,6 +15,7 @@ use crate::gcp::state::{State, scope_of};
 use crate::gcp::wire::{Outcome, require};
 use crate::json::{items, text};
 use crate::load_balancer::Route;
+use crate::load_balancer::health::check_time;
 use crate::load_balancer::ports::Port;
 
 /// Sources of health checks, and of connections from global proxies (docs). Firewall rules never
@@ -71,6 +72,13 @@ fn targets<'s>(state: &'s State, service: &Json, group: &Json) -> Vec<Target<'s>
     };
     state
         .members(key_of(group))
+        .filter(|member| {
+            !state
+                .hidden
+                .draining
+                .iter()
+                .any(|(_, other)| other == *member)
+        })
         .filter_map(|member| state.objects.get(member))
         .map(target)
         .collect()
@@ -90,10 +98,20 @@ pub(in crate::gcp) fn ports(state: &State) -> BTreeMap<SocketAddrV4, Port> {
         let targets = targets
             .filter_map(|it| Some((it.check?, it.address.map_or(Route::Lost, Route::To))))
             .collect();
+        let check = follow(state, &service["healthChecks"][0]);
+        let check_time = check_time(&check["checkIntervalSec"], &check["healthyThreshold"])
+            .min(state.config.max_check_time);
         let policy = follow(state, &service["securityPolicy"]).clone();
         let reject =
             Box::new(move |client| (!armor::allows(&policy, client)).then_some(Route::Refused));
-        Some((address, Port { reject, targets }))
+        Some((
+            address,
+            Port {
+                check_time,
+                reject,
+                targets,
+            },
+        ))
     };
     state.all("forwardingRules").filter_map(port).collect()
 }

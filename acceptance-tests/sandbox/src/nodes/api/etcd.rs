@@ -166,7 +166,10 @@ async fn status(call: &Call) -> Result<Reply, Status> {
                 raft_term: etcd.term,
                 raft_applied_index: etcd.index,
                 errors: if has_leader {
-                    Vec::new()
+                    let is_full = state.kubernetes[local.cluster].is_etcd_full();
+                    Vec::from_iter(
+                        is_full.then(|| format!("memberID:{} alarm:NOSPACE ", etcd.leader)),
+                    )
                 } else {
                     vec![MemberError::NoLeader.to_string()]
                 },

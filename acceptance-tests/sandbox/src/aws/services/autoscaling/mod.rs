@@ -60,6 +60,7 @@ pub(crate) async fn execute(
             let arns = settings::target_groups(&state, parameters)?;
             find(&mut state, &key)?.target_groups.extend(arns);
         }
+        "AttachInstances" => scaling::attach(cloud, &key, parameters).await?,
         "DetachInstances" => detach(cloud, &key, parameters)?,
         _ => change(find(&mut cloud.state(), &key)?, action, parameters)?,
     }

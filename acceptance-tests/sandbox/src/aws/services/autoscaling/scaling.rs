@@ -13,10 +13,11 @@ use crate::aws::services::ec2::tags::Tags;
 use crate::aws::services::ec2::{instances, run_instances};
 use crate::aws::services::elbv2::targets;
 use crate::aws::state::State;
-use crate::aws::state::auto_scaling_groups::{Group, Key, Launch, Lifecycle, Member};
+use crate::aws::state::auto_scaling_groups::{Group, Key, Launch, Lifecycle, Member, invalid};
 use crate::aws::state::instances::Phase;
 use crate::aws::wire::parameters::Parameters;
 use crate::aws::wire::request::{Request, Service};
+use crate::aws::wire::response::AwsError;
 use crate::ledger::{Ledger, Plane};
 
 /// Pause between two rounds.
@@ -102,6 +103,7 @@ async fn advance(cloud: &Arc<Cloud>, key: &Key, group: &mut Group) {
                         &[("ResourceId.1", &id), ("Tag.1.Key", GROUP_TAG)],
                     )
                     .await;
+                group.detached.insert(id, member);
                 continue;
             }
             Lifecycle::Waiting(until) if until <= Instant::now() => Lifecycle::Terminating,
@@ -119,6 +121,65 @@ async fn advance(cloud: &Arc<Cloud>, key: &Key, group: &mut Group) {
         }
         group.members.insert(id, member);
     }
+}
+
+/// An instance must run in a zone of the group, and belong to no other. The desired capacity grows,
+/// but not above the maximum (user guide, "Detach or attach instances").
+pub(super) async fn attach(
+    cloud: &Cloud,
+    key: &Key,
+    parameters: &Parameters,
+) -> Result<(), AwsError> {
+    let caller = Caller {
+        account: &key.0,
+        region: &key.1,
+    };
+    for id in parameters.list("InstanceIds") {
+        {
+            let mut state = cloud.state();
+            let is_member = state
+                .groups
+                .values()
+                .any(|group| group.members.contains_key(id));
+            let instance = state.instances.get(id).cloned();
+            let group = state
+                .groups
+                .get_mut(key)
+                .ok_or_else(|| invalid("AutoScalingGroup name not found"))?;
+            if is_member
+                || !instance
+                    .is_some_and(|it| it.phase == Phase::Running && it.subnet == group.subnet)
+            {
+                return Err(invalid(format!(
+                    "Instance {id} is not in correct state or zone."
+                )));
+            }
+            if group.desired >= group.max {
+                return Err(invalid(
+                    "To attach 1 instance, please update the AutoScalingGroup sizes appropriately.",
+                ));
+            }
+            let member = group
+                .detached
+                .remove(id)
+                .ok_or_else(|| invalid("The sandbox attaches only former members"))?;
+            group.desired += 1;
+            group.members.insert(
+                id.to_owned(),
+                Member {
+                    lifecycle: Lifecycle::Pending,
+                    ..member
+                },
+            );
+        }
+        let tag = [
+            ("ResourceId.1", id),
+            ("Tag.1.Key", GROUP_TAG),
+            ("Tag.1.Value", &key.2),
+        ];
+        let _ = cloud.moto.ec2(caller, "CreateTags", &tag).await;
+    }
+    Ok(())
 }
 
 /// Returns the state of an instance that the group has chosen to terminate.

@@ -72,6 +72,7 @@ pub(super) async fn create(cloud: &Cloud, request: &Request, key: Key) -> Result
         hooks: hooks.iter().map(Hook::parse).collect::<Result<_, _>>()?,
         tags: BTreeMap::new(),
         members: BTreeMap::new(),
+        detached: BTreeMap::new(),
         launches: Vec::new(),
         retries_at: None,
         is_deleted: false,

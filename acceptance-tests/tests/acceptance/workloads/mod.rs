@@ -1,0 +1,7 @@
+//! What plans and applies do about volumes, disruption budgets, cordons and traffic.
+
+mod budgets;
+mod capacity;
+mod etcd;
+mod traffic;
+mod volumes;

@@ -1,0 +1,126 @@
+//! A claimed volume keeps a node on which its pod can run.
+
+use std::collections::BTreeMap;
+
+use acceptance_macros::acceptance;
+use acceptance_tests::terraform::Kind;
+use sandbox::kube_api::PodKind;
+use serde_json::json;
+
+use crate::harness::kubernetes;
+use crate::harness::running::Running;
+
+const REFUSED: &[&str] = &[
+    "would lose their last node",
+    "`default/data`",
+    "`accept_volume_loss`",
+];
+
+#[acceptance]
+async fn local_volumes_go_only_if_their_loss_is_accepted(kind: Kind) {
+    let cluster = Running::create(kind, |_| ()).await;
+    cluster
+        .configure(|it| it.worker_type = "medium".into())
+        .plan()
+        .await
+        .has_changes();
+    cluster.on(cluster.instance("general-1"), |kubernetes, _| {
+        kubernetes.add_volume("pv", "data", "nyc1");
+    });
+    let node = cluster.kubernetes_name("general-1");
+    let hostname = json!({ "key": "kubernetes.io/hostname", "operator": "In", "values": [node] });
+    let affinity =
+        json!({ "required": { "nodeSelectorTerms": [{ "matchExpressions": [hostname] }] } });
+    let local = json!({ "spec": { "local": { "path": "/var/data" }, "nodeAffinity": affinity } });
+    kubernetes::patch(&cluster.workspace, "/api/v1/persistentvolumes/pv", &local).await;
+
+    let machines = cluster.world.inventory().await.machines();
+    cluster
+        .workspace
+        .apply_plan()
+        .await
+        .unwrap()
+        .fails()
+        .says(REFUSED);
+    assert_eq!(cluster.world.inventory().await.machines(), machines);
+    cluster.plan().await.fails().says(REFUSED);
+    cluster
+        .configure(|it| it.extra = "ca_generation = 1".into())
+        .plan()
+        .await
+        .fails()
+        .says(REFUSED);
+
+    cluster.configure(|it| {
+        it.worker_type = "medium".into();
+        it.extra = "accept_volume_loss = [\"default/data\"]".into();
+    });
+    cluster
+        .apply()
+        .await
+        .succeeds()
+        .warns(&["`default/data`"])
+        .warns(&["cannot be undone"]);
+    assert!(
+        !cluster
+            .world
+            .inventory()
+            .await
+            .machines()
+            .contains(cluster.instance("general-1"))
+    );
+}
+
+#[acceptance(zones)]
+async fn a_worker_that_the_pod_cannot_use_does_not_count(kind: Kind) {
+    let cloud = crate::harness::cloud::Cloud::selected();
+    let pool = |name: &str, count: u32, zones: &str| {
+        format!(
+            "worker_pool {{\nname = \"{name}\"\ncount = {count}\nmachine_type = \"small\"\n{}\n\
+             labels = {{ pool = \"db\" }}\ntaints = [\"dedicated=database:NoSchedule\"]\n}}",
+            cloud.zones(zones)
+        )
+    };
+    let cluster = Running::create(kind, |it| it.extra = pool("db", 2, "ab")).await;
+    assert_eq!(
+        cluster.created["nodes"]["general-1"]["zone"],
+        cloud.zone('b')
+    );
+    cluster.on(cluster.instance("db-1"), |kubernetes, node| {
+        kubernetes.add_volume("pv", "data", &cloud.zone('b'));
+        kubernetes.add_pod("default", "db", node, PodKind::Plain, BTreeMap::new());
+    });
+    let pod = json!({ "spec": {
+        "nodeSelector": { "pool": "db", "kubernetes.io/os": "linux" },
+        "tolerations": [{ "key": "dedicated", "value": "database" }],
+        "volumes": [{ "name": "data", "persistentVolumeClaim": { "claimName": "data" } }],
+    } });
+    kubernetes::patch(
+        &cluster.workspace,
+        "/api/v1/namespaces/default/pods/db",
+        &pod,
+    )
+    .await;
+
+    for stranding in [
+        pool("db", 2, "ac"),
+        pool("db", 1, "ab"),
+        pool("db", 2, "ab").replace("pool = \"db\"", "other = \"db\""),
+        pool("renamed", 2, "ab").replace("=database", "=other"),
+        String::new(),
+    ] {
+        cluster
+            .configure(|it| it.extra = stranding)
+            .plan()
+            .await
+            .fails()
+            .says(REFUSED);
+    }
+    for harmless in [pool("db", 2, "bc"), pool("renamed", 2, "ab")] {
+        cluster
+            .configure(|it| it.extra = harmless)
+            .plan()
+            .await
+            .has_changes();
+    }
+}
