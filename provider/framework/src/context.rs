@@ -12,15 +12,21 @@ use crate::path::Path;
 
 /// Collects the warnings of an operation.
 #[derive(Debug, Default)]
-pub(crate) struct Warnings(Mutex<Diagnostics>);
+pub(crate) struct Warnings {
+    diagnostics: Mutex<Diagnostics>,
+    label: Mutex<Option<String>>,
+}
 
 impl Warnings {
-    pub(crate) fn push(&self, diagnostic: Diagnostic) {
-        lock(&self.0).push(diagnostic);
+    pub(crate) fn push(&self, mut diagnostic: Diagnostic) {
+        if let Some(label) = &*lock(&self.label) {
+            diagnostic.summary = format!("{} ({label})", diagnostic.summary);
+        }
+        lock(&self.diagnostics).push(diagnostic);
     }
 
     pub(crate) fn take(&self) -> Diagnostics {
-        std::mem::take(&mut *lock(&self.0))
+        std::mem::take(&mut *lock(&self.diagnostics))
     }
 }
 
@@ -56,11 +62,26 @@ pub struct PlanContext<P> {
     pub stop: CancellationToken,
     /// When the operation times out.
     pub deadline: Instant,
+    /// Whether the configuration has no unknown value. Otherwise, the plan during the apply gets
+    /// other input than this one.
+    pub is_config_known: bool,
     pub(crate) warnings: Warnings,
     pub(crate) requires_replace: Mutex<Vec<Path>>,
 }
 
 impl<P> PlanContext<P> {
+    /// Adds the ID of the resource to the summaries of later warnings. Terraform shows only one of
+    /// several warnings with the same summary.
+    pub fn label_warnings(&self, id: &str) {
+        *lock(&self.warnings.label) = Some(id.to_owned());
+    }
+
+    /// Returns whether the command is `terraform destroy`. It first makes a normal plan, which it
+    /// discards.
+    pub fn is_destroy_command(&self) -> bool {
+        crate::terraform_command::is_destroy()
+    }
+
     /// Shows a warning. Terraform does not show it again when it applies a saved plan.
     pub fn warn(&self, diagnostic: Diagnostic) {
         self.warnings.push(diagnostic);
@@ -86,6 +107,12 @@ pub struct ReadContext<P> {
 }
 
 impl<P> ReadContext<P> {
+    /// Adds the ID of the resource to the summaries of later warnings. Terraform shows only one of
+    /// several warnings with the same summary.
+    pub fn label_warnings(&self, id: &str) {
+        *lock(&self.warnings.label) = Some(id.to_owned());
+    }
+
     /// Shows a warning.
     pub fn warn(&self, diagnostic: Diagnostic) {
         self.warnings.push(diagnostic);

@@ -1,6 +1,7 @@
 //! Values that can be null or unknown.
 
 use crate::cty::refinement::Refinement;
+use crate::diagnostics::Diagnostic;
 
 /// An attribute or block value in a configuration, plan or state. In a plan, any value can be
 /// unknown until apply.
@@ -27,6 +28,17 @@ impl<T> Value<T> {
             Self::Known(value) => Some(value),
             Self::Null | Self::Unknown(_) => None,
         }
+    }
+
+    /// Returns a value that must be known here, such as a required attribute in a state or in an
+    /// applied plan. The error reports a bug, and names the attribute.
+    pub fn require(&self, attribute: &str) -> Result<&T, Diagnostic> {
+        self.known().ok_or_else(|| {
+            let problem = if self.is_null() { "null" } else { "unknown" };
+            Diagnostic::error(format!("`{attribute}` is {problem}"))
+                .detail("The provider needs its value.")
+                .bug()
+        })
     }
 
     /// Returns a mutable reference to the value if it is known.
@@ -108,6 +120,15 @@ impl Value<String> {
     pub fn as_str(&self) -> Option<&str> {
         self.known().map(String::as_str)
     }
+
+    /// Formats the value for a message, with Terraform's words for null and unknown.
+    pub fn display(&self) -> &str {
+        match self {
+            Self::Null => "null",
+            Self::Unknown(_) => "(known after apply)",
+            Self::Known(text) => text.as_str(),
+        }
+    }
 }
 
 impl<T> From<T> for Value<T> {
@@ -131,6 +152,13 @@ impl From<&str> for Value<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn missing_values_are_errors_with_the_name_of_the_attribute() {
+        let summary = |value: Value<String>| value.require("id").unwrap_err().summary().to_owned();
+        assert_eq!(summary(Value::Null), "`id` is null");
+        assert_eq!(summary(Value::unknown()), "`id` is unknown");
+    }
 
     #[test]
     fn only_map_promises_that_the_result_is_not_null() {

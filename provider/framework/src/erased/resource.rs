@@ -148,6 +148,7 @@ impl<R: Resource> ResourceAdapter<R> {
             deadline: runner.deadline(),
             warnings: Warnings::default(),
             requires_replace: Mutex::default(),
+            is_config_known: request.config.is_wholly_known(),
         };
         let result = runner.run(self.plan_change(&cx, &request)).await;
         let mut diagnostics = cx.warnings.take();
