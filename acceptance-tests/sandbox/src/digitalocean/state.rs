@@ -30,8 +30,23 @@ pub struct Config {
     pub rate_limit: (usize, Duration),
     /// Maximum number of Droplets.
     pub droplet_limit: Option<usize>,
+    /// The only sizes that the team's tier has.
+    pub sizes: Option<&'static [&'static str]>,
+    /// When a load balancer closes an idle connection (docs). The API describes its setting only for
+    /// HTTP, so that has no effect here.
+    pub idle_timeout: Duration,
+    /// How long a new load balancer refuses connections although it has a healthy target.
+    pub balancer_delay: Duration,
     /// A kind whose creation is accepted and then fails: `droplet`, `image` or `load_balancer`.
     pub failing_kind: Option<&'static str>,
+}
+
+impl Config {
+    /// Sets the lowest limits that users of new teams report.
+    pub fn limit_to_new_account(&mut self) {
+        self.droplet_limit = Some(3);
+        self.sizes = Some(&["s-2vcpu-4gb", "s-4vcpu-8gb"]);
+    }
 }
 
 impl Default for Config {
@@ -43,6 +58,9 @@ impl Default for Config {
             page_size: 200,
             rate_limit: (250, Duration::from_secs(2)),
             droplet_limit: None,
+            sizes: None,
+            idle_timeout: Duration::from_mins(1),
+            balancer_delay: Duration::ZERO,
             failing_kind: None,
         }
     }

@@ -70,6 +70,8 @@ pub(super) fn ports(state: &State) -> BTreeMap<SocketAddrV4, Port> {
             let port = Port {
                 reject,
                 targets: targets.collect(),
+                idle_timeout: state.config.idle_timeout,
+                startup_delay: state.config.balancer_delay,
             };
             ports.insert(
                 SocketAddrV4::new(address, number(&rule["entry_port"])),

@@ -27,10 +27,29 @@ pub struct Config {
     pub rate_limit: (usize, Duration),
     /// Maximum number of instances.
     pub instance_quota: Option<usize>,
+    /// Limits by metric, such as `SSD_TOTAL_GB`. No test reaches those of the others.
+    pub quotas: BTreeMap<&'static str, u64>,
+    /// How long a new load balancer refuses connections although it reports a healthy target. A
+    /// global one can take several minutes (docs).
+    pub balancer_delay: Duration,
     /// Whether zones have capacity for Spot VMs.
     pub has_spot_capacity: bool,
     /// A collection of Compute Engine, such as `images`, whose inserts are accepted and then fail.
     pub failing_kind: Option<&'static str>,
+}
+
+impl Config {
+    /// Sets the lowest limits that users of new projects report.
+    pub fn limit_to_new_account(&mut self) {
+        self.instance_quota = Some(8);
+        self.quotas.extend([
+            ("CPUS_ALL_REGIONS", 12),
+            ("IN_USE_ADDRESSES", 4),
+            ("NETWORKS", 5),
+            ("SECURITY_POLICIES", 0),
+            ("SSD_TOTAL_GB", 250),
+        ]);
+    }
 }
 
 impl Default for Config {
@@ -42,6 +61,8 @@ impl Default for Config {
             page_size: 500,
             rate_limit: (600, Duration::from_secs(1)),
             instance_quota: None,
+            quotas: BTreeMap::new(),
+            balancer_delay: Duration::ZERO,
             has_spot_capacity: true,
             failing_kind: None,
         }

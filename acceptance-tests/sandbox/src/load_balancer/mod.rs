@@ -2,13 +2,13 @@
 //!
 //! [`Routes`] selects the target of each connection.
 
+mod idle;
 pub(crate) mod ports;
 
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::io::copy_bidirectional;
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio_util::sync::CancellationToken;
 
@@ -32,6 +32,12 @@ pub enum Route {
 pub trait Routes: Send + Sync + 'static {
     /// Selects the target for a new connection to this port.
     fn choose(&self, client: SocketAddr, port: u16) -> Route;
+
+    /// Returns when an idle connection ends. The default is that of AWS (Network Load Balancer user
+    /// guide, "Connection idle timeout").
+    fn idle_timeout(&self) -> Duration {
+        Duration::from_secs(350)
+    }
 }
 
 /// A listening port. Dropping it closes the port and all connections.
@@ -77,11 +83,12 @@ async fn accept(
         match accepted {
             Ok((stream, client)) => {
                 let route = routes.choose(client, port);
+                let idle_timeout = routes.idle_timeout();
                 let stop = stop.clone();
                 tokio::spawn(async move {
                     tokio::select! {
                         () = stop.cancelled() => {}
-                        () = forward(stream, address, route) => {}
+                        () = forward(stream, address, route, idle_timeout) => {}
                     }
                 });
             }
@@ -94,7 +101,7 @@ async fn accept(
 }
 
 /// Forwards a connection to its target, which sees the load balancer's address.
-async fn forward(mut client: TcpStream, address: Ipv4Addr, route: Route) {
+async fn forward(client: TcpStream, address: Ipv4Addr, route: Route, idle_timeout: Duration) {
     match route {
         Route::To(target) => {
             let connect = async {
@@ -103,10 +110,10 @@ async fn forward(mut client: TcpStream, address: Ipv4Addr, route: Route) {
                 socket.connect(SocketAddr::V4(target)).await
             };
             let connecting = tokio::time::timeout(CONNECT_TIMEOUT, connect).await;
-            if let Ok(Ok(mut server)) = connecting {
+            if let Ok(Ok(server)) = connecting {
                 let _ = client.set_nodelay(true);
                 let _ = server.set_nodelay(true);
-                let _ = copy_bidirectional(&mut client, &mut server).await;
+                idle::copy(client, server, idle_timeout).await;
             }
         }
         Route::Lost => tokio::time::sleep(DROP_TIMEOUT).await,

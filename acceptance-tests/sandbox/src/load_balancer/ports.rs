@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr, SocketAddrV4};
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use tokio_util::sync::{CancellationToken, DropGuard};
 
@@ -17,9 +17,18 @@ pub(crate) struct Port {
     pub(crate) reject: Box<dyn Fn(IpAddr) -> Option<Route> + Send>,
     /// Where each target is checked, and where it gets connections.
     pub(crate) targets: Vec<(SocketAddrV4, Route)>,
+    pub(crate) idle_timeout: Duration,
+    /// How long it refuses connections after its first target has become healthy.
+    pub(crate) startup_delay: Duration,
 }
 
 impl Routes for Mutex<Port> {
+    fn idle_timeout(&self) -> Duration {
+        self.lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .idle_timeout
+    }
+
     fn choose(&self, client: SocketAddr, _: u16) -> Route {
         let port = self.lock().unwrap_or_else(PoisonError::into_inner);
         let target = port
@@ -38,6 +47,7 @@ pub(crate) fn serve(
     tokio::spawn(stop.clone().run_until_cancelled_owned(async move {
         let mut open: BTreeMap<SocketAddrV4, (Arc<Mutex<Port>>, Listener)> = BTreeMap::new();
         let mut healthy = BTreeSet::new();
+        let mut first_healthy = BTreeMap::new();
         loop {
             let ports = ports(std::mem::take(&mut healthy));
             open.retain(|address, _| ports.contains_key(address));
@@ -49,6 +59,15 @@ pub(crate) fn serve(
                         healthy.insert(check);
                         port.targets.push((check, route));
                     }
+                }
+                if !port.targets.is_empty()
+                    && first_healthy
+                        .entry(address)
+                        .or_insert_with(Instant::now)
+                        .elapsed()
+                        < port.startup_delay
+                {
+                    port.targets.clear();
                 }
                 if let Some((current, _)) = open.get(&address) {
                     *current.lock().unwrap_or_else(PoisonError::into_inner) = port;

@@ -1,5 +1,5 @@
 //! Service Quotas: `GetServiceQuota` for the virtual CPUs of standard On-Demand and Spot Instances,
-//! and for the rules of a security group.
+//! for VPCs, and for the rules of a security group.
 
 use bytes::Bytes;
 use http::{HeaderMap, StatusCode};
@@ -20,6 +20,9 @@ const UNLIMITED: usize = 100_000;
 const RULES_CODE: &str = "L-0EA8095F";
 /// Its default, which moto enforces.
 const DEFAULT_RULES: usize = 60;
+/// Code of the quota "VPCs per Region", and its default (VPC user guide, "Amazon VPC quotas").
+const VPCS_CODE: &str = "L-F678F1CE";
+const DEFAULT_VPCS: usize = 5;
 
 /// Returns a quota. That of virtual CPUs is as errors of `RunInstances` report it: two for each
 /// allowed instance.
@@ -40,6 +43,11 @@ pub(crate) fn get(cloud: &Cloud, request: &Request) -> Response {
         (
             StatusCode::OK,
             json!({ "Quota": { "ServiceCode": "vpc", "QuotaCode": code, "Value": value } }),
+        )
+    } else if input["ServiceCode"] == "vpc" && code == VPCS_CODE {
+        (
+            StatusCode::OK,
+            json!({ "Quota": { "ServiceCode": "vpc", "QuotaCode": code, "Value": DEFAULT_VPCS } }),
         )
     } else {
         (

@@ -54,6 +54,16 @@ async fn run(options: Options) -> Result<(), Box<dyn std::error::Error>> {
         _ = terminate.recv() => return Ok(()),
         started = Sandbox::start(config) => Arc::new(started?),
     };
+    if options.new_account {
+        // AWS starts with 5 vCPUs.
+        sandbox.set_instance_quota(Some(2));
+        sandbox
+            .digitalocean()
+            .configure(sandbox::digitalocean::Config::limit_to_new_account);
+        sandbox
+            .gcp()
+            .configure(sandbox::gcp::Config::limit_to_new_account);
+    }
     let control = Control::start(Arc::clone(&sandbox), options.control_port).await?;
 
     let cli_config = folder.write_cli_config()?;

@@ -36,6 +36,10 @@ pub(crate) struct Options {
     /// Milliseconds to add to each AWS call
     #[arg(long, value_name = "MS", default_value_t, value_parser = value_parser!(u64).range(..=60_000))]
     latency_ms: u64,
+    /// Give all clouds the low limits of a new account
+    #[arg(long)]
+    pub(crate) new_account: bool,
+
     /// Install moto and exit
     #[arg(long)]
     pub(crate) prepare: bool,

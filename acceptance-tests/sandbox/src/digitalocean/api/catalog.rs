@@ -26,7 +26,7 @@ pub(super) fn region(slug: &Json) -> Result<Json, Refusal> {
     )
 }
 
-pub(super) fn sizes() -> Vec<Json> {
+pub(super) fn sizes(state: &State) -> Vec<Json> {
     let size = |(slug, vcpus, memory, disk): (&str, u32, u32, u32)| {
         json!({
             "slug": slug,
@@ -48,5 +48,10 @@ pub(super) fn sizes() -> Vec<Json> {
         ("s-4vcpu-16gb-amd", 4, 16, 200),
         ("m-2vcpu-16gb", 2, 16, 50),
     ];
-    sizes.map(size).into()
+    let is_offered = |slug| state.config.sizes.is_none_or(|only| only.contains(&slug));
+    sizes
+        .into_iter()
+        .filter(|(slug, ..)| is_offered(*slug))
+        .map(size)
+        .collect()
 }

@@ -31,7 +31,7 @@ pub(super) fn create_ssh_key(state: &mut State, body: &Json) -> Result<Json, Ref
 
 pub(super) fn create(state: &mut State, body: &Json) -> Result<Json, Refusal> {
     let region = catalog::region(&body["region"])?;
-    let size = catalog::sizes()
+    let size = catalog::sizes(state)
         .into_iter()
         .find(|size| size["slug"] == body["size"]);
     let size = size.ok_or_else(|| Refusal::invalid("Size is not available in this region."))?;

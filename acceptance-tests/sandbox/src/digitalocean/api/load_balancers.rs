@@ -49,7 +49,13 @@ fn build(state: &State, body: &Json) -> Result<Json, Refusal> {
         body["droplet_ids"].is_null(),
         "tag and droplet_ids are mutually exclusive",
     )?;
-    let mut balancer = json!({ "type": "REGIONAL", "size_unit": 1, "enable_proxy_protocol": false, "firewall": {} });
+    let mut balancer = json!({
+        "type": "REGIONAL",
+        "size_unit": 1,
+        "http_idle_timeout_seconds": 60,
+        "enable_proxy_protocol": false,
+        "firewall": {},
+    });
     merge(&mut balancer, body);
     merge(
         &mut balancer,

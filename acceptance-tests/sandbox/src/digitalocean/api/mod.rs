@@ -75,7 +75,7 @@ const ROUTES: &[Route] = &[
         "/v2/sizes",
         200,
         "size",
-        ListOf(|_, _| Ok(catalog::sizes())),
+        ListOf(|state, _| Ok(catalog::sizes(state))),
     ),
     on("GET", "/v2/account/keys", 200, "ssh_key", List),
     on(

@@ -3,9 +3,7 @@
 use serde_json::{Value as Json, json};
 
 use super::links::link;
-use crate::gcp::state::{State, scope_of};
 use crate::gcp::wire::{Outcome, last_part, require};
-use crate::json::number;
 
 /// Not every region has a zone `a` (docs).
 const REGIONS: [(&str, &str); 14] = [
@@ -112,16 +110,4 @@ pub(super) fn machine_types(zone: &str) -> Vec<Json> {
         })
     };
     types.into_iter().map(describe).collect()
-}
-
-pub(super) fn used_cpus(state: &State, region: &str) -> u64 {
-    let instances = state
-        .all("instances")
-        .filter(|(key, _)| region_of(scope_of(key)) == region_of(region));
-    let types = instances.filter_map(|(key, it)| {
-        machine_types(scope_of(key))
-            .into_iter()
-            .find(|one| one["selfLink"] == it["machineType"])
-    });
-    types.map(|machine| number(&machine["guestCpus"])).sum()
 }

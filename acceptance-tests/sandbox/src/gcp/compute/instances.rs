@@ -149,17 +149,6 @@ fn check_machine(state: &State, zone: &str, instance: &Json) -> Outcome<()> {
         has("UEFI_COMPATIBLE") || instance["shieldedInstanceConfig"].is_null(),
         "Shielded VM needs a UEFI-compatible disk.",
     )?;
-    if let Some(quota) = state
-        .config
-        .instance_quota
-        .filter(|quota| state.all("instances").count() >= *quota)
-    {
-        return Err(Refusal::late(
-            403,
-            "QUOTA_EXCEEDED",
-            format!("Quota 'INSTANCES' exceeded.  Limit: {quota}.0"),
-        ));
-    }
     if is_spot(instance) && !state.config.has_spot_capacity {
         let message = format!(
             "The zone '{zone}' does not have enough resources available to fulfill the request."

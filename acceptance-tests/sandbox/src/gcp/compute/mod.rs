@@ -12,6 +12,7 @@ mod load_balancers;
 pub(super) mod managers;
 mod networks;
 mod operations;
+mod quotas;
 mod resources;
 pub(super) mod traffic;
 
@@ -40,10 +41,8 @@ pub(super) struct Call<'a> {
 
 impl<'a> Call<'a> {
     pub(super) fn parse(request: &'a Request) -> Option<Self> {
-        let (project, path) = request
-            .path
-            .strip_prefix("/compute/v1/projects/")?
-            .split_once('/')?;
+        let path = request.path.strip_prefix("/compute/v1/projects/")?;
+        let (project, path) = path.split_once('/').unwrap_or((path, ""));
         let parts: Vec<&str> = path.split('/').collect();
         let (scope, rest) = parts.split_at(match parts[..] {
             ["global" | "aggregated", ..] => 1,
@@ -51,6 +50,7 @@ impl<'a> Call<'a> {
             _ => 0,
         });
         let (kind, name, verb) = match (request.method.as_str(), rest) {
+            ("GET", &[""]) => ("projects", project, "get"),
             ("GET", &[kind]) => (
                 kind,
                 "",
@@ -103,6 +103,7 @@ impl<'a> Call<'a> {
             |name: &str, all: Vec<Json>| Ok(request.page(name, &all, state.config.page_size));
         match (self.kind, self.verb) {
             (_, "list" | "aggregatedList") => self.list(state),
+            ("projects", "get") => Ok(quotas::report(state, "global")),
             ("operations", "get" | "wait") => state.operation(key),
             (_, "get") => match catalog::list(self.kind, Some(&self.scope)) {
                 Some(all) => all
@@ -280,9 +281,7 @@ fn view(state: &State, mut object: Json) -> Json {
         "addresses" => {
             json!({ "users": users(), "status": if users().is_empty() { "RESERVED" } else { "IN_USE" } })
         }
-        "regions" => {
-            json!({ "quotas": [{ "metric": "CPUS", "limit": 2400, "usage": catalog::used_cpus(state, key) }] })
-        }
+        "regions" => quotas::report(state, key),
         "disks" => json!({ "users": users() }),
         "instances" => json!({ "disks": disks::attached(state, &object) }),
         "instanceGroups" => json!({ "size": state.members(key).count() }),

@@ -71,6 +71,7 @@ pub(super) fn insert(
             "Internal error. Please try again or contact Google Support.",
         ));
     }
+    super::quotas::check(state, key, &object)?;
     prepare(state, key, &mut object)?;
     state.occupy(key);
     state.insert(key, object).map(drop)

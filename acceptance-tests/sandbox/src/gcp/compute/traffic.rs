@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddrV4;
+use std::time::Duration;
 
 use serde_json::{Value as Json, json};
 
@@ -93,7 +94,17 @@ pub(in crate::gcp) fn ports(state: &State) -> BTreeMap<SocketAddrV4, Port> {
         let policy = follow(state, &service["securityPolicy"]).clone();
         let reject =
             Box::new(move |client| (!armor::allows(&policy, client)).then_some(Route::Refused));
-        Some((address, Port { reject, targets }))
+        // Defaults to 30 seconds (Disc).
+        let idle_timeout = Duration::from_secs(service["timeoutSec"].as_u64().unwrap_or(30));
+        Some((
+            address,
+            Port {
+                reject,
+                targets,
+                idle_timeout,
+                startup_delay: state.config.balancer_delay,
+            },
+        ))
     };
     state.all("forwardingRules").filter_map(port).collect()
 }

@@ -144,6 +144,10 @@ impl MachineConfig {
     /// Audiences of tokens for the API server (`APIAudiences` in
     /// `pkg/machinery/config/types/k8s/service_account.go` of Talos).
     pub(crate) fn api_audiences(&self) -> Vec<String> {
+        let settings = self.component_settings("kube-apiserver");
+        if let Some(argument) = settings["extraArgs"]["api-audiences"].as_str() {
+            return argument.split(',').map(str::to_owned).collect();
+        }
         let Some(document) = self.document("KubeServiceAccountConfig") else {
             return self.endpoint().into_iter().collect();
         };
