@@ -1,4 +1,7 @@
 //! Refuses attributes that the region's cloud does not support.
+//!
+//! A value that the state has on such a cloud, such as `topology = "public"`, does not count as set:
+//! every state must be a valid configuration.
 
 use clouds::{ProviderType, Support};
 use tf_provider::{Diagnostic, Diagnostics, Path};

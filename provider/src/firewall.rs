@@ -23,6 +23,11 @@ pub(crate) fn allowed_cidrs(attribute: &Value<Vec<Value<String>>>) -> Option<Vec
     }
 }
 
+/// Returns whether an attribute is known to allow less than everyone.
+pub(crate) fn is_restricted(attribute: &Value<Vec<Value<String>>>) -> bool {
+    allowed_cidrs(attribute).is_some_and(|cidrs| !cidrs.iter().any(|cidr| cidr == ANYWHERE))
+}
+
 /// The rules of a firewall that needs more than the cloud allows by default.
 #[derive(Debug, PartialEq)]
 pub(crate) struct ExcessRules {

@@ -9,6 +9,8 @@
 //! | `cloud_settings`, `capabilities` | settings for each cloud, and features that a cloud does not support |
 //! | `ownership` | how a resource finds its cloud resources, adopts them, and leaves those of others alone |
 //! | `deletion_protection` | the attribute of that name, which is also a tag in the cloud |
+//! | `safeguards`, `destructive_plans` | what stops a run before it does harm |
+//! | `quotas` | warnings about the limits of an account |
 //! | `diagnostics` | cloud errors as users see them |
 //! | `firewall` | CIDR blocks that a firewall allows, and warnings about its limits |
 //! | `ids`, `names`, `cidr`, `tags`, `values` | formats and conversions |
@@ -26,6 +28,7 @@ mod cloud_settings;
 mod cluster;
 mod credentials;
 mod deletion_protection;
+mod destructive_plans;
 mod diagnostics;
 mod firewall;
 mod ids;
@@ -34,7 +37,9 @@ mod ownership;
 mod planned_resources;
 mod provider;
 mod provider_data;
+mod quotas;
 mod region;
+mod safeguards;
 mod tags;
 mod values;
 

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use clouds::{CloudRegion, ResourceKind, Topology};
+use clouds::{CloudRegion, Quota, QuotaTotals, ResourceKind, Topology};
 use ipnet::Ipv4Net;
 use tf_provider::{Diagnostic, path};
 
@@ -35,6 +35,7 @@ struct Resources {
     topologies: BTreeMap<RegionId, (Topology, bool)>,
     /// The regions with a cluster that has `ingress = true`.
     ingress: BTreeSet<RegionId>,
+    quotas: QuotaTotals,
 }
 
 impl PlannedResources {
@@ -159,6 +160,11 @@ impl PlannedResources {
     /// load balancers.
     pub(crate) fn topology(&self, region: &RegionId) -> Option<(Topology, bool)> {
         self.lock().topologies.get(region).copied()
+    }
+
+    /// Adds what a resource needs of a quota. Returns what all resources need so far.
+    pub(crate) fn add_need(&self, region: &CloudRegion, quota: Quota) -> Quota {
+        self.lock().quotas.add(region, quota)
     }
 
     /// Adds that a cluster of a region has `ingress = true`.

@@ -14,6 +14,7 @@ use crate::ids::MAX_SCOPE_NAME;
 use crate::names::check_dns_label;
 use crate::provider_data::ProviderData;
 use crate::region::{RegionDataSource, RegionResource};
+use crate::safeguards::Safeguards;
 
 /// Creates Kubernetes clusters on Talos Linux for InferaDB, with their networks, load balancers,
 /// DNS records and FoundationDB backup stores, on AWS, Google Cloud, DigitalOcean or Docker.
@@ -38,6 +39,11 @@ pub(crate) struct ProviderModel {
     /// `INFERADB_IMAGE_FACTORY`, or `factory.talos.dev`.
     #[attr(optional, validate = registry_host)]
     pub(crate) image_factory: Value<String>,
+    /// Whether a refresh fails if it cannot check a part of a cluster, such as a node that does not
+    /// respond. Enable it in drift checks, for example with `INFERADB_STRICT_REFRESH=true`. Defaults
+    /// to `false`, which only warns, so that an apply can repair the cluster.
+    #[attr(optional)]
+    pub(crate) strict_refresh: Value<bool>,
 
     /// Settings for AWS, with the same names as in the `hashicorp/aws` provider. You can omit the
     /// block if environment variables or shared config files contain all settings.
@@ -149,13 +155,15 @@ impl tf_provider::Provider for Inferadb {
             &config.docker,
             &config.gcp,
         )?;
-        Ok(Arc::new(ProviderData::new(
+        let mut data = ProviderData::new(
             config.environment,
             config.allowed_account_ids,
             config.default_tags,
             image_factory(config.image_factory)?,
             clouds,
-        )))
+        );
+        data.safeguards = Safeguards::new(&config.strict_refresh)?;
+        Ok(Arc::new(data))
     }
 
     fn resources() -> Vec<Box<dyn tf_provider::ErasedResource<ProviderData>>> {

@@ -9,8 +9,10 @@ use tf_provider::{Diagnostic, Value, path};
 use tokio::sync::OnceCell;
 
 use crate::cloud_settings::CloudSettings;
+use crate::destructive_plans::Destructions;
 use crate::diagnostics;
 use crate::planned_resources::PlannedResources;
+use crate::safeguards::Safeguards;
 use crate::tags::Tags;
 
 /// The public Image Factory of Sidero Labs.
@@ -26,6 +28,8 @@ pub(crate) struct ProviderData {
     connections: Mutex<BTreeMap<CloudRegion, Arc<OnceCell<Connection>>>>,
     /// What this run plans.
     pub(crate) planned: PlannedResources,
+    pub(crate) destructions: Destructions,
+    pub(crate) safeguards: Safeguards,
 }
 
 /// A connection to a cloud region with an allowed account.
@@ -54,6 +58,8 @@ impl ProviderData {
             settings,
             connections: Mutex::default(),
             planned: PlannedResources::default(),
+            destructions: Destructions::default(),
+            safeguards: Safeguards::default(),
         }
     }
 

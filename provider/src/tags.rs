@@ -28,7 +28,11 @@ pub(crate) fn check_all(
         };
         let each = || {
             all.iter()
-                .try_for_each(|(key, value)| rules.check(key, value.as_str().unwrap_or_default()))
+                .try_for_each(|(key, value)| match value.as_str() {
+                    Some(value) => rules.check(key, value),
+                    // Only the key can be checked yet.
+                    None => rules.check(key, "unknown"),
+                })
         };
         let checked = rules.check_count(all.len()).and_then(|()| each());
         checked.map_err(|problem| {

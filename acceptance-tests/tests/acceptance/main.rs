@@ -13,6 +13,7 @@
 )]
 
 mod across_clouds;
+mod automation;
 mod backup;
 mod cloud_clients;
 mod cluster;
@@ -24,6 +25,7 @@ mod groups;
 mod harness;
 mod integration;
 mod interruptions;
+mod new_accounts;
 mod nodes;
 mod ownership;
 mod region;

@@ -198,6 +198,7 @@ fn patches_are_valid_for_all_clusters() {
                 schedule_on_control_planes: false,
                 service_account_issuer: None,
                 previous_service_account_issuer: None,
+                original_endpoint: None,
                 external_cloud_provider: false,
             };
             for (environment, role) in ENVIRONMENTS

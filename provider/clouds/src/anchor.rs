@@ -126,8 +126,8 @@ pub enum AnchorTag {
     Restoring(bool),
     /// Sets or removes the deletion protection.
     Protected(bool),
-    /// Sets or removes an entry of [`AnchorResource::tags`] that refers to objects on another
-    /// cloud.
+    /// Sets or removes an entry of [`AnchorResource::tags`] that refers to objects elsewhere, such
+    /// as a DNS record.
     Note {
         /// Starts with [`tags::PREFIX`].
         key: &'static str,

@@ -48,6 +48,8 @@ pub struct Capabilities {
     pub published_ports: Support,
     /// Ingress load balancers that send the addresses of clients with the PROXY protocol.
     pub proxy_protocol: Support,
+    /// Ingress load balancers with a size and an idle timeout.
+    pub ingress_sizing: Support,
     /// System extensions of Talos.
     pub extensions: Support,
     /// Spot and autoscaling pools.

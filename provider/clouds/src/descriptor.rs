@@ -48,9 +48,11 @@ pub struct Descriptor {
     pub ingress: Option<IngressLimits>,
     /// Limits of DNS health checks, for clouds that have them.
     pub health_checks: Option<HealthCheckLimits>,
-    /// The cloud's name of the quota on the public addresses of NAT gateways, for clouds that have
-    /// one.
-    pub nat_address_quota: Option<&'static str>,
+    /// CIDR blocks that no network may overlap.
+    pub reserved_cidrs: &'static [&'static str],
+    /// How long a new public load balancer can refuse connections although it reports healthy
+    /// targets.
+    pub balancer_delay: std::time::Duration,
     /// ID suffix of the default role that groups use to launch machines, for clouds that have one.
     pub default_group_role: Option<&'static str>,
     /// Archive storage class of buckets, for clouds that have one.
@@ -253,14 +255,6 @@ impl Descriptor {
             .iter()
             .find(|(_, machine_type)| *machine_type == name)
             .map_or(name, |(alias, _)| alias)
-    }
-
-    /// Lists the valid machine types for an error message.
-    pub fn machine_type_names(&self) -> String {
-        format!(
-            "{}, or the cloud's name of a machine type",
-            list(self.machine_type_aliases)
-        )
     }
 }
 

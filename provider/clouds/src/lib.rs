@@ -74,10 +74,11 @@ pub use machine::{
     Pricing, RootDisk, RootDiskApi, StatusCheckApi, machine_name,
 };
 pub use objects::{Bucket, Download, ObjectApi, StoredObject, Upload};
-pub use quota::{QuotaApi, VcpuQuota};
+pub use quota::{Demand, MachineDemand, Need, Quota, QuotaApi, QuotaTotals};
 pub use region::{
-    ExistingNetwork, ExistingNetworkApi, IngressState, NetworkCheck, NetworkProblem, NetworkSpec,
-    RegionApi, RegionSpec, RegionState, Subnet, Topology, existing_network_unsupported,
+    BalancerSizing, ExistingNetwork, ExistingNetworkApi, IngressState, NetworkCheck,
+    NetworkProblem, NetworkSpec, RegionApi, RegionSpec, RegionState, Subnet, Topology,
+    existing_network_unsupported,
 };
 pub use secrets::{SecretApi, StoredSecret};
 pub use tags::PREFIX as TAG_PREFIX;

@@ -232,7 +232,7 @@ pub struct MachineType {
     pub boots_uefi: bool,
 }
 
-/// How a machine is paid for. Each kind has its own [`VcpuQuota`].
+/// How a machine is paid for. Each kind has its own quota.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Pricing {
     /// At the list price.

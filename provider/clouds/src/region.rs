@@ -101,12 +101,33 @@ pub struct RegionSpec {
     pub ingress_allowed_cidrs: Vec<Ipv4Net>,
     /// Whether the ingress load balancer sends the addresses of clients with the PROXY protocol.
     pub ingress_proxy_protocol: bool,
+    /// For clouds whose load balancers have these settings.
+    pub ingress_sizing: BalancerSizing,
     /// DNS record of the ingress load balancer.
     pub dns: Option<DnsSpec>,
     /// Host ports by load balancer port (80, 443), for clouds that publish them on a host.
     pub ports: BTreeMap<u16, u16>,
     /// The user's tags, set on every object besides the provider's own.
     pub tags: BTreeMap<String, String>,
+}
+
+/// The size and the idle timeout of a load balancer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct BalancerSizing {
+    /// Number of its nodes.
+    pub size_unit: u32,
+    /// When it closes an idle connection.
+    pub idle_timeout_seconds: u32,
+}
+
+impl Default for BalancerSizing {
+    /// The longest timeout, because watches and gRPC streams are often idle.
+    fn default() -> Self {
+        Self {
+            size_unit: 1,
+            idle_timeout_seconds: 600,
+        }
+    }
 }
 
 /// The network of a region.
@@ -234,6 +255,8 @@ pub struct IngressState {
     pub allowed_cidrs: Vec<Ipv4Net>,
     /// Whether any port sends the PROXY protocol.
     pub proxy_protocol: bool,
+    /// `None` on clouds without these settings.
+    pub sizing: Option<BalancerSizing>,
     /// Host ports by load balancer port.
     pub ports: BTreeMap<u16, u16>,
 }

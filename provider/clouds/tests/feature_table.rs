@@ -21,6 +21,7 @@ fn rows(cloud: ProviderType) -> Vec<(&'static str, &'static str, Support)> {
         private_topology,
         published_ports,
         proxy_protocol,
+        ingress_sizing,
         extensions,
         groups,
         root_disks,
@@ -35,7 +36,7 @@ fn rows(cloud: ProviderType) -> Vec<(&'static str, &'static str, Support)> {
         rebuilds_machines: _,
     } = cloud.descriptor().capabilities;
     vec![
-        ("DNS record", "`dns`", dns),
+        ("DNS record", "`dns`, `api_hostname`", dns),
         (
             "Failover in its own DNS",
             "`dns.failover`, `dns.health_check`",
@@ -50,6 +51,11 @@ fn rows(cloud: ProviderType) -> Vec<(&'static str, &'static str, Support)> {
         ),
         ("Ports on the host", "`ports`", published_ports),
         ("PROXY protocol", "`ingress_proxy_protocol`", proxy_protocol),
+        (
+            "Size and idle timeout of the ingress",
+            "`ingress_size_unit`, `ingress_idle_timeout_seconds`",
+            ingress_sizing,
+        ),
         ("Firewall", "`*_allowed_cidrs`", firewall),
         (
             "Firewall of internal load balancers",

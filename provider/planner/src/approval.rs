@@ -78,6 +78,11 @@ impl Approval {
         }
     }
 
+    /// Returns the spot and autoscaling pools that may lose nodes.
+    pub fn pools(&self) -> &BTreeSet<String> {
+        &self.pools
+    }
+
     /// Leaves the repair of machines that have become unhealthy since the plan to the next one.
     pub fn defer_repairs(&self, observed: &mut Observation) {
         for machine in &mut observed.machines {

@@ -84,7 +84,7 @@ impl DataSource for BackupDataSource {
         cx: &ReadContext<ProviderData>,
         config: BackupData,
     ) -> Result<BackupData, Diagnostics> {
-        let id = MemberId::parse(config.id.as_str().unwrap_or_default());
+        let id = MemberId::parse(config.id.require("id")?);
         let id = id.map_err(|error| Diagnostic::error("Invalid ID").detail(error.to_string()))?;
         cx.provider_data
             .check_environment(&id.to_string(), &id.region.environment, "`id`")?;

@@ -36,7 +36,7 @@ pub(super) async fn delete(
     let force = prior.force_destroy.known() == Some(&true);
     let failed = |error: clouds::Error| delete_error(&summary, &error, force);
 
-    let ownership_id = OwnershipId(prior.ownership_id.as_str().unwrap_or_default().to_owned());
+    let ownership_id = OwnershipId(prior.ownership_id.require("ownership_id")?.clone());
     let anchor = cloud
         .anchor(ResourceKind::Backup, &id.name)
         .await

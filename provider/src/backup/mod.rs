@@ -21,11 +21,12 @@ mod validators;
 
 use std::time::Duration;
 
+use clouds::ResourceKind;
 use tf_provider::{
     ApplyContext, DefaultTimeouts, Diagnostics, PlanContext, ReadContext, Resource, Timeouts, Value,
 };
 
-use crate::ownership::ReplacementKey;
+use crate::ownership::{self, ReplacementKey};
 use crate::provider_data::ProviderData;
 use model::BackupModel;
 
@@ -81,11 +82,12 @@ impl Resource for BackupResource {
 
     async fn plan_destroy(
         &self,
-        _cx: &PlanContext<ProviderData>,
+        cx: &PlanContext<ProviderData>,
         _private: Option<&()>,
         prior: &BackupModel,
     ) -> Result<ReplacementKey, Diagnostics> {
         plan::check_protection(prior)?;
+        ownership::plan_destroy(cx, ResourceKind::Backup, prior.id.require("id")?)?;
         Ok(ReplacementKey::default())
     }
 
@@ -101,12 +103,13 @@ impl Resource for BackupResource {
     async fn read(
         &self,
         cx: &ReadContext<ProviderData>,
-        _private: Option<()>,
+        private: Option<()>,
         state: BackupModel,
     ) -> Result<Option<(BackupModel, Option<()>)>, Diagnostics> {
+        // Terraform counts other private data as drift.
         Ok(Box::pin(read::read(cx, state))
             .await?
-            .map(|model| (model, None)))
+            .map(|model| (model, private)))
     }
 
     async fn update(

@@ -15,7 +15,7 @@ use crate::values::{list_value, non_empty, string_map, unknown_at_apply};
 pub(super) const REGION_ID_TAG: &str = "inferadb.com/region-id";
 
 pub(super) fn region_id(model: &BackupModel) -> Result<RegionId, Diagnostic> {
-    let region = model.region_id.as_str().unwrap_or_default();
+    let region = model.region_id.require("region_id")?;
     region.parse().map_err(|error: IdError| {
         Diagnostic::error("Invalid `region_id`")
             .detail(error.to_string())
@@ -28,7 +28,7 @@ pub(super) fn region_id(model: &BackupModel) -> Result<RegionId, Diagnostic> {
 pub(super) fn member_id(model: &BackupModel) -> Result<MemberId, Diagnostic> {
     let mut region = region_id(model)?;
     if !model.cloud_region.is_null() {
-        region.cloud_region = bucket_location(model.cloud_region.as_str().unwrap_or_default())
+        region.cloud_region = bucket_location(model.cloud_region.require("cloud_region")?)
             .map_err(|problem| {
                 Diagnostic::error("Invalid `cloud_region`")
                     .detail(problem)
@@ -37,7 +37,7 @@ pub(super) fn member_id(model: &BackupModel) -> Result<MemberId, Diagnostic> {
     }
     Ok(MemberId {
         region,
-        name: model.name.as_str().unwrap_or_default().to_owned(),
+        name: model.name.require("name")?.clone(),
     })
 }
 

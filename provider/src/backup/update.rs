@@ -30,7 +30,7 @@ pub(super) async fn update(
 
     let summary = format!("Cannot update backup store `{id}`");
     let failed = |error: clouds::Error| diagnostics::apply_error(&summary, &error);
-    let ownership_id = OwnershipId(prior.ownership_id.as_str().unwrap_or_default().to_owned());
+    let ownership_id = OwnershipId(prior.ownership_id.require("ownership_id")?.clone());
     let anchor = cloud
         .anchor(ResourceKind::Backup, &id.name)
         .await

@@ -1,10 +1,10 @@
 //! `account`: what `flux inferadb` must know about a cloud account before it creates an
 //! environment, and after it deleted one.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
-use clap::Args;
-use clouds::{Cloud, CloudRegion, Error, Pricing, ResourceKind, VcpuQuota};
+use clap::{Args, ValueEnum};
+use clouds::{Cloud, CloudRegion, Demand, Error, MachineDemand, Pricing, ResourceKind};
 use serde_json::{Value as Json, json};
 
 /// Print the ID of a cloud account and what it contains as JSON, for `flux inferadb`. Changes
@@ -26,18 +26,47 @@ pub(super) struct AccountArgs {
     /// Report the ID and the name servers of this DNS zone, if it exists
     #[arg(long)]
     zone: Option<String>,
-    /// Report the quota that these nodes need; can be repeated
-    #[arg(long, value_name = "TYPE=COUNT", value_parser = nodes)]
-    nodes: Vec<(String, u32)>,
+    /// Report the quotas that a region and a cluster with these nodes need; can be repeated
+    #[arg(long, value_name = "TYPE=COUNT[:DISK_GIB]", value_parser = nodes)]
+    nodes: Vec<MachineDemand>,
     /// The same for spot nodes
-    #[arg(long, value_name = "TYPE=COUNT", value_parser = nodes)]
-    spot_nodes: Vec<(String, u32)>,
+    #[arg(long, value_name = "TYPE=COUNT[:DISK_GIB]", value_parser = nodes)]
+    spot_nodes: Vec<MachineDemand>,
+    /// Name of the region. If the environment has it, it needs no more quota
+    #[arg(long)]
+    region: Option<String>,
+    /// Number of zones with a NAT gateway. With 0, the nodes have public addresses
+    #[arg(long, value_name = "COUNT", default_value_t)]
+    nat_zones: u32,
+    /// Who can reach the cluster's APIs
+    #[arg(long, value_enum, default_value = "public")]
+    api: ApiAccess,
+    /// Number of the cluster's volumes
+    #[arg(long, value_name = "COUNT", default_value_t)]
+    volumes: u32,
+    /// Size of all its volumes
+    #[arg(long, value_name = "GIB", default_value_t)]
+    volume_gib: u32,
 }
 
-fn nodes(text: &str) -> Result<(String, u32), String> {
-    let parsed = text
-        .split_once('=')
-        .and_then(|(name, count)| Some((name.to_owned(), count.parse().ok()?)));
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum ApiAccess {
+    Public,
+    Restricted,
+    Internal,
+}
+
+fn nodes(text: &str) -> Result<MachineDemand, String> {
+    let parsed = text.split_once('=').and_then(|(name, numbers)| {
+        let (count, disk) = numbers.split_once(':').unwrap_or((numbers, "50"));
+        Some(MachineDemand {
+            machine_type: name.to_owned(),
+            pricing: Pricing::OnDemand,
+            count: count.parse::<u16>().ok()?.into(),
+            disk_gib: disk.parse::<u16>().ok()?.into(),
+            disk_type: None,
+        })
+    });
     parsed.ok_or_else(|| "expected a machine type and a number, such as `medium=3`".to_owned())
 }
 
@@ -75,10 +104,28 @@ pub(super) async fn describe(cloud: &dyn Cloud, args: &AccountArgs) -> clouds::R
             }));
         }
     }
-    let quotas = quotas(cloud, args).await?;
-    Ok(
-        json!({ "id": id, "has_bucket": has_bucket, "zone": zone, "quotas": quotas, "resources": resources }),
-    )
+    let has_region = resources
+        .iter()
+        .any(|it| it["kind"] == "region" && it["name"].as_str() == args.region.as_deref());
+    let demand = demand(args, has_region);
+    let mut missing = BTreeSet::new();
+    for machines in &demand.machines {
+        if cloud.machine_type(&machines.machine_type).await?.is_none() {
+            missing.insert(&machines.machine_type);
+        }
+    }
+    let quotas = match cloud.quotas().filter(|_| !demand.machines.is_empty()) {
+        Some(api) => api.consumed_quotas(&demand).await?,
+        None => Vec::new(),
+    };
+    Ok(json!({
+        "id": id,
+        "has_bucket": has_bucket,
+        "zone": zone,
+        "quotas": quotas,
+        "missing_machine_types": missing,
+        "resources": resources,
+    }))
 }
 
 fn if_exists<T>(result: clouds::Result<T>) -> clouds::Result<Option<T>> {
@@ -88,33 +135,35 @@ fn if_exists<T>(result: clouds::Result<T>) -> clouds::Result<Option<T>> {
     }
 }
 
-/// Returns each quota of virtual CPUs that the nodes count against, and how many they need of it.
-async fn quotas(cloud: &dyn Cloud, args: &AccountArgs) -> clouds::Result<Vec<Json>> {
-    let mut needed = BTreeMap::<VcpuQuota, u32>::new();
-    for (pricing, nodes) in [
+fn demand(args: &AccountArgs, has_region: bool) -> Demand {
+    let mut demand = Demand {
+        has_public_machines: args.nat_zones == 0,
+        volumes: args.volumes.into(),
+        volume_gib: args.volume_gib.into(),
+        images: 1,
+        ..Demand::default()
+    };
+    let descriptor = args.cloud_region.descriptor();
+    for (pricing, pools) in [
         (Pricing::OnDemand, &args.nodes),
         (Pricing::Spot, &args.spot_nodes),
     ] {
-        for (name, count) in nodes {
-            let name = args.cloud_region.descriptor().machine_type(name);
-            let machine_type = cloud
-                .machine_type(name)
-                .await?
-                .ok_or_else(|| Error::NotFound {
-                    object: format!("machine type `{name}`"),
-                    message: format!(
-                        "`{}` does not offer it: choose another one",
-                        args.cloud_region
-                    ),
-                })?;
-            if let Some(quotas) = cloud.quotas()
-                && let Some(quota) = quotas.vcpu_quota(name, pricing).await?
-            {
-                let total = needed.entry(quota).or_default();
-                *total = total.saturating_add(machine_type.vcpus.saturating_mul(*count));
-            }
-        }
+        demand
+            .machines
+            .extend(pools.iter().map(|pool| MachineDemand {
+                machine_type: descriptor.machine_type(&pool.machine_type).to_owned(),
+                pricing,
+                ..pool.clone()
+            }));
     }
-    let report = |(quota, needed): (VcpuQuota, u32)| json!({ "name": quota.name, "limit": quota.limit, "used": quota.used, "needed": needed });
-    Ok(needed.into_iter().map(report).collect())
+    demand.add_balancer(
+        args.api != ApiAccess::Internal,
+        [args.api == ApiAccess::Restricted; 2],
+    );
+    if !has_region {
+        demand.networks = 1;
+        demand.nat_zones = args.nat_zones.into();
+        demand.add_balancer(true, [false; 2]);
+    }
+    demand
 }

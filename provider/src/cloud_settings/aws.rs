@@ -190,7 +190,7 @@ fn known_settings(block: &Aws) -> Option<Result<AwsSettings, Diagnostic>> {
             }
         };
         roles.push(clouds::aws::AssumeRole {
-            role_arn: optional(&role.role_arn)?.unwrap_or_default(),
+            role_arn: optional(&role.role_arn)??,
             session_name: optional(&role.session_name)?,
             external_id: optional(&role.external_id)?,
             duration,

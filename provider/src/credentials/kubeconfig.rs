@@ -6,7 +6,7 @@ use tf_provider::{EphemeralResource, Lease, Model, OpenResult, ReadContext, Valu
 use super::{Issuer, validators};
 use crate::ids;
 use crate::provider_data::ProviderData;
-use crate::values::strings;
+use crate::values::{strings, unknown_at_apply};
 
 /// Short-lived credentials for the Kubernetes API of a cluster, for example for the provider
 /// `hashicorp/kubernetes`. Terraform stores them neither in the state nor in plans.
@@ -56,12 +56,15 @@ impl EphemeralResource for KubeconfigResource {
     ) -> OpenResult<Self> {
         let issuer = Issuer::open(
             &cx.provider_data,
-            config.cluster_id.as_str().unwrap_or_default(),
+            config.cluster_id.require("cluster_id")?,
             "`cluster_id`",
         )
         .await?;
         let ttl = super::ttl(&config.ttl)?;
-        let credentials = issuer.kubernetes(&strings(&config.groups).unwrap_or_default(), ttl)?;
+        let credentials = issuer.kubernetes(
+            &strings(&config.groups).ok_or_else(|| unknown_at_apply("groups"))?,
+            ttl,
+        )?;
         config.host = credentials.host.into();
         config.cluster_ca_certificate = credentials.ca_certificate.into();
         config.client_certificate = credentials.client_certificate.into();

@@ -23,7 +23,7 @@ pub(crate) use validators::{check_role, parse_ttl};
 
 /// Returns the lifetime in the attribute `ttl`.
 fn ttl(ttl: &Value<String>) -> Result<time::Duration, Diagnostic> {
-    let text = ttl.as_str().unwrap_or_default();
+    let text = ttl.require("ttl")?;
     parse_ttl(text).map_err(|problem| {
         Diagnostic::error("Invalid `ttl`")
             .detail(problem)
@@ -75,10 +75,7 @@ impl Issuer {
         ttl: time::Duration,
     ) -> Result<KubernetesCredentials, Diagnostics> {
         let Self { cluster, secrets } = self;
-        if cluster.state.api_address.is_empty() {
-            return Err(self.no_load_balancer());
-        }
-        let host = endpoint(&cluster.state.api_address);
+        let host = cluster.endpoint().ok_or_else(|| self.no_load_balancer())?;
         let client = credentials::kubernetes_certificate(secrets, groups, ttl)
             .map_err(|error| self.failed(&error))?;
         Ok(KubernetesCredentials {

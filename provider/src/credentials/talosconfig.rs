@@ -6,7 +6,7 @@ use tf_provider::{EphemeralResource, Lease, Model, OpenResult, ReadContext, Valu
 use super::{Issuer, validators};
 use crate::ids;
 use crate::provider_data::ProviderData;
-use crate::values::strings;
+use crate::values::{strings, unknown_at_apply};
 
 /// Short-lived credentials for the Talos API of a cluster. Terraform stores them neither in the
 /// state nor in plans.
@@ -43,13 +43,16 @@ impl EphemeralResource for TalosconfigResource {
     ) -> OpenResult<Self> {
         let issuer = Issuer::open(
             &cx.provider_data,
-            config.cluster_id.as_str().unwrap_or_default(),
+            config.cluster_id.require("cluster_id")?,
             "`cluster_id`",
         )
         .await?;
         let ttl = super::ttl(&config.ttl)?;
         config.talosconfig = issuer
-            .talosconfig(&strings(&config.roles).unwrap_or_default(), ttl)?
+            .talosconfig(
+                &strings(&config.roles).ok_or_else(|| unknown_at_apply("roles"))?,
+                ttl,
+            )?
             .to_string()
             .into();
         Ok((config, Lease::default()))

@@ -22,9 +22,10 @@ use std::collections::BTreeMap;
 
 use clouds::{AnchorResource, AnchorTag, Cloud, OwnershipId, ResourceKind, Scope};
 use serde::{Deserialize, Serialize};
-use tf_provider::{Diagnostic, Diagnostics, path};
+use tf_provider::{Diagnostic, Diagnostics, PlanContext, path};
 
 pub(crate) use self::lookup::{clusters, find, owned_cluster, owned_region, region};
+use crate::destructive_plans::Existing;
 use crate::diagnostics;
 use crate::names::resource_type;
 use crate::provider_data::ProviderData;
@@ -58,7 +59,7 @@ pub(crate) enum Decision<'a> {
 impl Decision<'_> {
     /// Returns whether the resource is in the state of this run. The plan then replaces it, for
     /// example because its creation failed.
-    pub(crate) fn is_in_own_state(&self, provider: &ProviderData) -> bool {
+    fn is_in_own_state(&self, provider: &ProviderData) -> bool {
         match self {
             Self::Finished(anchor) | Self::Adopt { anchor, .. } => anchor
                 .ownership_id
@@ -206,13 +207,49 @@ pub(crate) fn missing(kind: ResourceKind, id: &str) -> Diagnostic {
     )
 }
 
+/// Notes that the plan destroys a resource which the configuration no longer has.
+pub(crate) fn plan_destroy(
+    cx: &PlanContext<ProviderData>,
+    kind: ResourceKind,
+    id: &str,
+) -> Result<(), Diagnostic> {
+    if cx.is_destroy_command() {
+        return Ok(());
+    }
+    cx.provider_data.destructions.add_removal(kind, id)
+}
+
+/// Reports what an existing resource means for a planned create.
+pub(crate) fn plan_create(
+    cx: &PlanContext<ProviderData>,
+    decision: &Decision<'_>,
+    id: &str,
+    outcome: &AdoptionOutcome,
+) -> Result<(), Diagnostic> {
+    let is_in_own_state = decision.is_in_own_state(&cx.provider_data);
+    if let Decision::Finished(anchor) | Decision::Adopt { anchor, .. } = decision {
+        let existing = match (anchor.finished, is_in_own_state) {
+            (false, _) => Existing::Unfinished,
+            (true, true) => Existing::InState,
+            (true, false) => Existing::Foreign,
+        };
+        cx.provider_data
+            .destructions
+            .add_create(anchor.kind, id, existing)?;
+    }
+    if let Some(warning) = existing_warning(decision, id, outcome, is_in_own_state) {
+        cx.warn(warning);
+    }
+    Ok(())
+}
+
 /// Returns a warning if the planned create adopts an existing resource, or will fail because of it.
 ///
 /// The plan only warns. With `create_before_destroy`, Terraform plans the create again during the
 /// apply, when the existing resource is already a deposed object. If that plan failed, the resource
 /// would stay deposed, and the next apply would destroy it. If the create fails, Terraform restores
 /// it.
-pub(crate) fn existing_warning(
+fn existing_warning(
     decision: &Decision<'_>,
     import_id: &str,
     outcome: &AdoptionOutcome,

@@ -107,7 +107,7 @@ impl DataSource for RegionDataSource {
         cx: &ReadContext<ProviderData>,
         config: RegionData,
     ) -> Result<RegionData, Diagnostics> {
-        let id = config.id.as_str().unwrap_or_default().parse::<RegionId>();
+        let id = config.id.require("id")?.parse::<RegionId>();
         let id = id.map_err(|error| Diagnostic::error("Invalid ID").detail(error.to_string()))?;
         cx.provider_data
             .check_environment(&id.to_string(), &id.environment, "`id`")?;

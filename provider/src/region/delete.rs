@@ -35,7 +35,7 @@ pub(super) async fn delete(
     let summary = format!("Cannot delete region `{id}`");
     let failed = |error: clouds::Error| diagnostics::delete_error(&summary, &error);
 
-    let ownership_id = OwnershipId(prior.ownership_id.as_str().unwrap_or_default().to_owned());
+    let ownership_id = OwnershipId(prior.ownership_id.require("ownership_id")?.clone());
     let anchor = ownership::owned_region(
         cloud,
         &id.scope(),

@@ -23,11 +23,12 @@ mod validators;
 
 use std::time::Duration;
 
+use clouds::ResourceKind;
 use tf_provider::{
     ApplyContext, DefaultTimeouts, Diagnostics, PlanContext, ReadContext, Resource, Timeouts, Value,
 };
 
-use crate::ownership::ReplacementKey;
+use crate::ownership::{self, ReplacementKey};
 use crate::provider_data::ProviderData;
 use model::RegionModel;
 
@@ -81,6 +82,16 @@ impl Resource for RegionResource {
         Ok(ReplacementKey::default())
     }
 
+    async fn plan_destroy(
+        &self,
+        cx: &PlanContext<ProviderData>,
+        _private: Option<&()>,
+        prior: &RegionModel,
+    ) -> Result<ReplacementKey, Diagnostics> {
+        ownership::plan_destroy(cx, ResourceKind::Region, prior.id.require("id")?)?;
+        Ok(ReplacementKey::default())
+    }
+
     async fn create(
         &self,
         cx: &ApplyContext<Self>,
@@ -93,12 +104,13 @@ impl Resource for RegionResource {
     async fn read(
         &self,
         cx: &ReadContext<ProviderData>,
-        _private: Option<()>,
+        private: Option<()>,
         state: RegionModel,
     ) -> Result<Option<(RegionModel, Option<()>)>, Diagnostics> {
+        // Terraform counts other private data as drift.
         Ok(Box::pin(read::read(cx, state))
             .await?
-            .map(|model| (model, None)))
+            .map(|model| (model, private)))
     }
 
     async fn update(

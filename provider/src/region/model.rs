@@ -73,6 +73,15 @@ pub(crate) struct RegionModel {
     /// connections. Defaults to `false`. Not supported on Docker.
     #[attr(optional)]
     pub(crate) ingress_proxy_protocol: Value<bool>,
+    /// Number of nodes of the ingress load balancer, from 1 to 100. Each is billed, and holds 10,000
+    /// connections. You can change it once an hour. Defaults to 1. Only supported on DigitalOcean.
+    #[attr(optional, validate = validators::size_unit)]
+    pub(crate) ingress_size_unit: Value<i64>,
+    /// Seconds after which the ingress load balancer closes an idle connection, from 30 to 600.
+    /// DigitalOcean documents it only for HTTP, so clients should also send keepalives. Defaults
+    /// to 600. Only supported on DigitalOcean.
+    #[attr(optional, validate = validators::idle_timeout)]
+    pub(crate) ingress_idle_timeout_seconds: Value<i64>,
     /// Host ports for ports `80` and `443` of the ingress load balancer. Defaults to
     /// `{ "80" = 8080, "443" = 8443 }`. Only supported on Docker.
     #[attr(optional, computed, validate = validators::ports)]

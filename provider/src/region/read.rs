@@ -26,7 +26,7 @@ pub(super) async fn read(
     let failed = |error: clouds::Error| {
         diagnostics::read_error(&format!("Cannot read region `{id}`"), &error)
     };
-    let ownership_id = state.ownership_id.as_str().unwrap_or_default();
+    let ownership_id = state.ownership_id.require("ownership_id")?;
     let anchor = ownership::owned_region(
         &*connection.cloud,
         &id.scope(),

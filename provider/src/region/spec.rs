@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use clouds::{
-    DnsSpec, ExistingNetwork, Failover, HealthCheckSpec, NetworkSpec, RegionSpec, Topology,
+    BalancerSizing, DnsSpec, ExistingNetwork, Failover, HealthCheckSpec, NetworkSpec, RegionSpec,
+    Topology,
 };
 use ipnet::Ipv4Net;
 use tf_provider::{Diagnostic, Value, path};
@@ -33,9 +34,33 @@ pub(super) fn spec(id: &RegionId, plan: &RegionModel) -> Result<RegionSpec, Diag
         zones: strings(&plan.zones).ok_or_else(|| unknown_at_apply("zones"))?,
         ingress_allowed_cidrs: allowed_cidrs(plan)?,
         ingress_proxy_protocol: plan.ingress_proxy_protocol.known() == Some(&true),
+        ingress_sizing: sizing(plan)?,
         dns: dns_spec(&plan.dns)?,
         ports: ports(plan)?,
         tags: string_map(&plan.tags_all).ok_or_else(|| unknown_at_apply("tags_all"))?,
+    })
+}
+
+fn sizing(plan: &RegionModel) -> Result<BalancerSizing, Diagnostic> {
+    let number = |value: &Value<i64>, attribute, default| match value {
+        Value::Null => Ok(default),
+        value => value
+            .known()
+            .and_then(|number| u32::try_from(*number).ok())
+            .ok_or_else(|| unknown_at_apply(attribute)),
+    };
+    let default = BalancerSizing::default();
+    Ok(BalancerSizing {
+        size_unit: number(
+            &plan.ingress_size_unit,
+            "ingress_size_unit",
+            default.size_unit,
+        )?,
+        idle_timeout_seconds: number(
+            &plan.ingress_idle_timeout_seconds,
+            "ingress_idle_timeout_seconds",
+            default.idle_timeout_seconds,
+        )?,
     })
 }
 
@@ -121,8 +146,8 @@ fn dns_spec(block: &Value<Dns>) -> Result<Option<DnsSpec>, Diagnostic> {
         return Err(unknown());
     }
     Ok(Some(DnsSpec {
-        zone: dns.zone.as_str().unwrap_or_default().to_owned(),
-        record: dns.record.as_str().unwrap_or_default().to_owned(),
+        zone: dns.zone.require("zone")?.clone(),
+        record: dns.record.require("record")?.clone(),
         failover: dns.failover.as_str().and_then(failover),
         health_check,
     }))

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use clouds::{DnsState, ExistingNetwork, OwnershipId, RegionState, Subnet, Topology};
+use clouds::{
+    BalancerSizing, DnsState, ExistingNetwork, OwnershipId, RegionState, Subnet, Topology,
+};
 use tf_provider::{Diagnostic, Value};
 
 use super::model::{Dns, HealthCheck, Network, RegionModel};
@@ -20,10 +22,9 @@ pub(super) fn fqdn(block: &Value<Dns>) -> Value<String> {
         Value::Unknown(_) => return Value::unknown(),
         Value::Known(dns) => dns,
     };
-    if dns.zone.is_unknown() || dns.record.is_unknown() {
+    let Some(zone) = dns.zone.as_str().filter(|_| !dns.record.is_unknown()) else {
         return Value::unknown();
-    }
-    let zone = dns.zone.as_str().unwrap_or_default();
+    };
     match dns.record.as_str() {
         None | Some("") => zone.into(),
         Some(record) => format!("{record}.{zone}").into(),
@@ -87,6 +88,12 @@ pub(super) fn refreshed(state: &RegionModel, existing: &RegionState, status: &st
         ingress_address: ingress_address(existing),
         ingress_allowed_cidrs: refreshed_cidrs(state, existing),
         ingress_proxy_protocol: refreshed_proxy_protocol(state, existing),
+        ingress_size_unit: refreshed_sizing(&state.ingress_size_unit, existing, |it| it.size_unit),
+        ingress_idle_timeout_seconds: refreshed_sizing(
+            &state.ingress_idle_timeout_seconds,
+            existing,
+            |it| it.idle_timeout_seconds,
+        ),
         ports: refreshed_ports(state, existing),
         dns: refreshed_dns(&state.dns, existing.dns.as_ref()),
         fqdn: existing.dns.as_ref().map(|dns| dns.fqdn.clone()).into(),
@@ -149,6 +156,21 @@ fn refreshed_proxy_protocol(state: &RegionModel, existing: &RegionState) -> Valu
         return state.ingress_proxy_protocol.clone();
     };
     refreshed_flag(&state.ingress_proxy_protocol, ingress.proxy_protocol, false)
+}
+
+/// Keeps null in the state for the default.
+fn refreshed_sizing(
+    state: &Value<i64>,
+    existing: &RegionState,
+    field: fn(BalancerSizing) -> u32,
+) -> Value<i64> {
+    let sizing = existing.ingress.as_ref().and_then(|ingress| ingress.sizing);
+    match sizing.map(field) {
+        Some(number) if state.is_known() || number != field(BalancerSizing::default()) => {
+            i64::from(number).into()
+        }
+        _ => state.clone(),
+    }
 }
 
 fn refreshed_ports(
@@ -300,7 +322,7 @@ pub(super) fn mismatch(plan: &RegionModel, existing: &RegionState) -> Option<Str
 
 /// Parses the `id` of a region in the state or in an applied plan.
 pub(super) fn region_id(state: &RegionModel) -> Result<RegionId, Diagnostic> {
-    let id = state.id.as_str().unwrap_or_default();
+    let id = state.id.require("id")?;
     id.parse().map_err(|error: IdError| {
         Diagnostic::error("The region in the state has an invalid ID").detail(format!(
             "{error} Remove the region from the state, and import it again."

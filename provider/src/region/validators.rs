@@ -223,6 +223,28 @@ pub(super) fn request_interval(seconds: &i64) -> Validation {
     }
 }
 
+#[allow(
+    clippy::trivially_copy_pass_by_ref,
+    reason = "the derive passes attributes by reference"
+)]
+pub(super) fn size_unit(nodes: &i64) -> Result<(), String> {
+    if (1..=100).contains(nodes) {
+        return Ok(());
+    }
+    Err(format!("Use 1 to 100 nodes, not {nodes}."))
+}
+
+#[allow(
+    clippy::trivially_copy_pass_by_ref,
+    reason = "the derive passes attributes by reference"
+)]
+pub(super) fn idle_timeout(seconds: &i64) -> Result<(), String> {
+    if (30..=600).contains(seconds) {
+        return Ok(());
+    }
+    Err(format!("Use 30 to 600 seconds, not {seconds}."))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -42,6 +42,7 @@ fn main() -> ExitCode {
         schedule_on_control_planes: false,
         service_account_issuer: None,
         previous_service_account_issuer: None,
+        original_endpoint: None,
         external_cloud_provider: false,
     };
     let patches = [Patch::parse(

@@ -35,6 +35,7 @@ fn cluster(contract: &str) -> ClusterInput {
         schedule_on_control_planes: false,
         service_account_issuer: None,
         previous_service_account_issuer: None,
+        original_endpoint: None,
         external_cloud_provider: true,
     }
 }

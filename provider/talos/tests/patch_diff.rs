@@ -45,6 +45,7 @@ fn input(contract: u16, talos: u16) -> ClusterInput {
         schedule_on_control_planes: false,
         service_account_issuer: None,
         previous_service_account_issuer: None,
+        original_endpoint: None,
         external_cloud_provider: false,
     }
 }

@@ -6,6 +6,7 @@ mod config_changes;
 mod crashes;
 mod data_sources;
 mod disks;
+mod endpoints;
 mod etcd_snapshots;
 mod extensions;
 mod image_uploads;

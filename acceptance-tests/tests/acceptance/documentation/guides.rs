@@ -246,6 +246,46 @@ async fn resizing(kind: Kind) {
     follow(kind, "resizing.md").await;
 }
 
+#[acceptance(digitalocean)]
+async fn the_first_cluster_fits_a_new_team(kind: Kind) {
+    create_in_a_new_account(kind).await;
+}
+
+#[acceptance(gcp)]
+async fn the_first_cluster_fits_a_new_project(kind: Kind) {
+    create_in_a_new_account(kind).await;
+}
+
+async fn create_in_a_new_account(kind: Kind) {
+    let world = World::start().await;
+    world.limit_to_new_account();
+    let cloud = world.region().provider_type;
+    let guide = fs::read_to_string(repository().join(format!("docs/{cloud}.md"))).unwrap();
+    let mut workspace = world.workspace(kind, &world.region());
+    workspace
+        .copy_from(&repository().join("examples/quickstart"))
+        .unwrap();
+    workspace.set("TF_VAR_provider_type", cloud);
+    workspace.set("TF_VAR_cidr_block", world.cidr());
+    let mut configuration = fs::read_to_string(workspace.path().join("main.tf")).unwrap();
+    for step in steps(&guide) {
+        if let Step::Edit { old, new } = step {
+            configuration = configuration.replace(&old, &new);
+        }
+    }
+    workspace.write("main.tf", &configuration).unwrap();
+    assert_eq!(workspace.apply().await.unwrap().succeeds().warnings(), []);
+
+    // There is room for a replacement.
+    workspace
+        .write(
+            "main.tf",
+            &configuration.replace("\"general\"", "\"other\""),
+        )
+        .unwrap();
+    workspace.apply().await.unwrap().succeeds();
+}
+
 #[test]
 fn shown_output_can_leave_lines_out() {
     let lines = |text: &str| text.lines().map(str::to_owned).collect::<Vec<_>>();

@@ -1,5 +1,9 @@
 //! Imports resources as a user would.
 
+use std::fmt::Write as _;
+use std::fs;
+
+use acceptance_tests::terraform::workspace::Install;
 use acceptance_tests::terraform::{Diagnostic, Outcome, Workspace};
 
 /// Runs the import command in the errors of an apply. Returns the address of the resource.
@@ -67,4 +71,53 @@ pub(crate) async fn import_finished(workspace: &Workspace, refused: &Outcome) {
         refused.report(),
         plan.report()
     );
+}
+
+/// Imports all resources of a state elsewhere with `-generate-config-out`, and asserts that the
+/// generated configuration changes nothing. Returns the new directory.
+pub(crate) async fn assert_state_is_a_configuration(original: &Workspace) -> Workspace {
+    let state = original.show_state().await.unwrap();
+    let resources = state["values"]["root_module"]["resources"]
+        .as_array()
+        .unwrap();
+    let provider = format!(
+        "terraform {{\nrequired_providers {{\ninferadb = {{ source = \"inferadb/inferadb\" }}\n}}\n}}\n\
+         provider \"inferadb\" {{\nenvironment = {}\n}}\n",
+        resources[0]["values"]["environment"]
+    );
+    let mut imports = String::new();
+    for resource in resources {
+        let address = resource["address"].as_str().unwrap();
+        let id = &resource["values"]["id"];
+        writeln!(
+            imports,
+            "import {{\nprovider = inferadb\nto = {address}\nid = {id}\n}}"
+        )
+        .unwrap();
+    }
+    let workspace = Workspace::new(
+        original.tool().clone(),
+        Install::Override,
+        original.exports(),
+    )
+    .unwrap();
+    workspace.write("main.tf", &provider).unwrap();
+    workspace.write("imports.tf", &imports).unwrap();
+    let generate = ["plan", "-json", "-generate-config-out=generated.tf"];
+    workspace.run(&generate).await.unwrap().succeeds();
+
+    // Terraform allows `provider` only while it generates the configuration.
+    workspace
+        .write("imports.tf", &imports.replace("provider = inferadb", ""))
+        .unwrap();
+    let planned = workspace.plan().await.unwrap().has_changes().planned();
+    if planned.values().any(|action| action != "import") {
+        let shown = workspace.run(&["show", "-no-color", "plan"]).await.unwrap();
+        panic!("{}", shown.stdout);
+    }
+    assert_eq!(planned.len(), resources.len());
+    workspace.apply_plan().await.unwrap().succeeds();
+    fs::remove_file(workspace.path().join("imports.tf")).unwrap();
+    workspace.plan().await.unwrap().is_empty_plan();
+    workspace
 }

@@ -102,6 +102,17 @@ impl World {
             .unwrap();
     }
 
+    /// Sets the limits of a new account on DigitalOcean or Google Cloud.
+    pub(crate) fn limit_to_new_account(&self) {
+        if self.cloud() == Cloud::Gcp {
+            self.gcp()
+                .configure(sandbox::gcp::Config::limit_to_new_account);
+        } else {
+            self.digitalocean()
+                .configure(sandbox::digitalocean::Config::limit_to_new_account);
+        }
+    }
+
     /// Limits the number of instances. `None` removes the limit.
     pub(crate) fn set_instance_quota(&self, quota: Option<usize>) {
         match self.cloud() {

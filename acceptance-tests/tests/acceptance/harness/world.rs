@@ -209,6 +209,15 @@ impl World {
         }
     }
 
+    /// Returns a configuration with one control-plane node, one worker and these attributes.
+    pub(crate) fn two_nodes(&self, extra: &str) -> Configuration {
+        self.cluster().with_cluster(|it| {
+            it.control_plane = 1;
+            it.workers = 1;
+            it.extra = extra.to_owned();
+        })
+    }
+
     /// Returns a configuration with a region and a backup store.
     pub(crate) fn backup(&self) -> Configuration {
         self.region().with(|it| it.backup = Some(String::new()))

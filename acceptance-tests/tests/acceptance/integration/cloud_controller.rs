@@ -373,14 +373,11 @@ async fn the_plan_reports_what_would_keep_nodes_from_working(kind: Kind) {
         .await
         .has_changes()
         .warns(&[
-            "new nodes exceed the vCPU quota",
-            "They need 20 vCPUs",
-            "0 of 10",
+            "instances\" is 10, but must be 28: 0 in use, 20 new, 8 for a spare node",
             "Running On-Demand Standard",
         ])
         .warns(&[
-            "new spot nodes exceed the vCPU quota",
-            "They need 16 vCPUs",
+            "Requests\" is 10, but must be 24: 0 in use, 16 new",
             "Spot Instance Requests",
         ]);
 }

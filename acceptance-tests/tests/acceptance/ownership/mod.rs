@@ -2,7 +2,9 @@
 
 mod create_before_destroy;
 mod forged_objects;
+mod generated_config;
 mod import;
 mod lost_state;
+mod renames;
 mod shared_account;
 mod two_states;

@@ -7,6 +7,7 @@ use serde_json::{Value as Json, json};
 
 use crate::harness::assertions;
 use crate::harness::configuration::Configuration;
+use crate::harness::imports::assert_state_is_a_configuration;
 use crate::harness::imports::import;
 use crate::harness::world::{Inventory, World};
 
@@ -169,6 +170,18 @@ print([range["CidrIp"] for rule in rules if rule.get("FromPort") == 443 for rang
 
     second.destroy().await.unwrap().succeeds();
     assert_eq!(world.inventory().await.0, before.0);
+}
+
+#[acceptance(aws, slow)]
+async fn the_state_is_a_configuration(kind: Kind) {
+    let world = World::start().await;
+    let network = Network::create(&world).await;
+    let workspace = world.workspace(kind, &cluster(&network).with(|it| it.cluster = None));
+    workspace.apply().await.unwrap().succeeds();
+    let generated = assert_state_is_a_configuration(&workspace).await;
+    // It can also create the region.
+    generated.destroy().await.unwrap().succeeds();
+    generated.apply().await.unwrap().succeeds();
 }
 
 #[acceptance(aws, slow)]

@@ -210,8 +210,7 @@ async fn a_private_region_changes_its_gateways_but_not_its_topology(kind: Kind) 
                     while len(ec2.describe_addresses()['Addresses']) < 4: time.sleep(0.1)";
     world.run_boto3(allocate).await;
     workspace.plan().await.unwrap().has_changes().warns(&[
-        "needs 2 public IP addresses",
-        "only 1",
+        "is 5, but must be 6: 4 in use, 2 new",
         "EC2-VPC Elastic IPs",
     ]);
     let release = "ec2 = boto3.client('ec2')\nfor it in ec2.describe_addresses()['Addresses']: \

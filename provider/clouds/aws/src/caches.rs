@@ -7,7 +7,7 @@ use std::time::SystemTime;
 use aws_sdk_ec2::types::{Instance, InternetGateway, RouteTable, SecurityGroup, Subnet, Vpc};
 use aws_sdk_elasticloadbalancingv2::types::{LoadBalancer, TargetGroup};
 use clouds::shared_read::SharedRead;
-use clouds::{MachineType, VcpuQuota};
+use clouds::{MachineType, Quota};
 use tokio::sync::{Mutex, OnceCell};
 
 use super::concurrency::Api;
@@ -51,8 +51,8 @@ pub(crate) struct Caches {
     pub(crate) target_groups: SharedRead<Vec<TargetGroup>>,
     /// Names of the account's instance profiles that have a role.
     pub(crate) instance_profiles: SharedRead<Vec<String>>,
-    pub(crate) on_demand_quota: SharedRead<Option<VcpuQuota>>,
-    pub(crate) spot_quota: SharedRead<Option<VcpuQuota>>,
+    pub(crate) on_demand_quota: SharedRead<Option<Quota>>,
+    pub(crate) spot_quota: SharedRead<Option<Quota>>,
 }
 
 impl Caches {

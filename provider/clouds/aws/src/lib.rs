@@ -54,13 +54,13 @@ use clouds::aws::AwsSettings;
 use clouds::{
     AnchorApi, AnchorResource, AnchorTag, ApplyContext, BackupApi, BackupSpec, BackupState, Bucket,
     Cloud, CloudRegion, ClusterApi, ClusterImport, ClusterRef, ClusterSpec, ClusterState,
-    ContainerHostApi, DiskImageApi, DiskImageSource, DiskImageSpec, DnsApi, DnsSpec, DnsState,
-    ExistingNetwork, ExistingNetworkApi, ExternalDnsApi, ExternalRecord, GroupApi, Image,
+    ContainerHostApi, Demand, DiskImageApi, DiskImageSource, DiskImageSpec, DnsApi, DnsSpec,
+    DnsState, ExistingNetwork, ExistingNetworkApi, ExternalDnsApi, ExternalRecord, GroupApi, Image,
     IntegrationApi, LateIntegrationApi, Machine, MachineApi, MachineSpec, MachineType,
-    NetworkCheck, ObjectApi, OwnershipId, Pricing, QuotaApi, RegionApi, RegionSpec, RegionState,
+    NetworkCheck, ObjectApi, OwnershipId, Quota, QuotaApi, RegionApi, RegionSpec, RegionState,
     ResourceKind, Result, RootDisk, RootDiskApi, SecretApi, StatusCheckApi, TargetHealth,
-    TokenIssuer, TokenIssuerApi, TokenIssuerSpec, Topology, UserDataApi, UserDataTooLarge,
-    VcpuQuota, Volume, VolumePolicy,
+    TokenIssuer, TokenIssuerApi, TokenIssuerSpec, Topology, UserDataApi, UserDataTooLarge, Volume,
+    VolumePolicy,
 };
 use zeroize::Zeroizing;
 
@@ -419,16 +419,20 @@ impl StatusCheckApi for Aws {
 
 #[async_trait]
 impl QuotaApi for Aws {
-    async fn vcpu_quota(&self, machine_type: &str, pricing: Pricing) -> Result<Option<VcpuQuota>> {
-        cluster::quota::of_machine_type(self, machine_type, pricing).await
+    async fn consumed_quotas(&self, demand: &Demand) -> Result<Vec<Quota>> {
+        let mut quotas = cluster::quota::of_machines(self, demand).await?;
+        if demand.networks > 0 {
+            let used = self.networks().await?;
+            quotas.extend(cluster::quota::of_networks(self, &used, demand.networks).await?);
+        }
+        if demand.nat_zones > 0 {
+            quotas.extend(region::address_quota(self, demand.nat_zones).await?);
+        }
+        Ok(quotas)
     }
 
     async fn firewall_rule_quota(&self) -> Result<Option<usize>> {
         cluster::quota::of_rules(self).await
-    }
-
-    async fn free_nat_addresses(&self) -> Result<Option<usize>> {
-        region::free_addresses(self).await
     }
 }
 

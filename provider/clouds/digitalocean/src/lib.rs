@@ -18,6 +18,7 @@ mod load_balancer;
 mod machines;
 mod naming;
 mod pacing;
+mod quotas;
 mod records;
 mod region;
 mod requests;
@@ -106,7 +107,7 @@ impl Cloud for DigitalOcean {
     }
 
     fn quotas(&self) -> Option<&dyn QuotaApi> {
-        None
+        Some(self)
     }
 
     fn secrets(&self) -> Option<&dyn SecretApi> {

@@ -4,7 +4,7 @@
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
-use clouds::{Error, Result};
+use clouds::{BalancerSizing, Error, Result};
 use http::Method;
 use ipnet::Ipv4Net;
 use serde_json::{Value as Json, json};
@@ -28,6 +28,8 @@ pub(crate) struct Balancer<'a> {
     /// Its own port, and that of the targets. There is one health check, for the first.
     pub(crate) ports: [(u16, u16); 2],
     proxy_protocol: bool,
+    /// Without it, the load balancer has the default timeout and keeps its size.
+    sizing: Option<BalancerSizing>,
 }
 
 impl<'a> Balancer<'a> {
@@ -38,6 +40,7 @@ impl<'a> Balancer<'a> {
             purpose: "ingress",
             ports: [(443, 30443), (80, 30080)],
             proxy_protocol: false,
+            sizing: None,
         }
     }
 
@@ -48,6 +51,7 @@ impl<'a> Balancer<'a> {
             purpose: "api",
             ports: [(6443, 6443), (50000, 50000)],
             proxy_protocol: false,
+            sizing: None,
         }
     }
 
@@ -57,6 +61,17 @@ impl<'a> Balancer<'a> {
             proxy_protocol,
             ..self
         }
+    }
+
+    pub(crate) fn with_sizing(self, sizing: BalancerSizing) -> Self {
+        Self {
+            sizing: Some(sizing),
+            ..self
+        }
+    }
+
+    fn idle_timeout(&self) -> u32 {
+        self.sizing.unwrap_or_default().idle_timeout_seconds
     }
 
     fn name(&self) -> String {
@@ -128,6 +143,10 @@ impl<'a> Balancer<'a> {
             && self.has_rules(existing)
             && existing.health_check == self.health_check()
             && existing.enable_proxy_protocol == self.proxy_protocol
+            && existing.sizing().idle_timeout_seconds == self.idle_timeout()
+            && self
+                .sizing
+                .is_none_or(|sizing| sizing.size_unit == existing.size_unit)
             && existing.firewall.deny.iter().all(|entry| entry == EVERYONE)
     }
 
@@ -144,6 +163,8 @@ impl<'a> Balancer<'a> {
             "health_check": self.health_check(),
             "enable_proxy_protocol": self.proxy_protocol,
             "firewall": lists,
+            "size_unit": self.sizing.unwrap_or_default().size_unit,
+            "http_idle_timeout_seconds": self.idle_timeout(),
         })
     }
 
@@ -166,7 +187,7 @@ impl<'a> Balancer<'a> {
         }
         // An update resets what it leaves out.
         let mut body = self.body(lists);
-        if existing.size_unit > 0 {
+        if existing.size_unit > 0 && self.sizing.is_none() {
             body["size_unit"] = existing.size_unit.into();
         }
         if !existing.project_id.is_empty() {
@@ -212,6 +233,15 @@ impl<'a> Balancer<'a> {
 
 fn is_active(existing: &LoadBalancer) -> bool {
     existing.status == "active" && !existing.ip.is_empty()
+}
+
+impl LoadBalancer {
+    pub(crate) fn sizing(&self) -> BalancerSizing {
+        BalancerSizing {
+            size_unit: self.size_unit,
+            idle_timeout_seconds: self.http_idle_timeout_seconds,
+        }
+    }
 }
 
 impl AccessLists {

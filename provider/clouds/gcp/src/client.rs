@@ -19,6 +19,8 @@ use crate::secrets::Secrets;
 pub(crate) struct Gcp {
     pub(crate) cloud_region: CloudRegion,
     pub(crate) compute: Compute,
+    /// For the quotas. Google's client for projects would add much to the build for one call.
+    pub(crate) compute_rest: Rest,
     pub(crate) secrets: Secrets,
     pub(crate) storage: Rest,
     pub(crate) dns: Rest,
@@ -96,6 +98,7 @@ impl Gcp {
                 compute.origin().ascii_serialization(),
                 credentials.clone(),
             ),
+            compute_rest: Rest::new(http.clone(), credentials.clone(), compute),
             secrets: Secrets::new(secrets, &project, region),
             storage: rest(
                 "storage_custom_endpoint",

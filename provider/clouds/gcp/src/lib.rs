@@ -21,6 +21,7 @@ mod identity;
 mod images;
 mod labels;
 mod machines;
+mod quotas;
 mod region;
 mod rest;
 mod secrets;

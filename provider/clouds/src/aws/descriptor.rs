@@ -1,5 +1,7 @@
 //! What is known about AWS without connecting to it.
 
+use std::time::Duration;
+
 use super::controller::CLOUD_CONTROLLER;
 use crate::capabilities::{Capabilities, Support};
 use crate::descriptor::{
@@ -82,6 +84,9 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         disk_type_changes: Support::Supported,
         late_integration: Support::Supported,
         registry_credentials: Support::Supported,
+        ingress_sizing: Support::Unsupported(
+            "The load balancers scale by themselves, and the provider keeps their idle timeout.",
+        ),
         rebuilds_machines: false,
     },
     config_patches: |_| Vec::new(),
@@ -121,7 +126,9 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         firewall_hint: "Route 53 checks the ingress load balancer from its own addresses. Add the CIDR \
              blocks that AWS publishes for the service `ROUTE53_HEALTHCHECKS`.",
     }),
-    nat_address_quota: Some("EC2-VPC Elastic IPs"),
+    reserved_cidrs: &[],
+    // Its DNS name and new targets take a few minutes (Network Load Balancer user guide).
+    balancer_delay: Duration::from_mins(5),
     default_group_role: Some(DEFAULT_GROUP_ROLE),
     archive: Some(ArchiveClass {
         name: "GLACIER_IR",

@@ -1,5 +1,7 @@
 //! What is known about DigitalOcean without connecting to it.
 
+use std::time::Duration;
+
 use serde_json::json;
 
 use super::controller::CLOUD_CONTROLLER;
@@ -83,6 +85,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         registry_credentials: Support::Unsupported(
             "Droplets have no identity. Use image pull secrets.",
         ),
+        ingress_sizing: Support::Supported,
         rebuilds_machines: false,
     },
     config_patches,
@@ -104,7 +107,14 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     firewall: None,
     ingress: None,
     health_checks: None,
-    nat_address_quota: None,
+    // Those of all regions. A region can reserve more, which only the apply finds out.
+    reserved_cidrs: &[
+        "10.229.0.0/16",
+        "10.244.0.0/16",
+        "10.245.0.0/16",
+        "10.246.0.0/24",
+    ],
+    balancer_delay: Duration::ZERO,
     default_group_role: None,
     archive: None,
     talos_installer: Some(TalosInstaller {

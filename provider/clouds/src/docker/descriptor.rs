@@ -1,5 +1,7 @@
 //! What is known about Docker without connecting to an engine.
 
+use std::time::Duration;
+
 use crate::capabilities::{Capabilities, Support};
 use crate::descriptor::{AccountIdFormat, Descriptor, TagRules};
 use crate::{Alias, ProviderType};
@@ -78,6 +80,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         registry_credentials: Support::Unsupported(
             "Containers have no identity. Use image pull secrets.",
         ),
+        ingress_sizing: Support::Unsupported("The load balancer is one container."),
         rebuilds_machines: true,
     },
     config_patches: |_| Vec::new(),
@@ -100,7 +103,8 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     firewall: None,
     ingress: None,
     health_checks: None,
-    nat_address_quota: None,
+    reserved_cidrs: &[],
+    balancer_delay: Duration::ZERO,
     default_group_role: None,
     archive: None,
     talos_installer: None,

@@ -1,5 +1,7 @@
 //! What is known about Google Cloud without connecting to it.
 
+use std::time::Duration;
+
 use super::controller::CLOUD_CONTROLLER;
 use super::naming::CLUSTER_LABEL;
 use crate::capabilities::{Capabilities, Support};
@@ -80,6 +82,9 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         registry_credentials: Support::Unsupported(
             "Talos has no credential provider for Artifact Registry. Use image pull secrets.",
         ),
+        ingress_sizing: Support::Unsupported(
+            "The load balancers scale by themselves, and the provider keeps their idle timeout.",
+        ),
         rebuilds_machines: false,
     },
     config_patches: |input| Vec::from_iter(input.deny_metadata_to_pods()),
@@ -108,7 +113,9 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     firewall: None,
     ingress: None,
     health_checks: None,
-    nat_address_quota: None,
+    reserved_cidrs: &[],
+    // The configuration of a global load balancer spreads in several minutes (its setup guides).
+    balancer_delay: Duration::from_mins(10),
     default_group_role: None,
     archive: Some(ArchiveClass {
         name: ARCHIVE_CLASS,

@@ -23,13 +23,8 @@ pub(super) async fn check_existing(
         })?;
     check_bucket_name(id, anchor.as_slice())?;
     let decision = ownership::decide(anchor.as_slice(), &id.region.scope(), &id.name);
-    let is_in_own_state = decision.is_in_own_state(&cx.provider_data);
     let outcome = AdoptionOutcome::Resumes("This apply creates what is missing.".to_owned());
-    if let Some(warning) =
-        ownership::existing_warning(&decision, &id.to_string(), &outcome, is_in_own_state)
-    {
-        cx.warn(warning);
-    }
+    ownership::plan_create(cx, &decision, &id.to_string(), &outcome)?;
     Ok(())
 }
 

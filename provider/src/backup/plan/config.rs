@@ -1,12 +1,15 @@
 //! Checks that need only the configuration and the state.
 
 use clouds::{ArchiveClass, ProviderType};
-use tf_provider::{Diagnostic, Diagnostics, path};
+use tf_provider::{Diagnostic, Diagnostics, Value, path};
 
 use crate::backup::model::BackupModel;
 use crate::backup::state::member_id;
 use crate::capabilities;
 use crate::deletion_protection;
+
+/// Default of `noncurrent_days` and `abort_incomplete_days`, which the state has on every cloud.
+const DEFAULT_DAYS: i64 = 7;
 
 /// Checks combinations of attributes.
 pub(in crate::backup) fn validate(config: &BackupModel, diagnostics: &mut Diagnostics) {
@@ -59,15 +62,16 @@ pub(in crate::backup) fn validate(config: &BackupModel, diagnostics: &mut Diagno
 /// Refuses attributes that the cloud does not support.
 fn check_capabilities(cloud: ProviderType, config: &BackupModel, diagnostics: &mut Diagnostics) {
     let supported = &cloud.descriptor().capabilities;
+    let is_custom = |days: &Value<i64>| days.known().is_some_and(|days| *days != DEFAULT_DAYS);
     for (support, is_set, attribute) in [
         (
             supported.durable_backups,
-            !config.noncurrent_days.is_null(),
+            is_custom(&config.noncurrent_days),
             path!("noncurrent_days"),
         ),
         (
             supported.durable_backups,
-            !config.abort_incomplete_days.is_null(),
+            is_custom(&config.abort_incomplete_days),
             path!("abort_incomplete_days"),
         ),
         (
@@ -92,7 +96,7 @@ fn check_capabilities(cloud: ProviderType, config: &BackupModel, diagnostics: &m
 
 /// Refuses to destroy or replace a backup store with `deletion_protection`.
 pub(in crate::backup) fn check_protection(prior: &BackupModel) -> Result<(), Diagnostic> {
-    let name = prior.name.as_str().unwrap_or_default();
+    let name = prior.name.display();
     deletion_protection::check_state(
         &format!("Backup store `{name}`"),
         &prior.deletion_protection,

@@ -79,18 +79,22 @@ pub(super) fn update(
     config: &BackupModel,
     plan: &mut BackupModel,
 ) -> Result<(), Diagnostics> {
-    let id = prior.id.as_str().unwrap_or_default();
+    let id = prior.id.require("id")?;
     cx.provider_data
         .check_state_environment(id, &prior.environment)?;
     // `read` does this too, but Terraform does not call it with `-refresh=false`.
     cx.provider_data
         .planned
-        .add_state(prior.ownership_id.as_str().unwrap_or_default());
+        .add_state(prior.ownership_id.require("ownership_id")?);
     let is_replaced = config.name != prior.name
         || config.region_id != prior.region_id
         || config.cloud_region != prior.cloud_region;
     if is_replaced {
         check_protection(prior)?;
+        let new_id = member_id(plan).ok().map(|id| id.to_string());
+        cx.provider_data
+            .destructions
+            .add_replacement(ResourceKind::Backup, id, new_id)?;
     }
     set_computed(&cx.provider_data, config, plan)?;
     replica::keep_region_name(prior, plan);

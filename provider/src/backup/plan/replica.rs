@@ -147,7 +147,7 @@ fn new_replica_warning(prior: &BackupModel, plan: &BackupModel) -> Option<Diagno
     if plan.replica.is_null() || location(prior) == location(plan) {
         return None;
     }
-    let name = prior.name.as_str().unwrap_or_default();
+    let name = prior.name.display();
     Some(
         Diagnostic::warning("The replica does not get existing objects")
             .detail(format!(
@@ -161,7 +161,7 @@ fn new_replica_warning(prior: &BackupModel, plan: &BackupModel) -> Option<Diagno
 
 fn kept_bucket_warning(prior: &BackupModel, plan: &BackupModel) -> Option<Diagnostic> {
     let (region, bucket) = location(prior)?;
-    let name = prior.name.as_str().unwrap_or_default();
+    let name = prior.name.display();
     let change = match (&plan.replica, location(plan)) {
         (Value::Null, _) => {
             let role = prior

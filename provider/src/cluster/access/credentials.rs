@@ -37,8 +37,8 @@ pub(crate) fn for_state(
     model: &ClusterModel,
     secrets: &SecretsBundle,
 ) -> Result<(String, String), Diagnostics> {
-    let name = model.name.as_str().unwrap_or_default();
-    let endpoint = model.endpoint.as_str().unwrap_or_default();
+    let name = model.name.require("name")?;
+    let endpoint = model.endpoint.require("endpoint")?;
     let talos_endpoint = model
         .talos_endpoint
         .as_str()

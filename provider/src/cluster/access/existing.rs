@@ -7,7 +7,8 @@ use talos::secrets::SecretsBundle;
 use tf_provider::{Diagnostic, Diagnostics};
 
 use super::keyring::Keyring;
-use super::talosconfig;
+use super::{hostname, talosconfig};
+use crate::cluster::spec::endpoints::endpoint;
 use crate::ids::MemberId;
 use crate::provider_data::ProviderData;
 use crate::{diagnostics, ownership};
@@ -53,6 +54,12 @@ impl ExistingCluster {
             machines,
             cloud,
         })
+    }
+
+    /// Returns the URL of the Kubernetes API for clients, or `None` without a load balancer.
+    pub(crate) fn endpoint(&self) -> Option<String> {
+        let address = &self.state.api_address;
+        (!address.is_empty()).then(|| endpoint(hostname::read(&self.anchor).unwrap_or(address)))
     }
 
     /// Reads the cluster's secrets from the user data of a control-plane node, or from a node with

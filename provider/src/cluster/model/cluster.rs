@@ -8,6 +8,7 @@ use tf_provider::{Diagnostic, Diagnostics, Model, Set, Timeouts, Value, parse_du
 
 use super::node::Node;
 use super::pools::{ControlPlane, WorkerPool};
+use super::rollout::Rollout;
 use super::snapshots::{EtcdSnapshots, RestoreFrom};
 use super::validators;
 use crate::cloud_blocks::{AwsCluster, DigitalOceanCluster, GcpCluster};
@@ -89,6 +90,11 @@ pub(crate) struct ClusterModel {
     /// on an existing cluster. Only supported on AWS and Google Cloud.
     #[attr(optional, computed)]
     pub(crate) public_endpoint: Value<bool>,
+    /// DNS name of the Kubernetes API in `endpoint` and in kubeconfigs, such as `k8s.example.com`.
+    /// Create its record yourself, and point it to `talos_endpoint`. Nodes and the provider do not
+    /// depend on it. Defaults to the address of the load balancer. Not supported on Docker.
+    #[attr(optional, validate = validators::hostname)]
+    pub(crate) api_hostname: Value<String>,
     /// Additional host names and IP addresses for the certificates of the Kubernetes API and the
     /// Talos API.
     #[attr(optional, computed)]
@@ -129,9 +135,13 @@ pub(crate) struct ClusterModel {
     /// PodDisruptionBudget protects can take that long. Defaults to `15m`.
     #[attr(optional, validate = tf_provider::validate_duration)]
     pub(crate) drain_timeout: Value<String>,
-    /// Generations of nodes by name, such as `{ "general-0" = 1 }`. Increase the number of a node
-    /// to replace it. Each defaults to
-    /// 0. Decreasing or removing one has no effect.
+    /// Most that an update may do to running nodes: `none`, `reboot`, or `replace`, which also allows
+    /// deleting them. An update that needs more fails before it changes the cluster. The environment
+    /// variable `INFERADB_MAX_DISRUPTION` can lower it. Defaults to `replace`.
+    #[attr(optional, validate = crate::safeguards::Disruption::validate)]
+    pub(crate) max_disruption: Value<String>,
+    /// Generations of nodes by name, such as `{ "general-0" = 1 }`. Each defaults to 0. Increase
+    /// the number of a node to replace it. Decreasing or removing one has no effect.
     #[attr(optional, validate = validators::generations)]
     pub(crate) node_generations: Value<BTreeMap<String, Value<i64>>>,
 
@@ -183,11 +193,18 @@ pub(crate) struct ClusterModel {
     /// Backup restores. The provider leaves copies alone.
     #[attr(computed)]
     pub(crate) drift: Value<Vec<Value<String>>>,
-    /// URL of the Kubernetes API, `https://ADDRESS:PORT`. The port is 6443, or a published port of
-    /// the host on Docker.
+    /// URL of the Kubernetes API, `https://HOST:PORT`, with `api_hostname` if that is set. The port
+    /// is 6443, or a published port of the host on Docker.
     #[attr(computed)]
     pub(crate) endpoint: Value<String>,
-    /// URL of the Kubernetes API for the nodes, if it differs from `endpoint`.
+    /// URL of the Kubernetes API with the address of its load balancer.
+    #[attr(computed)]
+    pub(crate) load_balancer_endpoint: Value<String>,
+    /// URL of the Kubernetes API that the nodes were created with. Service-account tokens keep it if
+    /// the load balancer is replaced, so they stay valid.
+    #[attr(computed)]
+    pub(crate) original_endpoint: Value<String>,
+    /// URL of the Kubernetes API for the nodes, if it differs from `load_balancer_endpoint`.
     #[attr(computed)]
     pub(crate) internal_endpoint: Value<String>,
     /// Address of the Talos API, with the port if it is not 50000.
@@ -218,6 +235,10 @@ pub(crate) struct ClusterModel {
     /// each node. The nodes of spot and autoscaling pools are not included.
     #[attr(computed)]
     pub(crate) nodes: Value<BTreeMap<String, Value<Node>>>,
+    /// Steps of the planned update, with the nodes that they reboot or delete. A plan without changes
+    /// keeps those of the last update. See the guide "Review plans and automate applies".
+    #[attr(computed)]
+    pub(crate) rollout: Value<Rollout>,
     /// Admin kubeconfig, valid for one year. An apply in its last 30 days renews it. Null unless
     /// `credentials_in_state` is `true`.
     #[attr(computed, sensitive)]
@@ -255,6 +276,12 @@ pub(crate) struct ClusterModel {
 }
 
 impl ClusterModel {
+    /// Returns the ID that follows from `region_id` and `name`, or `None` while one is unknown.
+    pub(crate) fn configured_id(&self) -> Option<String> {
+        let region = parse_region_id(&self.region_id).ok()?;
+        Some(format!("{region}/{}", self.name.known()?))
+    }
+
     /// Returns `talos_version` in the form in which nodes and images have it, such as `v1.14.1`.
     /// The configured one can lack the `v`.
     pub(crate) fn canonical_talos_version(&self) -> Option<String> {
@@ -299,7 +326,7 @@ impl ClusterModel {
 
 /// Parses `region_id`, which the validators have already checked.
 pub(crate) fn parse_region_id(id: &Value<String>) -> Result<RegionId, Diagnostics> {
-    let text = id.as_str().unwrap_or_default();
+    let text = id.require("region_id")?;
     text.parse().map_err(|error| {
         Diagnostic::error("Invalid `region_id`")
             .detail(format!("{error}"))

@@ -49,6 +49,11 @@ pub(crate) fn configured() -> ClusterModel {
         drift: Value::Known(Vec::new()),
         endpoint: "https://api.example.com:6443".into(),
         internal_endpoint: Value::Null,
+        load_balancer_endpoint: "https://api.example.com:6443".into(),
+        original_endpoint: Value::Null,
+        api_hostname: Value::Null,
+        max_disruption: Value::Null,
+        rollout: Value::Null,
         node_cidr: Value::Null,
         talos_endpoint: Value::Null,
         nodes: Value::Known(

@@ -7,6 +7,7 @@ pub(crate) mod fixture;
 mod groups;
 mod node;
 mod pools;
+mod rollout;
 mod snapshots;
 mod validators;
 
@@ -14,4 +15,5 @@ pub(crate) use self::cluster::{ClusterModel, parse_region_id};
 pub(crate) use self::groups::{Autoscaling, Spot};
 pub(crate) use self::node::{Node, node_state, pool_value};
 pub(crate) use self::pools::{ControlPlane, WorkerPool};
+pub(crate) use self::rollout::Rollout;
 pub(crate) use self::snapshots::RestoreFrom;

@@ -242,6 +242,18 @@ pub(super) fn generations(numbers: &BTreeMap<String, Value<i64>>) -> Result<(), 
         .try_for_each(generation)
 }
 
+pub(super) fn hostname(name: &str) -> Result<(), String> {
+    let is_label = |label| crate::names::check_dns_label(label, 63).is_ok();
+    let is_address = name.parse::<std::net::IpAddr>().is_ok();
+    if name.len() <= 253 && name.contains('.') && name.split('.').all(is_label) && !is_address {
+        return Ok(());
+    }
+    Err(format!(
+        "`{name}` is not a DNS name. Use one such as `k8s.example.com`, in lower case and without \
+         `https://`, a port or a final dot."
+    ))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

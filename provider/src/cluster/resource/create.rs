@@ -8,6 +8,7 @@ use tf_provider::{Diagnostic, Diagnostics, Path, Value};
 
 use super::infrastructure::{cluster_spec, final_state, modified_by_another_run};
 use super::token_issuer;
+use crate::cluster::access::hostname;
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::access::machines::{CAS_TAG, CREATED_WITH_TAG, generation_in};
 use crate::cluster::access::region_context::{RegionContext, check_kubernetes};
@@ -66,7 +67,7 @@ pub(super) async fn create(
 
     let recorder = StateRecorder::new(
         cx,
-        initial_state(&region_context, &ownership_id, &plan),
+        initial_state(&region_context, &ownership_id, &name, &plan),
         ClusterPrivate::default(),
     );
     if let Some(anchor) = &anchor {
@@ -150,6 +151,9 @@ pub(super) async fn create(
     deletion_protection::apply(cloud, anchor, &plan.deletion_protection)
         .await
         .map_err(failed)?;
+    hostname::apply(cloud, anchor, &plan.api_hostname)
+        .await
+        .map_err(failed)?;
     // Last, because the next apply can resume an unfinished cluster. A finished one that no state
     // contains needs an import.
     cloud
@@ -163,15 +167,13 @@ pub(super) async fn create(
 fn initial_state(
     region_context: &RegionContext,
     ownership_id: &OwnershipId,
+    name: &str,
     plan: &ClusterModel,
 ) -> ClusterModel {
     ClusterModel {
         status: ownership::UNFINISHED.into(),
         ownership_id: ownership_id.0.as_str().into(),
-        id: region_context
-            .cluster_id(plan.name.as_str().unwrap_or_default())
-            .to_string()
-            .into(),
+        id: region_context.cluster_id(name).to_string().into(),
         environment: region_context.region_id.environment.as_str().into(),
         account_id: region_context.account_id.as_str().into(),
         provider_type: region_context

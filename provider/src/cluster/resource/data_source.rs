@@ -134,7 +134,7 @@ impl DataSource for ClusterDataSource {
         cx: &ReadContext<ProviderData>,
         config: ClusterData,
     ) -> Result<ClusterData, Diagnostics> {
-        let id = MemberId::parse(config.id.as_str().unwrap_or_default());
+        let id = MemberId::parse(config.id.require("id")?);
         let id = id.map_err(|error| Diagnostic::error("Invalid ID").detail(error.to_string()))?;
         let mut cluster = ExistingCluster::read(&cx.provider_data, id, "`id`").await?;
         let secrets = Box::pin(cluster.secrets()).await;
@@ -205,7 +205,7 @@ fn describe(
         config_contract: control_plane
             .and_then(|machine| machine.tags.get(CONTRACT_TAG).cloned())
             .into(),
-        endpoint: url.into(),
+        endpoint: cluster.endpoint().into(),
         internal_endpoint: state.internal_api_address.as_deref().map(endpoint).into(),
         talos_endpoint: talos_endpoint.into(),
         cluster_ca_certificate: ca.into(),

@@ -1,7 +1,7 @@
 //! Deletes a cluster.
 
 use clouds::OwnershipId;
-use tf_provider::{Diagnostic, Diagnostics, Value};
+use tf_provider::{Diagnostic, Diagnostics};
 
 use super::volumes;
 use crate::cluster::model::{ClusterModel, parse_region_id};
@@ -11,7 +11,7 @@ use crate::{deletion_protection, diagnostics};
 
 /// Refuses to destroy or replace a cluster with `deletion_protection`.
 pub(super) fn check_protection(prior: &ClusterModel) -> Result<(), Diagnostic> {
-    let name = prior.name.as_str().unwrap_or_default();
+    let name = prior.name.display();
     deletion_protection::check_state(
         &format!("Cluster `{name}`"),
         &prior.deletion_protection,
@@ -27,7 +27,7 @@ pub(super) async fn delete(
     prior: &ClusterModel,
 ) -> Result<(), Diagnostics> {
     check_protection(prior)?;
-    let id = prior.id.as_str().unwrap_or_default();
+    let id = prior.id.require("id")?;
     if planned.keeps(&replacement_key(prior), prior.status.as_str()) {
         tracing::info!(
             cluster = id,
@@ -79,28 +79,22 @@ pub(super) async fn delete(
 /// Returns the key of a cluster in a plan or in the state. Builds the ID from the attributes,
 /// because `id` can be unknown in a plan.
 pub(super) fn replacement_key(model: &ClusterModel) -> ReplacementKey {
-    let text = |value: &Value<String>| value.as_str().unwrap_or_default().to_owned();
-    ReplacementKey::new(
-        &model
-            .name
-            .as_str()
-            .map(|name| format!("{}/{name}", text(&model.region_id)))
-            .unwrap_or_default(),
+    // With an unknown value, the plan cannot keep an existing cluster.
+    known_key(model).unwrap_or_default()
+}
+
+fn known_key(model: &ClusterModel) -> Option<ReplacementKey> {
+    let public_endpoint = model
+        .public_endpoint
+        .known()
+        .map_or_else(|| "default".to_owned(), ToString::to_string);
+    Some(ReplacementKey::new(
+        &model.configured_id()?,
         [
-            (
-                "public_endpoint",
-                model
-                    .public_endpoint
-                    .known()
-                    .map(ToString::to_string)
-                    .unwrap_or_default(),
-            ),
-            (
-                "talos_version",
-                model.canonical_talos_version().unwrap_or_default(),
-            ),
-            ("pod_cidr", text(&model.pod_cidr)),
-            ("service_cidr", text(&model.service_cidr)),
+            ("public_endpoint", public_endpoint),
+            ("talos_version", model.canonical_talos_version()?),
+            ("pod_cidr", model.pod_cidr.known()?.clone()),
+            ("service_cidr", model.service_cidr.known()?.clone()),
         ],
-    )
+    ))
 }

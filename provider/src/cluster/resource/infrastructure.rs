@@ -13,7 +13,7 @@ use crate::cluster::model::ClusterModel;
 use crate::cluster::observe::facts::Facts;
 use crate::cluster::state::private::ClusterPrivate;
 use crate::firewall::allowed_cidrs;
-use crate::values::string_map;
+use crate::values::{string_map, unknown_at_apply};
 use crate::{cidr, ownership};
 
 /// Returns the planned firewall, load balancer and integration as the `clouds` crate expects them.
@@ -33,7 +33,7 @@ pub(super) fn cluster_spec(
                 })
             };
             allowed_cidrs(list)
-                .unwrap_or_default()
+                .ok_or_else(|| unknown_at_apply(attribute))?
                 .iter()
                 .map(parse)
                 .collect()
@@ -53,7 +53,7 @@ pub(super) fn cluster_spec(
             worker_identity: plan.setting(Setting::WorkerIdentity).into_known(),
             permissions_boundary: plan.setting(Setting::PermissionsBoundary).into_known(),
         }),
-        tags: string_map(&plan.tags_all).unwrap_or_default(),
+        tags: string_map(&plan.tags_all).ok_or_else(|| unknown_at_apply("tags_all"))?,
     })
 }
 

@@ -13,6 +13,7 @@ mod read;
 mod running_nodes;
 mod semantic_equality;
 mod token_issuer;
+mod unchecked;
 mod update;
 mod volumes;
 
@@ -21,12 +22,14 @@ pub(super) mod data_source;
 
 use std::time::Duration;
 
+use clouds::ResourceKind;
 use tf_provider::{
     ApplyContext, DefaultTimeouts, Diagnostics, PlanContext, ReadContext, Resource, Timeouts, Value,
 };
 
 use crate::cluster::model::ClusterModel;
 use crate::cluster::state::private::{ClusterPrivate, PlannedPrivate};
+use crate::ownership;
 use crate::provider_data::ProviderData;
 
 /// The `inferadb_cluster` resource.
@@ -61,6 +64,9 @@ impl Resource for ClusterResource {
         config: &ClusterModel,
         plan: &mut ClusterModel,
     ) -> Result<PlannedPrivate, Diagnostics> {
+        if let Some(id) = config.configured_id() {
+            cx.label_warnings(&id);
+        }
         semantic_equality::use_config(config, plan);
         Ok(PlannedPrivate {
             replacement: Box::pin(plan::create(cx, config, plan)).await?,
@@ -76,6 +82,7 @@ impl Resource for ClusterResource {
         config: &ClusterModel,
         plan: &mut ClusterModel,
     ) -> Result<PlannedPrivate, Diagnostics> {
+        cx.label_warnings(prior.id.require("id")?);
         semantic_equality::use_config(config, plan);
         newer_versions::keep(cx, prior, plan);
         semantic_equality::keep_equal(
@@ -85,6 +92,10 @@ impl Resource for ClusterResource {
             plan,
         );
         let approval = Box::pin(plan::update(cx, private, prior, config, plan)).await?;
+        // The plan during the apply could come to other steps, which Terraform would refuse.
+        if !cx.is_config_known || plan.tags_all.is_unknown() {
+            plan.rollout = Value::unknown();
+        }
         Ok(PlannedPrivate {
             approval,
             ..PlannedPrivate::default()
@@ -98,6 +109,9 @@ impl Resource for ClusterResource {
         prior: &ClusterModel,
     ) -> Result<PlannedPrivate, Diagnostics> {
         delete::check_protection(prior)?;
+        let id = prior.id.require("id")?;
+        cx.label_warnings(id);
+        ownership::plan_destroy(cx, ResourceKind::Cluster, id)?;
         volumes::warn_before_destroy(cx, prior).await;
         Ok(PlannedPrivate::default())
     }

@@ -11,11 +11,11 @@ use crate::provider_data::ProviderData;
 /// Terraform lets a plan keep a prior value. For a replacement, it also shows this warning, and
 /// then plans again with the configured versions.
 pub(super) fn keep(cx: &PlanContext<ProviderData>, prior: &ClusterModel, plan: &mut ClusterModel) {
-    let name = prior.name.as_str().unwrap_or_default();
+    let name = prior.name.display();
     let keep =
         |plan: &mut Value<String>, prior: &Value<String>, (product, attribute): (&str, &str)| {
-            let configured = plan.as_str().unwrap_or_default();
-            let running = prior.as_str().unwrap_or_default();
+            let configured = plan.display();
+            let running = prior.display();
             cx.warn(
                 Diagnostic::warning(format!(
                     "Cluster `{name}` runs {product} {running}, which is newer than {configured}"

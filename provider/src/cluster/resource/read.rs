@@ -3,19 +3,20 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use clouds::{Cloud, ClusterState, Groups, Machine};
-use tf_provider::{Diagnostic, Diagnostics, ReadContext, Value};
+use tf_provider::{Diagnostics, ReadContext, Value};
 
 use super::group_drift::drift_of_groups;
 use super::plan::credentials::expiring_credentials;
 use super::running_nodes::refresh_nodes;
-use super::{copies, token_issuer};
+use super::{copies, token_issuer, unchecked};
 use crate::cluster::access::groups::list_groups;
+use crate::cluster::access::hostname;
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::model::{ClusterModel, parse_region_id};
 use crate::cluster::observe::facts::Facts;
 use crate::cluster::observe::survey::{Survey, ingress_targets};
 use crate::cluster::spec::cluster::Spec;
-use crate::cluster::spec::endpoints::set_endpoints;
+use crate::cluster::spec::endpoints::{client_endpoint, set_endpoints};
 use crate::cluster::state::private::ClusterPrivate;
 use crate::cluster::state::recorder::records_of;
 use crate::provider_data::ProviderData;
@@ -30,7 +31,8 @@ pub(super) async fn read(
     private: Option<ClusterPrivate>,
     mut state: ClusterModel,
 ) -> Result<Option<(ClusterModel, Option<ClusterPrivate>)>, Diagnostics> {
-    let id = state.id.as_str().unwrap_or_default().to_owned();
+    let id = state.id.require("id")?.clone();
+    cx.label_warnings(&id);
     let region_id = parse_region_id(&state.region_id)?;
     let connection = cx
         .provider_data
@@ -46,7 +48,7 @@ pub(super) async fn read(
     let failed =
         |error: clouds::Error| Diagnostics::from(diagnostics::read_error(&summary, &error));
 
-    let ownership_id = state.ownership_id.as_str().unwrap_or_default();
+    let ownership_id = state.ownership_id.require("ownership_id")?;
     let Some(anchor) = &ownership::owned_cluster(cloud, ownership_id, state.anchor_id.as_str())
         .await
         .map_err(failed)?
@@ -67,10 +69,12 @@ pub(super) async fn read(
         anchor,
         &state.deletion_protection,
     ));
+    cluster
+        .drift
+        .extend(hostname::drift(anchor, &state.api_hostname));
     let existing = machines.clone();
     let (machines, spares) = copies::select_nodes(machines, &state);
-    if let Some(warning) = copies::warning(state.name.as_str().unwrap_or_default(), &cluster.copies)
-    {
+    if let Some(warning) = copies::warning(state.name.require("name")?, &cluster.copies) {
         cx.warn(warning);
     }
     let ClusterPrivate {
@@ -110,7 +114,7 @@ pub(super) async fn read(
             .descriptor()
             .cloud_controller
             .as_ref();
-        let name = state.name.as_str().unwrap_or_default();
+        let name = state.name.require("name")?;
         state.cloud_cluster_id = controller
             .map(|controller| (controller.cluster_id)(&region_id.scope(), name))
             .into();
@@ -132,6 +136,12 @@ pub(super) async fn read(
             groups: &groups,
         };
         facts = Some(Box::pin(listed.survey(cx, &state, keyring, previous)).await?);
+    } else if anchor.finished {
+        unchecked::report(
+            cx,
+            "Cannot check the nodes without the cluster's secrets",
+            "Neither the state nor the nodes' user data has them. Restore an earlier state.",
+        )?;
     }
     let keyring = keyring.map(|keyring| match &facts {
         Some(facts) if keyring.is_rotating() && facts.has_rotated(&keyring) => {
@@ -198,13 +208,10 @@ impl Listed<'_> {
             Some(checks) => checks.impaired_machines().await,
             None => Ok(BTreeMap::new()),
         };
-        let impaired = impaired.unwrap_or_else(|error| {
-            cx.warn(
-                Diagnostic::warning("Cannot check whether the cloud reports nodes as unhealthy")
-                    .detail(format!("{error}.")),
-            );
-            BTreeMap::new()
-        });
+        let impaired = impaired.or_else(|error| {
+            let summary = "Cannot check whether the cloud reports nodes as unhealthy";
+            unchecked::report(cx, summary, &format!("{error}.")).map(|()| BTreeMap::new())
+        })?;
         let mut targets = BTreeMap::new();
         let failed = |error: clouds::Error| {
             diagnostics::read_error("Cannot read the region of the cluster", &error)
@@ -221,7 +228,7 @@ impl Listed<'_> {
             targets = ingress_targets(cloud, &region).await?;
         }
         let (talos, kubernetes) =
-            keyring.connect(state.endpoint.as_str().unwrap_or(NO_ENDPOINT))?;
+            keyring.connect(state.load_balancer_endpoint.as_str().unwrap_or(NO_ENDPOINT))?;
         let recorded = state.nodes.known().into_iter().flatten();
         let recorded = recorded
             .filter_map(|(name, node)| Some((name.clone(), node.known()?.zone.known()?.clone())));
@@ -232,7 +239,10 @@ impl Listed<'_> {
             targets: &targets,
             awaits_public_addresses: machines.iter().any(|machine| machine.public_ip.is_some()),
             talos: &talos,
-            kubernetes: state.endpoint.is_known().then_some(&kubernetes),
+            kubernetes: state
+                .load_balancer_endpoint
+                .is_known()
+                .then_some(&kubernetes),
             booting: &BTreeSet::new(),
             records: &records_of(state),
             zones: previous
@@ -242,18 +252,7 @@ impl Listed<'_> {
                 .collect(),
         };
         let (facts, silent) = survey.read().await;
-        if let Some(name) = state.name.as_str().filter(|_| !silent.is_empty()) {
-            let summary = format!(
-                "{} of {} nodes of cluster `{name}` do not respond",
-                silent.len(),
-                machines.len()
-            );
-            cx.warn(Diagnostic::warning(summary).detail(format!(
-                "Their versions and machine configs in the state may be outdated. Check that the \
-                 nodes run and that Terraform can reach their Talos API.\n{}",
-                silent.join("\n")
-            )));
-        }
+        unchecked::report_silence(cx, state.name.require("name")?, &facts, &silent)?;
         Ok(facts)
     }
 }
@@ -300,8 +299,9 @@ fn set_drift(state: &mut ClusterModel, cluster: &ClusterState, spares: &[Machine
     }
     state.drift = copies::drift(cluster, spares);
     if cluster.api_address.is_empty() {
-        state.endpoint = Value::Null;
+        state.load_balancer_endpoint = Value::Null;
         state.internal_endpoint = Value::Null;
         state.talos_endpoint = Value::Null;
+        state.endpoint = client_endpoint(state);
     }
 }

@@ -12,7 +12,7 @@ use crate::capabilities::require;
 use crate::cluster::access::region_context::RegionContext;
 use crate::cluster::model::ClusterModel;
 use crate::diagnostics;
-use crate::values::string_map;
+use crate::values::{string_map, unknown_at_apply};
 
 /// Publishes the documents of the issuer and registers it with the cloud, if the cluster has
 /// `cloud_integration`. Sets its attributes in the plan.
@@ -25,12 +25,12 @@ pub(super) async fn apply(
     if !plan.has_integration() {
         return Ok(());
     }
-    let name = plan.name.as_str().unwrap_or_default();
+    let name = plan.name.require("name")?;
     let summary = format!("Cannot publish the OIDC issuer of cluster `{name}`");
     let spec = TokenIssuerSpec {
         url: plan.oidc_issuer_url.as_str().map(str::to_owned),
         keys: public_keys(bundle)?,
-        tags: string_map(&plan.tags_all).unwrap_or_default(),
+        tags: string_map(&plan.tags_all).ok_or_else(|| unknown_at_apply("tags_all"))?,
     };
     let cluster = ClusterRef {
         scope: region_context.scope(),

@@ -9,15 +9,17 @@ use tf_provider::{Diagnostic, Diagnostics};
 use super::infrastructure::{cluster_spec, final_state, modified_by_another_run};
 use super::{copies, token_issuer};
 use crate::cloud_blocks::Setting;
+use crate::cluster::access::hostname;
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::access::region_context::RegionContext;
 use crate::cluster::execute::controller_token::replace_token;
 use crate::cluster::execute::converge::{connect, converge};
 use crate::cluster::execute::handover::may_leave_ingress;
 use crate::cluster::execute::run::{Mode, Run};
-use crate::cluster::model::ClusterModel;
+use crate::cluster::model::{ClusterModel, Rollout};
 use crate::cluster::snapshots::store::store_secrets;
 use crate::cluster::spec::cluster::Spec;
+use crate::cluster::spec::endpoints::set_endpoints;
 use crate::cluster::state::private::ClusterPrivate;
 use crate::cluster::state::recorder::{Apply, StateRecorder};
 use crate::{deletion_protection, diagnostics, ownership};
@@ -31,6 +33,9 @@ pub(super) async fn update(
     prior: ClusterModel,
     mut plan: ClusterModel,
 ) -> Result<(ClusterModel, ClusterPrivate), Diagnostics> {
+    if plan.rollout.is_unknown() {
+        plan.rollout = Rollout::unknown(&prior.rollout).into();
+    }
     let planned = Spec::require(&plan)?;
     let prior_spec = Spec::parse(&prior);
     let id = &planned.id;
@@ -76,6 +81,8 @@ pub(super) async fn update(
         delete_volumes: plan.delete_volumes.clone(),
         drain_timeout: plan.drain_timeout.clone(),
         timeouts: plan.timeouts.clone(),
+        max_disruption: plan.max_disruption.clone(),
+        rollout: plan.rollout.clone(),
         etcd_snapshots: plan.etcd_snapshots.clone(),
         restore_from: plan.restore_from.clone(),
         ..prior.clone()
@@ -117,13 +124,7 @@ pub(super) async fn update(
     token_issuer::apply(&region_context, &cluster, &mut plan, &keyring.bundle).await?;
 
     // A new load balancer has another address than the one in the plan.
-    let recorded = recorder.current().0;
-    let plan = ClusterModel {
-        endpoint: recorded.endpoint,
-        internal_endpoint: recorded.internal_endpoint,
-        talos_endpoint: recorded.talos_endpoint,
-        ..plan
-    };
+    set_endpoints(&mut plan, &cluster);
     let mut spec = Spec::require(&plan)?;
     spec.ingress &= region_context.region.ingress.is_some();
     if !spec.ingress && cluster.allows_ingress {
@@ -156,6 +157,9 @@ pub(super) async fn update(
         Box::pin(replace_token(&run, &connect(&run, &keyring)?)).await?;
     }
 
+    hostname::apply(cloud, &anchor, &plan.api_hostname)
+        .await
+        .map_err(failed)?;
     // Somebody may have removed the tag. Without it, another state could adopt the cluster.
     if !anchor.finished {
         cloud

@@ -72,7 +72,7 @@ async fn warning(
         Ok(volumes) => volumes.iter().map(describe).collect::<Vec<_>>().join("\n"),
         Err(error) => format!("The provider cannot list them: {error}"),
     };
-    let name = state.name.as_str().unwrap_or_default();
+    let name = state.name.display();
     Some(
         Diagnostic::warning(format!("Volumes of cluster `{name}` {verb}"))
             .detail(format!("{list}\n\n{next_step}")),

@@ -12,6 +12,9 @@ use crate::cluster::model::ClusterModel;
 /// own.
 const SEPARATE_DOCUMENTS_SINCE: u16 = 14;
 
+/// Stands for an account that is still unknown, so that the plan of a new cluster can check configs.
+const PLACEHOLDER_ACCOUNT: &str = "unknown-account";
+
 /// The controller of a cluster.
 #[derive(Clone)]
 pub(crate) struct Controller {
@@ -50,7 +53,7 @@ impl Controller {
         let manifest = (cloud.manifest)(ControllerInput {
             cluster_id: model.cloud_cluster_id.as_str()?,
             kubernetes_minor: kubernetes.minor(),
-            account_id: model.account_id.as_str().unwrap_or_default(),
+            account_id: model.account_id.as_str().unwrap_or(PLACEHOLDER_ACCOUNT),
             provider_region: model.provider_region.as_str()?,
         })?;
         let pulls_from_registry = model.registry_credentials.known() == Some(&true);

@@ -106,17 +106,23 @@ impl Spec {
                 .into_known()
                 .map(Zeroizing::new),
             snapshots: SnapshotSettings::parse(model),
-            tags: string_map(&model.tags_all).unwrap_or_default(),
+            tags: match &model.tags_all {
+                // They decide no step, and `require` refuses them.
+                Value::Unknown(_) => BTreeMap::new(),
+                tags => string_map(tags)?,
+            },
         })
     }
 
     /// Parses the plan of an apply, in which all values are known.
     pub(crate) fn require(plan: &ClusterModel) -> Result<Self, Diagnostic> {
-        Self::parse(plan).ok_or_else(|| {
-            Diagnostic::error("The configuration of the cluster is unknown during the apply")
-                .detail("No node was changed.")
-                .bug()
-        })
+        Self::parse(plan)
+            .filter(|_| !plan.tags_all.is_unknown())
+            .ok_or_else(|| {
+                Diagnostic::error("The configuration of the cluster is unknown during the apply")
+                    .detail("No node was changed.")
+                    .bug()
+            })
     }
 
     pub(crate) fn cloud(&self) -> ProviderType {

@@ -1,8 +1,10 @@
 //! The endpoints of a cluster: the URLs of its Kubernetes API, and the address of its Talos API.
 
 use clouds::ClusterState;
+use tf_provider::Value;
 
 use crate::cluster::model::ClusterModel;
+use crate::ownership::UNFINISHED;
 
 /// Returns the URL of the Kubernetes API. The default port is 6443.
 pub(crate) fn endpoint(address: &str) -> String {
@@ -20,6 +22,14 @@ pub(crate) fn host(endpoint: &str) -> &str {
     host.trim_start_matches('[').trim_end_matches(']')
 }
 
+/// Returns the attribute `endpoint`.
+pub(crate) fn client_endpoint(model: &ClusterModel) -> Value<String> {
+    match model.api_hostname.as_ref() {
+        Value::Null => model.load_balancer_endpoint.clone(),
+        name => name.and_then(|name| endpoint(name).into()),
+    }
+}
+
 /// Sets the endpoints in the state from the cluster's load balancer.
 pub(crate) fn set_endpoints(model: &mut ClusterModel, cluster: &ClusterState) {
     if cluster.api_address.is_empty() {
@@ -33,7 +43,12 @@ pub(crate) fn set_endpoints(model: &mut ClusterModel, cluster: &ClusterState) {
         .into();
     model.internal_endpoint = cluster.internal_api_address.as_deref().map(endpoint).into();
     model.node_cidr = cluster.node_cidr.map(|cidr| cidr.to_string()).into();
-    model.endpoint = public.into();
+    // No pod of an unfinished cluster has a token to keep.
+    if !model.original_endpoint.is_known() || model.status.as_str() == Some(UNFINISHED) {
+        model.original_endpoint = model.internal_endpoint.as_str().unwrap_or(&public).into();
+    }
+    model.load_balancer_endpoint = public.into();
+    model.endpoint = client_endpoint(model);
     if model.public_endpoint.is_unknown() {
         model.public_endpoint = cluster.public_api.into();
     }

@@ -66,14 +66,20 @@ impl ConfigInput {
         let talos_version = TalosVersion::parse(model.talos_version.as_str()?).ok()?;
         let contract = TalosVersion::parse(model.config_contract.as_str()?).ok()?;
         let public = model
-            .endpoint
+            .load_balancer_endpoint
             .as_str()
             .map_or_else(|| endpoint(PLACEHOLDER_HOST), str::to_owned);
         let internal = model.internal_endpoint.as_str().map(str::to_owned);
         let hosts = std::iter::once(&public)
             .chain(&internal)
             .map(|endpoint| host(endpoint).to_owned());
-        let cert_sans = hosts.chain(strings(&model.cert_sans)?).collect();
+        let mut cert_sans: Vec<String> = hosts.chain(strings(&model.cert_sans)?).collect();
+        if !model.api_hostname.is_null() {
+            let name = model.api_hostname.known()?;
+            cert_sans.retain(|other| other != name);
+            cert_sans.push(name.clone());
+        }
+        let endpoint = internal.unwrap_or(public);
         let kubernetes_version =
             KubernetesVersion::parse(model.kubernetes_version.as_str()?).ok()?;
         let controller = match model.cloud_integration {
@@ -84,7 +90,12 @@ impl ConfigInput {
         Some(Self {
             cluster: ClusterInput {
                 cluster_name: model.name.as_str()?.to_owned(),
-                endpoint: internal.unwrap_or(public),
+                original_endpoint: model
+                    .original_endpoint
+                    .known()
+                    .filter(|original| **original != endpoint)
+                    .cloned(),
+                endpoint,
                 talos_version,
                 contract,
                 kubernetes_version,

@@ -99,7 +99,7 @@ fn add_control_plane(
         block_index: 0,
         index: 0,
         machine_type: block.machine_type.known()?.clone(),
-        disk_size: u32::try_from(*block.disk_size.known()?).ok()?,
+        disk_size: disk_size(&block.disk_size)?,
         disk_type: disk_type(&block.disk_type)?,
         zones: zones(&block.zones)?,
         labels: BTreeMap::new(),
@@ -143,7 +143,7 @@ pub(crate) fn pool_node(
         block_index,
         index: 0,
         machine_type: pool.machine_type.known()?.clone(),
-        disk_size: u32::try_from(*pool.disk_size.known()?).ok()?,
+        disk_size: disk_size(&pool.disk_size)?,
         disk_type: disk_type(&pool.disk_type)?,
         zones: zones(&pool.zones)?,
         labels: string_map(&pool.labels)?,
@@ -160,7 +160,18 @@ pub(crate) fn pool_node(
 
 /// Empty on clouds without root disks.
 fn disk_type(value: &Value<String>) -> Option<String> {
-    (!value.is_unknown()).then(|| value.known().cloned().unwrap_or_default())
+    match value {
+        Value::Null => Some(String::new()),
+        value => value.known().cloned(),
+    }
+}
+
+/// 0 on clouds without root disks.
+fn disk_size(value: &Value<i64>) -> Option<u32> {
+    match value {
+        Value::Null => Some(0),
+        value => u32::try_from(*value.known()?).ok(),
+    }
 }
 
 /// Sorts the zones and removes duplicates, so that their order in the configuration does not

@@ -36,7 +36,7 @@ pub(super) async fn check_unused(
     let failed = |error: clouds::Error| {
         diagnostics::read_error("Cannot list the resources in the region", &error)
     };
-    let ownership_id = prior.ownership_id.as_str().unwrap_or_default();
+    let ownership_id = prior.ownership_id.require("ownership_id")?;
     let anchor = ownership::owned_region(
         &*connection.cloud,
         &id.scope(),
@@ -302,12 +302,7 @@ pub(super) async fn check_existing(
             outcome = adoption_outcome(plan, existing);
         }
     }
-    let is_in_own_state = decision.is_in_own_state(&cx.provider_data);
-    if let Some(warning) =
-        ownership::existing_warning(&decision, &id.to_string(), &outcome, is_in_own_state)
-    {
-        cx.warn(warning);
-    }
+    ownership::plan_create(cx, &decision, &id.to_string(), &outcome)?;
     Ok(())
 }
 

@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use clouds::{CloudRegion, Failover, ProviderType, Topology};
 use tf_provider::{Diagnostic, Diagnostics, Value, path};
 
-use crate::capabilities;
 use crate::firewall::{self, ANYWHERE, ExcessRules};
 use crate::ids::serving_cloud;
 use crate::region::model::RegionModel;
 use crate::region::spec::{existing_network, public_ingress, topology};
-use crate::values::strings;
+use crate::values::{same_elements, strings};
+use crate::{capabilities, cidr};
 
 /// Number of ports of the ingress load balancer.
 const INGRESS_PORTS: usize = 2;
@@ -27,6 +27,7 @@ pub(super) fn cloud(config: &RegionModel) -> Option<ProviderType> {
 pub(in crate::region) fn check_capabilities(config: &RegionModel, diagnostics: &mut Diagnostics) {
     let Some(cloud) = cloud(config) else { return };
     let supported = &cloud.descriptor().capabilities;
+    diagnostics.extend(check_reserved(config, cloud));
     if supported.dns.is_supported() {
         check_dns(config, cloud, diagnostics);
     }
@@ -56,7 +57,7 @@ pub(in crate::region) fn check_capabilities(config: &RegionModel, diagnostics: &
         ),
         (
             supported.private_topology,
-            !config.topology.is_null(),
+            topology(config) == Some(Topology::Private),
             path!("topology"),
         ),
         (
@@ -71,13 +72,23 @@ pub(in crate::region) fn check_capabilities(config: &RegionModel, diagnostics: &
         ),
         (
             supported.firewall,
-            !config.ingress_allowed_cidrs.is_null(),
+            firewall::is_restricted(&config.ingress_allowed_cidrs),
             path!("ingress_allowed_cidrs"),
         ),
         (
             supported.proxy_protocol,
             !config.ingress_proxy_protocol.is_null(),
             path!("ingress_proxy_protocol"),
+        ),
+        (
+            supported.ingress_sizing,
+            config.ingress_size_unit.is_known(),
+            path!("ingress_size_unit"),
+        ),
+        (
+            supported.ingress_sizing,
+            config.ingress_idle_timeout_seconds.is_known(),
+            path!("ingress_idle_timeout_seconds"),
         ),
         (
             supported.published_ports,
@@ -179,30 +190,38 @@ fn check_network(config: &RegionModel, diagnostics: &mut Diagnostics) {
         }
         return;
     }
-    // Modules have a dynamic block. While they are validated, it is unknown whether there is one,
-    // and its attributes are too.
-    if !config
-        .network
-        .known()
-        .is_some_and(|network| network.id.is_known())
+    if let Some(network) = existing_network(config)
+        && let Some(zones) = strings(&config.zones).filter(|_| config.zones.is_known())
+        && !same_elements(&zones, &Vec::from_iter(network.subnet_ids.into_keys()))
     {
-        return;
+        diagnostics.push(differs_from_network("zones"));
     }
-    for (is_set, attribute) in [
-        (config.cidr_block.is_known(), path!("cidr_block")),
-        (config.zones.is_known(), path!("zones")),
-    ] {
-        if is_set {
-            diagnostics.push(
-                Diagnostic::error(format!("`{attribute}` and `network` cannot be combined"))
-                    .detail(format!(
-                        "An existing network has its own CIDR block and subnets. Remove \
-                         `{attribute}`."
-                    ))
-                    .at(attribute),
-            );
-        }
-    }
+}
+
+pub(super) fn differs_from_network(attribute: &str) -> Diagnostic {
+    Diagnostic::error(format!("`{attribute}` and `network` cannot be combined"))
+        .detail(format!(
+            "The existing network has another value. Remove `{attribute}`."
+        ))
+        .at(path!(attribute))
+}
+
+/// Refuses a network that the cloud keeps for itself.
+fn check_reserved(config: &RegionModel, cloud: ProviderType) -> Option<Diagnostic> {
+    let network = config.cidr_block.as_str()?;
+    let name = format!("a block that `{cloud}` reserves");
+    let problem = cloud
+        .descriptor()
+        .reserved_cidrs
+        .iter()
+        .find_map(|reserved| {
+            cidr::check_disjoint(&[("`cidr_block`", network), (&name, reserved)]).err()
+        })?;
+    Some(
+        Diagnostic::error("CIDR blocks overlap")
+            .detail(problem)
+            .at(path!("cidr_block")),
+    )
 }
 
 /// Refuses attributes that the topology does not have.

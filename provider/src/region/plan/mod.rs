@@ -82,6 +82,7 @@ pub(super) async fn create(
     let cidr_block = config
         .cidr_block
         .as_str()
+        .filter(|_| config.network.is_null())
         .and_then(|text| cidr::parse(text).ok());
     if let Some(cidr_block) = cidr_block
         && let Some((other, other_block)) = cx.provider_data.planned.add_network(&id, cidr_block)
@@ -109,6 +110,7 @@ pub(super) async fn create(
         topology::check_size(cidr_block, plan)?;
     } else {
         cloud::plan_existing_network(cx, &connection, &id, plan).await?;
+        keep_configured_network(config, plan)?;
     }
     if let Some(zones) = strings(&plan.zones) {
         cx.provider_data.planned.add_zones(&id, zones);
@@ -119,10 +121,24 @@ pub(super) async fn create(
     }
     cloud::check_existing(cx, &connection, &id, plan, &anchors).await?;
     if !anchors.iter().any(|anchor| anchor.scope == id.scope()) {
-        topology::check_quota(cx, &connection, plan).await;
+        topology::check_quota(cx, &connection, &id, plan).await;
     }
     cloud::check_dns_zone(cx, &id, plan).await?;
     Ok(replacement_key(&id, plan))
+}
+
+/// A configuration that was generated from the state repeats the values of its existing network.
+fn keep_configured_network(config: &RegionModel, plan: &mut RegionModel) -> Result<(), Diagnostic> {
+    if config.cidr_block.is_known() && config.cidr_block != plan.cidr_block {
+        return Err(config::differs_from_network("cidr_block"));
+    }
+    if !config.cidr_block.is_null() {
+        plan.cidr_block = config.cidr_block.clone();
+    }
+    if !config.zones.is_null() {
+        plan.zones = config.zones.clone();
+    }
+    Ok(())
 }
 
 /// Plans the update or the replacement of a region.
@@ -132,13 +148,13 @@ pub(super) async fn update(
     config: &RegionModel,
     plan: &mut RegionModel,
 ) -> Result<(), Diagnostics> {
-    let id = prior.id.as_str().unwrap_or_default();
+    let id = prior.id.require("id")?;
     cx.provider_data
         .check_state_environment(id, &prior.environment)?;
     // `read` does this too, but Terraform does not call it with `-refresh=false`.
     cx.provider_data
         .planned
-        .add_state(prior.ownership_id.as_str().unwrap_or_default());
+        .add_state(prior.ownership_id.require("ownership_id")?);
     set_computed(&cx.provider_data, config, plan);
     check_all(
         &plan.tags_all,
@@ -151,6 +167,11 @@ pub(super) async fn update(
     }
     if has_same_id(prior, config) && replacement_with_same_id(prior, config).is_none() {
         topology::plan_update(cx, prior, plan)?;
+    }
+    if !has_same_id(prior, config) {
+        cx.provider_data
+            .destructions
+            .add_replacement(ResourceKind::Region, id, None)?;
     }
     plan_provider_region(cx, prior, config, plan)?;
     if let Some(rules) = config::excess_rules(Some(prior), plan) {

@@ -1,13 +1,15 @@
 //! Plans of private regions: their size, their quota and their changes.
 
-use clouds::Topology;
+use clouds::{Demand, Topology};
 use ipnet::Ipv4Net;
 use tf_provider::{Diagnostic, Diagnostics, PlanContext, Value, path};
 
+use crate::ids::RegionId;
 use crate::ownership::READY;
 use crate::provider_data::{Connection, ProviderData};
 use crate::region::model::RegionModel;
 use crate::region::spec::{public_ingress, topology};
+use crate::{firewall, quotas};
 
 /// Prefix of the smallest network.
 const SMALLEST: u8 = 23;
@@ -35,47 +37,25 @@ pub(super) fn check_size(
     )
 }
 
-/// Warns if the account cannot allocate enough addresses for the NAT gateways.
+/// Warns if a new region exceeds the account's quotas.
 pub(super) async fn check_quota(
     cx: &PlanContext<ProviderData>,
     connection: &Connection,
+    id: &RegionId,
     plan: &RegionModel,
 ) {
-    if topology(plan) != Some(Topology::Private) || !plan.network.is_null() {
-        return;
+    let mut demand = Demand::default();
+    if plan.network.is_null() {
+        demand.networks = 1;
+        if topology(plan) == Some(Topology::Private) {
+            let zones = plan.zones.known().map_or(1, Vec::len);
+            let is_single = plan.single_nat_gateway.known() == Some(&true);
+            demand.nat_zones = if is_single { 1 } else { zones as u64 };
+        }
     }
-    let Some(quota) = connection
-        .cloud
-        .cloud_region()
-        .descriptor()
-        .nat_address_quota
-    else {
-        return;
-    };
-    let zones = plan.zones.known().map_or(0, Vec::len);
-    let needed = if plan.single_nat_gateway.known() == Some(&true) {
-        zones.min(1)
-    } else {
-        zones
-    };
-    let Some(quotas) = connection.cloud.quotas() else {
-        return;
-    };
-    match quotas.free_nat_addresses().await {
-        Ok(Some(free)) if free < needed => cx.warn(
-            Diagnostic::warning(format!(
-                "The region needs {needed} public IP addresses, but the account can allocate \
-                 only {free}"
-            ))
-            .detail(format!(
-                "The apply will fail, because each NAT gateway needs an address. Release unused \
-                 addresses, increase the quota \"{quota}\", or set `single_nat_gateway = true`."
-            ))
-            .at(path!("topology")),
-        ),
-        Ok(_) => {}
-        Err(error) => tracing::info!(%error, "cannot check the quota of public IP addresses"),
-    }
+    let is_restricted = firewall::is_restricted(&plan.ingress_allowed_cidrs);
+    demand.add_balancer(public_ingress(plan) == Some(true), [is_restricted; 2]);
+    quotas::warn(cx, &*connection.cloud, &format!("region `{id}`"), &demand).await;
 }
 
 /// Refuses to change the topology of an existing region. Plans changes to its NAT gateways and its

@@ -280,11 +280,13 @@ fn certificate_error(error: &io::Error) -> Option<ErrorKind> {
         .get_ref()
         .and_then(|inner| inner.downcast_ref::<rustls::Error>())?;
     match tls {
+        rustls::Error::AlertReceived(AlertDescription::CertificateExpired) => {
+            Some(ErrorKind::CertificateExpired)
+        }
         rustls::Error::AlertReceived(
             alert @ (AlertDescription::BadCertificate
             | AlertDescription::UnsupportedCertificate
             | AlertDescription::CertificateRevoked
-            | AlertDescription::CertificateExpired
             | AlertDescription::CertificateUnknown
             | AlertDescription::CertificateRequired
             | AlertDescription::UnknownCA),
@@ -302,6 +304,15 @@ pub(super) fn is_local(status: &tonic::Status) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_certificate_outside_its_validity_points_to_the_clock() {
+        let alert = rustls::Error::AlertReceived(AlertDescription::CertificateExpired);
+        let message = certificate_error(&io::Error::other(alert))
+            .unwrap()
+            .to_string();
+        assert!(message.contains("clock") && !message.contains("another cluster"));
+    }
 
     #[test]
     fn only_alerts_about_certificates_are_rejections() {

@@ -28,11 +28,18 @@ pub enum ErrorKind {
          cluster, or its certificate authority was replaced."
     )]
     CertificateRejected(String),
+    /// By the node's clock, the client certificate has expired or is not valid yet.
+    #[error(
+        "the node rejected the client certificate as expired or not yet valid. Synchronize the \
+         clock of this computer and that of the node, or renew the certificate."
+    )]
+    CertificateExpired,
     /// The node's certificate is not accepted: another CA has signed it, it is not valid at this
     /// time, or it is for another address.
     #[error(
         "the node's certificate is not accepted: {0}. If its issuer is unknown, the node belongs \
-         to another cluster or is in maintenance mode."
+         to another cluster or is in maintenance mode. If it is not valid yet, synchronize the \
+         clock of this computer."
     )]
     Untrusted(String),
     /// The client certificate has no known user or role.

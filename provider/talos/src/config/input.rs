@@ -53,6 +53,9 @@ pub struct ClusterInput {
     pub service_account_issuer: Option<String>,
     /// The issuer before `service_account_issuer`, whose tokens stay valid. Requires Talos v1.13.
     pub previous_service_account_issuer: Option<String>,
+    /// The endpoint that the cluster was created with, if `endpoint` has changed since. It stays the
+    /// audience and the default issuer of service-account tokens, so that those of pods stay valid.
+    pub original_endpoint: Option<String>,
     /// Whether a cloud controller manager initializes the nodes (`--cloud-provider=external`).
     pub external_cloud_provider: bool,
 }

@@ -36,6 +36,21 @@ impl MachineConfig {
         }
     }
 
+    /// Returns the endpoint that the service-account tokens of a control-plane node are for, if the
+    /// config names one.
+    pub fn token_endpoint(&self) -> Option<&str> {
+        let documents = self.documents();
+        let audience = match documents.get(DOCUMENT) {
+            Some(document) => document
+                .at(&["accepted", "audiences"])
+                .or(document.at(&["issuer", "issuerURL"]))
+                .and_then(|value| texts(value).first().copied()),
+            None => documents.cluster_text(&["apiServer", "extraArgs", "api-audiences"]),
+        };
+        // A patch can set other audiences.
+        audience.filter(|url| url.ends_with(":6443") && !url.contains(','))
+    }
+
     /// Returns the config of a control-plane node with other issuers. The audiences of tokens stay
     /// the same. Requires Talos v1.13.
     #[must_use]

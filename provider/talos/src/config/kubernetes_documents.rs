@@ -112,7 +112,7 @@ pub(super) fn for_control_plane(context: &Context<'_>) -> Vec<ConfigValue> {
             "apiVersion": "v1alpha1", "kind": "KubeServiceAccountConfig",
             "issuer": {
                 "privateKey": bundle.service_account_key.as_str(),
-                "issuerURL": cluster.service_account_issuer.as_deref().unwrap_or(&cluster.endpoint),
+                "issuerURL": cluster.service_account_issuer.as_deref().unwrap_or(token_endpoint(cluster)),
             },
             // The audience of tokens for the API server stays the same for every issuer.
             "accepted"?: cluster.service_account_issuer.is_some().then(|| value!({ "audiences": audiences(cluster) })),
@@ -148,13 +148,20 @@ fn audiences(cluster: &super::ClusterInput) -> ConfigValue {
     let previous = cluster
         .previous_service_account_issuer
         .iter()
-        .filter(|issuer| **issuer != cluster.endpoint);
+        .filter(|issuer| **issuer != *token_endpoint(cluster));
     ConfigValue::List(
-        std::iter::once(&cluster.endpoint)
+        std::iter::once(token_endpoint(cluster))
             .chain(previous)
             .map(|audience| audience.as_str().into())
             .collect(),
     )
+}
+
+fn token_endpoint(cluster: &super::ClusterInput) -> &String {
+    cluster
+        .original_endpoint
+        .as_ref()
+        .unwrap_or(&cluster.endpoint)
 }
 
 /// Returns the default pod security admission: enforces `baseline` except in `kube-system`.

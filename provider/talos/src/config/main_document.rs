@@ -156,12 +156,16 @@ impl Context<'_> {
             "serviceAccount",
             value!({ "key": base64(&bundle.service_account_key) }),
         );
-        let issuer = self.cluster.service_account_issuer.as_deref();
+        let original = self.cluster.original_endpoint.as_deref();
+        let issuer = self.cluster.service_account_issuer.as_deref().or(original);
         cluster.insert(
             "apiServer",
             value!({
                 "image": self.image("kube-apiserver"),
-                "extraArgs"?: issuer.map(|issuer| value!({ "service-account-issuer": issuer })),
+                "extraArgs"?: issuer.map(|issuer| value!({
+                    "api-audiences"?: original,
+                    "service-account-issuer": issuer,
+                })),
                 "certSANs": self.api_server_sans(),
                 "disablePodSecurityPolicy"?: self.contract.writes_default_features().then_some(true),
                 "admissionControl": [value!({

@@ -9,13 +9,10 @@ use base64::engine::general_purpose::STANDARD;
 use time::{Duration, OffsetDateTime};
 use zeroize::Zeroizing;
 
-use crate::pki::{self, CertificateAndKey, ClientCertificate, PkiError};
+use crate::pki::{self, CLOCK_SKEW, CertificateAndKey, ClientCertificate, PkiError};
 use crate::secrets::SecretsBundle;
 use crate::value::{ConfigValue, Map, value};
 use crate::yaml;
-
-/// How far a node's clock can be behind. Talos uses the same value for `kubeconfig`.
-const CLOCK_SKEW: Duration = Duration::seconds(10);
 
 /// The role with access to the whole Talos API.
 pub const ADMIN_ROLE: &str = "os:admin";
@@ -167,4 +164,26 @@ pub fn kubeconfig(
         "current-context": user.as_str(),
     });
     yaml::emit([&config])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_whose_clock_is_minutes_behind_accepts_new_certificates() {
+        let bundle = SecretsBundle::placeholder().unwrap();
+        let talos = talos_admin_certificate(&bundle, Duration::HOUR).unwrap();
+        let kubernetes = kubernetes_admin_certificate(&bundle, Duration::HOUR).unwrap();
+        let on_node = OffsetDateTime::now_utc() - Duration::minutes(4);
+        for pair in [&talos, &kubernetes, &bundle.os, &bundle.kubernetes] {
+            let (_, pem) = x509_parser::pem::parse_x509_pem(pair.crt.as_bytes()).unwrap();
+            assert!(
+                pem.parse_x509()
+                    .unwrap()
+                    .validity()
+                    .is_valid_at(on_node.into())
+            );
+        }
+    }
 }

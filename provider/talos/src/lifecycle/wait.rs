@@ -200,7 +200,9 @@ impl RetryPolicy {
     /// Returns whether to retry a call that failed with this error.
     pub(super) fn should_retry(&mut self, error: &client::Error) -> bool {
         match &error.kind {
-            ErrorKind::CertificateRejected(_) | ErrorKind::Untrusted(_) => {
+            ErrorKind::CertificateRejected(_)
+            | ErrorKind::CertificateExpired
+            | ErrorKind::Untrusted(_) => {
                 let since = *self
                     .rejected_since
                     .entry(error.node.clone())

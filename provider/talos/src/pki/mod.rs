@@ -351,6 +351,10 @@ pub(crate) fn pem_decode(
     decode().ok_or(PkiError::Pem(what))
 }
 
+/// How far the clock of this computer can be ahead of a node's. Kubernetes' signer backdates its
+/// certificates by the same time.
+pub(crate) const CLOCK_SKEW: time::Duration = time::Duration::minutes(5);
+
 #[cfg(test)]
 mod tests {
     use x509_parser::prelude::*;

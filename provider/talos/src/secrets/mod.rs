@@ -144,7 +144,8 @@ impl SecretsBundle {
     fn with_service_account_key(
         service_account_key: Zeroizing<String>,
     ) -> Result<Self, SecretsError> {
-        let now = OffsetDateTime::now_utc();
+        // A node whose clock is behind would refuse CAs that are valid only from now.
+        let now = OffsetDateTime::now_utc() - pki::CLOCK_SKEW;
         Ok(Self {
             cluster_id: URL_SAFE.encode(pki::random::<32>()?),
             cluster_secret: Zeroizing::new(STANDARD.encode(Zeroizing::new(pki::random::<32>()?))),

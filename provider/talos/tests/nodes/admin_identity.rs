@@ -38,6 +38,7 @@ fn cluster() -> (SecretsBundle, CertificateAuthority, CertificateAuthority) {
         schedule_on_control_planes: false,
         service_account_issuer: None,
         previous_service_account_issuer: None,
+        original_endpoint: None,
         external_cloud_provider: false,
     };
     let config = generate(&bundle, &input, &NodeInput::new(Role::ControlPlane)).unwrap();

@@ -2,8 +2,11 @@
 //! "Spot Instance quotas"), and on the rules of a security group (VPC user guide, "Amazon VPC
 //! quotas").
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use aws_sdk_ec2::types::{Filter, Instance, InstanceLifecycleType};
-use clouds::{Pricing, Result, VcpuQuota};
+use clouds::{Demand, Need, Pricing, Quota, Result};
+use ipnet::Ipv4Net;
 
 use super::machine_types::machine_type;
 use crate::call::Api;
@@ -22,26 +25,61 @@ fn is_standard(machine_type: &str) -> bool {
             .any(|family| machine_type.starts_with(family))
 }
 
-/// Returns the quota for standard instance types, and `None` for others.
-pub(crate) async fn of_machine_type(
-    aws: &Aws,
-    name: &str,
-    pricing: Pricing,
-) -> Result<Option<VcpuQuota>> {
-    if !is_standard(name) {
-        return Ok(None);
+/// Returns the quotas for the standard instance types among the machines.
+pub(crate) async fn of_machines(aws: &Aws, demand: &Demand) -> Result<Vec<Quota>> {
+    let mut needs = BTreeMap::<Pricing, Need>::new();
+    for machines in &demand.machines {
+        if is_standard(&machines.machine_type)
+            && let Some(size) = machine_type(aws, &machines.machine_type).await?
+        {
+            needs
+                .entry(machines.pricing)
+                .or_default()
+                .add_machines(machines, size.vcpus.into());
+        }
     }
+    let mut quotas = Vec::new();
+    for (pricing, need) in needs {
+        quotas.extend(
+            cached(aws, pricing)
+                .await?
+                .map(|quota| Quota { need, ..quota }),
+        );
+    }
+    Ok(quotas)
+}
+
+/// Returns the quota of VPCs. That of internet gateways follows it.
+pub(crate) async fn of_networks(
+    aws: &Aws,
+    existing: &[(String, Ipv4Net)],
+    needed: u64,
+) -> Result<Option<Quota>> {
+    let name = "VPCs per Region";
+    let ids: BTreeSet<_> = existing.iter().map(|(id, _)| id).collect();
+    let limit = value(aws, "vpc", "L-F678F1CE", name).await?;
+    Ok(limit.map(|limit| Quota {
+        name: name.to_owned(),
+        is_global: false,
+        limit: limit.into(),
+        used: ids.len() as u64,
+        need: Need::of(needed),
+    }))
+}
+
+async fn cached(aws: &Aws, pricing: Pricing) -> Result<Option<Quota>> {
     let shared = aws.clone();
     let cache = match pricing {
         Pricing::OnDemand => &aws.caches().on_demand_quota,
         Pricing::Spot => &aws.caches().spot_quota,
     };
-    Ok(*cache
+    let quota = cache
         .get(CACHED, || async move { read(&shared, pricing).await })
-        .await?)
+        .await?;
+    Ok((*quota).clone())
 }
 
-async fn read(aws: &Aws, pricing: Pricing) -> Result<Option<VcpuQuota>> {
+async fn read(aws: &Aws, pricing: Pricing) -> Result<Option<Quota>> {
     let (name, code, lifecycle) = match pricing {
         Pricing::OnDemand => (
             "Running On-Demand Standard (A, C, D, H, I, M, R, T, Z) instances",
@@ -57,10 +95,12 @@ async fn read(aws: &Aws, pricing: Pricing) -> Result<Option<VcpuQuota>> {
     let Some(limit) = value(aws, "ec2", code, name).await? else {
         return Ok(None);
     };
-    Ok(Some(VcpuQuota {
-        name,
-        limit,
-        used: used(aws, lifecycle).await?,
+    Ok(Some(Quota {
+        name: name.to_owned(),
+        is_global: false,
+        limit: limit.into(),
+        used: used(aws, lifecycle).await?.into(),
+        need: Need::default(),
     }))
 }
 

@@ -92,6 +92,7 @@ pub(crate) fn state(
     target_groups: &[String],
 ) -> IngressState {
     IngressState {
+        sizing: None,
         id: load_balancer::arn_of(balancer).to_owned(),
         public: load_balancer::is_public(balancer),
         address: balancer.dns_name().unwrap_or_default().to_owned(),

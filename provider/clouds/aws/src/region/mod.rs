@@ -35,7 +35,7 @@ use self::state::describe;
 pub(crate) use self::{
     existing::{check, free_subnet_addresses},
     hosted_zone::{dns_zone, hosted_zone},
-    nat::free_addresses,
+    nat::address_quota,
     network::zones,
     state::read,
     vpc::cidr_blocks,

@@ -8,7 +8,7 @@ use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use aws_sdk_ec2::types::{Address, DomainType, Filter, NatGateway, NatGatewayState, ResourceType};
-use clouds::{AnchorResource, Error, RegionSpec, Result, Subnet};
+use clouds::{AnchorResource, Error, Need, Quota, RegionSpec, Result, Subnet};
 use futures_util::future::try_join_all;
 
 use crate::call::{Api, Poll, random_token};
@@ -107,8 +107,8 @@ async fn addresses(aws: &Aws, anchor: &AnchorResource) -> Result<Vec<Address>> {
     Ok(answer.addresses.unwrap_or_default())
 }
 
-/// Returns the number of Elastic IP addresses that the account can still allocate.
-pub(crate) async fn free_addresses(aws: &Aws) -> Result<Option<usize>> {
+/// Returns the quota of Elastic IP addresses.
+pub(crate) async fn address_quota(aws: &Aws, needed: u64) -> Result<Option<Quota>> {
     let client = &aws.clients().ec2;
     let quota = aws
         .call(
@@ -134,10 +134,16 @@ pub(crate) async fn free_addresses(aws: &Aws) -> Result<Option<usize>> {
             .attribute_values()
             .first()?
             .attribute_value()?
-            .parse::<usize>()
+            .parse::<u64>()
             .ok()
     });
-    Ok(quota.map(|quota| quota.saturating_sub(used.addresses().len())))
+    Ok(quota.map(|limit| Quota {
+        name: "EC2-VPC Elastic IPs".to_owned(),
+        is_global: false,
+        limit,
+        used: used.addresses().len() as u64,
+        need: Need::of(needed),
+    }))
 }
 
 /// Returns whether an address belongs to one of the gateways.

@@ -31,6 +31,7 @@ pub(crate) fn region_spec(name: &str, cidr: ipnet::Ipv4Net) -> RegionSpec {
         public_ingress: true,
         ingress_proxy_protocol: false,
         zones: Vec::new(),
+        ingress_sizing: clouds::BalancerSizing::default(),
         ingress_allowed_cidrs: vec!["0.0.0.0/0".parse().unwrap()],
         dns: Some(DnsSpec {
             zone: ZONE.to_owned(),

@@ -71,6 +71,9 @@ resources! {
 pub(crate) struct Account {
     pub(crate) uuid: String,
     pub(crate) team: Option<Team>,
+    pub(crate) droplet_limit: Option<u64>,
+    /// Only digitalocean/godo describes it.
+    pub(crate) volume_limit: Option<u64>,
 }
 
 #[derive(Deserialize)]
@@ -198,6 +201,7 @@ pub(crate) struct LoadBalancer {
     pub(crate) vpc_uuid: String,
     pub(crate) tag: String,
     pub(crate) size_unit: u32,
+    pub(crate) http_idle_timeout_seconds: u32,
     pub(crate) project_id: String,
     pub(crate) enable_proxy_protocol: bool,
     pub(crate) forwarding_rules: Vec<ForwardingRule>,

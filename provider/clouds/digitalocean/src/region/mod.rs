@@ -63,7 +63,9 @@ impl RegionApi for DigitalOcean {
             record.tags.clone_from(&spec.tags);
             self.records.write_region(&id, &record).await?;
         }
-        let balancer = Balancer::ingress(&vpc).with_proxy_protocol(spec.ingress_proxy_protocol);
+        let balancer = Balancer::ingress(&vpc)
+            .with_proxy_protocol(spec.ingress_proxy_protocol)
+            .with_sizing(spec.ingress_sizing);
         let ingress = balancer
             .apply(
                 &self.api,
@@ -143,7 +145,9 @@ async fn describe(cloud: &DigitalOcean, vpc: &Vpc) -> Result<RegionState> {
     let mut state = network_state(vpc);
     let balancer = Balancer::ingress(vpc);
     if let Some(ingress) = balancer.find(&cloud.api, CACHED).await? {
-        let balancer = balancer.with_proxy_protocol(ingress.enable_proxy_protocol);
+        let balancer = balancer
+            .with_proxy_protocol(ingress.enable_proxy_protocol)
+            .with_sizing(ingress.sizing());
         if !balancer.is_intact(&ingress)
             || ingress.firewall != AccessLists::allowing(&ingress.firewall.cidrs(), &[])
         {
@@ -153,6 +157,7 @@ async fn describe(cloud: &DigitalOcean, vpc: &Vpc) -> Result<RegionState> {
         }
         state.ingress = Some(IngressState {
             public: true,
+            sizing: Some(ingress.sizing()),
             proxy_protocol: ingress.enable_proxy_protocol,
             target_group_ids: vec![balancer.target_tag()],
             allowed_cidrs: ingress.firewall.cidrs(),

@@ -118,6 +118,7 @@ impl Run {
             single_nat_gateway: false,
             public_ingress: true,
             zones: Vec::new(),
+            ingress_sizing: clouds::BalancerSizing::default(),
             ingress_allowed_cidrs: self.cidrs.clone(),
             ingress_proxy_protocol: false,
             dns: Some(DnsSpec {

@@ -135,11 +135,12 @@ async fn reports_and_reverts_out_of_band_changes() {
     );
     Run::new(&sandbox).apply().await.unwrap();
     assert_eq!(drift().await, Vec::<String>::new());
-    assert_eq!(
-        list(&sandbox, "load_balancers")[0]["size_unit"],
-        3,
-        "the user's size stays"
-    );
+    for balancer in list(&sandbox, "load_balancers") {
+        // Only the size of the ingress is a setting. The user's size of the other one stays.
+        let is_ingress = balancer["name"].as_str().unwrap().ends_with("ingress");
+        assert_eq!(balancer["size_unit"], if is_ingress { 1 } else { 3 });
+        assert_eq!(balancer["http_idle_timeout_seconds"], 600);
+    }
 
     sandbox
         .call(

@@ -135,6 +135,7 @@ fn ingress_state(docker: &Docker, container: &Container) -> IngressState {
         target_group_ids: vec![container.name.clone()],
         allowed_cidrs: vec![ANYWHERE],
         proxy_protocol: false,
+        sizing: None,
         ports: network_bindings::published_ports(container)
             .into_iter()
             .collect(),

@@ -101,6 +101,7 @@ pub(crate) fn region_spec(environment: &str, cidr: &str, ports: &[(u16, u16)]) -
         public_ingress: true,
         ingress_proxy_protocol: false,
         zones: Vec::new(),
+        ingress_sizing: clouds::BalancerSizing::default(),
         ingress_allowed_cidrs: Vec::new(),
         dns: None,
         ports: ports.iter().copied().collect(),

@@ -10,8 +10,8 @@ use std::collections::BTreeMap;
 
 use async_trait::async_trait;
 use clouds::{
-    ClusterRef, Error, Image, Machine, MachineApi, MachineSpec, MachineType, Pricing, QuotaApi,
-    ResourceKind, Result, RootDisk, RootDiskApi, VcpuQuota,
+    ClusterRef, Error, Image, Machine, MachineApi, MachineSpec, MachineType, ResourceKind, Result,
+    RootDisk, RootDiskApi,
 };
 use futures_util::future::try_join_all;
 use google_cloud_compute_v1::model::image::Architecture;
@@ -128,23 +128,6 @@ impl RootDiskApi for Gcp {
             )?;
         }
         Ok(grows)
-    }
-}
-
-#[async_trait]
-impl QuotaApi for Gcp {
-    async fn vcpu_quota(&self, machine_type: &str, pricing: Pricing) -> Result<Option<VcpuQuota>> {
-        types::quota(self, machine_type, pricing).await
-    }
-
-    /// Not checked: the descriptor has no limits for firewalls.
-    async fn firewall_rule_quota(&self) -> Result<Option<usize>> {
-        Ok(None)
-    }
-
-    /// Not checked: the apply reports an exhausted quota of addresses.
-    async fn free_nat_addresses(&self) -> Result<Option<usize>> {
-        Ok(None)
     }
 }
 

@@ -1,26 +1,12 @@
-//! Machine types and their quotas.
+//! Machine types.
 
-use clouds::{MachineType, Pricing, Result, VcpuQuota};
+use clouds::{MachineType, Result};
 use futures_util::future::try_join_all;
 use google_cloud_compute_v1::model::{self, machine_type};
 
 use crate::client::Gcp;
 use crate::compute::{read, unsigned};
 use crate::failure::if_exists;
-
-/// The quotas that a region reports, by machine series. Newer series have theirs only in the Cloud
-/// Quotas API.
-const QUOTAS: &[(&str, &str)] = &[
-    ("c2", "C2_CPUS"),
-    ("c2d", "C2D_CPUS"),
-    ("c3", "C3_CPUS"),
-    ("e2", "CPUS"),
-    ("n1", "CPUS"),
-    ("n2", "N2_CPUS"),
-    ("n2d", "N2D_CPUS"),
-    ("t2a", "T2A_CPUS"),
-    ("t2d", "T2D_CPUS"),
-];
 
 async fn in_zone(cloud: &Gcp, zone: &str, name: &str) -> Result<Option<model::MachineType>> {
     if_exists(read!(
@@ -66,37 +52,4 @@ pub(super) async fn find(cloud: &Gcp, name: &str) -> Result<Option<MachineType>>
     };
     known.insert(name.to_owned(), machine_type.clone());
     Ok(Some(machine_type))
-}
-
-#[allow(
-    clippy::cast_possible_truncation,
-    clippy::cast_sign_loss,
-    reason = "the API has whole numbers as floats"
-)]
-pub(super) async fn quota(
-    cloud: &Gcp,
-    machine_type: &str,
-    pricing: Pricing,
-) -> Result<Option<VcpuQuota>> {
-    let quotas = cloud.compute.read_region().await?.quotas;
-    let find = |name: &'static str| {
-        let quota = quotas
-            .iter()
-            .find(|quota| quota.metric == Some(name.into()))?;
-        Some(VcpuQuota {
-            name,
-            limit: quota.limit.filter(|limit| *limit >= 0.0)? as u32,
-            used: quota.usage? as u32,
-        })
-    };
-    // Spot VMs count towards the standard quota until the project has one for them.
-    let spot = find("PREEMPTIBLE_CPUS").filter(|quota| pricing == Pricing::Spot && quota.limit > 0);
-    Ok(spot.or_else(|| {
-        find(
-            QUOTAS
-                .iter()
-                .find(|(series, _)| machine_type.split('-').next() == Some(series))?
-                .1,
-        )
-    }))
 }

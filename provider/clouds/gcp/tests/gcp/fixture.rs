@@ -130,6 +130,7 @@ impl Run {
             single_nat_gateway: false,
             public_ingress: self.public_ingress,
             zones: Vec::new(),
+            ingress_sizing: clouds::BalancerSizing::default(),
             ingress_allowed_cidrs: self.cidrs.clone(),
             ingress_proxy_protocol: self.proxy_protocol,
             dns: Some(DnsSpec {

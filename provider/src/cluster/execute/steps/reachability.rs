@@ -18,6 +18,16 @@ const CALL_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a node may be healthy at the load balancer without responding to Terraform.
 const PATIENCE: Duration = Duration::from_secs(15);
 
+/// Returns how long a new load balancer between Terraform and the nodes may refuse connections.
+pub(crate) fn balancer_delay(run: &Run<'_>) -> Duration {
+    let is_private = run.region_context.region.topology == Topology::Private;
+    if is_private && run.cluster.public_api == Some(true) {
+        run.spec.cloud().descriptor().balancer_delay
+    } else {
+        Duration::ZERO
+    }
+}
+
 /// Returns the error once the load balancer reaches a control-plane node that does not respond to
 /// Terraform. Otherwise, it never returns.
 pub(crate) async fn watch(
@@ -31,6 +41,8 @@ pub(crate) async fn watch(
     if run.region_context.region.topology == Topology::Public {
         return std::future::pending().await;
     }
+    let patience = PATIENCE + balancer_delay(run);
+    let mut has_reported = false;
     let mut healthy_since: Option<Instant> = None;
     loop {
         sleep(INTERVAL).await;
@@ -68,8 +80,15 @@ pub(crate) async fn watch(
                     ErrorKind::Unreachable(_) | ErrorKind::DeadlineExceeded(_)
                 ) =>
             {
-                if since.elapsed() >= PATIENCE {
+                if since.elapsed() >= patience {
                     return unreachable(run, machine, &address).into();
+                }
+                if since.elapsed() >= PATIENCE && !has_reported {
+                    has_reported = true;
+                    (operation.progress)(
+                        "Waiting for the new load balancer, which can take minutes. Meanwhile, \
+                         check that `talos_api_allowed_cidrs` includes this computer",
+                    );
                 }
             }
             // Other errors mean that there is a connection.

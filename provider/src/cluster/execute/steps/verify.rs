@@ -46,7 +46,7 @@ pub(crate) async fn contact_nodes(
     nodes: Vec<ObservedNode<'_>>,
 ) -> Result<(), Diagnostics> {
     let operation = cx.within(if nodes.iter().any(|node| has_booted(cx, node)) {
-        BOOT_TIMEOUT
+        BOOT_TIMEOUT + reachability::balancer_delay(cx.run)
     } else {
         RESPONSE_TIMEOUT
     });

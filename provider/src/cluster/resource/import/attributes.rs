@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use clouds::{ClusterImport, ClusterRef, ClusterState, MachineRole};
 use ipnet::IpNet;
-use talos::config::DetectedInputs;
+use talos::config::{DetectedInputs, MachineConfig};
 use talos::secrets::SecretsBundle;
 use tf_provider::{Diagnostic, Diagnostics, ReadContext, Value};
 
@@ -13,7 +13,7 @@ use super::patches::none;
 use crate::cidr::{DEFAULT_POD_CIDR, DEFAULT_SERVICE_CIDR};
 use crate::cloud_blocks::Setting;
 use crate::cluster::access::region_context::RegionContext;
-use crate::cluster::model::{ClusterModel, ControlPlane, WorkerPool};
+use crate::cluster::model::{ClusterModel, ControlPlane, Rollout, WorkerPool};
 use crate::cluster::spec::endpoints::{endpoint, host, set_endpoints};
 use crate::cluster::spec::machine_config::{ConfigInput, default_labels};
 use crate::ids::MemberId;
@@ -71,6 +71,10 @@ pub(super) async fn read(
         .filter(|san| !is_endpoint(san))
         .map(|san| san.as_str().into())
         .collect();
+    let original_endpoint = control_plane
+        .config
+        .as_ref()
+        .and_then(MachineConfig::token_endpoint);
     let mut model = ClusterModel {
         id: id.to_string().into(),
         name: id.name.as_str().into(),
@@ -112,7 +116,12 @@ pub(super) async fn read(
         config_contract: existing.config_contract.as_str().into(),
         anchor_id: cluster.anchor_id.as_str().into(),
         drift: Value::Known(Vec::new()),
-        endpoint: endpoint.into(),
+        endpoint: Value::Null,
+        load_balancer_endpoint: Value::Null,
+        original_endpoint: original_endpoint.map(str::to_owned).into(),
+        api_hostname: Value::Null,
+        max_disruption: Value::Null,
+        rollout: Rollout::empty(&Value::Null).into(),
         internal_endpoint: Value::Null,
         node_cidr: Value::Null,
         talos_endpoint: Value::Null,
@@ -367,9 +376,12 @@ fn disk(
     region_context: &RegionContext,
     details: &ClusterImport,
     sample: &ExistingNode,
-) -> (i64, Option<String>) {
+) -> (Option<i64>, Option<String>) {
     if let Some(disk) = details.root_disks.get(&sample.machine.id) {
-        return (i64::from(disk.size_gib), Some(disk.volume_type.clone()));
+        return (
+            Some(i64::from(disk.size_gib)),
+            Some(disk.volume_type.clone()),
+        );
     }
     let size = DEFAULT_DISK_SIZE;
     let disk_type = region_context
@@ -392,7 +404,7 @@ fn disk(
             )),
         );
     }
-    (size, disk_type.map(str::to_owned))
+    (disk_type.map(|_| size), disk_type.map(str::to_owned))
 }
 
 /// Returns `zones`, or an empty list if the nodes are spread over all zones of the region that

@@ -26,10 +26,12 @@ use tf_provider::{Diagnostic, Diagnostics, ReadContext, Value};
 
 use crate::cluster::access::existing::missing_cluster;
 use crate::cluster::access::existing::read_secrets;
+use crate::cluster::access::hostname;
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::access::machines::{CAS_TAG, GENERATION_TAG, generation_in};
 use crate::cluster::access::region_context::RegionContext;
 use crate::cluster::model::{ClusterModel, node_state, parse_region_id};
+use crate::cluster::spec::endpoints::client_endpoint;
 use crate::cluster::spec::extensions::schematic_value;
 use crate::cluster::spec::groups::desired_groups;
 use crate::cluster::spec::machine_config::ConfigGenerator;
@@ -111,6 +113,7 @@ pub(super) async fn import(
     extensions::set(cx, &region_context, &mut model, &existing).await;
     model.ca_generation = i64::from(ca_generation).into();
     model.node_generations = (!generations.is_empty()).then_some(generations).into();
+    set_hostname(&mut model, &anchor);
     model.ownership_id = ownership_id.0.into();
     model.deletion_protection = anchor.is_protected().into();
     let groups =
@@ -121,6 +124,14 @@ pub(super) async fn import(
         model,
         ClusterPrivate::new(keyring.unwrap_or_else(|| Keyring::new(bundle, ca_generation))),
     ))
+}
+
+fn set_hostname(model: &mut ClusterModel, anchor: &AnchorResource) {
+    model.api_hostname = hostname::read(anchor).map(str::to_owned).into();
+    model.endpoint = client_endpoint(model);
+    if let Some(names) = model.cert_sans.known_mut() {
+        names.retain(|name| *name != model.api_hostname);
+    }
 }
 
 /// Sets `config_patches` of the cluster, the control plane and the pools.

@@ -70,15 +70,12 @@ pub(super) async fn check_new_cluster(
         region: region_id.clone(),
         name: name.to_owned(),
     };
-    let is_in_own_state = decision.is_in_own_state(&cx.provider_data);
-    if let Some(warning) = ownership::existing_warning(
+    ownership::plan_create(
+        cx,
         &decision,
         &id.to_string(),
         &AdoptionOutcome::Resumes(outcome),
-        is_in_own_state,
-    ) {
-        cx.warn(warning);
-    }
+    )?;
     Ok(())
 }
 

@@ -10,6 +10,7 @@ use super::public_endpoint::check_public_endpoint;
 use super::talos_upgrade::{check_talos_upgrade, incompatible};
 use crate::cloud_blocks::Setting;
 use crate::cluster::model::{ClusterModel, WorkerPool};
+use crate::firewall::is_restricted;
 use crate::ids::RegionId;
 use crate::{capabilities, cidr};
 
@@ -74,7 +75,8 @@ fn check_images(config: &ClusterModel, diagnostics: &mut Diagnostics) {
         .filter(|(_, is_set)| *is_set)
         .map(|(name, _)| name)
         .collect();
-    if let [first, second, ..] = set[..] {
+    // An import sets both of the others. The plan checks that they agree.
+    if let [first @ "image", second, ..] = set[..] {
         diagnostics.push(
             Diagnostic::error(format!("`{first}` and `{second}` cannot be combined"))
                 .detail("Each of them decides which system extensions nodes have. Remove one.")
@@ -95,15 +97,17 @@ pub(super) fn check_capabilities(
     check_pools(config, cloud, diagnostics);
     let firewall = [
         (
-            !config.kubernetes_api_allowed_cidrs.is_null(),
+            is_restricted(&config.kubernetes_api_allowed_cidrs),
             path!("kubernetes_api_allowed_cidrs"),
         ),
         (
-            !config.talos_api_allowed_cidrs.is_null(),
+            is_restricted(&config.talos_api_allowed_cidrs),
             path!("talos_api_allowed_cidrs"),
         ),
     ];
     capabilities::check(cloud, supported.firewall, firewall, diagnostics);
+    let hostname = [(config.api_hostname.is_known(), path!("api_hostname"))];
+    capabilities::check(cloud, supported.dns, hostname, diagnostics);
     let public_endpoint = [(!config.public_endpoint.is_null(), path!("public_endpoint"))];
     capabilities::check(
         cloud,

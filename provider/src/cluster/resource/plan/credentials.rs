@@ -50,7 +50,8 @@ pub(super) fn plan_credentials(
     }
     let valid = |attribute: &str, config: &'_ Value<String>| {
         let is_valid = |config: &&str| {
-            !plan.endpoint.is_unknown()
+            plan.load_balancer_endpoint.is_known()
+                && plan.endpoint == prior.endpoint
                 && !expiring.contains(attribute)
                 && !expires_within(config, RENEWAL_WITHOUT_REFRESH)
         };

@@ -95,7 +95,7 @@ pub(super) fn warn_about_restore(
     if plan.restore_from == prior.restore_from {
         return;
     }
-    let name = prior.name.as_str().unwrap_or_default();
+    let name = prior.name.display();
     let detail = if plan.restore_from.is_null() {
         "Removing it does not change the existing cluster."
     } else {

@@ -18,6 +18,35 @@ pub(super) async fn plan_extensions(
     config: &ClusterModel,
     plan: &mut ClusterModel,
 ) -> Result<(), Diagnostics> {
+    if config.extensions.is_null() || config.schematic_id.is_null() {
+        return plan_from_one(cx, cloud, prior, config, plan).await;
+    }
+    // A configuration that was generated from the state has both.
+    let by_name = ClusterModel {
+        schematic_id: Value::Null,
+        ..config.clone()
+    };
+    plan_from_one(cx, cloud, prior, &by_name, plan).await?;
+    let derived = std::mem::replace(&mut plan.schematic_id, config.schematic_id.clone());
+    if derived.is_unknown() || plan.schematic_id.is_unknown() || derived == plan.schematic_id {
+        return Ok(());
+    }
+    Err(
+        Diagnostic::error("`extensions` and `schematic_id` cannot be combined")
+            .detail("The schematic has other extensions. Remove one of the two attributes.")
+            .at(path!("schematic_id"))
+            .into(),
+    )
+}
+
+/// Plans a configuration that sets at most one of the two attributes.
+async fn plan_from_one(
+    cx: &PlanContext<ProviderData>,
+    cloud: Option<ProviderType>,
+    prior: Option<&ClusterModel>,
+    config: &ClusterModel,
+    plan: &mut ClusterModel,
+) -> Result<(), Diagnostics> {
     plan.extensions = config.extensions.clone();
     plan.schematic_id = config.schematic_id.clone();
     if config.schematic_id.is_unknown() {

@@ -57,6 +57,7 @@ pub(super) fn plan_new(
         plan.registry_credentials = default_registry_credentials(controller, config)
             .map_or_else(Value::unknown, Value::from);
     }
+    check_token(region_id, config, plan, errors);
     plan_dependent(region_id, config, plan, errors);
 }
 
@@ -88,14 +89,42 @@ pub(super) fn plan_existing(
             let issuer = configs
                 .first()
                 .and_then(|config| config.service_account_issuers().first().copied());
-            plan.previous_issuer_url = issuer.or(prior.endpoint.as_str()).map(str::to_owned).into();
+            plan.previous_issuer_url = issuer
+                .or(prior.load_balancer_endpoint.as_str())
+                .map(str::to_owned)
+                .into();
             match check_enabling(prior, plan, &configs) {
                 Ok(()) => cx.warn(enabling_warning(prior)),
                 Err(error) => errors.push(error),
             }
         }
     }
+    // An import cannot read the token, but the cluster has one.
+    if !prior.has_integration() || !prior.setting(Setting::ControllerToken).is_null() {
+        check_token(region_id, config, plan, errors);
+    }
     plan_dependent(region_id, config, plan, errors);
+}
+
+fn check_token(
+    region_id: &RegionId,
+    config: &ClusterModel,
+    plan: &ClusterModel,
+    errors: &mut Diagnostics,
+) {
+    let Some(controller) = controller(region_id).filter(|_| plan.has_integration()) else {
+        return;
+    };
+    if controller.token_secret.is_some() && config.setting(Setting::ControllerToken).is_null() {
+        errors.push(
+            Diagnostic::error("The cloud controller manager has no API token")
+                .detail(format!(
+                    "`cloud_integration` needs one on this cloud. Set `{}`.",
+                    config.setting_path(Setting::ControllerToken)
+                ))
+                .at(path!("cloud_integration")),
+        );
+    }
 }
 
 /// Plans the cluster's ID. Without the integration, its attributes are null and must not be
@@ -114,16 +143,6 @@ fn plan_dependent(
             .map(|name| (controller.cluster_id)(&region_id.scope(), name));
         plan.cloud_cluster_id = cluster_id.map_or_else(Value::unknown, Value::from);
         errors.extend(check_official_image(controller, config).err());
-        if controller.token_secret.is_some() && config.setting(Setting::ControllerToken).is_null() {
-            errors.push(
-                Diagnostic::error("The cloud controller manager has no API token")
-                    .detail(format!(
-                        "`cloud_integration` needs one on this cloud. Set `{}`.",
-                        config.setting_path(Setting::ControllerToken)
-                    ))
-                    .at(path!("cloud_integration")),
-            );
-        }
     } else if !plan.cloud_integration.is_unknown() {
         plan.oidc_issuer_url = config.oidc_issuer_url.clone();
         plan.registry_credentials = config.registry_credentials.clone();
@@ -379,7 +398,7 @@ fn check_enabling(
                 .to_owned(),
         ));
     }
-    if prior.endpoint.is_null() {
+    if prior.load_balancer_endpoint.is_null() {
         return Err(refused(
             "The API load balancer is missing. First apply without `cloud_integration`.".to_owned(),
         ));
@@ -395,7 +414,7 @@ fn check_enabling(
 }
 
 fn enabling_warning(prior: &ClusterModel) -> Diagnostic {
-    let name = prior.name.as_str().unwrap_or_default();
+    let name = prior.name.display();
     let is_single = prior
         .control_plane
         .known()

@@ -73,7 +73,7 @@ pub(super) async fn check_machine_types(
                     "Machine type `{}` does not exist in `{}`",
                     node.machine_type, region_id.cloud_region
                 ))
-                .detail(format!("Use {}.", cloud.descriptor().machine_type_names()))
+                .detail(alternatives(connection).await)
                 .at(attribute),
             );
             continue;
@@ -233,6 +233,27 @@ fn unbootable(
             .at(attribute.clone())
         })
         .collect()
+}
+
+/// Advises only machine types that the account has.
+async fn alternatives(connection: &Connection) -> String {
+    let mut choices = Vec::new();
+    for (alias, name) in connection
+        .cloud
+        .cloud_region()
+        .descriptor()
+        .machine_type_aliases
+    {
+        if let Ok(Some(_)) = connection.cloud.machine_type(name).await {
+            choices.push(format!("`{alias}` ({name})"));
+        }
+    }
+    choices.push("another machine type of the cloud".to_owned());
+    format!(
+        "Use {}. If the name is right, the tier of your account may exclude it: ask the cloud's \
+         support for access.",
+        choices.join(" or ")
+    )
 }
 
 #[cfg(test)]

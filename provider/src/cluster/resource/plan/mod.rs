@@ -29,6 +29,7 @@ mod pod_blocks;
 mod public_endpoint;
 mod quota;
 mod replacements;
+mod rollout;
 mod steps;
 mod talos_upgrade;
 mod volumes;
@@ -62,13 +63,15 @@ use self::volumes::check_volumes;
 use super::delete::replacement_key;
 use crate::cluster::access::region_context::check_environment;
 use crate::cluster::access::secrets;
-use crate::cluster::model::{ClusterModel, parse_region_id};
+use crate::cluster::model::{ClusterModel, Rollout, parse_region_id};
+use crate::cluster::spec::endpoints::client_endpoint;
 use crate::cluster::spec::machine_config::ConfigInput;
 use crate::cluster::spec::nodes::desired_nodes;
 use crate::cluster::state::private::ClusterPrivate;
 use crate::ids::MemberId;
 use crate::ownership::{self, ReplacementKey};
 use crate::provider_data::ProviderData;
+use crate::safeguards::Disruption;
 
 /// Plans a new cluster.
 pub(super) async fn create(
@@ -83,6 +86,7 @@ pub(super) async fn create(
         .filter(|_| plan.restore_from.is_null());
     plan.config_contract = contract.map_or_else(Value::unknown, Value::from);
     plan.drift = Value::Known(Vec::new());
+    plan.rollout = Rollout::empty(&Value::Null).into();
     plan.tags_all = cx.provider_data.tags_all(&plan.tags);
     plan.environment = cx.provider_data.environment().clone();
     plan_new_credentials(plan);
@@ -156,7 +160,15 @@ pub(super) async fn create(
                     .err(),
             );
             if let Some(planned) = &planned {
-                warn_about_quota(cx, connection.cloud.as_ref(), None, plan, planned).await;
+                warn_about_quota(
+                    cx,
+                    connection.cloud.as_ref(),
+                    None,
+                    plan,
+                    planned,
+                    is_private,
+                )
+                .await;
                 warn_about_addresses(
                     cx,
                     connection.cloud.as_ref(),
@@ -219,8 +231,19 @@ pub(super) async fn update(
         // `read` does this too, but Terraform does not call it with `-refresh=false`.
         cx.provider_data
             .planned
-            .add_state(prior.ownership_id.as_str().unwrap_or_default());
+            .add_state(prior.ownership_id.require("ownership_id")?);
         super::delete::check_protection(prior)?;
+        rollout::check_limit(
+            cx,
+            plan,
+            Disruption::Replace,
+            "The plan replaces the whole cluster.",
+        )?;
+        cx.provider_data.destructions.add_replacement(
+            ResourceKind::Cluster,
+            prior.id.require("id")?,
+            plan.configured_id(),
+        )?;
         super::volumes::warn_before_destroy(cx, prior).await;
         // Terraform then plans the create.
         return Ok(None);
@@ -286,7 +309,15 @@ pub(super) async fn update(
             &mut errors,
         )
         .await?;
-        warn_about_quota(cx, connection.cloud.as_ref(), Some(prior), plan, &planned).await;
+        warn_about_quota(
+            cx,
+            connection.cloud.as_ref(),
+            Some(prior),
+            plan,
+            &planned,
+            has_private_nodes(prior),
+        )
+        .await;
         warn_about_addresses(
             cx,
             connection.cloud.as_ref(),
@@ -335,9 +366,10 @@ pub(super) async fn update(
 /// Plans unknown endpoints if the API load balancer is missing, because a new one gets another
 /// address.
 fn plan_endpoints(prior: &ClusterModel, plan: &mut ClusterModel) {
-    if prior.endpoint.is_null() {
-        plan.endpoint = Value::unknown();
+    if prior.load_balancer_endpoint.is_null() {
+        plan.load_balancer_endpoint = Value::unknown();
         plan.internal_endpoint = Value::unknown();
         plan.talos_endpoint = Value::unknown();
     }
+    plan.endpoint = client_endpoint(plan);
 }

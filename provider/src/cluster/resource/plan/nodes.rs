@@ -142,7 +142,10 @@ impl PlannedNodes<'_> {
         }
         // All configs contain the endpoint and the CAs, and those of the control plane the issuer.
         let has_new_issuer = desired.is_control_plane() && self.plan.oidc_issuer_url.is_unknown();
-        if self.plan.endpoint.is_unknown() || has_new_issuer || self.keyring.is_rotating() {
+        if self.plan.load_balancer_endpoint.is_unknown()
+            || has_new_issuer
+            || self.keyring.is_rotating()
+        {
             node.config = Value::unknown();
         } else if machine.config == ConfigChange::None && machine.is_verified {
             let config = self.spec.configs(&self.keyring.bundle).node_config(

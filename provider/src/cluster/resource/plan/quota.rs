@@ -1,89 +1,94 @@
-//! Warns if new nodes exceed the account's quotas of virtual CPUs.
+//! Counts what the plan of a cluster adds to the account, for the check of its quotas.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
-use clouds::{Cloud, Pricing, ProviderType, VcpuQuota};
-use tf_provider::{Diagnostic, PlanContext};
+use clouds::{Cloud, Demand, MachineDemand, Pricing, ProviderType};
+use tf_provider::PlanContext;
 
 use super::replacements::kept_node;
 use crate::cluster::model::ClusterModel;
 use crate::cluster::spec::groups::{DesiredGroup, desired_groups};
 use crate::cluster::spec::nodes::DesiredNode;
+use crate::firewall::is_restricted;
 use crate::provider_data::ProviderData;
+use crate::quotas;
 
-/// The plan skips the check if it takes longer.
-const TIMEOUT: Duration = Duration::from_secs(10);
-
-/// Numbers of nodes by machine type and pricing.
-type NodeCounts = BTreeMap<(String, Pricing), u32>;
-
-/// Only warns, because other changes of the same apply can free some of the quota.
+/// Makes no call unless the plan adds something.
 pub(super) async fn warn_about_quota(
     cx: &PlanContext<ProviderData>,
     cloud: &dyn Cloud,
     prior: Option<&ClusterModel>,
     plan: &ClusterModel,
     planned: &BTreeMap<String, DesiredNode>,
+    is_private: bool,
 ) {
-    let nodes = new_nodes(cloud.cloud_region().provider_type, prior, plan, planned);
-    let needed = match tokio::time::timeout(TIMEOUT, needed_vcpus(cloud, nodes)).await {
-        Ok(Ok(needed)) => needed,
-        Ok(Err(error)) => return tracing::info!(%error, "cannot check the quota of virtual CPUs"),
-        Err(_) => return tracing::info!("cannot check the quota of virtual CPUs in time"),
+    let mut demand = Demand {
+        machines: new_nodes(cloud.cloud_region().provider_type, prior, plan, planned),
+        ..Demand::default()
     };
-    for ((pricing, VcpuQuota { name, limit, used }), needed) in needed
-        .into_iter()
-        .filter(|((_, quota), needed)| quota.used + needed > quota.limit)
-    {
-        // Terraform shows only one of several warnings with the same summary.
-        let kind = if pricing == Pricing::Spot {
-            "spot nodes"
-        } else {
-            "nodes"
-        };
-        cx.warn(
-            Diagnostic::warning(format!("The new {kind} exceed the vCPU quota")).detail(format!(
-                "They need {needed} vCPUs, and the account uses {used} of {limit} in `{}`. \
-                 Request an increase of the quota \"{name}\", or plan fewer or smaller nodes. \
-                 Otherwise, the apply stops at the first node that exceeds it.",
-                cloud.cloud_region()
-            )),
-        );
+    let restricted = |model: &ClusterModel| {
+        [
+            &model.kubernetes_api_allowed_cidrs,
+            &model.talos_api_allowed_cidrs,
+        ]
+        .map(is_restricted)
+    };
+    let is_public = plan.public_endpoint.known() != Some(&false);
+    match prior {
+        None => {
+            demand.images = plan.image.is_null().into();
+            demand.add_balancer(is_public, restricted(plan));
+        }
+        Some(prior) if is_public => {
+            let ports = restricted(prior).into_iter().zip(restricted(plan));
+            demand.restricted_ports =
+                ports.filter(|(before, after)| !before && *after).count() as u64;
+        }
+        Some(_) => {}
+    }
+    if demand != Demand::default() {
+        demand.has_public_machines = !is_private;
+        quotas::warn(
+            cx,
+            cloud,
+            &format!("cluster `{}`", plan.name.display()),
+            &demand,
+        )
+        .await;
     }
 }
 
-/// Counts the nodes that the apply adds, plus one replacement if it replaces nodes. Assumes that
+/// Counts the nodes that the apply adds. A replacement needs only room for a spare node. Assumes that
 /// groups launch their `machine_type`.
 fn new_nodes(
     cloud: ProviderType,
     prior: Option<&ClusterModel>,
     plan: &ClusterModel,
     planned: &BTreeMap<String, DesiredNode>,
-) -> NodeCounts {
-    let mut counts = NodeCounts::new();
-    let mut add = |node: &DesiredNode, pricing: Pricing, count: u32| {
-        *counts
-            .entry((
-                cloud
-                    .descriptor()
-                    .machine_type(&node.machine_type)
-                    .to_owned(),
-                pricing,
-            ))
-            .or_default() += count;
+) -> Vec<MachineDemand> {
+    let demand = |node: &DesiredNode, pricing: Pricing, count: u32| MachineDemand {
+        machine_type: cloud
+            .descriptor()
+            .machine_type(&node.machine_type)
+            .to_owned(),
+        pricing,
+        count: count.into(),
+        disk_gib: node.disk_size.into(),
+        disk_type: Some(node.disk_type.clone()),
     };
-    let additional = planned
-        .iter()
-        .filter(|(name, _)| prior.is_none_or(|prior| prior.node(name).is_none()));
-    let is_replaced = |(name, node): &(&String, &DesiredNode)| {
-        prior.is_some_and(|prior| {
-            prior.node(name).is_some() && kept_node(cloud, prior, node).is_none()
-        })
-    };
-    for (_, node) in additional.chain(planned.iter().find(is_replaced)) {
-        add(node, Pricing::OnDemand, 1);
+    let mut pools = BTreeMap::new();
+    for (name, node) in planned {
+        if prior.is_none_or(|prior| kept_node(cloud, prior, node).is_none()) {
+            let pool = pools
+                .entry(&node.pool)
+                .or_insert_with(|| demand(node, Pricing::OnDemand, 0));
+            pool.count += u64::from(prior.is_none_or(|prior| prior.node(name).is_none()));
+        }
     }
+    let mut machines = Vec::from_iter(pools.into_values());
+    let mut add = |node: &DesiredNode, pricing: Pricing, count: u32| {
+        machines.extend((count > 0).then(|| demand(node, pricing, count)));
+    };
     let before = prior.and_then(desired_groups).unwrap_or_default();
     for (name, group) in desired_groups(plan).unwrap_or_default() {
         // The state does not know how far the autoscaler has grown a pool.
@@ -101,8 +106,7 @@ fn new_nodes(
         );
         add(&group.node, Pricing::Spot, spot.saturating_sub(old_spot));
     }
-    counts.retain(|_, count| *count > 0);
-    counts
+    machines
 }
 
 /// Returns the numbers of on-demand and spot nodes of a pool with this size.
@@ -112,26 +116,4 @@ fn by_pricing(group: &DesiredGroup, size: u32) -> (u32, u32) {
         .as_ref()
         .map_or(size, |spot| spot.on_demand_base.min(size));
     (on_demand, size - on_demand)
-}
-
-/// Returns how much of each quota the nodes need.
-async fn needed_vcpus(
-    cloud: &dyn Cloud,
-    nodes: NodeCounts,
-) -> Result<BTreeMap<(Pricing, VcpuQuota), u32>, clouds::Error> {
-    let mut needed = BTreeMap::new();
-    let Some(quotas) = cloud.quotas() else {
-        return Ok(needed);
-    };
-    for ((name, pricing), count) in nodes {
-        let Some(quota) = quotas.vcpu_quota(&name, pricing).await? else {
-            continue;
-        };
-        let vcpus = cloud
-            .machine_type(&name)
-            .await?
-            .map_or(0, |machine_type| machine_type.vcpus);
-        *needed.entry((pricing, quota)).or_default() += count * vcpus;
-    }
-    Ok(needed)
 }

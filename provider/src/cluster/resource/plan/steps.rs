@@ -5,11 +5,12 @@ use tf_provider::{Diagnostic, Diagnostics, PlanContext, Value};
 
 use super::nodes::PlannedNodes;
 use super::replacements::check_hostname;
+use super::rollout::plan_rollout;
 use super::warnings::{warn_about_generations, warn_about_result, warn_about_volumes};
 use super::zones::{current_zones, read_zones};
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::execute::refusals::explain_refusal;
-use crate::cluster::model::ClusterModel;
+use crate::cluster::model::{ClusterModel, Rollout};
 use crate::cluster::observe::compare::Comparison;
 use crate::cluster::observe::journal::Journal;
 use crate::cluster::spec::cluster::Spec;
@@ -88,8 +89,10 @@ pub(super) async fn plan_steps(
     };
     check_hostnames(spec, keyring, &steps)?;
     warn_about_generations(cx, spec, prior_spec.as_ref(), observed);
+    let approval = Approval::of(observed, &steps);
     if !steps.steps.is_empty() {
         let detail = steps.describe(&target, observed, &super::extensions::describe(plan));
+        plan_rollout(cx, &steps, &approval, &detail, prior, plan)?;
         cx.warn(
             Diagnostic::warning(format!("Nodes of cluster `{}` will change", spec.id.name))
                 .detail(detail),
@@ -124,14 +127,13 @@ pub(super) async fn plan_steps(
             .map(|(name, node)| (name, node.into()))
             .collect(),
     );
-    if steps.steps.is_empty() {
-        return Ok(None);
+    if steps.steps.is_empty() && plan != prior {
+        plan.rollout = Rollout::empty(&prior.rollout).into();
     }
-    // Terraform applies only plans in which an attribute changes.
-    if plan.nodes == prior.nodes && plan.drift == prior.drift {
-        plan.drift = Value::unknown();
+    if zones.is_none() && !is_unchanged {
+        plan.rollout = Value::unknown();
     }
-    Ok(Some(Approval::of(observed, &steps)))
+    Ok((!steps.steps.is_empty()).then_some(approval))
 }
 
 /// Checks the zones of a new cluster.
@@ -171,7 +173,9 @@ fn refuse(
     if !matches!(refusal, Refusal::LostQuorum { .. } | Refusal::Unhealthy(_)) {
         return Err(explain_refusal(spec, refusal, Diagnostic::error).into());
     }
-    cx.warn(explain_refusal(spec, refusal, Diagnostic::warning));
+    let warning = explain_refusal(spec, refusal, Diagnostic::warning);
+    let refused = Rollout::refused(&prior.rollout, warning.summary());
+    cx.warn(warning);
     // To replace the cluster, users must be able to disable its protection. The apply then does
     // only that.
     if prior.deletion_protection.known() == Some(&true)
@@ -188,9 +192,11 @@ fn refuse(
         plan.drift = drift;
         plan.kubeconfig = kubeconfig;
         plan.talosconfig = talosconfig;
+        plan.rollout = Rollout::empty(&prior.rollout).into();
         return Ok(None);
     }
     set_unknown(private, plan);
+    plan.rollout = refused.into();
     let unhealthy = private
         .and_then(|private| private.facts.as_ref())
         .into_iter()
@@ -205,7 +211,7 @@ fn refuse(
 fn without_steps(prior: &ClusterModel, detail: &str) -> Diagnostic {
     Diagnostic::warning(format!(
         "Cannot show the steps for cluster `{}`",
-        prior.name.as_str().unwrap_or_default()
+        prior.name.display()
     ))
     .detail(detail)
 }
@@ -220,6 +226,7 @@ fn renew(credentials: &mut Value<String>) {
 /// Marks all attributes as unknown that steps can change.
 fn set_unknown(private: Option<&ClusterPrivate>, plan: &mut ClusterModel) {
     plan.nodes = Value::unknown();
+    plan.rollout = Value::unknown();
     plan.drift = Value::unknown();
     renew(&mut plan.talosconfig);
     if private

@@ -83,9 +83,11 @@ async fn check_removed(
     secrets: Option<&SecretsBundle>,
     errors: &mut Diagnostics,
 ) {
-    let (Some(endpoint), Some(secrets), Some(node)) =
-        (prior.endpoint.as_str(), secrets, removed.values().next())
-    else {
+    let (Some(endpoint), Some(secrets), Some(node)) = (
+        prior.load_balancer_endpoint.as_str(),
+        secrets,
+        removed.values().next(),
+    ) else {
         return;
     };
     let attribute = node.config_path().attribute("zones");

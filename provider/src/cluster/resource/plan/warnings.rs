@@ -138,7 +138,9 @@ pub(super) async fn warn_about_volumes(
         return;
     }
     let volumes = async {
-        let (_, client) = keyring.connect(prior.endpoint.as_str()?).ok()?;
+        let (_, client) = keyring
+            .connect(prior.load_balancer_endpoint.as_str()?)
+            .ok()?;
         timeout(REQUEST_TIMEOUT, client.zonal_volumes())
             .await
             .ok()?

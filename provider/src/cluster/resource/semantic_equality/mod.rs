@@ -43,6 +43,15 @@ pub(super) fn use_config(config: &ClusterModel, plan: &mut ClusterModel) {
             configured.clone()
         }
     };
+    // The default applies only to clouds with root disks. On others, it would be a state that no
+    // configuration may have.
+    let disk_size = |configured: &Value<i64>, proposed: &Value<i64>| {
+        if configured.is_null() {
+            default_disk.as_ref().and_then(|_| proposed.clone())
+        } else {
+            proposed.clone()
+        }
+    };
     plan.kubernetes_api_allowed_cidrs = config.kubernetes_api_allowed_cidrs.clone();
     plan.talos_api_allowed_cidrs = config.talos_api_allowed_cidrs.clone();
     plan.cert_sans = config.cert_sans.clone();
@@ -51,6 +60,7 @@ pub(super) fn use_config(config: &ClusterModel, plan: &mut ClusterModel) {
         (plan.control_plane.known_mut(), config.control_plane.known())
     {
         plan.disk_type = disk_type(&config.disk_type);
+        plan.disk_size = disk_size(&config.disk_size, &plan.disk_size);
         plan.zones = config.zones.clone();
         plan.config_patches = config.config_patches.clone();
     }
@@ -70,6 +80,7 @@ pub(super) fn use_config(config: &ClusterModel, plan: &mut ClusterModel) {
             plan.instance_types = config.instance_types.clone();
         }
         plan.disk_type = disk_type(&config.disk_type);
+        plan.disk_size = disk_size(&config.disk_size, &plan.disk_size);
         plan.zones = config.zones.clone();
         plan.labels = config.labels.clone();
         plan.annotations = config.annotations.clone();

@@ -1,0 +1,57 @@
+//! The exit code of a plan tells "no drift" from "not checked".
+
+use acceptance_macros::acceptance;
+use acceptance_tests::terraform::Kind;
+
+use crate::harness::world::World;
+
+#[acceptance(every_cloud, opentofu)]
+async fn only_a_complete_check_exits_with_zero(kind: Kind) {
+    let world = World::start().await;
+    let created = world
+        .two_nodes("ingress = true")
+        .with(|it| it.backup = Some(String::new()));
+    let updated = created.clone().with_cluster(|it| it.workers = 2);
+    let mut workspace = world.workspace(kind, &created);
+    workspace.set("INFERADB_STRICT_REFRESH", "true");
+    let check = ["plan", "-json", "-refresh-only", "-detailed-exitcode"];
+    for configuration in [created, updated] {
+        workspace.write("main.tf", &configuration.hcl()).unwrap();
+        workspace.apply().await.unwrap().succeeds();
+        workspace.run(&check).await.unwrap().succeeds();
+    }
+
+    for id in world.node_ids().await {
+        world.nodes().unwrap().power_off(&id);
+    }
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["3 of 3 nodes", "without `strict_refresh`"]);
+    workspace.set("INFERADB_STRICT_REFRESH", "yes");
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["Invalid `INFERADB_STRICT_REFRESH`"]);
+}
+
+#[acceptance]
+async fn a_strict_refresh_needs_the_kubernetes_api(kind: Kind) {
+    let world = World::start().await;
+    let strict = world
+        .two_nodes("")
+        .with(|it| it.provider_extra = "strict_refresh = true".to_owned());
+    let workspace = world.workspace(kind, &strict);
+    workspace.apply().await.unwrap().succeeds();
+    world.delete_api_load_balancer().await;
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["Kubernetes API of cluster `demo` does not respond"]);
+}

@@ -1,0 +1,165 @@
+//! The limits and delays that a first apply meets.
+
+use std::time::Duration;
+
+use acceptance_macros::acceptance;
+use acceptance_tests::terraform::{Kind, Workspace};
+use serde_json::{Value as Json, json};
+
+use crate::harness::configuration::Configuration;
+use crate::harness::world::World;
+
+/// Returns what the provider tells `bootstrap`.
+async fn account(workspace: &Workspace, options: &str) -> Json {
+    let arguments: Vec<&str> = ["account"].into_iter().chain(options.split(' ')).collect();
+    let run = workspace
+        .start_program(&sandbox::cli_config::provider().unwrap(), &arguments)
+        .unwrap();
+    serde_json::from_str(
+        &run.finish(workspace.limit())
+            .await
+            .unwrap()
+            .succeeds()
+            .stdout,
+    )
+    .unwrap()
+}
+
+fn private_with_public_endpoint(world: &World) -> Configuration {
+    let extra = r#"
+      public_endpoint              = true
+      kubernetes_api_allowed_cidrs = ["127.0.0.0/8"]
+      talos_api_allowed_cidrs      = ["127.0.0.0/8"]"#;
+    world
+        .two_nodes(extra)
+        .with(|it| it.region_extra = "topology = \"private\"\npublic_ingress = true".to_owned())
+}
+
+#[acceptance(digitalocean)]
+async fn a_plan_names_the_limits_of_a_new_team(kind: Kind) {
+    let world = World::start().await;
+    world.limit_to_new_account();
+    let workspace = world.workspace(kind, &world.cluster());
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["`large` does not exist", "(s-4vcpu-8gb) or another", "tier"])
+        .warns(&["\"Droplet limit\" is 3, but must be 6: 0 in use, 5 new, 1 for a spare node"]);
+    let report = account(
+        &workspace,
+        "digitalocean/nyc1 --nodes=small=3 --nodes=large=7",
+    )
+    .await;
+    assert_eq!(report["quotas"][0]["needed"], 10);
+    assert_eq!(report["missing_machine_types"], json!(["s-8vcpu-16gb"]));
+
+    // Each of the two clusters would fit alone.
+    let one = world.two_nodes("").hcl().replace("large", "small");
+    let other = one[one.find("resource \"inferadb_cluster\"").unwrap()..].replace("demo", "other");
+    workspace
+        .write("main.tf", &format!("{one}{other}"))
+        .unwrap();
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .has_changes()
+        .warns(&["must be 5"]);
+
+    let reserved = world
+        .region()
+        .with(|it| it.cidr_block = "10.245.16.0/20".to_owned());
+    workspace.write("main.tf", &reserved.hcl()).unwrap();
+    workspace
+        .plan()
+        .await
+        .unwrap()
+        .fails()
+        .says(&["10.245.0.0/16", "reserves"]);
+}
+
+#[acceptance(digitalocean)]
+async fn the_ingress_has_a_size_and_an_idle_timeout(kind: Kind) {
+    let world = World::start().await;
+    let workspace = world.workspace(kind, &world.region());
+    for (extra, size, timeout) in [
+        (
+            "ingress_size_unit = 3\ningress_idle_timeout_seconds = 90",
+            3,
+            90,
+        ),
+        ("", 1, 600),
+    ] {
+        workspace
+            .write(
+                "main.tf",
+                &world
+                    .region()
+                    .with(|it| it.region_extra = extra.to_owned())
+                    .hcl(),
+            )
+            .unwrap();
+        workspace.apply().await.unwrap().succeeds();
+        let list = world
+            .digitalocean()
+            .call("GET", "/v2/load_balancers", &Json::Null)
+            .unwrap();
+        assert_eq!(list["load_balancers"][0]["size_unit"], size);
+        assert_eq!(
+            list["load_balancers"][0]["http_idle_timeout_seconds"],
+            timeout
+        );
+        workspace.plan().await.unwrap().is_empty_plan();
+    }
+}
+
+#[acceptance(gcp)]
+async fn a_plan_names_the_limits_of_a_new_project(kind: Kind) {
+    let world = World::start().await;
+    world.limit_to_new_account();
+    let workspace = world.workspace(kind, &world.cluster());
+    workspace.plan().await.unwrap().has_changes().warns(&[
+        r#""CPUS_ALL_REGIONS" is 12, but must be 36"#,
+        r#""IN_USE_ADDRESSES" is 4, but must be 6"#,
+        r#""SSD_TOTAL_GB" is 250, but must be 300"#,
+    ]);
+    workspace
+        .write("main.tf", &private_with_public_endpoint(&world).hcl())
+        .unwrap();
+    workspace
+        .apply()
+        .await
+        .unwrap()
+        .warns(&[r#""SECURITY_POLICIES" is 0, but must be 2"#])
+        .fails()
+        .says(&["SECURITY_POLICIES"]);
+}
+
+#[acceptance(gcp)]
+async fn an_apply_waits_for_a_late_load_balancer_and_uses_the_predicted_quota(kind: Kind) {
+    let world = World::start().await;
+    world
+        .gcp()
+        .configure(|it| it.balancer_delay = Duration::from_secs(22));
+    let workspace = world.workspace(kind, &private_with_public_endpoint(&world));
+    workspace.apply().await.unwrap().succeeds();
+
+    let options = "gcp/us-east4 --nodes=medium=1 --nodes=large=1 --nat-zones=3 --api=restricted";
+    let report = account(&workspace, options).await;
+    let quotas = report["quotas"].as_array().unwrap();
+    assert_eq!(quotas.len(), 13);
+    for quota in quotas {
+        assert_eq!(quota["needed"], quota["used"], "{quota}");
+    }
+
+    let before = world.ledger().newest();
+    workspace.plan().await.unwrap().is_empty_plan();
+    let calls = world.ledger().calls_after(before);
+    assert!(
+        !calls
+            .iter()
+            .any(|call| call.service == "compute" && call.action == "projects.get")
+    );
+}

@@ -1,0 +1,47 @@
+//! A plan that is known to fail destroys nothing.
+
+use acceptance_macros::acceptance;
+use acceptance_tests::terraform::Kind;
+
+use crate::harness::world::World;
+
+#[acceptance(opentofu)]
+async fn a_rename_without_moved_destroys_nothing(kind: Kind) {
+    let world = World::start().await;
+    let configuration = world
+        .two_nodes("")
+        .with(|it| it.backup = Some(String::new()));
+    let workspace = world.workspace(kind, &configuration);
+    workspace.apply().await.unwrap().succeeds();
+    let before = world.ledger().newest();
+
+    for (resource, label) in [
+        ("inferadb_region", "nyc1"),
+        ("inferadb_fdb_backup", "demo"),
+        ("inferadb_cluster", "demo"),
+    ] {
+        let renamed = configuration
+            .hcl()
+            .replace(
+                &format!("{resource}\" \"{label}"),
+                &format!("{resource}\" \"new"),
+            )
+            .replace(&format!("{resource}.{label}"), &format!("{resource}.new"));
+        workspace.write("main.tf", &renamed).unwrap();
+        let moved = format!("moved {{\nfrom = {resource}.{label}\nto = {resource}.new\n}}");
+        workspace.write("moved.tf", &moved).unwrap();
+        let planned = workspace.plan().await.unwrap().planned();
+        assert_eq!(Vec::from_iter(planned.into_values()), ["move"]);
+
+        workspace.write("moved.tf", "").unwrap();
+        workspace
+            .apply()
+            .await
+            .unwrap()
+            .fails()
+            .says(&["The plan destroys", resource, "`moved`"]);
+    }
+    world.assert_unchanged_since(before);
+    workspace.destroy().await.unwrap().succeeds();
+    world.assert_empty().await;
+}

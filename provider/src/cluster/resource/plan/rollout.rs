@@ -1,0 +1,111 @@
+//! Puts the planner's steps into `rollout`, and enforces `max_disruption`.
+//!
+//! Terraform plans again during the apply, when all values are known. So the limit also holds for
+//! steps that the saved plan could not show, and `rollout` must come out the same both times.
+
+use std::collections::BTreeSet;
+
+use planner::{Action, Approval, Plan, Step};
+use tf_provider::{Diagnostic, PlanContext, Value, path};
+
+use crate::cluster::model::{ClusterModel, Rollout};
+use crate::provider_data::ProviderData;
+use crate::safeguards::{Disruption, MAX_DISRUPTION};
+use crate::values::list_value;
+
+/// Sets `rollout` to at least one step. `description` is their numbered list.
+pub(super) fn plan_rollout(
+    cx: &PlanContext<ProviderData>,
+    steps: &Plan,
+    approval: &Approval,
+    description: &str,
+    prior: &ClusterModel,
+    plan: &mut ClusterModel,
+) -> Result<(), Diagnostic> {
+    let rebooted = nodes(steps, Action::reboots);
+    let deleted = nodes(steps, Action::deletes);
+    let pools = Vec::from_iter(approval.pools());
+    let interrupts_api = steps.steps.iter().any(|step| step.interrupts_api);
+    let disruption = if !deleted.is_empty() || !pools.is_empty() {
+        Disruption::Replace
+    } else if !rebooted.is_empty() || interrupts_api {
+        Disruption::Reboot
+    } else {
+        Disruption::None
+    };
+    check_limit(cx, plan, disruption, description)?;
+
+    // Without the number, Terraform would hide the lines that the last update also had.
+    let number = Rollout::next_number(&prior.rollout);
+    let mut lines: Vec<String> = Vec::new();
+    for line in description.lines() {
+        match lines.last_mut().filter(|_| line.starts_with(' ')) {
+            Some(step) => *step = format!("{}. {}", step.trim_end_matches('.'), line.trim()),
+            None => lines.push(format!("Rollout {number}, step {line}")),
+        }
+    }
+    plan.rollout = Value::Known(Rollout {
+        number: number.into(),
+        disruption: disruption.as_str().into(),
+        steps: list_value(&lines),
+        rebooted_nodes: list_value(&rebooted),
+        deleted_nodes: list_value(&deleted),
+        rolled_pools: list_value(&pools),
+        interrupts_api: interrupts_api.into(),
+        irreversible: steps.steps.iter().any(|step| step.is_irreversible).into(),
+        ..Rollout::empty(&prior.rollout)
+    });
+    Ok(())
+}
+
+/// Returns the names of the nodes to which such an action happens, sorted.
+fn nodes(steps: &Plan, matches: fn(Action) -> bool) -> Vec<String> {
+    let mut nodes = BTreeSet::new();
+    for planned in &steps.steps {
+        if let Step::Nodes {
+            action, targets, ..
+        } = &planned.step
+            && matches(*action)
+        {
+            nodes.extend(targets.iter().map(|target| &target.node));
+        }
+    }
+    nodes.into_iter().map(ToString::to_string).collect()
+}
+
+/// Refuses more disruption than the resource or the environment allows.
+pub(super) fn check_limit(
+    cx: &PlanContext<ProviderData>,
+    plan: &ClusterModel,
+    needed: Disruption,
+    description: &str,
+) -> Result<(), Diagnostic> {
+    let configured = plan
+        .max_disruption
+        .as_str()
+        .and_then(|text| text.parse().ok());
+    let limits = [
+        ("max_disruption", configured),
+        (MAX_DISRUPTION, cx.provider_data.safeguards.max_disruption),
+    ];
+    let exceeded: Vec<String> = limits
+        .into_iter()
+        .filter(|(_, limit)| limit.is_some_and(|limit| limit < needed))
+        .map(|(name, _)| format!("`{name}`"))
+        .collect();
+    if exceeded.is_empty() {
+        return Ok(());
+    }
+    let settings = exceeded.join(" and ");
+    let summary = format!(
+        "The changes to cluster `{}` exceed {settings}",
+        plan.id.display()
+    );
+    let detail = format!(
+        "{description}\n\nThe cluster was not changed. To allow this, set {settings} to `{}`.",
+        needed.as_str()
+    );
+    Err(Diagnostic::error(summary)
+        .detail(detail)
+        .at(path!("max_disruption")))
+}

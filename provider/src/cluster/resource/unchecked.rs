@@ -1,0 +1,60 @@
+//! Reports what a refresh could not check, which must not look like "no drift".
+
+use tf_provider::{Diagnostic, ReadContext};
+
+use crate::cluster::observe::facts::Facts;
+use crate::provider_data::ProviderData;
+use crate::safeguards::STRICT_REFRESH;
+
+/// Warns, or fails with `strict_refresh`.
+pub(super) fn report(
+    cx: &ReadContext<ProviderData>,
+    summary: &str,
+    detail: &str,
+) -> Result<(), Diagnostic> {
+    if cx.provider_data.safeguards.strict_refresh {
+        return Err(Diagnostic::error(summary).detail(format!(
+            "{detail}\n\nTo repair or destroy the cluster, run Terraform without `strict_refresh` \
+             and `{STRICT_REFRESH}`."
+        )));
+    }
+    cx.warn(Diagnostic::warning(summary).detail(detail));
+    Ok(())
+}
+
+/// Reports the first part of a cluster that does not respond. `silent` has a line for each such node.
+pub(super) fn report_silence(
+    cx: &ReadContext<ProviderData>,
+    name: &str,
+    facts: &Facts,
+    silent: &[String],
+) -> Result<(), Diagnostic> {
+    if !silent.is_empty() {
+        let summary = format!(
+            "{} of {} nodes of cluster `{name}` do not respond",
+            silent.len(),
+            facts.machines.len()
+        );
+        let detail = format!(
+            "Their versions and machine configs in the state may be outdated. Check that the \
+             nodes run and that Terraform can reach their Talos API.\n{}",
+            silent.join("\n")
+        );
+        report(cx, &summary, &detail)
+    } else if !facts.api_responds {
+        report(
+            cx,
+            &format!("The Kubernetes API of cluster `{name}` does not respond"),
+            "The plan cannot see which nodes are ready, or what runs on them. Check that Terraform \
+             can reach `load_balancer_endpoint`.",
+        )
+    } else if facts.lost_members.is_none() {
+        report(
+            cx,
+            &format!("Cannot list the etcd members of cluster `{name}`"),
+            "The plan cannot see whether one is lost. Check them with `talosctl etcd status`.",
+        )
+    } else {
+        Ok(())
+    }
+}

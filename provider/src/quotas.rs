@@ -1,0 +1,49 @@
+//! Warns if the resources of a plan exceed the quotas of an account.
+
+use std::time::Duration;
+
+use clouds::{Cloud, Demand, Quota};
+use tf_provider::{Diagnostic, PlanContext};
+
+use crate::provider_data::ProviderData;
+
+const TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Only warns, because other changes of the same apply can free some of a quota. `subject` names
+/// the resource.
+pub(crate) async fn warn(
+    cx: &PlanContext<ProviderData>,
+    cloud: &dyn Cloud,
+    subject: &str,
+    demand: &Demand,
+) {
+    let Some(api) = cloud.quotas() else { return };
+    let read = match tokio::time::timeout(TIMEOUT, api.consumed_quotas(demand)).await {
+        Ok(read) => read.map_err(|error| error.to_string()),
+        Err(_) => Err("The cloud does not respond".to_owned()),
+    };
+    let quotas = match read {
+        Ok(quotas) => quotas,
+        Err(cause) => {
+            let summary = format!("Cannot check the quotas for {subject}");
+            let detail = format!("{cause}.\n\nCheck them yourself before you apply.");
+            return cx.warn(Diagnostic::warning(summary).detail(detail));
+        }
+    };
+    let region = cloud.cloud_region();
+    let lines: Vec<String> = quotas
+        .into_iter()
+        .map(|quota| cx.provider_data.planned.add_need(region, quota))
+        .filter(Quota::is_too_low)
+        .map(|quota| format!("- {quota}"))
+        .collect();
+    if lines.is_empty() {
+        return;
+    }
+    let summary = format!("The quotas in `{region}` are too low for {subject}");
+    cx.warn(Diagnostic::warning(summary).detail(format!(
+        "{}\n\nRequest an increase, or plan less. An apply that exceeds a quota stops, and what it \
+         has created is billed. Without room for a spare node, no node can be replaced.",
+        lines.join("\n")
+    )));
+}
