@@ -79,7 +79,11 @@ async fn credentials_account_and_quota() {
     ");
     fork.sandbox.ledger().withdraw(denial);
     fork.sandbox.set_instance_quota(Some(2));
-    assert_snapshot!(refusal(&fork, TRIAL).await, @r#"trial-nyc1 needs 6 vCPUs, but the account uses 0 of 4 in us-east-1. Increase the quota "Running On-Demand Standard (A, C, D, H, I, M, R, T, Z) instances" to at least 6: https://us-east-1.console.aws.amazon.com/servicequotas/home/services/ec2/quotas [2]"#);
+    assert_snapshot!(refusal(&fork, TRIAL).await, @r#"
+    the account's limits are too low:
+    - aws/us-east-1: "Running On-Demand Standard (A, C, D, H, I, M, R, T, Z) instances" is 4, but must be 10: 0 in use, 6 new, 4 for a spare node
+    Change the nodes in terraform.tfvars or request more at https://console.aws.amazon.com/servicequotas [2]
+    "#);
     fork.init("trial", "--account 999999999999").await;
     assert_snapshot!(refusal(&fork, TRIAL).await, @"your credentials are for the AWS account 123456789012, but trial is in 999999999999. Select other credentials with `AWS_PROFILE`, or correct `account` in `environments/trial.yaml`. [2]");
     assert_snapshot!(refusal(&fork, "flux inferadb destroy trial --confirm trial").await, @"your credentials are for the AWS account 123456789012, but trial is in 999999999999. Select other credentials with `AWS_PROFILE`, or correct `account` in `environments/trial.yaml`. [2]");

@@ -104,6 +104,24 @@ pub struct Backups {
     pub transferred: f64,
 }
 
+/// The volumes of a region.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub struct Volumes {
+    /// Their number.
+    pub count: f64,
+    /// Their total size.
+    pub gib: f64,
+}
+
+impl Volumes {
+    fn add(&mut self, count: f64, gib_each: f64) {
+        if gib_each > 0.0 {
+            self.count += count;
+            self.gib += count * gib_each;
+        }
+    }
+}
+
 /// Instances of one size in each region.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Pool {
@@ -113,7 +131,8 @@ pub struct Pool {
     pub on_demand: [f64; 2],
     /// The same for Spot Instances.
     pub spot: [f64; 2],
-    disk_size: f64,
+    /// The size of each root disk in GiB.
+    pub disk_size: f64,
 }
 
 impl Pool {
@@ -199,8 +218,8 @@ impl Environment {
             .collect()
     }
 
-    /// Returns the GiB of the volumes that Flux creates in a region.
-    fn volumes(&self, values: &Values) -> Result<f64> {
+    /// Returns the volumes that Flux creates in a region.
+    pub fn volumes(&self, values: &Values) -> Result<Volumes, EnvironmentError> {
         let settings = self
             .clusters()?
             .into_iter()
@@ -208,9 +227,11 @@ impl Environment {
             .map(|(_, settings)| settings)
             .unwrap_or_default();
         // Each node has a storage process and a log process.
-        let database = 2.0
-            * self.size(values).database_nodes.unwrap_or(1.0)
-            * number(&settings["FDB_VOLUME_SIZE"]);
+        let mut total = Volumes::default();
+        total.add(
+            2.0 * self.size(values).database_nodes.unwrap_or(1.0),
+            number(&settings["FDB_VOLUME_SIZE"]),
+        );
         let path = format!(
             "flux/infrastructure/{}/controllers/prometheus.yaml",
             self.name
@@ -224,7 +245,7 @@ impl Environment {
         let size = number(
             &prometheus["storageSpec"]["volumeClaimTemplate"]["spec"]["resources"]["requests"]["storage"],
         );
-        let mut total = database + size * prometheus["replicas"].as_f64().unwrap_or(1.0);
+        total.add(prometheus["replicas"].as_f64().unwrap_or(1.0), size);
         if self.declares("observability_retention_days") {
             for (file, pointer) in [
                 (
@@ -236,7 +257,7 @@ impl Environment {
                 let object = self
                     .yaml(&format!("flux/infrastructure/base/observability/{file}"))?
                     .to_json();
-                total += object.pointer(pointer).map_or(0.0, number);
+                total.add(1.0, object.pointer(pointer).map_or(0.0, number));
             }
         }
         Ok(total)
@@ -347,7 +368,13 @@ impl Environment {
         Ok(estimate)
     }
 
-    fn nat_gateways(&self) -> f64 {
+    /// Returns whether the API load balancers of private regions have public addresses.
+    pub fn has_public_endpoint(&self, values: &Values) -> bool {
+        values.has_public_endpoint() || self.variable("public_endpoint") == true
+    }
+
+    /// Returns the number of NAT gateways in a region on AWS.
+    pub fn nat_gateways(&self) -> f64 {
         match (
             self.declares("single_nat_gateway"),
             self.variable("single_nat_gateway") == true,
@@ -364,14 +391,13 @@ impl Environment {
         values: &Values,
         cloud: ProviderType,
         usage: &dyn Fn(&str) -> f64,
-    ) -> Result<Vec<Row>> {
+    ) -> Result<Vec<Row>, EnvironmentError> {
         let pools = self.pools(values, cloud);
-        let volumes = self.volumes(values)?;
+        let volumes = self.volumes(values)?.gib;
         let gateways = self.nat_gateways();
         let instances: f64 = pools.iter().map(Pool::size).sum();
         let disks: f64 = pools.iter().map(|pool| pool.size() * pool.disk_size).sum();
-        let has_public_endpoint =
-            values.has_public_endpoint() || self.variable("public_endpoint") == true;
+        let has_public_endpoint = self.has_public_endpoint(values);
         let public_balancers = if has_public_endpoint { 2.0 } else { 1.0 };
         Ok(match cloud {
             ProviderType::Gcp => vec![

@@ -26,7 +26,7 @@ use inferadb_fleet::repository::tree::Tree;
 use inferadb_go_compat::yaml::{self, Node};
 use serde_json::{Map, Value as Json};
 
-pub use cost::{Backups, CostItem, Estimate, Pool};
+pub use cost::{Backups, CostItem, Estimate, Pool, Volumes};
 pub use generated::GeneratedFile;
 pub use images::{Image, SERVICES};
 pub use placement::Placement;

@@ -98,3 +98,90 @@ fn compares_with_the_repository_that_flux_reads() {
         .exits(2)
         .says("kustomization.yaml` differs from `main`");
 }
+
+/// Lets Terraform plan an update of the cluster. Its apply records the limit for the provider.
+fn plan_rollout(workspace: &Workspace, rollout: &serde_json::Value) {
+    let change = json!({ "actions": ["update"], "before": {}, "after": { "rollout": rollout } });
+    let cluster = json!({ "address": "cluster", "type": "inferadb_cluster", "change": change });
+    workspace.write(
+        "home/terraform.plan",
+        &json!({ "resource_changes": [cluster] }).to_string(),
+    );
+    let script = r#"#!/bin/sh
+        case $1 in
+          version) echo Terraform v1.11.0 ;;
+          show) cat "$0.plan" ;;
+          apply) printf '%s,' "$INFERADB_MAX_DISRUPTION" >>"$0.limits" ;;
+        esac"#;
+    workspace.write("home/terraform", script);
+    workspace.write(".git/info/exclude", "terraform.d");
+}
+
+#[test]
+fn deletes_no_node_without_being_told_that_it_may() {
+    let workspace = trial();
+    let bootstrap = "bootstrap trial --only infrastructure --yes";
+    let rollout = json!({
+        "status": "planned",
+        "disruption": "replace",
+        "steps": ["Drain and delete 1 node"],
+        "rebooted_nodes": [],
+        "deleted_nodes": ["general-1"],
+        "rolled_pools": [],
+        "interrupts_api": false,
+        "irreversible": false,
+    });
+    plan_rollout(&workspace, &rollout);
+    run(&workspace, bootstrap)
+        .exits(2)
+        .says("Drain and delete 1 node")
+        .says("add `--max-disruption replace`");
+    let allowed = run(
+        &workspace,
+        &format!("{bootstrap} --max-disruption replace --output json"),
+    )
+    .exits(0);
+    assert_eq!(
+        allowed.json()["plan"]["changes"][0]["rollout"]["deletedNodes"],
+        json!(["general-1"])
+    );
+    plan_rollout(&workspace, &json!({ "status": "refused", "steps": [] }));
+    run(&workspace, bootstrap)
+        .exits(2)
+        .says("refuses to update");
+    plan_rollout(&workspace, &json!(null));
+    run(&workspace, bootstrap)
+        .exits(0)
+        .says("known only during the apply");
+    assert_eq!(
+        workspace.shell("cat home/terraform.limits"),
+        "replace,reboot,"
+    );
+
+    workspace.shell("echo '# Changed' >>terraform/environments/trial/terraform.tfvars");
+    run(&workspace, bootstrap)
+        .exits(2)
+        .says("differs from `main`");
+    run(&workspace, &bootstrap.replace("--yes", "--dry-run"))
+        .exits(0)
+        .says("differs from `main`");
+}
+
+#[test]
+fn lists_all_limits_that_are_too_low() {
+    let workspace = trial();
+    let quota = |name: &str| json!({ "name": name, "is_global": false, "limit": 8, "used": 1, "needed": 6, "spare": 2 });
+    let account = json!({
+        "id": "111111111111",
+        "has_bucket": true,
+        "quotas": [quota("CPUs"), quota("Disks")],
+        "missing_machine_types": ["t3.xlarge"],
+        "resources": [],
+    });
+    workspace.write("provider/account", &account.to_string());
+    run(&workspace, "bootstrap trial --only infrastructure --yes")
+        .exits(2)
+        .says("\"CPUs\" is 8, but must be 9")
+        .says("\"Disks\" is 8")
+        .says("no machine type `t3.xlarge`");
+}

@@ -1,7 +1,7 @@
 //! What the cloud account of an environment contains, as the provider's command `account` reports
 //! it.
 
-use clouds::ProviderType;
+use clouds::{ProviderType, Quota};
 use inferadb_terminal::error::{Error, Result};
 use serde::Deserialize;
 
@@ -18,7 +18,10 @@ pub(crate) struct Account {
     /// Whether the state bucket exists.
     pub(crate) has_bucket: bool,
     pub(crate) zone: Option<Zone>,
+    /// Those that one cluster and its region consume.
     pub(crate) quotas: Vec<Quota>,
+    #[serde(default)]
+    pub(crate) missing_machine_types: Vec<String>,
     /// The environment's regions, clusters and backup stores.
     pub(crate) resources: Vec<Resource>,
 }
@@ -27,16 +30,6 @@ pub(crate) struct Account {
 pub(crate) struct Zone {
     pub(crate) id: String,
     pub(crate) name_servers: Vec<String>,
-}
-
-/// A quota of virtual CPUs.
-#[derive(Deserialize)]
-pub(crate) struct Quota {
-    pub(crate) name: String,
-    pub(crate) limit: u32,
-    pub(crate) used: u32,
-    /// What the nodes of one cluster need.
-    pub(crate) needed: u32,
 }
 
 #[derive(Deserialize)]
@@ -179,6 +172,39 @@ impl Deployment {
         accounts.join(" and ")
     }
 
+    /// Returns the options that describe what a cluster and its region consume.
+    fn demand(&self, cluster: &Cluster) -> Result<Vec<String>> {
+        let environment = &self.environment;
+        let volumes = environment.volumes(&self.values)?;
+        let nat_zones = environment.nat_gateways();
+        let is_internal = nat_zones > 0.0 && !environment.has_public_endpoint(&self.values);
+        let mut options = vec![
+            format!("--region={}", cluster.region),
+            format!("--nat-zones={nat_zones}"),
+            format!(
+                "--api={}",
+                if is_internal {
+                    "internal"
+                } else {
+                    "restricted"
+                }
+            ),
+            format!("--volumes={}", volumes.count),
+            format!("--volume-gib={}", volumes.gib.ceil()),
+        ];
+        for pool in environment.pools(&self.values, cluster.provider_type) {
+            for (option, [count, _]) in [("--nodes", pool.on_demand), ("--spot-nodes", pool.spot)] {
+                if count > 0.0 {
+                    options.push(format!(
+                        "{option}={}={count}:{}",
+                        pool.machine_type, pool.disk_size
+                    ));
+                }
+            }
+        }
+        Ok(options)
+    }
+
     /// Reads the account in the AWS region of a cluster, with the quotas and the resources of the
     /// cluster's own cloud.
     pub(crate) async fn account(&self, cluster: &Cluster) -> Result<Account> {
@@ -190,14 +216,7 @@ impl Deployment {
         if let Some(domain) = self.values.text("domain") {
             home = home.args(["--zone", domain]);
         }
-        let mut nodes = Vec::new();
-        for pool in self.environment.pools(&self.values, cluster.provider_type) {
-            for (option, [count, _]) in [("--nodes", pool.on_demand), ("--spot-nodes", pool.spot)] {
-                if count > 0.0 {
-                    nodes.extend([option.to_owned(), format!("{}={count}", pool.machine_type)]);
-                }
-            }
-        }
+        let nodes = self.demand(cluster)?;
         if cluster.provider_type == ProviderType::Aws || cluster.is_on_docker() {
             return Account::read(home.args(nodes)).await;
         }
@@ -211,6 +230,7 @@ impl Deployment {
         account.resources.extend(own.resources);
         Ok(Account {
             quotas: own.quotas,
+            missing_machine_types: own.missing_machine_types,
             ..account
         })
     }

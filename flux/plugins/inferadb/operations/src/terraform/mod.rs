@@ -9,11 +9,13 @@ mod init;
 mod journal;
 mod plan;
 mod recovery;
+mod rollout;
 mod tool;
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use clap::ValueEnum;
 use inferadb_terminal::error::{Error, Result};
 use serde_json::Value as Json;
 
@@ -23,12 +25,15 @@ use events::{Event, Progress};
 use journal::Journal;
 pub(crate) use plan::{Change, Plan};
 pub(crate) use recovery::Adoption;
+pub(crate) use rollout::{Disruption, Rollout};
 pub(crate) use tool::Tool;
 
 /// Timeout of a command that changes nothing. The first one downloads providers.
 const READ_TIMEOUT: Duration = Duration::from_mins(20);
 /// Longer than the timeouts of the resources.
 const APPLY_TIMEOUT: Duration = Duration::from_hours(6);
+
+const MAX_DISRUPTION: &str = "INFERADB_MAX_DISRUPTION";
 
 /// A root module.
 pub(crate) struct Terraform {
@@ -162,6 +167,17 @@ impl Terraform {
         command
             .env("TF_LOG_PROVIDER", "INFO")
             .env("TF_LOG_PATH", &log);
+
+        // The provider also enforces it for steps that become known during the apply.
+        if let Some(limit) = plan.max_disruption {
+            let inherited = std::env::var(MAX_DISRUPTION)
+                .ok()
+                .and_then(|text| Disruption::from_str(&text, false).ok());
+            command.env(
+                MAX_DISRUPTION,
+                limit.min(inherited.unwrap_or(limit)).as_str(),
+            );
+        }
 
         let mut progress = Progress::new(plan.changes.len());
         let mut errors = Vec::new();

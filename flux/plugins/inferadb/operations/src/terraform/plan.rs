@@ -8,6 +8,7 @@ use serde_json::Value as Json;
 
 use super::Terraform;
 use super::events::Event;
+use super::rollout::{Disruption, Rollout};
 use crate::process::Line;
 
 /// A plan in a private file, which contains the clusters' secrets. Dropping it deletes the file.
@@ -18,6 +19,8 @@ pub(crate) struct Plan {
     /// Each warning, with the address of its resource.
     pub(crate) warnings: Vec<(Option<String>, String)>,
     has_output_changes: bool,
+    /// The most that its apply may do to nodes.
+    pub(crate) max_disruption: Option<Disruption>,
 }
 
 /// What a plan does to a resource.
@@ -58,6 +61,17 @@ impl Change {
         }
     }
 
+    /// Returns what the update of a cluster does to its nodes.
+    pub(crate) fn rollout(&self) -> Option<Rollout> {
+        if self.kind != "inferadb_cluster" || self.action() != "update" {
+            return None;
+        }
+        Rollout::of_update(
+            &self.change.before["rollout"],
+            &self.change.after["rollout"],
+        )
+    }
+
     /// Returns the planned value of an attribute, if it is a known string.
     pub(crate) fn planned(&self, attribute: &str) -> Option<&str> {
         self.change.after[attribute].as_str()
@@ -92,6 +106,7 @@ impl Terraform {
             changes: Vec::new(),
             warnings: Vec::new(),
             has_output_changes: false,
+            max_disruption: None,
         };
         let mut errors = Vec::new();
         // The apply refuses the plan if the state has changed meanwhile.

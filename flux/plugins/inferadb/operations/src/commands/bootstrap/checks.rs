@@ -8,7 +8,7 @@ use inferadb_terminal::process::find_on_path;
 
 use super::git::{self, Git};
 use super::secrets::{self, Secrets};
-use super::{Phase, Run, delegation, flux, manifests};
+use super::{Phase, Run, delegation, flux, manifests, quotas};
 use crate::deployment::{Account, blocking};
 use crate::fleet::Cluster;
 use crate::kubernetes::{Kubernetes, kinds};
@@ -57,19 +57,20 @@ pub(super) async fn run(run: &Run<'_>) -> Result<Checked> {
     let step = Step::start("Checking the account");
     deployment.check_credentials(run.first_cluster()?).await?;
     let mut accounts = Vec::new();
+    let mut needs = quotas::Needs::default();
     let mut without_flux = Vec::new();
     for cluster in &run.clusters {
         let account = deployment.account(cluster).await?;
         let exists = account.has_cluster(cluster);
         if !exists && run.includes(Phase::Infrastructure) {
-            quotas(cluster, &account)?;
+            needs.add(cluster, &account);
         }
         if run.includes(Phase::Flux) && !(exists && has_flux(run, cluster).await?) {
             without_flux.push(cluster.name.clone());
         }
         accounts.push(account);
     }
-    // DigitalOcean has no quota of vCPUs.
+    needs.check()?;
     let has_checked_quotas = run.includes(Phase::Infrastructure)
         && accounts.iter().all(|account| !account.quotas.is_empty());
     let account = accounts
@@ -83,7 +84,7 @@ pub(super) async fn run(run: &Run<'_>) -> Result<Checked> {
             "AWS account {}{}",
             account.id,
             if has_checked_quotas {
-                ", with enough vCPUs"
+                ", with enough quota"
             } else {
                 ""
             }
@@ -188,34 +189,6 @@ fn controller_token(run: &Run<'_>) -> Result<()> {
         );
     }
     Ok(())
-}
-
-fn quotas(cluster: &Cluster, account: &Account) -> Result<()> {
-    let Some(quota) = account
-        .quotas
-        .iter()
-        .find(|quota| quota.used.saturating_add(quota.needed) > quota.limit)
-    else {
-        return Ok(());
-    };
-    let region = &cluster.provider_region;
-    let page = match &cluster.gcp_project {
-        Some(project) => {
-            format!("https://console.cloud.google.com/iam-admin/quotas?project={project}")
-        }
-        None => format!(
-            "https://{region}.console.aws.amazon.com/servicequotas/home/services/ec2/quotas"
-        ),
-    };
-    Err(Error::new(format!(
-        "{} needs {} vCPUs, but the account uses {} of {} in {region}",
-        cluster.name, quota.needed, quota.used, quota.limit
-    ))
-    .next(format!(
-        "Increase the quota \"{}\" to at least {}: {page}",
-        quota.name,
-        quota.used.saturating_add(quota.needed)
-    )))
 }
 
 /// Whether Flux is installed and can read the repository. A cluster that is not complete yet does

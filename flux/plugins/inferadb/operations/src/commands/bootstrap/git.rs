@@ -83,7 +83,11 @@ pub(super) async fn check(run: &Run<'_>, needs_token: bool) -> Result<Git> {
     })?;
     // A drill installs Flux from an older checkout, and Flux then updates itself.
     if run.args.only != Some(Phase::Flux) {
-        check_pushed(run, &commit, branch).await?;
+        match check_pushed(run, &commit, branch).await {
+            // A dry run can preview a pull request.
+            Err(error) if run.args.dry_run => step.print(&format!("! {error}")),
+            result => result?,
+        }
     }
     step.finish(format!(
         "{url} at {branch}@{}",

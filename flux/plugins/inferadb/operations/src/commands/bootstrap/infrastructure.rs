@@ -195,7 +195,7 @@ pub(super) async fn apply(run: &Run<'_>, planned: InfrastructurePlan) -> Result<
         .join(" and ");
     let terraform = deployment.infrastructure();
     let step = Step::start(format!("Applying {names}"));
-    let plan = if let InfrastructurePlan::Ready(plan) = planned {
+    let mut plan = if let InfrastructurePlan::Ready(plan) = planned {
         plan
     } else {
         let plan = plan_regions(run, &terraform, &step).await?;
@@ -214,6 +214,7 @@ pub(super) async fn apply(run: &Run<'_>, planned: InfrastructurePlan) -> Result<
         }
         plan
     };
+    plan.max_disruption = run.args.max_disruption();
     if plan.is_empty() {
         step.finish(format!("The infrastructure of {names} is up to date"));
     } else {

@@ -10,6 +10,7 @@ mod flux;
 mod git;
 mod infrastructure;
 mod manifests;
+mod quotas;
 mod readiness;
 mod secrets;
 mod summary;
@@ -28,6 +29,7 @@ use crate::fleet::{Cluster, RepositoryArgs};
 use crate::kubernetes::{Kubernetes, kinds};
 use crate::output::OutputArgs;
 use crate::smoke::{self, Target, TargetArgs};
+use crate::terraform::Disruption;
 use crate::{duration, prompt};
 pub(crate) use git::require_git_token;
 use summary::{Outcome, Summary};
@@ -70,6 +72,9 @@ pub struct BootstrapArgs {
     /// Do not ask. A plan that deletes or replaces resources is then refused
     #[arg(long, short)]
     yes: bool,
+    /// Most that the apply may do to running nodes [default: reboot with `--yes`, otherwise replace]
+    #[arg(long, value_enum, value_name = "LEVEL")]
+    max_disruption: Option<Disruption>,
     /// Stop after the checks and the plan
     #[arg(long, conflicts_with = "yes")]
     dry_run: bool,
@@ -95,6 +100,13 @@ pub struct BootstrapArgs {
     repository: RepositoryArgs,
     #[command(flatten)]
     target: TargetArgs,
+}
+
+impl BootstrapArgs {
+    fn max_disruption(&self) -> Option<Disruption> {
+        self.max_disruption
+            .or(self.yes.then_some(Disruption::Reboot))
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
@@ -155,6 +167,7 @@ pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
     }
     if summary.has_changes() {
         print_message(&format!("\n{}", crate::output::Report::text(&summary)));
+        summary.check_rollouts(args.max_disruption())?;
         approve(&summary, args.yes).await?;
     }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-use inferadb_terminal::error::Result;
+use inferadb_terminal::error::{Error, Result};
 use serde::Serialize;
 
 use super::checks::Checked;
@@ -11,7 +11,7 @@ use super::infrastructure::{InfrastructurePlan, Plans};
 use super::{Phase, Run};
 use crate::output::{Report, Table, count};
 use crate::smoke;
-use crate::terraform::Plan;
+use crate::terraform::{Disruption, Plan, Rollout};
 
 /// What the phases will do.
 #[derive(Serialize)]
@@ -39,6 +39,8 @@ struct ResourceChange {
     phase: &'static str,
     action: String,
     address: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    rollout: Option<Rollout>,
 }
 
 #[derive(Serialize)]
@@ -58,6 +60,7 @@ impl Summary {
                     phase,
                     action: it.action().to_owned(),
                     address: it.address.clone(),
+                    rollout: it.rollout(),
                 })
                 .collect::<Vec<_>>()
         };
@@ -117,25 +120,55 @@ impl Summary {
         deletions.map(|change| change.address.as_str()).collect()
     }
 
+    /// Stops before any resource changes if the provider would refuse the update of a cluster.
+    pub(super) fn check_rollouts(&self, limit: Option<Disruption>) -> Result<()> {
+        for ResourceChange {
+            address, rollout, ..
+        } in &self.changes
+        {
+            match rollout {
+                Some(Rollout::Refused { .. }) => {
+                    return Err(
+                        Error::new(format!("the provider refuses to update `{address}`"))
+                            .next("Nothing was changed. Follow the warning above."),
+                    );
+                }
+                Some(Rollout::Planned { disruption, .. })
+                    if limit.is_some_and(|limit| limit < *disruption) =>
+                {
+                    let level = disruption.as_str();
+                    let next = format!(
+                        "Nothing was changed. To allow it, add `--max-disruption {level}`."
+                    );
+                    return Err(
+                        Error::new(format!("the plan disrupts nodes of `{address}`")).next(next),
+                    );
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
     fn add_resources(&self, phase: &str, table: &mut Table) {
-        let mut actions = BTreeMap::<&str, Vec<&str>>::new();
+        let mut actions = BTreeMap::<&str, Vec<&ResourceChange>>::new();
         for change in self.changes.iter().filter(|change| change.phase == phase) {
-            actions
-                .entry(&change.action)
-                .or_default()
-                .push(&change.address);
+            actions.entry(&change.action).or_default().push(change);
         }
         let label = format!("  {phase}");
-        for (action, addresses) in actions {
+        for (action, changes) in actions {
             if action == "create" {
                 table.row(&[
                     &label,
-                    &format!("create {}", count(addresses.len(), "resource")),
+                    &format!("create {}", count(changes.len(), "resource")),
                 ]);
                 continue;
             }
-            for address in addresses {
-                table.row(&[&label, &format!("{action} {address}")]);
+            for change in changes {
+                table.row(&[&label, &format!("{action} {}", change.address)]);
+                for line in change.rollout.iter().flat_map(Rollout::lines) {
+                    table.row(&["", &format!("  {line}")]);
+                }
             }
         }
     }

@@ -1,0 +1,87 @@
+//! What a plan does to the nodes of a cluster, from its attribute `rollout`.
+
+use clap::ValueEnum;
+use serde::{Deserialize, Serialize};
+use serde_json::Value as Json;
+
+/// The values of the provider's `max_disruption`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Disruption {
+    /// No node goes down
+    None,
+    /// Nodes may reboot
+    Reboot,
+    /// Nodes may also be deleted or replaced
+    Replace,
+}
+
+impl Disruption {
+    pub(crate) const fn as_str(self) -> &'static str {
+        match self {
+            Self::None => "none",
+            Self::Reboot => "reboot",
+            Self::Replace => "replace",
+        }
+    }
+}
+
+#[derive(Debug, PartialEq, Serialize, Deserialize)]
+#[serde(
+    tag = "status",
+    rename_all = "lowercase",
+    rename_all_fields(serialize = "camelCase")
+)]
+pub(crate) enum Rollout {
+    Planned {
+        disruption: Disruption,
+        steps: Vec<String>,
+        rebooted_nodes: Vec<String>,
+        deleted_nodes: Vec<String>,
+        rolled_pools: Vec<String>,
+        interrupts_api: bool,
+        irreversible: bool,
+    },
+    Refused {
+        steps: Vec<String>,
+    },
+    Unknown,
+}
+
+impl Rollout {
+    /// Reads the attribute before and after an update. If it stays the same, its steps are those of an
+    /// earlier update.
+    pub(super) fn of_update(before: &Json, after: &Json) -> Option<Self> {
+        (after.is_null() || before != after)
+            .then(|| Self::deserialize(after).unwrap_or(Self::Unknown))
+    }
+
+    pub(crate) fn lines(&self) -> Vec<&str> {
+        match self {
+            Self::Planned { steps, .. } | Self::Refused { steps } => {
+                steps.iter().map(String::as_str).collect()
+            }
+            Self::Unknown => vec!["The steps are known only during the apply."],
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn what_is_not_understood_is_unknown() {
+        let before = json!({ "status": "refused", "steps": ["No quorum"], "disruption": null });
+        assert_eq!(Rollout::of_update(&before, &before), None);
+        assert_eq!(
+            Rollout::of_update(&Json::Null, &before).unwrap().lines(),
+            ["No quorum"]
+        );
+        for after in [Json::Null, json!({ "status": "planned" })] {
+            assert_eq!(Rollout::of_update(&before, &after), Some(Rollout::Unknown));
+        }
+    }
+}
